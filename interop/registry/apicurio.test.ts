@@ -2,7 +2,7 @@
 // Ottla.
 
 import { deepStrictEqual, match } from 'node:assert'
-import { bytesToSend, decodeValue, encodeJsonText, framed, namedSchema, RegistryClient } from '@ottla/schema'
+import { bytesToSend, decodeValue, encodeJsonText, namedSchema, RegistryClient, toFramedValue } from '@ottla/schema'
 import { afterAll, test } from 'vitest'
 import { classes, jars } from '../harness/cache.ts'
 import { runCommand, until } from '../harness/process.ts'
@@ -74,7 +74,7 @@ async function apicurioWrites(): Promise<void> {
   ]
   const read = async (hex: string): Promise<string> => {
     const named = namedSchema(Buffer.from(hex, 'hex'), null)!
-    return JSON.stringify(decodeValue(framed(named, await registry.schema(named.frame.schema))))
+    return JSON.stringify(decodeValue(toFramedValue(named, await registry.schema(named.frame.schema))))
   }
   deepStrictEqual(
     await Promise.all((await textsOf(steps)).map(read)),

@@ -3,7 +3,7 @@
 import { brokerHandlers } from '@ottla/broker'
 import { Kafka, type NewAcl } from '@ottla/client'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
-import { authenticatorOf, PeerConnection } from '@ottla/net'
+import { createAuthenticator, PeerConnection } from '@ottla/net'
 import * as protocol from '@ottla/protocol'
 import { beforeAll, expect, test } from 'vitest'
 import { sleep } from '../harness/process.ts'
@@ -134,7 +134,7 @@ async function verdicts(
       clientId: 'permissions',
     })
     await peer.apiVersions('test', '1')
-    await authenticatorOf({ mechanism: 'plain', username: `u${at}`, password: 'u' }, world)(peer)
+    await createAuthenticator({ mechanism: 'plain', username: `u${at}`, password: 'u' }, world)(peer)
     const own: unknown[] = []
     for (const { type, version, body, isOnlyRefusals = false } of REQUESTS) {
       const response = await peer.request(type, type.response, version, body, 20_000).catch((error: Error) => {

@@ -10,10 +10,10 @@ import {
   bytesToSend,
   decodeValue,
   encodeJsonText,
-  framed,
   headerName,
   namedSchema,
   RegistryClient,
+  toFramedValue,
 } from '@ottla/schema'
 import { parseScript, Session, type Source } from '@ottla/sql'
 import { startKafka } from '@ottla/testing'
@@ -132,7 +132,7 @@ async function shown(
   const inner = key?.subarray(0, key.length - size)
   const kind = columns.find(({ role }) => role === 'key')?.type.kind
   const named = value && namedSchema(value, headers[headerName('value')])
-  const stored = named && framed(named, await registry.schema(named.frame.schema))
+  const stored = named && toFramedValue(named, await registry.schema(named.frame.schema))
   if (value !== null) expect(stored?.known.schemaType ?? 'JSON').toBe(source.value.format)
   const text = (bytes: Buffer): unknown =>
     source.key.format === 'JSON' ? JSON.parse(bytes.toString()) : bytes.toString()

@@ -13,7 +13,7 @@ import { IdentityProvider } from '../../packages/app/host/src/login/oidc/identit
 import { registryConnection } from '../../packages/clients/client/src/registry.ts'
 import { createKms } from '../../packages/clients/schema/src/encryption/kms.ts'
 import { queryPeer } from '../../packages/clients/streams/src/queries/query-peer.ts'
-import { signedTokens } from '../../packages/cluster/server/src/security/signed-tokens.ts'
+import { createSignedTokenCheck } from '../../packages/cluster/server/src/security/signed-tokens.ts'
 import { readConfig } from '../../packages/services/connect/src/config/read.ts'
 import type { Connector, SinkConnector, SourceConnector } from '../../packages/services/connect/src/connector.ts'
 import { elasticsearchSink } from '../../packages/services/connect/src/connectors/elasticsearch/sink.ts'
@@ -171,7 +171,7 @@ export const callers: Readonly<Record<string, Caller>> = {
       const text = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')
       const token = `${text}.${sign(null, Buffer.from(text), keys.privateKey).toString('base64url')}`
       const rules = { keysUrl: new URL(url), issuer: null, audience: [], userClaim: 'sub' }
-      return (await signedTokens(rules as never, clock, silentLogger)(token)) !== null
+      return (await createSignedTokenCheck(rules as never, clock, silentLogger)(token)) !== null
     },
     body: () => ({ keys: [keys.publicKey.export({ format: 'jwk' })] }),
   },

@@ -3,15 +3,15 @@ import type { ConsumerRecord } from '@ottla/client'
 import {
   decodeValue,
   detectSchema,
+  encodePrefix,
   encodeProto,
   encodeValue,
-  type Framed,
+  type FramedValue,
   formats,
-  framed,
   isAvro,
   type ProtobufSchema,
-  prefix,
   type RegistryClient,
+  toFramedValue,
 } from '@ottla/schema'
 import type { Column, Encoding, Source, SqlType } from '@ottla/sql'
 import type { CaseRecord, Part } from './cases.ts'
@@ -108,17 +108,19 @@ async function encodeWithSchema(value: Json, layout: Layout, registry: RegistryC
     .latestId(subject)
     .catch(() => register(registry, subject, { schemaType: SCHEMA_TYPES[format], schema: schemaFor(type, layout) }))
   const known = await registry.byId(id)
-  if (known.schemaType === 'JSON') return Buffer.concat([prefix({ id }, null), Buffer.from(JSON.stringify(value))])
+  if (known.schemaType === 'JSON') {
+    return Buffer.concat([encodePrefix({ id }, null), Buffer.from(JSON.stringify(value))])
+  }
   if (isAvro(known.schema)) {
     return Buffer.concat([
-      prefix({ id }, null),
+      encodePrefix({ id }, null),
       encodeValue({ known, message: null }, toAvro(value, known.schema.type)),
     ])
   }
   const schema = known.schema as ProtobufSchema
   const named = schema.parsed.file.messageType.findIndex(({ name }) => name === schemaName?.split('.').at(-1))
   const index = Math.max(0, named)
-  return Buffer.concat([prefix({ id }, [index]), encodeMessage(value, schema, index)])
+  return Buffer.concat([encodePrefix({ id }, [index]), encodeMessage(value, schema, index)])
 }
 
 function encodeMessage(value: Json, { parsed }: ProtobufSchema, index: number): Buffer {
@@ -137,7 +139,7 @@ async function decode(data: Buffer | null, layout: Layout, registry: RegistryCli
   if (format === 'JSON_SR') return parseExact(data.subarray(5).toString()) as Json
   if (format === 'KAFKA') return toJson(decodePrimitive(data, layout.type))
   if (format === 'AVRO' || format === 'PROTOBUF') {
-    return decodeWithSchema(framed(detectSchema(data, null)!, await registry.byId(data.readInt32BE(1))), layout)
+    return decodeWithSchema(toFramedValue(detectSchema(data, null)!, await registry.byId(data.readInt32BE(1))), layout)
   }
   if (format !== 'PROTOBUF_NOSR') return data.toString()
   const schema = implicitSchema(layout)
@@ -153,7 +155,7 @@ function decodePrimitive(data: Buffer, { kind }: SqlType): unknown {
 }
 
 /** The suite writes dates in days, and other times in ms. */
-function decodeWithSchema(payload: Framed, { nulls }: Layout): Json {
+function decodeWithSchema(payload: FramedValue, { nulls }: Layout): Json {
   const row = toJson(
     decodeValue(payload, (kind, nanos) => nanos / (kind === 'date' ? 86_400_000_000_000n : 1_000_000n)),
   )

@@ -1,15 +1,15 @@
 import { Kafka } from '@ottla/client'
 import { RegistryClient, SchemaError } from '@ottla/schema'
 import {
+  buildTopology,
   Catalog,
   type Change,
-  commandOf,
   type Environment,
   insertValues,
   parseScript,
+  prepareCommand,
   type Source,
   SqlError,
-  topologyOf,
 } from '@ottla/sql'
 import { ProcessingError, TopologyRunner } from '@ottla/streams'
 import type { RunningKafka } from '@ottla/testing'
@@ -68,7 +68,7 @@ async function execute(scripts: readonly string[], environment: Environment): Pr
     if (statement.type === 'insert values') {
       await insertValues(statement, catalog, environment)
     } else {
-      const command = await commandOf(statement as Change, catalog, environment)
+      const command = await prepareCommand(statement as Change, catalog, environment)
       if (command !== null) catalog = catalog.with(command)
     }
   }
@@ -82,7 +82,7 @@ function sourceOf(topic: string, catalog: Catalog): Source | undefined {
 /** Appends the output of each query to `log`, where later queries read it. */
 async function runQueries(catalog: Catalog, log: StoredRecord[], environment: Environment): Promise<void> {
   for (const query of catalog.queries.values()) {
-    const runner = new TopologyRunner((await topologyOf(query, environment)).topology, {
+    const runner = new TopologyRunner((await buildTopology(query, environment)).topology, {
       now: Date.now,
       output: (topic, record) => {
         if (topic === query.sink.topic) log.push({ ...record, topic })

@@ -1,6 +1,14 @@
 /** Converts between the suite's JSON and the values of the Avro and Protobuf codecs. */
 import { Decimal } from '@ottla/base'
-import { type Avro, LABEL, mapEntry, type ParsedProto, type ProtoField, type ProtoMessage, TYPES } from '@ottla/schema'
+import {
+  type Avro,
+  LABEL,
+  mapEntry,
+  type ParsedProto,
+  type ProtoField,
+  type ProtoMessage,
+  TYPE_NAMES,
+} from '@ottla/schema'
 import { isObject, type Json, JsonNumber, type JsonObject, mapValues, numberOf, textOf } from './json.ts'
 
 const DAY_MS = 86_400_000
@@ -42,7 +50,7 @@ export function toAvro(value: Json, type: Avro): unknown {
 export function toProtobuf(object: JsonObject, parsed: ParsedProto, message: ProtoMessage): Record<string, unknown> {
   const single = (value: Json, { type, typeName }: ProtoField): unknown => {
     if (value === null) return null
-    if (TYPES[type] !== 'message') return toScalar(value, TYPES[type]!)
+    if (TYPE_NAMES[type] !== 'message') return toScalar(value, TYPE_NAMES[type]!)
     if (isObject(value)) return toProtobuf(value, parsed, parsed.message(typeName!)!)
     return toWellKnownType(value, typeName!) ?? toProtobuf({ value }, parsed, parsed.message(typeName!)!)
   }

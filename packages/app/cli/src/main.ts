@@ -8,7 +8,7 @@ import { errorText, handleOutputErrors } from '@ottla/host/process'
 import { exitCodeOf } from './exit-codes.ts'
 
 /** By this time, V8 has compiled all of a node's startup code. */
-const SAVE_CODE_AFTER_MS = 2000
+const COMPILE_CACHE_FLUSH_DELAY_MS = 2000
 
 // Each flush and each large read occupies a thread of libuv's pool. Node reads this variable when it first uses the
 // pool.
@@ -16,7 +16,7 @@ process.env['UV_THREADPOOL_SIZE'] ??= '16'
 
 handleOutputErrors()
 // Node writes its compile cache only on normal exit, but the process may be killed. Node 20 lacks this function.
-setTimeout(() => nodeModule.flushCompileCache?.(), SAVE_CODE_AFTER_MS).unref()
+setTimeout(() => nodeModule.flushCompileCache?.(), COMPILE_CACHE_FLUSH_DELAY_MS).unref()
 
 try {
   const { program } = await import('./program.ts')

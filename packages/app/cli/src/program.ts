@@ -1,8 +1,8 @@
 /** The subcommands of `ottla` and their options. The files in `commands/` do the work. */
 
-import { helpAsTyped, VERSION } from '@ottla/host/process'
+import { helpWithInvokedCommand, VERSION } from '@ottla/host/process'
 import { Command, Help, InvalidArgumentError, Option } from 'commander'
-import { withOutput } from './client/print.ts'
+import { addOutputOptions } from './client/print.ts'
 import type { StartOptions } from './commands/start.ts'
 import type { StorageFormatOptions } from './commands/storage-format.ts'
 import type { StorageInfoOptions } from './commands/storage-info.ts'
@@ -12,7 +12,7 @@ import type { ListStraysOptions, RemoveStraysOptions } from './commands/storage-
 import type { DebugLogOptions } from './debug/debug-log.ts'
 import type { DevOptions } from './dev/dev-options.ts'
 import { collect } from './input/collect.ts'
-import { port } from './input/port.ts'
+import { parsePortOption } from './input/port.ts'
 import { addCommandGroup } from './lazy-commands.ts'
 
 /** Exit code for wrong arguments. */
@@ -28,18 +28,18 @@ export function program(): Command {
     .showHelpAfterError('(--help shows all commands and options)')
     .enablePositionalOptions()
     .configureOutput({
-      writeOut: (text) => void process.stdout.write(helpAsTyped(text)),
-      writeErr: (text) => void process.stderr.write(helpAsTyped(text)),
+      writeOut: (text) => void process.stdout.write(helpWithInvokedCommand(text)),
+      writeErr: (text) => void process.stderr.write(helpWithInvokedCommand(text)),
     })
     .configureHelp({ optionDescription: descriptionOf, subcommandTerm })
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : USAGE_ERROR))
     .addHelpText('after', EXAMPLES)
-  addCommandGroup(root, 'Common commands', addDev)
+  addCommandGroup(root, 'Common commands', addDevCommand)
   addCommandGroup(root, 'Applications')
   addCommandGroup(root, 'Operations')
   addCommandGroup(root, 'Security')
-  addCommandGroup(root, 'Servers', addStart, addStorage)
-  addCommandGroup(root, 'Tools', addDebug)
+  addCommandGroup(root, 'Servers', addStartCommand, addStorageCommand)
+  addCommandGroup(root, 'Tools', addDebugCommand)
   root
     .helpCommand(false)
     .command('help')
@@ -70,28 +70,28 @@ Examples:
   ottla storage format -t $(ottla storage random-uuid) -c server.properties --standalone
   ottla debug log data/kafka/orders-0/00000000000000000000.log`
 
-function addDev(root: Command): void {
+function addDevCommand(root: Command): void {
   root
     .command('dev')
     .description('starts a local broker for development')
     .option(
       '--brokers <count>',
       'number of broker processes; a cluster uses a replication factor of up to 3',
-      brokerCount,
+      parseBrokerCount,
       1,
     )
-    .option('--kafka-port <port>', 'Kafka listener port; 0 picks a free port', port, 9092)
-    .option('--http-port <port>', 'port for the console and /metrics; 0 picks a free port', port, 8080)
-    .option('--registry-port <port>', 'Schema Registry port; 0 picks a free port (default: 8081)', port)
-    .option('--gateway-port <port>', 'HTTP gateway port; 0 picks a free port (default: 8082)', port)
+    .option('--kafka-port <port>', 'Kafka listener port; 0 picks a free port', parsePortOption, 9092)
+    .option('--http-port <port>', 'port for the console and /metrics; 0 picks a free port', parsePortOption, 8080)
+    .option('--registry-port <port>', 'Schema Registry port; 0 picks a free port (default: 8081)', parsePortOption)
+    .option('--gateway-port <port>', 'HTTP gateway port; 0 picks a free port (default: 8082)', parsePortOption)
     .option(
       '--allow-origin <origin>',
       'a browser origin that may call the gateway (CORS); may be repeated',
       collect,
       [],
     )
-    .option('--connect-port <port>', 'Kafka Connect port; 0 picks a free port (default: 8083)', port)
-    .option('--sql-port <port>', 'SQL server port; 0 picks a free port (default: 8088)', port)
+    .option('--connect-port <port>', 'Kafka Connect port; 0 picks a free port (default: 8083)', parsePortOption)
+    .option('--sql-port <port>', 'SQL server port; 0 picks a free port (default: 8088)', parsePortOption)
     .option('--connector <file or package>', 'load a custom connector; may be repeated', collect, [])
     .option('--no-connectors', 'start no connectors, so that you can fix or delete one that brings the worker down')
     .addOption(new Option('--port <port>').hideHelp().argParser(rejectAmbiguousPort))
@@ -127,7 +127,7 @@ Examples:
     })
 }
 
-function addStart(root: Command): void {
+function addStartCommand(root: Command): void {
   root
     .command('start')
     .description('starts a node from an Apache Kafka server.properties file')
@@ -155,7 +155,7 @@ Example:
     .action(async (options: StartOptions) => await (await import('./commands/start.ts')).start(options))
 }
 
-function addStorage(root: Command): void {
+function addStorageCommand(root: Command): void {
   const storage = root
     .command('storage')
     .description("formats and inspects a node's log directories, like kafka-storage")
@@ -182,15 +182,15 @@ function addStorage(root: Command): void {
     .action(
       async (options: StorageInfoOptions) => await (await import('./commands/storage-info.ts')).storageInfo(options),
     )
-  addRecovery(storage)
-  addStrays(storage)
+  addRecoveryCommands(storage)
+  addStraysCommand(storage)
   storage
     .command('random-uuid')
     .description('prints a random cluster id')
     .action(async () => (await import('./commands/storage-uuid.ts')).storageUuid())
 }
 
-function addRecovery(storage: Command): void {
+function addRecoveryCommands(storage: Command): void {
   storage
     .command('recover')
     .description('replays the write-ahead log after a crash, so that Apache Kafka can start on the directories')
@@ -248,8 +248,8 @@ function addRecovery(storage: Command): void {
   )
 }
 
-function addStrays(storage: Command): void {
-  withOutput(storage.command('strays'))
+function addStraysCommand(storage: Command): void {
+  addOutputOptions(storage.command('strays'))
     .description('lists the logs that this node has set aside in -stray directories')
     .requiredOption('-c, --config <file>', 'server.properties')
     .action(
@@ -269,7 +269,7 @@ function addStrays(storage: Command): void {
     )
 }
 
-function addDebug(root: Command): void {
+function addDebugCommand(root: Command): void {
   const debug = root.command('debug').description('decodes Kafka protocol messages and log files')
   const lines = async (): Promise<AsyncIterable<string>> => (await import('./input/lines.ts')).linesOf(process.stdin)
   debug
@@ -321,7 +321,7 @@ function rejectAmbiguousPort(): never {
   throw new InvalidArgumentError('Use --kafka-port, or --http-port for the console and metrics.')
 }
 
-function brokerCount(text: string): number {
+function parseBrokerCount(text: string): number {
   const value = Number(text)
   if (!/^\d+$/.test(text) || value < 1 || value > MAX_LOCAL_BROKERS) {
     throw new InvalidArgumentError(`A local cluster must have 1 to ${MAX_LOCAL_BROKERS} brokers.`)

@@ -1,12 +1,12 @@
 /** Generates docs/reference/commands.md from the definitions of the commands. */
 import { Command, Help, type Option } from 'commander'
 import { expect, it } from 'vitest'
-import { withCluster } from './client/cluster.ts'
+import { addClusterOptions } from './client/cluster.ts'
 import { lazyCommands, loadCommand } from './lazy-commands.ts'
 import { program } from './program.ts'
 
 const help = new Help()
-const connectionOptions = withCluster(new Command()).options
+const connectionOptions = addClusterOptions(new Command()).options
 
 const isConnectionOption = ({ flags, description }: Option): boolean =>
   connectionOptions.some((option) => option.flags === flags && option.description === description)

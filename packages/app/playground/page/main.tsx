@@ -4,14 +4,14 @@ import { Broker, History } from './brokers.tsx'
 import { EXAMPLES } from './examples.ts'
 import { postToWorker, reset, snapshot, workerError } from './worker.ts'
 
-const codes = { ...EXAMPLES }
-const run = (program: ProgramName): void => postToWorker({ type: 'run', program, code: codes[program] })
+const programSources = { ...EXAMPLES }
+const run = (program: ProgramName): void => postToWorker({ type: 'run', program, code: programSources[program] })
 
 function begin(): void {
   reset()
   // Do not run edited code automatically, because it may be why the user reset.
   for (const name of ['consumer', 'producer'] as const) {
-    if (codes[name] === EXAMPLES[name]) run(name)
+    if (programSources[name] === EXAMPLES[name]) run(name)
   }
 }
 
@@ -35,7 +35,7 @@ function Program({ name, title }: { readonly name: ProgramName; readonly title: 
         wrap="off"
         spellcheck={false}
         defaultValue={EXAMPLES[name]}
-        onInput={({ currentTarget }) => Object.assign(codes, { [name]: currentTarget.value })}
+        onInput={({ currentTarget }) => Object.assign(programSources, { [name]: currentTarget.value })}
         onKeyDown={({ key, ctrlKey, metaKey }) => key === 'Enter' && (ctrlKey || metaKey) && run(name)}
       />
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}

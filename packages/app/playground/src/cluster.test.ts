@@ -1,7 +1,7 @@
 import { silentLogger } from '@ottla/base'
 import { expect, it, onTestFinished } from 'vitest'
 import { BOOTSTRAP, Cluster } from './cluster.ts'
-import { kafkaOn } from './program.ts'
+import { createKafka } from './program.ts'
 
 it('keeps a record when its only broker is killed and restarted', async () => {
   const { brokers, network } = new Cluster()
@@ -10,7 +10,7 @@ it('keeps a record when its only broker is killed and restarted', async () => {
   })
   for (const broker of brokers) await broker.format()
   await Promise.all(brokers.map((broker) => broker.start()))
-  await using kafka = kafkaOn(network.host('clients'), silentLogger, { brokers: BOOTSTRAP })
+  await using kafka = createKafka(network.host('clients'), silentLogger, { brokers: BOOTSTRAP })
   await kafka.admin().topics.create({ name: 'orders', assignments: [[1]] })
   const producer = kafka.producer()
   await producer.send('orders', { value: 'before' })

@@ -3,7 +3,7 @@ import { silentLogger } from '@ottla/base'
 import { BOOTSTRAP, Cluster } from './cluster.ts'
 import type { ProgramName, ProgramView, Snapshot, ToWorker } from './messages.ts'
 import { Observer, POLL_INTERVAL_MS } from './observer.ts'
-import { kafkaOn, Program } from './program.ts'
+import { createKafka, Program } from './program.ts'
 
 declare const self: {
   onmessage: (event: { readonly data: ToWorker }) => void
@@ -13,13 +13,13 @@ declare const self: {
 
 const cluster = new Cluster()
 const observer = new Observer(cluster)
-const clients = cluster.network.host('clients')
+const clientNetwork = cluster.network.host('clients')
 const programs = new Map<ProgramName, Program>()
 
 async function start(): Promise<void> {
   for (const broker of cluster.brokers) await broker.format()
   await Promise.all(cluster.brokers.map((broker) => broker.start()))
-  const kafka = kafkaOn(clients, silentLogger, { brokers: BOOTSTRAP })
+  const kafka = createKafka(clientNetwork, silentLogger, { brokers: BOOTSTRAP })
   await kafka.admin().topics.create({ name: 'orders', partitions: 3 })
   await kafka.close()
   observer.note('The topic orders has 3 partitions, each with 3 replicas')
@@ -29,7 +29,7 @@ async function handleMessage(message: ToWorker): Promise<void> {
   await started
   if ('program' in message) {
     programs.get(message.program)?.stop()
-    if (message.type === 'run') programs.set(message.program, new Program(clients, message.code))
+    if (message.type === 'run') programs.set(message.program, new Program(clientNetwork, message.code))
     return
   }
   const broker = cluster.brokers[message.broker - 1]!

@@ -6,12 +6,12 @@ import type { Line, ProgramView } from './messages.ts'
 
 const MAX_LINES = 100
 const MAX_LINE_CHARS = 500
-const IMPORT = /^\s*import\s*\{([^}]*)\}\s*from\s*['"]([^'"]+)['"];?/gm
+const IMPORT_PATTERN = /^\s*import\s*\{([^}]*)\}\s*from\s*['"]([^'"]+)['"];?/gm
 
 type Main = (...globals: unknown[]) => Promise<void>
 const AsyncFunction = (async () => {}).constructor as new (...parts: string[]) => Main
 
-export function kafkaOn(network: Network, logger: Logger, options: client.KafkaOptions): client.Kafka {
+export function createKafka(network: Network, logger: Logger, options: client.KafkaOptions): client.Kafka {
   const world = { clock: new NodeClock(), random: new NodeRandom(), network, cryptography: nodeCryptography, logger }
   return new client.Kafka({ ...options, world })
 }
@@ -56,7 +56,7 @@ export class Program implements ProgramView {
       setInterval: (run: () => void, ms?: number) => this.#timer(run, ms, true),
       importOf: (name: string) => this.#module(name),
     }
-    const body = code.replace(IMPORT, (_, names: string, from: string) => {
+    const body = code.replace(IMPORT_PATTERN, (_, names: string, from: string) => {
       return `const {${names.replaceAll(' as ', ': ')}} = importOf('${from}');`
     })
     if (/^\s*import\s/m.test(body)) {
@@ -80,7 +80,7 @@ export class Program implements ProgramView {
     }
     const open = (options: client.KafkaOptions): client.Kafka => {
       if (this.#isStopped) throw new Error('the program is stopped')
-      return this.#clients[this.#clients.push(kafkaOn(this.#network, logger, options)) - 1]!
+      return this.#clients[this.#clients.push(createKafka(this.#network, logger, options)) - 1]!
     }
     return {
       ...client,

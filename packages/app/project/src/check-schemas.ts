@@ -1,5 +1,5 @@
 /** Finds what new schemas would break. It needs only the registry, and changes nothing. */
-import { describeIncompatibility, incompatibilities } from '@ottla/registry/compatibility'
+import { describeIncompatibility, findIncompatibilities } from '@ottla/registry/compatibility'
 import type { RegistryClient } from '@ottla/schema'
 import { Subjects } from './plan/schemas.ts'
 import type { DeclaredSchema } from './read/schemas.ts'
@@ -32,7 +32,7 @@ export async function checkSchemas(schemas: readonly DeclaredSchema[], client: R
     }
     const old = { version: latest, ...(await client.byVersion(declared.subject, latest)) }
     const [oldReaders, newReaders] = (['FORWARD', 'BACKWARD'] as const).map((direction) =>
-      incompatibilities(declared, [old], direction, ({ schema }) => schema).map(describeIncompatibility),
+      findIncompatibilities(declared, [old], direction, ({ schema }) => schema).map(describeIncompatibility),
     )
     const refusal = await subjects.refusal(declared, versions, await subjects.ownLevel(declared.subject))
     checks.push({ declared, latest, sameAs, refusal, oldReaders: oldReaders!, newReaders: newReaders! })

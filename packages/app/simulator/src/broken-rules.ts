@@ -1,7 +1,7 @@
 /** Collects the first violation of each rule. The table maps rule names to their descriptions. */
 import type { Violation } from './checkers/index.ts'
 
-export class BrokenRules<Rule extends string> {
+export class RuleViolations<Rule extends string> {
   readonly #descriptions: Readonly<Record<Rule, string>>
   readonly #firstViolations = new Map<Rule, string>()
 

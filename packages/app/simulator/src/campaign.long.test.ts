@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { campaign } from './campaign.ts'
+import { runCampaign } from './campaign.ts'
 import { parseCommandLine } from './command-line.ts'
 import { CampaignStats } from './report.ts'
 import type { SeedOutcome } from './seed-outcome.ts'
 
 async function run(...args: string[]): Promise<SeedOutcome[]> {
   const outcomes: SeedOutcome[] = []
-  await campaign(parseCommandLine(args), args, (outcome) => void outcomes.push(outcome))
+  await runCampaign(parseCommandLine(args), args, (outcome) => void outcomes.push(outcome))
   return outcomes.sort((a, b) => a.seed - b.seed)
 }
 
@@ -25,7 +25,7 @@ describe('a campaign', () => {
   it('runs only seeds with several replicas if asked, and skips the seeds that passed before', async () => {
     const args = ['--seeds', '100000..100003', '--replicated', '--ops', '20', '--once']
     const seeds: number[] = []
-    await campaign(parseCommandLine(args), args, ({ seed }) => void seeds.push(seed), new Set([100_002]))
+    await runCampaign(parseCommandLine(args), args, ({ seed }) => void seeds.push(seed), new Set([100_002]))
     expect(seeds).toEqual([100_003])
   })
 

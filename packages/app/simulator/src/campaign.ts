@@ -1,9 +1,9 @@
 /** Runs many seeds, in this process or in several. Each process gets the next seed when it has finished one. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { type CommandLine, repeatCommand } from './command-line.ts'
-import { outcomeOf, type SeedOutcome } from './seed-outcome.ts'
-import { swarmOf } from './swarm.ts'
+import { type CommandLine, reproduceCommand } from './command-line.ts'
+import { evaluateSeed, type SeedOutcome } from './seed-outcome.ts'
+import { drawSwarm } from './swarm.ts'
 
 /** The argument that starts a process as a worker. */
 export const WORKER_FLAG = '--worker'
@@ -41,7 +41,7 @@ class SeedQueue {
     if (this.#next > first && performance.now() >= this.#deadline) return null
     while (this.#next <= last) {
       const seed = this.#next++
-      if (!this.#passed.has(seed) && (!replicated || swarmOf(seed).replicationFactor > 1)) return seed
+      if (!this.#passed.has(seed) && (!replicated || drawSwarm(seed).replicationFactor > 1)) return seed
     }
     return null
   }
@@ -55,7 +55,7 @@ export function currentSeed(): number {
 }
 
 /** Runs the seeds of the command, except those that have `passed` before. */
-export async function campaign(
+export async function runCampaign(
   command: CommandLine,
   args: readonly string[],
   onOutcome: OnOutcome,
@@ -73,7 +73,7 @@ async function runInProcess(command: CommandLine, seeds: SeedQueue, onOutcome: O
   const onLine = command.isSingleSeed ? (line: string): void => console.log(`    ${line}`) : undefined
   for (let seed = seeds.take(); seed !== null; seed = seeds.take()) {
     runningSeed = seed
-    onOutcome(await outcomeOf(seed, command, onLine))
+    onOutcome(await evaluateSeed(seed, command, onLine))
   }
 }
 
@@ -110,7 +110,7 @@ function runSeedInWorker(worker: ChildProcess, seed: number): Promise<SeedOutcom
 
 function workerCrashOutcome(seed: number, command: CommandLine): SeedOutcome {
   const text = 'the process of the simulation died; its output is above'
-  const lines = [`seed ${seed} FAILED`, `  the-node-lives: ${text}`, `  repeat: ${repeatCommand(seed, command)}`]
+  const lines = [`seed ${seed} FAILED`, `  the-node-lives: ${text}`, `  repeat: ${reproduceCommand(seed, command)}`]
   const violations = [{ invariant: 'the-node-lives', text }]
   return { seed, violations, virtualMs: 0, starts: 0, traceEvents: 0, counts: [], lines }
 }
@@ -118,6 +118,6 @@ function workerCrashOutcome(seed: number, command: CommandLine): SeedOutcome {
 /** The worker's side. It receives seeds as messages, one at a time, until the channel closes. */
 export function runWorker(command: CommandLine): void {
   process.on('message', (seed) => {
-    void outcomeOf(seed as number, command).then((outcome) => process.send!(outcome))
+    void evaluateSeed(seed as number, command).then((outcome) => process.send!(outcome))
   })
 }

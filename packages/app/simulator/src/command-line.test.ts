@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseCommandLine, type RunChoice, repeatCommand, runOptionsOf, UsageError } from './command-line.ts'
+import { parseCommandLine, type RunChoice, reproduceCommand, runOptionsOf, UsageError } from './command-line.ts'
 
 /** The arguments that a shell passes for a printed command. */
 function argumentsOf(command: string): string[] {
@@ -14,7 +14,7 @@ describe('the command line', () => {
       { operations: 10, cluster: '1', clients: 1, faults: [], plant: null },
     ]
     for (const choice of choices) {
-      const parsed = parseCommandLine(argumentsOf(repeatCommand(47, choice)))
+      const parsed = parseCommandLine(argumentsOf(reproduceCommand(47, choice)))
       expect(parsed).toMatchObject({ ...choice, first: 47, last: 47, isSingleSeed: true })
       expect(runOptionsOf(47, parsed)).toEqual(runOptionsOf(47, choice))
     }

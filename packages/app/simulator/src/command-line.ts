@@ -1,6 +1,6 @@
 /** Parses the arguments of the command, and builds the command that repeats a run. */
 import { parseArgs } from 'node:util'
-import { PLANTS, type Plant } from './planted.ts'
+import { PLANTED_BUGS, type PlantedBug } from './planted.ts'
 import { DEFAULT_OPERATIONS, type RunOptions } from './run-seed.ts'
 import { SHAPES, type Shape } from './shapes.ts'
 import { FAULTS, type Fault, type Swarm } from './swarm.ts'
@@ -20,7 +20,7 @@ what a seed does
   --cluster SHAPE     combined nodes, or controllers+brokers, as drawn unless told: ${Object.keys(SHAPES).join(' ')}
   --clients N         clients, as drawn unless told
   --faults A,B        faults that may be, as drawn unless told: ${FAULTS.join(' ')}
-  --plant NAME        a world that is broken on purpose: ${Object.keys(PLANTS).join(' ')}
+  --plant NAME        a world that is broken on purpose: ${Object.keys(PLANTED_BUGS).join(' ')}
   --tiered            the topics are in an object store that is slow and fails
   --once              each seed once, and not twice for its trace
   --no-shrink         no search for a smaller run of a seed that failed
@@ -66,12 +66,12 @@ const DEFAULT_MINUTES = 2
 
 /** Throws UsageError. */
 export function parseCommandLine(args: readonly string[]): CommandLine {
-  const values = valuesOf(args)
+  const values = parseOptionValues(args)
   const [first, last] = seedRange(values.seed, values.seeds)
   const faults = values.faults?.split(',').filter((name) => name !== '') ?? null
   const unknown = faults?.find((name) => !FAULTS.includes(name as Fault))
   if (unknown !== undefined) throw new UsageError(`unknown fault "${unknown}"`)
-  if (values.plant !== undefined && PLANTS[values.plant] === undefined) {
+  if (values.plant !== undefined && PLANTED_BUGS[values.plant] === undefined) {
     throw new UsageError(`unknown bug "${values.plant}" for --plant`)
   }
   if (values.cluster !== undefined && !(values.cluster in SHAPES)) {
@@ -83,11 +83,11 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     isSingleSeed: values.seed !== undefined,
     replicated: values.replicated ?? false,
     // A range of seeds has no time limit.
-    minutes: numberOf('minutes', values.minutes, last === Infinity ? DEFAULT_MINUTES : Infinity),
-    jobs: Math.max(1, numberOf('jobs', values.jobs, 1)),
-    operations: numberOf('ops', values.ops, DEFAULT_OPERATIONS),
+    minutes: parseNumber('minutes', values.minutes, last === Infinity ? DEFAULT_MINUTES : Infinity),
+    jobs: Math.max(1, parseNumber('jobs', values.jobs, 1)),
+    operations: parseNumber('ops', values.ops, DEFAULT_OPERATIONS),
     cluster: (values.cluster as Shape | undefined) ?? null,
-    clients: values.clients === undefined ? null : numberOf('clients', values.clients, 1),
+    clients: values.clients === undefined ? null : parseNumber('clients', values.clients, 1),
     faults: faults as Fault[] | null,
     plant: values.plant ?? null,
     tiered: values.tiered ?? false,
@@ -107,10 +107,10 @@ export function runOptionsOf(seed: number, choice: RunChoice): RunOptions {
     ...(clients === null ? {} : { clients }),
     ...(faults === null ? {} : { faults: new Set(faults) }),
   }
-  return { seed, operations, swarm, tiered, plant: plantOf(plant) }
+  return { seed, operations, swarm, tiered, plant: requirePlantedBug(plant) }
 }
 
-export function repeatCommand(
+export function reproduceCommand(
   seed: number,
   { operations, cluster, clients, faults, plant, tiered }: RunChoice,
 ): string {
@@ -123,8 +123,8 @@ export function repeatCommand(
   return parts.join(' ')
 }
 
-function plantOf(name: string | null): Plant {
-  return name === null ? {} : PLANTS[name]!
+function requirePlantedBug(name: string | null): PlantedBug {
+  return name === null ? {} : PLANTED_BUGS[name]!
 }
 
 interface Values {
@@ -146,7 +146,7 @@ interface Values {
   readonly help?: boolean
 }
 
-function valuesOf(args: readonly string[]): Values {
+function parseOptionValues(args: readonly string[]): Values {
   try {
     return parseArgs({
       args: [...args],
@@ -176,15 +176,15 @@ function valuesOf(args: readonly string[]): Values {
 
 function seedRange(seed: string | undefined, seeds: string | undefined): readonly [number, number] {
   if (seed !== undefined) {
-    const only = numberOf('seed', seed, 1)
+    const only = parseNumber('seed', seed, 1)
     return [only, only]
   }
   if (seeds === undefined) return [1, Infinity]
   const [first, last] = seeds.split('..')
-  return [numberOf('seeds', first, 1), numberOf('seeds', last, 1)]
+  return [parseNumber('seeds', first, 1), parseNumber('seeds', last, 1)]
 }
 
-function numberOf(name: string, text: string | undefined, fallback: number): number {
+function parseNumber(name: string, text: string | undefined, fallback: number): number {
   const value = text === undefined ? fallback : Number(text)
   if (text !== undefined && !(Number.isFinite(value) && value >= 0)) {
     throw new UsageError(`--${name} must be a non-negative number, not "${text}"`)

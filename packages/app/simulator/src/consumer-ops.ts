@@ -30,7 +30,7 @@ export interface HoldOp {
 export type ConsumerOp = ConsumerHeartbeatOp | HoldOp
 
 /** The data of the response, for the trace. */
-export function consumerResponseOf(op: ConsumerOp): string {
+export function formatConsumerResponse(op: ConsumerOp): string {
   if (op.kind === 'hold') return `${op.memberId} ${op.partition}`
   return `${op.memberId} ${op.epoch} ${op.assignedEpoch}`
 }

@@ -18,7 +18,7 @@ import type { World } from './world.ts'
 const CRC_POSITION = 17
 /** Demoted replicas return after twelve fast flushes, and an idle disk is probed every ten seconds. */
 const SLOW_DISK_RECOVERY_MS = 120_000
-const SEGMENT = /^\/kafka\/(?!__cluster_metadata)([^/]+-\d+)\/\d{20}\.log$/
+const SEGMENT_PATH_PATTERN = /^\/kafka\/(?!__cluster_metadata)([^/]+-\d+)\/\d{20}\.log$/
 
 export interface DisasterOptions {
   readonly world: World
@@ -43,16 +43,16 @@ export async function inflictDisaster(
   const canary = await Canary.start(world, brokers)
   try {
     await replicas.healed(world)
-    if (disaster.startsWith('outage')) await outage(disaster, canary, options)
-    else if (disaster === 'long-slow-disk') await longSlowDisk(victim, canary, options)
-    else await longFault(disaster, victim, canary, options)
+    if (disaster.startsWith('outage')) await injectOutage(disaster, canary, options)
+    else if (disaster === 'long-slow-disk') await injectLongSlowDisk(victim, canary, options)
+    else await injectLongFault(disaster, victim, canary, options)
     await canary.assertAvailable('after the fault')
   } finally {
     canary.close()
   }
 }
 
-async function longFault(disaster: Disaster, victim: NodeProcess, canary: Canary, options: DisasterOptions) {
+async function injectLongFault(disaster: Disaster, victim: NodeProcess, canary: Canary, options: DisasterOptions) {
   const { world, random } = options
   const heal = startFault(disaster, victim, options)
   await canary.assertAvailable(`during ${disaster} of node ${victim.id}`)
@@ -64,7 +64,7 @@ async function longFault(disaster: Disaster, victim: NodeProcess, canary: Canary
 }
 
 /** Lasts long enough for the victim's replicas to be demoted. Sometimes a broker crashes while they are. */
-async function longSlowDisk(victim: NodeProcess, canary: Canary, options: DisasterOptions): Promise<void> {
+async function injectLongSlowDisk(victim: NodeProcess, canary: Canary, options: DisasterOptions): Promise<void> {
   const { world, cluster, random } = options
   const delayMs = random.pick([600, 900, 3000])
   const heal = victim.disk.faults.add({ operation: ['sync', 'syncDir'], delayMs, times: Infinity })
@@ -100,7 +100,7 @@ function startFault(
 }
 
 /** All nodes crash. One broker may lose its disk, a bit or its last writes, and one broker comes back late. */
-async function outage(disaster: Disaster, canary: Canary, options: DisasterOptions): Promise<void> {
+async function injectOutage(disaster: Disaster, canary: Canary, options: DisasterOptions): Promise<void> {
   const { world, cluster, quorum, replicas, random, restartNode } = options
   const [damagedBroker, lateBroker] = [random.pick(cluster.brokers), random.pick(cluster.brokers)]
   await options.untilVoters(cluster.controllers)
@@ -157,7 +157,8 @@ function loseWrites(node: NodeProcess, { random, replicas }: DisasterOptions): v
   else disk.deleteAtRest(path)
   // If the active segment is empty, the zeros are in a sealed one, which startup does not read.
   const isSealed =
-    SEGMENT.test(path) && disk.paths().some((next) => next > path && SEGMENT.exec(next)?.[1] === partition)
+    SEGMENT_PATH_PATTERN.test(path) &&
+    disk.paths().some((next) => next > path && SEGMENT_PATH_PATTERN.exec(next)?.[1] === partition)
   if (harm === 'zero' && isSealed) replicas.damagedReplicas.bitFlipped(node, partition, path, position + CRC_POSITION)
   replicas.writesLost(node)
 }
@@ -170,10 +171,10 @@ interface FlushedBatch {
 }
 
 function* batchesInSegments(disk: SimDisk): Generator<FlushedBatch> {
-  for (const path of disk.paths().filter((path) => SEGMENT.test(path))) {
+  for (const path of disk.paths().filter((path) => SEGMENT_PATH_PATTERN.test(path))) {
     const bytes = disk.peekDurable(path)!
     for (let at = 0; nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) {
-      yield { partition: SEGMENT.exec(path)![1]!, path, position: at, size: nextBatch(bytes, at) }
+      yield { partition: SEGMENT_PATH_PATTERN.exec(path)![1]!, path, position: at, size: nextBatch(bytes, at) }
     }
   }
 }

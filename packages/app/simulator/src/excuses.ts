@@ -1,5 +1,5 @@
 /** The cases in which a checker accepts what its invariant forbids. The report shows how often each one was needed. */
-export const EXCUSES = {
+export const INVARIANT_EXEMPTIONS = {
   'stale-read': 'a read may come from a follower, or from a broker that did not know the current leader epoch',
   'new-leader': 'a Fetch may report a lower high watermark until it reaches the start of the leader epoch (KIP-207)',
   'leader-only': 'a batch with acks=1 may be lost if there are several replicas. Counts all such batches',
@@ -15,22 +15,22 @@ export const EXCUSES = {
   'compacted-offset': 'a follower does not know the epoch of an offset that was compacted before it copied the log',
 } as const
 
-export type Excuse = keyof typeof EXCUSES
+export type Exemption = keyof typeof INVARIANT_EXEMPTIONS
 
-export class Excuses {
+export class Exemptions {
   /** The number of violations that each excuse has hidden. */
-  readonly counts: Map<Excuse, number> = new Map()
-  readonly #requested = new Set<Excuse>()
-  #withheld: Excuse | null = null
+  readonly counts: Map<Exemption, number> = new Map()
+  readonly #requested = new Set<Exemption>()
+  #withheld: Exemption | null = null
 
   /** For checkers of the history. True, unless `measure` tries the checker without this excuse. */
-  allow(excuse: Excuse): boolean {
+  allow(excuse: Exemption): boolean {
     this.#requested.add(excuse)
     return excuse !== this.#withheld
   }
 
   /** Counts an excuse for a live check. Call it only if the rule would otherwise be violated. */
-  use(excuse: Excuse, count = 1): void {
+  use(excuse: Exemption, count = 1): void {
     this.counts.set(excuse, (this.counts.get(excuse) ?? 0) + count)
   }
 

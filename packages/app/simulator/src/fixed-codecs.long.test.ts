@@ -1,11 +1,11 @@
 import { gunzipSync } from 'node:zlib'
 import { CompressionCodec, compress, decompress } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
-import { fixCodecs, storedGzip, storedZstd } from './fixed-codecs.ts'
+import { installDeterministicCodecs, storedGzip, storedZstd } from './fixed-codecs.ts'
 
 describe('codecs with the same output on every machine', () => {
   it('write data of any size that node:zlib can read', () => {
-    fixCodecs()
+    installDeterministicCodecs()
     for (const size of [0, 1, 65_535, 65_536, 131_071, 131_072, 400_000]) {
       const bytes = Buffer.alloc(size, 'some bytes ')
       expect(gunzipSync(storedGzip(bytes)).equals(bytes)).toBe(true)

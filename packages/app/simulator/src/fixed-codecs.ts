@@ -3,27 +3,27 @@
  * processor, so it must not reach a trace. These frames contain the bytes uncompressed. node:zlib reads them.
  */
 import { crc32 } from 'node:zlib'
-import { CompressionCodec, codecOf, registerCodec } from '@ottla/protocol'
+import { CompressionCodec, registerCodec, requireCodec } from '@ottla/protocol'
 
 /** The maximum size of a stored block in bytes. */
-const DEFLATE_BLOCK = 0xffff
-const ZSTD_BLOCK = 128 * 1024 - 1
+const MAX_DEFLATE_BLOCK_BYTES = 0xffff
+const MAX_ZSTD_BLOCK_BYTES = 128 * 1024 - 1
 const ZSTD_MAGIC = 0xfd2fb528
 /** One segment, a content size of four bytes, no checksum. */
 const ZSTD_DESCRIPTOR = 0b1010_0000
 
 /** Replaces the codecs in this process. */
-export function fixCodecs(): void {
+export function installDeterministicCodecs(): void {
   const compressors = [
     [CompressionCodec.GZIP, storedGzip],
     [CompressionCodec.ZSTD, storedZstd],
   ] as const
-  for (const [id, compress] of compressors) registerCodec(id, { ...codecOf(id), compress })
+  for (const [id, compress] of compressors) registerCodec(id, { ...requireCodec(id), compress })
 }
 
 export function storedGzip(bytes: Buffer): Buffer {
   const parts: Buffer[] = [Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])]
-  for (const { block, last } of blocks(bytes, DEFLATE_BLOCK)) {
+  for (const { block, last } of blocks(bytes, MAX_DEFLATE_BLOCK_BYTES)) {
     const header = Buffer.alloc(5)
     header[0] = last ? 1 : 0
     header.writeUInt16LE(block.length, 1)
@@ -42,7 +42,7 @@ export function storedZstd(bytes: Buffer): Buffer {
   header[4] = ZSTD_DESCRIPTOR
   header.writeUInt32LE(bytes.length, 5)
   const parts: Buffer[] = [header]
-  for (const { block, last } of blocks(bytes, ZSTD_BLOCK)) {
+  for (const { block, last } of blocks(bytes, MAX_ZSTD_BLOCK_BYTES)) {
     const size = Buffer.alloc(3)
     size.writeUIntLE((block.length << 3) | (last ? 1 : 0), 0, 3)
     parts.push(size, block)

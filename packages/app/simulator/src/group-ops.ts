@@ -51,7 +51,7 @@ export interface SettledOp {
 export type GroupOp = JoinOp | SyncOp | HeartbeatOp | LeaveOp | SettledOp
 
 /** The data of the response, for the trace. */
-export function groupResponseOf(op: GroupOp): string {
+export function formatGroupResponse(op: GroupOp): string {
   switch (op.kind) {
     case 'join':
       return `${op.group} ${op.memberId} ${op.generation} ${op.assignedId} ${op.leader} ${op.members.length}`

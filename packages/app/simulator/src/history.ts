@@ -6,11 +6,11 @@
 import type { Trace } from '@ottla/io-sim'
 import type { RecordHeader } from '@ottla/protocol'
 import type { CompactedOp } from './compaction-op.ts'
-import { type ConsumerOp, consumerResponseOf } from './consumer-ops.ts'
-import { Excuses } from './excuses.ts'
-import { type GroupOp, groupResponseOf } from './group-ops.ts'
+import { type ConsumerOp, formatConsumerResponse } from './consumer-ops.ts'
+import { Exemptions } from './excuses.ts'
+import { formatGroupResponse, type GroupOp } from './group-ops.ts'
 import type { ProbeOp } from './probe-op.ts'
-import { type ShareOp, shareResponseOf } from './share-ops.ts'
+import { formatShareResponse, type ShareOp } from './share-ops.ts'
 import type { Fault } from './swarm.ts'
 import type { LedgerOp, MovesOp, TransactionOp } from './transaction-ops.ts'
 
@@ -248,7 +248,7 @@ interface ClusterView {
 
 export class History {
   readonly ops: Op[] = []
-  readonly excuses: Excuses = new Excuses()
+  readonly excuses: Exemptions = new Exemptions()
   /** True if there are several brokers. Then one of them may learn of a change later than another. */
   readonly hasSeveralBrokers: boolean
   /** True if partitions have several replicas, so that they can get another leader. */
@@ -300,7 +300,7 @@ export class History {
     op.outcome = outcome
     op.error = error
     op.leadershipAtEnd = this.#leadershipOf(op)
-    this.#trace?.event('complete', op.client, op.kind, op.invoked, outcome, error ?? '', responseOf(op))
+    this.#trace?.event('complete', op.client, op.kind, op.invoked, outcome, error ?? '', formatResponse(op))
     if (op.kind !== 'read' || this.#trace === null) return
     for (const { offset, key, value, timestamp } of op.records) {
       this.#trace.event('record', offset, timestamp, key ?? '-', value ?? '-')
@@ -313,7 +313,7 @@ export class History {
 }
 
 /** The numbers in the response, for the trace. */
-function responseOf(op: Op): string {
+function formatResponse(op: Op): string {
   switch (op.kind) {
     case 'produce':
       return `${nameOf(op.topicPartition)} ${op.baseOffset} ${op.attempts}`
@@ -359,14 +359,14 @@ function responseOf(op: Op): string {
     case 'heartbeat':
     case 'leave':
     case 'settled':
-      return groupResponseOf(op)
+      return formatGroupResponse(op)
     case 'consumer-heartbeat':
     case 'hold':
-      return consumerResponseOf(op)
+      return formatConsumerResponse(op)
     case 'deliver':
     case 'acknowledge':
     case 'work':
-      return shareResponseOf(op)
+      return formatShareResponse(op)
   }
 }
 

@@ -5,7 +5,7 @@ import { batchBaseOffset, batchError, batchLeaderEpoch, batchNextOffset, nextBat
 import type { StoredBatch } from '@ottla/raft/simulation'
 import { namesIn, type WalOnDisk } from './wal-on-disk.ts'
 
-const SEGMENT = /^(\d{20})\.log$/
+const SEGMENT_FILE_PATTERN = /^(\d{20})\.log$/
 
 export class LogOnDisk {
   readonly #disk: SimDisk
@@ -66,8 +66,8 @@ export class LogOnDisk {
   #rewind(): boolean {
     this.#batches = []
     this.#segment = null
-    const first = namesIn(this.#disk, this.#dir).find((name) => SEGMENT.test(name))
-    this.#startOffset = first === undefined ? 0 : Number(SEGMENT.exec(first)![1])
+    const first = namesIn(this.#disk, this.#dir).find((name) => SEGMENT_FILE_PATTERN.test(name))
+    this.#startOffset = first === undefined ? 0 : Number(SEGMENT_FILE_PATTERN.exec(first)![1])
     this.#endOffset = this.#startOffset
     if (first === undefined) return false
     this.#openSegment(first)

@@ -7,8 +7,8 @@
  *     node packages/app/simulator/src/main.ts --seeds 1..500 --jobs 2 --report docs/simulation.md
  */
 import { writeFileSync } from 'node:fs'
-import { campaign, currentSeed, type OnOutcome, runWorker, WORKER_FLAG } from './campaign.ts'
-import { type CommandLine, parseCommandLine, repeatCommand, USAGE, UsageError } from './command-line.ts'
+import { currentSeed, type OnOutcome, runCampaign, runWorker, WORKER_FLAG } from './campaign.ts'
+import { type CommandLine, parseCommandLine, reproduceCommand, USAGE, UsageError } from './command-line.ts'
 import { addToJournal, readJournal } from './journal.ts'
 import { CampaignStats } from './report.ts'
 
@@ -36,7 +36,7 @@ if (command.help) {
   const stats = new CampaignStats()
   process.on('unhandledRejection', (error) => {
     console.error(`seed ${currentSeed()}: unexpected error`, error)
-    console.error(`  repeat: ${repeatCommand(currentSeed(), command)}`)
+    console.error(`  repeat: ${reproduceCommand(currentSeed(), command)}`)
     console.log(`${stats.passed} passed, ${stats.failed + 1} failed`)
     process.exit(1)
   })
@@ -51,7 +51,7 @@ if (command.help) {
     if (journal !== null) addToJournal(journal, outcome)
     console.log(outcome.lines.join('\n'))
   }
-  await campaign(command, args, onOutcome, new Set(passed.map(({ seed }) => seed)))
+  await runCampaign(command, args, onOutcome, new Set(passed.map(({ seed }) => seed)))
   if (command.report !== null) writeFileSync(command.report, stats.page(command))
   console.log(`${stats.passed} passed, ${stats.failed} failed`)
   process.exitCode = stats.failed === 0 ? 0 : 1

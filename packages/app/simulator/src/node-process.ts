@@ -206,7 +206,7 @@ export class NodeProcess {
       enabled: () => true,
       log: (level, message, fields) => {
         trace.event('log', this.id, level, message)
-        onLine?.(`${clock.monotonic().toFixed(1)} ${this.host} ${level} ${message} ${textOf(fields)}`)
+        onLine?.(`${clock.monotonic().toFixed(1)} ${this.host} ${level} ${message} ${formatFields(fields)}`)
       },
       child: () => logger,
     }
@@ -214,7 +214,7 @@ export class NodeProcess {
   }
 }
 
-function textOf(fields: Readonly<Record<string, unknown>> | undefined): string {
+function formatFields(fields: Readonly<Record<string, unknown>> | undefined): string {
   return Object.entries(fields ?? {})
     .map(([name, value]) => `${name}=${value instanceof Error ? (value.stack ?? value.message) : String(value)}`)
     .join(' ')

@@ -7,7 +7,7 @@ import { replaceMethod } from './replace-method.ts'
 
 const HEARTBEATS_PER_EVICTION = 20
 
-export function ignoresOwners({ broker }: KafkaNode): void {
+export function plantIgnoresOwnersBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.consumerGroupHeartbeat.bind(groups)
   let first: ConsumerGroupHeartbeatResponse['assignment'] = null
@@ -19,7 +19,7 @@ export function ignoresOwners({ broker }: KafkaNode): void {
   }
 }
 
-export function evictsConsumers({ broker }: KafkaNode): void {
+export function plantEvictsConsumersBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.consumerGroupHeartbeat.bind(groups)
   let heartbeatCount = 0
@@ -31,11 +31,11 @@ export function evictsConsumers({ broker }: KafkaNode): void {
   }
 }
 
-export function ignoresSubscriptions(): () => void {
+export function plantIgnoresSubscriptionsBug(): () => void {
   return replaceMethod(ConsumerGroup.prototype, 'isSubscribedTo', () => false)
 }
 
-export function acceptsFormerOwners({ broker }: KafkaNode): void {
+export function plantAcceptsFormerOwnersBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const commit = groups.offsetCommit.bind(groups)
   groups.offsetCommit = async (request, context) => {

@@ -11,7 +11,7 @@ import { wrapMethod } from './replace-method.ts'
 const HEARTBEATS_PER_EVICTION = 20
 const MAX_ACCEPTED_JOINS = 6
 
-export function duplicatesAssignments({ broker }: KafkaNode): void {
+export function plantDuplicatesAssignmentsBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const sync = groups.syncGroup.bind(groups)
   const first = new Map<string, SyncGroupResponse>()
@@ -25,7 +25,7 @@ export function duplicatesAssignments({ broker }: KafkaNode): void {
   }
 }
 
-export function acceptsOldGenerations({ broker }: KafkaNode): void {
+export function plantAcceptsOldGenerationsBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.heartbeat.bind(groups)
   groups.heartbeat = async (request) => {
@@ -36,7 +36,7 @@ export function acceptsOldGenerations({ broker }: KafkaNode): void {
   }
 }
 
-export function evictsMembers({ broker }: KafkaNode): void {
+export function plantEvictsMembersBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.heartbeat.bind(groups)
   let heartbeatCount = 0
@@ -48,7 +48,7 @@ export function evictsMembers({ broker }: KafkaNode): void {
   }
 }
 
-export function rejectsNewMembers({ broker }: KafkaNode): void {
+export function plantRejectsNewMembersBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const join = groups.joinGroup.bind(groups)
   let joins = 0
@@ -58,12 +58,12 @@ export function rejectsNewMembers({ broker }: KafkaNode): void {
   }
 }
 
-export function forgetsNoOffsets({ broker }: KafkaNode): void {
+export function plantForgetsNoOffsetsBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   groups.onTopicsDeleted = async () => {}
 }
 
-export function dropsTopicIdsOfOffsets(): () => void {
+export function plantDropsTopicIdsOfOffsetsBug(): () => void {
   return wrapMethod(
     GroupState.prototype,
     'replay',
@@ -78,13 +78,13 @@ export function dropsTopicIdsOfOffsets(): () => void {
   )
 }
 
-export function keepsLogs({ broker }: KafkaNode): void {
+export function plantKeepsLogsBug({ broker }: KafkaNode): void {
   const { logs } = broker.replicas
   logs.delete = async () => {}
   logs.renameStrayLogs = async () => []
 }
 
-export function knowsOldIds({ broker: { metadata } }: KafkaNode): void {
+export function plantKnowsOldIdsBug({ broker: { metadata } }: KafkaNode): void {
   type Image = KafkaNode['broker']['metadata']['image']
   const property = Object.getOwnPropertyDescriptor(Object.getPrototypeOf(metadata), 'image')!
   const seen = new Map<string, ReturnType<Image['topics']['topicById']>>()
@@ -107,7 +107,7 @@ export function knowsOldIds({ broker: { metadata } }: KafkaNode): void {
   })
 }
 
-export function countsAhead({ broker: { metadata } }: KafkaNode): void {
+export function plantCountsAheadBug({ broker: { metadata } }: KafkaNode): void {
   const publish = metadata.publish.bind(metadata)
   metadata.publish = (image, deletedTopics) => {
     const lastContainedOffset = image.provenance.lastContainedOffset + 1
@@ -115,7 +115,7 @@ export function countsAhead({ broker: { metadata } }: KafkaNode): void {
   }
 }
 
-export function trustsOtherLeaders({ broker }: KafkaNode): void {
+export function plantTrustsOtherLeadersBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const commit = groups.offsetCommit.bind(groups)
   groups.offsetCommit = async (request, context) => {

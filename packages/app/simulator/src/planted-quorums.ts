@@ -2,7 +2,7 @@
 import { Leadership, SnapshotStore } from '@ottla/raft/simulation'
 import { replaceMethod } from './replace-method.ts'
 
-export function commitsByCount(): () => void {
+export function plantCommitsByCountBug(): () => void {
   return replaceMethod(Leadership.prototype, 'advance', function (this: Leadership) {
     const ends = [...this.voters.values()].map(({ endOffset }) => endOffset).sort((a, b) => b - a)
     const majorityEnd = ends[Math.floor(ends.length / 2)]!
@@ -12,11 +12,11 @@ export function commitsByCount(): () => void {
   })
 }
 
-export function takesSeveralVoterChanges(): () => void {
+export function plantTakesSeveralVoterChangesBug(): () => void {
   return replaceMethod(Leadership.prototype, 'checkVoterChange', () => null)
 }
 
-export function addsOffsetsToSnapshots(): () => void {
+export function plantAddsOffsetsToSnapshotsBug(): () => void {
   const write = Reflect.get(SnapshotStore.prototype, 'write') as SnapshotStore['write']
   return replaceMethod(SnapshotStore.prototype, 'write', function (this: SnapshotStore, id, content) {
     return write.call(this, id.offset === 0 ? id : { ...id, offset: id.offset + 1_000 }, content)

@@ -14,11 +14,11 @@ const ACKS_LEADER = 1
 const UNKNOWN_EPOCH = -1
 const NO_RECORDS = Buffer.alloc(0)
 
-export function waitsForNoFollower(): () => void {
+export function plantWaitsForNoFollowerBug(): () => void {
   return replaceMethod(InSyncReplicas.prototype, 'highWatermarkCandidate', (ownEnd) => ownEnd)
 }
 
-export function takesFollowersTooEarly(): () => void {
+export function plantTakesFollowersTooEarlyBug(): () => void {
   return wrapMethod(
     InSyncReplicas.prototype,
     'maybeExpandIsr',
@@ -29,7 +29,7 @@ export function takesFollowersTooEarly(): () => void {
   )
 }
 
-export function truncatesToWatermark(): () => void {
+export function plantTruncatesToWatermarkBug(): () => void {
   return wrapMethod(
     Partition.prototype,
     'becomeFollower',
@@ -42,11 +42,11 @@ export function truncatesToWatermark(): () => void {
   )
 }
 
-export function overlooksDifferences(): () => void {
+export function plantOverlooksDifferencesBug(): () => void {
   return replaceMethod(PartitionLog.prototype, 'endOffsetForEpoch', (epoch) => ({ epoch, endOffset: Infinity }))
 }
 
-export function appendsWithTooFewReplicas(): () => void {
+export function plantAppendsWithTooFewReplicasBug(): () => void {
   return wrapMethod(
     LeaderRole.prototype,
     'append',
@@ -57,7 +57,7 @@ export function appendsWithTooFewReplicas(): () => void {
   )
 }
 
-export function showsBeforeTruncation(): () => void {
+export function plantShowsBeforeTruncationBug(): () => void {
   return wrapMethod(
     FollowerRole.prototype,
     'truncate',
@@ -69,7 +69,7 @@ export function showsBeforeTruncation(): () => void {
   )
 }
 
-export function shrinksIsrAlone(): () => void {
+export function plantShrinksIsrAloneBug(): () => void {
   return wrapMethod(
     InSyncReplicas.prototype,
     'isInMaximalIsr',
@@ -80,7 +80,7 @@ export function shrinksIsrAlone(): () => void {
   )
 }
 
-export function ignoresBrokerEpochs(): () => void {
+export function plantIgnoresBrokerEpochsBug(): () => void {
   return wrapMethod(
     InSyncReplicas.prototype,
     'fetched',
@@ -92,11 +92,11 @@ export function ignoresBrokerEpochs(): () => void {
 }
 
 /** The other brokers seem dead, so none of them can have taken over. */
-export function keepsClients(): () => void {
+export function plantKeepsClientsBug(): () => void {
   return replaceMethod(BrokerPeers.prototype, 'request', () => Promise.reject(new NetworkError('dead', 'ECONNREFUSED')))
 }
 
-export function trustsUncleanBrokers(): () => void {
+export function plantTrustsUncleanBrokersBug(): () => void {
   return wrapMethod(
     PartitionControl.prototype,
     'changesWithBrokers',
@@ -108,7 +108,7 @@ export function trustsUncleanBrokers(): () => void {
 }
 
 /** Every crash counts as a loss of records, and the controller does not look at directories. */
-export function trustsEmptyReplicas(): () => void {
+export function plantTrustsEmptyReplicasBug(): () => void {
   const undo = [
     replaceMethod(FlushMarkers.prototype, 'write', () => Promise.resolve()),
     wrapMethod(
@@ -129,7 +129,7 @@ export function trustsEmptyReplicas(): () => void {
   }
 }
 
-export function ignoresFullDisks(): () => void {
+export function plantIgnoresFullDisksBug(): () => void {
   const isFull = Object.getOwnPropertyDescriptor(StoredLog.prototype, 'isFull')!
   Object.defineProperty(StoredLog.prototype, 'isFull', { get: () => false })
   const undo = replaceMethod(DirectoryAssignments.prototype, 'changed', () => {})
@@ -139,7 +139,7 @@ export function ignoresFullDisks(): () => void {
   }
 }
 
-export function skipsLogComparison(): () => void {
+export function plantSkipsLogComparisonBug(): () => void {
   return wrapMethod(
     PartitionControl.prototype,
     'changesWithBrokers',

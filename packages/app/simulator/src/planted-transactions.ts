@@ -6,13 +6,13 @@ import { ErrorCode, NO_PRODUCER_ID } from '@ottla/protocol'
 import type { KafkaNode } from '@ottla/server'
 import { replaceGetter, restoreAll, wrapMethod } from './replace-method.ts'
 
-export function showsOpenTransactions(): () => void {
+export function plantShowsOpenTransactionsBug(): () => void {
   return replaceGetter(PartitionLog.prototype, 'lastStableOffset', function (this: PartitionLog) {
     return this.highWatermark
   })
 }
 
-export function forgetsOpenTransactions(): () => void {
+export function plantForgetsOpenTransactionsBug(): () => void {
   return wrapMethod(
     ProducerState.prototype,
     'load',
@@ -27,7 +27,7 @@ export function forgetsOpenTransactions(): () => void {
   )
 }
 
-export function omitsOneAbortedTransaction(): () => void {
+export function plantOmitsOneAbortedTransactionBug(): () => void {
   return wrapMethod(
     PartitionLog.prototype,
     'abortedTransactions',
@@ -39,7 +39,7 @@ export function omitsOneAbortedTransaction(): () => void {
   )
 }
 
-export function knowsOnlyTheLastBatch(): () => void {
+export function plantKnowsOnlyTheLastBatchBug(): () => void {
   return wrapMethod(
     ProducerState.prototype,
     'findDuplicate',
@@ -51,7 +51,7 @@ export function knowsOnlyTheLastBatch(): () => void {
   )
 }
 
-export function ignoresCoordinatorEpochs(): () => void {
+export function plantIgnoresCoordinatorEpochsBug(): () => void {
   return wrapMethod(
     ProducerState.prototype,
     'checkMarker',
@@ -62,7 +62,7 @@ export function ignoresCoordinatorEpochs(): () => void {
   )
 }
 
-export function showsOpenOffsets(): () => void {
+export function plantShowsOpenOffsetsBug(): () => void {
   return wrapMethod(
     GroupState.prototype,
     'replay',
@@ -73,7 +73,7 @@ export function showsOpenOffsets(): () => void {
   )
 }
 
-export function acceptsLateEnds({ broker }: KafkaNode): void {
+export function plantAcceptsLateEndsBug({ broker }: KafkaNode): void {
   const { transactions } = broker.coordinators
   const end = transactions.endTransaction.bind(transactions)
   transactions.endTransaction = async (transactionalId, producer, committed, clientVersion) => {
@@ -83,20 +83,20 @@ export function acceptsLateEnds({ broker }: KafkaNode): void {
   }
 }
 
-export function acceptsFormerMembers({ broker }: KafkaNode): void {
+export function plantAcceptsFormerMembersBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const commit = groups.txnOffsetCommit.bind(groups)
   groups.txnOffsetCommit = async (request, context) =>
     await commit({ ...request, memberId: '', generationIdOrMemberEpoch: -1, groupInstanceId: null }, context)
 }
 
-export function returnsUnstableOffsets({ broker }: KafkaNode): void {
+export function plantReturnsUnstableOffsetsBug({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const fetch = groups.offsetFetch.bind(groups)
   groups.offsetFetch = async (request, context) => await fetch({ ...request, requireStable: false }, context)
 }
 
-export function removesLastValues(): () => void {
+export function plantRemovesLastValuesBug(): () => void {
   return wrapMethod(
     OffsetMap.prototype,
     'get',
@@ -107,13 +107,13 @@ export function removesLastValues(): () => void {
   )
 }
 
-export function compactsOpenTransactions(): () => void {
+export function plantCompactsOpenTransactionsBug(): () => void {
   return replaceGetter(LogCore.prototype, 'lastStableOffset', function (this: LogCore) {
     return this.offsets.highWatermark
   })
 }
 
-export function keepsOldSequences(): () => void {
+export function plantKeepsOldSequencesBug(): () => void {
   const nameOf = ({ producerId, firstSequence, lastSequence }: Parameters<ProducerState['update']>[0]): string =>
     `${producerId} ${firstSequence} ${lastSequence}`
   const known = new WeakMap<ProducerState, Map<string, ReturnType<ProducerState['findDuplicate']>>>()
@@ -139,7 +139,7 @@ export function keepsOldSequences(): () => void {
   )
 }
 
-export function refusesRepeatedMarkers(): () => void {
+export function plantRefusesRepeatedMarkersBug(): () => void {
   return wrapMethod(
     ProducerState.prototype,
     'checkMarker',

@@ -6,54 +6,63 @@ import type { Clock, Disk, DiskFile, OpenMode } from '@ottla/base'
 import { JournaledSegment, WriteAheadLog } from '@ottla/log/simulation'
 import type { KafkaNode } from '@ottla/server'
 import { override } from './override.ts'
-import { acceptsFormerOwners, evictsConsumers, ignoresOwners, ignoresSubscriptions } from './planted-consumers.ts'
 import {
-  acceptsOldGenerations,
-  countsAhead,
-  dropsTopicIdsOfOffsets,
-  duplicatesAssignments,
-  evictsMembers,
-  forgetsNoOffsets,
-  keepsLogs,
-  knowsOldIds,
-  rejectsNewMembers,
-  trustsOtherLeaders,
+  plantAcceptsFormerOwnersBug,
+  plantEvictsConsumersBug,
+  plantIgnoresOwnersBug,
+  plantIgnoresSubscriptionsBug,
+} from './planted-consumers.ts'
+import {
+  plantAcceptsOldGenerationsBug,
+  plantCountsAheadBug,
+  plantDropsTopicIdsOfOffsetsBug,
+  plantDuplicatesAssignmentsBug,
+  plantEvictsMembersBug,
+  plantForgetsNoOffsetsBug,
+  plantKeepsLogsBug,
+  plantKnowsOldIdsBug,
+  plantRejectsNewMembersBug,
+  plantTrustsOtherLeadersBug,
 } from './planted-nodes.ts'
-import { addsOffsetsToSnapshots, commitsByCount, takesSeveralVoterChanges } from './planted-quorums.ts'
 import {
-  appendsWithTooFewReplicas,
-  ignoresBrokerEpochs,
-  ignoresFullDisks,
-  keepsClients,
-  overlooksDifferences,
-  showsBeforeTruncation,
-  shrinksIsrAlone,
-  skipsLogComparison,
-  takesFollowersTooEarly,
-  truncatesToWatermark,
-  trustsEmptyReplicas,
-  trustsUncleanBrokers,
-  waitsForNoFollower,
+  plantAddsOffsetsToSnapshotsBug,
+  plantCommitsByCountBug,
+  plantTakesSeveralVoterChangesBug,
+} from './planted-quorums.ts'
+import {
+  plantAppendsWithTooFewReplicasBug,
+  plantIgnoresBrokerEpochsBug,
+  plantIgnoresFullDisksBug,
+  plantKeepsClientsBug,
+  plantOverlooksDifferencesBug,
+  plantShowsBeforeTruncationBug,
+  plantShrinksIsrAloneBug,
+  plantSkipsLogComparisonBug,
+  plantTakesFollowersTooEarlyBug,
+  plantTruncatesToWatermarkBug,
+  plantTrustsEmptyReplicasBug,
+  plantTrustsUncleanBrokersBug,
+  plantWaitsForNoFollowerBug,
 } from './planted-replicas.ts'
 import {
-  acceptsFormerMembers,
-  acceptsLateEnds,
-  compactsOpenTransactions,
-  forgetsOpenTransactions,
-  ignoresCoordinatorEpochs,
-  keepsOldSequences,
-  knowsOnlyTheLastBatch,
-  omitsOneAbortedTransaction,
-  refusesRepeatedMarkers,
-  removesLastValues,
-  returnsUnstableOffsets,
-  showsOpenOffsets,
-  showsOpenTransactions,
+  plantAcceptsFormerMembersBug,
+  plantAcceptsLateEndsBug,
+  plantCompactsOpenTransactionsBug,
+  plantForgetsOpenTransactionsBug,
+  plantIgnoresCoordinatorEpochsBug,
+  plantKeepsOldSequencesBug,
+  plantKnowsOnlyTheLastBatchBug,
+  plantOmitsOneAbortedTransactionBug,
+  plantRefusesRepeatedMarkersBug,
+  plantRemovesLastValuesBug,
+  plantReturnsUnstableOffsetsBug,
+  plantShowsOpenOffsetsBug,
+  plantShowsOpenTransactionsBug,
 } from './planted-transactions.ts'
 import { replaceMethod } from './replace-method.ts'
 import type { Swarm } from './swarm.ts'
 
-export interface Plant {
+export interface PlantedBug {
   readonly swarm?: Partial<Swarm>
   readonly nodeConfig?: Readonly<Record<string, string>>
   readonly wrapDisk?: (disk: Disk) => Disk
@@ -68,27 +77,27 @@ export interface Plant {
 
 const FLUSH_EVIDENCE = /(ottla-metadata|recovery-point-offset)-checkpoint$/
 
-const POWER_CUTS: Partial<Swarm> = {
+const POWER_CUTS_SWARM: Partial<Swarm> = {
   shape: '1',
   extraLoad: 'none',
   faults: new Set(['power-cut', 'reset']),
   faultEveryMs: 1_000,
 }
-const RESETS: Partial<Swarm> = {
+const RESETS_SWARM: Partial<Swarm> = {
   shape: '1',
   extraLoad: 'none',
   faults: new Set(['reset', 'partition']),
   faultEveryMs: 100,
 }
 
-const ELECTIONS: Partial<Swarm> = {
+const ELECTIONS_SWARM: Partial<Swarm> = {
   shape: '3+2',
   extraLoad: 'none',
   faults: new Set(['crash', 'power-cut', 'cut-off']),
   faultEveryMs: 200,
 }
 
-const FAILOVERS: Partial<Swarm> = {
+const FAILOVERS_SWARM: Partial<Swarm> = {
   shape: '3',
   replicationFactor: 3,
   minIsr: 2,
@@ -97,185 +106,207 @@ const FAILOVERS: Partial<Swarm> = {
   faultEveryMs: 700,
 }
 
-const LOST_DISK: Partial<Swarm> = { ...FAILOVERS, faults: new Set(['outage-lost-disk']) }
+const LOST_DISK_SWARM: Partial<Swarm> = { ...FAILOVERS_SWARM, faults: new Set(['outage-lost-disk']) }
 /** Brokers stay unreachable long enough for the ISR to fall below its minimum. */
-const OUTAGES: Partial<Swarm> = { ...FAILOVERS, faults: new Set(['pause', 'cut-off']), faultEveryMs: 200, thinkMs: 200 }
+const OUTAGES_SWARM: Partial<Swarm> = {
+  ...FAILOVERS_SWARM,
+  faults: new Set(['pause', 'cut-off']),
+  faultEveryMs: 200,
+  thinkMs: 200,
+}
 
-const TRANSACTIONS: Partial<Swarm> = { ...RESETS, extraLoad: 'transactions', thinkMs: 20 }
+const TRANSACTIONS_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'transactions', thinkMs: 20 }
 
-const MOVES: Partial<Swarm> = { ...RESETS, extraLoad: 'exactly-once', thinkMs: 1_000 }
+const EXACTLY_ONCE_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'exactly-once', thinkMs: 1_000 }
 
-const CONSUMERS: Partial<Swarm> = { ...RESETS, extraLoad: 'consumer-group', thinkMs: 200 }
+const CONSUMERS_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'consumer-group', thinkMs: 200 }
 
-const COMPACTION: Partial<Swarm> = { ...RESETS, extraLoad: 'compaction', thinkMs: 20 }
+const COMPACTION_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'compaction', thinkMs: 20 }
 
-export const PLANTS: Readonly<Record<string, Plant>> = {
+export const PLANTED_BUGS: Readonly<Record<string, PlantedBug>> = {
   /** The disk reports a flush that it did not do. */
-  'lying-disk': { swarm: POWER_CUTS, lyingDisk: true },
+  'lying-disk': { swarm: POWER_CUTS_SWARM, lyingDisk: true },
   /** The node acknowledges before the flush, like Apache Kafka, and then the power fails. */
-  'acknowledged-before-flush': { swarm: POWER_CUTS, nodeConfig: { 'ottla.durability': 'os' } },
+  'acknowledged-before-flush': { swarm: POWER_CUTS_SWARM, nodeConfig: { 'ottla.durability': 'os' } },
   /** The segment files are never flushed. */
-  'records-not-flushed': { swarm: POWER_CUTS, ...withoutFlushOfSegments(/topic-.*\.log$/) },
+  'records-not-flushed': { swarm: POWER_CUTS_SWARM, ...withoutFlushOfSegments(/topic-.*\.log$/) },
   /** The node acknowledges committed offsets before they are flushed. */
-  'commits-not-flushed': { swarm: POWER_CUTS, ...withoutFlushOfSegments(/__consumer_offsets.*\.log$/) },
+  'commits-not-flushed': { swarm: POWER_CUTS_SWARM, ...withoutFlushOfSegments(/__consumer_offsets.*\.log$/) },
   /** The node acknowledges metadata before it is flushed. */
   'metadata-not-flushed': {
-    swarm: POWER_CUTS,
+    swarm: POWER_CUTS_SWARM,
     wrapDisk: (disk) => withoutLossDetection(withoutFlushOf(/__cluster_metadata.*\.log$/)(disk)),
   },
   /** The names of new files are never flushed. */
-  'names-not-flushed': { swarm: POWER_CUTS, wrapDisk: withoutFlushOfNames },
+  'names-not-flushed': { swarm: POWER_CUTS_SWARM, wrapDisk: withoutDirectoryFlush },
   /** Deleted records come back, because the new log start is not flushed. */
-  'start-not-flushed': { swarm: POWER_CUTS, wrapDisk: withoutFlushOf(/log-start-offset-checkpoint/) },
+  'start-not-flushed': { swarm: POWER_CUTS_SWARM, wrapDisk: withoutFlushOf(/log-start-offset-checkpoint/) },
   /** The broker cannot recognize a repeated batch. */
-  'no-deduplication': { swarm: RESETS, withoutSequences: true },
+  'no-deduplication': { swarm: RESETS_SWARM, withoutSequences: true },
   /** All members of a generation get the assignment of the first one that asks. */
-  'shared-assignment': { swarm: RESETS, misbehave: duplicatesAssignments },
+  'shared-assignment': { swarm: RESETS_SWARM, misbehave: plantDuplicatesAssignmentsBug },
   /** The generation in heartbeats is not checked. */
-  'old-generations-heard': { swarm: RESETS, misbehave: acceptsOldGenerations },
+  'old-generations-heard': { swarm: RESETS_SWARM, misbehave: plantAcceptsOldGenerationsBug },
   /** A group's state is acknowledged before it is flushed. */
-  'groups-not-flushed': { swarm: POWER_CUTS, ...withoutFlushOfSegments(/__consumer_offsets.*\.log$/) },
+  'groups-not-flushed': { swarm: POWER_CUTS_SWARM, ...withoutFlushOfSegments(/__consumer_offsets.*\.log$/) },
   /** Members sometimes get UNKNOWN_MEMBER_ID without a reason. */
-  'members-sent-away': { swarm: RESETS, misbehave: evictsMembers },
+  'members-sent-away': { swarm: RESETS_SWARM, misbehave: plantEvictsMembersBug },
   /** After a while, groups accept no new members. */
-  'group-closed': { swarm: RESETS, misbehave: rejectsNewMembers },
+  'group-closed': { swarm: RESETS_SWARM, misbehave: plantRejectsNewMembersBug },
   /** A deleted topic can still be used by its id. */
-  'old-ids-known': { swarm: RESETS, misbehave: knowsOldIds },
+  'old-ids-known': { swarm: RESETS_SWARM, misbehave: plantKnowsOldIdsBug },
   /** The log of a deleted topic is used for the next topic with the same name. */
-  'old-logs-kept': { swarm: RESETS, misbehave: keepsLogs },
+  'old-logs-kept': { swarm: RESETS_SWARM, misbehave: plantKeepsLogsBug },
   /** The offsets of a deleted topic are used for the next topic with the same name. */
-  'old-offsets-kept': { swarm: RESETS, misbehave: forgetsNoOffsets, patch: dropsTopicIdsOfOffsets },
+  'old-offsets-kept': {
+    swarm: RESETS_SWARM,
+    misbehave: plantForgetsNoOffsetsBug,
+    patch: plantDropsTopicIdsOfOffsetsBug,
+  },
   /** Old records are deleted although the topic has no retention. */
   'unasked-retention': {
-    swarm: RESETS,
+    swarm: RESETS_SWARM,
     nodeConfig: { 'log.retention.ms': '500', 'log.retention.check.interval.ms': '100', 'log.roll.ms': '200' },
   },
   /** A controller grants a vote before it is flushed. */
-  'votes-not-flushed': { swarm: ELECTIONS, wrapDisk: withoutFlushOf(/quorum-state/) },
+  'votes-not-flushed': { swarm: ELECTIONS_SWARM, wrapDisk: withoutFlushOf(/quorum-state/) },
   /** A leader of the quorum commits records of earlier epochs because a majority has them. */
-  'earlier-epochs-committed': { swarm: ELECTIONS, patch: commitsByCount },
+  'earlier-epochs-committed': { swarm: ELECTIONS_SWARM, patch: plantCommitsByCountBug },
   /** The quorum accepts a change of its voters before the last one is committed. */
   'two-voter-changes': {
-    swarm: { ...ELECTIONS, faults: new Set(['change-voters']) },
-    patch: takesSeveralVoterChanges,
+    swarm: { ...ELECTIONS_SWARM, faults: new Set(['change-voters']) },
+    patch: plantTakesSeveralVoterChangesBug,
   },
   /** Snapshots claim to contain records that are not committed. */
   'snapshot-above-watermark': {
-    swarm: ELECTIONS,
+    swarm: ELECTIONS_SWARM,
     nodeConfig: { 'metadata.log.max.record.bytes.between.snapshots': '500' },
-    patch: addsOffsetsToSnapshots,
+    patch: plantAddsOffsetsToSnapshotsBug,
   },
   /** A leader acknowledges records before its followers have them. */
-  'followers-ignored': { swarm: FAILOVERS, patch: waitsForNoFollower },
+  'followers-ignored': { swarm: FAILOVERS_SWARM, patch: plantWaitsForNoFollowerBug },
   /** A follower joins the ISR although it lacks committed records. */
-  'joined-too-early': { swarm: FAILOVERS, patch: takesFollowersTooEarly },
+  'joined-too-early': { swarm: FAILOVERS_SWARM, patch: plantTakesFollowersTooEarlyBug },
   /** A new follower removes all records above its high watermark, also committed ones (KIP-101). */
-  'truncated-to-watermark': { swarm: FAILOVERS, patch: truncatesToWatermark },
+  'truncated-to-watermark': { swarm: FAILOVERS_SWARM, patch: plantTruncatesToWatermarkBug },
   /** A leader does not notice that a follower has other records than itself. */
-  'differences-overlooked': { swarm: FAILOVERS, patch: overlooksDifferences },
+  'differences-overlooked': { swarm: FAILOVERS_SWARM, patch: plantOverlooksDifferencesBug },
   /** A leader checks min.insync.replicas only after it has appended the records. */
-  'appended-with-too-few': { swarm: OUTAGES, patch: appendsWithTooFewReplicas },
+  'appended-with-too-few': { swarm: OUTAGES_SWARM, patch: plantAppendsWithTooFewReplicasBug },
   /** A follower shows records to consumers before it removes the wrong ones. */
-  'shown-before-truncation': { swarm: FAILOVERS, patch: showsBeforeTruncation },
+  'shown-before-truncation': { swarm: FAILOVERS_SWARM, patch: plantShowsBeforeTruncationBug },
   /** A leader no longer waits for a follower, although the controller still has the follower in the ISR. */
-  'isr-shrunk-alone': { swarm: FAILOVERS, patch: shrinksIsrAlone },
+  'isr-shrunk-alone': { swarm: FAILOVERS_SWARM, patch: plantShrinksIsrAloneBug },
   /** A leader adds a follower to the ISR without knowing whether it has restarted. */
-  'broker-epochs-ignored': { swarm: FAILOVERS, patch: ignoresBrokerEpochs },
+  'broker-epochs-ignored': { swarm: FAILOVERS_SWARM, patch: plantIgnoresBrokerEpochsBug },
   /** A leader that is cut off keeps its clients, like in Apache Kafka. */
-  'clients-kept': { swarm: { ...FAILOVERS, faults: new Set(['long-cut-off']) }, patch: keepsClients },
+  'clients-kept': { swarm: { ...FAILOVERS_SWARM, faults: new Set(['long-cut-off']) }, patch: plantKeepsClientsBug },
   /** A node never notices that its disk hangs. */
   'hangs-ignored': {
-    swarm: { ...FAILOVERS, faults: new Set(['hanging-disk']) },
+    swarm: { ...FAILOVERS_SWARM, faults: new Set(['hanging-disk']) },
     nodeConfig: { 'ottla.disk.timeout.ms': '999999999' },
   },
   /** The controller keeps brokers eligible that may have lost records. */
-  'unclean-brokers-trusted': { swarm: LOST_DISK, patch: trustsUncleanBrokers },
+  'unclean-brokers-trusted': { swarm: LOST_DISK_SWARM, patch: plantTrustsUncleanBrokersBug },
   /** After a crash of all nodes, the last leader leads again whatever its disk has, like in Apache Kafka. */
-  'empty-replicas-trusted': { swarm: LOST_DISK, patch: trustsEmptyReplicas },
+  'empty-replicas-trusted': { swarm: LOST_DISK_SWARM, patch: plantTrustsEmptyReplicasBug },
   /** After a crash of all nodes, the first eligible replica to return leads. */
-  'logs-not-compared': { swarm: { ...LOST_DISK, faults: new Set(['outage-lost-writes']) }, patch: skipsLogComparison },
+  'logs-not-compared': {
+    swarm: { ...LOST_DISK_SWARM, faults: new Set(['outage-lost-writes']) },
+    patch: plantSkipsLogComparisonBug,
+  },
   /** A replica on a full disk stays the leader. */
-  'full-disks-ignored': { swarm: { ...FAILOVERS, faults: new Set(['long-full-disk']) }, patch: ignoresFullDisks },
+  'full-disks-ignored': {
+    swarm: { ...FAILOVERS_SWARM, faults: new Set(['long-full-disk']) },
+    patch: plantIgnoresFullDisksBug,
+  },
   /** A former coordinator reports a commit as successful once its successor's records reach the same offset. */
   'other-leaders-trusted': {
-    swarm: { ...FAILOVERS, faults: new Set(['cut-off']), faultEveryMs: 200, thinkMs: 20, networkMs: 2, clients: 14 },
+    swarm: {
+      ...FAILOVERS_SWARM,
+      faults: new Set(['cut-off']),
+      faultEveryMs: 200,
+      thinkMs: 20,
+      networkMs: 2,
+      clients: 14,
+    },
     nodeConfig: { 'broker.session.timeout.ms': '1500' },
-    misbehave: trustsOtherLeaders,
+    misbehave: plantTrustsOtherLeadersBug,
     // A coordinator that has fenced itself has no clients left to mislead.
-    patch: keepsClients,
+    patch: plantKeepsClientsBug,
   },
   /** A broker claims to know one more record of the metadata than it does. */
-  'metadata-ahead': { swarm: FAILOVERS, misbehave: countsAhead },
+  'metadata-ahead': { swarm: FAILOVERS_SWARM, misbehave: plantCountsAheadBug },
   /** Consumers with read_committed also get records of open transactions. */
-  'open-transactions-shown': { swarm: TRANSACTIONS, patch: showsOpenTransactions },
+  'open-transactions-shown': { swarm: TRANSACTIONS_SWARM, patch: plantShowsOpenTransactionsBug },
   /** The list of aborted transactions of a partition lacks the first one. */
-  'aborts-not-listed': { swarm: TRANSACTIONS, patch: omitsOneAbortedTransaction },
+  'aborts-not-listed': { swarm: TRANSACTIONS_SWARM, patch: plantOmitsOneAbortedTransactionBug },
   /** A request that ends a transaction also ends a later one of the same producer. */
-  'late-ends-accepted': { swarm: TRANSACTIONS, misbehave: acceptsLateEnds },
+  'late-ends-accepted': { swarm: TRANSACTIONS_SWARM, misbehave: plantAcceptsLateEndsBug },
   /** The coordinator responds before its decision is flushed. */
   'decisions-not-flushed': {
-    swarm: { ...TRANSACTIONS, ...POWER_CUTS, extraLoad: 'transactions' },
+    swarm: { ...TRANSACTIONS_SWARM, ...POWER_CUTS_SWARM, extraLoad: 'transactions' },
     ...withoutFlushOfSegments(/__transaction_state.*\.log$/),
   },
   /** A member that the group has removed can still commit offsets in a transaction. */
-  'former-members-accepted': { swarm: MOVES, misbehave: acceptsFormerMembers },
+  'former-members-accepted': { swarm: EXACTLY_ONCE_SWARM, misbehave: plantAcceptsFormerMembersBug },
   /** The next member gets the old offsets while the transaction of the last one is ending. */
-  'unstable-offsets-told': { swarm: TRANSACTIONS, misbehave: returnsUnstableOffsets },
+  'unstable-offsets-told': { swarm: TRANSACTIONS_SWARM, misbehave: plantReturnsUnstableOffsetsBug },
   /** A share group reports a record as finished before this is flushed. */
   'finished-work-not-flushed': {
-    swarm: { ...POWER_CUTS, extraLoad: 'share-group', thinkMs: 20 },
+    swarm: { ...POWER_CUTS_SWARM, extraLoad: 'share-group', thinkMs: 20 },
     ...withoutFlushOfSegments(/__share_group_state.*\.log$/),
   },
   /** Timeouts use the wall clock. */
   'wall-clock-timeouts': {
-    swarm: { ...RESETS, faults: new Set(['wall-jump']) },
+    swarm: { ...RESETS_SWARM, faults: new Set(['wall-jump']) },
     wrapClock: (clock) => override(clock, { monotonic: () => clock.now() }),
   },
   /** A partition takes the records of a new transaction for a retry of an old one. */
-  'old-sequences-kept': { swarm: TRANSACTIONS, patch: keepsOldSequences },
+  'old-sequences-kept': { swarm: TRANSACTIONS_SWARM, patch: plantKeepsOldSequencesBug },
   /** A partition refuses a marker that it already has. After a restart, the coordinator sends markers again. */
   'repeated-markers-refused': {
-    swarm: { ...TRANSACTIONS, faults: new Set(['crash', 'reset']) },
-    patch: refusesRepeatedMarkers,
+    swarm: { ...TRANSACTIONS_SWARM, faults: new Set(['crash', 'reset']) },
+    patch: plantRefusesRepeatedMarkersBug,
   },
   /** Compaction also removes the last value of a key. */
-  'last-values-removed': { swarm: COMPACTION, patch: removesLastValues },
+  'last-values-removed': { swarm: COMPACTION_SWARM, patch: plantRemovesLastValuesBug },
   /** Compaction removes committed values because of newer ones whose transaction is open, and may be aborted. */
-  'open-transactions-compacted': { swarm: COMPACTION, patch: compactsOpenTransactions },
+  'open-transactions-compacted': { swarm: COMPACTION_SWARM, patch: plantCompactsOpenTransactionsBug },
   /** A consumer that the group has removed can still commit offsets. */
-  'former-owners-accepted': { swarm: CONSUMERS, misbehave: acceptsFormerOwners },
+  'former-owners-accepted': { swarm: CONSUMERS_SWARM, misbehave: plantAcceptsFormerOwnersBug },
   /** A group gives partitions to a consumer while another one still has them. */
-  'owners-ignored': { swarm: CONSUMERS, misbehave: ignoresOwners },
+  'owners-ignored': { swarm: CONSUMERS_SWARM, misbehave: plantIgnoresOwnersBug },
   /** A group removes consumers without a reason. */
-  'consumers-sent-away': { swarm: CONSUMERS, misbehave: evictsConsumers },
+  'consumers-sent-away': { swarm: CONSUMERS_SWARM, misbehave: plantEvictsConsumersBug },
   /** After a restart, a partition does not know its open transactions. */
   'open-transactions-forgotten': {
     swarm: {
-      ...TRANSACTIONS,
+      ...TRANSACTIONS_SWARM,
       faults: new Set(['clean-restart']),
       networkMs: 30,
       diskMs: 15,
       faultEveryMs: 700,
       downMs: 10,
     },
-    patch: forgetsOpenTransactions,
+    patch: plantForgetsOpenTransactionsBug,
   },
   /** A partition recognizes a retry only of the last batch of a producer. */
   'one-batch-remembered': {
-    swarm: { ...RESETS, faults: new Set(['reset']), networkMs: 2, diskMs: 15 },
-    patch: knowsOnlyTheLastBatch,
+    swarm: { ...RESETS_SWARM, faults: new Set(['reset']), networkMs: 2, diskMs: 15 },
+    patch: plantKnowsOnlyTheLastBatchBug,
   },
   /** A partition accepts markers of a former coordinator. */
-  'former-coordinators-heard': { swarm: TRANSACTIONS, patch: ignoresCoordinatorEpochs },
+  'former-coordinators-heard': { swarm: TRANSACTIONS_SWARM, patch: plantIgnoresCoordinatorEpochsBug },
   /** The offsets of a transaction count before it ends. */
-  'open-offsets-shown': { swarm: TRANSACTIONS, patch: showsOpenOffsets },
+  'open-offsets-shown': { swarm: TRANSACTIONS_SWARM, patch: plantShowsOpenOffsetsBug },
   /** Offsets expire although a member reads their topic. */
-  'used-offsets-expire': { swarm: CONSUMERS, patch: ignoresSubscriptions },
+  'used-offsets-expire': { swarm: CONSUMERS_SWARM, patch: plantIgnoresSubscriptionsBug },
   /** Group commits are acknowledged without a flush. */
-  'wal-not-flushed': { swarm: POWER_CUTS, wrapDisk: withoutFlushOf(/\.wal$/) },
+  'wal-not-flushed': { swarm: POWER_CUTS_SWARM, wrapDisk: withoutFlushOf(/\.wal$/) },
   /** A checkpoint deletes a file of the write-ahead log although segments still depend on it. */
   'wal-deleted-early': {
-    swarm: FAILOVERS,
+    swarm: FAILOVERS_SWARM,
     patch: () => replaceMethod(JournaledSegment.prototype, 'checkpoint', async () => true),
   },
 }
@@ -292,7 +323,7 @@ function withoutFlushOf(path: RegExp): (disk: Disk) => Disk {
 }
 
 /** Also bypasses the write-ahead log, whose flush would make the records of these segments durable anyway. */
-function withoutFlushOfSegments(path: RegExp): Plant {
+function withoutFlushOfSegments(path: RegExp): PlantedBug {
   return {
     wrapDisk: (disk) => withoutLossDetection(withoutFlushOf(path)(disk)),
     patch: () => replaceMethod(WriteAheadLog.prototype, 'accepts', () => false),
@@ -307,6 +338,6 @@ function withoutLossDetection(disk: Disk): Disk {
   })
 }
 
-function withoutFlushOfNames(disk: Disk): Disk {
+function withoutDirectoryFlush(disk: Disk): Disk {
   return override(disk, { syncDir: async () => {} })
 }

@@ -4,7 +4,7 @@ import { RULES } from '@ottla/raft/simulation'
 import { CHECKERS } from './checkers/index.ts'
 import type { CommandLine } from './command-line.ts'
 import { COORDINATION_RULES } from './coordination/coordination-rules.ts'
-import { EXCUSES } from './excuses.ts'
+import { INVARIANT_EXEMPTIONS } from './excuses.ts'
 import { REPLICA_RULES } from './replication/replica-rules.ts'
 import type { SeedOutcome } from './seed-outcome.ts'
 import { FAULTS } from './swarm.ts'
@@ -21,7 +21,7 @@ export function plantedSeeds(): PlantedSeed[] {
   return JSON.parse(readFileSync(new URL('../testdata/planted.json', import.meta.url), 'utf8')) as PlantedSeed[]
 }
 
-const NOT_CHECKED: readonly string[] = [
+const NOT_CHECKED_SECTION: readonly string[] = [
   '## Not checked',
   '',
   '- The freshness of reads from a follower or a deposed leader, and the high watermark in the first Fetch responses of a new leader. Both lag in Kafka too.',
@@ -61,9 +61,9 @@ export class CampaignStats {
     this.#virtualMs += virtualMs
     this.#starts += starts
     this.#traceEvents += traceEvents
-    for (const [key, count] of counts) add(this.#counts, key, count)
+    for (const [key, count] of counts) increment(this.#counts, key, count)
     for (const invariant of new Set(violations.map((violation) => violation.invariant))) {
-      add(this.#violationCounts, invariant, 1)
+      increment(this.#violationCounts, invariant, 1)
     }
   }
 
@@ -75,7 +75,7 @@ export class CampaignStats {
       ...this.#faults(),
       ...this.#invariants(),
       ...this.#excuses(),
-      ...NOT_CHECKED,
+      ...NOT_CHECKED_SECTION,
       ...plantedBugsSection(),
     ].join('\n')
   }
@@ -111,7 +111,7 @@ export class CampaignStats {
   }
 
   #excuses(): string[] {
-    const rows = Object.entries(EXCUSES).map(
+    const rows = Object.entries(INVARIANT_EXEMPTIONS).map(
       ([name, text]) => `| ${name} | ${text} | ${this.#count(`excuse ${name}`)} |`,
     )
     const head = ['| Exception | Meaning | Count |', '| --- | --- | ---: |']
@@ -167,6 +167,6 @@ function plantedBugsSection(): string[] {
   return ['## Planted bugs', '', '| Bug | Found by | Seed |', '| --- | --- | ---: |', ...rows, '']
 }
 
-function add(counts: Map<string, number>, key: string, count: number): void {
+function increment(counts: Map<string, number>, key: string, count: number): void {
   counts.set(key, (counts.get(key) ?? 0) + count)
 }

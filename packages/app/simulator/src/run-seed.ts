@@ -8,20 +8,20 @@ import { ageTransactionalIds } from './coordination/old-ids.ts'
 import { History } from './history.ts'
 import { leadershipOf } from './leadership.ts'
 import { Nemesis } from './nemesis.ts'
-import type { Plant } from './planted.ts'
+import type { PlantedBug } from './planted.ts'
 import { QuorumChecks } from './quorum/quorum-checks.ts'
 import { restoreAll } from './replace-method.ts'
 import { ReplicaChecks } from './replication/replica-checks.ts'
 import { hostsOf } from './shapes.ts'
-import { type Swarm, swarmOf } from './swarm.ts'
-import { configFor, type ExtraLoad, extraLoad } from './workloads/extra-load.ts'
-import { ProduceFetch } from './workloads/produce-fetch.ts'
+import { drawSwarm, type Swarm } from './swarm.ts'
+import { configFor, createExtraLoad, type ExtraLoad } from './workloads/extra-load.ts'
+import { ProduceFetchWorkload } from './workloads/produce-fetch.ts'
 import { makeWorld, type World } from './world.ts'
 
 export interface RunOptions {
   readonly seed: number
   readonly operations?: number
-  readonly plant?: Plant
+  readonly plant?: PlantedBug
   readonly tiered?: boolean
   /** Replaces drawn values and the values of the plant. */
   readonly swarm?: Partial<Swarm>
@@ -51,7 +51,7 @@ const RUN_LIMIT_MS = 900_000
 
 export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const { seed, operations = DEFAULT_OPERATIONS, plant = {}, keepLines = 0, tiered = false, onLine } = options
-  const swarm: Swarm = { ...swarmOf(seed), ...plant.swarm, ...options.swarm }
+  const swarm: Swarm = { ...drawSwarm(seed), ...plant.swarm, ...options.swarm }
   const { shape, networkMs, diskMs } = swarm
   // A planted bug or the command line may have changed the shape, so there may be fewer brokers than replicas.
   const replicationFactor = Math.min(swarm.replicationFactor, hostsOf(shape, 'broker').length)
@@ -73,13 +73,13 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     ...(plant.misbehave === undefined ? {} : { onUp: plant.misbehave }),
     ...(onLine === undefined ? {} : { onLine }),
   })
-  const workload = new ProduceFetch(world, history, {
+  const workload = new ProduceFetchWorkload(world, history, {
     clients: swarm.clients,
     thinkMs: swarm.thinkMs,
     operations,
     withoutSequences: plant.withoutSequences ?? false,
   })
-  const extra = extraLoad(swarm.extraLoad, world, history, swarm.thinkMs)
+  const extra = createExtraLoad(swarm.extraLoad, world, history, swarm.thinkMs)
   const replicas = new ReplicaChecks(cluster, history, quorum)
   const nemesis = new Nemesis(world, cluster, { quorum, replicas }, history, swarm)
   const violations: Violation[] = []
@@ -115,7 +115,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   }
 }
 
-function nodeConfigOf(swarm: Swarm, world: World, plant: Plant): Record<string, string> {
+function nodeConfigOf(swarm: Swarm, world: World, plant: PlantedBug): Record<string, string> {
   return {
     ...swarm.nodeConfig,
     ...world.tiering?.nodeConfig,
@@ -133,7 +133,7 @@ function violationOf(error: Error): Violation {
 interface RunContext {
   readonly world: World
   readonly cluster: Cluster
-  readonly workload: ProduceFetch
+  readonly workload: ProduceFetchWorkload
   readonly extra: ExtraLoad | null
   readonly nemesis: Nemesis
   readonly swarm: Swarm

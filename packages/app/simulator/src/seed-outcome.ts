@@ -1,6 +1,6 @@
 /** The result of a seed without its history: figures and text. Workers send it to the main process. */
 import type { Violation } from './checkers/index.ts'
-import { type CommandLine, type RunChoice, repeatCommand, runOptionsOf } from './command-line.ts'
+import { type CommandLine, type RunChoice, reproduceCommand, runOptionsOf } from './command-line.ts'
 import { runSeed, type SeedResult } from './run-seed.ts'
 import { shrink } from './shrink.ts'
 
@@ -20,7 +20,7 @@ export interface SeedOutcome {
 const SHOWN_VIOLATIONS = 10
 
 /** Runs a seed with the options of the command, by default twice. If it fails, it looks for a smaller run. */
-export async function outcomeOf(
+export async function evaluateSeed(
   seed: number,
   command: CommandLine,
   onLine?: (line: string) => void,
@@ -29,7 +29,7 @@ export async function outcomeOf(
   const { virtualMs, starts, traceEvents } = result
   const lines = [headline(result, violations), ...formatViolations(violations)]
   if (violations.length > 0) {
-    lines.push(`  repeat: ${repeatCommand(seed, command)}`)
+    lines.push(`  repeat: ${reproduceCommand(seed, command)}`)
     if (command.shrink) lines.push(...(await shrinkAndDescribe(seed, command, violations, result)))
   }
   return { seed, violations, virtualMs, starts, traceEvents, counts: [...countsOf(result)], lines }
@@ -62,7 +62,7 @@ async function shrinkAndDescribe(
   const { choice, violations: left, runs } = await shrink(command, violations, swarm, attempt)
   const [first] = left
   return [
-    `  smaller: ${repeatCommand(seed, choice)}`,
+    `  smaller: ${reproduceCommand(seed, choice)}`,
     `    ${first!.invariant}: ${first!.text} (found in ${runs} runs)`,
   ]
 }

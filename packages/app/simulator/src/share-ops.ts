@@ -39,7 +39,7 @@ export interface WorkOp {
 export type ShareOp = DeliverOp | AcknowledgeOp | WorkOp
 
 /** The data of the response, for the trace. */
-export function shareResponseOf(op: ShareOp): string {
+export function formatShareResponse(op: ShareOp): string {
   if (op.kind === 'work') return `${op.sent.size} ${op.attempted.size}`
   if (op.kind === 'acknowledge') return `${op.topicPartition.partition} ${[...op.verdicts].join(' ')}`
   return `${op.topicPartition.partition} ${op.deliveries.map(({ offset, count }) => `${offset}x${count}`).join(' ')}`

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseCommandLine, type RunChoice, repeatCommand, runOptionsOf } from './command-line.ts'
+import { parseCommandLine, type RunChoice, reproduceCommand, runOptionsOf } from './command-line.ts'
 import { runSeed } from './run-seed.ts'
 import { shrink } from './shrink.ts'
 
@@ -42,7 +42,7 @@ describe('shrinking', () => {
     const attempt = async (choice: RunChoice) => (await runSeed(runOptionsOf(2, choice))).violations
     const { choice } = await shrink(failed, broken, first.swarm, attempt, 12)
     expect(choice.operations).toBeLessThan(failed.operations)
-    const again = parseCommandLine(repeatCommand(2, choice).split(' ').slice(2))
+    const again = parseCommandLine(reproduceCommand(2, choice).split(' ').slice(2))
     const { violations } = await runSeed(runOptionsOf(2, again))
     expect(violations.map((violation) => violation.invariant)).toContain(invariant)
   })

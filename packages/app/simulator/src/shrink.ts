@@ -19,7 +19,7 @@ export interface SmallestRun {
 }
 
 /** The values that the seed uses if the choice does not set them. */
-export interface Drawn {
+export interface DrawnValues {
   readonly shape: Shape
   readonly clients: number
   readonly faults: ReadonlySet<Fault>
@@ -32,7 +32,7 @@ const MIN_OPERATIONS = 10
 export async function shrink(
   failed: RunChoice,
   violations: readonly Violation[],
-  drawn: Drawn,
+  drawn: DrawnValues,
   attempt: Attempt,
   maxRuns: number = MAX_RUNS,
 ): Promise<SmallestRun> {

@@ -3,7 +3,7 @@
  * found.
  */
 import { describe, expect, it } from 'vitest'
-import { PLANTS } from './planted.ts'
+import { PLANTED_BUGS } from './planted.ts'
 import { plantedSeeds } from './report.ts'
 import { runSeed, type SeedResult } from './run-seed.ts'
 import type { Swarm } from './swarm.ts'
@@ -60,9 +60,9 @@ function soundRun(seed: number, operations: number, swarm: Partial<Swarm>): Prom
 describe('planted bugs', () => {
   for (const { plant, seed: recorded, operations, invariant } of plantedSeeds()) {
     it(`${plant} is found by ${invariant}, and the correct node passes the same seed`, async () => {
-      const { swarm } = PLANTS[plant]!
+      const { swarm } = PLANTED_BUGS[plant]!
       for (let seed = recorded; seed < recorded + PLANTED_SEEDS; seed++) {
-        const broken = await runSeed({ seed, operations, plant: PLANTS[plant]! })
+        const broken = await runSeed({ seed, operations, plant: PLANTED_BUGS[plant]! })
         if (!broken.violations.some((violation) => violation.invariant === invariant)) continue
         expect((await soundRun(seed, operations, swarm ?? {})).violations).toEqual([])
         return
@@ -72,6 +72,6 @@ describe('planted bugs', () => {
   }
 
   it('have a recorded seed each', () => {
-    expect(plantedSeeds().map(({ plant }) => plant)).toEqual(Object.keys(PLANTS))
+    expect(plantedSeeds().map(({ plant }) => plant)).toEqual(Object.keys(PLANTED_BUGS))
   })
 })

@@ -80,7 +80,7 @@ export function faultsIn({ shape, replicationFactor }: Pick<Swarm, 'shape' | 're
   return shape === '3' ? faults.filter((fault) => fault !== 'lost-disk') : faults
 }
 
-export function swarmOf(seed: number): Swarm {
+export function drawSwarm(seed: number): Swarm {
   const random = new SimRandom(seed).fork('swarm')
   const faults = new Set<Fault>(SHORT_FAULTS.filter(() => random.chance(0.6)))
   if (random.fork('reassign').chance(0.5)) faults.add('reassign')

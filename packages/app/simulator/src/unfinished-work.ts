@@ -6,7 +6,7 @@ import type { WorkOp } from './share-ops.ts'
 export const MAX_DELIVERIES = 5
 
 /** Produced records that were certainly not accepted or rejected, and have not reached the delivery limit. */
-export function unfinished(history: History, { sent }: WorkOp): string[] {
+export function unfinishedRecords(history: History, { sent }: WorkOp): string[] {
   const left = new Set(sent)
   const values = new Map<string, string>()
   for (const { topicPartition, deliveries } of history.of('deliver')) {

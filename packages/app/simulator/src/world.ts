@@ -1,6 +1,6 @@
 /** The simulated world of one seed: a clock, a network and a trace that all machines share. */
 import { SimClock, SimDisk, SimNetwork, SimRandom, Trace } from '@ottla/io-sim'
-import { fixCodecs } from './fixed-codecs.ts'
+import { installDeterministicCodecs } from './fixed-codecs.ts'
 import type { Shape } from './shapes.ts'
 import { drawTiering, type Tiering } from './tiering.ts'
 
@@ -36,7 +36,7 @@ export interface WorldOptions {
 
 export function makeWorld(options: WorldOptions): World {
   const { seed, shape, replicationFactor, minIsr, networkMs, diskMs, keepLines = 0, tiered = false } = options
-  fixCodecs()
+  installDeterministicCodecs()
   const random = new SimRandom(seed)
   // A whole node has long chains of awaits, so the clock waits until no microtasks are left.
   const clock = new SimClock({ barrier: afterMicrotasks })

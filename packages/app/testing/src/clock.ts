@@ -1,6 +1,6 @@
 /** The wall clock of a test cluster. Its monotonic clock never jumps: see docs/design/simulation-and-time.md. */
 import { drained, Mutex, sleep } from '@ottla/base'
-import { type Duration, msOf } from './duration.ts'
+import { type Duration, durationToMs } from './duration.ts'
 import { skipTime } from './skip-time.ts'
 import type { TestCluster } from './test-cluster.ts'
 
@@ -40,7 +40,7 @@ export class ClusterClock implements TestClock {
   }
 
   async advance(duration: Duration): Promise<void> {
-    const ms = msOf(duration)
+    const ms = durationToMs(duration)
     if (this.#isClosed) throw new Error('the cluster has stopped, so its clock cannot advance')
     await this.#mutex.runExclusive(() => this.#advance(ms))
   }

@@ -4,7 +4,7 @@ import { NodeClock } from '@ottla/io-node'
 
 const CHECK_INTERVAL_MS = 10
 /** Restore before each HTTP request, or the server would hang on a fake timer. */
-const HTTP_REQUEST = 'http.server.request.start'
+const HTTP_REQUEST_CHANNEL = 'http.server.request.start'
 
 /** A @sinonjs/fake-timers stub delegates to its clock, which also holds the original function. */
 interface Fake {
@@ -24,13 +24,13 @@ export function keepTicksReal(): Timer {
   // A distinct listener per call, so that each cluster unsubscribes only its own.
   const onRequest = (): void => restoreRealTicks()
   if ('__vitest_worker__' in globalThis) {
-    subscribe(HTTP_REQUEST, onRequest)
+    subscribe(HTTP_REQUEST_CHANNEL, onRequest)
     check()
   }
   return {
     cancel: () => {
       clock.stop()
-      unsubscribe(HTTP_REQUEST, onRequest)
+      unsubscribe(HTTP_REQUEST_CHANNEL, onRequest)
     },
   }
 }

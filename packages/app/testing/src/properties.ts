@@ -4,7 +4,7 @@ import { DEV_TIERING, devProperties } from '@ottla/server'
 
 export const CONTROLLER = { host: 'controller', port: 9093 }
 /** The unauthenticated in-memory listener for other nodes and internal clients. */
-export const PEERS = 'PEERS'
+export const PEERS_LISTENER = 'PEERS'
 export const PEERS_PORT = 9092
 /** The super user principal of in-memory connections. */
 export const INTERNAL_PRINCIPAL = 'User:ottla-testing'
@@ -37,7 +37,7 @@ export class ClusterProperties {
       .split(',')
       .map((listener, index) => (index === 0 && port !== 0 ? listener.replace(/\d+\s*$/, String(port)) : listener))
       .filter((listener) => !listener.trim().startsWith('CONTROLLER:'))
-    if (this.hasPeers) listeners.push(`${PEERS}://${hostOf(id)}:${PEERS_PORT}`)
+    if (this.hasPeers) listeners.push(`${PEERS_LISTENER}://${hostOf(id)}:${PEERS_PORT}`)
     if (isSingleBroker) {
       listeners.push(`CONTROLLER://127.0.0.1:${port === CONTROLLER.port ? port + 1 : CONTROLLER.port}`)
     }
@@ -45,7 +45,7 @@ export class ClusterProperties {
       ...(isSingleBroker ? {} : { 'process.roles': 'broker', 'node.id': String(id) }),
       ...this.#config,
       listeners: listeners.join(','),
-      ...(this.hasPeers && { 'inter.broker.listener.name': PEERS }),
+      ...(this.hasPeers && { 'inter.broker.listener.name': PEERS_LISTENER }),
     })
   }
 
@@ -70,11 +70,15 @@ export class ClusterProperties {
     if (this.hasPeers) {
       const protocols = (given['listener.security.protocol.map'] ?? PROTOCOLS).split(',')
       const others = protocols.filter((protocol) => !protocol.trim().startsWith('CONTROLLER:'))
-      config['listener.security.protocol.map'] = [...others, `${PEERS}:PLAINTEXT`, 'CONTROLLER:PLAINTEXT'].join(',')
+      config['listener.security.protocol.map'] = [
+        ...others,
+        `${PEERS_LISTENER}:PLAINTEXT`,
+        'CONTROLLER:PLAINTEXT',
+      ].join(',')
       // The node host names look remote, but exist only in this process.
       config['ottla.allow.remote.plaintext'] = 'true'
       const advertised = given['advertised.listeners']
-      const peers = given['listeners']!.split(',').filter((listener) => listener.startsWith(`${PEERS}:`))
+      const peers = given['listeners']!.split(',').filter((listener) => listener.startsWith(`${PEERS_LISTENER}:`))
       if (advertised !== undefined) config['advertised.listeners'] = [advertised, ...peers].join(',')
     }
     return devProperties({ logDir: '/kafka', kafkaPort, replicationFactor, config })

@@ -7,7 +7,7 @@ import { hostOf, PEERS_PORT } from './properties.ts'
 import type { TestCluster } from './test-cluster.ts'
 
 /** Under fake timers, Node's `fetch` hangs when it reuses a connection. */
-const HTTP = { host: '127.0.0.1', port: 0, keepAlive: false }
+const HTTP_OPTIONS = { host: '127.0.0.1', port: 0, keepAlive: false }
 
 interface EnabledServices {
   readonly registry: boolean
@@ -41,21 +41,26 @@ export class Services {
       startSql,
     } = await import('@ottla/host/services')
     if (enabled.registry) {
-      this.registry = await startRegistry({ ...HTTP, connect: async () => this.client(INTERNAL_CLIENTS.registry) })
+      this.registry = await startRegistry({
+        ...HTTP_OPTIONS,
+        connect: async () => this.client(INTERNAL_CLIENTS.registry),
+      })
       await this.registry.open()
     }
     if (enabled.gateway !== false || enabled.mqtt !== false) {
       const { allowedOrigins } = typeof enabled.gateway === 'boolean' ? {} : enabled.gateway
       const cluster = this.#clientOptions(INTERNAL_CLIENTS.gateway)
-      const gateway = await startGateway({ ...HTTP, cluster, registry: this.registry?.url, allowedOrigins })
+      const gateway = await startGateway({ ...HTTP_OPTIONS, cluster, registry: this.registry?.url, allowedOrigins })
       this.gateway = gateway
       const opened = await gateway.open()
       const { routes } = typeof enabled.mqtt === 'boolean' ? {} : enabled.mqtt
-      if (enabled.mqtt !== false) this.mqtt = { url: await opened.listenMqtt({ host: HTTP.host, port: 0, routes }) }
+      if (enabled.mqtt !== false) {
+        this.mqtt = { url: await opened.listenMqtt({ host: HTTP_OPTIONS.host, port: 0, routes }) }
+      }
     }
     if (enabled.sql) {
       this.sql = await startSql({
-        ...HTTP,
+        ...HTTP_OPTIONS,
         cluster: this.#clientOptions(INTERNAL_CLIENTS.sql),
         registry: this.registry?.url,
       })
@@ -63,7 +68,7 @@ export class Services {
     }
     if (enabled.connect) {
       const connect = async (): Promise<Kafka> => this.client(INTERNAL_CLIENTS.connect)
-      this.connect = await startConnect({ ...HTTP, connect, connectors: [], props })
+      this.connect = await startConnect({ ...HTTP_OPTIONS, connect, connectors: [], props })
       await this.connect.open()
     }
   }

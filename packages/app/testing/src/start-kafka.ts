@@ -110,7 +110,7 @@ export interface RunningKafka extends AsyncDisposable {
   stop(): Promise<void>
 }
 
-const OPTIONS: OptionRules<StartKafkaOptions> = {
+const OPTION_RULES: OptionRules<StartKafkaOptions> = {
   brokers: option.number,
   topics: option.array,
   config: option.object,
@@ -139,7 +139,7 @@ const TOPIC_FIELDS: OptionRules<TopicSpec & Topic<unknown, unknown>> = {
  * topics exist. Rejects if a value of `config` is wrong, if `port` is in use, or if a topic cannot be created.
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
-  assertOptions('startKafka', options, OPTIONS)
+  assertOptions('startKafka', options, OPTION_RULES)
   const { brokers = 1, config = {}, port = 0, log, gateway, mqtt } = options
   if (typeof gateway === 'object') {
     assertOptions('`gateway`', gateway, { allowedOrigins: option.arrayOf(option.string) })

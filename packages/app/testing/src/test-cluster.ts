@@ -12,7 +12,7 @@ import { Channel } from '@ottla/net'
 import { BrokerHeartbeatRequestType, createBrokerHeartbeatRequest } from '@ottla/protocol'
 import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode, NodeClock, NodeRandom } from '@ottla/server'
-import { Cuts } from './faults/cuts.ts'
+import { NetworkPartitions } from './faults/cuts.ts'
 import { RequestFaults } from './faults/faults.ts'
 import { INTERNAL_HOST, RequestInterceptor } from './faults/request-interceptor.ts'
 import { type ClusterProperties, CONTROLLER, hostOf } from './properties.ts'
@@ -33,7 +33,7 @@ export class TestCluster {
   readonly network: SimNetwork = new SimNetwork({ clock: this.clock })
   readonly brokers: readonly TestBroker[]
   readonly faults: RequestFaults
-  readonly cuts: Cuts
+  readonly cuts: NetworkPartitions
   readonly interceptor: RequestInterceptor
   readonly #id = randomUuid(new NodeRandom())
   readonly #unpublish: (() => void)[] = []
@@ -44,7 +44,7 @@ export class TestCluster {
     const { clock, time, network } = this
     this.options = options
     this.faults = new RequestFaults(brokers)
-    this.cuts = new Cuts({ brokers, network, clock, fence: (id) => this.#fenceCutOff(id) })
+    this.cuts = new NetworkPartitions({ brokers, network, clock, fence: (id) => this.#fenceCutOff(id) })
     this.interceptor = new RequestInterceptor({
       clock,
       faults: this.faults,

@@ -2,7 +2,7 @@ import { inspect } from 'node:util'
 import { assertOptions, option, sleep } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError, readRanges, type Topic } from '@ottla/client'
 import { deserialize } from '@ottla/client/internal'
-import { type Duration, msOf } from './duration.ts'
+import { type Duration, durationToMs } from './duration.ts'
 
 export interface WaitOptions<K = Buffer, V = Buffer> {
   /** The minimum number of records. 0 returns those that currently exist. Default 1. */
@@ -32,7 +32,7 @@ export async function waitForRecords<K, V>(
   const { clock } = kafka.engine.world
   const name = typeof topic === 'string' ? topic : topic.name
   const limit = new AbortController()
-  const timer = clock.schedule(msOf(timeout), () => limit.abort())
+  const timer = clock.schedule(durationToMs(timeout), () => limit.abort())
   const read: ConsumerRecord<K, V>[] = []
   const positions = new Map<number, number>()
   let problem: string | null = 'The brokers did not respond.'
@@ -50,8 +50,8 @@ export async function waitForRecords<K, V>(
   }
   const matching = read.filter(where).length
   const filtered = matching === read.length ? '' : ` that match \`where\`, of ${read.length} in the topic`
-  const expected = `expected ${count} record${count === 1 ? '' : 's'} in "${name}" within ${msOf(timeout)} ms`
-  const details = problem === null ? read.slice(-MAX_RECORDS_IN_ERROR).map(lineOf) : [problem]
+  const expected = `expected ${count} record${count === 1 ? '' : 's'} in "${name}" within ${durationToMs(timeout)} ms`
+  const details = problem === null ? read.slice(-MAX_RECORDS_IN_ERROR).map(formatRecord) : [problem]
   if (problem === null && read.length > MAX_RECORDS_IN_ERROR) {
     details.unshift(`... ${read.length - MAX_RECORDS_IN_ERROR} earlier records`)
   }
@@ -101,7 +101,7 @@ async function decodeRecords<K, V>(
   return records as ConsumerRecord<K, V>[]
 }
 
-function lineOf({ partition, offset, key, value }: ConsumerRecord<unknown, unknown>): string {
+function formatRecord({ partition, offset, key, value }: ConsumerRecord<unknown, unknown>): string {
   const shown = (part: unknown): string =>
     inspect(Buffer.isBuffer(part) ? part.toString() : part, { breakLength: Infinity, depth: 4 }).slice(0, 200)
   return `partition ${partition}, offset ${offset}: key ${shown(key)}, value ${shown(value)}`

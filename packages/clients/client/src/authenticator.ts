@@ -1,5 +1,5 @@
 import { type BearerToken, type CustomSasl, NetworkError, type OauthBearerOptions, type SaslOptions } from '@ottla/base'
-import { type Authenticate, AuthenticationError, authenticatorOf } from '@ottla/net'
+import { type Authenticate, AuthenticationError, createAuthenticator } from '@ottla/net'
 import { errorInfo } from '@ottla/protocol'
 import { callProvider, providerError } from './callbacks.ts'
 import { KafkaError, toError } from './errors.ts'
@@ -10,7 +10,7 @@ export function clientAuthenticator(options: SaslOptions, world: ClientWorld): A
   const authenticate =
     options.mechanism === 'oauthbearer'
       ? bearerAuthenticator(options, world)
-      : authenticatorOf(
+      : createAuthenticator(
           options.mechanism === 'custom'
             ? { mechanism: 'custom', name: options.name, exchange: guardedExchange(options) }
             : options,
@@ -29,7 +29,7 @@ function bearerAuthenticator(options: OauthBearerOptions, world: ClientWorld): A
     const token = await fetchToken(options)
     const wasAccepted = token.value === lastAccepted
     try {
-      const lifetimeMs = await authenticatorOf({ mechanism: 'oauthbearer', token: () => token }, world)(connection)
+      const lifetimeMs = await createAuthenticator({ mechanism: 'oauthbearer', token: () => token }, world)(connection)
       lastAccepted = token.value
       return lifetimeMs
     } catch (error) {

@@ -2,7 +2,7 @@
 import { runInNewContext } from 'node:vm'
 import { LeaveGroupRequestType } from '@ottla/protocol'
 import { describe, expect, it, vi } from 'vitest'
-import { range } from './consumer/group/range.ts'
+import { rangeAssignor } from './consumer/group/range.ts'
 import { groupCoordinator } from './engine/destination.ts'
 import { type Consumer, type ConsumerOptions, type Kafka, string, topic } from './index.ts'
 import { eventually, startClient } from './service.test-support.ts'
@@ -87,9 +87,9 @@ describe.each(Object.entries({ throws, rejects, rejectsInOtherRealm }))('a callb
 
   it.each<[string, ConsumerOptions]>([
     ['autoOffsetReset', { autoOffsetReset: fail }],
-    ['assign', { partitionAssignors: [{ ...range, assign: fail }] }],
-    ['userData', { partitionAssignors: [{ ...range, userData: fail }] }],
-    ['onAssignment', { partitionAssignors: [{ ...range, onAssignment: fail }] }],
+    ['assign', { partitionAssignors: [{ ...rangeAssignor, assign: fail }] }],
+    ['userData', { partitionAssignors: [{ ...rangeAssignor, userData: fail }] }],
+    ['onAssignment', { partitionAssignors: [{ ...rangeAssignor, onAssignment: fail }] }],
   ])('as %s fails the run', async (name, options) => {
     const consumer = (await withRecords()).kafka.consumer({ ...GROUP, ...options })
     const isOwnError = fail === throws || name === 'assign'

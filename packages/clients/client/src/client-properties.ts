@@ -5,10 +5,10 @@ import { stderrLogger } from '@ottla/io-node'
 import { readConfigFile, redactResolvedValues, resolveReferences } from '@ottla/io-node/config-resolver'
 import type { MskIamOptions } from './credentials/msk-iam.ts'
 import type { KafkaOptions } from './kafka.ts'
-import { invalid, overrideProperty, PropertyReader } from './properties/reader.ts'
+import { invalidArgument, overrideProperty, PropertyReader } from './properties/reader.ts'
 import { registryOptionsOf } from './properties/registry.ts'
-import { type LoginContext, saslOf } from './properties/sasl.ts'
-import { tlsOf } from './properties/tls.ts'
+import { type LoginContext, loadSaslOptions } from './properties/sasl.ts'
+import { loadTlsOptions } from './properties/tls.ts'
 import { checkUnapplied } from './properties/unapplied.ts'
 
 export interface ClientPropertiesOptions {
@@ -21,7 +21,7 @@ export interface ClientPropertiesOptions {
 }
 
 /** Later entries take precedence. */
-const DURATIONS = [
+const DURATION_PROPERTIES = [
   ['socket.timeout.ms', 'requestTimeoutMs'],
   ['request.timeout.ms', 'requestTimeoutMs'],
   ['socket.connection.setup.timeout.ms', 'connectTimeoutMs'],
@@ -43,7 +43,7 @@ export async function readClientProperties(path: string, options: ClientProperti
     onWarning = (message: string) => stderrLogger().log('warn', message, {}),
   } = options
   const text = await readConfigFile(path).catch((error: { code?: string }) => {
-    throw invalid(`${path} cannot be read: ${error.code}`)
+    throw invalidArgument(`${path} cannot be read: ${error.code}`)
   })
   const written = parseProperties(text)
   for (const [name, value] of Object.entries(overrides)) overrideProperty(written, name, value)
@@ -57,14 +57,14 @@ export async function readClientProperties(path: string, options: ClientProperti
     })
     // A warning is not enough here: by default, consumers return the records of aborted transactions.
     if (resolved.get('isolation.level')?.trim().toLowerCase() === 'read_committed') {
-      throw invalid(
+      throw invalidArgument(
         "isolation.level cannot be applied: set `isolationLevel` on each consumer, and remove the property or override it with ''",
       )
     }
     const client = await kafkaOptionsOf(resolved, { loginPolicy: 'trusted', mskSigner, onWarning })
     return { ...client, registry: await registryOptionsOf(resolved, client.sasl) }
   } catch (error) {
-    throw invalid(`${path}: ${redactResolvedValues((error as Error).message, written, resolved)}`)
+    throw invalidArgument(`${path}: ${redactResolvedValues((error as Error).message, written, resolved)}`)
   }
 }
 
@@ -90,22 +90,22 @@ export async function kafkaOptionsOf(
   const explicitProtocol = properties.take('security.protocol')?.toUpperCase()
   const protocol = explicitProtocol ?? 'PLAINTEXT'
   if (!/^(SASL_)?(PLAINTEXT|SSL)$/.test(protocol)) {
-    throw invalid(`security.protocol=${protocol}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
+    throw invalidArgument(`security.protocol=${protocol}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
   }
   const hasTls = protocol.endsWith('SSL')
   const brokers = brokersOf(properties, hasTls)
-  const tls = await tlsOf(properties, context.loginPolicy === 'trusted')
-  const sasl = await saslOf(properties, { ...context, brokers, tls: hasTls ? tls : null })
+  const tls = await loadTlsOptions(properties, context.loginPolicy === 'trusted')
+  const sasl = await loadSaslOptions(properties, { ...context, brokers, tls: hasTls ? tls : null })
   const clientId = properties.take('client.id')
   const durations = durationsOf(properties)
   const warning = checkUnapplied(properties.remaining)
   if (explicitProtocol === undefined && (sasl ?? tls.ca ?? tls.cert ?? tls.pfx) !== undefined) {
-    throw invalid(
+    throw invalidArgument(
       'the sasl.* and ssl.* properties would be ignored without security.protocol: set it to SASL_SSL, SSL or SASL_PLAINTEXT',
     )
   }
   if (protocol.startsWith('SASL_') && sasl === null) {
-    throw invalid(`security.protocol=${protocol} requires sasl.mechanism, sasl.username and sasl.password`)
+    throw invalidArgument(`security.protocol=${protocol} requires sasl.mechanism, sasl.username and sasl.password`)
   }
   if (warning !== null) context.onWarning?.(warning)
   return {
@@ -118,7 +118,7 @@ export async function kafkaOptionsOf(
 }
 
 /** Whether the properties were written for these brokers, and their credentials may therefore be sent to them. */
-export function namesBrokers(properties: ReadonlyMap<string, string>, brokers: readonly string[]): boolean {
+export function matchesBrokers(properties: ReadonlyMap<string, string>, brokers: readonly string[]): boolean {
   const named = parseBootstrapServers(properties.get('bootstrap.servers') ?? '')
   return brokers.every((address) => named.includes(address))
 }
@@ -126,7 +126,7 @@ export function namesBrokers(properties: ReadonlyMap<string, string>, brokers: r
 function brokersOf(properties: PropertyReader, hasTls: boolean): string[] {
   const list = properties.take('bootstrap.servers') ?? ''
   if (!hasTls && /SSL:\/\//i.test(list)) {
-    throw invalid('bootstrap.servers names a TLS listener: set security.protocol to SSL or SASL_SSL')
+    throw invalidArgument('bootstrap.servers names a TLS listener: set security.protocol to SSL or SASL_SSL')
   }
   return parseBootstrapServers(list)
 }
@@ -138,13 +138,13 @@ function parseBootstrapServers(list: string): string[] {
 }
 
 function durationsOf(properties: PropertyReader): Partial<KafkaOptions> {
-  const durations: { [Option in (typeof DURATIONS)[number][1]]?: number } = {}
+  const durations: { [Option in (typeof DURATION_PROPERTIES)[number][1]]?: number } = {}
   // Java disables the idle timeout with -1, and librdkafka with 0.
   if (/^(-1|0)$/.test(properties.remaining.get('connections.max.idle.ms')?.trim() ?? '')) {
     properties.take('connections.max.idle.ms')
     durations.connectionsMaxIdleMs = Infinity
   }
-  for (const [name, option] of DURATIONS) {
+  for (const [name, option] of DURATION_PROPERTIES) {
     const ms = properties.takeMs(name)
     if (ms !== undefined) durations[option] = ms
   }

@@ -55,22 +55,22 @@ export interface ConnectResponses {
   validation: { configs: { [Part in keyof ConfigInfo]: ConfigInfo[Part] | null }[] }
 }
 
-const strings = v.array(v.string())
+const stringsSchema = v.array(v.string())
 const nullableString = v.nullable(v.string())
 /** An Apache Kafka worker can store null as a value, which must not make all connectors unreadable. */
-const config = v.record(
+const configSchema = v.record(
   v.string(),
   v.custom<string>((value) => v.is(nullableString, value)),
 )
-const info = v.object({ config })
-const instance = { state: v.string(), worker_id: nullableString, trace: v.exactOptional(v.string()) }
-const status = v.object({
+const infoSchema = v.object({ config: configSchema })
+const instanceFields = { state: v.string(), worker_id: nullableString, trace: v.exactOptional(v.string()) }
+const statusSchema = v.object({
   name: v.string(),
   type: v.picklist(['source', 'sink', 'unknown']),
-  connector: v.object(instance),
-  tasks: v.array(v.object({ ...instance, id: v.number() })),
+  connector: v.object(instanceFields),
+  tasks: v.array(v.object({ ...instanceFields, id: v.number() })),
 })
-const definition = v.object({
+const definitionSchema = v.object({
   name: v.string(),
   type: v.string(),
   required: v.boolean(),
@@ -79,28 +79,28 @@ const definition = v.object({
   documentation: nullableString,
   group: nullableString,
 })
-const value = v.object({
+const valueSchema = v.object({
   name: v.string(),
   value: nullableString,
-  recommended_values: strings,
-  errors: strings,
+  recommended_values: stringsSchema,
+  errors: stringsSchema,
   visible: v.boolean(),
 })
 
 export const responseSchemas: { readonly [Kind in keyof ConnectResponses]: ResponseSchema<ConnectResponses[Kind]> } = {
   accepted: v.unknown(),
   worker: v.object({ kafka_cluster_id: v.string() }),
-  names: strings,
-  connector: v.object({ name: v.string(), config }),
-  config: v.pipe(config, v.minEntries(1)),
-  status,
-  statuses: v.record(v.string(), v.object({ status })),
-  configs: v.record(v.string(), v.object({ info })),
-  expanded: v.record(v.string(), v.object({ status, info })),
-  topics: v.record(v.string(), v.object({ topics: strings })),
+  names: stringsSchema,
+  connector: v.object({ name: v.string(), config: configSchema }),
+  config: v.pipe(configSchema, v.minEntries(1)),
+  status: statusSchema,
+  statuses: v.record(v.string(), v.object({ status: statusSchema })),
+  configs: v.record(v.string(), v.object({ info: infoSchema })),
+  expanded: v.record(v.string(), v.object({ status: statusSchema, info: infoSchema })),
+  topics: v.record(v.string(), v.object({ topics: stringsSchema })),
   offsets: v.object({ offsets: v.array(v.object({ partition: v.object({}), offset: v.nullable(v.object({})) })) }),
   plugins: v.array(v.object({ class: v.string(), type: v.string() })),
   validation: v.object({
-    configs: v.array(v.object({ definition: v.nullable(definition), value: v.nullable(value) })),
+    configs: v.array(v.object({ definition: v.nullable(definitionSchema), value: v.nullable(valueSchema) })),
   }),
 }

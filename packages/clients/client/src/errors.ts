@@ -101,7 +101,7 @@ export function brokerError(
   ].join('')
   const code = info.code === errorCode ? info.name : `ERROR_${errorCode}`
   const mayNotWrite = details.request === 'InitProducerId' && errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
-  const advice = mayNotWrite ? WRITE_ADVICE : ADVICE.get(errorCode)
+  const advice = mayNotWrite ? WRITE_ADVICE : ADVICE_BY_ERROR.get(errorCode)
   const message = `${what} failed: ${withoutPeriod(text)} (${code}).${advice === undefined ? '' : ` ${advice}`}`
   return new KafkaError(code, message, { ...details, errorCode, retriable: info.retriable })
 }
@@ -180,7 +180,7 @@ const NETWORK_ADVICE: Readonly<Record<string, string>> = {
 const WRITE_ADVICE =
   'This user may not write to any topic: an administrator can add an ACL that allows WRITE on the topic.'
 
-const ADVICE: ReadonlyMap<number, string> = new Map([
+const ADVICE_BY_ERROR: ReadonlyMap<number, string> = new Map([
   [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'Create the topic, or check its name.'],
   [ErrorCode.MESSAGE_TOO_LARGE, 'Send smaller records, or raise `max.message.bytes` of the topic.'],
   [

@@ -57,7 +57,7 @@ export interface KafkaOptions extends ConnectionOptions {
 
 const { anyOf, arrayOf, knownAs, oneOf, required } = option
 
-const LOGGER: OptionRule = {
+const LOGGER_RULE: OptionRule = {
   expected: 'a logger with the methods debug, info, warn and error, or with log, enabled and child',
   accepts: (value) => option.logger.accepts(value) || isLevelLogger(value),
 }
@@ -73,7 +73,7 @@ const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
   tls: knownAs(anyOf(option.boolean, option.object), 'ssl*', 'tls*', 'useSsl', 'useTls', 'secure', 'security.protocol'),
   clientCertificate: option.function,
   sasl: knownAs(option.object, 'sasl*', 'auth', 'username', 'password'),
-  logger: knownAs(anyOf(oneOf('debug', 'info', 'warn', 'error'), LOGGER), 'logLevel', 'logCreator'),
+  logger: knownAs(anyOf(oneOf('debug', 'info', 'warn', 'error'), LOGGER_RULE), 'logLevel', 'logCreator'),
   onConnectionEvent: option.function,
   tracing: option.boolean,
   requestTimeoutMs: knownAs(option.number, 'socket.timeout.ms'),

@@ -23,7 +23,7 @@ export function isLevelLogger(value: unknown): boolean {
 }
 
 /** Returns a logger that never throws, because the client logs in the middle of state changes. */
-export function loggerOf(given: Logger | LevelLogger | LogLevel | undefined): Logger {
+export function createSafeLogger(given: Logger | LevelLogger | LogLevel | undefined): Logger {
   if (given === undefined || typeof given === 'string') return stderrLogger(given)
   return guardLogger(option.logger.accepts(given) ? (given as Logger) : adaptLogger(given as CallableLogger, 'kafka'))
 }

@@ -1,5 +1,5 @@
 /** Plans and executes partition reassignments. */
-export { placedPartitions } from './moves/placed.ts'
+export { fetchPlacedPartitions } from './moves/placed.ts'
 export {
   addedReplicas,
   type Move,

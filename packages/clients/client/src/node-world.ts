@@ -1,7 +1,7 @@
 import type { Logger, LogLevel } from '@ottla/base'
 import { type ConnectionOptions, NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
-import { type LevelLogger, loggerOf } from './logger.ts'
-import { completeCodecs } from './older-node.ts'
+import { createSafeLogger, type LevelLogger } from './logger.ts'
+import { registerMissingCodecs } from './older-node.ts'
 import { type ClientCertificate, withClientCertificate, withGuardedTlsCallbacks } from './tls-callbacks.ts'
 import type { ClientWorld } from './world.ts'
 
@@ -14,17 +14,17 @@ export interface NodeWorldOptions {
 
 /** The clock, random numbers, network and logger of a Node process. If `logger` is a level, it logs to stderr. */
 export function nodeWorld(options: NodeWorldOptions = {}): ClientWorld {
-  completeCodecs()
+  registerMissingCodecs()
   return {
     clock: new NodeClock(),
     random: new NodeRandom(),
-    network: networkOf(options),
+    network: createNetwork(options),
     cryptography: nodeCryptography,
-    logger: loggerOf(options.logger),
+    logger: createSafeLogger(options.logger),
   }
 }
 
-function networkOf({ tls = false, clientCertificate }: NodeWorldOptions): NodeNetwork {
+function createNetwork({ tls = false, clientCertificate }: NodeWorldOptions): NodeNetwork {
   if (tls === false) return new NodeNetwork()
   return new NodeNetwork({
     tls: () => {

@@ -1,10 +1,10 @@
 import * as zlib from 'node:zlib'
 import { installedZstd } from '@ottla/io-node'
-import { CompressionCodec, codecOf, compress, decompress, registerCodec } from '@ottla/protocol'
+import { CompressionCodec, compress, decompress, registerCodec, requireCodec } from '@ottla/protocol'
 import { afterEach, expect, it } from 'vitest'
 import { registerZstd } from './older-node.ts'
 
-const original = codecOf(CompressionCodec.ZSTD)
+const original = requireCodec(CompressionCodec.ZSTD)
 afterEach(() => registerCodec(CompressionCodec.ZSTD, original))
 
 it('uses the installed zstd package if Node has no zstd', () => {

@@ -5,7 +5,7 @@ import { CompressionCodec, CompressionError, hasZstd, registerCodec } from '@ott
  * Adds zstd on a Node before 22.15, which does not have it. For that, the user must install the package
  * `@cloudpss/zstd`.
  */
-export function completeCodecs(): void {
+export function registerMissingCodecs(): void {
   if (!hasZstd()) registerZstd(installedZstd)
 }
 

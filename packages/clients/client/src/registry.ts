@@ -40,16 +40,18 @@ export function registryConnection(
   checkOptions('`registry.tls`', options.tls ?? {}, TLS_OPTIONS)
   checkOptions('`registry.authentication`', options.authentication ?? {}, AUTHENTICATION_OPTIONS)
   const isHttps = splitUrls(String(options.url)).every((url) => /^https:/i.test(url))
-  if (options.tls !== undefined && !isHttps) throw invalid('`registry.tls` requires a URL that begins with https://')
+  if (options.tls !== undefined && !isHttps) {
+    throw invalidArgument('`registry.tls` requires a URL that begins with https://')
+  }
   const ca = isHttps && typeof brokerTls === 'object' ? brokerTls.ca : undefined
   const tls = ca === undefined ? options.tls : { ca: withDefaultAuthorities(ca), ...options.tls }
   try {
     return connectRegistry(options, tls && withGuardedTlsCallbacks(tls))
   } catch (error) {
-    throw invalid((error as Error).message)
+    throw invalidArgument((error as Error).message)
   }
 }
 
-function invalid(message: string): KafkaError {
+function invalidArgument(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message)
 }

@@ -4,10 +4,10 @@ import type { ConnectionOptions } from '@ottla/io-node'
 import { checkOptions } from './check-options.ts'
 import type { ClientCredentialsOptions } from './credentials/client-credentials.ts'
 import type { MskIamOptions } from './credentials/msk-iam.ts'
-import { invalid } from './properties/reader.ts'
+import { invalidArgument } from './properties/reader.ts'
 
-const BYTES: OptionRule = { expected: 'a Buffer', accepts: (value) => ArrayBuffer.isView(value) }
-const PEM = option.anyOf(option.string, BYTES, option.array)
+const BYTES_RULE: OptionRule = { expected: 'a Buffer', accepts: (value) => ArrayBuffer.isView(value) }
+const PEM_RULE = option.anyOf(option.string, BYTES_RULE, option.array)
 
 /** Options that `tls.connect` takes, although Node's type declarations omit them. */
 const UNDECLARED_TLS_OPTIONS = {
@@ -25,12 +25,12 @@ const UNDECLARED_TLS_OPTIONS = {
 }
 
 export const TLS_OPTIONS: OptionRules<ConnectionOptions> = {
-  ca: option.knownAs(PEM, 'ca*', 'ssl.ca*', 'truststore*', 'ssl.truststore*'),
-  cert: option.knownAs(PEM, 'cert*', 'ssl.certificate*'),
+  ca: option.knownAs(PEM_RULE, 'ca*', 'ssl.ca*', 'truststore*', 'ssl.truststore*'),
+  cert: option.knownAs(PEM_RULE, 'cert*', 'ssl.certificate*'),
   passphrase: option.knownAs(option.string, 'password', 'key.password', 'ssl.key.password'),
-  key: option.knownAs(PEM, 'key*', 'ssl.key*', 'privateKey'),
-  pfx: PEM,
-  crl: PEM,
+  key: option.knownAs(PEM_RULE, 'key*', 'ssl.key*', 'privateKey'),
+  pfx: PEM_RULE,
+  crl: PEM_RULE,
   servername: option.string,
   rejectUnauthorized: option.knownAs(option.boolean, 'verify', 'insecure*', 'enable.ssl.certificate.verification'),
   checkServerIdentity: option.knownAs(option.function, 'ssl.endpoint.identification.algorithm'),
@@ -38,11 +38,11 @@ export const TLS_OPTIONS: OptionRules<ConnectionOptions> = {
   maxVersion: option.string,
   ciphers: option.string,
   ALPNCallback: option.function,
-  ALPNProtocols: option.anyOf(option.array, BYTES),
+  ALPNProtocols: option.anyOf(option.array, BYTES_RULE),
   SNICallback: option.function,
   allowPartialTrustChain: option.boolean,
   clientCertEngine: option.string,
-  dhparam: PEM,
+  dhparam: PEM_RULE,
   ecdhCurve: option.string,
   enableTrace: option.boolean,
   honorCipherOrder: option.boolean,
@@ -58,12 +58,12 @@ export const TLS_OPTIONS: OptionRules<ConnectionOptions> = {
   secureContext: option.object,
   secureOptions: option.number,
   secureProtocol: option.string,
-  session: BYTES,
+  session: BYTES_RULE,
   sessionIdContext: option.string,
   sessionTimeout: option.number,
   sigalgs: option.string,
   socket: option.object,
-  ticketKeys: BYTES,
+  ticketKeys: BYTES_RULE,
   timeout: option.number,
   ...UNDECLARED_TLS_OPTIONS,
 }
@@ -111,12 +111,12 @@ export function checkClientCredentialsOptions(options: ClientCredentialsOptions)
   checkOptions('`tls`', options.tls ?? {}, TLS_OPTIONS)
   const { tokenEndpointUrl, extensions = {} } = options
   if (!/^https?:\/\//i.test(tokenEndpointUrl) || !URL.canParse(tokenEndpointUrl)) {
-    throw invalid('the OAuth token endpoint must be a URL that begins with https:// or http://')
+    throw invalidArgument('the OAuth token endpoint must be a URL that begins with https:// or http://')
   }
   // The syntax of RFC 7628, which reserves `auth` for the token.
   for (const [name, value] of Object.entries(extensions)) {
     if (name !== 'auth' && /^[A-Za-z]+$/.test(name) && /^[ -~]+$/.test(value)) continue
-    throw invalid('a SASL extension requires an alphabetic name other than "auth", and a printable ASCII value')
+    throw invalidArgument('a SASL extension requires an alphabetic name other than "auth", and a printable ASCII value')
   }
 }
 
@@ -131,8 +131,10 @@ const MSK_IAM_OPTIONS: OptionRules<MskIamOptions> = {
 /** Throws a KafkaError INVALID_ARGUMENT. */
 export function checkMskIamOptions(options: MskIamOptions): void {
   checkOptions('`mskIam`', options, MSK_IAM_OPTIONS)
-  if (!/^[a-z\d-]+$/.test(options.region)) throw invalid('the AWS region must be a name such as eu-west-1')
+  if (!/^[a-z\d-]+$/.test(options.region)) throw invalidArgument('the AWS region must be a name such as eu-west-1')
   if (options.profile !== undefined && (options.roleArn ?? options.roleSessionName) !== undefined) {
-    throw invalid('an AWS profile cannot be combined with a role: set role_arn and role_session_name in the profile')
+    throw invalidArgument(
+      'an AWS profile cannot be combined with a role: set role_arn and role_session_name in the profile',
+    )
   }
 }

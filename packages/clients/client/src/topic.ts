@@ -64,11 +64,11 @@ export interface TypedTopic<K, V, KeyInput = K, ValueInput = V> extends Topic<K,
 }
 
 /** `topic` checks the serdes itself, to give more specific advice. */
-const SERDE = { expected: 'a serde', accepts: () => true }
+const SERDE_RULE = { expected: 'a serde', accepts: () => true }
 /** An ignored serde would skip the validation and encryption of its schema. */
 const TOPIC_OPTIONS = {
-  key: option.knownAs(SERDE, 'key*'),
-  value: option.knownAs(SERDE, 'value*', 'schema', 'serde', 'serialize', 'deserialize'),
+  key: option.knownAs(SERDE_RULE, 'key*'),
+  value: option.knownAs(SERDE_RULE, 'value*', 'schema', 'serde', 'serialize', 'deserialize'),
   // Another typed topic can supply the serdes.
   name: option.internal,
 }

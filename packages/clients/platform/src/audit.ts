@@ -54,7 +54,7 @@ export interface UseReport {
  * Returns null if no audit topic is configured. Throws KafkaError, for example without DESCRIBE_CONFIGS for the
  * cluster.
  */
-export async function auditTopicOf(kafka: Kafka): Promise<string | null> {
+export async function findAuditTopic(kafka: Kafka): Promise<string | null> {
   const { cluster, configs } = kafka.admin()
   const { id } = (await cluster.describe()).brokers.find(({ isFenced }) => !isFenced)!
   const [described] = await configs.describe({ type: 'broker', name: String(id) })

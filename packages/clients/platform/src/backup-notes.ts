@@ -31,12 +31,12 @@ export async function reportBackup(
   { url, atMs }: BackupReport,
   topics: readonly TopicIdentity[],
 ): Promise<void> {
-  await storeOf(kafka).write(url, { atMs, topics: topics.map(identityOf) })
+  await openStore(kafka).write(url, { atMs, topics: topics.map(identityOf) })
 }
 
 /** Returns a lookup of all backups or those of one topic, newest first. It is empty without read permission. */
 export async function readBackups(kafka: Kafka): Promise<(topic?: TopicIdentity) => BackupReport[]> {
-  const store = storeOf(kafka)
+  const store = openStore(kafka)
   await store.read().catch((error: unknown) => {
     if (!(error instanceof KafkaError) || error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
   })
@@ -48,7 +48,7 @@ export async function readBackups(kafka: Kafka): Promise<(topic?: TopicIdentity)
       .map(({ url, atMs }) => ({ url, atMs }))
 }
 
-function storeOf(kafka: Kafka): TopicStore<StoredBackup> {
+function openStore(kafka: Kafka): TopicStore<StoredBackup> {
   return new TopicStore(kafka, { topic: BACKUPS_TOPIC, configs: { 'segment.ms': '86400000' }, partition: 0, parse })
 }
 

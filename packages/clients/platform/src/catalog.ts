@@ -2,7 +2,7 @@
 import { CATALOG_TOPIC } from '@ottla/base/system-topics'
 import { type AdminCallOptions, type Kafka, KafkaError } from '@ottla/client'
 import { TopicStore } from './store/topic-store.ts'
-import { topicRights } from './topic-rights.ts'
+import { fetchTopicRights } from './topic-rights.ts'
 
 const MAX_OWNER_LENGTH = 100
 const MAX_DESCRIPTION_LENGTH = 2000
@@ -20,7 +20,7 @@ export interface CatalogEntry {
 export const NO_ENTRY: CatalogEntry = { owner: '', description: '', tags: [] }
 
 /** Returns the entry in its stored form. A missing part is empty. Throws a KafkaError with INVALID_REQUEST. */
-export function checkedEntry(given: { readonly [Part in keyof CatalogEntry]?: unknown }): CatalogEntry {
+export function normalizeEntry(given: { readonly [Part in keyof CatalogEntry]?: unknown }): CatalogEntry {
   const { owner = '', description = '', tags = [] } = given
   if (typeof owner !== 'string' || owner.length > MAX_OWNER_LENGTH || /\p{Cc}/u.test(owner)) {
     throwInvalid(`the owner must be one line with at most ${MAX_OWNER_LENGTH} characters`)
@@ -40,14 +40,14 @@ function throwInvalid(message: string): never {
   throw new KafkaError('INVALID_REQUEST', message)
 }
 
-function storeOf(kafka: Kafka): TopicStore<CatalogEntry> {
+function openStore(kafka: Kafka): TopicStore<CatalogEntry> {
   return new TopicStore(kafka, {
     topic: CATALOG_TOPIC,
     configs: { 'segment.ms': '86400000' },
     partition: 0,
     prefix: 'topic/',
     maxEntryBytes: MAX_ENTRY_BYTES,
-    parse: (json) => checkedEntry(json as object),
+    parse: (json) => normalizeEntry(json as object),
   })
 }
 
@@ -58,18 +58,18 @@ export class TopicCatalog {
 
   constructor(kafka: Kafka) {
     this.#kafka = kafka
-    this.#store = storeOf(kafka)
+    this.#store = openStore(kafka)
   }
 
   /** By topic, including topics that the user may not describe. */
   async entries(options: AdminCallOptions = {}): Promise<ReadonlyMap<string, CatalogEntry>> {
     // Without new records the store fetches nothing, and would not notice a revoked permission.
-    const rights = await topicRights(this.#kafka, CATALOG_TOPIC).catch((error: unknown) => {
+    const rights = await fetchTopicRights(this.#kafka, CATALOG_TOPIC).catch((error: unknown) => {
       if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') return null
       throw error
     })
     // This broker cannot report permissions. A new store fetches from the start, so the broker enforces them.
-    if (rights === null) return await storeOf(this.#kafka).read(options)
+    if (rights === null) return await openStore(this.#kafka).read(options)
     const { mayRead, isMissing } = rights
     if (isMissing) return new Map()
     if (!mayRead) throw authorizationError(`READ on the topic ${CATALOG_TOPIC} to see owners, descriptions and tags`)
@@ -92,11 +92,11 @@ export async function readCatalog(kafka: Kafka): Promise<Map<string, CatalogEntr
  * KafkaError, for example TOPIC_AUTHORIZATION_FAILED.
  */
 export async function writeCatalog(kafka: Kafka, topic: string, given: CatalogEntry): Promise<void> {
-  const entry = checkedEntry(given)
-  const { mayAlterConfigs, isMissing } = await topicRights(kafka, topic)
+  const entry = normalizeEntry(given)
+  const { mayAlterConfigs, isMissing } = await fetchTopicRights(kafka, topic)
   // The responding broker may not know a new topic yet.
   if (!mayAlterConfigs && !isMissing) throw authorizationError(`ALTER_CONFIGS on the topic ${topic}`)
-  await storeOf(kafka).write(topic, JSON.stringify(entry) === JSON.stringify(NO_ENTRY) ? null : entry)
+  await openStore(kafka).write(topic, JSON.stringify(entry) === JSON.stringify(NO_ENTRY) ? null : entry)
 }
 
 function authorizationError(permission: string): KafkaError {

@@ -150,10 +150,14 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
     responding.map(({ id }) => id),
     PROBE_OPTIONS,
   )
-  return [...problems, ...infos.flatMap((info) => partitionProblems(info, running)), ...hanging.map(hangingProblem)]
+  return [
+    ...problems,
+    ...infos.flatMap((info) => partitionProblems(info, running)),
+    ...hanging.map(hangingTransactionProblem),
+  ]
 }
 
-function hangingProblem({ topic, partition, producerId, firstOffset }: OpenTransaction): HealthProblem {
+function hangingTransactionProblem({ topic, partition, producerId, firstOffset }: OpenTransaction): HealthProblem {
   const command = `ottla txn abort ${topic} -p ${partition} --producer ${producerId}`
   return {
     kind: 'partition',

@@ -1,6 +1,6 @@
-export { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from './audit.ts'
+export { type AuditQuery, findAuditTopic, type OffsetRange, readAudit, readUses } from './audit.ts'
 export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'
-export { type CatalogEntry, checkedEntry, NO_ENTRY, readCatalog, TopicCatalog, writeCatalog } from './catalog.ts'
+export { type CatalogEntry, NO_ENTRY, normalizeEntry, readCatalog, TopicCatalog, writeCatalog } from './catalog.ts'
 export {
   checkHealth,
   controllersAmong,
@@ -12,10 +12,10 @@ export {
   quorumProblems,
 } from './health.ts'
 export {
-  aclCoverage,
   aclKey,
   aclsByKey,
   aclText,
+  createAclMatcher,
   indexAcls,
   isGrant,
   isKnownAcl,
@@ -48,11 +48,11 @@ export { cappedReplicationFactor } from './store/replication-factor.ts'
 export { TopicLog } from './store/topic-log.ts'
 export { TopicStore } from './store/topic-store.ts'
 export {
+  fetchTopicRights,
   hasNoSchemas,
   isAllowedOnCluster,
   mayAlterCluster,
   rightsOfTopics,
   type TopicRights,
-  topicRights,
   unmaskRefusal,
 } from './topic-rights.ts'

@@ -27,7 +27,7 @@ export interface TopicRights {
 }
 
 /** Fetches the user's authorized operations on a topic. Rejects with a KafkaError. */
-export async function topicRights(kafka: Kafka, topic: string): Promise<TopicRights> {
+export async function fetchTopicRights(kafka: Kafka, topic: string): Promise<TopicRights> {
   return (await rightsOfTopics(kafka, [topic]))[0]!
 }
 
@@ -79,7 +79,7 @@ export async function isAllowedOnCluster(kafka: Kafka, operation: number): Promi
  */
 export async function unmaskRefusal(kafka: Kafka, topic: string, user: string | null = null): Promise<string | null> {
   const name = UNMASK_PREFIX + topic
-  if ((await topicRights(kafka, name)).mayAlterConfigs) return null
+  if ((await fetchTopicRights(kafka, name)).mayAlterConfigs) return null
   const command = `ottla acl add alter-configs --user ${user ?? 'NAME'} --topic ${name}`
   return `this operation requires ALTER_CONFIGS permission on topic ${name}. An administrator can grant it with \`${command}\``
 }
@@ -87,7 +87,7 @@ export async function unmaskRefusal(kafka: Kafka, topic: string, user: string | 
 /** True if a broker promptly confirms that no schema registry has used this cluster. */
 export async function hasNoSchemas(kafka: Kafka): Promise<boolean> {
   let isMissing = false
-  const pending = topicRights(kafka, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
+  const pending = fetchTopicRights(kafka, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
   await settledWithin(kafka.engine.world.clock, SCHEMAS_PROBE_TIMEOUT_MS, pending)
   return isMissing
 }

@@ -7,23 +7,23 @@ export type SchemaErrorLocation =
   /** Protobuf: starts at 1. */
   | { readonly line: number }
 
-const members = new WeakMap<SchemaError, { readonly parent: unknown; readonly keys: readonly string[] }>()
+const errorMembers = new WeakMap<SchemaError, { readonly parent: unknown; readonly keys: readonly string[] }>()
 const locations = new WeakMap<SchemaError, SchemaErrorLocation>()
 
 /** Attributes an error to `parent[key]`, or to `parent` if `key` is null. The innermost attribution wins. */
-export function blame<E>(error: E, parent: unknown, key: string | null): E {
-  if (error instanceof SchemaError && !members.has(error) && typeof parent === 'object' && parent !== null) {
-    members.set(error, { parent, keys: key === null ? [] : [key] })
+export function attributeError<E>(error: E, parent: unknown, key: string | null): E {
+  if (error instanceof SchemaError && !errorMembers.has(error) && typeof parent === 'object' && parent !== null) {
+    errorMembers.set(error, { parent, keys: key === null ? [] : [key] })
   }
   return error
 }
 
-/** Applies `blame` to the errors of `parse`. */
+/** Applies `attributeError` to the errors of `parse`. */
 export function atMember<T>(parent: unknown, key: string | null, parse: () => T): T {
   try {
     return parse()
   } catch (error) {
-    throw blame(error, parent, key)
+    throw attributeError(error, parent, key)
   }
 }
 
@@ -33,7 +33,7 @@ export function inDocument<T>(root: unknown, parse: () => T): T {
     return parse()
   } catch (error) {
     if (!(error instanceof SchemaError)) throw error
-    const member = members.get(error)
+    const member = errorMembers.get(error)
     const path = member === undefined ? null : pathTo(member.parent, root, 0)
     if (path !== null) locations.set(error, { path: [...path, ...member!.keys] })
     throw error

@@ -7,14 +7,14 @@ export { allFields, checkContract } from './contract/check.ts'
 export { type ClassifiedField, classifiedFields } from './contract/classified-fields.ts'
 export { type Field, fieldsOf, mapFields, recordNameOf } from './contract/fields.ts'
 export { hasInlineRules, hasTags } from './contract/inline.ts'
-export { type Migration, migrationOf } from './contract/migration.ts'
+export { loadMigration, type Migration } from './contract/migration.ts'
 export { type Contract, contractChanges, createDataKeys, registerContract } from './contract/register.ts'
 export { throttleRules } from './contract/rule-budget.ts'
 export { enabledRules, hasSecrets, type Metadata, RuleError, type RuleSet, rulesFor } from './contract/rule-set.ts'
 export { isSensitive, redactError } from './contract/secrets.ts'
 export { schemaForWriter, writerVersion } from './contract/writer-version.ts'
 export { lineDiff, readableSchema } from './diff.ts'
-export { PERSON_KEY_MS, personOf } from './encryption/person.ts'
+export { hashPersonId, PERSON_KEY_TTL_MS } from './encryption/person.ts'
 export { errorLocation } from './error-location.ts'
 export {
   type NamedSchema,
@@ -31,25 +31,25 @@ export { MASKED, type Mask } from './masking/mask.ts'
 export { type MaskSource, Masks } from './masking/masks.ts'
 export { type Finding, Scan } from './masking/scan.ts'
 export { encodeProto } from './protobuf/codec.ts'
-export { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
+export { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPE_NAMES } from './protobuf/descriptor.ts'
 export type { ParsedProto } from './protobuf/parse.ts'
 export { isProtobuf, type ProtobufSchema } from './protobuf/protobuf.ts'
 export { sampleGenerator } from './sample-data/generator.ts'
 export {
   decodeValue,
-  type Framed,
-  framed,
+  type FramedValue,
+  findMismatch,
   messageAt,
-  mismatch,
   readableText,
+  toFramedValue,
 } from './serde/decode.ts'
 export { bytesToSend, encodeJsonText, encodeValue, messageNamed, type PendingWrite } from './serde/encode.ts'
-export { detectSchema, headerName, namedSchema, prefix, type SchemaPayload } from './serde/frame.ts'
+export { detectSchema, encodePrefix, headerName, namedSchema, type SchemaPayload } from './serde/frame.ts'
 export { type DecodeFailure, type DecodeOptions, type DecodeResult, RecordDecoder } from './serde/record-decoder.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'
 export type { RegistryResponses } from './serde/registry-responses.ts'
 export type { SchemaDefinition } from './serde/serde.ts'
-export { standalone } from './standalone.ts'
+export { toStandaloneSchema } from './standalone.ts'
 export type { MakeTime, TimeKind } from './times.ts'
-export { typeNameOf, typeScriptOf } from './typescript.ts'
+export { generateTypeScript, typeNameOf } from './typescript.ts'
 export { withBudget } from './work.ts'

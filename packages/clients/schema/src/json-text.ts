@@ -3,7 +3,7 @@
  */
 
 import { Decimal, jsonNumber, jsonNumberText, parseJsonNumbers } from '@ottla/base'
-import { spend } from './work.ts'
+import { spendWork } from './work.ts'
 
 export type JsonObject = Readonly<Record<string, unknown>>
 
@@ -39,7 +39,7 @@ const SORT_WORK = 10
 
 /** Serializes with sorted keys. */
 export function sortedJson(value: unknown): string {
-  spend(SORT_WORK + (typeof value === 'string' ? value.length : 0))
+  spendWork(SORT_WORK + (typeof value === 'string' ? value.length : 0))
   if (Array.isArray(value)) return `[${value.map(sortedJson).join(',')}]`
   if (!isObject(value)) return JSON.stringify(value)
   const entries = Object.entries(value).filter(([, item]) => item !== undefined)

@@ -18,7 +18,7 @@ const PROPERTY_MAP_KEYWORDS = ['properties', 'patternProperties', 'dependentSche
  * Returns JSON for Avro and JSON Schema. Protobuf cannot contain its imports, so the result is its text. `pointer` is
  * the place of the result in its document, such as `#/schemas/order`. Throws SchemaError.
  */
-export function standalone(schema: Schema, pointer: string): unknown {
+export function toStandaloneSchema(schema: Schema, pointer: string): unknown {
   if (isAvro(schema)) return JSON.parse(writeAvro(schema.type, [], false))
   return isJson(schema) ? withBudget('the export', () => bundleReferences(schema.document, pointer)) : schema.text
 }

@@ -8,12 +8,12 @@ import type { Schema } from './format.ts'
 import { isJson, type JsonSchema } from './json/json.ts'
 import { isTyped, type TypedView, type View } from './json/view.ts'
 import { isObject, sortedJson } from './json-text.ts'
-import { LABEL, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
+import { LABEL, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPE_NAMES } from './protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from './protobuf/protobuf.ts'
-import { STEP, spend, withBudget } from './work.ts'
+import { STEP_WORK, spendWork, withBudget } from './work.ts'
 
 /** `name` is for a schema that has no name of its own. Throws SchemaError if the types would be huge. */
-export function typeScriptOf(schema: Schema, name: string): string {
+export function generateTypeScript(schema: Schema, name: string): string {
   if (isAvro(schema)) return avroTypes(schema.type, name)
   if (isProtobuf(schema)) return protoTypes(schema)
   return isJson(schema) ? withBudget('writing the types', () => jsonTypes(schema, name)) : ''
@@ -94,7 +94,7 @@ function jsonTypes(schema: JsonSchema, name: string): string {
     ancestors.add(view)
     const found = inner(view)
     ancestors.delete(view)
-    spend(2 * STEP + found.length)
+    spendWork(2 * STEP_WORK + found.length)
     return found
   }
   const inner = (view: View): string => {
@@ -142,7 +142,7 @@ function protoTypes({ parsed }: ProtobufSchema): string {
     const entry = mapEntry(message, field)
     if (entry !== null) return `Record<string, ${typeOf(entry, entry.field[1]!)}>`
     const simple =
-      field.typeName === undefined ? (PROTOBUF_TYPES[TYPES[field.type]!] ?? 'number') : named(field.typeName)
+      field.typeName === undefined ? (PROTOBUF_TYPES[TYPE_NAMES[field.type]!] ?? 'number') : named(field.typeName)
     return field.label === LABEL.repeated ? listOf(simple) : simple
   }
   const named = (full: string): string => {

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest'
 import { formats } from './formats.ts'
 import { isProtobuf } from './protobuf/protobuf.ts'
-import { decodeValue, type Framed, mismatch } from './serde/decode.ts'
-import { typeScriptOf } from './typescript.ts'
+import { decodeValue, type FramedValue, findMismatch } from './serde/decode.ts'
+import { generateTypeScript } from './typescript.ts'
 
 const many = <T>(length: number, make: (n: number) => T): T[] => Array.from({ length }, (_, n) => make(n))
 const parse = (type: string, schema: unknown) =>
@@ -11,7 +11,7 @@ const parse = (type: string, schema: unknown) =>
 const proto = (fields: number): string =>
   `syntax = "proto3"; message A { repeated A a = 1; ${many(fields, (n) => `int32 f${n} = ${20_000 + n};`).join('')}}`
 
-function record(schemaType: string, text: unknown, data: Buffer): Framed {
+function record(schemaType: string, text: unknown, data: Buffer): FramedValue {
   const schema = parse(schemaType, text)
   return {
     known: { schemaType, schema },
@@ -44,16 +44,18 @@ it('aborts type generation for a schema that expands exponentially', () => {
   const part = (n: number) => ({ $ref: `#/$defs/d${n}` })
   const $defs = Object.fromEntries(many(40, (n) => [`d${n}`, { allOf: [part(n + 1), part(n + 1)] }])) as object
   const schema = parse('JSON', { type: 'object', properties: { a: part(0) }, $defs: { ...$defs, d40: {} } })
-  expect(() => typeScriptOf(schema, 'Deep')).toThrow(/exceeded the work limit/)
+  expect(() => generateTypeScript(schema, 'Deep')).toThrow(/exceeded the work limit/)
 })
 
 it('aborts a small record that is expensive to decode', () => {
   const empty = Buffer.alloc(200_000, Buffer.from([0x0a, 0]))
-  expect(mismatch(record('PROTOBUF', proto(1000), empty))).toMatch(/exceeded the work limit/)
+  expect(findMismatch(record('PROTOBUF', proto(1000), empty))).toMatch(/exceeded the work limit/)
   const items = { anyOf: many(20_000, (n) => ({ const: 20_000 - n })) }
   const ones = Buffer.from(JSON.stringify(many(100_000, () => 1)))
-  expect(mismatch(record('JSON', { type: 'array', items }, ones))).toMatch(/exceeded the work limit/)
-  expect(mismatch(record('JSON', {}, Buffer.from(`[${'1e100,'.repeat(500_000)}1]`)))).toMatch(/exceeded the work limit/)
+  expect(findMismatch(record('JSON', { type: 'array', items }, ones))).toMatch(/exceeded the work limit/)
+  expect(findMismatch(record('JSON', {}, Buffer.from(`[${'1e100,'.repeat(500_000)}1]`)))).toMatch(
+    /exceeded the work limit/,
+  )
   expect(() => decodeValue(record('JSON', {}, Buffer.from(`[${'0,'.repeat(1_000_001)}0]`)))).toThrow(/1000000 values/)
 })
 

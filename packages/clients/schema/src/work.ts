@@ -3,7 +3,7 @@ import { WorkBudget } from '@ottla/base'
 import { SchemaError } from './format.ts'
 
 /** The work for visiting one part of a schema or one value. */
-export const STEP = 50
+export const STEP_WORK = 50
 /** For one comparison of schemas, one check of a record, or one generated source file. */
 export const MAX_WORK = 50_000_000
 
@@ -22,18 +22,18 @@ export function withBudget<T>(
   return budget.run(task, units, work, onEnd)
 }
 
-export function spend(units: number): void {
+export function spendWork(units: number): void {
   budget.spend(units)
 }
 
 /** The budget for decoding or checking a record of this size in bytes. */
 export function budgetForData(bytes: number): number {
-  return Math.min(5 * MAX_WORK, 1_000_000 + 200 * STEP * bytes)
+  return Math.min(5 * MAX_WORK, 1_000_000 + 200 * STEP_WORK * bytes)
 }
 
 /** Like `list.find`, but charges the search to the budget. */
 export function meteredFind<T>(list: readonly T[], predicate: (item: T) => boolean): T | undefined {
   const index = list.findIndex(predicate)
-  spend(index < 0 ? list.length : index + 1)
+  spendWork(index < 0 ? list.length : index + 1)
   return list[index]
 }

@@ -123,12 +123,12 @@ export class ClientPool {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    for (const key of this.#leases.keys()) this.#remove(key, shuttingDown())
+    for (const key of this.#leases.keys()) this.#remove(key, shuttingDownError())
     await Promise.all(this.#closing)
   }
 
   #add(credentials: Credentials | null, verifiedAtMs: number): Caller {
-    if (this.#isClosed) throw shuttingDown()
+    if (this.#isClosed) throw shuttingDownError()
     const principal = credentials === null ? '' : principalOf(credentials)
     this.#admit(principal)
     const lease = { caller: new Caller(credentials, this.connect(credentials), this.#cpuQuotas.of(principal)) }
@@ -180,7 +180,7 @@ export class ClientPool {
     const { clock } = this.#options
     const { credentials, references, lastUsedAtMs, kafka } = lease.caller
     const unusedMs = kafka.engine.world.clock.monotonic() - lastUsedAtMs
-    if (references === 0 && unusedMs > IDLE_TIMEOUT_MS) return this.#remove(key, shuttingDown())
+    if (references === 0 && unusedMs > IDLE_TIMEOUT_MS) return this.#remove(key, shuttingDownError())
     const startedAtMs = clock.monotonic()
     const isAccepted = credentials === null || (await this.#isAccepted(credentials).catch(() => null))
     if (this.#leases.get(key) !== lease) return
@@ -225,6 +225,6 @@ export function registryOptions(registry: string | RegistryOptions, credentials:
   return { ...own, authentication: { username: credentials.name, password: credentials.password } }
 }
 
-function shuttingDown(): HttpError {
+function shuttingDownError(): HttpError {
   return new HttpError(503, 'This server is shutting down')
 }

@@ -2,7 +2,7 @@ import { type Clock, clientNetworkOf, KeyedMutex, LruCache, Semaphore, sleep } f
 import { type Credentials, credentialsKey, tooManyLogins } from '@ottla/http/auth'
 
 const MAX_WAIT_MS = 20_000
-const SUSPICION_MS = 15 * 60_000
+const SUSPECT_TTL_MS = 15 * 60_000
 /** A broker admits 20 new users per second from an address with failures, so these delay others by about 3 s. */
 const MAX_SUSPECT_CHECKS = 64
 const MAX_ENTRIES = 10_000
@@ -27,7 +27,7 @@ export class LoginQueue {
 
   constructor(clock: Clock) {
     this.#clock = clock
-    this.#suspectAddresses = new LruCache({ maxSize: MAX_ENTRIES, ttl: { ms: SUSPICION_MS, clock } })
+    this.#suspectAddresses = new LruCache({ maxSize: MAX_ENTRIES, ttl: { ms: SUSPECT_TTL_MS, clock } })
   }
 
   /** `verify` resolves to null for wrong credentials. Rejects with HttpError 429 if its turn comes too late. */

@@ -5,7 +5,7 @@ import { MetadataRequestType } from '@ottla/protocol'
 
 const REJECTED_CREDENTIALS: readonly string[] = ['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM']
 /** An attempt that times out closes its connection, so probes use their own. The total allows for another broker. */
-const PROBE = { lane: 'readiness', timeoutMs: 1000, totalTimeoutMs: 2500 }
+const PROBE_OPTIONS = { lane: 'readiness', timeoutMs: 1000, totalTimeoutMs: 2500 }
 /** `/readyz` needs no authentication, so its callers must not control the load on the brokers. */
 const RESULT_TTL_MS = 1000
 
@@ -45,7 +45,7 @@ export class ReadinessProbe {
     const clock = this.#clock
     if (this.#result !== null && clock.monotonic() < this.#expiresAtMs) return this.#result
     this.#expiresAtMs = Infinity
-    this.#result = ping(this.#kafka, PROBE)
+    this.#result = ping(this.#kafka, PROBE_OPTIONS)
       .then(() => null)
       .catch(() => 'no broker is reachable')
       .finally(() => (this.#expiresAtMs = clock.monotonic() + RESULT_TTL_MS))

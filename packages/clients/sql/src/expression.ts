@@ -4,9 +4,9 @@ import { undeclaredSource } from './catalog/source.ts'
 import { SqlError, withSourceLocation } from './errors.ts'
 import { chargeFor, WorkLimitError, withStepLimit } from './functions/work.ts'
 import { Cursor } from './language/cursor.ts'
-import { expression } from './language/expressions.ts'
+import { parseExpression } from './language/expressions.ts'
 import type { Expression, Value } from './language/syntax.ts'
-import { compileExpression, condition } from './plan/evaluate.ts'
+import { compileCondition, compileExpression } from './plan/evaluate.ts'
 import type { Row } from './plan/row.ts'
 import { Scope } from './plan/scope.ts'
 
@@ -29,13 +29,13 @@ interface Options {
 export function recordExpression(text: string, { isCondition, now }: Options): RecordExpression {
   return withSourceLocation(text, () => {
     const cursor = new Cursor(text)
-    const tree = expression(cursor)
+    const tree = parseExpression(cursor)
     if (cursor.next.type !== 'end') cursor.fail('"and", "or" or the end', "status = 'failed' and total > 1000")
     const name = { text: '', isQuoted: true, at: 0 }
     const scope = new Scope({ from: { name, alias: name, isTable: false }, joins: [] }, [undeclaredSource('', [])])
     const column = scope.column.bind(scope)
     const { evaluate } = withStepLimit(() =>
-      (isCondition ? condition : compileExpression)(tree, { column, now, isTyped: false }),
+      (isCondition ? compileCondition : compileExpression)(tree, { column, now, isTyped: false }),
     )
     return { tree, evaluate: (row) => withStepLimit(() => chargeFor(evaluate([row]))) }
   })

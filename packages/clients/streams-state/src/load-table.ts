@@ -6,7 +6,7 @@ import type { Checkpoint } from './state-table.ts'
 
 /** The approximate size of one transaction. Other work can run between transactions. */
 const TRANSACTION_BYTES = 32 * 1024 * 1024
-const APPEND = { append: true }
+const APPEND_OPTIONS = { append: true }
 
 interface Databases {
   readonly root: RootDatabase<Buffer, Buffer>
@@ -63,7 +63,7 @@ function append(db: Database, rows: ReturnType<SortedRuns['merged']>, limit: num
   for (let bytes = 0; bytes < limit; ) {
     const row = rows.next().value
     if (row === undefined) return true
-    assert(db.putSync(row[0], row[1], APPEND), 'the rows of a load are sorted')
+    assert(db.putSync(row[0], row[1], APPEND_OPTIONS), 'the rows of a load are sorted')
     bytes += row[0].length + row[1].length
   }
   return false

@@ -16,7 +16,7 @@ const BINARY_ENCODING = { encoding: 'binary', keyEncoding: 'binary' } as const
 
 const MAX_BUFFER_BYTES = 64 * 1024 * 1024
 /** Writing a buffer temporarily takes several times its size. */
-const ALL_BUFFERS_BYTES = heapLimitBytes() / 12
+const MAX_TOTAL_BUFFER_BYTES = heapLimitBytes() / 12
 
 /** The directories that share this thread's heap. */
 const openDirs = new Set<StateDir>()
@@ -101,7 +101,7 @@ export class StateDir {
 
   /** The `changedBytes` that all tables together may reach before they should be written. */
   get maxChangedBytes(): number {
-    return Math.min(MAX_BUFFER_BYTES, ALL_BUFFERS_BYTES / openDirs.size)
+    return Math.min(MAX_BUFFER_BYTES, MAX_TOTAL_BUFFER_BYTES / openDirs.size)
   }
 
   /** The size of the bulk loads' files, which are unlinked and so appear in no directory listing. */

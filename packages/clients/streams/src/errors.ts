@@ -65,7 +65,7 @@ export class SchemaNotCachedError extends StreamsError {
 }
 
 /** Returns the first of an error and its causes for which `predicate` is true. */
-export function causeOf(error: unknown, predicate: (cause: Error) => boolean): Error | undefined {
+export function findCause(error: unknown, predicate: (cause: Error) => boolean): Error | undefined {
   for (let cause = error, depth = 0; cause instanceof Error && depth < 10; cause = cause.cause, depth++) {
     if (predicate(cause)) return cause
   }
@@ -75,13 +75,13 @@ export function causeOf(error: unknown, predicate: (cause: Error) => boolean): E
 /** True if the schema registry failed. The record is not at fault and must not be skipped. */
 export function isRegistryFailure(error: unknown): boolean {
   const isOfRegistry = (cause: Error): boolean => cause.name === 'SchemaError' && readFailureCause(cause) !== 'record'
-  return causeOf(error, (cause) => cause instanceof SchemaNotCachedError || isOfRegistry(cause)) !== undefined
+  return findCause(error, (cause) => cause instanceof SchemaNotCachedError || isOfRegistry(cause)) !== undefined
 }
 
 /** True if no exception handler may skip the record, because the next one would fail in the same way. */
 export function isFatal(error: unknown): boolean {
   const isPlaintext = (cause: Error): boolean => cause instanceof StreamsError && cause.code === 'PLAINTEXT_STATE'
-  return isRegistryFailure(error) || causeOf(error, isPlaintext) !== undefined
+  return isRegistryFailure(error) || findCause(error, isPlaintext) !== undefined
 }
 
 /** A step has failed. Names the step and the input record, so that you can look at it. */

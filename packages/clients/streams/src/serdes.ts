@@ -42,7 +42,7 @@ export function writeLong(bytes: Buffer, position: number, value: number): void 
 }
 
 /** The serde of keys if the application does not choose one: strings. */
-export const defaultKey: Serde<unknown> = {
+export const defaultKeySerde: Serde<unknown> = {
   serialize: (value) => {
     if (typeof value === 'string') return value
     const given = stringifyJson(value) ?? String(value)
@@ -55,7 +55,7 @@ export const defaultKey: Serde<unknown> = {
 }
 
 /** The serde of values if the application does not choose one. */
-export const defaultValue: Serde<unknown> = json<unknown>()
+export const defaultValueSerde: Serde<unknown> = json<unknown>()
 
 /** The serde of windowed keys in topics. Java's consumers can read them with `TimeWindowedDeserializer`. */
 export class WindowedSerde<K> implements Serde<Windowed<K>> {

@@ -68,7 +68,7 @@ export class Connection {
 
   async json<T>(path: string, call: Call): Promise<T> {
     const response = await this.request(path, call)
-    return parse((await textOf(response, call.signal)) || 'null') as T
+    return parse((await readText(response, call.signal)) || 'null') as T
   }
 
   /** Rejects with GatewayError, or with the reason of the signal. */
@@ -87,7 +87,7 @@ export class Connection {
       signal,
     )
     if (response.ok) return response
-    const text = await textOf(response, signal)
+    const text = await readText(response, signal)
     if (response.status === 401 && this.renew() && mayRenew) return await this.request(path, call, false)
     // An error from a proxy may have any format.
     const errorBody = text.startsWith('{"error_code"') ? (JSON.parse(text) as ErrorBody) : null
@@ -111,7 +111,7 @@ export class Connection {
 }
 
 /** Rejects with GatewayError. */
-async function textOf({ body }: Response, signal: AbortSignal | undefined): Promise<string> {
+async function readText({ body }: Response, signal: AbortSignal | undefined): Promise<string> {
   const [reader, decoder] = [(body as ReadableStream<Uint8Array> | null)?.getReader(), new TextDecoder()]
   let text = ''
   while (reader !== undefined) {

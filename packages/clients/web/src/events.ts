@@ -63,7 +63,7 @@ export async function* follow<R extends RecordPosition>(
     const all = [...query, ...selection, ['cursor', cursor]] as typeof query
     try {
       let isOpen = false
-      for await (const { event, id, data } of eventsOf(connection, path, all, signal)) {
+      for await (const { event, id, data } of readEvents(connection, path, all, signal)) {
         cursor = id ?? cursor
         if (!isOpen) options.onOpen?.()
         else if (event !== 'end') failures = 0
@@ -119,7 +119,7 @@ function handleControlEvent(
 }
 
 /** Yields the events of one connection, and always ends by throwing. The gateway sends each field on one line. */
-async function* eventsOf(
+async function* readEvents(
   connection: Connection,
   path: string,
   query: NonNullable<Call['query']>,

@@ -22,7 +22,7 @@ import type { ActiveController } from '@ottla/controller'
 import type { LogManager } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import type { Authenticate } from '@ottla/net'
-import { PRODUCER_ID_FLOOR, parseProducerIdFloor, type RecordSummarizer } from '@ottla/protocol'
+import { PRODUCER_ID_FLOOR_CONFIG, parseProducerIdFloor, type RecordSummarizer } from '@ottla/protocol'
 import { AutoTopics } from './cluster/auto-topics.ts'
 import { BrokerPeers } from './cluster/broker-peers.ts'
 import type { MetadataView } from './cluster/metadata-view.ts'
@@ -181,7 +181,7 @@ export class Broker implements MetadataPublisher {
     this.producerIds = new ProducerIds(
       controller,
       () => ({ brokerId: id, brokerEpoch: this.brokerEpoch }),
-      () => parseProducerIdFloor(metadata.configLayers().dynamicDefault.get(PRODUCER_ID_FLOOR)),
+      () => parseProducerIdFloor(metadata.configLayers().dynamicDefault.get(PRODUCER_ID_FLOOR_CONFIG)),
     )
     this.coordinators = createCoordinators({ ...deps, random, autoTopics, producerIds: this.producerIds })
     this.stateLossGuard = new StateLossGuard({ ...deps, dataLosses: this.dataLosses, coordinators: this.coordinators })

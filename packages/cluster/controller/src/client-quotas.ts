@@ -36,7 +36,9 @@ export function alterClientQuotas(
     const result = { ...createAlterClientQuotasResponseEntryData(), entity: toEntityData(entity) }
     const change = (): AlterClientQuotasResponseEntryData => {
       // Like in Kafka, the changes of the first entry take effect.
-      if (results.has(id)) throw invalid('The request contains the entity twice. Only its first entry is applied.')
+      if (results.has(id)) {
+        throw invalidRequest('The request contains the entity twice. Only its first entry is applied.')
+      }
       records.push(...changesOf(entity, ops, state))
       return { ...result, errorMessage: null }
     }
@@ -59,7 +61,7 @@ function changesOf(
   const current = state.clientQuotas.get(clientQuotaKey(entity))?.quotas ?? new Map<string, number>()
   const keys = new Set<string>()
   return ops.flatMap(({ key, value, remove }) => {
-    if (keys.has(key)) throw invalid(`Duplicate quota key ${key}`)
+    if (keys.has(key)) throw invalidRequest(`Duplicate quota key ${key}`)
     keys.add(key)
     if (!remove) checkValue(definitions.get(key), key, value)
     if (remove ? !current.has(key) : current.get(key) === value) return []
@@ -73,26 +75,28 @@ function toEntityData(entity: ClientQuotaEntity): ClientQuotaRecordEntityData[] 
 }
 
 function checkEntity(entity: ClientQuotaEntity): void {
-  if (entity.size === 0) throw invalid('Invalid empty client quota entity')
+  if (entity.size === 0) throw invalidRequest('Invalid empty client quota entity')
   for (const [type, name] of entity) {
-    if (!['user', 'client-id', 'ip'].includes(type)) throw invalid(`Unhandled client quota entity type: ${type}`)
-    if (name === '') throw invalid(`Empty ${type} not supported`)
+    if (!['user', 'client-id', 'ip'].includes(type)) throw invalidRequest(`Unhandled client quota entity type: ${type}`)
+    if (name === '') throw invalidRequest(`Empty ${type} not supported`)
   }
   const ip = entity.get('ip')
   if (ip === undefined) return
-  if (entity.size > 1) throw invalid('A quota for ip cannot have a user or client-id')
-  if (ip !== null && !isAddress(ip)) throw invalid(`${ip} is not an IP address, and Ottla does not resolve host names`)
+  if (entity.size > 1) throw invalidRequest('A quota for ip cannot have a user or client-id')
+  if (ip !== null && !isAddress(ip)) {
+    throw invalidRequest(`${ip} is not an IP address, and Ottla does not resolve host names`)
+  }
 }
 
 function checkValue(definition: ConfigDefinition | undefined, key: string, value: number): void {
-  if (definition === undefined) throw invalid(`Invalid configuration key ${key}`)
-  if (!Number.isFinite(value)) throw invalid(`Quota ${key} must be a finite number`)
-  if (value <= 0) throw invalid(`Quota ${key} must be greater than 0`)
+  if (definition === undefined) throw invalidRequest(`Invalid configuration key ${key}`)
+  if (!Number.isFinite(value)) throw invalidRequest(`Quota ${key} must be a finite number`)
+  if (value <= 0) throw invalidRequest(`Quota ${key} must be greater than 0`)
   if (definition.type === 'double') return
   if (value > (definition.type === 'int' ? 2 ** 31 - 1 : 2 ** 63)) {
-    throw invalid(`Proposed value for ${key} is too large`)
+    throw invalidRequest(`Proposed value for ${key} is too large`)
   }
-  if (Math.abs(value % 1) > 1e-6) throw invalid(`${key} cannot be a fractional value`)
+  if (Math.abs(value % 1) > 1e-6) throw invalidRequest(`${key} cannot be a fractional value`)
 }
 
 /** Other host names are rejected, because the controller must not query DNS. */
@@ -102,6 +106,6 @@ function isAddress(text: string): boolean {
   return text.includes(':') && /^[\da-f:.]+$/i.test(text)
 }
 
-function invalid(message: string): ControllerError {
+function invalidRequest(message: string): ControllerError {
   return new ControllerError(ErrorCode.INVALID_REQUEST, message)
 }

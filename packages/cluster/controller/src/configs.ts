@@ -49,8 +49,8 @@ export interface ConfigChange {
 /** The maximum config value length that fits into a ConfigRecord. */
 const MAX_VALUE_LENGTH = 32_767
 
-const MIN_ISR = 'min.insync.replicas'
-const CORDONED_DIRS = 'cordoned.log.dirs'
+const MIN_ISR_CONFIG = 'min.insync.replicas'
+const CORDONED_DIRS_CONFIG = 'cordoned.log.dirs'
 
 export class ConfigControl {
   /** Effective configs as this node sees them. */
@@ -104,8 +104,8 @@ export class ConfigControl {
    */
   uncordon(brokerId: number): MetadataRecord[] {
     const name = String(brokerId)
-    if (!this.#state.configs(ConfigResourceType.BROKER, name).has(CORDONED_DIRS)) return []
-    return [this.#record(ConfigResourceType.BROKER, name, CORDONED_DIRS, null)]
+    if (!this.#state.configs(ConfigResourceType.BROKER, name).has(CORDONED_DIRS_CONFIG)) return []
+    return [this.#record(ConfigResourceType.BROKER, name, CORDONED_DIRS_CONFIG, null)]
   }
 
   #applyChange(type: number, name: string, change: ConfigChange): string | null {
@@ -170,18 +170,18 @@ export class ConfigControl {
   /** With eligible leader replicas (ELR), all brokers must use the same min.insync.replicas. */
   #checkMinIsr(type: number, name: string, newValues: readonly [string, string | null][]): void {
     if (type !== ConfigResourceType.BROKER || !this.#state.isElrEnabled) return
-    const change = newValues.find(([key]) => key === MIN_ISR)
+    const change = newValues.find(([key]) => key === MIN_ISR_CONFIG)
     if (change === undefined) return
     if (name !== '') {
       throw new ControllerError(
         ErrorCode.INVALID_CONFIG,
-        `Broker-level ${MIN_ISR} cannot be altered while ELR is enabled.`,
+        `Broker-level ${MIN_ISR_CONFIG} cannot be altered while ELR is enabled.`,
       )
     }
     if (change[1] === null) {
       throw new ControllerError(
         ErrorCode.INVALID_CONFIG,
-        `Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`,
+        `Cluster-level ${MIN_ISR_CONFIG} cannot be removed while ELR is enabled.`,
       )
     }
   }

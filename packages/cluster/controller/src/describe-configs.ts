@@ -125,7 +125,7 @@ function validateResource(
   const { resourceType, resourceName: name } = resource
   switch (resourceType) {
     case ConfigResourceType.TOPIC:
-      return missingTopic(name, node)
+      return missingTopicError(name, node)
     case ConfigResourceType.BROKER:
       return name === '' ? null : validateBrokerName(name, node)
     case ConfigResourceType.CLIENT_METRICS:
@@ -172,7 +172,7 @@ function loggerConfigs(logLevels: LogLevels): ConfigEntry[] {
   return logLevels.names().map((name) => ({ name, value: logLevels.levelOf(name), ...common }))
 }
 
-function missingTopic(name: string, node: ConfiguredNode): ApiError | null {
+function missingTopicError(name: string, node: ConfiguredNode): ApiError | null {
   try {
     validateTopicName(name)
   } catch (error) {

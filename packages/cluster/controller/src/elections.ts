@@ -61,7 +61,7 @@ export class ElectionControl {
     const records: MetadataRecord[] = []
     const { electionType } = request
     if (electionType !== PREFERRED && electionType !== UNCLEAN) {
-      return { records, response: unknownElection(request) }
+      return { records, response: unknownElectionResponse(request) }
     }
     // If the request is for all partitions, the response omits those that need no election.
     const isForAllPartitions = request.topicPartitions === null
@@ -220,7 +220,7 @@ export class ElectionControl {
 }
 
 /** The response for an unknown type of election. It has the error once for the request and once for every partition. */
-function unknownElection({ electionType, topicPartitions }: ElectLeadersRequest): ElectLeadersResponse {
+function unknownElectionResponse({ electionType, topicPartitions }: ElectLeadersRequest): ElectLeadersResponse {
   const refused = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `Unknown election type ${electionType}` }
   const replicaElectionResults = (topicPartitions ?? []).map(({ topic, partitions }) =>
     createElectLeadersResponseReplicaElectionResult({

@@ -12,8 +12,8 @@ import { ControllerError } from './controller-error.ts'
 import type { ControllerOptions } from './options.ts'
 import type { ControllerState } from './state.ts'
 
-const ELR = 'eligible.leader.replicas.version'
-const MIN_ISR = 'min.insync.replicas'
+const ELR_FEATURE = 'eligible.leader.replicas.version'
+const MIN_ISR_CONFIG = 'min.insync.replicas'
 
 /** `upgradeType` of an update. */
 const UPGRADE = 1
@@ -50,7 +50,9 @@ export class FeatureControl {
         createFeatureLevelRecord({ name, featureLevel }),
         metadataVersion,
       )
-      return name === ELR && featureLevel > 0 ? [...this.#clusterMinIsrRecords(metadataVersion), record] : [record]
+      return name === ELR_FEATURE && featureLevel > 0
+        ? [...this.#clusterMinIsrRecords(metadataVersion), record]
+        : [record]
     })
   }
 
@@ -101,11 +103,11 @@ export class FeatureControl {
   /** ELR requires the same min.insync.replicas on all brokers. Sets a cluster default and removes broker overrides. */
   #clusterMinIsrRecords(metadataVersion: number): MetadataRecord[] {
     const record = (resourceName: string, value: string | null): MetadataRecord => {
-      const fields = { resourceType: ConfigResourceType.BROKER, resourceName, name: MIN_ISR, value }
+      const fields = { resourceType: ConfigResourceType.BROKER, resourceName, name: MIN_ISR_CONFIG, value }
       return versionedRecord('ConfigRecord', createConfigRecord(fields), metadataVersion)
     }
-    const isSet = (name: string): boolean => this.#state.configs(ConfigResourceType.BROKER, name).has(MIN_ISR)
-    const common = isSet('') ? [] : [record('', this.#options.staticConfigs.get(MIN_ISR) ?? '1')]
+    const isSet = (name: string): boolean => this.#state.configs(ConfigResourceType.BROKER, name).has(MIN_ISR_CONFIG)
+    const common = isSet('') ? [] : [record('', this.#options.staticConfigs.get(MIN_ISR_CONFIG) ?? '1')]
     const own = [...this.#state.brokers.keys()].map(String).filter(isSet)
     return [...common, ...own.map((name) => record(name, null))]
   }

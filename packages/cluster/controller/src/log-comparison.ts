@@ -40,16 +40,16 @@ export function compareLogs(
     const awaitsOthers =
       absentReplicas(partition, usable).some((id) => eligibleIds.includes(id)) &&
       eligible.some(({ waitedMs }) => waitedMs < ELIGIBLE_REPLICA_GRACE_MS)
-    return awaitsOthers && !isForced ? null : { leader: mostComplete(eligible[0]!, eligible), isClean: true }
+    return awaitsOthers && !isForced ? null : { leader: mostCompleteReplica(eligible[0]!, eligible), isClean: true }
   }
 
   const incumbentIds = eligibleIds.length > 0 ? eligibleIds : partition.lastKnownElr
   const incumbent = usable.find(({ brokerId }) => incumbentIds.includes(brokerId))
   if (incumbent !== undefined) {
     if (!isForced && !hasWaitedEnough(partition, usable)) return null
-    return { leader: mostComplete(incumbent, usable), isClean: eligible.length > 0 }
+    return { leader: mostCompleteReplica(incumbent, usable), isClean: eligible.length > 0 }
   }
-  const best = mostRecent(usable)
+  const best = mostRecentLog(usable)
   if (best === undefined || !(isForced || mayReplaceLastLeader(partition, reports, best))) return null
   return { leader: best.brokerId, isClean: false }
 }
@@ -58,12 +58,12 @@ export function compareLogs(
  * A replica that has lost committed records holds a prefix of them, so only a longer log can improve on it. A longer
  * log from an older epoch has diverged instead.
  */
-function mostComplete(incumbent: ReportedLog, logs: readonly ReportedLog[]): number {
+function mostCompleteReplica(incumbent: ReportedLog, logs: readonly ReportedLog[]): number {
   const longer = logs.filter((log) => log.endOffset > incumbent.endOffset && log.lastEpoch >= incumbent.lastEpoch)
-  return (mostRecent(longer) ?? incumbent).brokerId
+  return (mostRecentLog(longer) ?? incumbent).brokerId
 }
 
-function mostRecent(logs: readonly ReportedLog[]): ReportedLog | undefined {
+function mostRecentLog(logs: readonly ReportedLog[]): ReportedLog | undefined {
   return logs.toSorted((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)[0]
 }
 

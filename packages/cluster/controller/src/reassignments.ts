@@ -98,7 +98,7 @@ export class ReassignmentControl {
       throw new ControllerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `Unable to find partition ${name}:${id}.`)
     }
     if (replicas === null) return this.#cancel(topic, id, partition)
-    if (!allowsFactorChange) checkFactor(partition, replicas)
+    if (!allowsFactorChange) checkReplicationFactor(partition, replicas)
     return this.#reassign(topic, id, partition, replicas)
   }
 
@@ -151,7 +151,7 @@ export class ReassignmentControl {
   }
 }
 
-function checkFactor(partition: PartitionRegistration, target: readonly number[]): void {
+function checkReplicationFactor(partition: PartitionRegistration, target: readonly number[]): void {
   const factor = partition.replicas.length - partition.addingReplicas.length
   if (target.length === factor) return
   throw new ControllerError(

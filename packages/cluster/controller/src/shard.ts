@@ -51,7 +51,7 @@ import {
   type ListPartitionReassignmentsRequest,
   type ListPartitionReassignmentsResponse,
   type MetadataRecord,
-  PRODUCER_ID_FLOOR,
+  PRODUCER_ID_FLOOR_CONFIG,
   parseProducerIdFloor,
   type RenewDelegationTokenRequest,
   type RenewDelegationTokenResponse,
@@ -318,7 +318,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
   allocateProducerIds(request: AllocateProducerIdsRequest): ControllerResult<AllocateProducerIdsResponse> {
     const { brokerId, brokerEpoch } = request
     this.#brokers.checkEpoch(brokerId, brokerEpoch)
-    const floor = parseProducerIdFloor(this.state.configs(ConfigResourceType.BROKER, '').get(PRODUCER_ID_FLOOR))
+    const floor = parseProducerIdFloor(this.state.configs(ConfigResourceType.BROKER, '').get(PRODUCER_ID_FLOOR_CONFIG))
     const producerIdStart = Math.max(this.state.nextProducerId, floor)
     const nextProducerId = producerIdStart + PRODUCER_ID_BLOCK_SIZE
     const record = createProducerIdsRecord({ brokerId, brokerEpoch, nextProducerId })

@@ -50,9 +50,9 @@ const METADATA_TOPIC = '__cluster_metadata'
 
 /** The records of more partitions would not fit into one batch of the metadata log. */
 const MAX_PARTITIONS_PER_REQUEST = 10_000
-const UNAUTHORIZED = 'Authorization failed.'
-const UNKNOWN_NAME = 'This server does not host this topic-partition.'
-const UNKNOWN_ID = 'This server does not host this topic ID.'
+const UNAUTHORIZED_MESSAGE = 'Authorization failed.'
+const UNKNOWN_NAME_MESSAGE = 'This server does not host this topic-partition.'
+const UNKNOWN_ID_MESSAGE = 'This server does not host this topic ID.'
 const TOO_MANY_PARTITIONS = 'Excessively large number of partitions per request.'
 const TOO_MANY_ADDED_PARTITIONS = 'Excessively large number of additional partitions per request.'
 
@@ -106,7 +106,9 @@ export class TopicRequests {
       topics.push(refusedTopic(METADATA_TOPIC, ErrorCode.INVALID_REQUEST, message))
     }
     for (const topic of candidates) {
-      if (!mayCreate(topic)) topics.push(refusedTopic(topic.name, ErrorCode.TOPIC_AUTHORIZATION_FAILED, UNAUTHORIZED))
+      if (!mayCreate(topic)) {
+        topics.push(refusedTopic(topic.name, ErrorCode.TOPIC_AUTHORIZATION_FAILED, UNAUTHORIZED_MESSAGE))
+      }
     }
     const response = createCreateTopicsResponse({ topics, throttleTimeMs: allowance.throttleTimeMs() })
     return { records: request.validateOnly ? [] : records, response }
@@ -189,7 +191,7 @@ export class TopicRequests {
     const deletable = authorizeOnClusterOrTopics(context, 'DELETE', names, mayDeleteAll)
     for (const id of targets.ids) {
       const { name } = this.#state.topics.get(id) ?? {}
-      if (name === undefined) responses.push(deletionResult(null, id, ErrorCode.UNKNOWN_TOPIC_ID, UNKNOWN_ID))
+      if (name === undefined) responses.push(deletionResult(null, id, ErrorCode.UNKNOWN_TOPIC_ID, UNKNOWN_ID_MESSAGE))
       else if (deletable.has(name)) accepted.set(id, name)
       else responses.push(deletionResult(describable.has(name) ? name : null, id, denied, errorInfo(denied).text))
     }
@@ -199,7 +201,7 @@ export class TopicRequests {
       if (!describable.has(name)) {
         responses.push(deletionResult(name, ZERO_UUID, denied, errorInfo(denied).text))
       } else if (id === undefined) {
-        responses.push(deletionResult(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_NAME))
+        responses.push(deletionResult(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_NAME_MESSAGE))
       } else if (!deletable.has(name)) {
         responses.push(deletionResult(name, id, denied, errorInfo(denied).text))
       } else if (ambiguousIds.has(id) || accepted.has(id)) {

@@ -18,7 +18,7 @@ import {
   ErrorCode,
 } from '@ottla/protocol'
 import { defaultGroupConfig } from './group/config.ts'
-import { byTopic, partitionKey } from './group/consumer/partitions.ts'
+import { groupByTopic, partitionKey } from './group/consumer/partitions.ts'
 import { beat } from './test-support/consumer-member.ts'
 import { errorName, milliseconds } from './test-support/script.ts'
 import { type Arguments, blocksOf, parseCommand } from './test-support/script-blocks.ts'
@@ -115,7 +115,9 @@ class Player {
   #partitionsOf(text: string | undefined): ConsumerGroupHeartbeatRequest['topicPartitions'] {
     if (text === undefined) return null
     const names = listOf(text).map((name) => name.split('-'))
-    return byTopic(names.map(([topic, partition]) => partitionKey(this.#world.topics.idOf(topic!)!, Number(partition))))
+    return groupByTopic(
+      names.map(([topic, partition]) => partitionKey(this.#world.topics.idOf(topic!)!, Number(partition))),
+    )
   }
 
   #heartbeat({ words, options }: Arguments, request: Partial<ConsumerGroupHeartbeatRequest>): string[] {

@@ -71,7 +71,7 @@ import type { StreamsReply } from './group/streams/heartbeat.ts'
 import type { StreamsHeartbeat } from './group/streams/scope.ts'
 import type { DescribedStreamsGroup } from './group/streams/streams-group.ts'
 import { commitError, mergeCommitted, mergeDeleted, resolveCommitTopics, resolveDeleteTopics } from './group/topics.ts'
-import { groupMetrics } from './group-metrics.ts'
+import { registerGroupMetrics } from './group-metrics.ts'
 import { partitionFor } from './partition-for.ts'
 import { type Result, ShardHosts } from './shard-hosts.ts'
 import { ShareGroups, type ShareStateStore } from './share-groups.ts'
@@ -118,7 +118,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     const observer =
       metrics === undefined
         ? { ...silentObserver, rebalanceCompleted: onGroupStable }
-        : groupMetrics(metrics, () => this.#hosts.shards(), onGroupStable)
+        : registerGroupMetrics(metrics, () => this.#hosts.shards(), onGroupStable)
     this.#hosts = new ShardHosts({
       clock,
       logger,

@@ -13,7 +13,7 @@ const STATES_BY_GROUP_TYPE: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Registers gauges that read the current shards, and returns the counters. */
-export function groupMetrics(
+export function registerGroupMetrics(
   metrics: Metrics,
   shards: () => Iterable<GroupShard>,
   onGroupStable: (groupId: string, generation: number, memberCount: number) => void,

@@ -8,8 +8,8 @@
 import { SimRandom } from '@ottla/io-sim'
 import { createShareGroupHeartbeatRequest, ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
-import { byTopic, partitionSet } from './group/consumer/partitions.ts'
-import { bySubtopology, taskSet } from './group/streams/tasks.ts'
+import { groupByTopic, partitionSet } from './group/consumer/partitions.ts'
+import { groupBySubtopology, taskSet } from './group/streams/tasks.ts'
 import { beat } from './test-support/consumer-member.ts'
 import { ShardWorld } from './test-support/shard-world.ts'
 import { beatStreams, joining, wordCount } from './test-support/streams-member.ts'
@@ -45,7 +45,7 @@ const KINDS: readonly Kind[] = [
     size: PARTITIONS,
     isExclusive: true,
     send(world, memberId, memberEpoch, has) {
-      const whole = { rebalanceTimeoutMs, subscribedTopicNames: ['lines'], topicPartitions: byTopic(has) }
+      const whole = { rebalanceTimeoutMs, subscribedTopicNames: ['lines'], topicPartitions: groupByTopic(has) }
       const execute = beat(world, { memberId, memberEpoch, ...whole })
       return { ...execute, work: execute.assignment && partitionSet(execute.assignment.topicPartitions) }
     },
@@ -57,7 +57,7 @@ const KINDS: readonly Kind[] = [
     isExclusive: true,
     send(world, memberId, memberEpoch, has) {
       const first = memberEpoch === 0 ? { ...joining(wordCount()), rebalanceTimeoutMs, processId: memberId } : {}
-      const tasks = { activeTasks: bySubtopology(has), standbyTasks: [], warmupTasks: [] }
+      const tasks = { activeTasks: groupBySubtopology(has), standbyTasks: [], warmupTasks: [] }
       const { response } = beatStreams(world, { memberId, memberEpoch, ...first, ...tasks })
       return { ...response, work: response.activeTasks && taskSet(response.activeTasks) }
     },

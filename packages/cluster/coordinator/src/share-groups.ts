@@ -24,7 +24,7 @@ import {
   errorInfo,
   type ShareGroupHeartbeatResponse,
 } from '@ottla/protocol'
-import { byTopic, type PartitionKey, partitionKey, partitionOf, topicOf } from './group/consumer/partitions.ts'
+import { groupByTopic, type PartitionKey, partitionKey, partitionOf, topicOf } from './group/consumer/partitions.ts'
 import type { TopicResolver } from './group/context.ts'
 import type { GroupRecord } from './group/records.ts'
 import type { GroupShard } from './group/shard.ts'
@@ -131,7 +131,7 @@ export class ShareGroups {
     if ('error' in result) {
       return createDescribeShareGroupOffsetsResponseGroup({ groupId, ...failure(result.error) })
     }
-    const known = byTopic(result.reply).flatMap(({ topicId, partitions }) => {
+    const known = groupByTopic(result.reply).flatMap(({ topicId, partitions }) => {
       const name = this.#options.topics.nameOf(topicId)
       return name === null ? [] : [this.#describeTopic(groupId, name, partitions)]
     })

@@ -19,7 +19,7 @@ import {
 import { defaultGroupConfig } from './group/config.ts'
 import type { GroupRecord } from './group/records.ts'
 import type { StreamsReply } from './group/streams/heartbeat.ts'
-import { bySubtopology, partitionOf, subtopologyOf, type TaskIds, taskKey } from './group/streams/tasks.ts'
+import { groupBySubtopology, partitionOf, subtopologyOf, type TaskIds, taskKey } from './group/streams/tasks.ts'
 import { errorName, milliseconds } from './test-support/script.ts'
 import { blocksOf } from './test-support/script-blocks.ts'
 import { ShardWorld } from './test-support/shard-world.ts'
@@ -160,7 +160,7 @@ function namesOf(tasks: readonly TaskIds[]): string {
 
 function tasksOf(text = ''): { subtopologyId: string; partitions: number[]; unknownTags: null }[] {
   const tasks = text.split(',').filter((one) => one !== '')
-  return bySubtopology(tasks.map((task) => taskKey(subtopologyOf(task), partitionOf(task))))
+  return groupBySubtopology(tasks.map((task) => taskKey(subtopologyOf(task), partitionOf(task))))
 }
 
 function shown(record: GroupRecord): string {

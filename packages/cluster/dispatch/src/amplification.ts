@@ -10,7 +10,7 @@ const MAX_REPEATED_NAME_BYTES = 4 * 1024 * 1024
 const NAME_FIELD = /^(name|topic|path|user)$|(Id|Name)$/
 
 /** Returns why the request must be refused, or null. `reader` has just decoded it. */
-export function amplificationOf(
+export function findAmplification(
   request: never,
   reader: Reader,
   { requestedNames }: Pick<AnyHandler, 'requestedNames'>,

@@ -24,7 +24,7 @@ import {
   writeResponseFrame,
 } from '@ottla/protocol'
 import { ActiveCall, type ListenerContext } from './active-call.ts'
-import { amplificationOf } from './amplification.ts'
+import { findAmplification } from './amplification.ts'
 import type { AuditLog } from './audit/audit-log.ts'
 import { auditCall, auditSteps, UNKNOWN_ERROR_RESPONSE } from './audit/call.ts'
 import { senderOf } from './audit/event.ts'
@@ -208,7 +208,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       return false
     }
     if (!frame.connection.closed) this.#reportClient(frame.connection, clientId, frame.apiKey)
-    const amplification = amplificationOf(request, reader, route.handler)
+    const amplification = findAmplification(request, reader, route.handler)
     if (amplification !== null) this.#close(frame, 'refused', `${route.name}: ${amplification}`)
     return amplification === null
   }

@@ -5,13 +5,13 @@ import { Pattern } from '@ottla/base/pattern'
 /** Returns the user name, or null if no rule matches, which rejects the client. */
 export type PrincipalRules = (distinguishedName: string) => string | null
 
-const RULE = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:[,\n]|$)/y
+const RULE_PATTERN = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:[,\n]|$)/y
 
 /** Returns null if the text is not a list of rules. */
 export function parsePrincipalRules(text: string): PrincipalRules | null {
   const rules: PrincipalRules[] = []
-  for (RULE.lastIndex = 0; RULE.lastIndex < text.length; ) {
-    const match = RULE.exec(text)
+  for (RULE_PATTERN.lastIndex = 0; RULE_PATTERN.lastIndex < text.length; ) {
+    const match = RULE_PATTERN.exec(text)
     const rule = match === null ? null : compileRule(match)
     if (rule === null) return null
     rules.push(rule)

@@ -42,7 +42,7 @@ export {
   type RemoteRecords,
   type RemoteStart,
 } from './remote/remote-log.ts'
-export { emptyReadResult, found } from './results.ts'
+export { emptyReadResult, successfulRead } from './results.ts'
 export { offsetOfFileName, parsePartitionDir, segmentFileName } from './segment/format.ts'
 export { OffsetIndex } from './segment/offset-index.ts'
 export { scanBatches, scanOptionsFrom, validBatches } from './segment/scan.ts'

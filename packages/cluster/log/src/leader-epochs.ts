@@ -9,7 +9,7 @@ export interface EpochEnd {
   readonly endOffset: number
 }
 
-const UNKNOWN: EpochEnd = { epoch: -1, endOffset: -1 }
+const UNKNOWN_EPOCH_END: EpochEnd = { epoch: -1, endOffset: -1 }
 
 export class LeaderEpochs {
   #entries: EpochEntry[]
@@ -78,10 +78,10 @@ export class LeaderEpochs {
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
     // Kafka treats other negative epochs like an epoch before the first known one.
-    if (epoch === UNKNOWN.epoch) return UNKNOWN
+    if (epoch === UNKNOWN_EPOCH_END.epoch) return UNKNOWN_EPOCH_END
     if (epoch === this.latestEpoch) return { epoch, endOffset: logEndOffset }
     const higher = this.#entries.findIndex((entry) => entry.epoch > epoch)
-    if (higher < 0) return UNKNOWN
+    if (higher < 0) return UNKNOWN_EPOCH_END
     const end = Math.min(this.#entries[higher]!.startOffset, logEndOffset)
     return higher === 0 ? { epoch, endOffset: end } : { epoch: this.#entries[higher - 1]!.epoch, endOffset: end }
   }

@@ -11,7 +11,7 @@ import { summaryRules } from './append/batch-validator.ts'
 import { LogAppender } from './append/log-appender.ts'
 import { LogWriter } from './append/log-writer.ts'
 import type { UnwrittenBudget } from './append/unwritten-budget.ts'
-import { type Cleanable, findCleanable } from './cleaner/cleanable.ts'
+import { type CleanableRange, findCleanable } from './cleaner/cleanable.ts'
 import { Compaction, type CompactionOptions, type CompactionResult } from './cleaner/compaction.ts'
 import { type ListedSegment, listSegments } from './directory/segment-inventory.ts'
 import type { EpochEnd } from './leader-epochs.ts'
@@ -509,7 +509,7 @@ export class PartitionLog {
   }
 
   /** The part of the log that can be compacted now. null if there is none. Throws DiskError. */
-  async cleanable(): Promise<Cleanable | null> {
+  async cleanable(): Promise<CleanableRange | null> {
     return await findCleanable(this.#log)
   }
 
@@ -517,7 +517,7 @@ export class PartitionLog {
    * Compacts the log. Resolves to null if the log changed or was closed before the end. Throws UncleanableError and
    * DiskError.
    */
-  async compact(cleanable: Cleanable, options: CompactionOptions): Promise<CompactionResult | null> {
+  async compact(cleanable: CleanableRange, options: CompactionOptions): Promise<CompactionResult | null> {
     const log = this.#log
     const running = new Compaction(log, this.#writer, cleanable, options).run()
     this.#compactionEnded = running.then(noop, noop)

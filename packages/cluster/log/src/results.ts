@@ -6,7 +6,7 @@ const NO_RECORD_ERRORS: readonly RecordError[] = []
 const NO_CHUNKS: readonly Buffer[] = []
 const noop = (): void => {}
 
-export function accepted(
+export function acceptedAppend(
   baseOffset: number,
   lastOffset: number,
   logAppendTimeMs: number,
@@ -25,7 +25,7 @@ export function accepted(
   }
 }
 
-export function refused(
+export function refusedAppend(
   errorCode: number,
   errorMessage: string | null,
   logStartOffset: number,
@@ -60,7 +60,7 @@ export function emptyReadResult(offset: number, errorCode: number): ReadResult {
 }
 
 /** Builds a successful read result. `holders` pin the chunks' buffers. Buffers that are never reused need none. */
-export function found(
+export function successfulRead(
   chunks: readonly Buffer[],
   sizeInBytes: number,
   baseOffset: number,

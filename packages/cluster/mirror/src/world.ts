@@ -24,11 +24,11 @@ export interface MirrorWorld {
   readonly connect: (link: MirrorLink) => Promise<Kafka>
 }
 
-const parsed = new WeakMap<object, MirrorConfigs>()
+const configsCache = new WeakMap<object, MirrorConfigs>()
 
 /** The mirror configuration in the metadata image that the broker's partitions have applied. */
 export function configsOf({ broker }: MirrorWorld): MirrorConfigs {
   const defaults = broker.metadata.image.configs.of(ConfigResourceType.BROKER, '')
-  if (!parsed.has(defaults)) parsed.set(defaults, mirrorConfigsOf(defaults))
-  return parsed.get(defaults)!
+  if (!configsCache.has(defaults)) configsCache.set(defaults, mirrorConfigsOf(defaults))
+  return configsCache.get(defaults)!
 }

@@ -19,7 +19,7 @@ import {
 } from './control-batches.ts'
 import { goldenFiles } from './machine.test-support.ts'
 import { readQuorumState, writeQuorumState } from './quorum-state.ts'
-import { decodeSnapshot, encodeSnapshot, snapshotFileName, snapshotIdOf } from './snapshot-file.ts'
+import { decodeSnapshot, encodeSnapshot, parseSnapshotId, snapshotFileName } from './snapshot-file.ts'
 
 const LOG = '__cluster_metadata-0/00000000000000000000.log'
 const NAMES = ['1-started', '2-plain', '3-transactions', '4-compacted', '5-groups', '6-metadata', '7-killed']
@@ -44,7 +44,7 @@ describe('snapshots', () => {
     expect(encoded.toString('hex')).toBe(bytes.toString('hex'))
     expect(times).toEqual([])
     const file = path.split('/').at(-1)!
-    const id = snapshotIdOf(file)
+    const id = parseSnapshotId(file)
     if (path.startsWith('__cluster_metadata')) expect(snapshotFileName(id!)).toBe(file)
     else expect(id).toBeNull()
   })

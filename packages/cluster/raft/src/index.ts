@@ -29,6 +29,6 @@ export {
   replaceMetadataLog,
 } from './salvage.ts'
 export { setAside } from './set-aside.ts'
-export { decodeSnapshot, type SnapshotId, snapshotFileName, snapshotIdOf } from './snapshot-file.ts'
+export { decodeSnapshot, parseSnapshotId, type SnapshotId, snapshotFileName } from './snapshot-file.ts'
 export { StoredLog, type StoredLogListener } from './stored-log.ts'
 export { type ControllerEndpoint } from './voters.ts'

@@ -23,7 +23,7 @@ interface RaftMetricsOptions {
   readonly traffic: Traffic
 }
 
-const raftId = (name: string): MetricId => ({ group: 'kafka.server', type: 'raft-metrics', name })
+const raftMetricId = (name: string): MetricId => ({ group: 'kafka.server', type: 'raft-metrics', name })
 const newRate = (): WindowedRate => new WindowedRate(WINDOW_COUNT, WINDOW_MS)
 
 /** The value of `current-state`: the role in lower case, or `observer` for a follower that does not vote. */
@@ -38,9 +38,9 @@ export function raftStateOf(
 
 export function registerRaftMetrics(options: RaftMetricsOptions): void {
   const { metrics, quorum, log, state } = options
-  const gauge = (name: string, read: () => number): void => metrics.gauge(raftId(name), read)
+  const gauge = (name: string, read: () => number): void => metrics.gauge(raftMetricId(name), read)
   metrics.source(() => [
-    { id: { ...raftId('current-state'), tags: { current_state: state() } }, kind: 'gauge', value: 1 },
+    { id: { ...raftMetricId('current-state'), tags: { current_state: state() } }, kind: 'gauge', value: 1 },
   ])
   // A leader has voted for itself, but no longer stores that vote.
   gauge('current-vote', () => (quorum.term === null ? (log.quorumState?.votedId ?? -1) : quorum.leader.leaderId))
@@ -63,8 +63,8 @@ function registerRecordRates({ metrics, clock, log, state }: RaftMetricsOptions)
   const appended = newRate()
   const fetched = newRate()
   log.subscribe({ appended: (records) => (state() === 'leader' ? appended : fetched).add(records, clock.monotonic()) })
-  metrics.gauge(raftId('append-records-rate'), () => appended.perSecond(clock.monotonic()))
-  metrics.gauge(raftId('fetch-records-rate'), () => fetched.perSecond(clock.monotonic()))
+  metrics.gauge(raftMetricId('append-records-rate'), () => appended.perSecond(clock.monotonic()))
+  metrics.gauge(raftMetricId('fetch-records-rate'), () => fetched.perSecond(clock.monotonic()))
 }
 
 /** The mean time in ms from the leader's append to its commit. NaN without a recent commit, as in Kafka. */
@@ -90,7 +90,7 @@ function registerCommitLatency({ metrics, clock, log, quorum }: RaftMetricsOptio
       }
     },
   })
-  metrics.gauge(raftId('commit-latency-avg'), () => {
+  metrics.gauge(raftMetricId('commit-latency-avg'), () => {
     const nowMs = clock.monotonic()
     return latencyMs.total(nowMs) / commits.total(nowMs)
   })

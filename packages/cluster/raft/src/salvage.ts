@@ -19,10 +19,10 @@ import {
   BOOTSTRAP_SNAPSHOT_ID,
   type DecodedSnapshot,
   decodeSnapshot,
+  parseSnapshotId,
   readMetadataBatch,
   type SnapshotId,
   snapshotFileName,
-  snapshotIdOf,
 } from './snapshot-file.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 
@@ -67,7 +67,7 @@ export async function readIntactMetadata(
 async function readFrom(disk: Disk, metadataLogDir: string, copy: MetadataCopy | null): Promise<IntactMetadata> {
   const dir = `${metadataLogDir}/${METADATA_LOG_DIR}`
   const names = (await disk.stat(dir)) === null ? [] : (await disk.list(dir)).map(({ name }) => name).sort()
-  const snapshotIds = names.flatMap((name) => snapshotIdOf(name) ?? []).reverse()
+  const snapshotIds = names.flatMap((name) => parseSnapshotId(name) ?? []).reverse()
   const newest = snapshotIds[0] ?? BOOTSTRAP_SNAPSHOT_ID
   const snapshot = await firstIntactSnapshot(disk, dir, snapshotIds)
   const control = snapshot?.control ?? newControlState()

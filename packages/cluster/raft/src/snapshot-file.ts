@@ -41,7 +41,7 @@ export function snapshotFileName({ offset, epoch }: SnapshotId): string {
 }
 
 /** null if this is not the name of a complete snapshot. */
-export function snapshotIdOf(fileName: string): SnapshotId | null {
+export function parseSnapshotId(fileName: string): SnapshotId | null {
   const match = FILE_NAME_PATTERN.exec(fileName)
   return match === null ? null : { offset: Number(match[1]), epoch: Number(match[2]) }
 }

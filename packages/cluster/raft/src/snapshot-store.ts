@@ -5,10 +5,10 @@ import {
   type DecodedSnapshot,
   decodeSnapshot,
   encodeSnapshot,
+  parseSnapshotId,
   type SnapshotContent,
   type SnapshotId,
   snapshotFileName,
-  snapshotIdOf,
 } from './snapshot-file.ts'
 
 const PART_SUFFIX = '.part'
@@ -39,11 +39,11 @@ export class SnapshotStore {
       if (isDirectory) continue
       const finalName =
         name.endsWith(PART_SUFFIX) || name.endsWith(DELETED_SUFFIX) ? name.replace(/\.[a-z]+$/, '') : null
-      if (finalName !== null && snapshotIdOf(finalName) !== null) {
+      if (finalName !== null && parseSnapshotId(finalName) !== null) {
         await disk.remove(`${dir}/${name}`)
         continue
       }
-      const id = snapshotIdOf(name)
+      const id = parseSnapshotId(name)
       if (id === null) continue
       const stat = await disk.stat(`${dir}/${name}`)
       store.#snapshots.push({ ...id, sizeInBytes: stat?.size ?? 0 })

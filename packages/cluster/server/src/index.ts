@@ -1,15 +1,15 @@
 export { NodeClock, NodeNetwork, type NodeNetworkOptions, NodeRandom, nodeCryptography } from '@ottla/io-node'
 export { NodeDisk } from '@ottla/io-node/disk'
 export { DEV_TIERING, type DevOptions, devProperties } from './config/dev-properties.ts'
-export { bindAddressOf, type MetricsPortSettings, metricsPortOf } from './config/http-ports.ts'
+export { type MetricsPortSettings, metricsPortOf, parseBindAddress } from './config/http-ports.ts'
 export { nodeOidcSettingsOf, type OidcSettings, oidcSettingsOf } from './config/oidc.ts'
 export { replicationAdvice } from './config/replication-advice.ts'
 export {
   checkSupported,
   type NodeSettings,
-  networksOf,
   nodeSettingsOf,
-  searchLimitOf,
+  parseNetworks,
+  parseSearchLimit,
 } from './config/settings.ts'
 export { KafkaNode } from './kafka-node.ts'
 export { createTopics, TopicError, type TopicSpec } from './lifecycle/create-topics.ts'

@@ -32,11 +32,11 @@ import { NodeMetadata } from './roles/metadata.ts'
 import { NodeCluster } from './roles/node-cluster.ts'
 import { mirrorsOnDemand, type OnDemand, tieringOnDemand } from './roles/on-demand.ts'
 import { watchForSlowDisks } from './roles/slow-disk.ts'
-import { authorizerOf } from './security/authorizer.ts'
+import { createAuthorizer } from './security/authorizer.ts'
 import { followSecurity } from './security/follow-metadata.ts'
 import { refuseIgnoredSecuritySettings, refuseIgnoredStoredConfigs } from './security/ignored-settings.ts'
 import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
-import { scramUsers } from './security/sasl-settings.ts'
+import { createScramServer } from './security/sasl-settings.ts'
 import { NodeUsers } from './security/users.ts'
 import { withDescriptorLimit } from './storage/open-files.ts'
 import { checkStore, hasRemoteSegments } from './storage/remote-storage.ts'
@@ -205,10 +205,10 @@ function usersOf({ config, world }: KafkaNodeOptions, { listeners, metadata }: N
   const kind = config.isBroker ? 'broker' : 'controller'
   const saslServers = new Map<string | null, SaslServer>(listeners.saslServers(kind))
   // A controller-only node has no listener for clients, but it knows their passwords.
-  if (!config.isBroker) saslServers.set(null, scramUsers(config, world, image))
+  if (!config.isBroker) saslServers.set(null, createScramServer(config, world, image))
   return saslServers.size === 0
     ? null
-    : new NodeUsers(saslServers, authorizerOf(config, image), listeners.audits.get(kind) ?? null, world)
+    : new NodeUsers(saslServers, createAuthorizer(config, image), listeners.audits.get(kind) ?? null, world)
 }
 
 async function open(context: NodeContext): Promise<NodeComponents> {

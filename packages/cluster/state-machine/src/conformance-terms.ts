@@ -32,7 +32,7 @@ class Counter<R> implements Shard<R> {
   }
 }
 
-export async function termEnds<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+export async function checkTermEnds<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const { log, clock } = fixture
   assertEqual(log.ended, null, 'a term that lasts')
@@ -67,7 +67,7 @@ export async function termEnds<R>(open: () => Promise<LogUnderTest<R>>): Promise
   await fixture.settle()
 }
 
-export async function termEndsForShard<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+export async function checkTermEndsForShard<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const runtime = createRuntime(fixture)
   await Promise.all([runtime.load(), fixture.settle()])
@@ -91,7 +91,7 @@ export async function termEndsForShard<R>(open: () => Promise<LogUnderTest<R>>):
   assertEqual(runtime.state, 'closed', 'the state after the term')
 }
 
-export async function termEndsForListeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+export async function checkTermEndsForListeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const responses: Promise<number | string>[] = []
   // This listener is notified before the runtime, which could respond immediately because nothing awaits the log.
@@ -106,7 +106,7 @@ export async function termEndsForListeners<R>(open: () => Promise<LogUnderTest<R
   assertEqual(await Promise.all(responses), [`error ${CLOSED_ERROR}`], 'a read before the runtime was told')
 }
 
-export async function termEndsWhileLoading<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+export async function checkTermEndsWhileLoading<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   // This record is not committed, so the shard cannot finish loading.
   fixture.log.append([fixture.record(0)], fixture.clock.now())

@@ -8,7 +8,12 @@
  */
 import { assert } from '@ottla/base'
 import { assertEqual, fail, openSettled, readRecordNumbers } from './conformance-checks.ts'
-import { termEnds, termEndsForListeners, termEndsForShard, termEndsWhileLoading } from './conformance-terms.ts'
+import {
+  checkTermEnds,
+  checkTermEndsForListeners,
+  checkTermEndsForShard,
+  checkTermEndsWhileLoading,
+} from './conformance-terms.ts'
 import type { LogUnderTest } from './log-under-test.ts'
 import { AppendError } from './replicated-log.ts'
 
@@ -20,34 +25,42 @@ export interface LogConformanceCase {
 }
 
 export const REPLICATED_LOG_CONFORMANCE: readonly LogConformanceCase[] = [
-  { name: 'append returns the new end offset and commits later', needs: null, run: appendThenCommit },
+  { name: 'append returns the new end offset and commits later', needs: null, run: checkAppendThenCommit },
   {
     name: 'listeners are notified of commits in order, never inside append, until they unsubscribe',
     needs: null,
     run: checkListeners,
   },
-  { name: 'a listener may append', needs: null, run: appendFromListener },
+  { name: 'a listener may append', needs: null, run: checkAppendFromListener },
   { name: 'one append is one batch, with its offsets and its time', needs: null, run: checkBatches },
   { name: 'reading stops at what was committed at the call', needs: null, run: readCommitted },
   { name: 'reading begins at the offset asked for', needs: null, run: readFrom },
   { name: 'reading may be given up halfway', needs: null, run: checkAbandonedRead },
-  { name: 'appends of one turn are committed together or in order', needs: null, run: manyAppends },
-  { name: 'a large append comes back whole', needs: null, run: largeAppend },
+  { name: 'appends of one turn are committed together or in order', needs: null, run: checkManyAppends },
+  { name: 'a large append comes back whole', needs: null, run: checkLargeAppend },
   { name: 'what was committed is there when the log is opened again', needs: null, run: checkReopen },
-  { name: 'the end of the term is reported once, and the log rejects further appends', needs: null, run: termEnds },
-  { name: 'a state machine whose term has ended serves no requests', needs: null, run: termEndsForShard },
+  {
+    name: 'the end of the term is reported once, and the log rejects further appends',
+    needs: null,
+    run: checkTermEnds,
+  },
+  { name: 'a state machine whose term has ended serves no requests', needs: null, run: checkTermEndsForShard },
   {
     name: 'a listener for the end of the term gets no response from that term',
     needs: null,
-    run: termEndsForListeners,
+    run: checkTermEndsForListeners,
   },
-  { name: 'a state machine whose term ends while it loads never serves', needs: null, run: termEndsWhileLoading },
-  { name: 'a write that fails is reported once, and its records are gone', needs: 'failNextWrite', run: failedWrite },
+  { name: 'a state machine whose term ends while it loads never serves', needs: null, run: checkTermEndsWhileLoading },
+  {
+    name: 'a write that fails is reported once, and its records are gone',
+    needs: 'failNextWrite',
+    run: checkFailedWrite,
+  },
   { name: 'a crash preserves committed records, followed only by whole appends', needs: 'crash', run: checkCrash },
-  { name: 'crashes one after another lose nothing', needs: 'crash', run: crashedOften },
+  { name: 'crashes one after another lose nothing', needs: 'crash', run: checkRepeatedCrashes },
 ]
 
-async function appendThenCommit<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkAppendThenCommit<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
@@ -93,7 +106,7 @@ async function checkListeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<
   assertEqual(notifications.length, count, 'calls after unsubscribing')
 }
 
-async function appendFromListener<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkAppendFromListener<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
@@ -183,7 +196,7 @@ async function checkAbandonedRead<R>(open: () => Promise<LogUnderTest<R>>): Prom
   assertEqual(await readRecordNumbers(fixture, base), [[0], [1], [2], [3], [4]], 'records')
 }
 
-async function manyAppends<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkManyAppends<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const { log, clock } = fixture
   const base = log.endOffset
@@ -197,7 +210,7 @@ async function manyAppends<R>(open: () => Promise<LogUnderTest<R>>): Promise<voi
   )
 }
 
-async function largeAppend<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkLargeAppend<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const base = fixture.log.endOffset
   const expectedNumbers = Array.from({ length: 5000 }, (_, n) => n)
@@ -225,7 +238,7 @@ async function checkReopen<R>(open: () => Promise<LogUnderTest<R>>): Promise<voi
   }
 }
 
-async function failedWrite<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkFailedWrite<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const fixture = await openSettled(open)
   const { log, clock, failNextWrite } = fixture
   assert(failNextWrite !== null, 'the log must be able to fail')
@@ -278,7 +291,7 @@ async function checkCrash<R>(open: () => Promise<LogUnderTest<R>>): Promise<void
   )
 }
 
-async function crashedOften<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
+async function checkRepeatedCrashes<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   let fixture = await openSettled(open)
   const base = fixture.log.endOffset
   let next = 0

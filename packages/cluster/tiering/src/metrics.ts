@@ -31,14 +31,14 @@ export class TieringMetrics {
 
   constructor(metrics: Metrics, partitions: () => readonly PartitionGauges[]) {
     this.#metrics = metrics
-    for (const name of METERS) metrics.meter(idOf(name, null))
+    for (const name of METERS) metrics.meter(metricId(name, null))
     metrics.source(() => {
       const all = partitions()
       const groups = new Map<string | null, readonly PartitionGauges[]>(Map.groupBy(all, ({ topic }) => topic))
       return [...groups.set(null, all)].flatMap(([topic, topicGauges]) =>
         GAUGES.map(
           (name): MetricSample => ({
-            id: idOf(name, topic),
+            id: metricId(name, topic),
             kind: 'gauge',
             value: topicGauges.reduce((sum, gauges) => sum + gauges[name], 0),
           }),
@@ -49,11 +49,11 @@ export class TieringMetrics {
 
   /** `topic` is null for a topic that is deleted. */
   mark(topic: string | null, name: (typeof METERS)[number], count = 1): void {
-    this.#metrics.meter(idOf(name, null)).mark(count)
-    if (topic !== null) this.#metrics.meter(idOf(name, topic)).mark(count)
+    this.#metrics.meter(metricId(name, null)).mark(count)
+    if (topic !== null) this.#metrics.meter(metricId(name, topic)).mark(count)
   }
 }
 
-function idOf(name: string, topic: string | null): MetricId {
+function metricId(name: string, topic: string | null): MetricId {
   return { group: 'kafka.server', type: 'BrokerTopicMetrics', name, ...(topic !== null && { tags: { topic } }) }
 }

@@ -10,8 +10,8 @@ export type ParsedValue = boolean | bigint | number | string | readonly string[]
 export type Validator<T> = (value: T) => string | null
 
 const BITS = { short: 16, int: 32, long: 64 } as const
-const INTEGER = /^[+-]?0*\d{1,19}$/
-const DOUBLE = /^[+-]?(?:NaN|Infinity|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?[fFdD]?)$/
+const INTEGER_PATTERN = /^[+-]?0*\d{1,19}$/
+const DOUBLE_PATTERN = /^[+-]?(?:NaN|Infinity|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?[fFdD]?)$/
 
 /** Like `ConfigDef.parseType`. Throws the error that `invalid` creates. */
 export function parseType(type: ConfigType, given: string, invalid: (reason: string) => Error): ParsedValue {
@@ -23,10 +23,10 @@ export function parseType(type: ConfigType, given: string, invalid: (reason: str
     case 'short':
     case 'int':
     case 'long':
-      if (INTEGER.test(text) && BigInt.asIntN(BITS[type], BigInt(text)) === BigInt(text)) return BigInt(text)
+      if (INTEGER_PATTERN.test(text) && BigInt.asIntN(BITS[type], BigInt(text)) === BigInt(text)) return BigInt(text)
       throw invalid(`Not a number of type ${type.toUpperCase()}`)
     case 'double':
-      if (!DOUBLE.test(text)) throw invalid('Not a number of type DOUBLE')
+      if (!DOUBLE_PATTERN.test(text)) throw invalid('Not a number of type DOUBLE')
       return Number(text.replace(/[fFdD]$/, ''))
     case 'list':
       return text === '' ? [] : text.split(',').map((item) => item.trim())

@@ -14,13 +14,13 @@ export interface ConfigReference {
 }
 
 /** The colon of a Windows drive letter does not end the path. */
-const REFERENCE = /\$\{([^:{}]*):(?:((?:[A-Za-z]:[\\/])?[^:{}]*):)?([^{}]*)\}/g
+const REFERENCE_PATTERN = /\$\{([^:{}]*):(?:((?:[A-Za-z]:[\\/])?[^:{}]*):)?([^{}]*)\}/g
 /** Also matches an unterminated reference, and a shell variable such as `${PASSWORD}` that was never expanded. */
-const PLACEHOLDER = /\$\{\s*[\w.-]+\s*(?::[^{}]*\}?|\})/g
+const PLACEHOLDER_PATTERN = /\$\{\s*[\w.-]+\s*(?::[^{}]*\}?|\})/g
 
 /** Returns the references in a value, from left to right. */
 export function configReferencesIn(value: string): ConfigReference[] {
-  return Array.from(value.matchAll(REFERENCE), (match) => {
+  return Array.from(value.matchAll(REFERENCE_PATTERN), (match) => {
     const [text, provider = '', path = '', key = ''] = match
     return { text, index: match.index, provider, path, key }
   })
@@ -28,7 +28,7 @@ export function configReferencesIn(value: string): ConfigReference[] {
 
 /** True if a value contains a reference, or text that was evidently meant to be substituted. */
 export function hasPlaceholder(value: string): boolean {
-  return value.search(PLACEHOLDER) !== -1
+  return value.search(PLACEHOLDER_PATTERN) !== -1
 }
 
 /** True if a placeholder would serve as a credential: in a setting named like a secret, or as the password of a URL. */
@@ -37,6 +37,6 @@ export function hasPlaceholderCredential(name: string, value: string): boolean {
   // The user chooses the alias of a transformation, so a word such as `token` in it does not indicate a secret.
   if (isSecretName(name.replace(/^(transforms|predicates)\.[^.]*\./, ''))) return true
   // The slashes in a reference would end the authority of a URL, so a marker stands in for each placeholder.
-  const marked = value.replace(PLACEHOLDER, '\0')
+  const marked = value.replace(PLACEHOLDER_PATTERN, '\0')
   return hidePasswords(marked).split('\0').length < marked.split('\0').length
 }

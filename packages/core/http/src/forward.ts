@@ -15,7 +15,7 @@ import type { Readable } from 'node:stream'
 import { HttpError } from './http-error.ts'
 
 /** Hop-by-hop headers (RFC 9110, section 7.6.1), and the framing headers, which the forwarder writes itself. */
-const NEVER_COPIED: ReadonlySet<string> = new Set([
+const NEVER_COPIED_HEADERS: ReadonlySet<string> = new Set([
   'connection',
   'content-length',
   'expect',
@@ -131,7 +131,7 @@ function open({ url, headers: own, ...connection }: Upstream, request: Forwarded
   if (method?.toUpperCase() === 'CONNECT') throw new Error('tunnels are not supported')
   checkTransferCoding(request.headers)
   // The proxy's headers also come first, because a server ignores the headers beyond its maximum count.
-  const headers = { ...own, ...endToEnd(request.headers), ...own, ...framingOf(request) }
+  const headers = { ...own, ...endToEndHeaders(request.headers), ...own, ...framingOf(request) }
   const sent = process.getBuiltinModule('node:http').request(url, { ...connection, method, path, headers })
   // A request also emits an error when it is destroyed before `transmit` listens.
   return sent.on('error', () => {})
@@ -165,7 +165,7 @@ function validateResponse(response: IncomingMessage): UpstreamResponse {
   const { statusCode: status = 0 } = response
   if (status < 200 || status > 599) throw new Error(`unexpected status ${status}`)
   checkTransferCoding(response.headers)
-  const headers = endToEnd(response.headers)
+  const headers = endToEndHeaders(response.headers)
   const length = response.headers['content-length']
   if (length !== undefined && status !== 204) headers['content-length'] = length
   return { status, headers, body: response }
@@ -177,9 +177,10 @@ function checkTransferCoding({ 'transfer-encoding': coding = 'chunked' }: Incomi
 }
 
 /** Also drops HTTP/2's pseudo-headers, and the headers that `Connection` names. */
-function endToEnd(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+function endToEndHeaders(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   const named = headers.connection?.split(',').map((name) => name.trim().toLowerCase())
   const hopByHop = new Set(named?.filter((name) => !ALWAYS_END_TO_END.test(name)))
-  const isCopied = (name: string): boolean => !NEVER_COPIED.has(name) && !hopByHop.has(name) && !name.startsWith(':')
+  const isCopied = (name: string): boolean =>
+    !NEVER_COPIED_HEADERS.has(name) && !hopByHop.has(name) && !name.startsWith(':')
   return Object.fromEntries(Object.entries(headers).filter(([name, value]) => value !== undefined && isCopied(name)))
 }

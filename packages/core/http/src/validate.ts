@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import { HttpError } from './http-error.ts'
 
-const EXPECTED: Readonly<Record<string, string>> = {
+const TYPE_DESCRIPTIONS: Readonly<Record<string, string>> = {
   string: 'a string',
   boolean: 'true or false',
   number: 'a number',
@@ -52,5 +52,5 @@ export function validateInput<T>(
 
 function defaultMessage({ type, expected }: v.BaseIssue<unknown>): string {
   if (type === 'picklist') return `must be one of ${expected!.replace(/[()"]/g, '').replaceAll(' | ', ', ')}`
-  return `must be ${EXPECTED[type] ?? expected ?? 'valid'}`
+  return `must be ${TYPE_DESCRIPTIONS[type] ?? expected ?? 'valid'}`
 }

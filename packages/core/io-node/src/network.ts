@@ -12,7 +12,7 @@ import {
   type Transport,
 } from '@ottla/base'
 import { connectSocket } from './connecting.ts'
-import { type SecureListening, tlsHandshakes } from './secure-server.ts'
+import { createTlsAcceptor, type SecureListening } from './secure-server.ts'
 import { CERTIFICATE_REQUIRED_CODE, NodeTransport } from './transport.ts'
 
 export interface NodeNetworkOptions {
@@ -49,7 +49,7 @@ export class NodeNetwork implements Network {
 
   /** An empty host means every address of the machine. */
   listen(address: Address, accept: (transport: Transport) => void): Promise<Listener> {
-    const handshake = this.#secureListening === null ? null : tlsHandshakes(this.#secureListening)
+    const handshake = this.#secureListening === null ? null : createTlsAcceptor(this.#secureListening)
     const onSocket = (socket: net.Socket): void => {
       // The client may have disconnected before the connection is accepted. The socket is paused, so it does not notice
       // that and stays open.

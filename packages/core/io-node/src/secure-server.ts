@@ -13,7 +13,7 @@ export interface SecureListening {
 }
 
 /** Returns the function that does the server's handshake on an accepted socket. See `Transport.handshake`. */
-export function tlsHandshakes(options: SecureListening): (socket: Socket) => Promise<Transport | null> {
+export function createTlsAcceptor(options: SecureListening): (socket: Socket) => Promise<Transport | null> {
   const pendingHandshakes = new Map<string, (secure: Transport) => void>()
   const { clientCertificate, onRefused } = options
   let context = options.context()

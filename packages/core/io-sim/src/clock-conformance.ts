@@ -10,12 +10,12 @@ export const CLOCK_CONFORMANCE: readonly ClockConformanceCase[] = [
   { name: 'a timer fires once, no earlier than its delay', run: checkTimerFires },
   {
     name: 'timers fire in the order of their times; timers for the same time fire in the order in which they were set',
-    run: inOrder,
+    run: checkTimerOrder,
   },
   { name: 'a cancelled timer does not fire, and cancelling again is fine', run: checkCancellation },
   { name: 'a timer set by a timer fires', run: checkNestedTimers },
   { name: 'deferred work runs in order, after microtasks and before timers that are due later', run: checkDeferred },
-  { name: 'deferred work may defer more', run: deferredNested },
+  { name: 'deferred work may defer more', run: checkNestedDeferred },
   { name: 'monotonic time does not go back', run: checkMonotonic },
 ]
 
@@ -33,7 +33,7 @@ async function checkTimerFires(clock: Clock): Promise<void> {
   assert(times === 1, 'once')
 }
 
-async function inOrder(clock: Clock): Promise<void> {
+async function checkTimerOrder(clock: Clock): Promise<void> {
   const order: string[] = []
   clock.schedule(12, () => order.push('c'))
   clock.schedule(3, () => order.push('a'))
@@ -83,7 +83,7 @@ async function checkDeferred(clock: Clock): Promise<void> {
   assert(order.join(' ') === 'code microtask first second timer', `the order was ${order.join(' ')}`)
 }
 
-async function deferredNested(clock: Clock): Promise<void> {
+async function checkNestedDeferred(clock: Clock): Promise<void> {
   let rounds = 0
   await new Promise<void>((resolve) => {
     const again = (): void => {

@@ -10,24 +10,27 @@ export interface DiskConformanceCase {
 }
 
 export const DISK_CONFORMANCE: readonly DiskConformanceCase[] = [
-  { name: 'opening a missing file fails with read and write, and creates it with create and replace', run: openModes },
-  { name: 'chunks are written one after another, and read back across the end', run: writeAndRead },
-  { name: 'many chunks in one write arrive whole and in order', run: manyChunks },
+  {
+    name: 'opening a missing file fails with read and write, and creates it with create and replace',
+    run: checkOpenModes,
+  },
+  { name: 'chunks are written one after another, and read back across the end', run: checkWriteAndRead },
+  { name: 'many chunks in one write arrive whole and in order', run: checkManyChunks },
   { name: 'a write beyond the end leaves zeros between', run: checkHole },
   { name: 'truncate cuts or extends with zeros, and removed bytes do not come back', run: checkTruncate },
-  { name: 'a file opened for reading cannot be written', run: readOnly },
+  { name: 'a file opened for reading cannot be written', run: checkReadOnly },
   { name: 'a closed file refuses every operation, and may be closed again', run: checkClosedFile },
-  { name: 'list is sorted by code units and marks directories', run: list },
+  { name: 'list is sorted by code units and marks directories', run: checkList },
   { name: 'stat returns size and kind, or null if nothing has that name', run: checkStat },
-  { name: 'makeDir creates missing parents and accepts existing directories', run: makeDir },
-  { name: 'rename replaces a file, and an open file keeps its content', run: renameFile },
+  { name: 'makeDir creates missing parents and accepts existing directories', run: checkMakeDir },
+  { name: 'rename replaces a file, and an open file keeps its content', run: checkRenameFile },
   {
     name: 'rename moves a directory with its content, and does not replace a directory that is not empty',
-    run: renameDir,
+    run: checkRenameDir,
   },
   { name: 'remove accepts a missing file and refuses a directory', run: checkRemove },
   { name: 'an open file can be used after it was removed', run: checkUnlinkedFile },
-  { name: 'removeDir removes a directory with its content, and accepts a missing one', run: removeDir },
+  { name: 'removeDir removes a directory with its content, and accepts a missing one', run: checkRemoveDir },
   { name: 'sync of files and directories succeeds', run: checkSync },
   { name: 'replaceWhole and readWhole work', run: checkWholeFile },
   { name: 'a lock is exclusive until it is released', run: checkLock },
@@ -36,7 +39,7 @@ export const DISK_CONFORMANCE: readonly DiskConformanceCase[] = [
   { name: 'errors contain the operation, the path and the code', run: checkErrors },
 ]
 
-async function openModes(disk: Disk, dir: string): Promise<void> {
+async function checkOpenModes(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/file`
   await assertRejects(disk.open(path, 'read'), 'ENOENT')
   await assertRejects(disk.open(path, 'write'), 'ENOENT')
@@ -60,7 +63,7 @@ async function openModes(disk: Disk, dir: string): Promise<void> {
   assertEqual(await readText(disk, path), '')
 }
 
-async function writeAndRead(disk: Disk, dir: string): Promise<void> {
+async function checkWriteAndRead(disk: Disk, dir: string): Promise<void> {
   const file = await disk.open(`${dir}/file`, 'create')
   await file.write([bytes('he'), bytes(''), bytes('llo')], 0)
   await file.write([bytes(' world')], 5)
@@ -74,7 +77,7 @@ async function writeAndRead(disk: Disk, dir: string): Promise<void> {
   await file.close()
 }
 
-async function manyChunks(disk: Disk, dir: string): Promise<void> {
+async function checkManyChunks(disk: Disk, dir: string): Promise<void> {
   const file = await disk.open(`${dir}/file`, 'create')
   // More chunks than one system call takes (1,024), and more bytes than one chunk of a file in memory.
   const chunks = Array.from({ length: 3000 }, (_, i) => Buffer.alloc(1 + (i % 257), i % 251))
@@ -114,7 +117,7 @@ async function checkTruncate(disk: Disk, dir: string): Promise<void> {
   await file.close()
 }
 
-async function readOnly(disk: Disk, dir: string): Promise<void> {
+async function checkReadOnly(disk: Disk, dir: string): Promise<void> {
   const path = `${dir}/file`
   await (await disk.open(path, 'create')).close()
   const file = await disk.open(path, 'read')
@@ -133,7 +136,7 @@ async function checkClosedFile(disk: Disk, dir: string): Promise<void> {
   await assertRejects(file.sync(), 'EBADF')
 }
 
-async function list(disk: Disk, dir: string): Promise<void> {
+async function checkList(disk: Disk, dir: string): Promise<void> {
   assertEqual((await disk.list(dir)).length, 0)
   for (const name of ['b', 'C', 'a-10', 'a-2', '.hidden']) await (await disk.open(`${dir}/${name}`, 'create')).close()
   await disk.makeDir(`${dir}/_dir`)
@@ -157,7 +160,7 @@ async function checkStat(disk: Disk, dir: string): Promise<void> {
   await file.close()
 }
 
-async function makeDir(disk: Disk, dir: string): Promise<void> {
+async function checkMakeDir(disk: Disk, dir: string): Promise<void> {
   await disk.makeDir(`${dir}/a/b/c`)
   await disk.makeDir(`${dir}/a/b/c`)
   assertEqual((await disk.stat(`${dir}/a/b/c`))?.isDirectory, true)
@@ -165,7 +168,7 @@ async function makeDir(disk: Disk, dir: string): Promise<void> {
   await assertRejects(disk.makeDir(`${dir}/file`), 'EEXIST')
 }
 
-async function renameFile(disk: Disk, dir: string): Promise<void> {
+async function checkRenameFile(disk: Disk, dir: string): Promise<void> {
   await writeText(disk, `${dir}/old`, 'old')
   await writeText(disk, `${dir}/new`, 'new')
   const open = await disk.open(`${dir}/new`, 'write')
@@ -179,7 +182,7 @@ async function renameFile(disk: Disk, dir: string): Promise<void> {
   await assertRejects(disk.rename(`${dir}/old`, `${dir}/missing/x`), 'ENOENT')
 }
 
-async function renameDir(disk: Disk, dir: string): Promise<void> {
+async function checkRenameDir(disk: Disk, dir: string): Promise<void> {
   await disk.makeDir(`${dir}/t-0`)
   await writeText(disk, `${dir}/t-0/log`, 'records')
   const isWindows = /^[A-Za-z]:/.test(dir)
@@ -215,7 +218,7 @@ async function checkUnlinkedFile(disk: Disk, dir: string): Promise<void> {
   await file.close()
 }
 
-async function removeDir(disk: Disk, dir: string): Promise<void> {
+async function checkRemoveDir(disk: Disk, dir: string): Promise<void> {
   await disk.removeDir(`${dir}/missing`)
   await disk.makeDir(`${dir}/a/b`)
   await writeText(disk, `${dir}/a/b/file`, 'x')

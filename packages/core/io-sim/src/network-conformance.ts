@@ -12,9 +12,9 @@ export interface NetworkConformanceCase {
 export const NETWORK_CONFORMANCE: readonly NetworkConformanceCase[] = [
   { name: 'bytes arrive in order in both directions, in the array that the owner chose', run: checkEcho },
   { name: 'both ends know the same two addresses, and port 0 picks a free port', run: checkAddresses },
-  { name: 'a port in use is refused, and is free again after close', run: takenPort },
+  { name: 'a port in use is refused, and is free again after close', run: checkTakenPort },
   { name: 'a connection to a port without a listener is refused', run: checkRefusedConnection },
-  { name: 'nothing is read before start', run: lazyStart },
+  { name: 'nothing is read before start', run: checkLazyStart },
   { name: 'megabytes can be read into small arrays', run: checkLargeTransfer },
   {
     name: 'a paused reader slows the writer down, and onDrain tells the writer when everything is sent',
@@ -23,7 +23,7 @@ export const NETWORK_CONFORMANCE: readonly NetworkConformanceCase[] = [
   { name: 'end sends the queued bytes, then both sides get onClose once', run: checkEnd },
   { name: 'after destroy both sides get onClose once, and later calls do nothing', run: checkDestroy },
   { name: 'connections stay open after their listener closed', run: checkConnectionOutlivesListener },
-  { name: 'no callback runs inside a method', run: noReentry },
+  { name: 'no callback runs inside a method', run: checkNoReentry },
 ]
 
 async function checkEcho(network: Network, host: string): Promise<void> {
@@ -44,7 +44,7 @@ async function checkAddresses(network: Network, host: string): Promise<void> {
   await close()
 }
 
-async function takenPort(network: Network, host: string): Promise<void> {
+async function checkTakenPort(network: Network, host: string): Promise<void> {
   const first = await network.listen({ host, port: 0 }, () => {})
   await assertRejects(
     network.listen(first.address, () => {}),
@@ -62,7 +62,7 @@ async function checkRefusedConnection(network: Network, host: string): Promise<v
   await assertRejects(network.connect(listener.address), 'ECONNREFUSED')
 }
 
-async function lazyStart(network: Network, host: string): Promise<void> {
+async function checkLazyStart(network: Network, host: string): Promise<void> {
   const ends = await connectUnstarted(network, host)
   const client = new TestOwner()
   ends.client.start(client)
@@ -137,7 +137,7 @@ async function checkConnectionOutlivesListener(network: Network, host: string): 
   await server.owner.until(() => server.owner.closes > 0)
 }
 
-async function noReentry(network: Network, host: string): Promise<void> {
+async function checkNoReentry(network: Network, host: string): Promise<void> {
   const { client, server, stop } = await connectPair(network, host)
   let inside = false
   const watch = (owner: TestOwner): void => {

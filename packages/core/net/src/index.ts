@@ -16,7 +16,7 @@ export { type Exchange, PeerConnection, type PeerConnectionOptions, type Traffic
 export { type OutgoingResponse, RequestFrame } from './request-frame.ts'
 export { RequestMemory } from './request-memory.ts'
 export { ResponseBudget } from './response-budget.ts'
-export { authenticatorOf, saslExchange } from './sasl/authenticate.ts'
+export { createAuthenticator, saslExchange } from './sasl/authenticate.ts'
 export { AuthenticationError } from './sasl/error.ts'
 export {
   delegationTokenOption,

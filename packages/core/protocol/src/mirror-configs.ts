@@ -9,7 +9,7 @@ export const MIRROR_LINK_PREFIX = 'ottla.mirror.link.'
 /** Followed by the name of a topic. The value is a `MirrorTopicState`. */
 export const MIRROR_TOPIC_PREFIX = 'ottla.mirror.topic.'
 /** New producer ids are at least this number, so that they differ from those in mirrored batches. */
-export const PRODUCER_ID_FLOOR = 'ottla.mirror.producer.id.floor'
+export const PRODUCER_ID_FLOOR_CONFIG = 'ottla.mirror.producer.id.floor'
 /** The largest floor. It leaves room for 2^52 ids. */
 export const MAX_PRODUCER_ID_FLOOR: number = 2 ** 52
 
@@ -134,7 +134,7 @@ export function parseProducerIdFloor(value: string | undefined): number {
 export function isMirrorConfig(key: string, value: string): boolean {
   if (key.startsWith(MIRROR_LINK_PREFIX)) return parseMirrorLink(value) !== null
   if (key.startsWith(MIRROR_TOPIC_PREFIX)) return parseMirrorTopicState(value) !== null
-  return key === PRODUCER_ID_FLOOR && parseProducerIdFloor(value) > 0
+  return key === PRODUCER_ID_FLOOR_CONFIG && parseProducerIdFloor(value) > 0
 }
 
 /** A cluster's mirrors by name, and the state of each mirror topic. */

@@ -5,7 +5,7 @@
 import type { UnknownTag } from './bytes/unknown-tags.ts'
 
 const REPLICA_LOG_END_TAG = 20_313
-const SIZE = 24
+const ENCODED_SIZE = 24
 
 export interface ReplicaLogEnd {
   /** The partition's epoch when the broker looked. The log cannot change while a leaderless epoch lasts. */
@@ -19,7 +19,7 @@ export interface ReplicaLogEnd {
 }
 
 export function encodeReplicaLogEnd({ currentLeaderEpoch, lastEpoch, endOffset, waitedMs }: ReplicaLogEnd): UnknownTag {
-  const data = Buffer.alloc(SIZE)
+  const data = Buffer.alloc(ENCODED_SIZE)
   data.writeInt32BE(currentLeaderEpoch, 0)
   data.writeInt32BE(lastEpoch, 4)
   data.writeDoubleBE(endOffset, 8)
@@ -30,7 +30,7 @@ export function encodeReplicaLogEnd({ currentLeaderEpoch, lastEpoch, endOffset, 
 /** Returns null if the field is absent or malformed. */
 export function decodeReplicaLogEnd(tags: readonly UnknownTag[] | null): ReplicaLogEnd | null {
   const data = tags?.find(({ tag }) => tag === REPLICA_LOG_END_TAG)?.data
-  if (data?.length !== SIZE) return null
+  if (data?.length !== ENCODED_SIZE) return null
   return {
     currentLeaderEpoch: data.readInt32BE(0),
     lastEpoch: data.readInt32BE(4),

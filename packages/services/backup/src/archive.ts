@@ -192,7 +192,7 @@ export class Archive {
   }
 
   damaged(key: string, reason: string): BackupError {
-    return new BackupError(`${this.url}/${key} is damaged: ${reason}. ${REMEDY}`)
+    return new BackupError(`${this.url}/${key} is damaged: ${reason}. ${DAMAGED_BACKUP_ADVICE}`)
   }
 
   async #runsFrom(first: number): Promise<Run[]> {
@@ -226,7 +226,7 @@ export class Archive {
       return await this.#withRetries(() => this.#store.get(key))
     } catch (error) {
       throw hasCode(error, 'missing')
-        ? new BackupError(`${this.url}/${key} is missing. ${REMEDY}`, { cause: error })
+        ? new BackupError(`${this.url}/${key} is missing. ${DAMAGED_BACKUP_ADVICE}`, { cause: error })
         : error
     }
   }
@@ -243,4 +243,4 @@ export class Archive {
   }
 }
 
-const REMEDY = 'Recover it from a copy of the store, or create a new backup under another prefix'
+const DAMAGED_BACKUP_ADVICE = 'Recover it from a copy of the store, or create a new backup under another prefix'

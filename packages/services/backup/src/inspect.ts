@@ -8,7 +8,7 @@ import { BackupError, type Chunk, type Run } from './format.ts'
 import { chunksOf, consolidate, describeUnavailable } from './history.ts'
 import { keyringWarnings } from './keys/keyring.ts'
 import { readKeyring } from './keys/storage.ts'
-import { CONCURRENCY, type Observer, startStep, sum, type TransferOptions } from './work.ts'
+import { CONCURRENCY, type ProgressObserver, startStep, sum, type TransferOptions } from './work.ts'
 
 export interface RunSummary {
   readonly run: number
@@ -78,7 +78,7 @@ export async function verifyBackup(
 export async function verifyChunks(
   archive: Archive,
   runs: readonly Run[],
-  observer: Observer,
+  observer: ProgressObserver,
   onError: (error: unknown) => void,
 ): Promise<void> {
   const chunks = runs.flatMap(chunksOf)

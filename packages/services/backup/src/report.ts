@@ -1,4 +1,4 @@
-import type { Observer } from './work.ts'
+import type { ProgressObserver } from './work.ts'
 
 /** Collects the ways in which a run or a restore deviates from its source. Each message is reported once. */
 export class Report {
@@ -7,9 +7,9 @@ export class Report {
   readonly problems: Set<string> = new Set()
   /** The warnings about changes that the backup cannot place before or after the restore point. */
   readonly uncertainties: Set<string> = new Set()
-  readonly #observer: Observer
+  readonly #observer: ProgressObserver
 
-  constructor(observer: Observer) {
+  constructor(observer: ProgressObserver) {
     this.#observer = observer
   }
 

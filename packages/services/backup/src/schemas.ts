@@ -2,49 +2,61 @@
 import * as v from 'valibot'
 import type { KeyringHeader, Run, SavedKey } from './format.ts'
 
-const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
-const topicName = v.pipe(v.string(), v.regex(/^[\w.-]{1,249}$/))
+const countSchema = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+const topicNameSchema = v.pipe(v.string(), v.regex(/^[\w.-]{1,249}$/))
 /** An int64 in decimal. */
-const producerId = v.pipe(v.string(), v.regex(/^-?\d{1,19}$/))
+const producerIdSchema = v.pipe(v.string(), v.regex(/^-?\d{1,19}$/))
 
-const open = v.strictObject({ producerId, epoch: v.number(), first: count })
-const marker = v.strictObject({ producerId, epoch: v.number(), isCommit: v.boolean(), atMs: v.number() })
+const openTransactionSchema = v.strictObject({ producerId: producerIdSchema, epoch: v.number(), first: countSchema })
+const markerSchema = v.strictObject({
+  producerId: producerIdSchema,
+  epoch: v.number(),
+  isCommit: v.boolean(),
+  atMs: v.number(),
+})
 
-const chunk = v.strictObject({
+const chunkSchema = v.strictObject({
   key: v.pipe(v.string(), v.regex(/^records(\/(?!\.\.?(\/|$))[\w.-]+)+$/)),
-  size: count,
-  crc32c: count,
-  from: count,
-  to: count,
+  size: countSchema,
+  crc32c: countSchema,
+  from: countSchema,
+  to: countSchema,
   firstMs: v.number(),
   maxMs: v.number(),
   hasHoles: v.boolean(),
   hasTransactions: v.boolean(),
-  open: v.array(open),
-  markers: v.array(marker),
+  open: v.array(openTransactionSchema),
+  markers: v.array(markerSchema),
 })
 
-const partition = v.strictObject({
+const partitionSchema = v.strictObject({
   base: v.picklist(['continued', 'recopied', 'new']),
-  start: count,
-  cut: count,
-  end: count,
+  start: countSchema,
+  cut: countSchema,
+  end: countSchema,
   lastBatch: v.nullable(v.string()),
-  open: v.array(open),
-  chunks: v.array(chunk),
+  open: v.array(openTransactionSchema),
+  chunks: v.array(chunkSchema),
   unavailable: v.optional(v.string()),
 })
 
-const topicFields = { name: topicName, id: v.string(), replicas: count, configs: v.record(v.string(), v.string()) }
-const topic = v.strictObject({ ...topicFields, partitions: v.array(partition) })
+const topicFields = {
+  name: topicNameSchema,
+  id: v.string(),
+  replicas: countSchema,
+  configs: v.record(v.string(), v.string()),
+}
+const topicSchema = v.strictObject({ ...topicFields, partitions: v.array(partitionSchema) })
 
-const group = v.strictObject({
+const groupSchema = v.strictObject({
   groupId: v.string(),
   isShared: v.boolean(),
-  offsets: v.array(v.strictObject({ topic: v.string(), partition: count, offset: count, metadata: v.string() })),
+  offsets: v.array(
+    v.strictObject({ topic: v.string(), partition: countSchema, offset: countSchema, metadata: v.string() }),
+  ),
 })
 
-const acl = v.strictObject({
+const aclSchema = v.strictObject({
   resource: v.string(),
   name: v.string(),
   pattern: v.string(),
@@ -54,7 +66,7 @@ const acl = v.strictObject({
   permission: v.string(),
 })
 
-const settings = v.strictObject({
+const settingsSchema = v.strictObject({
   quotas: v.array(
     v.strictObject({ entity: v.record(v.string(), v.nullable(v.string())), values: v.record(v.string(), v.number()) }),
   ),
@@ -64,26 +76,26 @@ const settings = v.strictObject({
 })
 
 export const runSchema: v.GenericSchema<unknown, Run> = v.strictObject({
-  number: count,
+  number: countSchema,
   attempt: v.string(),
   previous: v.nullable(v.string()),
   clusterId: v.string(),
-  atMs: count,
-  keys: count,
-  topics: v.array(topic),
-  groups: v.array(group),
-  acls: v.array(acl),
-  settings: v.optional(settings),
+  atMs: countSchema,
+  keys: countSchema,
+  topics: v.array(topicSchema),
+  groups: v.array(groupSchema),
+  acls: v.array(aclSchema),
+  settings: v.optional(settingsSchema),
   warnings: v.array(v.string()),
   problems: v.array(v.string()),
 })
 
-export const headSchema: v.GenericSchema<unknown, { run: number }> = v.strictObject({ run: count })
+export const headSchema: v.GenericSchema<unknown, { run: number }> = v.strictObject({ run: countSchema })
 
 export const keysSchema: v.GenericSchema<unknown, KeyringHeader> = v.strictObject({
   clusterId: v.string(),
   topics: v.array(v.strictObject(topicFields)),
-  hiddenTopics: v.array(topicName),
+  hiddenTopics: v.array(topicNameSchema),
   erased: v.array(v.string()),
 })
 
@@ -91,12 +103,12 @@ export const keysSchema: v.GenericSchema<unknown, KeyringHeader> = v.strictObjec
 const MAX_KEY_PARTITION = 1_000_000
 
 export const savedKeySchema: v.GenericSchema<unknown, SavedKey> = v.strictObject({
-  topic: topicName,
+  topic: topicNameSchema,
   topicId: v.string(),
-  partition: v.pipe(count, v.maxValue(MAX_KEY_PARTITION)),
-  offset: count,
+  partition: v.pipe(countSchema, v.maxValue(MAX_KEY_PARTITION)),
+  offset: countSchema,
   key: v.string(),
   value: v.string(),
   state: v.picklist(['current', 'deleted', 'lost']),
-  spans: v.pipe(v.array(v.strictObject({ first: count, last: count })), v.nonEmpty()),
+  spans: v.pipe(v.array(v.strictObject({ first: countSchema, last: countSchema })), v.nonEmpty()),
 })

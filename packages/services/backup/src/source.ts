@@ -37,7 +37,7 @@ export interface SourceTopic extends TopicSettings {
 
 export const isCompacted = ({ configs }: TopicSettings): boolean => /compact/.test(configs['cleanup.policy'] ?? '')
 
-export async function sourceTopics(
+export async function listSourceTopics(
   kafka: Kafka,
   isIncluded: (name: string, isInternal: boolean) => boolean,
 ): Promise<SourceTopic[]> {

@@ -1,14 +1,14 @@
 /** Progress reporting and helpers for backup, verification and restore. */
 import { batchSizeInBytes } from '@ottla/protocol'
 
-export interface Observer {
+export interface ProgressObserver {
   /** Called frequently. `done` restarts at 0 with each step. */
   readonly onProgress?: (step: string, done: number, total: number) => void
   /** Called once for each deviation from the source. */
   readonly onWarning?: (text: string) => void
 }
 
-export interface TransferOptions extends Observer {
+export interface TransferOptions extends ProgressObserver {
   /** Limits the average rate at which records are written to or read from the store. Default: unlimited. */
   readonly bytesPerSecond?: number | undefined
 }
@@ -17,7 +17,7 @@ export interface TransferOptions extends Observer {
 export const CONCURRENCY = 8
 
 /** Returns a function that advances the step's progress. */
-export function startStep({ onProgress }: Observer, step: string, total: number): (amount: number) => void {
+export function startStep({ onProgress }: ProgressObserver, step: string, total: number): (amount: number) => void {
   let done = 0
   onProgress?.(step, 0, total)
   return (amount) => onProgress?.(step, (done += amount), total)

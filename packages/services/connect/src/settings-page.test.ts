@@ -8,7 +8,7 @@ import { connectors } from './connectors/index.ts'
 import { converters } from './converters/types.ts'
 import { transformations } from './transforms/index.ts'
 import { predicates } from './transforms/predicates.ts'
-import { clients } from './worker/client-settings.ts'
+import { clientPlugins } from './worker/client-settings.ts'
 import {
   commonConfig,
   otherCommonSettings,
@@ -17,7 +17,7 @@ import {
   sourceConfig,
 } from './worker/connector-config.ts'
 import { otherWorkerSettings, workerConfig } from './worker/settings.ts'
-import { defaultGroup, topicGroup } from './worker/topic-creation.ts'
+import { defaultGroupSettings, topicGroupSettings } from './worker/topic-creation.ts'
 
 const COMMAND = 'npx vitest run --project=quick settings-page --update'
 
@@ -92,8 +92,8 @@ it(`the page with the settings is current. If not, run: ${COMMAND}`, async () =>
     ...tables(withoutCommon(sourceConfig), otherSourceSettings),
     '### Sinks',
     ...tables(withoutCommon(sinkConfig)),
-    ...chapter('Topic creation', [defaultGroup, topicGroup]),
-    ...chapter('Task clients', Object.values(clients), CLIENTS),
+    ...chapter('Topic creation', [defaultGroupSettings, topicGroupSettings]),
+    ...chapter('Task clients', Object.values(clientPlugins), CLIENTS),
     ...chapter('Connectors', connectors),
     ...chapter('Converters', converters),
     ...chapter('Transformations', transformations),

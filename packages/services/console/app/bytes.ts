@@ -6,13 +6,13 @@ export function bytesOf({ base64 }: Payload): Uint8Array<ArrayBuffer> {
 }
 
 /** Control characters except tabs and new lines. */
-const NOT_TEXT = /[^\P{Cc}\t\n\f\r]/u
+const CONTROL_CHARACTERS = /[^\P{Cc}\t\n\f\r]/u
 
 /** null if the bytes are not text. Truncated input may end in an incomplete character. */
 export function textOf(bytes: Uint8Array, isTruncated = false): string | null {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isTruncated })
-    return NOT_TEXT.test(text) ? null : text
+    return CONTROL_CHARACTERS.test(text) ? null : text
   } catch {
     return null
   }

@@ -1,8 +1,16 @@
 import { expect, it } from 'vitest'
-import { ago, bytes, count, duration, exact, exactDuration, rate } from './format.ts'
+import {
+  formatAgo,
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatExact,
+  formatExactDuration,
+  formatRate,
+} from './format.ts'
 
 it('formats numbers compactly', () => {
-  expect([0, 1819, 402_116, 1_100_000, 86_120_000, 248_000_000, 1_710_000_000].map(count)).toEqual([
+  expect([0, 1819, 402_116, 1_100_000, 86_120_000, 248_000_000, 1_710_000_000].map(formatCount)).toEqual([
     '0',
     '1,819',
     '402,116',
@@ -11,9 +19,15 @@ it('formats numbers compactly', () => {
     '248 M',
     '1.71 B',
   ])
-  expect(['0', '900', '9000', '96000000', '1100000000'].map(bytes)).toEqual(['0 B', '900 B', '9 KB', '96 MB', '1.1 GB'])
-  expect([0, 0.01, 0.3, 3.14, 142, 2781].map(rate)).toEqual(['0', '<0.1', '0.3', '3.14', '142', '2,781'])
-  expect([0, 400, 2100, 38_000, 60_000, 300_000, 604_800_000].map(duration)).toEqual([
+  expect(['0', '900', '9000', '96000000', '1100000000'].map(formatBytes)).toEqual([
+    '0 B',
+    '900 B',
+    '9 KB',
+    '96 MB',
+    '1.1 GB',
+  ])
+  expect([0, 0.01, 0.3, 3.14, 142, 2781].map(formatRate)).toEqual(['0', '<0.1', '0.3', '3.14', '142', '2,781'])
+  expect([0, 400, 2100, 38_000, 60_000, 300_000, 604_800_000].map(formatDuration)).toEqual([
     '0 s',
     '0.4 s',
     '2.1 s',
@@ -22,12 +36,12 @@ it('formats numbers compactly', () => {
     '5 min',
     '7 days',
   ])
-  expect(ago(0, 1000)).toBe('now')
-  expect(ago(0, 4400)).toBe('4 s ago')
+  expect(formatAgo(0, 1000)).toBe('now')
+  expect(formatAgo(0, 4400)).toBe('4 s ago')
 })
 
 it('keeps all digits of an int64', () => {
-  expect(exact('9223372036854775807')).toBe('9,223,372,036,854,775,807')
+  expect(formatExact('9223372036854775807')).toBe('9,223,372,036,854,775,807')
 })
 
 it.each([
@@ -36,5 +50,5 @@ it.each([
   [93_600_000, '1 day 2 h'],
   [604_800_400, '7 days 0.4 s'],
 ])('writes %d ms exactly', (ms, expected) => {
-  expect(exactDuration(ms)).toBe(expected)
+  expect(formatExactDuration(ms)).toBe(expected)
 })

@@ -11,41 +11,41 @@ export const UNKNOWN = '–'
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 
 /** `1,819`, `86.1 M` */
-export function count(value: Int64 | number | null): string {
+export function formatCount(value: Int64 | number | null): string {
   if (value === null) return UNKNOWN
   const number = Number(value)
   if (number < 1e6) return INTEGER_FORMAT.format(number)
   const [size, unit] = number < 1e9 ? [1e6, 'M'] : number < 1e12 ? [1e9, 'B'] : [1e12, 'T']
-  return `${threeDigits(number / size)} ${unit}`
+  return `${toThreeDigits(number / size)} ${unit}`
 }
 
-export function exact(value: Int64 | number | null): string {
+export function formatExact(value: Int64 | number | null): string {
   return value === null ? 'unknown' : INTEGER_FORMAT.format(typeof value === 'number' ? value : BigInt(value))
 }
 
-export function exactBytes(value: Int64 | number | null): string {
-  return value === null ? 'unknown' : `${exact(value)} bytes`
+export function formatExactBytes(value: Int64 | number | null): string {
+  return value === null ? 'unknown' : `${formatExact(value)} bytes`
 }
 
 /** `9.8 GB` */
-export function bytes(value: Int64 | number | null): string {
+export function formatBytes(value: Int64 | number | null): string {
   if (value === null) return UNKNOWN
   let number = Number(value)
   const units = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
   let unit = 0
   for (; number >= 999.5 && unit < units.length - 1; unit++) number /= 1000
-  return `${unit === 0 ? number : threeDigits(number)} ${units[unit]!}`
+  return `${unit === 0 ? number : toThreeDigits(number)} ${units[unit]!}`
 }
 
 /** `0.3`, `142` */
-export function rate(perSecond: number | null): string {
+export function formatRate(perSecond: number | null): string {
   if (perSecond === null) return UNKNOWN
   if (perSecond === 0) return '0'
-  return perSecond < 0.05 ? '<0.1' : perSecond < 10 ? threeDigits(perSecond) : count(perSecond)
+  return perSecond < 0.05 ? '<0.1' : perSecond < 10 ? toThreeDigits(perSecond) : formatCount(perSecond)
 }
 
 /** `0.4 s`, `38 s`, `5 min`, `7 days` */
-export function duration(ms: number | null): string {
+export function formatDuration(ms: number | null): string {
   if (ms === null) return UNKNOWN
   if (ms < 10 * SECOND) return `${(ms / SECOND).toFixed(1).replace('.0', '')} s`
   if (ms === MINUTE) return '1 min'
@@ -58,7 +58,7 @@ export function duration(ms: number | null): string {
 }
 
 /** `9 min 12.31 s`, `1 day 2 h` */
-export function exactDuration(ms: number | null): string {
+export function formatExactDuration(ms: number | null): string {
   if (ms === null) return 'unknown'
   const whole = Math.round(ms)
   const [days, hours, minutes] = [whole / DAY, (whole % DAY) / HOUR, (whole % HOUR) / MINUTE].map(Math.floor)
@@ -66,9 +66,9 @@ export function exactDuration(ms: number | null): string {
   return parts.filter((part) => !part.startsWith('0 ')).join(' ') || '0 s'
 }
 
-export function ago(time: number | null, now: number): string {
+export function formatAgo(time: number | null, now: number): string {
   if (time === null) return UNKNOWN
-  return now - time < 3 * SECOND ? 'now' : `${duration(Math.max(0, now - time)).replace(/\.\d/, '')} ago`
+  return now - time < 3 * SECOND ? 'now' : `${formatDuration(Math.max(0, now - time)).replace(/\.\d/, '')} ago`
 }
 
 /** True if the pages show times in UTC. Otherwise they use the zone of the browser. */
@@ -109,7 +109,7 @@ export function formatTimestamp(time: number | null): string {
   if (Number.isNaN(date.getTime())) return String(time)
   const clock = timeOfDay(time, true)
   if (Math.floor(date.getTime() / DAY) !== Math.floor(inZone(Date.now()).getTime() / DAY)) {
-    return `${day(time)} ${clock}`
+    return `${formatDay(time)} ${clock}`
   }
   return `${clock}.${String(date.getUTCMilliseconds()).padStart(3, '0')}`
 }
@@ -123,18 +123,18 @@ export function timestampChars(times: readonly (number | null)[]): number {
 }
 
 /** `14 Feb`, with the year if it is not this one. */
-export function day(time: number): string {
+export function formatDay(time: number): string {
   const date = inZone(time)
   const year = date.getUTCFullYear() === inZone(Date.now()).getUTCFullYear() ? '' : ` ${date.getUTCFullYear()}`
   return `${date.getUTCDate()} ${MONTHS[date.getUTCMonth()]!}${year}`
 }
 
 export function plural(amount: number, singular: string, many: string = `${singular}s`): string {
-  return `${count(amount)} ${amount === 1 ? singular : many}`
+  return `${formatCount(amount)} ${amount === 1 ? singular : many}`
 }
 
 /** Rounds to three significant digits: `1.71`, `86.1`, `248`. */
-function threeDigits(value: number): string {
+function toThreeDigits(value: number): string {
   const digits = value < 9.995 ? (value < 1 ? 1 : 2) : value < 99.95 ? 1 : 0
   return value
     .toFixed(digits)

@@ -5,7 +5,7 @@ export type Json =
   /** `text` is the decoded text, or the characters of a number or word. */
   | { readonly kind: 'text' | 'number' | 'word'; readonly text: string }
 
-const TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|true|false|null|[{}[\],:]/g
+const TOKEN_PATTERN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|true|false|null|[{}[\],:]/g
 
 /** null if the text is not JSON. */
 export function parseJson(text: string): Json | null {
@@ -26,7 +26,7 @@ export function parseJson(text: string): Json | null {
       parent.name = null
     }
   }
-  for (const [token] of text.matchAll(TOKEN)) {
+  for (const [token] of text.matchAll(TOKEN_PATTERN)) {
     const parent = open.at(-1)
     if (token === '{' || token === '[') {
       const value = { kind: token === '{' ? ('object' as const) : ('array' as const), entries: [] }

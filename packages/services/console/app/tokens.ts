@@ -10,7 +10,8 @@ export type Language = 'json' | 'code'
 /** Longer text is not highlighted, because each token becomes a DOM element. */
 const MAX_LENGTH = 200_000
 /** Unterminated strings and comments match too, which keeps the scan linear. */
-const TOKEN = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?|-?\d[\w.+-]*|[A-Za-z_$][\w$]*/g
+const TOKEN_PATTERN =
+  /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:[^"\\\n]|\\.)*"?|'(?:[^'\\\n]|\\.)*'?|-?\d[\w.+-]*|[A-Za-z_$][\w$]*/g
 const BEFORE_COLON = /\s{0,8}\??:/y
 const LITERAL = /^(?:true|false|null|undefined)$/
 const KEYWORD =
@@ -27,7 +28,7 @@ export function detectLanguage(text: string): Language {
 export function tokenize(text: string, language: Language): Token[] {
   const tokens: Token[] = []
   let end = 0
-  for (const { 0: word, index } of text.length > MAX_LENGTH ? [] : text.matchAll(TOKEN)) {
+  for (const { 0: word, index } of text.length > MAX_LENGTH ? [] : text.matchAll(TOKEN_PATTERN)) {
     BEFORE_COLON.lastIndex = index + word.length
     const kind = kindOf(word, BEFORE_COLON.test(text), language)
     if (kind === null) continue

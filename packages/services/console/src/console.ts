@@ -5,7 +5,7 @@ import type { AuthorizerSettings } from '@ottla/protocol'
 import { ReadinessProbe } from '@ottla/service-kit'
 import { routes } from './api/routes.ts'
 import { AllBrokers } from './brokers/all-brokers.ts'
-import type { OwnBroker } from './brokers/own-broker.ts'
+import type { LocalBroker } from './brokers/own-broker.ts'
 import { FailedConnectors } from './connect/failed.ts'
 import { ConnectWorker } from './connect/worker.ts'
 import { Demo } from './demo/demo.ts'
@@ -18,7 +18,7 @@ import type { Call } from './http/route.ts'
 import { ReassignmentRunner } from './moves/runner.ts'
 import { Leaders } from './records/leaders.ts'
 import type { SearchLimit } from './records/search-limit.ts'
-import { Volumes } from './records/volume.ts'
+import { VolumeHistograms } from './records/volume.ts'
 import { SearchThread } from './search/thread.ts'
 import type { ServiceAddress } from './service-address.ts'
 import { AlertLog } from './watch/alert-log.ts'
@@ -49,7 +49,7 @@ export interface ConsoleOptions {
   /** The broker's authorizer settings. Available only to an embedded console. */
   readonly authorizer?: AuthorizerSettings
   /** The broker that embeds this console. */
-  readonly own?: OwnBroker
+  readonly own?: LocalBroker
 }
 
 export interface ConsoleRequest<Id extends keyof Operations> {
@@ -109,7 +109,7 @@ export class Console {
       connectWorker,
       failedConnectors: connectWorker === null ? null : new FailedConnectors(connectWorker, clock),
       leaders,
-      volumes: new Volumes(leaders),
+      volumes: new VolumeHistograms(leaders),
       declared: new DeclaredTopics(),
       tagged: new TaggedTopics(),
       catalog: new TopicCatalog(kafka),

@@ -1,5 +1,5 @@
 export type * from './api-types.ts'
-export type { OwnBroker } from './brokers/own-broker.ts'
+export type { LocalBroker } from './brokers/own-broker.ts'
 export { Console, type ConsoleOptions } from './console.ts'
 export type { Rights } from './http/app.ts'
 export { clusterPath, isClusterName } from './http/cluster-path.ts'

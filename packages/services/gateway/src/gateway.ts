@@ -11,7 +11,7 @@ import type { MqttOptions, MqttServer } from './mqtt/server.ts'
 import { Queues } from './queue/queues.ts'
 import { consumerRoutes } from './rest/consumer-routes.ts'
 import { Instances } from './rest/instances.ts'
-import { inVersion2 } from './rest/media-types.ts'
+import { withV2MediaType } from './rest/media-types.ts'
 import { metadataRoutes } from './rest/metadata-routes.ts'
 import { produceRoutes } from './rest/produce-v2.ts'
 import { version3Routes } from './rest/produce-v3.ts'
@@ -43,7 +43,7 @@ export class Gateway {
       ...recordRoutes,
       ...eventRoutes(live, tokens),
       ...queueRoutes(new Queues()),
-      ...inVersion2([...metadataRoutes, ...produceRoutes, ...consumerRoutes(new Instances(), options.ownUrl)]),
+      ...withV2MediaType([...metadataRoutes, ...produceRoutes, ...consumerRoutes(new Instances(), options.ownUrl)]),
       ...version3Routes,
     ]
     this.app = gatewayApp(routes, { ...options, tokens, meters: this.#meters })

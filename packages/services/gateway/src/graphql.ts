@@ -128,8 +128,8 @@ export class Subscriptions {
     const listener = await this.#feeds.listen(this.#caller, listenerView).catch((error: unknown) => {
       throw errorOf(gatewayError(error), after !== null)
     })
-    let reason = STOPPING
-    const end = (): void => listener.end(STOPPING)
+    let reason = STOPPING_ERROR
+    const end = (): void => listener.end(STOPPING_ERROR)
     listener.onEnd = (why): void => {
       reason = why
       this.#activeSubscriptions.delete(end)
@@ -154,7 +154,11 @@ export class Subscriptions {
 
   async #decode<K, V>(topic: Topic<K, V>, json: string, cursor: string): Promise<TopicEvent<K, V> | null> {
     const { options } = this.#caller.kafka.engine
-    const { records, error } = await deserialize(topic as Topic<unknown, unknown>, [recordOf(json)], options.registry)
+    const { records, error } = await deserialize(
+      topic as Topic<unknown, unknown>,
+      [parseRecord(json)],
+      options.registry,
+    )
     if (error === null) return { ...(records[0] as ConsumerRecord<K, V>), cursor }
     const { retriable, status } = (error.cause ?? {}) as { retriable?: boolean; status?: number }
     if (retriable === true) throw new SubscriptionError('The schema registry is unavailable', { code: 'UNAVAILABLE' })
@@ -166,7 +170,7 @@ export class Subscriptions {
   }
 }
 
-const STOPPING: GatewayError = new GatewayError(503, 'This server is shutting down')
+const STOPPING_ERROR: GatewayError = new GatewayError(503, 'This server is shutting down')
 
 /** With many partitions, only some events carry a cursor. Reusing an earlier one repeats records but loses none. */
 async function* withCursors(listener: Listener): AsyncGenerator<LiveEvent & { readonly cursor: string }> {
@@ -185,17 +189,17 @@ function errorOf({ status, message }: GatewayError, hasCursor: boolean): Subscri
 }
 
 type Bytes = string | { readonly base64: string } | null
-type Rendered = Omit<ConsumerRecord, 'key' | 'value' | 'headers'> & {
+type RenderedRecord = Omit<ConsumerRecord, 'key' | 'value' | 'headers'> & {
   readonly key: Bytes
   readonly value: Bytes
   readonly headers: Readonly<Record<string, Bytes | Bytes[]>>
 }
 
 /** Each subscriber gets its own copy, so a resolver may change it. */
-function recordOf(json: string): ConsumerRecord {
+function parseRecord(json: string): ConsumerRecord {
   const bytesOf = (shown: Bytes): Buffer | null =>
     shown === null ? null : typeof shown === 'string' ? Buffer.from(shown) : Buffer.from(shown.base64, 'base64')
-  const { key, value, headers, ...location } = JSON.parse(json) as Rendered
+  const { key, value, headers, ...location } = JSON.parse(json) as RenderedRecord
   const all = Object.entries(headers).map(
     ([name, headerValue]) =>
       [name, Array.isArray(headerValue) ? headerValue.map(bytesOf) : bytesOf(headerValue)] as const,

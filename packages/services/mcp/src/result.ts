@@ -1,6 +1,6 @@
 /** Truncates a result to its size limit, and always reports what was omitted. */
 
-const ADVICE = 'The result was too large. Narrow the request with a filter, a lower limit, or fewer columns'
+const TRUNCATION_ADVICE = 'The result was too large. Narrow the request with a filter, a lower limit, or fewer columns'
 
 /** Halves the longest lists and strings until the JSON has at most `maxBytes`, which must be 1000 or more. */
 export function resultText(result: object, maxBytes: number): string {
@@ -12,11 +12,11 @@ export function resultText(result: object, maxBytes: number): string {
     for (let items = maxBytes >> 4; items >= 1; items = Math.floor(items * 0.75)) {
       // Shorten strings before making lists very short, so that one long string does not displace its siblings.
       if (items < 10 && chars >= 400) break
-      const text = JSON.stringify({ truncated: ADVICE, ...(truncate(plain, items, chars) as object) })
+      const text = JSON.stringify({ truncated: TRUNCATION_ADVICE, ...(truncate(plain, items, chars) as object) })
       if (Buffer.byteLength(text) <= maxBytes) return text
     }
   }
-  return JSON.stringify({ truncated: ADVICE })
+  return JSON.stringify({ truncated: TRUNCATION_ADVICE })
 }
 
 function truncate(value: unknown, items: number, chars: number): unknown {

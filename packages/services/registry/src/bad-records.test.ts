@@ -2,14 +2,14 @@
 import { CpuQuotas, readFailureCause } from '@ottla/base'
 import { topic } from '@ottla/client'
 import { SimClock } from '@ottla/io-sim'
-import { decodeValue, namedSchema, personOf, prefix, RecordDecoder, RegistryClient } from '@ottla/schema'
+import { decodeValue, encodePrefix, hashPersonId, namedSchema, RecordDecoder, RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { encryption, SECRET, startBench } from './contracts.test-support.ts'
 import { registryApp } from './http/app.ts'
 import type { SchemaRecord } from './records.ts'
 import { Registry } from './registry.ts'
-import { schemaRequest } from './requests.ts'
+import { parseSchemaRequest } from './requests.ts'
 import { serveRegistry } from './served.test-support.ts'
 import { State } from './state.ts'
 
@@ -23,7 +23,7 @@ const person = avro({
 const ADA = { email: SECRET }
 const rules = (...domainRules: unknown[]) => ({ ruleSet: { domainRules } })
 const framed = (id: number, text: string): Buffer =>
-  Buffer.concat([prefix({ id }, null), Buffer.of(2 * text.length), Buffer.from(text)])
+  Buffer.concat([encodePrefix({ id }, null), Buffer.of(2 * text.length), Buffer.from(text)])
 
 it('a record that names the next schema id does not hide that schema', async () => {
   const { id } = await client.register('previous-value', 'AVRO', '"int"', true)
@@ -82,7 +82,7 @@ it('a lagging replica catches up before it denies that a schema exists', async (
   const cpuQuotas = new CpuQuotas(new SimClock())
   const { id, guid } = await replica().register(
     't-value',
-    schemaRequest({ schema: '"int"' }),
+    parseSchemaRequest({ schema: '"int"' }),
     false,
     'any',
     cpuQuotas.of(''),
@@ -164,7 +164,7 @@ it.each([
   const serde = avro(JSON.stringify({ type: 'record', name: 'Person', fields }))
   await declare(type, serde, rules(encryption({ type }, { ...params, 'encrypt.kek.name': type })))
   const bytes = await write(connect(), type, serde, { ...ADA, id: 'ada' })
-  await client.call('DELETE', `/person-keys/v1/persons/${personOf('ada')}`)
+  await client.call('DELETE', `/person-keys/v1/persons/${hashPersonId('ada')}`)
   for (const path of [`${type}/deks/${type}-value`, type]) {
     for (const query of ['', '?permanent=true']) await client.call('DELETE', `/dek-registry/v1/keks/${path}${query}`)
   }

@@ -1,7 +1,7 @@
 /** Finds schemas and settings. */
 import type { Schema } from '@ottla/schema'
-import type { Content, Level, Metadata, Mode, Settings, Version } from './entities.ts'
-import { noSchema, noSubject, noVersion, RegistryError } from './errors.ts'
+import type { Level, Metadata, Mode, SchemaContent, Settings, Version } from './entities.ts'
+import { RegistryError, schemaNotFound, subjectNotFound, versionNotFound } from './errors.ts'
 import type { Schemas } from './schemas.ts'
 import type { State } from './state.ts'
 import { DEFAULT_CONTEXT, parseSubject, subjectText } from './subject-name.ts'
@@ -56,9 +56,9 @@ export class Catalog {
       )
     }
     const versions = this.versions(subject, requested)
-    if (versions.length === 0 && this.versions(subject, { deleted: true }).length === 0) throw noSubject(subject)
+    if (versions.length === 0 && this.versions(subject, { deleted: true }).length === 0) throw subjectNotFound(subject)
     const found = isLatest ? versions.at(-1) : versions.find((version) => version.version === number)
-    if (found === undefined) throw isLatest ? noSubject(subject) : noVersion(version)
+    if (found === undefined) throw isLatest ? subjectNotFound(subject) : versionNotFound(version)
     return found
   }
 
@@ -73,13 +73,13 @@ export class Catalog {
       const full = subjectText({ context: other, name })
       if (context === DEFAULT_CONTEXT && found?.some((version) => version.subject === full) === true) return found
     }
-    throw noSchema(`${id} `)
+    throw schemaNotFound(`${id} `)
   }
 
   /** Finds a version with the same content. A request without metadata also matches a version that has some. */
   findByContent(
     subject: string,
-    content: Content,
+    content: SchemaContent,
     options: DeletedFilter & { readonly normalize: boolean },
     parsed: Schema = this.schemas.parse(content, subject),
   ): Version | null {
@@ -115,11 +115,11 @@ export class Catalog {
   /** The newest version whose metadata have these properties. Throws RegistryError. */
   withProperties(subject: string, properties: Readonly<Record<string, string>>, requested: DeletedFilter): Version {
     const versions = this.versions(subject, requested)
-    if (versions.length === 0) throw noSubject(subject)
+    if (versions.length === 0) throw subjectNotFound(subject)
     const found = versions.findLast(({ metadata }) =>
       Object.entries(properties).every(([key, value]) => metadata?.properties?.[key] === value),
     )
-    if (found === undefined) throw noSchema()
+    if (found === undefined) throw schemaNotFound()
     return found
   }
 
@@ -140,7 +140,7 @@ export class Catalog {
 
   /** The settings that apply to a subject: its own, then those of its context, then the global ones. */
   settings(subject: string | null): EffectiveSettings {
-    const own = subject === null ? [] : [contextOf(subject), subject]
+    const own = subject === null ? [] : [contextSettingsKey(subject), subject]
     return [null, ...own].reduce(
       (settings, name) => ({ ...settings, ...this.state.settingsOf(name) }),
       DEFAULT_SETTINGS,
@@ -150,7 +150,7 @@ export class Catalog {
   mode(subject: string | null): Mode {
     const all = this.state.modeOf(null)
     if (subject === null || all === 'READONLY_OVERRIDE') return all ?? 'READWRITE'
-    return this.state.modeOf(subject) ?? this.state.modeOf(contextOf(subject)) ?? all ?? 'READWRITE'
+    return this.state.modeOf(subject) ?? this.state.modeOf(contextSettingsKey(subject)) ?? all ?? 'READWRITE'
   }
 
   /** Resolves a subject alias. */
@@ -164,12 +164,12 @@ export class Catalog {
 }
 
 /** The key under which a context's settings are stored. */
-function contextOf(subject: string): string {
+function contextSettingsKey(subject: string): string {
   return `:${parseSubject(subject).context}:`
 }
 
-function hasSameExtras(stored: Version, requested: Content): boolean {
-  const references = (list: Content['references']): string =>
+function hasSameExtras(stored: Version, requested: SchemaContent): boolean {
+  const references = (list: SchemaContent['references']): string =>
     JSON.stringify(list.map(({ name, subject, version }) => [name, subject, version]))
   return (
     references(stored.references) === references(requested.references) &&
@@ -178,7 +178,10 @@ function hasSameExtras(stored: Version, requested: Content): boolean {
   )
 }
 
-function isSame(metadata: Metadata | Content['ruleSet'], requested: Metadata | Content['ruleSet']): boolean {
+function isSame(
+  metadata: Metadata | SchemaContent['ruleSet'],
+  requested: Metadata | SchemaContent['ruleSet'],
+): boolean {
   return (
     requested === null ||
     (metadata !== null && JSON.stringify(normalizeRules(metadata)) === JSON.stringify(normalizeRules(requested)))

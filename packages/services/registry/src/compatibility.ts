@@ -7,7 +7,7 @@ import { invalidSchema } from './errors.ts'
 /** The work budget for all versions, of which a subject can have thousands. One comparison may use a fifth. */
 const MAX_WORK = 250_000_000
 
-type Compared = Pick<Version, 'version'> & Pick<Candidate, 'schemaType'>
+type ComparedVersion = Pick<Version, 'version'> & Pick<Candidate, 'schemaType'>
 
 export interface Candidate {
   readonly schemaType: string
@@ -29,7 +29,9 @@ export function describeIncompatibility({ message, rule, path }: Incompatibility
  * Returns the violated rules. `versions` are sorted, the newest first. Levels that are not transitive look
  * only at the first one.
  */
-export function incompatibilities<V extends Compared>(...all: Parameters<typeof firstProblems<V>>): Incompatibility[] {
+export function findIncompatibilities<V extends ComparedVersion>(
+  ...all: Parameters<typeof firstProblems<V>>
+): Incompatibility[] {
   try {
     return withBudget('the comparison', () => firstProblems(...all), MAX_WORK)
   } catch (error) {
@@ -37,7 +39,7 @@ export function incompatibilities<V extends Compared>(...all: Parameters<typeof 
   }
 }
 
-function firstProblems<V extends Compared>(
+function firstProblems<V extends ComparedVersion>(
   { schemaType, schema }: Candidate,
   versions: readonly V[],
   level: Level,

@@ -157,7 +157,7 @@ function urlOf({ scheme, host, port }: MemberData): string {
 }
 
 /** null for invalid metadata, because one foreign member must not block the election. */
-function memberOf(metadata: Buffer): MemberData | null {
+function parseMember(metadata: Buffer): MemberData | null {
   try {
     return v.parse(Member, JSON.parse(metadata.toString()))
   } catch {
@@ -169,7 +169,7 @@ function memberOf(metadata: Buffer): MemberData | null {
 function assignmentsOf({ members }: JoinGroupResponse): { memberId: string; assignment: Buffer; unknownTags: null }[] {
   const candidates = members
     .flatMap(({ memberId, metadata }) => {
-      const data = memberOf(metadata as Buffer)
+      const data = parseMember(metadata as Buffer)
       return data?.master_eligibility === true ? [{ memberId, data }] : []
     })
     .sort((a, b) => (`${a.data.host}:${a.data.port}` < `${b.data.host}:${b.data.port}` ? -1 : 1))

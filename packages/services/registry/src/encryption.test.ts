@@ -2,7 +2,7 @@ import { createCipheriv } from 'node:crypto'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type ConsumerRecord, Kafka, json as plainJson, string, topic } from '@ottla/client'
-import { personOf, RegistryClient } from '@ottla/schema'
+import { hashPersonId, RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { KafkaStreams, type KStream, keyValueStore, StreamsBuilder, untilTimeLimit } from '@ottla/streams'
 import { startKafka } from '@ottla/testing'
@@ -353,7 +353,7 @@ describe('per-person keys', () => {
       await declare(name, serde, rules(rule))
       const [old, other] = [await write(own, name, serde, ada), await write(own, name, serde, bob)]
       expect([old.includes(SECRET), await read(own, name, serde, old)]).toEqual([false, ada])
-      expect(await client.call('DELETE', `/person-keys/v1/persons/${personOf(ada.id)}`)).toMatchObject({
+      expect(await client.call('DELETE', `/person-keys/v1/persons/${hashPersonId(ada.id)}`)).toMatchObject({
         destroyed: [{ subject: `${name}-value` }],
       })
       const withOldKey = await write(own, name, serde, ada)
@@ -374,14 +374,14 @@ describe('per-person keys', () => {
     await declare('checked', person, rules(upper, condition('message.email.isEmail()', { mode: 'WRITEREAD' }), rule))
     const bytes = await write(kafka, 'checked', person, { ...ADA, id: 'eve' })
     expect(await read(connect(), 'checked', person, bytes)).toEqual({ id: 'eve', email: SECRET.toUpperCase() })
-    await client.call('DELETE', `/person-keys/v1/persons/${personOf('eve')}`)
+    await client.call('DELETE', `/person-keys/v1/persons/${hashPersonId('eve')}`)
     expect(await read(connect(), 'checked', person, bytes)).toEqual({ id: 'eve', email: null })
   })
 
   it('work and can be erased even if another producer has registered garbage', async () => {
     await declare('squatted', person, rules(rule))
     await write(kafka, 'squatted', person, ADA)
-    const path = `persons/${personOf('victim')}`
+    const path = `persons/${hashPersonId('victim')}`
     await client.call('POST', `/person-keys/v1/keks/main/subjects/squatted-value/${path}`, {
       encryptedKeyMaterial: 'AAAA',
     })
@@ -411,12 +411,12 @@ describe('per-person keys', () => {
     await declare('legacy', serde, rules(rule))
     const value = { id: 'old', email: Buffer.from('x') }
     const head = (await write(connect(), 'legacy', serde, value)).subarray(0, -29)
-    const { keys } = (await client.call('GET', `/person-keys/v1/persons/${personOf('old')}`)) as {
+    const { keys } = (await client.call('GET', `/person-keys/v1/persons/${hashPersonId('old')}`)) as {
       keys: [{ kekName: string; subject: string; keyId: string }]
     }
     const [{ keyId, ...name }] = keys
     await kafka.producer().send('_ottla_person_keys', {
-      key: JSON.stringify({ person: personOf('old'), ...name }),
+      key: JSON.stringify({ person: hashPersonId('old'), ...name }),
       value: JSON.stringify({ keyId, encryptedKeyMaterial }),
     })
     const nonce = Buffer.alloc(12)
@@ -430,7 +430,7 @@ describe('per-person keys', () => {
     await using cluster = await startKafka({ registry: true })
     await using reader = new Kafka({ brokers: cluster.brokers })
     const own = new RegistryClient(cluster.registryUrl)
-    const path = `persons/${personOf('ada')}`
+    const path = `persons/${hashPersonId('ada')}`
     await own.call('POST', '/dek-registry/v1/keks', { name: 'k', kmsType: 'local-kms', kmsKeyId: 'id' })
     await own.call('POST', `/person-keys/v1/keks/k/subjects/s/${path}`, { encryptedKeyMaterial: 'AAAA' })
     await own.call('DELETE', `/person-keys/v1/${path}`)
@@ -477,7 +477,7 @@ it('lets exactly one of several racing keys win, also through two registries', a
       results.find(({ status }) => status === 'fulfilled')!['value' as never],
     )
   }
-  const persons = await race(`/person-keys/v1/keks/race/subjects/s/persons/${personOf('x')}`)
+  const persons = await race(`/person-keys/v1/keks/race/subjects/s/persons/${hashPersonId('x')}`)
   expect(new Set(persons.map((one) => JSON.stringify(one))).size).toBe(1)
   expect(persons[0]!.status).toBe('fulfilled')
 })

@@ -3,7 +3,7 @@ import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { SchemaRules } from './rules.ts'
 
 /** Only this exact spelling counts, so brokers can rule the property out without parsing the value. */
-export const MARKER = '"ottla.enforce"'
+export const ENFORCEMENT_MARKER = '"ottla.enforce"'
 /** Brokers ignore records with a longer key. */
 export const MAX_KEY_LENGTH = 4096
 /** The subject prefix of ticket records, by which a registry attests that it has authorized a request. */
@@ -30,7 +30,7 @@ export const schemaRules: {
   readonly configuredBy: typeof configuredBy
 } = {
   topic: SCHEMAS_TOPIC,
-  marker: MARKER,
+  marker: ENFORCEMENT_MARKER,
   open: async () => new (await import('./rules.ts')).SchemaRules(),
   configuredBy,
 }
@@ -38,14 +38,14 @@ export const schemaRules: {
 /** A ticket can make the primary registry change any rule, so it counts as a config of `_schemas` itself. */
 function configuredBy(key: Buffer, value: Buffer | null, hasRule: (topic: string) => boolean): string | null {
   if (key.length > MAX_KEY_LENGTH) return null
-  const { keytype, subject } = fieldsOf(key.toString())
+  const { keytype, subject } = parseFields(key.toString())
   if (typeof subject !== 'string') return null
   if (keytype === 'NOOP') return subject.startsWith(TICKET_PREFIX) ? SCHEMAS_TOPIC : null
   const topic = keytype === 'SCHEMA' || keytype === 'DELETE_SUBJECT' ? topicOf(subject) : null
-  return topic !== null && (value?.includes(MARKER) === true || hasRule(topic)) ? topic : null
+  return topic !== null && (value?.includes(ENFORCEMENT_MARKER) === true || hasRule(topic)) ? topic : null
 }
 
-function fieldsOf(json: string): Readonly<Record<string, unknown>> {
+function parseFields(json: string): Readonly<Record<string, unknown>> {
   try {
     return Object(JSON.parse(json)) as Record<string, unknown>
   } catch {

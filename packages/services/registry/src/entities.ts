@@ -25,7 +25,7 @@ export interface RuleSet {
 }
 
 /** The content of a schema. Schemas with the same content have the same id. */
-export interface Content {
+export interface SchemaContent {
   readonly schemaType: string
   readonly schema: string
   readonly references: readonly Reference[]
@@ -34,7 +34,7 @@ export interface Content {
 }
 
 /** One version of a subject. */
-export interface Version extends Content {
+export interface Version extends SchemaContent {
   readonly subject: string
   readonly version: number
   readonly id: number
@@ -45,7 +45,7 @@ export interface Version extends Content {
   readonly timestamp: number
 }
 
-export const LEVELS = [
+export const COMPATIBILITY_LEVELS = [
   'NONE',
   'BACKWARD',
   'BACKWARD_TRANSITIVE',
@@ -54,7 +54,7 @@ export const LEVELS = [
   'FULL',
   'FULL_TRANSITIVE',
 ] as const
-export type Level = (typeof LEVELS)[number]
+export type Level = (typeof COMPATIBILITY_LEVELS)[number]
 
 export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT', 'FORWARD'] as const
 export type Mode = (typeof MODES)[number]

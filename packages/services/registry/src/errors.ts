@@ -13,12 +13,13 @@ export class RegistryError extends Error {
   }
 }
 
-export const noSubject = (subject: string): RegistryError => new RegistryError(40401, `Subject '${subject}' not found.`)
+export const subjectNotFound = (subject: string): RegistryError =>
+  new RegistryError(40401, `Subject '${subject}' not found.`)
 
-export const noVersion = (version: number | string): RegistryError =>
+export const versionNotFound = (version: number | string): RegistryError =>
   new RegistryError(40402, `Version ${version} not found.`)
 
-export const noSchema = (what = ''): RegistryError => new RegistryError(40403, `Schema ${what}not found`)
+export const schemaNotFound = (what = ''): RegistryError => new RegistryError(40403, `Schema ${what}not found`)
 
 export const invalidSchema = (reason: string): RegistryError => new RegistryError(42201, `Invalid schema: ${reason}`)
 

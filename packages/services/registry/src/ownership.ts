@@ -18,7 +18,7 @@ import {
 } from '@ottla/schema'
 import { type Catalog, normalizeRules } from './catalog.ts'
 import { topicOf } from './enforcement.ts'
-import type { Content, Metadata, Settings, Version } from './entities.ts'
+import type { Metadata, SchemaContent, Settings, Version } from './entities.ts'
 import { RegistryError } from './errors.ts'
 import type { EnforcementPermission } from './rules.ts'
 
@@ -49,7 +49,7 @@ export function changesContractSettings(old: Settings | null, changed: Settings 
 
 export class Ownership {
   readonly #catalog: Catalog
-  readonly #fields = new WeakMap<Content, readonly Field[]>()
+  readonly #fields = new WeakMap<SchemaContent, readonly Field[]>()
 
   constructor(catalog: Catalog) {
     this.#catalog = catalog
@@ -64,7 +64,11 @@ export class Ownership {
    * Describes the part of a new version that only the owner may change, or returns null. `inherited` is what the
    * version would get if the request had no metadata and no rules.
    */
-  reservedChange(subject: string, content: Content, inherited: Pick<Content, 'metadata' | 'ruleSet'>): string | null {
+  reservedChange(
+    subject: string,
+    content: SchemaContent,
+    inherited: Pick<SchemaContent, 'metadata' | 'ruleSet'>,
+  ): string | null {
     const versions = this.#catalog.versions(subject)
     const latest = versions.at(-1)
     const candidates = [content, { ...content, ...inherited }, ...versions.slice(-1)]
@@ -82,7 +86,7 @@ export class Ownership {
     return 'change a schema with tags or rules, other than by adding untagged fields'
   }
 
-  #hasContract(content: Content, subject: string): boolean {
+  #hasContract(content: SchemaContent, subject: string): boolean {
     const reachable = new Set([{ ...content, subject }])
     for (const version of reachable) {
       if (declaresContract(version)) return true
@@ -93,7 +97,7 @@ export class Ownership {
     return false
   }
 
-  #onlyAddsPlainFields(latest: Version, content: Content): boolean {
+  #onlyAddsPlainFields(latest: Version, content: SchemaContent): boolean {
     const { subject } = latest
     if (content.schemaType !== latest.schemaType || !isEquivalent(content.references, latest.references)) return false
     if (hasInlineRules(content) || !isExtension(this.#known(latest, subject), this.#known(content, subject))) {
@@ -114,19 +118,19 @@ export class Ownership {
     )
   }
 
-  #fieldsOf(content: Content, subject: string): readonly Field[] {
+  #fieldsOf(content: SchemaContent, subject: string): readonly Field[] {
     const fields = this.#fields.get(content) ?? allFields(this.#known(content, subject))
     this.#fields.set(content, fields)
     return fields
   }
 
-  #known(content: Content, subject: string): KnownSchema {
+  #known(content: SchemaContent, subject: string): KnownSchema {
     const schema = this.#catalog.schemas.parse(content, subject, true)
     return { schemaType: content.schemaType, schema, metadata: content.metadata ?? undefined }
   }
 }
 
-function declaresContract({ schema, metadata, ruleSet }: Content): boolean {
+function declaresContract({ schema, metadata, ruleSet }: SchemaContent): boolean {
   return (
     normalizeRules(ruleSet) !== null ||
     hasTags(schema, metadata ?? undefined) ||
@@ -156,7 +160,7 @@ function isExtension(previous: KnownSchema, next: KnownSchema): boolean {
 }
 
 /** Lists of a Protobuf descriptor that can grow only at their end, because items are addressed by index. */
-const APPENDABLE = new Set(['messageType', 'nestedType', 'enumType', 'oneofDecl', 'dependency'])
+const APPENDABLE_LISTS = new Set(['messageType', 'nestedType', 'enumType', 'oneofDecl', 'dependency'])
 
 /** For Avro schemas and Protobuf descriptors. A field with aliases is not new: it takes over another field's data. */
 function withoutNewFields(next: unknown, previous: unknown, key = ''): unknown {
@@ -166,7 +170,7 @@ function withoutNewFields(next: unknown, previous: unknown, key = ''): unknown {
     )
   }
   if (!Array.isArray(next) || !Array.isArray(previous)) return next
-  let kept: unknown[] = APPENDABLE.has(key) ? next.slice(0, previous.length) : next
+  let kept: unknown[] = APPENDABLE_LISTS.has(key) ? next.slice(0, previous.length) : next
   if (key === 'fields' || key === 'field') {
     const names = new Set(previous.filter(isObject).map(({ name }) => name))
     kept = kept.filter((item) => !isObject(item) || names.has(item['name']) || 'aliases' in item)
@@ -175,7 +179,7 @@ function withoutNewFields(next: unknown, previous: unknown, key = ''): unknown {
 }
 
 /** Keywords that could redirect an existing `$ref`. */
-const IDENTIFIER = /"(?:\$?id|\$anchor|\$dynamicAnchor)":"/
+const IDENTIFIER_KEYWORDS = /"(?:\$?id|\$anchor|\$dynamicAnchor)":"/
 
 /** For JSON Schema. Alternatives must not change, because their constraints decide which tags apply. */
 function withoutNewProperties(next: unknown, previous: unknown): unknown {
@@ -184,7 +188,7 @@ function withoutNewProperties(next: unknown, previous: unknown): unknown {
   // Declaring a property would exempt it from the tags of `additionalProperties`.
   if (!isObject(next['properties']) || !isObject(existing) || isObject(additionalProperties)) return next
   const kept = Object.entries(next['properties'])
-    .filter(([name, item]) => Object.hasOwn(existing, name) || IDENTIFIER.test(JSON.stringify(item)))
+    .filter(([name, item]) => Object.hasOwn(existing, name) || IDENTIFIER_KEYWORDS.test(JSON.stringify(item)))
     .map(([name, item]) => [name, withoutNewProperties(item, existing[name])] as const)
   return { ...next, properties: Object.fromEntries(kept) }
 }

@@ -54,14 +54,14 @@ export const deleteSubjectRecord = (subject: string, version: number | null): Sc
   value: version === null ? null : { subject, version },
 })
 
-const PROOF = /^\{"keytype":"NOOP","subject":"(ottla\.[a-z]+\.)([\da-f]{64})","magic":0\}$/
+const PROOF_KEY_PATTERN = /^\{"keytype":"NOOP","subject":"(ottla\.[a-z]+\.)([\da-f]{64})","magic":0\}$/
 
 /** The key of a proof between peers. Other registries ignore records of the type NOOP. */
 export const proofKey = (kind: string, hash: string): string => JSON.stringify(settingKey('NOOP', kind + hash))
 
 /** Empty if the key is not that of a proof. */
 export const parseProofKey = (key: string): [kind?: string, hash?: string] =>
-  (PROOF.exec(key)?.slice(1) ?? []) as [string?, string?]
+  (PROOF_KEY_PATTERN.exec(key)?.slice(1) ?? []) as [string?, string?]
 
 export const contextRecord = (context: string): SchemaRecord => ({
   key: { keytype: 'CONTEXT', tenant: 'default', context, magic: 0 },

@@ -2,7 +2,7 @@ import { CpuQuota } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
 import { expect, it } from 'vitest'
 import { Registry } from './registry.ts'
-import { changedSettings, schemaRequest, settingsRequest } from './requests.ts'
+import { changedSettings, parseSchemaRequest, parseSettingsRequest } from './requests.ts'
 import { State } from './state.ts'
 
 it('concurrent expensive registrations wait for their quota without holding up other users', async () => {
@@ -11,7 +11,7 @@ it('concurrent expensive registrations wait for their quota without holding up o
   const order: string[] = []
   const register = async (user: string, cpu: CpuQuota): Promise<void> => {
     const request = {
-      ...schemaRequest({ schema: '"string"' }),
+      ...parseSchemaRequest({ schema: '"string"' }),
       // Simulated time stands still during parsing.
       get schema(): string {
         cpu.charge(1000)
@@ -29,6 +29,8 @@ it('concurrent expensive registrations wait for their quota without holding up o
 it('limits unknown settings, also across requests, because every later request copies them', () => {
   const settingsOf = (prefix: string, length: number) =>
     Object.fromEntries(Array.from({ length }, (_, at) => [prefix + at, '']))
-  expect(() => settingsRequest(settingsOf('a', 1001))).toThrow('at most 1000')
-  expect(() => changedSettings(settingsOf('a', 600), settingsRequest(settingsOf('b', 600)))).toThrow('at most 1000')
+  expect(() => parseSettingsRequest(settingsOf('a', 1001))).toThrow('at most 1000')
+  expect(() => changedSettings(settingsOf('a', 600), parseSettingsRequest(settingsOf('b', 600)))).toThrow(
+    'at most 1000',
+  )
 })

@@ -4,10 +4,10 @@ import { type CpuQuota, Mutex } from '@ottla/base'
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { isJson, type Schema } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
-import { describeIncompatibility, type Incompatibility, incompatibilities } from './compatibility.ts'
+import { describeIncompatibility, findIncompatibilities, type Incompatibility } from './compatibility.ts'
 import { hasWriteRules } from './contract-checks/subject.ts'
-import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
-import { invalidSchema, noSubject, notPermitted, noVersion, RegistryError } from './errors.ts'
+import type { Metadata, Mode, Reference, RuleSet, SchemaContent, Settings, Version } from './entities.ts'
+import { invalidSchema, notPermitted, RegistryError, subjectNotFound, versionNotFound } from './errors.ts'
 import { canonicalContent, guidOf } from './guid.ts'
 import { changesContractSettings, Ownership, requireOwner } from './ownership.ts'
 import {
@@ -35,7 +35,7 @@ export interface Log {
 /** Masking reads at most 1,000 versions of a subject. A producer must not exhaust them, or SQL queries would stop. */
 const MAX_PRODUCER_VERSIONS = 900
 
-type Contract = Pick<Content, 'metadata' | 'ruleSet'>
+type Contract = Pick<SchemaContent, 'metadata' | 'ruleSet'>
 
 const MAX_SCHEMA_LENGTH = 900_000
 
@@ -117,7 +117,7 @@ export class Registry {
 
   /** Finds the version with this schema. Throws RegistryError. */
   lookUp(subject: string, request: SchemaRequest, options: { normalize: boolean; deleted: boolean }): Version {
-    if (this.catalog.versions(subject, options).length === 0) throw noSubject(subject)
+    if (this.catalog.versions(subject, options).length === 0) throw subjectNotFound(subject)
     const normalize = options.normalize || this.catalog.settings(subject).normalize === true
     const found = this.catalog.findByContent(
       subject,
@@ -135,13 +135,18 @@ export class Registry {
     return this.#incompatibilities(subject, request, schema, version)
   }
 
-  #incompatibilities(subject: string, request: Content, schema: Schema, version: string | null): Incompatibility[] {
+  #incompatibilities(
+    subject: string,
+    request: SchemaContent,
+    schema: Schema,
+    version: string | null,
+  ): Incompatibility[] {
     const { compatibilityLevel, compatibilityGroup } = this.catalog.settings(subject)
     const versions =
       version === null
         ? this.#compatibilityGroupVersions(subject, request.metadata, compatibilityGroup)
         : this.#versionsToCompare(subject, version)
-    return incompatibilities({ schemaType: request.schemaType, schema }, versions, compatibilityLevel, (version) =>
+    return findIncompatibilities({ schemaType: request.schemaType, schema }, versions, compatibilityLevel, (version) =>
       this.#schemas.stored(version),
     )
   }
@@ -154,7 +159,7 @@ export class Registry {
       this.#checkWritable(subject)
       const all = this.catalog.versions(subject, { deleted: true })
       const live = all.filter(({ deleted }) => !deleted)
-      if (all.length === 0) throw noSubject(subject)
+      if (all.length === 0) throw subjectNotFound(subject)
       for (const version of isPermanent ? all : live) this.#checkUnreferenced(version, isPermanent)
       if (isPermanent) {
         if (live.length > 0) {
@@ -229,7 +234,7 @@ export class Registry {
   async removeSettings(subject: string | null, permission: EnforcementPermission): Promise<Settings> {
     return await this.#exclusive(async () => {
       const old = this.#state.settingsOf(subject)
-      if (old === null && subject !== null) throw noSubject(subject)
+      if (old === null && subject !== null) throw subjectNotFound(subject)
       this.#authorizeSettings(subject, null, permission)
       if (old !== null) await this.#log.append([configRecord(subject, null)])
       return this.catalog.settings(subject)
@@ -251,7 +256,7 @@ export class Registry {
     return await this.#exclusive(async () => {
       const old = this.#state.modeOf(subject)
       if (old !== null) await this.#log.append([modeRecord(subject, null)])
-      else if (subject !== null) throw noSubject(subject)
+      else if (subject !== null) throw subjectNotFound(subject)
       return old ?? this.catalog.mode(subject)
     })
   }
@@ -276,7 +281,7 @@ export class Registry {
     }
   }
 
-  #authorizeEnforcement(subject: string, content: Content, permission: EnforcementPermission): void {
+  #authorizeEnforcement(subject: string, content: SchemaContent, permission: EnforcementPermission): void {
     const isImport = this.catalog.mode(subject) === 'IMPORT'
     // An import can replace any version.
     if (isImport) this.#authorizeRemoval(subject, permission)
@@ -289,7 +294,7 @@ export class Registry {
   #reservedChange(
     subject: string,
     request: SchemaRequest,
-    content: Content,
+    content: SchemaContent,
     permission: EnforcementPermission,
   ): string | null {
     const replaced = this.#state.subjects.get(subject)?.get(request.version ?? 0)
@@ -313,7 +318,7 @@ export class Registry {
     )
   }
 
-  #checkEnforceable(schema: Pick<Content, 'metadata'>): void {
+  #checkEnforceable(schema: Pick<SchemaContent, 'metadata'>): void {
     if (this.#topic === SCHEMAS_TOPIC || levelOf(schema) === null) return
     throw notPermitted(
       `Brokers enforce only the schemas in ${SCHEMAS_TOPIC}, but this registry uses ${this.#topic}. Use a registry without --topic, or set ottla.enforce to off`,
@@ -327,7 +332,7 @@ export class Registry {
   }
 
   /** Completes the request with values inherited from the settings and the previous version. */
-  #contentOf(subject: string, request: SchemaRequest, normalize: boolean): { content: Content; parsed: Schema } {
+  #contentOf(subject: string, request: SchemaRequest, normalize: boolean): { content: SchemaContent; parsed: Schema } {
     const settings = this.catalog.settings(subject)
     const references = this.#resolveReferences(request, subject)
     const parsed = this.#schemas.parse({ ...request, references }, subject)
@@ -373,10 +378,10 @@ export class Registry {
     const versions = this.catalog.versions(subject)
     if (versions.length > 0) return [this.catalog.version(subject, version)]
     if (version === 'latest' || version === '-1') return []
-    throw noVersion(version)
+    throw versionNotFound(version)
   }
 
-  #checkCompatible(subject: string, content: Content, parsed: Schema): void {
+  #checkCompatible(subject: string, content: SchemaContent, parsed: Schema): void {
     const problems = this.#incompatibilities(subject, content, parsed, null).map(describeIncompatibility)
     if (problems.length === 0) return
     const level = this.catalog.settings(subject).compatibilityLevel
@@ -395,7 +400,7 @@ export class Registry {
     )
   }
 
-  #idFor(context: string, content: Content, { id: requested }: SchemaRequest): number {
+  #idFor(context: string, content: SchemaContent, { id: requested }: SchemaRequest): number {
     const sharedId = this.#state.idOf(context, guidOf(content))
     const holder = sharedId === null ? undefined : this.#state.contexts.get(context)?.byId.get(sharedId)?.[0]
     if (holder !== undefined && canonicalContent(holder) !== canonicalContent(content)) {

@@ -3,7 +3,7 @@ import { anyObject, jsonObject, validateInput } from '@ottla/http'
 import type { JsonObject } from '@ottla/schema'
 import * as v from 'valibot'
 import {
-  LEVELS,
+  COMPATIBILITY_LEVELS,
   type Level,
   type Metadata,
   MODES,
@@ -30,7 +30,7 @@ export interface SchemaRequest {
 const integer = v.pipe(v.number(), v.safeInteger())
 
 /** Clients send 0 or -1 if they do not choose a number. */
-const chosenNumber = v.pipe(
+const chosenNumberField = v.pipe(
   v.nullish(integer, 0),
   v.transform((value) => (value > 0 ? value : null)),
 )
@@ -41,8 +41,8 @@ export const SchemaBody: v.GenericSchema<unknown, SchemaRequest> = jsonObject({
   references: v.nullish(v.array(jsonObject({ name: v.string(), subject: v.string(), version: integer })), []),
   metadata: v.nullish(anyObject, null),
   ruleSet: v.nullish(anyObject, null),
-  id: chosenNumber,
-  version: chosenNumber,
+  id: chosenNumberField,
+  version: chosenNumberField,
 })
 
 const Rules = v.nullish(
@@ -58,7 +58,7 @@ const RuleSetBody = jsonObject({ migrationRules: Rules, domainRules: Rules, enco
 
 const unprocessable = (message: string): RegistryError => new RegistryError(422, message)
 
-export function schemaRequest(body: unknown): SchemaRequest {
+export function parseSchemaRequest(body: unknown): SchemaRequest {
   const request = validateInput(SchemaBody, body, (message, field) =>
     field.startsWith('references.') ? invalidSchema(message) : unprocessable(message),
   )
@@ -83,7 +83,7 @@ export interface SettingsRequest {
 }
 
 const MAX_SETTINGS = 1000
-const WRONG_LEVEL =
+const WRONG_LEVEL_MESSAGE =
   'Invalid compatibility level. Valid values are none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive'
 
 export const SettingsBody: v.GenericSchema = jsonObject({
@@ -98,14 +98,18 @@ export const SettingsBody: v.GenericSchema = jsonObject({
   overrideRuleSet: v.nullish(anyObject),
 })
 
-export function settingsRequest(body: unknown): SettingsRequest {
+export function parseSettingsRequest(body: unknown): SettingsRequest {
   validateInput(SettingsBody, body, unprocessable)
   limitSettings(body as JsonObject)
   // Settings that this registry does not know are stored, too.
   const { compatibility, compatibilityLevel, ...otherSettings } = body as JsonObject
   for (const name of ['defaultRuleSet', 'overrideRuleSet']) validateRuleSet(otherSettings[name])
   const requested = compatibility ?? compatibilityLevel
-  const level = validateInput(v.optional(oneOf(LEVELS)), requested, () => new RegistryError(42203, WRONG_LEVEL))
+  const level = validateInput(
+    v.optional(oneOf(COMPATIBILITY_LEVELS)),
+    requested,
+    () => new RegistryError(42203, WRONG_LEVEL_MESSAGE),
+  )
   return { otherSettings, level: level ?? null }
 }
 
@@ -123,7 +127,7 @@ function limitSettings<T extends object>(settings: T): T {
 
 export const ModeBody: v.GenericSchema<unknown, { mode: Mode }> = jsonObject({ mode: oneOf(MODES) })
 
-export function modeRequest(body: unknown): Mode {
+export function parseModeRequest(body: unknown): Mode {
   const wrongMode = (): Error => new RegistryError(42204, `Invalid mode. Valid values are ${MODES.join(', ')}`)
   return validateInput(ModeBody, body, wrongMode).mode
 }

@@ -7,7 +7,7 @@
  */
 import { checkJsonSize } from '@ottla/base'
 import { isObject } from '@ottla/schema'
-import { MARKER, MAX_KEY_LENGTH, topicOf } from './enforcement.ts'
+import { ENFORCEMENT_MARKER, MAX_KEY_LENGTH, topicOf } from './enforcement.ts'
 import type { Version } from './entities.ts'
 import { guidOf } from './guid.ts'
 import { contentOf } from './state.ts'
@@ -31,7 +31,7 @@ export interface CachedVersion extends Version {
 }
 
 /** null if brokers check nothing. */
-export function ruleOf(version: CachedVersion | undefined): 'id' | 'value' | null {
+export function enforcementLevelOf(version: CachedVersion | undefined): 'id' | 'value' | null {
   const level = version?.hasEnforceProperty === true ? version.metadata?.properties?.['ottla.enforce'] : null
   return level === 'id' || level === 'value' ? level : null
 }
@@ -89,7 +89,7 @@ export class RuleState {
       if (valueText === null) this.#remove(subject, version)
       else this.#put(subject, version, valueText, timestamp)
     } else if (keytype === 'DELETE_SUBJECT' && valueText !== null) {
-      this.#softDelete(subject, Number(objectOf(valueText)['version']))
+      this.#softDelete(subject, Number(parseObject(valueText)['version']))
     }
   }
 
@@ -111,11 +111,11 @@ export class RuleState {
     try {
       parsed = parseVersion(subject, version, text, timestamp)
     } catch (error) {
-      if (text.includes(MARKER)) this.#enforce(subject)
+      if (text.includes(ENFORCEMENT_MARKER)) this.#enforce(subject)
       this.#required.get(subject)?.lost.add(version)
       throw error
     }
-    if (ruleOf(parsed) !== null) this.#enforce(subject)
+    if (enforcementLevelOf(parsed) !== null) this.#enforce(subject)
     const versions = this.subjects.get(subject) ?? new Map<number, CachedVersion>()
     const isRequired = this.#required.has(subject)
     if (!isRequired && (this.#otherBytes + parsed.bytes > MAX_OTHER_BYTES || versions.size >= MAX_VERSIONS)) {
@@ -236,19 +236,19 @@ function referencesOf({ subject, references }: Version): string[] {
 }
 
 function parseVersion(subject: string, version: number, text: string, timestamp: number): CachedVersion {
-  const value = objectOf(text)
+  const value = parseObject(text)
   const content = contentOf(value)
   const stored = { subject, version, id: Number(value['id']), deleted: value['deleted'] === true, timestamp }
   return {
     ...content,
     ...stored,
     guid: guidOf(content),
-    hasEnforceProperty: text.includes(MARKER),
+    hasEnforceProperty: text.includes(ENFORCEMENT_MARKER),
     bytes: estimateMemory(subject, text),
   }
 }
 
-function objectOf(text: string): Parameters<typeof contentOf>[0] {
+function parseObject(text: string): Parameters<typeof contentOf>[0] {
   if (text.length > MAX_VALUE_LENGTH) throw new Error('it is too large for this broker')
   checkJsonSize(text)
   const value = JSON.parse(text) as unknown

@@ -8,23 +8,23 @@
  * The newest version of a subject decides. A record without a value or a key is accepted, because there is nothing that
  * a schema could describe.
  */
-import { enabledRules, framed, hasSecrets, headerName, mismatch, namedSchema } from '@ottla/schema'
+import { enabledRules, findMismatch, hasSecrets, headerName, namedSchema, toFramedValue } from '@ottla/schema'
 import { ContractBatch } from './contract-checks/batch.ts'
 import { contractsOf, hasWriteRules } from './contract-checks/subject.ts'
 import { topicOf } from './enforcement.ts'
 import type { Metadata, Version } from './entities.ts'
 import { RegistryError } from './errors.ts'
-import { type CachedVersion, RuleState, ruleOf } from './rule-state.ts'
+import { type CachedVersion, enforcementLevelOf, RuleState } from './rule-state.ts'
 import { Schemas } from './schemas.ts'
 
-const ENFORCE = 'ottla.enforce'
-const LEVELS: readonly string[] = ['id', 'value', 'off']
+const ENFORCE_PROPERTY = 'ottla.enforce'
+const ENFORCEMENT_LEVELS: readonly string[] = ['id', 'value', 'off']
 
 /** Throws an error for metadata that brokers do not understand. */
 export function checkEnforcement(metadata: Metadata | null): void {
-  const level = metadata?.properties?.[ENFORCE]
-  if (level === undefined || LEVELS.includes(level)) return
-  throw new Error(`the property ${ENFORCE} must be ${LEVELS.join(', ')}, not "${level}"`)
+  const level = metadata?.properties?.[ENFORCE_PROPERTY]
+  if (level === undefined || ENFORCEMENT_LEVELS.includes(level)) return
+  throw new Error(`the property ${ENFORCE_PROPERTY} must be ${ENFORCEMENT_LEVELS.join(', ')}, not "${level}"`)
 }
 
 /**
@@ -41,7 +41,7 @@ type WithMetadata = Pick<Version, 'metadata'> | undefined
 
 /** null if brokers check nothing. */
 export function levelOf(version: WithMetadata): string | null {
-  const level = version?.metadata?.properties?.[ENFORCE]
+  const level = version?.metadata?.properties?.[ENFORCE_PROPERTY]
   return level === 'id' || level === 'value' ? level : null
 }
 
@@ -92,7 +92,7 @@ export class SchemaRules {
 
   apply(key: string, value: string | null, timestamp: number): void {
     this.#state.apply(key, value, timestamp)
-    if (value?.includes(ENFORCE) === true && key.includes('"SCHEMA"')) {
+    if (value?.includes(ENFORCE_PROPERTY) === true && key.includes('"SCHEMA"')) {
       checkEnforcement((JSON.parse(value) as Version).metadata)
     }
   }
@@ -109,7 +109,7 @@ export class SchemaRules {
   hasRule(topic: string): boolean {
     const subjects = PARTS.map((part) => `${topic}-${part}`)
     return subjects.some(
-      (subject) => this.#versionsOf(subject).some(ruleOf) || this.#state.lastLostVersion(subject) > 0,
+      (subject) => this.#versionsOf(subject).some(enforcementLevelOf) || this.#state.lastLostVersion(subject) > 0,
     )
   }
 
@@ -151,7 +151,7 @@ export class SchemaRules {
       const reason = `the topic ${topic} rejected the ${part}, because version ${lost} of ${subject} is damaged or too large for this broker. Register a new version`
       return { hasContract: false, check: (record) => (record[part] === null ? null : reason) }
     }
-    const level = ruleOf(versions[0])
+    const level = enforcementLevelOf(versions[0])
     if (level === null) return null
     // If two versions share an id, the later one wins.
     const byName = new Map(
@@ -194,7 +194,7 @@ export class SchemaRules {
     const known = this.#parseErrors.get(version)
     if (known !== undefined) return known
     try {
-      return mismatch(framed(named, { schemaType, schema: this.#schemas.stored(version) }))
+      return findMismatch(toFramedValue(named, { schemaType, schema: this.#schemas.stored(version) }))
     } catch (error) {
       if (error instanceof RegistryError) this.#parseErrors.set(version, error.message)
       return (error as Error).message

@@ -4,7 +4,7 @@ import type { Reference, Version } from './entities.ts'
 import { invalidSchema, RegistryError } from './errors.ts'
 import { parseSubject, qualifySubject } from './subject-name.ts'
 
-type Parsable = Pick<Version, 'schema' | 'schemaType' | 'references'>
+type ParsableSchema = Pick<Version, 'schema' | 'schemaType' | 'references'>
 type Versions = { readonly subjects: ReadonlyMap<string, ReadonlyMap<number, Version>> }
 
 const MAX_REFERENCES = 1000
@@ -19,7 +19,7 @@ export class Schemas {
   }
 
   /** `subject` gives references their context. Throws RegistryError. */
-  parse({ schema, schemaType, references }: Parsable, subject: string, isStored = false): Schema {
+  parse({ schema, schemaType, references }: ParsableSchema, subject: string, isStored = false): Schema {
     const format = Object.hasOwn(formats, schemaType) ? formats[schemaType] : undefined
     if (format === undefined) {
       throw invalidSchema(`the type "${schemaType}" is not one of ${Object.keys(formats).join(', ')}`)

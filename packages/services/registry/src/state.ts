@@ -1,12 +1,12 @@
 /** The content of `_schemas` in memory. */
 import { checkJsonSize, parseSchemaIdGap } from '@ottla/base'
 import { isObject, type JsonObject, sortedJson } from '@ottla/schema'
-import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
+import type { Metadata, Mode, Reference, RuleSet, SchemaContent, Settings, Version } from './entities.ts'
 import { guidOf } from './guid.ts'
 import { DEFAULT_CONTEXT, parseSubject } from './subject-name.ts'
 
 /** The key for settings of the whole registry. No subject has an empty name. */
-const GLOBAL = ''
+const GLOBAL_SETTINGS_KEY = ''
 /** Leaves room below 2^31, the limit of the wire format. */
 const MAX_ID_FLOOR = 2_000_000_000
 
@@ -52,7 +52,7 @@ export class State {
     const value = valueText === null ? null : (JSON.parse(valueText) as unknown)
     if (value !== null) this.#skipIds(parseSchemaIdGap(keyText))
     if (!isObject(key) || key['keytype'] === 'NOOP' || (value !== null && !isObject(value))) return
-    const subject = typeof key['subject'] === 'string' ? key['subject'] : GLOBAL
+    const subject = typeof key['subject'] === 'string' ? key['subject'] : GLOBAL_SETTINGS_KEY
     this.#writtenKeys.set(canonicalKey(key), keyText)
     switch (key['keytype']) {
       case 'SCHEMA':
@@ -75,11 +75,11 @@ export class State {
 
   /** null: the whole registry. */
   settingsOf(subject: string | null): Settings | null {
-    return this.#settings.get(subject ?? GLOBAL) ?? null
+    return this.#settings.get(subject ?? GLOBAL_SETTINGS_KEY) ?? null
   }
 
   modeOf(subject: string | null): Mode | null {
-    return this.#modes.get(subject ?? GLOBAL) ?? null
+    return this.#modes.get(subject ?? GLOBAL_SETTINGS_KEY) ?? null
   }
 
   /** Finds the id of a schema with the same content in a context. */
@@ -165,7 +165,7 @@ function settingsOf(value: JsonObject): Settings {
   return Object.fromEntries(Object.entries(value).filter(([name]) => name !== 'subject'))
 }
 
-export function contentOf(value: JsonObject): Content {
+export function contentOf(value: JsonObject): SchemaContent {
   return {
     schemaType: (value['schemaType'] as string | undefined) ?? 'AVRO',
     schema: value['schema'] as string,

@@ -6,7 +6,7 @@ import type { SqlServer } from './server.ts'
 export interface Call {
   readonly server: SqlServer
   readonly caller: Caller
-  /** The owner of what this request creates. See `authorOf`. */
+  /** The owner of what this request creates. See `resolveAuthor`. */
   readonly author: string
   /** The caller's clients and the request's settings. */
   readonly environment: Environment

@@ -26,7 +26,7 @@ export interface DocumentOptions {
 
 const NUMERIC_CONFIGS = ['retention.ms', 'retention.bytes', 'delete.retention.ms', 'max.message.bytes']
 
-export function asyncApiOf({ title, version, broker, hasTls, registryUrl, channels }: DocumentOptions): object {
+export function buildAsyncApi({ title, version, broker, hasTls, registryUrl, channels }: DocumentOptions): object {
   const contracts = channels.flatMap(({ key, value }) => [key, value]).filter((schema) => schema !== null)
   const kafka = { ...(registryUrl !== null && { schemaRegistryUrl: registryUrl }), ...BINDING }
   return {

@@ -1,5 +1,5 @@
 /** Converts a topic's schemas to an AsyncAPI message. */
-import { classifiedFields, isJson, type KnownSchema, type StoredVersion, standalone } from '@ottla/schema'
+import { classifiedFields, isJson, type KnownSchema, type StoredVersion, toStandaloneSchema } from '@ottla/schema'
 
 export const BINDING = { bindingVersion: '0.5.0' } as const
 
@@ -24,14 +24,14 @@ export function messageOf(key: Contract | null, value: Contract | null): object 
     ...(value && { contentType: CONTENT_TYPES[value.known.schemaType], payload: { $ref: pointerOf(value) } }),
     ...(value && { 'x-value-contract': detailsOf(value) }),
     ...(key && { 'x-key-contract': { ...detailsOf(key), schema: { $ref: pointerOf(key) } } }),
-    bindings: { kafka: { ...(key && { key: keyOf(key) }), ...framing, ...BINDING } },
+    bindings: { kafka: { ...(key && { key: keyBinding(key) }), ...framing, ...BINDING } },
   }
 }
 
 export function schemaOf(contract: Contract): object {
   return {
     schemaFormat: formatOf(contract.known),
-    schema: standalone(contract.known.schema, `${pointerOf(contract)}/schema`),
+    schema: toStandaloneSchema(contract.known.schema, `${pointerOf(contract)}/schema`),
   }
 }
 
@@ -48,7 +48,7 @@ function formatOf({ schemaType, schema }: KnownSchema): string {
 }
 
 /** The binding takes only JSON Schema. */
-function keyOf(key: Contract): object {
+function keyBinding(key: Contract): object {
   if (key.known.schemaType === 'JSON') return { $ref: `${pointerOf(key)}/schema` }
   return { type: 'string', format: 'binary', description: `Encoded with the schema ${key.subject}` }
 }

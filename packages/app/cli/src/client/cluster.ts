@@ -22,16 +22,16 @@ export interface ClusterOptions {
   readonly configFlag?: string
 }
 
-export function withCluster(command: Command): Command {
+export function addClusterOptions(command: Command): Command {
   command.option(
     '-b, --brokers <host:port,...>',
     `bootstrap brokers (default: $OTTLA_BROKERS, then ${DEFAULT_CLUSTER})`,
   )
-  return withProperties(command)
+  return addPropertyOptions(command)
 }
 
 /** Adds the options that select client properties, unless the command already has them. */
-export function withProperties(command: Command): Command {
+export function addPropertyOptions(command: Command): Command {
   if (command.options.some(({ long }) => long === '--profile')) return command
   return command
     .option('-X <key=value>', 'a Java or librdkafka client property; may be repeated', collect, [])
@@ -56,7 +56,7 @@ export function warnIfServiceUnnamed(command: Command, urlOption: string, ...nam
     const source = options.profile === undefined ? options.config : `profile ${options.profile}`
     const usesBrokers = running.options.some(({ long }) => long === '--brokers')
     if (source === undefined || usesBrokers || running.getOptionValue(urlOption) !== undefined) return
-    const properties = await unresolvedPropertiesOf(options)
+    const properties = await loadUnresolvedProperties(options)
     if (names.some((name) => properties.has(name))) return
     warnOnce(`${source} has no ${names[0]!}, so the default of --${urlOption} applies`)
   })
@@ -86,11 +86,11 @@ export async function withKafka<T>(
 export async function resolveCluster(
   options: Partial<ClusterOptions>,
 ): Promise<{ options: KafkaOptions; given: number }> {
-  return await clusterOf(await unresolvedPropertiesOf(options))
+  return await resolveClusterFromProperties(await loadUnresolvedProperties(options))
 }
 
 /** Like `resolveCluster`, for merged properties. */
-export async function clusterOf(
+export async function resolveClusterFromProperties(
   properties: ReadonlyMap<string, string>,
 ): Promise<{ options: KafkaOptions; given: number }> {
   const { brokers, ...rest } = await kafkaOptionsOf(properties)
@@ -125,12 +125,12 @@ export async function probeBrokers({ engine }: Kafka, addressCount: number): Pro
 }
 
 /** The client properties with their references resolved. They may contain secrets, so never store them. */
-export async function propertiesOf(options: Partial<ClusterOptions>): Promise<Map<string, string>> {
-  return await resolveOwnReferences(await unresolvedPropertiesOf(options))
+export async function loadProperties(options: Partial<ClusterOptions>): Promise<Map<string, string>> {
+  return await resolveOwnReferences(await loadUnresolvedProperties(options))
 }
 
 /** Merges client properties from the profile, the environment, the file, `-X` and `-b`. Later sources win. */
-export async function unresolvedPropertiesOf({
+export async function loadUnresolvedProperties({
   brokers,
   config,
   profile,

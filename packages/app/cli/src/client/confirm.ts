@@ -1,7 +1,7 @@
 /** Asks the user before a command deletes or changes something important. */
 import { createInterface } from 'node:readline/promises'
 import { CliError } from '@ottla/host/process'
-import { note } from './print.ts'
+import { printNote } from './print.ts'
 
 /** Throws CliError unless the user agrees. Scripts cannot answer the question, so they must pass `--yes`. */
 export async function confirm(what: string, yes: boolean | undefined): Promise<void> {
@@ -28,7 +28,7 @@ export interface ConfirmOptions {
 
 /** Like `confirm`, for commands with `--dry-run`. Resolves to false in a dry run. */
 export async function confirmChange(what: string, { dryRun, yes }: ConfirmOptions): Promise<boolean> {
-  if (dryRun === true) note('Nothing was changed.')
+  if (dryRun === true) printNote('Nothing was changed.')
   else await confirm(what, yes)
   return dryRun !== true
 }

@@ -1,19 +1,19 @@
 /** The options, hints and exit codes of commands that call a Kafka Connect worker. */
 import { type ConnectFailure, type ConnectResponses, connectRequest } from '@ottla/client/connect-rest'
-import { defaultConnect } from '@ottla/host/addresses'
+import { defaultConnectUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { exitCodeOfStatus } from '../exit-codes.ts'
-import { type ClusterOptions, propertiesOf, serviceUrl, warnIfServiceUnnamed, withProperties } from './cluster.ts'
+import { addPropertyOptions, type ClusterOptions, loadProperties, serviceUrl, warnIfServiceUnnamed } from './cluster.ts'
 import { CONSOLE_URLS } from './properties.ts'
 
 export interface WorkerOptions extends Omit<ClusterOptions, 'X'> {
   readonly url?: string
 }
 
-export function withWorker(command: Command): Command {
+export function addWorkerOptions(command: Command): Command {
   warnIfServiceUnnamed(command, 'url', CONSOLE_URLS.connect)
-  return withProperties(command).option(
+  return addPropertyOptions(command).option(
     '-u, --url <url>',
     'Kafka Connect REST URL (default: console.connect.url, $OTTLA_CONNECT, then http://127.0.0.1:8083)',
   )
@@ -26,8 +26,8 @@ export function connectCommandLine({ url, profile, config }: WorkerOptions, word
 }
 
 export async function workerUrl(options: WorkerOptions): Promise<string> {
-  const configured = (await propertiesOf(options)).get(CONSOLE_URLS.connect)
-  return options.url ?? serviceUrl(options, configured, 'OTTLA_CONNECT') ?? defaultConnect()
+  const configured = (await loadProperties(options)).get(CONSOLE_URLS.connect)
+  return options.url ?? serviceUrl(options, configured, 'OTTLA_CONNECT') ?? defaultConnectUrl()
 }
 
 export async function callWorker<Kind extends keyof ConnectResponses>(

@@ -13,7 +13,7 @@ import { lazyCommands, loadCommand } from '../lazy-commands.ts'
 import { withSourceKafka } from '../mirror/common.ts'
 import { program } from '../program.ts'
 import { selectClusters } from './console-clusters.ts'
-import { namedRegistry } from './registry-address.ts'
+import { resolveNamedRegistry } from './registry-address.ts'
 
 /** These contact no cluster, or take the options and files of Apache Kafka's tools. */
 const EXEMPT =
@@ -186,7 +186,7 @@ it("Kafka's console tools apply the producer and consumer properties of their fi
 it("credentials in the file's registry URL are separated from it, so connectors and callers do not get them", async () => {
   writeConfig('schema.registry.url=https://a:b%2F@registry/api')
   const authentication = { username: 'a', password: 'b/' }
-  expect(await namedRegistry({ config })).toMatchObject({ url: 'https://registry/api', authentication })
+  expect(await resolveNamedRegistry({ config })).toMatchObject({ url: 'https://registry/api', authentication })
 })
 
 it('commands fail over between the configured registries, and send the credentials to no other', async () => {
@@ -200,7 +200,7 @@ it('commands fail over between the configured registries, and send the credentia
 
 it('separates the credentials from every registry URL, and requires them to be equal', async () => {
   writeConfig('schema.registry.url=https://a:b@one/,https://a:b@two/')
-  expect(await namedRegistry({ config })).toMatchObject({ url: 'https://one/,https://two/' })
+  expect(await resolveNamedRegistry({ config })).toMatchObject({ url: 'https://one/,https://two/' })
   writeConfig('schema.registry.url=https://one/,https://a:b@two/')
-  await expect(namedRegistry({ config })).rejects.toThrow('must have the same credentials')
+  await expect(resolveNamedRegistry({ config })).rejects.toThrow('must have the same credentials')
 })

@@ -2,13 +2,18 @@
 
 import type { KafkaOptions } from '@ottla/client'
 import { isClusterName } from '@ottla/console'
-import { defaultConnect, defaultRegistry, defaultSql } from '@ottla/host/addresses'
+import { defaultConnectUrl, defaultRegistryUrl, defaultSqlUrl } from '@ottla/host/addresses'
 import type { ServiceUrls } from '@ottla/host/console'
 import { CliError } from '@ottla/host/process'
 import { type OidcSettings, oidcSettingsOf } from '@ottla/server'
-import { type ClusterOptions, clusterOf, propertiesOf, unresolvedPropertiesOf } from './cluster.ts'
+import {
+  type ClusterOptions,
+  loadProperties,
+  loadUnresolvedProperties,
+  resolveClusterFromProperties,
+} from './cluster.ts'
 import { CONSOLE_OIDC_PREFIX, CONSOLE_URLS } from './properties.ts'
-import { namedRegistry, registryUrlIn, urlWithCredentials } from './registry-address.ts'
+import { registryUrlIn, resolveNamedRegistry, urlWithCredentials } from './registry-address.ts'
 
 export interface ClusterChoice extends Omit<ClusterOptions, 'brokers' | 'profile'> {
   readonly brokers?: readonly string[]
@@ -44,7 +49,7 @@ export async function selectClusters(
   }
   return await Promise.all(
     clusters.map(async ({ name, options }) => {
-      const properties = await propertiesOf(options)
+      const properties = await loadProperties(options)
       const oidc = hasSingleSignOn ? oidcSettingsOf(properties, CONSOLE_OIDC_PREFIX, ['user.claim']) : null
       // Single sign-on lends no credentials from the client properties.
       const clientUrl =
@@ -53,7 +58,7 @@ export async function selectClusters(
       // $OTTLA_REGISTRY applies only to a single cluster.
       const registry =
         oidc === null && (url !== undefined || isSingleCluster)
-          ? await namedRegistry({ ...options, registry: url })
+          ? await resolveNamedRegistry({ ...options, registry: url })
           : undefined
       const worker = workers.get(name) ?? properties.get(CONSOLE_URLS.connect)
       const sql = sqlServers.get(name) ?? properties.get(CONSOLE_URLS.sql)
@@ -61,10 +66,10 @@ export async function selectClusters(
         registry: serviceUrl(
           registry === undefined ? url : urlWithCredentials(registry),
           'OTTLA_REGISTRY',
-          defaultRegistry(),
+          defaultRegistryUrl(),
         ),
-        worker: serviceUrl(worker, 'OTTLA_CONNECT', defaultConnect()),
-        sql: serviceUrl(sql, 'OTTLA_SQL', defaultSql()),
+        worker: serviceUrl(worker, 'OTTLA_CONNECT', defaultConnectUrl()),
+        sql: serviceUrl(sql, 'OTTLA_SQL', defaultSqlUrl()),
       }
       const userClaim = properties.get(`${CONSOLE_OIDC_PREFIX}user.claim`)?.trim() || 'sub'
       return { name, options, services, oidc: oidc && { ...oidc, userClaim } }
@@ -74,7 +79,7 @@ export async function selectClusters(
 
 /** With single sign-on, the result has no `sasl`: each user's token replaces the credentials in the properties. */
 export async function clientOptionsOf({ options, oidc }: ChosenCluster): Promise<KafkaOptions> {
-  const properties = await unresolvedPropertiesOf(options)
+  const properties = await loadUnresolvedProperties(options)
   if (oidc !== null) {
     const protocol = /^SASL_(SSL|PLAINTEXT)$/i.exec(properties.get('security.protocol')?.trim() ?? '')?.[1]
     if (protocol === undefined) throw usageError('single sign-on requires security.protocol=SASL_SSL or SASL_PLAINTEXT')
@@ -86,7 +91,7 @@ export async function clientOptionsOf({ options, oidc }: ChosenCluster): Promise
       if (key.startsWith('sasl.')) properties.delete(key)
     }
   }
-  return (await clusterOf(properties)).options
+  return (await resolveClusterFromProperties(properties)).options
 }
 
 function clustersOf({

@@ -1,6 +1,6 @@
 import { type KeyWindow, type KeyWindowType, splitWindowedKey } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
-import { note } from './print.ts'
+import { printNote } from './print.ts'
 
 /** If `window` is set, `key` no longer contains it. */
 export interface WindowedRecord extends ConsumerRecord {
@@ -17,7 +17,7 @@ export function keyWindowSplitter(type: KeyWindowType): (record: ConsumerRecord)
     if (parts !== null) return { ...record, ...parts }
     if (!reportedTopics.has(topic)) {
       reportedTopics.add(topic)
-      note(`Some keys in ${topic} have no ${type} window and are shown in full, first at ${partition}:${offset}.`)
+      printNote(`Some keys in ${topic} have no ${type} window and are shown in full, first at ${partition}:${offset}.`)
     }
     return record
   }

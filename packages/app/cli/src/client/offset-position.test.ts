@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { durationOf, parsePosition, parseTime } from './offset-position.ts'
+import { parseDurationMs, parsePosition, parseTime } from './offset-position.ts'
 
 const NOW = Date.UTC(2026, 1, 14, 12)
 
@@ -19,7 +19,7 @@ describe('positions and times', () => {
   it('rejects other texts', () => {
     expect(() => parsePosition('begin', NOW)).toThrow('invalid position "begin". Expected start, end')
     expect(() => parseTime('yesterday', NOW)).toThrow('invalid time "yesterday"')
-    expect(() => durationOf('5')).toThrow('invalid duration "5"')
+    expect(() => parseDurationMs('5')).toThrow('invalid duration "5"')
     expect(parsePosition('42', NOW)).toEqual({ offset: 42 })
   })
 })

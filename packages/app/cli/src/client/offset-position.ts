@@ -23,7 +23,7 @@ export function parsePosition(
 /** Dates without a time zone are in UTC. The text may also be a number of seconds or milliseconds since 1970. */
 export function parseTime(text: string, now: number): Date {
   const ago = /^-(.+)$/.exec(text)
-  if (ago !== null) return new Date(now - durationOf(ago[1]!))
+  if (ago !== null) return new Date(now - parseDurationMs(ago[1]!))
   const epochMs = parseInstant(text)
   if (epochMs === null) {
     throw new CliError(`invalid time "${text}". Examples: -1h, 2026-02-14, 2026-02-14T08:00:00Z, 1700000000000`, {
@@ -52,6 +52,6 @@ export function parseInstant(text: string): number | null {
 }
 
 /** Converts a text like `90s`, `1h30m` or `2d` to ms. Throws CliError. */
-export function durationOf(text: string): number {
+export function parseDurationMs(text: string): number {
   return withUsageErrors(() => parseDuration(text))
 }

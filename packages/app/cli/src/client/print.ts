@@ -1,6 +1,6 @@
 /** Prints results: as tables for people, as JSON and CSV for programs. */
 
-import { asTyped } from '@ottla/host/process'
+import { withInvokedCommand } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 
 export type Format = 'table' | 'json' | 'jsonl' | 'csv'
@@ -9,7 +9,7 @@ export interface OutputOptions {
   readonly output: Format
 }
 
-export function withOutput(command: Command): Command {
+export function addOutputOptions(command: Command): Command {
   const choices: Format[] = ['table', 'json', 'jsonl', 'csv']
   return command.addOption(new Option('-o, --output <format>', 'output format').choices(choices).default('table'))
 }
@@ -24,7 +24,7 @@ export function printRows<T>(rows: readonly T[], format: Format, columns: Column
   if (format === 'json') print(`${JSON.stringify(rows, null, 2)}\n`)
   else if (format === 'jsonl') print(rows.map((row) => `${JSON.stringify(row)}\n`).join(''))
   else if (format === 'csv') print(formatCsv(rows, columns))
-  else print(table(rows, columns))
+  else print(formatTable(rows, columns))
 }
 
 export function print(text: string): void {
@@ -32,12 +32,12 @@ export function print(text: string): void {
 }
 
 /** Prints to stderr, keeping stdout machine-readable. Commands in backquotes are adapted to how `ottla` was invoked. */
-export function note(text: string): void {
-  process.stderr.write(`${asTyped(text)}\n`)
+export function printNote(text: string): void {
+  process.stderr.write(`${withInvokedCommand(text)}\n`)
 }
 
 /** Formats a table. Numbers are aligned to the right. */
-export function table<T>(rows: readonly T[], columns: Columns<T>): string {
+export function formatTable<T>(rows: readonly T[], columns: Columns<T>): string {
   const titles = Object.keys(columns)
   const cells = rows.map((row) => Object.values(columns).map((cell) => cell(row)))
   const isNumber = titles.map(

@@ -17,7 +17,7 @@ export type RecordFormat = (record: WindowedRecord) => Buffer
 type Segment = (record: ConsumerRecord) => Buffer | string
 
 /** Throws CliError for a format that is not valid. */
-export function recordFormat(
+export function compileRecordFormat(
   format: string,
   { hasWindows = false }: { readonly hasWindows?: boolean } = {},
 ): RecordFormat {

@@ -2,17 +2,17 @@
 import { type RegistryConnection, splitUrls, withUrlCredentials } from '@ottla/base'
 import type { RegistryOptions } from '@ottla/client'
 import { REGISTRY_PROPERTY, registryConnection, registryOptionsOf } from '@ottla/client/internal'
-import { defaultRegistry } from '@ottla/host/addresses'
+import { defaultRegistryUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
-import { type ClusterOptions, resolveCluster, serviceUrl, unresolvedPropertiesOf } from './cluster.ts'
+import { type ClusterOptions, loadUnresolvedProperties, resolveCluster, serviceUrl } from './cluster.ts'
 import { CONSOLE_URLS, warnOnce } from './properties.ts'
 
 type Options = Partial<ClusterOptions> & { readonly registry?: string | undefined }
 
 /** Resolves to undefined if the user has named no registry. Throws CliError for invalid properties. */
-export async function namedRegistry(options: Options): Promise<RegistryOptions | undefined> {
-  const unresolvedProperties = await unresolvedPropertiesOf(options)
+export async function resolveNamedRegistry(options: Options): Promise<RegistryOptions | undefined> {
+  const unresolvedProperties = await loadUnresolvedProperties(options)
   const properties = await resolveOwnReferences(unresolvedProperties)
   const configuredUrl = registryUrlIn(properties)
   const url = options.registry ?? serviceUrl(options, configuredUrl, 'OTTLA_REGISTRY')
@@ -60,11 +60,11 @@ export const SHARE_REGISTRY_LOGIN = [
   "all callers use the registry credentials in the client properties (default: each caller's own)",
 ] as const
 
-/** Like `namedRegistry`, for a service that acts on behalf of its callers. */
+/** Like `resolveNamedRegistry`, for a service that acts on behalf of its callers. */
 export async function serviceRegistry(
   options: Options & { readonly shareRegistryLogin?: boolean },
 ): Promise<RegistryOptions | undefined> {
-  const registry = await namedRegistry(options)
+  const registry = await resolveNamedRegistry(options)
   const hasLogin = (registry?.authentication ?? registry?.tls?.cert ?? registry?.tls?.pfx) !== undefined
   const { sasl } = (await resolveCluster(options)).options
   if (hasLogin && sasl !== undefined && options.shareRegistryLogin !== true) {
@@ -80,14 +80,14 @@ export function registryUrlIn(properties: ReadonlyMap<string, string>): string |
 }
 
 /** Connects to the named registry, or to the local default. */
-export async function registryConnectionOf(options: Options): Promise<RegistryConnection> {
+export async function resolveRegistryConnection(options: Options): Promise<RegistryConnection> {
   const { tls = false } = (await resolveCluster(options)).options
-  return registryConnection((await namedRegistry(options)) ?? defaultRegistry(), tls)
+  return registryConnection((await resolveNamedRegistry(options)) ?? defaultRegistryUrl(), tls)
 }
 
 /** The URL as written, for connector configs. The credentials in the user's properties do not belong there. */
-export async function registryUrlOf(options: Options): Promise<string> {
-  return String((await namedRegistry(options))?.url ?? defaultRegistry())
+export async function resolveRegistryUrl(options: Options): Promise<string> {
+  return String((await resolveNamedRegistry(options))?.url ?? defaultRegistryUrl())
 }
 
 /** For the console, which passes its registry to worker threads as a URL and so supports only Basic authentication. */

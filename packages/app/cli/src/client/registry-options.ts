@@ -3,28 +3,32 @@
 import { CliError } from '@ottla/host/process'
 import { RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Command } from 'commander'
-import { type ClusterOptions, warnIfServiceUnnamed, withProperties } from './cluster.ts'
+import { addPropertyOptions, type ClusterOptions, warnIfServiceUnnamed } from './cluster.ts'
 import { CONSOLE_URLS } from './properties.ts'
-import { registryConnectionOf } from './registry-address.ts'
+import { resolveRegistryConnection } from './registry-address.ts'
 
 export interface RegistryOption extends Omit<ClusterOptions, 'X'> {
   readonly registry?: string
 }
 
-export function withRegistry(command: Command): Command {
+export function addRegistryOptions(command: Command): Command {
   warnIfServiceUnnamed(command, 'registry', 'schema.registry.url', CONSOLE_URLS.registry)
-  return withProperties(command).option(
+  return addPropertyOptions(command).option(
     '-r, --registry <url>',
     'Schema Registry URL (default: schema.registry.url, $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
   )
 }
 
 export async function registryOf(options: RegistryOption): Promise<RegistryClient> {
-  return new RegistryClient(await registryConnectionOf(options))
+  return new RegistryClient(await resolveRegistryConnection(options))
 }
 
 /** Users often pass a topic name, so the error for an unknown subject explains subject naming. */
-export async function versionOf(registry: RegistryClient, subject: string, version = 'latest'): Promise<StoredVersion> {
+export async function fetchVersion(
+  registry: RegistryClient,
+  subject: string,
+  version = 'latest',
+): Promise<StoredVersion> {
   try {
     return await registry.request('version', 'GET', `/subjects/${encodeURIComponent(subject)}/versions/${version}`)
   } catch (error) {

@@ -3,7 +3,7 @@
 import type { ConsumerRecord } from '@ottla/client'
 import type { DecodeFailure, RecordDecoder } from '@ottla/schema'
 import { detectSchema, headerName } from '@ottla/schema/frame'
-import { note } from './print.ts'
+import { printNote } from './print.ts'
 import type { RegistryOption } from './registry-options.ts'
 
 export class SchemaRecords {
@@ -56,11 +56,11 @@ export class SchemaRecords {
     if (this.#reportedCauses.has(cause)) return
     this.#reportedCauses.add(cause)
     if (kind === 'rule-failed') {
-      note(`Some records are shown as they are stored, because ${error.message}`)
+      printNote(`Some records are shown as they are stored, because ${error.message}`)
     } else if (kind === 'malformed') {
-      note(`Some records are shown as bytes, because they do not match their schema: ${error.message}`)
+      printNote(`Some records are shown as bytes, because they do not match their schema: ${error.message}`)
     } else {
-      note(`Some records seem to have a schema, but ${error.message}. Specify the registry with --registry URL.`)
+      printNote(`Some records seem to have a schema, but ${error.message}. Specify the registry with --registry URL.`)
     }
   }
 }

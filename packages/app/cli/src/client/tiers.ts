@@ -1,7 +1,7 @@
 /** Local and remote storage usage of a tiered topic, for `ottla topic describe`. */
 import type { Kafka } from '@ottla/client'
 import { RemoteUsage } from '@ottla/platform'
-import { type Columns, formatDuration, note } from './print.ts'
+import { type Columns, formatDuration, printNote } from './print.ts'
 
 /** A value is null if the user may not see it. */
 export interface TierUsage {
@@ -33,11 +33,11 @@ export async function readTiers(
       .admin()
       .cluster.logDirectories(brokers)
       .catch((error: Error) => {
-        note(`Cannot determine the local size: ${error.message}`)
+        printNote(`Cannot determine the local size: ${error.message}`)
         return undefined
       }),
   ])
-  if (!isAllowed) note('Showing the remote size and upload lag requires READ on the topic __remote_log_metadata.')
+  if (!isAllowed) printNote('Showing the remote size and upload lag requires READ on the topic __remote_log_metadata.')
   return ({ name, id }, { partition, leader, start, end }) => {
     const replicas = directories
       ?.filter(({ brokerId }) => brokerId === leader)

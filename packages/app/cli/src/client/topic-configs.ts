@@ -1,5 +1,5 @@
 import { type ConfigEntry, isUnavailableApi, type Kafka, partial } from '@ottla/client'
-import { note } from './print.ts'
+import { printNote } from './print.ts'
 
 /** The configs by topic. Those that the cluster does not reveal are omitted with a note. */
 export async function readableTopicConfigs(
@@ -10,7 +10,7 @@ export async function readableTopicConfigs(
   const { succeeded, failed } = await partial(kafka.admin().configs.describe(resources))
   for (const [name, error] of failed) {
     if (!isUnavailableApi(error)) throw error
-    note(`The configs of ${name} are not shown (${error.code}).`)
+    printNote(`The configs of ${name} are not shown (${error.code}).`)
   }
   return new Map(succeeded.map(({ name, entries }) => [name, entries]))
 }

@@ -1,9 +1,9 @@
 /** Detects the record formats of a new sink's topics, for `ottla connect create`. */
 import { Kafka } from '@ottla/client'
-import { formatOf, type TopicFormat } from '@ottla/connect'
+import { detectFormat, type TopicFormat } from '@ottla/connect'
 import { type ClusterOptions, probeBrokers, resolveCluster } from './cluster.ts'
 import { callWorker, type WorkerOptions } from './connect-worker.ts'
-import { registryConnectionOf, registryUrlOf } from './registry-address.ts'
+import { resolveRegistryConnection, resolveRegistryUrl } from './registry-address.ts'
 import type { RegistryOption } from './registry-options.ts'
 
 type Options = ClusterOptions & WorkerOptions & RegistryOption
@@ -25,16 +25,16 @@ export async function formatsOf(topics: readonly string[], options: Options): Pr
     .catch(() => null)
   // Another cluster can have a topic with the same name.
   const isWorkerCluster = id !== null && id === (workerInfo?.kafka_cluster_id ?? id)
-  const registry = await registryConnectionOf(options)
+  const registry = await resolveRegistryConnection(options)
   const sources = {
     kafka: isWorkerCluster ? kafka : null,
-    registryUrl: await registryUrlOf(options),
+    registryUrl: await resolveRegistryUrl(options),
     registry,
     connectors: Object.values(all).map(({ info }) => info.config),
   }
   const formats = new Map<string, TopicFormat>()
   for (const topic of topics) {
-    const format = await formatOf(topic, sources)
+    const format = await detectFormat(topic, sources)
     const why = isWorkerCluster
       ? 'it has no records that you are authorized to read'
       : "specify the worker's brokers with -b"

@@ -9,12 +9,11 @@ import {
   type ProducerRecord,
   readRanges,
 } from '@ottla/client'
-import { defaultRegistry } from '@ottla/host/addresses'
+import { defaultRegistryUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import {
   bytesToSend,
   encodeJsonText,
-  framed,
   headerName,
   isProtobuf,
   type KnownSchema,
@@ -25,11 +24,12 @@ import {
   type RuleContext,
   RuleError,
   SchemaError,
+  toFramedValue,
 } from '@ottla/schema'
 import { hasPlausibleId } from '@ottla/schema/frame'
 import { columnsOf, isStringSchema } from '../produce/column-types.ts'
 import type { SchemaColumn } from '../produce/csv-rows.ts'
-import { namedRegistry } from './registry-address.ts'
+import { resolveNamedRegistry } from './registry-address.ts'
 import { type RegistryOption, registryOf } from './registry-options.ts'
 
 type KeyOrValue = 'key' | 'value'
@@ -76,7 +76,7 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
     if (last !== null && hasSchemaId(last)) encoders.set('value', () => throwMissingRegistry(topic))
   } else {
     for (const part of PARTS) {
-      const encoder = await encoderOf(kafka, registry, topic, part, options)
+      const encoder = await createEncoder(kafka, registry, topic, part, options)
       if (encoder === null) continue
       encoders.set(part, encoder.encode)
       if (part === 'value') valueEncoder = encoder
@@ -108,16 +108,16 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
 
 /** The default registry must belong to this cluster, because foreign ids would make records unreadable. */
 async function registryFor(kafka: Kafka, options: RegistryOption): Promise<RegistryClient | null> {
-  if ((await namedRegistry(options)) !== undefined) return await registryOf(options)
-  const about = await new RegistryClient(defaultRegistry(), REGISTRY_PROBE_TIMEOUT_MS)
+  if ((await resolveNamedRegistry(options)) !== undefined) return await registryOf(options)
+  const about = await new RegistryClient(defaultRegistryUrl(), REGISTRY_PROBE_TIMEOUT_MS)
     .request('clusterIds', 'GET', '/v1/metadata/id')
     .catch(() => null)
   const id = about?.scope.clusters['kafka-cluster']
   if (id === undefined || id !== (await kafka.admin().cluster.describe()).clusterId) return null
-  return new RegistryClient(defaultRegistry())
+  return new RegistryClient(defaultRegistryUrl())
 }
 
-async function encoderOf(
+async function createEncoder(
   kafka: Kafka,
   registry: RegistryClient,
   topic: string,
@@ -210,7 +210,7 @@ async function lastMessageType(
   const last = await lastRecord(kafka, topic)
   const named = last?.[part] ? namedSchema(last[part], last.headers[headerName(part)]) : null
   const known = named && (await registry.schema(named.frame.schema).catch(() => null))
-  return known === null ? undefined : framed(named!, known).message?.name
+  return known === null ? undefined : toFramedValue(named!, known).message?.name
 }
 
 function hasSchemaId({ value, headers }: ConsumerRecord): boolean {

@@ -1,6 +1,6 @@
 /** Posts messages to a webhook, queueing undelivered ones for retry. */
 import { HttpClient, isTransientStatus } from '@ottla/http-client'
-import { note } from './print.ts'
+import { printNote } from './print.ts'
 
 const http = new HttpClient({ timeoutMs: 10_000 })
 const MAX_QUEUED = 100
@@ -20,14 +20,14 @@ export class Webhook {
       // The address may contain a secret, so it is not printed.
       const failure = await this.#post(messages[0]!)
       if (failure !== null && !failure.isFinal) {
-        note(`webhook delivery failed and will be retried: ${failure.reason}`)
+        printNote(`webhook delivery failed and will be retried: ${failure.reason}`)
         break
       }
-      if (failure !== null) note(`the webhook rejected a message, which will not be retried: ${failure.reason}`)
+      if (failure !== null) printNote(`the webhook rejected a message, which will not be retried: ${failure.reason}`)
       messages.shift()
     }
     const lost = messages.length - MAX_QUEUED
-    if (lost > 0) note(`the webhook queue is full. Oldest messages dropped: ${lost}`)
+    if (lost > 0) printNote(`the webhook queue is full. Oldest messages dropped: ${lost}`)
     this.#queue = messages.slice(-MAX_QUEUED)
   }
 

@@ -5,9 +5,9 @@ import type { Acl } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { ACL_OPERATIONS, formatAcl } from '@ottla/project/acls'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
-import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
 
 type Operation = Acl['operation']
 
@@ -41,7 +41,7 @@ Examples:
   ottla acl add describe --user prometheus --cluster
   ottla acl delete read --user carol --topic orders`,
   )
-  withOutput(withCluster(command.command('ls').description('lists ACLs')))
+  addOutputOptions(addClusterOptions(command.command('ls').description('lists ACLs')))
     .option('--user <name>', "list only this user's ACLs")
     .action(async (options: ClusterOptions & OutputOptions & { readonly user?: string }) => {
       const filter = options.user === undefined ? {} : { principal: `User:${options.user}` }
@@ -80,7 +80,7 @@ Examples:
 }
 
 function withAclOptions(command: Command): Command {
-  return withCluster(command)
+  return addClusterOptions(command)
     .requiredOption('--user <name>', 'the user')
     .option('--topic <name>', 'the topic')
     .option('--group <name>', 'the consumer group')
@@ -107,7 +107,7 @@ function aclsOf(operations: readonly string[], options: AclOptions): Acl[] {
     operations.map((operation) => ({
       principal: `User:${options.user!}`,
       permission: options.deny ? 'deny' : 'allow',
-      operation: operationOf(resource, operation),
+      operation: parseOperation(resource, operation),
       resource,
       name: names[resource]!,
       pattern: options.prefix ? 'prefixed' : 'literal',
@@ -123,7 +123,7 @@ function checkHost(host: string): void {
   throw new CliError(`--host ${host} would match no client. ${advice}`, { exitCode: 2 })
 }
 
-function operationOf(resource: Resource, text: string): Operation {
+function parseOperation(resource: Resource, text: string): Operation {
   const known: readonly Operation[] = ACL_OPERATIONS[resource]
   const found = known.find((operation) => operation === text.toLowerCase())
   if (found !== undefined) return found

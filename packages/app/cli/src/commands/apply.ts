@@ -2,12 +2,12 @@
 
 import { applyPlan, type Change, type Plan, planProject, readProject } from '@ottla/project'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { workerUrl } from '../client/connect-worker.ts'
-import { note, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
-import { registryConnectionOf, registryUrlOf } from '../client/registry-address.ts'
-import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
+import { addOutputOptions, type OutputOptions, pluralize, print, printNote, printRows } from '../client/print.ts'
+import { resolveRegistryConnection, resolveRegistryUrl } from '../client/registry-address.ts'
+import { addRegistryOptions, type RegistryOption } from '../client/registry-options.ts'
 import { planText } from '../project/plan-text.ts'
 import { PROJECT_FILE } from '../project/project-file.ts'
 
@@ -19,7 +19,7 @@ interface ApplyOptions extends ClusterOptions, OutputOptions, RegistryOption, Co
 }
 
 export function apply(command: Command): void {
-  withOutput(withRegistry(withCluster(command)))
+  addOutputOptions(addRegistryOptions(addClusterOptions(command)))
     .description('compares a cluster with the project file and applies the differences')
     .option('-f, --file <path>', 'the project file', PROJECT_FILE)
     .option('-u, --connect <url>', 'Kafka Connect REST URL (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)')
@@ -40,21 +40,21 @@ async function run(options: ApplyOptions): Promise<void> {
   await withKafka(options, async (kafka) => {
     const target = {
       kafka,
-      registryUrl: await registryUrlOf(options),
-      registry: await registryConnectionOf(options),
+      registryUrl: await resolveRegistryUrl(options),
+      registry: await resolveRegistryConnection(options),
       connectUrl: options.connect ?? (await workerUrl(options)),
     }
     const plan = await planProject(project, target, { prune, principal, resendSecrets })
     printPlan(plan, options)
     const { changes } = plan
-    if (changes.length === 0) return note(`No changes. The cluster matches ${file}.`)
+    if (changes.length === 0) return printNote(`No changes. The cluster matches ${file}.`)
     const deletions = changes.filter(({ action }) => action === 'delete').length
     const what = `This makes ${pluralize(changes.length, 'change')}${deletions === 0 ? '' : `, with ${pluralize(deletions, 'deletion')}`}`
     // As with the other commands, a script needs --yes only to delete.
     const yes = options.yes === true || (deletions === 0 && !process.stdin.isTTY)
     if (!(await confirmChange(what, { ...options, yes }))) return
     await applyPlan(plan)
-    note(`Applied ${pluralize(changes.length, 'change')}.`)
+    printNote(`Applied ${pluralize(changes.length, 'change')}.`)
   })
 }
 
@@ -69,5 +69,5 @@ function printPlan(plan: Plan, { output }: ApplyOptions): void {
       DETAILS: (row) => row.details,
     })
   }
-  for (const line of plan.notes) note(`Note: ${line}.`)
+  for (const line of plan.notes) printNote(`Note: ${line}.`)
 }

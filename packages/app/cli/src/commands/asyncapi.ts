@@ -4,12 +4,12 @@ import type { Kafka } from '@ottla/client'
 import { NO_ENTRY, readCatalog } from '@ottla/platform'
 import { RegistryClient } from '@ottla/schema'
 import type { Command } from 'commander'
-import { asyncApiOf, type Channel } from '../asyncapi/document.ts'
+import { buildAsyncApi, type Channel } from '../asyncapi/document.ts'
 import type { Contract } from '../asyncapi/message.ts'
-import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
 import { writeOut } from '../client/read-range.ts'
-import { registryConnectionOf } from '../client/registry-address.ts'
-import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
+import { resolveRegistryConnection } from '../client/registry-address.ts'
+import { addRegistryOptions, type RegistryOption } from '../client/registry-options.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { readableTopicConfigs } from '../client/topic-configs.ts'
 import { readersOfTopics } from '../client/topic-readers.ts'
@@ -21,7 +21,7 @@ interface ExportOptions extends ClusterOptions, RegistryOption {
 }
 
 export function asyncapi(command: Command): void {
-  withRegistry(withCluster(command))
+  addRegistryOptions(addClusterOptions(command))
     .description('exports topics, schemas, owners and consumer groups as AsyncAPI 3 JSON')
     .argument('[topic...]', 'topics to export (default: all except internal topics)')
     .option('--title <text>', 'document title', 'Kafka topics')
@@ -29,22 +29,26 @@ export function asyncapi(command: Command): void {
     .option('--no-schemas', 'omit schemas, for a cluster without a Schema Registry')
     .addHelpText('after', '\nExample:\n  ottla asyncapi --title Shop > asyncapi.json')
     .action(async (names: string[], options: ExportOptions) => {
-      const connection = options.schemas ? await registryConnectionOf(options) : null
+      const connection = options.schemas ? await resolveRegistryConnection(options) : null
       const registry = connection && new RegistryClient(connection)
       const { brokers, tls } = (await resolveCluster(options)).options
-      const document = asyncApiOf({
+      const document = buildAsyncApi({
         title: options.title,
         version: options.apiVersion,
         broker: (brokers as readonly string[])[0]!,
         hasTls: Boolean(tls),
         registryUrl: connection?.url ?? null,
-        channels: await withKafka(options, (kafka) => channelsOf(kafka, registry, names)),
+        channels: await withKafka(options, (kafka) => fetchChannels(kafka, registry, names)),
       })
       await writeOut(Buffer.from(`${JSON.stringify(document, null, 2)}\n`))
     })
 }
 
-async function channelsOf(kafka: Kafka, registry: RegistryClient | null, names: readonly string[]): Promise<Channel[]> {
+async function fetchChannels(
+  kafka: Kafka,
+  registry: RegistryClient | null,
+  names: readonly string[],
+): Promise<Channel[]> {
   const { topics } = kafka.admin()
   const infos =
     names.length === 0
@@ -67,14 +71,14 @@ async function channelsOf(kafka: Kafka, registry: RegistryClient | null, names: 
       entry: entries.get(name) ?? NO_ENTRY,
       configs: new Map(configsOf.get(name)?.map((config) => [config.name, config.value])),
       readers: readers.get(name) ?? [],
-      key: registry && (await contractOf(registry, `${name}-key`)),
-      value: registry && (await contractOf(registry, `${name}-value`)),
+      key: registry && (await fetchContract(registry, `${name}-key`)),
+      value: registry && (await fetchContract(registry, `${name}-value`)),
     })
   }
   return channels
 }
 
-async function contractOf(registry: RegistryClient, subject: string): Promise<Contract | null> {
+async function fetchContract(registry: RegistryClient, subject: string): Promise<Contract | null> {
   const latest = await registry.latestVersion(subject)
   return latest && { ...latest, known: await registry.byVersion(subject, latest.version) }
 }

@@ -2,11 +2,11 @@
 import { parseDuration } from '@ottla/base'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
-import { type AuditQuery, auditTopicOf, type OffsetRange, readAudit, readUses } from '@ottla/platform'
+import { type AuditQuery, findAuditTopic, type OffsetRange, readAudit, readUses } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { parseTime } from '../client/offset-position.ts'
-import { note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 
 const SHOWN_PARTITIONS = 3
@@ -21,7 +21,7 @@ interface Options extends ClusterOptions, OutputOptions {
 }
 
 export function audit(command: Command): void {
-  withOutput(withCluster(command.description('shows who produced and consumed which records')))
+  addOutputOptions(addClusterOptions(command.description('shows who produced and consumed which records')))
     .option('-t, --topic <name>', 'filter by topic')
     .option('--user <name>', 'filter by user')
     .option(
@@ -47,7 +47,7 @@ Examples:
 async function run(kafka: Kafka, options: Options): Promise<void> {
   const { topic, user, since, until } = options
   const times = { sinceMs: parseTimestampMs(since), untilMs: until === undefined ? undefined : parseTimestampMs(until) }
-  const auditTopic = options.auditTopic ?? (await auditTopicOf(kafka).catch(rethrowWithHint))
+  const auditTopic = options.auditTopic ?? (await findAuditTopic(kafka).catch(rethrowWithHint))
   if (auditTopic === null) {
     throw new CliError('no audit topic is configured. Set ottla.audit.topic, or run `ottla dev --audit`')
   }
@@ -67,10 +67,10 @@ async function run(kafka: Kafka, options: Options): Promise<void> {
       FIRST: (row) => timeText(row.firstTime),
       LAST: (row) => timeText(row.lastTime),
     })
-    if (report.uses.length === 0) note('The audit log contains no reads or writes in this period.')
+    if (report.uses.length === 0) printNote('The audit log contains no reads or writes in this period.')
     return report.warnings
   })
-  for (const warning of warnings) note(warning)
+  for (const warning of warnings) printNote(warning)
 }
 
 function rethrowWithHint(error: unknown): never {

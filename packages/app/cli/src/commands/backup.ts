@@ -8,7 +8,7 @@ import {
   type KeySummary,
   listBackup,
   listBackupKeys,
-  type Observer,
+  type ProgressObserver,
   type PrunePlan,
   pruneBackup,
   restoreBackup,
@@ -19,18 +19,26 @@ import { type ObjectStore, ObjectStoreError, parseDuration, parseSize } from '@o
 import { CliError } from '@ottla/host/process'
 import { NodeClock, nodeCryptography } from '@ottla/io-node'
 import { checkObjectStore, hasConditionalWrites, openObjectStore } from '@ottla/object-store'
-import { personOf } from '@ottla/schema'
+import { hashPersonId } from '@ottla/schema'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { parseTime } from '../client/offset-position.ts'
-import { type Columns, note, type OutputOptions, pluralize, printRows, table, withOutput } from '../client/print.ts'
+import {
+  addOutputOptions,
+  type Columns,
+  formatTable,
+  type OutputOptions,
+  pluralize,
+  printNote,
+  printRows,
+} from '../client/print.ts'
 import { formatCompact, Progress } from '../client/progress.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { withUsageErrors } from '../input/key-values.ts'
 
 const URL_HELP = 's3://bucket/prefix, or a directory'
-const iso = (ms: number): string => new Date(ms).toISOString()
+const formatIsoTime = (ms: number): string => new Date(ms).toISOString()
 
 const KEY_COLUMNS: Columns<KeySummary> = {
   FINGERPRINT: (row) => row.fingerprint,
@@ -40,8 +48,8 @@ const KEY_COLUMNS: Columns<KeySummary> = {
   NAME: (row) => JSON.stringify(row.name),
 }
 
-const THROTTLE = ['--throttle <size>', 'maximum bytes per second, such as 50MB', parseRate] as const
-const NO_SETTINGS = ['--no-settings', 'skip client quotas, group configs and the user check'] as const
+const THROTTLE_OPTION = ['--throttle <size>', 'maximum bytes per second, such as 50MB', parseRate] as const
+const NO_SETTINGS_OPTION = ['--no-settings', 'skip client quotas, group configs and the user check'] as const
 
 interface TransferOptions extends ClusterOptions {
   readonly throttle?: number
@@ -77,15 +85,15 @@ export function backup(command: Command): void {
   const withUrl = (name: string, description: string): Command =>
     command.command(name).description(description).argument('<url>', URL_HELP)
 
-  withCluster(withUrl('create', 'backs up everything that is new since the last run'))
+  addClusterOptions(withUrl('create', 'backs up everything that is new since the last run'))
     .option('--exclude <regex>', 'skip topics whose full name matches')
-    .option(...THROTTLE)
+    .option(...THROTTLE_OPTION)
     .option('--no-acls', 'skip ACLs')
-    .option(...NO_SETTINGS)
+    .option(...NO_SETTINGS_OPTION)
     .option('--no-note', 'do not record the backup time in the _ottla_backups topic')
     .action(create)
 
-  withCluster(withUrl('restore', 'restores a cluster or one topic, or resumes an interrupted restore'))
+  addClusterOptions(withUrl('restore', 'restores a cluster or one topic, or resumes an interrupted restore'))
     .option('--at <time>', 'the point in time to restore, such as 2026-02-14T08:00:00Z (default: the last run)')
     .option('--exact', 'refuse to restore if the backup may be missing records from that time')
     .option('--topic <name>', 'restore only this topic; the cluster may be in use')
@@ -93,30 +101,30 @@ export function backup(command: Command): void {
     .option('--schemas-topic <name>', "with --topic: the Schema Registry's topic (default: _schemas)")
     .option('--no-schema-check', 'with --topic: do not check schema ids against the cluster')
     .option('--key-generation <n>', 'restore this generation of encryption keys, including deleted keys', Number)
-    .option(...THROTTLE)
+    .option(...THROTTLE_OPTION)
     .option('--no-acls', 'skip ACLs')
-    .option(...NO_SETTINGS)
+    .option(...NO_SETTINGS_OPTION)
     .option('--no-retention', 'set unlimited retention on all topics, so that old records are kept')
     .action(restore)
 
   withUrl('verify', 'reads every object and verifies its checksum')
-    .option(...THROTTLE)
+    .option(...THROTTLE_OPTION)
     .action(verify)
 
   withUrl('prune', 'deletes old runs and the records that no other run needs')
     .option('--keep-last <n>', 'keep this many of the most recent runs', Number)
     .option('--keep-within <duration>', 'keep this period before the last run restorable, such as 30d')
     .option('--no-verify', 'check only the sizes of retained objects instead of reading them')
-    .option(...THROTTLE)
+    .option(...THROTTLE_OPTION)
     .option('--dry-run', 'show what would happen without changing anything')
     .option('-y, --yes', 'do not ask for confirmation')
     .action(prune)
 
-  withOutput(withUrl('list', 'lists backup runs').alias('ls')).action(
+  addOutputOptions(withUrl('list', 'lists backup runs').alias('ls')).action(
     async (url: string, { output }: OutputOptions) => {
       printRows(await withStore(url, false, (store) => listBackup(store, new NodeClock())), output, {
         RUN: (row) => row.run,
-        TIME: (row) => iso(row.atMs),
+        TIME: (row) => formatIsoTime(row.atMs),
         TOPICS: (row) => row.topics,
         'NEW OBJECTS': (row) => row.objects,
         'NEW BYTES': (row) => row.bytes,
@@ -128,11 +136,11 @@ export function backup(command: Command): void {
 
   addKeyCommands(withUrl)
 
-  withCluster(command.command('cancel').description('deletes the topics of an incomplete restore'))
+  addClusterOptions(command.command('cancel').description('deletes the topics of an incomplete restore'))
     .option('--topic <name>', 'cancel only the restore into this topic')
     .action(async (options: ClusterOptions & { topic?: string }) => {
       const names = await withKafka(options, (kafka) => cancelRestore(kafka, options.topic)).catch(asCliError)
-      note(names.length === 0 ? 'There is no unfinished restore.' : `Deleted ${pluralize(names.length, 'topic')}.`)
+      printNote(names.length === 0 ? 'There is no unfinished restore.' : `Deleted ${pluralize(names.length, 'topic')}.`)
     })
 }
 
@@ -142,7 +150,9 @@ async function create(url: string, options: TransferOptions & { exclude?: string
       createBackup(kafka, store, kafka.engine.world, { ...options, bytesPerSecond: options.throttle, ...observer }),
     ),
   )
-  note(`Run ${run} contains ${pluralize(topics, 'topic')} as of ${iso(atMs)}. It added ${formatCompact(bytes)} bytes.`)
+  printNote(
+    `Run ${run} contains ${pluralize(topics, 'topic')} as of ${formatIsoTime(atMs)}. It added ${formatCompact(bytes)} bytes.`,
+  )
   failIfIncomplete(`run ${run} is stored, but incomplete`, problems)
 }
 
@@ -166,19 +176,19 @@ async function restore(url: string, options: RestoreOptions): Promise<void> {
     )
   })
   if (result.stoppedSinks.length > 0) {
-    note(`These sink connectors are stopped: ${result.stoppedSinks.join(', ')}.`)
-    note(
+    printNote(`These sink connectors are stopped: ${result.stoppedSinks.join(', ')}.`)
+    printNote(
       'Their destinations may hold the only copy of newer records. Save those or choose a new destination, then run: ottla connect resume NAME',
     )
   }
-  const what = `${pluralize(result.topics, 'topic')} as of ${iso(result.atMs)}`
+  const what = `${pluralize(result.topics, 'topic')} as of ${formatIsoTime(result.atMs)}`
   failIfIncomplete(`the restore of ${what} has finished, but is incomplete`, result.problems)
   if (result.wasComplete) {
-    note(`Nothing was changed: an earlier run already restored ${what}.`)
+    printNote(`Nothing was changed: an earlier run already restored ${what}.`)
   } else if (result.uncertainties.length > 0) {
-    note(`The restore of ${what} has finished, but may not be exact. See the warnings above.`)
+    printNote(`The restore of ${what} has finished, but may not be exact. See the warnings above.`)
   } else {
-    note(`Restored ${what}.`)
+    printNote(`Restored ${what}.`)
   }
 }
 
@@ -186,17 +196,17 @@ async function verify(url: string, { throttle }: { throttle?: number }): Promise
   const { runs, problems } = await withStore(url, false, (store, observer) =>
     verifyBackup(store, new NodeClock(), { bytesPerSecond: throttle, ...observer }),
   )
-  for (const problem of problems) note(problem)
+  for (const problem of problems) printNote(problem)
   if (problems.length > 0) {
     throw new CliError(`the backup has ${pluralize(problems.length, 'damaged or missing object')}`)
   }
   const last = runs.at(-1)!
   const incomplete = runs.slice(0, -1).filter((run) => run.problems.length > 0)
-  for (const run of incomplete) note(`Warning: run ${run.run} is incomplete: ${run.problems.join('; ')}.`)
+  for (const run of incomplete) printNote(`Warning: run ${run.run} is incomplete: ${run.problems.join('; ')}.`)
   failIfIncomplete('all objects are intact, but the last run is incomplete', last.problems)
   const verdict =
     incomplete.length === 0 ? 'The backup is intact' : 'All objects are intact, and the last run is complete'
-  note(`${verdict}: ${pluralize(runs.length, 'run')}, up to ${iso(last.atMs)}.`)
+  printNote(`${verdict}: ${pluralize(runs.length, 'run')}, up to ${formatIsoTime(last.atMs)}.`)
 }
 
 async function prune(
@@ -206,11 +216,13 @@ async function prune(
   const { keepLast, keepWithin, dryRun = false } = options
   const keepWithinMs = keepWithin === undefined ? undefined : withUsageErrors(() => parseDuration(keepWithin))
   const confirm = ({ runs, objects, bytes, earliestMs, expiredTopics }: PrunePlan): Promise<boolean> => {
-    note(
-      `To delete: ${pluralize(runs, 'run')}, ${pluralize(objects, 'object')}, ${formatCompact(bytes)} bytes. The oldest remaining run is from ${iso(earliestMs)}.`,
+    printNote(
+      `To delete: ${pluralize(runs, 'run')}, ${pluralize(objects, 'object')}, ${formatCompact(bytes)} bytes. The oldest remaining run is from ${formatIsoTime(earliestMs)}.`,
     )
     if (expiredTopics.length > 0) {
-      note(`This includes the last copy of these deleted, recreated or excluded topics: ${expiredTopics.join(', ')}.`)
+      printNote(
+        `This includes the last copy of these deleted, recreated or excluded topics: ${expiredTopics.join(', ')}.`,
+      )
     }
     return confirmChange('Earlier times can no longer be restored', options)
   }
@@ -224,8 +236,8 @@ async function prune(
       ...observer,
     }),
   )
-  if (objects === 0) note('Nothing to prune.')
-  else if (!dryRun) note(`Pruned ${pluralize(runs, 'run')}.`)
+  if (objects === 0) printNote('Nothing to prune.')
+  else if (!dryRun) printNote(`Pruned ${pluralize(runs, 'run')}.`)
 }
 
 function failIfIncomplete(summary: string, problems: readonly string[]): void {
@@ -241,13 +253,13 @@ function parseRate(text: string): number {
 }
 
 function addKeyCommands(withUrl: (name: string, description: string) => Command): void {
-  withOutput(withUrl('keys', 'lists encryption keys without revealing key material'))
+  addOutputOptions(withUrl('keys', 'lists encryption keys without revealing key material'))
     .option('--person <id>', "list only this person's keys")
     .action(async (url: string, { person, output }: OutputOptions & { person?: string }) => {
       const keys = await withStore(url, false, (store) =>
         listBackupKeys(store, { clock: new NodeClock(), cryptography: nodeCryptography }),
       )
-      const hash = person === undefined ? undefined : personOf(person)
+      const hash = person === undefined ? undefined : hashPersonId(person)
       printRows(
         keys.filter(({ name }) => hash === undefined || name['person'] === hash),
         output,
@@ -263,14 +275,14 @@ function addKeyCommands(withUrl: (name: string, description: string) => Command)
       withStore(url, options.dryRun !== true, async (store) => {
         const world = { clock: new NodeClock(), cryptography: nodeCryptography }
         const keys = (await listBackupKeys(store, world)).filter((key) => fingerprints.includes(key.fingerprint))
-        note(table(keys, KEY_COLUMNS))
+        printNote(formatTable(keys, KEY_COLUMNS))
         if (
           !(await confirmChange('Without another copy of these keys, their records can never be decrypted', options))
         ) {
           return
         }
         await eraseBackupKeys(store, world, fingerprints)
-        note(`Erased ${pluralize(keys.length, 'key')}.`)
+        printNote(`Erased ${pluralize(keys.length, 'key')}.`)
       }),
     )
 }
@@ -279,7 +291,7 @@ function addKeyCommands(withUrl: (name: string, description: string) => Command)
 export async function withStore<T>(
   url: string,
   write: boolean,
-  work: (store: ObjectStore, observer: Observer) => Promise<T>,
+  work: (store: ObjectStore, observer: ProgressObserver) => Promise<T>,
 ): Promise<T> {
   const store = await openObjectStore(url).catch(asCliError)
   let progress: Progress | undefined
@@ -290,7 +302,7 @@ export async function withStore<T>(
     }
     progress!.done = done
   }
-  const onWarning = (text: string): void => note(`Warning: ${text}.`)
+  const onWarning = (text: string): void => printNote(`Warning: ${text}.`)
   try {
     await checkObjectStore(store, { write })
     if (write && !(await hasConditionalWrites(store))) {

@@ -2,13 +2,13 @@
 import { type Kafka, KafkaError } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { ACCEPTANCE_EFFECTS, formatDataLoss } from '../client/data-loss.ts'
-import { note, pluralize, print } from '../client/print.ts'
+import { pluralize, print, printNote } from '../client/print.ts'
 
-export function addAcceptLoss(command: Command): void {
-  withCluster(
+export function addAcceptLossCommand(command: Command): void {
+  addClusterOptions(
     command
       .command('accept-loss')
       .description('shows lost records, and returns damaged partitions to service without them'),
@@ -35,13 +35,13 @@ async function acceptLoss(kafka: Kafka, selected: readonly string[], options: Co
   )
   for (const { name, brokerId, damage, dataLosses } of replicas) {
     if (damage === undefined || dataLosses !== undefined) continue
-    note(
+    printNote(
       `${name} is damaged on broker ${brokerId}, which is still examining it or waiting for another replica to repair it.`,
     )
   }
   const unaffected = selected.filter((name) => !losses.some((loss) => loss.name === name))
   if (unaffected.length > 0) throw new CliError(`no running broker reports a loss in ${unaffected.join(', ')}`)
-  if (losses.length === 0) return note('No running broker reports a loss. Nothing was changed.')
+  if (losses.length === 0) return printNote('No running broker reports a loss. Nothing was changed.')
 
   for (const { name, brokerId, loss } of losses) print(formatDataLoss(`${name} on broker ${brokerId}`, loss))
   print(ACCEPTANCE_EFFECTS)
@@ -54,7 +54,7 @@ async function acceptLoss(kafka: Kafka, selected: readonly string[], options: Co
   for (const { name, brokerId, loss } of losses) {
     try {
       await cluster.acceptDataLoss(brokerId, loss.id)
-      note(`Accepted the loss in ${name} on broker ${brokerId}.`)
+      printNote(`Accepted the loss in ${name} on broker ${brokerId}.`)
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
       failures.push(`${name} on broker ${brokerId}: ${error.message}`)

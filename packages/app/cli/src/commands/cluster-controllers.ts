@@ -6,9 +6,9 @@ import { parseAddress } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { controllersAmong, isCaughtUp } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { note, pluralize, print } from '../client/print.ts'
+import { pluralize, print, printNote } from '../client/print.ts'
 
 interface Options extends ClusterOptions, ConfirmOptions {
   readonly endpoint?: string
@@ -22,7 +22,7 @@ const POLL_INTERVAL_MS = 500
 
 export function addControllerCommands(command: Command): void {
   const add = (name: string, description: string, run: typeof addController): Command =>
-    withCluster(command.command(name).description(description).argument('<id>', 'the node.id'))
+    addClusterOptions(command.command(name).description(description).argument('<id>', 'the node.id'))
       .option('--dry-run', 'show the changes without applying them')
       .option('-y, --yes', 'do not ask for confirmation')
       .action(async (id: string, options: Options) => {
@@ -50,7 +50,7 @@ async function addController(kafka: Kafka, id: number, options: Options): Promis
   const quorum = await waitForController(kafka, id)
   const existingVoter = quorum.voters.find(({ nodeId }) => nodeId === id)
   if (existingVoter !== undefined && isCaughtUp(quorum, existingVoter)) {
-    note(`Controller ${id} is already a voter.`)
+    printNote(`Controller ${id} is already a voter.`)
     return
   }
   const added = quorum.observers.find((observer) => observer.nodeId === id && isCaughtUp(quorum, observer))!
@@ -71,11 +71,11 @@ async function addController(kafka: Kafka, id: number, options: Options): Promis
   const names = quorum.voters.find(({ nodeId }) => nodeId === quorum.leaderId)?.endpoints ?? []
   const endpoints = names.map(({ name }) => ({ name, host: address.host, port: address.port }))
   await cluster.addVoter({ ...added, endpoints })
-  note(`Controller ${id} is a voter.`)
+  printNote(`Controller ${id} is a voter.`)
 }
 
 async function removeController(kafka: Kafka, id: number, options: Options): Promise<void> {
-  const quorum = await dynamicQuorum(kafka)
+  const quorum = await requireDynamicQuorum(kafka)
   const removed = quorum.voters.find(({ nodeId }) => nodeId === id)
   if (removed === undefined) {
     throw new CliError(`controller ${id} is not a voter. List voters with \`ottla cluster quorum\``, { exitCode: 3 })
@@ -87,7 +87,7 @@ async function removeController(kafka: Kafka, id: number, options: Options): Pro
   )
   if (!(await confirmChange(`controller ${id} will no longer vote`, options))) return
   await kafka.admin().cluster.removeVoter(removed)
-  note(
+  printNote(
     `Controller ${id} is no longer a voter. Stop it, or make it only a broker. With controller.quorum.auto.join.enable, it joins again.`,
   )
 }
@@ -105,7 +105,7 @@ async function removeNode(kafka: Kafka, id: number, options: Options): Promise<v
   const isRunning = broker?.isFenced === false || !(await stopsFetching(kafka, id))
   if (isRunning) throw new CliError(`cannot remove node ${id} while it is running. Stop it first, or it will rejoin`)
   if (voter !== undefined) {
-    const current = await dynamicQuorum(kafka)
+    const current = await requireDynamicQuorum(kafka)
     showVoters(
       current,
       current.voters.filter(({ nodeId }) => nodeId !== id),
@@ -116,7 +116,7 @@ async function removeNode(kafka: Kafka, id: number, options: Options): Promise<v
   await requireDrained(kafka, id)
   if (voter !== undefined) await cluster.removeVoter(voter)
   if (broker !== undefined) await cluster.unregisterBroker(id)
-  note(`Node ${id} is removed. Delete its data before you reuse its id.`)
+  printNote(`Node ${id} is removed. Delete its data before you reuse its id.`)
 }
 
 /**
@@ -178,16 +178,18 @@ export async function describeQuorum(kafka: Kafka): Promise<Quorum> {
 async function waitForController(kafka: Kafka, id: number): Promise<Quorum> {
   const deadline = performance.now() + CATCH_UP_TIMEOUT_MS
   for (let isFirst = true; performance.now() < deadline; isFirst = false) {
-    const quorum = await dynamicQuorum(kafka)
+    const quorum = await requireDynamicQuorum(kafka)
     if (isFollowing(quorum, id)) return quorum
-    if (isFirst) note(`Waiting up to ${CATCH_UP_TIMEOUT_MS / 1000} s for controller ${id} to start and to catch up.`)
+    if (isFirst) {
+      printNote(`Waiting up to ${CATCH_UP_TIMEOUT_MS / 1000} s for controller ${id} to start and to catch up.`)
+    }
     await sleep(POLL_INTERVAL_MS)
   }
   const advice = 'Start it, and read its log. A new disk must be formatted with --no-initial-controllers'
   throw new CliError(`controller ${id} is not running or has not caught up yet. ${advice}`, { exitCode: 3 })
 }
 
-async function dynamicQuorum(kafka: Kafka): Promise<Quorum> {
+async function requireDynamicQuorum(kafka: Kafka): Promise<Quorum> {
   const quorum = await describeQuorum(kafka)
   if (quorum.voters.every(({ directoryId }) => directoryId !== ZERO_UUID)) return quorum
   throw new CliError(

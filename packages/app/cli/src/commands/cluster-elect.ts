@@ -3,12 +3,12 @@ import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { checkHealth } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { note, pluralize, print } from '../client/print.ts'
+import { pluralize, print, printNote } from '../client/print.ts'
 
-export function addElectUnclean(command: Command): void {
-  withCluster(
+export function addElectUncleanCommand(command: Command): void {
+  addClusterOptions(
     command.command('elect-unclean').description('elects any live replica as leader of each leaderless partition'),
   )
     .option('--dry-run', 'list the affected partitions without electing leaders')
@@ -32,7 +32,7 @@ async function electUnclean(kafka: Kafka, options: ConfirmOptions): Promise<void
     partitions.filter(({ leader }) => leader < 0).map(({ index, replicas }) => ({ topic, partition: index, replicas })),
   )
   if (offline.length === 0) {
-    note('Every partition has a leader. Nothing was changed.')
+    printNote('Every partition has a leader. Nothing was changed.')
     return
   }
   const running = new Set((await admin.cluster.describe()).brokers.flatMap(({ id, isFenced }) => (isFenced ? [] : id)))
@@ -46,5 +46,5 @@ First start each one that has any surviving log directory. Format its replaced d
   }
   if (!(await confirmChange(`${pluralize(offline.length, 'partition')} will get a leader`, options))) return
   await admin.replicas.electLeaders('unclean', offline)
-  note('Every partition has a leader.')
+  printNote('Every partition has a leader.')
 }

@@ -2,10 +2,10 @@
 import type { ClusterDescription, Kafka } from '@ottla/client'
 import {
   copiedBytes,
+  fetchPlacedPartitions,
   type Move,
   nameOf,
   type PlacedPartition,
-  placedPartitions,
   planDrain,
   planRebalance,
   removeThrottle,
@@ -14,9 +14,9 @@ import {
 import { CliError } from '@ottla/host/process'
 import { NodeClock } from '@ottla/server'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
+import { addOutputOptions, type OutputOptions, pluralize, printNote, printRows } from '../client/print.ts'
 import { formatCompact, Progress } from '../client/progress.ts'
 
 interface MoveOptions extends ClusterOptions, OutputOptions {
@@ -31,7 +31,7 @@ type Planner = (brokers: Brokers, partitions: readonly PlacedPartition[]) => Mov
 const DEFAULT_MB_PER_SECOND = 50
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-export function addRebalance(command: Command): void {
+export function addRebalanceCommand(command: Command): void {
   withMoveOptions(command.command('rebalance').description('reassigns partitions to balance the load across brokers'))
     .addHelpText('after', '\nExample:\n  ottla cluster rebalance --throttle 20')
     .action(async (options: MoveOptions) => {
@@ -39,7 +39,7 @@ export function addRebalance(command: Command): void {
     })
 }
 
-export function addDrain(command: Command): void {
+export function addDrainCommand(command: Command): void {
   const drain = command.command('drain').description('moves all partitions off a broker so that it can be removed')
   withMoveOptions(drain.argument('<broker>', 'the node.id'))
     .addHelpText('after', '\nExample:\n  ottla cluster drain 3')
@@ -57,7 +57,7 @@ export function addDrain(command: Command): void {
 }
 
 function withMoveOptions(command: Command): Command {
-  return withOutput(withCluster(command))
+  return addOutputOptions(addClusterOptions(command))
     .option(
       '--throttle <MB/s>',
       'per-broker replication throttle that protects client traffic; 0 for no limit',
@@ -71,12 +71,12 @@ async function planAndMove(options: MoveOptions, plan: Planner): Promise<void> {
   const bytesPerSecond = parseThrottle(options.throttle)
   await withKafka(options, async (kafka) => {
     const { brokers } = await kafka.admin().cluster.describe()
-    const partitions = await placedPartitions(kafka.admin())
+    const partitions = await fetchPlacedPartitions(kafka.admin())
     const moves = plan(brokers, partitions)
     if (moves.length === 0) {
-      note('There is nothing to move.')
+      printNote('There is nothing to move.')
       if (options.dryRun !== true && (await removeThrottle(kafka.admin()))) {
-        note('Removed the throttle of an earlier run.')
+        printNote('Removed the throttle of an earlier run.')
       }
       return
     }
@@ -84,7 +84,7 @@ async function planAndMove(options: MoveOptions, plan: Planner): Promise<void> {
     showPlan(brokers, partitions, moves, options)
     const summary = summaryOf(moves, bytes)
     if (options.dryRun === true) {
-      note(`${summary}. Nothing was changed.`)
+      printNote(`${summary}. Nothing was changed.`)
       return
     }
     await confirm(summary, options.yes)
@@ -127,7 +127,7 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
     const rest = 'The others stay where they were. Run the command again to continue'
     throw new CliError(`stopped: ${movedCount} of ${pluralize(moves.length, 'partition')} moved. ${rest}`)
   }
-  note(`Done: ${pluralize(movedCount, 'partition')}.`)
+  printNote(`Done: ${pluralize(movedCount, 'partition')}.`)
 }
 
 /** The table shows each broker's load before and after. Machine-readable formats list the moves. */

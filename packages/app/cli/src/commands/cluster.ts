@@ -5,13 +5,21 @@ import { isUnavailableApi, type Kafka, KafkaError, type KafkaOptions } from '@ot
 import { CliError } from '@ottla/host/process'
 import { checkHealth, type HealthProblem } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { formatDuration, note, type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
+import {
+  addOutputOptions,
+  formatDuration,
+  type OutputOptions,
+  pluralize,
+  print,
+  printNote,
+  printRows,
+} from '../client/print.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
-import { addAcceptLoss } from './cluster-accept-loss.ts'
+import { addAcceptLossCommand } from './cluster-accept-loss.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
-import { addElectUnclean } from './cluster-elect.ts'
-import { addDrain, addRebalance } from './cluster-moves.ts'
+import { addElectUncleanCommand } from './cluster-elect.ts'
+import { addDrainCommand, addRebalanceCommand } from './cluster-moves.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -29,7 +37,7 @@ Examples:
     run: (kafka: Kafka, options: Options) => Promise<void>,
     overrides: Partial<KafkaOptions> = {},
   ): void => {
-    withOutput(withCluster(command.command(name).description(description)))
+    addOutputOptions(addClusterOptions(command.command(name).description(description)))
       .addHelpText('after', `\nExample:\n  ottla cluster ${name} -o json`)
       .action(
         async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options), overrides),
@@ -40,15 +48,15 @@ Examples:
     'health',
     'checks the quorum and every broker; exits with code 10 if there is a problem',
     printHealth,
-    SHORT_TIMEOUT,
+    SHORT_TIMEOUT_OPTIONS,
   )
   add('features', 'shows feature levels, such as metadata.version', printFeatures)
   add('quorum', 'shows the controllers and their lag', printQuorum)
   addControllerCommands(command)
-  addElectUnclean(command)
-  addAcceptLoss(command)
-  addRebalance(command)
-  addDrain(command)
+  addElectUncleanCommand(command)
+  addAcceptLossCommand(command)
+  addRebalanceCommand(command)
+  addDrainCommand(command)
 }
 
 async function printInfo(kafka: Kafka, { output }: Options): Promise<void> {
@@ -61,7 +69,7 @@ async function printInfo(kafka: Kafka, { output }: Options): Promise<void> {
     brokers.map(async ({ id, isFenced }) => (isFenced ? null : await fetchLogBytes(kafka, id))),
   )
   if (sizes.includes('unavailable')) {
-    note('Sizes are unknown: the cluster lacks DescribeLogDirs, or denies it to this user.')
+    printNote('Sizes are unknown: the cluster lacks DescribeLogDirs, or denies it to this user.')
   }
   const partitions = topics.flatMap((topic) => topic.partitions)
   const rows = brokers.map((broker, index) => ({
@@ -101,12 +109,12 @@ async function fetchLogBytes(kafka: Kafka, brokerId: number): Promise<number | '
 }
 
 /** A broker that hangs must not hold up the check for the usual 30 s. */
-const SHORT_TIMEOUT = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const
+const SHORT_TIMEOUT_OPTIONS = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const
 
 async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   const skipped = new Set<string>()
   const problems = await checkHealth(kafka.engine, kafka.admin(), (check, code) => skipped.add(`${check} (${code})`))
-  if (skipped.size > 0) note(`Not checked: ${[...skipped].sort().join(', ')}.`)
+  if (skipped.size > 0) printNote(`Not checked: ${[...skipped].sort().join(', ')}.`)
   if (output === 'table' && problems.length === 0) {
     const nodes = skipped.size === 0 ? 'all brokers and controllers respond' : 'all brokers respond'
     print(`healthy: every partition has a leader and all its replicas, and ${nodes}\n`)

@@ -1,11 +1,11 @@
 /** `ottla config`: configs of topics, brokers and groups. */
 
-import { similar } from '@ottla/base/similar'
+import { similarNames } from '@ottla/base/similar'
 import type { ConfigResource, Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
+import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
@@ -27,9 +27,9 @@ Examples:
   ottla config topic orders --reset retention.ms     restore the default
   ottla config broker 1 --all`,
   )
-  addConfig(command.command('topic'), 'topic')
-  addConfig(command.command('broker'), 'broker')
-  addConfig(command.command('group'), 'group')
+  addConfigCommand(command.command('topic'), 'topic')
+  addConfigCommand(command.command('broker'), 'broker')
+  addConfigCommand(command.command('group'), 'group')
 }
 
 interface ConfigOptions extends ClusterOptions, OutputOptions {
@@ -41,10 +41,12 @@ interface ConfigOptions extends ClusterOptions, OutputOptions {
 /**
  * Defines a command that shows and changes configs. `ottla topic config` and `ottla config topic` are the same command.
  */
-export function addConfig(command: Command, type: 'topic' | 'broker' | 'group'): void {
+export function addConfigCommand(command: Command, type: 'topic' | 'broker' | 'group'): void {
   const name = type === 'broker' ? '<id>' : `<${type}>`
   const what = type === 'broker' ? 'a broker id, or "default" for the cluster-wide default' : `the ${type}`
-  withOutput(withCluster(command.description(`shows or changes the configs of a ${type}`).argument(name, what)))
+  addOutputOptions(
+    addClusterOptions(command.description(`shows or changes the configs of a ${type}`).argument(name, what)),
+  )
     .argument('[key=value...]', 'new values')
     .option('--reset <key>', 'reset a config to its default; may be repeated', collect, [])
     .option('-a, --all', 'include configs that are at their default')
@@ -87,15 +89,15 @@ async function alterConfigs(
   if (values.size > 0 && !isDefault) {
     const known = new Set([...values.keys(), ...(resource.type === 'broker' ? DYNAMIC_ONLY_BROKER_KEYS : [])])
     for (const key of keys) {
-      if (!known.has(key)) throw unknownKey(key, resource, [...known])
+      if (!known.has(key)) throw unknownKeyError(key, resource, [...known])
     }
   }
   await configs.change(resource, { set: Object.fromEntries(set), reset }, { validateOnly: dryRun === true })
   for (const key of keys) print(`${key}: ${values.get(key) ?? 'not set'} -> ${set.get(key) ?? 'default'}\n`)
 }
 
-function unknownKey(key: string, { type }: ConfigResource, known: readonly string[]): CliError {
-  const close = similar(key, known)
+function unknownKeyError(key: string, { type }: ConfigResource, known: readonly string[]): CliError {
+  const close = similarNames(key, known)
   const advice = close.length === 0 ? `--all shows all keys.` : `Did you mean ${close.join(' or ')}?`
   return new CliError(`unknown ${type} config "${key}". ${advice}`, { exitCode: 2 })
 }

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { Plan } from '@ottla/connect'
-import { asTyped, CliError, helpAsTyped } from '@ottla/host/process'
+import { CliError, helpWithInvokedCommand, withInvokedCommand } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster } from '../client/cluster.ts'
-import { callWorker, connectCommandLine, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
+import { addClusterOptions, type ClusterOptions } from '../client/cluster.ts'
+import { addWorkerOptions, callWorker, connectCommandLine, type WorkerOptions } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 
@@ -29,8 +29,8 @@ const START_TIMEOUT_MS = 15_000
 const STALE_FAILURE_WINDOW_MS = 5000
 const POLL_INTERVAL_MS = 100
 
-export function addCreate(parent: Command): void {
-  withCluster(withWorker(parent.command('create').description('creates or updates a connector')))
+export function addCreateCommand(parent: Command): void {
+  addClusterOptions(addWorkerOptions(parent.command('create').description('creates or updates a connector')))
     .option(
       '-r, --registry <url>',
       'Schema Registry URL (default: schema.registry.url, $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
@@ -89,7 +89,11 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
     return
   }
   await putConnectorConfig(name, config, options)
-  print(asTyped(`created ${name}. \`${connectCommandLine(options, `status ${name}`)}\` shows whether it works\n`))
+  print(
+    withInvokedCommand(
+      `created ${name}. \`${connectCommandLine(options, `status ${name}`)}\` shows whether it works\n`,
+    ),
+  )
 }
 
 async function createFromAddress(address: string, settings: Settings, options: CreateOptions): Promise<void> {
@@ -113,7 +117,7 @@ async function createFromAddress(address: string, settings: Settings, options: C
   const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
   for (const { name, config } of plans) await putConnectorConfig(name, config, options)
   for (const [index, { name }] of plans.entries()) await waitUntilRunning(name, before[index]!.find(hasFailed), options)
-  print(helpAsTyped(nextSteps(plans, options)))
+  print(helpWithInvokedCommand(nextSteps(plans, options)))
 }
 
 function describePlan({ name, config, summary }: Plan): string {

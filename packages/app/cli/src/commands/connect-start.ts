@@ -7,7 +7,7 @@ import { startConnect } from '@ottla/host'
 import { CONNECT_PORT } from '@ottla/host/addresses'
 import { ServiceLogin } from '@ottla/host/login'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
-import { type ClusterOptions, propertiesOf } from '../client/cluster.ts'
+import { type ClusterOptions, loadProperties } from '../client/cluster.ts'
 import { DEFAULT_CLUSTER } from '../client/default-cluster.ts'
 import { kafkaOptionsOf } from '../client/properties.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
@@ -28,7 +28,7 @@ const CLIENT_PROPERTY =
   /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms|connections\.max\.idle\.ms|https\.ca\..*)$/
 
 export async function connectStart(options: ConnectStartOptions): Promise<void> {
-  const all = await propertiesOf(options)
+  const all = await loadProperties(options)
   const clientProperties = new Map([...all].filter(([name]) => CLIENT_PROPERTY.test(name)))
   const { brokers, ...client } = await kafkaOptionsOf(clientProperties)
   const addresses = brokers as readonly string[]

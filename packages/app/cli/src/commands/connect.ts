@@ -1,12 +1,12 @@
 /** `ottla connect`: starts a worker, and manages the connectors of a running one. */
 
 import type { Command } from 'commander'
-import { withCluster } from '../client/cluster.ts'
+import { addClusterOptions } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
-import { callWorker, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
-import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addWorkerOptions, callWorker, type WorkerOptions } from '../client/connect-worker.ts'
+import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
 import { collect } from '../input/collect.ts'
-import { addCreate } from './connect-create.ts'
+import { addCreateCommand } from './connect-create.ts'
 import type { ConnectStartOptions } from './connect-start.ts'
 
 export function connect(command: Command): void {
@@ -20,11 +20,11 @@ Examples:
   ottla connect create ./access.log
   ottla connect ls`,
   )
-  addStart(command)
-  addLs(command)
-  addCreate(command)
-  addStatus(command)
-  for (const action of ACTIONS) addAction(command, action)
+  addStartCommand(command)
+  addLsCommand(command)
+  addCreateCommand(command)
+  addStatusCommand(command)
+  for (const action of ACTIONS) addActionCommand(command, action)
 }
 
 /** Command name, past tense, description, HTTP method and path. */
@@ -36,8 +36,8 @@ const ACTIONS = [
   ['delete', 'deleted', 'deletes a connector but keeps its topics and offsets', 'DELETE', ''],
 ] as const
 
-function addStart(parent: Command): void {
-  withCluster(parent.command('start').description('starts a worker'))
+function addStartCommand(parent: Command): void {
+  addClusterOptions(parent.command('start').description('starts a worker'))
     .option('--port <port>', 'REST API port (default: 8083)', Number)
     .option('--host <address>', 'address to listen on (default: 127.0.0.1)')
     .option('--certificate <file>', 'serve HTTPS with the certificate and private key in this PEM file')
@@ -61,8 +61,10 @@ Example:
     .action(async (options: ConnectStartOptions) => await (await import('./connect-start.ts')).connectStart(options))
 }
 
-function addLs(parent: Command): void {
-  withOutput(withWorker(parent.command('ls').alias('list').description('lists connectors and their states')))
+function addLsCommand(parent: Command): void {
+  addOutputOptions(
+    addWorkerOptions(parent.command('ls').alias('list').description('lists connectors and their states')),
+  )
     .addHelpText('after', '\nExample:\n  ottla connect ls -o json')
     .action(async (options: WorkerOptions & OutputOptions) => {
       const all = await callWorker(options, 'statuses', 'GET', '/connectors?expand=status')
@@ -76,9 +78,11 @@ function addLs(parent: Command): void {
     })
 }
 
-function addStatus(parent: Command): void {
-  withOutput(
-    withWorker(parent.command('status').description('shows the state of a connector and its tasks, including errors')),
+function addStatusCommand(parent: Command): void {
+  addOutputOptions(
+    addWorkerOptions(
+      parent.command('status').description('shows the state of a connector and its tasks, including errors'),
+    ),
   )
     .argument('<name>')
     .addHelpText('after', '\nExample:\n  ottla connect status orders')
@@ -97,8 +101,8 @@ function addStatus(parent: Command): void {
     })
 }
 
-function addAction(parent: Command, [name, done, description, method, path]: (typeof ACTIONS)[number]): void {
-  const command = withWorker(parent.command(name).description(description))
+function addActionCommand(parent: Command, [name, done, description, method, path]: (typeof ACTIONS)[number]): void {
+  const command = addWorkerOptions(parent.command(name).description(description))
   if (method === 'DELETE') command.alias('rm').option(...YES_IS_ACCEPTED)
   command
     .argument('<name>')

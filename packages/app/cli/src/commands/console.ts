@@ -6,12 +6,12 @@ import { startHttp } from '@ottla/host'
 import { serviceAddresses, singleSignOnConsole, type UserSasl } from '@ottla/host/console'
 import { hasCredentials, ServiceLogin } from '@ottla/host/login'
 import { CliError, ottlaCommand, ShutdownSignal } from '@ottla/host/process'
-import { lineLogger, NodeClock, networksOf, searchLimitOf } from '@ottla/server'
+import { lineLogger, NodeClock, parseNetworks, parseSearchLimit } from '@ottla/server'
 import type { Command } from 'commander'
-import { withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ChosenCluster, type ClusterChoice, clientOptionsOf, selectClusters } from '../client/console-clusters.ts'
 import { collect } from '../input/collect.ts'
-import { port } from '../input/port.ts'
+import { parsePortOption } from '../input/port.ts'
 
 interface ConsoleOptions extends ClusterChoice {
   readonly port: number
@@ -22,9 +22,9 @@ interface ConsoleOptions extends ClusterChoice {
 const HOST = '127.0.0.1'
 
 export function webConsole(command: Command): void {
-  withCluster(command)
+  addClusterOptions(command)
     .description('serves the web console for one or more clusters')
-    .option('--port <port>', 'port to listen on', port, 8080)
+    .option('--port <port>', 'port to listen on', parsePortOption, 8080)
     .option(
       '--registry <[name=]url>',
       'Schema Registry URL (default for one cluster: $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
@@ -69,8 +69,8 @@ Examples:
 const DEMO_CLIENT_OPTIONS = { missingTopicTimeoutMs: 10_000 }
 
 async function serveConsole(options: ConsoleOptions): Promise<void> {
-  const bytesPerSecond = searchLimitOf('--search-bytes-per-second', options.searchBytesPerSecond)
-  const proxies = networksOf('--trusted-proxies', options.trustedProxies)
+  const bytesPerSecond = parseSearchLimit('--search-bytes-per-second', options.searchBytesPerSecond)
+  const proxies = parseNetworks('--trusted-proxies', options.trustedProxies)
   const chosen = await selectClusters(options, { hasSingleSignOn: true })
   const isSingleCluster = chosen.length === 1
   const publicUrls = chosen.flatMap(({ oidc }) => oidc?.publicUrl ?? [])

@@ -5,15 +5,15 @@ import { Pattern } from '@ottla/base/pattern'
 import { type ConsumerRecord, readRanges, type TopicPartition } from '@ottla/client'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { keyWindowSplitter } from '../client/key-windows.ts'
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
 import { readAsGroup, writeOut } from '../client/read-range.ts'
-import { FORMAT_HELP, recordFormat } from '../client/record-format.ts'
+import { compileRecordFormat, FORMAT_HELP } from '../client/record-format.ts'
 import { recordToJson } from '../client/record-json.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
-import { partitionNumber } from '../input/partition.ts'
+import { parsePartitionNumber } from '../input/partition.ts'
 
 interface ConsumeOptions extends ClusterOptions {
   readonly offset: string
@@ -30,12 +30,12 @@ interface ConsumeOptions extends ClusterOptions {
 }
 
 export function consume(command: Command): void {
-  withCluster(command.description('prints the records of topics').argument('<topic...>'))
+  addClusterOptions(command.description('prints the records of topics').argument('<topic...>'))
     .option('-o, --offset <range>', RANGE_HELP, 'start')
     .option(
       '-p, --partition <number>',
       'read only this partition; may be repeated',
-      (text, previous: readonly number[]) => [...previous, partitionNumber(text)],
+      (text, previous: readonly number[]) => [...previous, parsePartitionNumber(text)],
       [],
     )
     .option('-c, --count <number>', 'exit after this many records')
@@ -70,8 +70,8 @@ Examples:
 async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   const { to, ...range } = parseRange(options.offset, Date.now())
   const end = to ?? (options.exit === true ? ({ anchor: 'end', shift: 0 } as const) : null)
-  const show = printerOf(options)
-  const matches = matcherOf(options.grep)
+  const show = createPrinter(options)
+  const matches = createMatcher(options.grep)
   // Custom formats receive the raw bytes, unless a registry is specified.
   const isHumanReadable = options.format === undefined && options.json !== true
   const schemas = isHumanReadable || options.registry !== undefined ? new SchemaRecords(options) : null
@@ -126,13 +126,13 @@ function offsetResetPolicy({ offset, partition }: ConsumeOptions): 'earliest' | 
   return offset === 'start' ? 'earliest' : 'latest'
 }
 
-function printerOf({ json, format, keyWindow }: ConsumeOptions): (record: ConsumerRecord) => Buffer {
+function createPrinter({ json, format, keyWindow }: ConsumeOptions): (record: ConsumerRecord) => Buffer {
   if (json === true) return (record) => Buffer.from(recordToJson(record))
   const hasWindows = keyWindow !== undefined
-  return recordFormat(format ?? (hasWindows ? '%k\\t%w\\t%v\\n' : '%v\\n'), { hasWindows })
+  return compileRecordFormat(format ?? (hasWindows ? '%k\\t%w\\t%v\\n' : '%v\\n'), { hasWindows })
 }
 
-function matcherOf(pattern: string | undefined): (record: ConsumerRecord) => boolean {
+function createMatcher(pattern: string | undefined): (record: ConsumerRecord) => boolean {
   if (pattern === undefined) return () => true
   let regex: Pattern
   try {

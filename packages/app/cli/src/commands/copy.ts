@@ -1,7 +1,7 @@
 /** `ottla copy`: records from one topic to another, also between clusters. */
 import { type Kafka, readRanges } from '@ottla/client'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
 import { pluralize, print } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
@@ -16,7 +16,7 @@ interface CopyOptions extends ClusterOptions {
 }
 
 export function copy(command: Command): void {
-  withCluster(command.description('copies records between topics, preserving keys, headers and timestamps'))
+  addClusterOptions(command.description('copies records between topics, preserving keys, headers and timestamps'))
     .argument('<topic>')
     .argument('<to>', 'the target topic, created if it does not exist')
     .option('-o, --offset <range>', RANGE_HELP, ':end')

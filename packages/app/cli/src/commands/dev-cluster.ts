@@ -13,9 +13,9 @@ import {
   DEFAULT_DIR,
   type DevOptions,
   displayPath,
-  ignoreByGit,
-  otherPort,
   parseTopicSpec,
+  suggestOtherPort,
+  writeGitignore,
 } from '../dev/dev-options.ts'
 import { LocalBroker, RESTART_DELAY_MS } from '../dev/local-broker.ts'
 import { prepareLocalCluster } from '../dev/local-cluster.ts'
@@ -31,7 +31,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
   const applyProject = await devProject(options)
   const data = resolve(options.data ?? DEFAULT_DIR)
   const dir = join(data, `${count}-brokers`)
-  if (options.data === undefined) await ignoreByGit(data)
+  if (options.data === undefined) await writeGitignore(data)
   const stop = new ShutdownSignal()
   const nodes = await prepareLocalCluster({
     brokers: count,
@@ -39,7 +39,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
     httpPort,
     config: configOf(options),
     dir,
-    otherCommand: `${devCommand()} --brokers ${count} --kafka-port ${otherPort(kafkaPort)} --data ${DEFAULT_DIR}/${otherPort(kafkaPort)}`,
+    otherCommand: `${devCommand()} --brokers ${count} --kafka-port ${suggestOtherPort(kafkaPort)} --data ${DEFAULT_DIR}/${suggestOtherPort(kafkaPort)}`,
   })
   const print = (text: string): void => {
     if (options.json !== true) process.stdout.write(text)

@@ -18,16 +18,16 @@ import {
   NodeDisk,
   type TopicSpec,
 } from '@ottla/server'
-import { activityLines } from '../dev/activity.ts'
+import { createActivityLogger } from '../dev/activity.ts'
 import { type BannerInfo, banner, bannerJson, styleFor } from '../dev/banner.ts'
 import {
   configOf,
   DEFAULT_DIR,
   type DevOptions,
   displayPath,
-  ignoreByGit,
-  otherPort,
   parseTopicSpec,
+  suggestOtherPort,
+  writeGitignore,
 } from '../dev/dev-options.ts'
 import { devProject } from '../project/dev-project.ts'
 
@@ -60,7 +60,7 @@ export async function dev(options: DevOptions): Promise<void> {
     ...(isQuiet
       ? {}
       : {
-          events: activityLines(
+          events: createActivityLogger(
             (line) => process.stdout.write(line),
             () => clock.now(),
           ),
@@ -68,7 +68,8 @@ export async function dev(options: DevOptions): Promise<void> {
     http: { host: HOST, port: options.httpPort },
     mayUseOtherHttpPort: true,
     remedies: {
-      port: (port) => `Stop that process, or start a second node: ${secondNodeCommand(options, otherPort(port))}`,
+      port: (port) =>
+        `Stop that process, or start a second node: ${secondNodeCommand(options, suggestOtherPort(port))}`,
       directory: `Stop that process, or start a second node: ${secondNodeCommand(options, options.kafkaPort)}`,
     },
     node: { formatIfEmpty: true, bindControllerListeners: false },
@@ -76,7 +77,7 @@ export async function dev(options: DevOptions): Promise<void> {
   let services: DevServices
   let applied: string | undefined
   try {
-    if (dataDir !== null && options.data === undefined) await ignoreByGit(dataDir)
+    if (dataDir !== null && options.data === undefined) await writeGitignore(dataDir)
     await createTopics(running.node.broker, topics)
     services = await startServices(running, { ...options, dataDir }, { clock, logger })
     applied = await applyProject?.([addressOf(running)], services)
@@ -99,7 +100,7 @@ async function rethrowStartupError(error: Error, options: DevOptions, dataDir: s
   const isPortBusy = error.cause instanceof ListenError && error.cause.code === 'EADDRINUSE'
   if (!isPortBusy || dataDir === null || !(await isInUse(dataDir))) throw error
   throw new CliError(
-    `Ottla is already running here: port ${options.kafkaPort} and the data in ${displayPath(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNodeCommand(options, otherPort(options.kafkaPort))}`,
+    `Ottla is already running here: port ${options.kafkaPort} and the data in ${displayPath(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNodeCommand(options, suggestOtherPort(options.kafkaPort))}`,
   )
 }
 

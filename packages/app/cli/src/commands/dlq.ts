@@ -2,19 +2,19 @@
 import type { DeadLetter, Kafka, KafkaError, RedriveOptions, RedriveResult } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, InvalidArgumentError } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import {
+  addOutputOptions,
   escapeControls,
   formatDuration,
-  note,
   type OutputOptions,
   pluralize,
   print,
+  printNote,
   printRows,
-  withOutput,
 } from '../client/print.ts'
-import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
+import { addRegistryOptions, type RegistryOption } from '../client/registry-options.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 
@@ -31,14 +31,14 @@ Examples:
   ottla dlq show payment.dead
   ottla dlq redrive payment.dead --yes`,
   )
-  addLs(command)
-  addShow(command)
-  addRedrive(command)
+  addLsCommand(command)
+  addShowCommand(command)
+  addRedriveCommand(command)
 }
 
-function addLs(command: Command): void {
-  withOutput(
-    withCluster(
+function addLsCommand(command: Command): void {
+  addOutputOptions(
+    addClusterOptions(
       command.command('ls').alias('list').description('lists dead letter topics and their pending record counts'),
     ),
   )
@@ -50,7 +50,7 @@ function addLs(command: Command): void {
         for (const topic of await deadLetters.topics()) {
           const all = await deadLetters.summarize(topic).catch((error: KafkaError) => {
             if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
-            note(`skipped ${topic}: ${error.message}`)
+            printNote(`skipped ${topic}: ${error.message}`)
             return null
           })
           if (all === null) continue
@@ -77,9 +77,11 @@ interface ShowOptions extends Options, RegistryOption {
   readonly max: number
 }
 
-function addShow(command: Command): void {
-  withRegistry(
-    withOutput(withCluster(command.command('show').description('shows pending dead letters and why they failed'))),
+function addShowCommand(command: Command): void {
+  addRegistryOptions(
+    addOutputOptions(
+      addClusterOptions(command.command('show').description('shows pending dead letters and why they failed')),
+    ),
   )
     .argument('<topic>')
     .option('-g, --group <id>', 'filter by consumer group')
@@ -98,7 +100,7 @@ async function show(kafka: Kafka, topic: string, options: ShowOptions): Promise<
     if (letter.isRedriven && options.all !== true) continue
     if (options.group !== undefined && letter.group !== options.group) continue
     if (rows.length === options.max) {
-      note(`There are more than ${pluralize(options.max, 'record')}. --max shows more.`)
+      printNote(`There are more than ${pluralize(options.max, 'record')}. --max shows more.`)
       break
     }
     const { partition, offset, timestamp, group, origin, reason, isRedriven } = letter
@@ -148,8 +150,8 @@ interface RedriveCommandOptions extends ClusterOptions, ConfirmOptions {
   readonly perSecond?: number
 }
 
-function addRedrive(command: Command): void {
-  withCluster(
+function addRedriveCommand(command: Command): void {
+  addClusterOptions(
     command.command('redrive').description('redelivers each pending record to the group that failed to process it'),
   )
     .argument('<topic>')

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { type Disk, readWhole } from '@ottla/base'
 import { Kafka, string, topic } from '@ottla/client'
 import { SimBucket } from '@ottla/io-sim'
-import { personOf, RegistryClient } from '@ottla/schema'
+import { hashPersonId, RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { KafkaNode } from '@ottla/server'
 import { startKafka } from '@ottla/testing'
@@ -101,7 +101,7 @@ it('no file contains the key or its values after the reported deadline', { timeo
   await producer.send('visits', { key: 'ada', value: 'ada visit' })
   for (const partition of [0, 2]) await producer.send('profiles', { key: 'ada', value: 'ada profile', partition })
   await producer.send('profiles', { key: 'adam', value: 'adam profile', partition: 0 })
-  const path = `/person-keys/v1/keks/main/subjects/orders-value/persons/${personOf('ada')}`
+  const path = `/person-keys/v1/keks/main/subjects/orders-value/persons/${hashPersonId('ada')}`
   const key = (await registry.request('personKey', 'GET', path)).encryptedKeyMaterial
   await output(
     'mirror',

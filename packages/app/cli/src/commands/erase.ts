@@ -2,10 +2,18 @@
 import { Pattern } from '@ottla/base/pattern'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { type Columns, note, type OutputOptions, pluralize, printRows, table, withOutput } from '../client/print.ts'
-import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import {
+  addOutputOptions,
+  type Columns,
+  formatTable,
+  type OutputOptions,
+  pluralize,
+  printNote,
+  printRows,
+} from '../client/print.ts'
+import { addRegistryOptions, type RegistryOption, registryOf } from '../client/registry-options.ts'
 import { planErasure, type Step } from '../erase/plan.ts'
 import { collect } from '../input/collect.ts'
 
@@ -32,7 +40,7 @@ const COLUMNS: Columns<Row> = {
 }
 
 export function erase(command: Command): void {
-  withOutput(withRegistry(withCluster(command)))
+  addOutputOptions(addRegistryOptions(addClusterOptions(command)))
     .description("erases a person's data and reports remaining copies")
     .argument('<id>', "the person's id, as it appears in the ENCRYPT_PERSON field and in record keys")
     .option('--topics <regex>', 'search only topics whose full name matches', '.*')
@@ -59,13 +67,17 @@ Examples:
 
 async function run(id: string, options: Options): Promise<void> {
   if (id === '') throw new CliError('the person id must not be empty', { exitCode: 2 })
-  const erasure = { id, topics: options.keysOnly === true ? null : patternOf(options.topics), backups: options.backup }
+  const erasure = {
+    id,
+    topics: options.keysOnly === true ? null : parsePattern(options.topics),
+    backups: options.backup,
+  }
   await withKafka(options, async (kafka) => {
     const { clock } = kafka.engine.world
     const steps = await planErasure(kafka, await registryOf(options), erasure)
     const planned = steps.map((step) => rowOf(step, 'planned', clock.now()))
     if (options.dryRun === true) printRows(planned, options.output, COLUMNS)
-    else if (options.yes !== true) note(table(planned, COLUMNS))
+    else if (options.yes !== true) printNote(formatTable(planned, COLUMNS))
     if (!(await confirmChange('An erasure cannot be undone', options))) return
     const rows: Row[] = []
     for (const step of steps) {
@@ -81,8 +93,8 @@ async function run(id: string, options: Options): Promise<void> {
     printRows(rows, options.output, COLUMNS)
     const failed = rows.filter(({ state }) => state === 'failed').length
     if (failed > 0) throw new CliError(`${pluralize(failed, 'step')} failed. Fix the cause and rerun the command`)
-    note("A backup keeps the person's keys until you name it with --backup.")
-    note('Plain values in records with other keys, and copies outside Kafka, were not searched.')
+    printNote("A backup keeps the person's keys until you name it with --backup.")
+    printNote('Plain values in records with other keys, and copies outside Kafka, were not searched.')
   })
 }
 
@@ -98,7 +110,7 @@ function rowOf({ kind, place, action, remains, until }: Step, state: Row['state'
   }
 }
 
-function patternOf(text: string): Pattern {
+function parsePattern(text: string): Pattern {
   try {
     return new Pattern(text)
   } catch (error) {

@@ -4,10 +4,10 @@ import { startGateway } from '@ottla/host'
 import { GATEWAY_PORT } from '@ottla/host/addresses'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
 import { SHARE_REGISTRY_LOGIN, serviceRegistry } from '../client/registry-address.ts'
 import { collect } from '../input/collect.ts'
-import { port } from '../input/port.ts'
+import { parsePortOption } from '../input/port.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
 
 interface GatewayOptions extends ClusterOptions, ServicePortOptions {
@@ -24,9 +24,9 @@ interface GatewayOptions extends ClusterOptions, ServicePortOptions {
 }
 
 export function gateway(command: Command): void {
-  withCluster(command)
+  addClusterOptions(command)
     .description('runs the REST, server-sent events and MQTT gateway')
-    .option('--port <port>', 'port to listen on', port, GATEWAY_PORT)
+    .option('--port <port>', 'port to listen on', parsePortOption, GATEWAY_PORT)
     .option('--host <address>', 'address to listen on; remote access requires a cluster with SASL', '127.0.0.1')
     .option('-r, --registry <url>', 'Schema Registry URL (default: schema.registry.url, $OTTLA_REGISTRY, then none)')
     .option(...SHARE_REGISTRY_LOGIN)
@@ -43,7 +43,11 @@ export function gateway(command: Command): void {
       'proxies whose X-Forwarded-For header is trusted for logins, such as 10.0.0.0/8',
     )
     .option('--allow-plaintext', 'allow remote access without TLS')
-    .option('--mqtt-port <port>', 'accept MQTT publishers on this port, usually 1883, or 8883 with TLS', port)
+    .option(
+      '--mqtt-port <port>',
+      'accept MQTT publishers on this port, usually 1883, or 8883 with TLS',
+      parsePortOption,
+    )
     .option(
       '--mqtt-route <filter=topic>',
       'route MQTT messages that match the filter to a topic; may be repeated',

@@ -10,10 +10,18 @@ import {
 } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { durationOf, POSITION_HELP, parsePosition } from '../client/offset-position.ts'
-import { formatDuration, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
+import { POSITION_HELP, parseDurationMs, parsePosition } from '../client/offset-position.ts'
+import {
+  addOutputOptions,
+  formatDuration,
+  formatTable,
+  type OutputOptions,
+  print,
+  printNote,
+  printRows,
+} from '../client/print.ts'
 import { withGroupSuggestions, withTopicSuggestions } from '../client/suggest.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
@@ -21,11 +29,11 @@ import { couldBeInternal } from '../streams/application-topics.ts'
 
 export function group(command: Command): void {
   command.description('shows consumer groups and their lag, and resets offsets').addHelpText('after', EXAMPLES)
-  addLs(command)
-  addDescribe(command)
-  addLag(command.command('lag'))
-  addReset(command)
-  addDelete(command)
+  addLsCommand(command)
+  addDescribeCommand(command)
+  addLagCommand(command.command('lag'))
+  addResetCommand(command)
+  addDeleteCommand(command)
 }
 
 const EXAMPLES = `
@@ -34,8 +42,8 @@ Examples:
   ottla group describe billing                           each partition of one group
   ottla group reset billing --topic orders --to @-1h     read the last hour again`
 
-function addLs(command: Command): void {
-  withOutput(withCluster(command.command('ls').alias('list').description('lists groups')))
+function addLsCommand(command: Command): void {
+  addOutputOptions(addClusterOptions(command.command('ls').alias('list').description('lists groups')))
     .addHelpText('after', '\nExample:\n  ottla group ls -o csv')
     .action(async (options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => {
@@ -47,14 +55,14 @@ function addLs(command: Command): void {
           PROTOCOL: (row) => row.protocolType,
           COORDINATOR: (row) => row.coordinator,
         })
-        if (groups.length === 0) note('There are no groups yet. A group appears when its first consumer joins.')
+        if (groups.length === 0) printNote('There are no groups yet. A group appears when its first consumer joins.')
       })
     })
 }
 
-function addDescribe(command: Command): void {
+function addDescribeCommand(command: Command): void {
   const describe = command.command('describe').alias('desc').description("shows a group's members and lag")
-  withOutput(withCluster(describe.argument('<group>')))
+  addOutputOptions(addClusterOptions(describe.argument('<group>')))
     .addHelpText('after', '\nExample:\n  ottla group describe billing')
     .action(async (groupId: string, options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => {
@@ -71,9 +79,9 @@ function addDescribe(command: Command): void {
         if (options.output === 'json') print(`${JSON.stringify({ ...description!, partitions: rows }, null, 2)}\n`)
         else printRows(rows, options.output, type === 'share' ? SHARE_COLUMNS : PARTITION_COLUMNS)
         if (type === 'share' && options.output === 'table' && members.length > 0) {
-          print(`\n${table(members, MEMBER_COLUMNS)}`)
+          print(`\n${formatTable(members, MEMBER_COLUMNS)}`)
         }
-        for (const error of lag.failed.values()) note(error.message)
+        for (const error of lag.failed.values()) printNote(error.message)
       })
     })
 }
@@ -133,8 +141,8 @@ interface GroupLag {
 }
 
 /** Defines `ottla group lag` and its short form `ottla lag`. */
-export function addLag(command: Command): void {
-  withOutput(withCluster(command.description('shows consumer lag in records and in time')))
+export function addLagCommand(command: Command): void {
+  addOutputOptions(addClusterOptions(command.description('shows consumer lag in records and in time')))
     .argument('[group...]', 'groups to show (default: all)')
     .option(
       '--max-time-lag <duration>',
@@ -142,7 +150,7 @@ export function addLag(command: Command): void {
     )
     .addHelpText('after', '\nExample:\n  ottla group lag billing --max-time-lag 5m || echo "billing is late"')
     .action(async (groupIds: string[], options: LagOptions) => {
-      const maxLagMs = options.maxTimeLag === undefined ? null : durationOf(options.maxTimeLag)
+      const maxLagMs = options.maxTimeLag === undefined ? null : parseDurationMs(options.maxTimeLag)
       await withKafka(options, async (kafka) => {
         const rows = await lagOfGroups(kafka, groupIds)
         printRows(rows, options.output, {
@@ -196,8 +204,8 @@ interface ResetOptions extends ClusterOptions {
   readonly yes?: boolean
 }
 
-function addReset(command: Command): void {
-  withCluster(command.command('reset').alias('seek').description("resets a group's offsets").argument('<group>'))
+function addResetCommand(command: Command): void {
+  addClusterOptions(command.command('reset').alias('seek').description("resets a group's offsets").argument('<group>'))
     .option(
       '-t, --topic <name>',
       'reset only this topic; may be repeated (default: all topics that the group has read)',
@@ -242,7 +250,7 @@ async function reset(
 
 export function printResetPlan(plan: readonly PlannedOffset[]): void {
   print(
-    table(plan, {
+    formatTable(plan, {
       TOPIC: (row) => row.topic,
       PARTITION: (row) => row.partition,
       NOW: (row) => row.before,
@@ -255,13 +263,13 @@ export function printResetPlan(plan: readonly PlannedOffset[]): void {
 async function warnOfStreamsState(kafka: Kafka, groupId: string): Promise<void> {
   const topics = await kafka.admin().topics.list({ internal: true })
   if (!topics.some(({ name }) => couldBeInternal(name, groupId))) return
-  note(
+  printNote(
     `warning: ${groupId} appears to be a Streams application. Its state is kept, so reprocessed records count twice. To start from empty state: ottla streams reset ${groupId}`,
   )
 }
 
-function addDelete(command: Command): void {
-  withCluster(
+function addDeleteCommand(command: Command): void {
+  addClusterOptions(
     command.command('delete').alias('rm').description('deletes groups and their offsets').argument('<group...>'),
   )
     .option('-y, --yes', 'do not ask for confirmation')

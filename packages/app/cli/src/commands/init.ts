@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { note, print } from '../client/print.ts'
+import { print, printNote } from '../client/print.ts'
 import { PROJECT_FILE } from '../project/project-file.ts'
 
 const TEMPLATE = `# What this project needs from Kafka.
@@ -62,6 +62,6 @@ export function init(command: Command): void {
           : error
       })
       print(`wrote ${file}\n`)
-      note('Edit it. Then `ottla dev` starts a broker with it, and `ottla apply` applies it to a running cluster.')
+      printNote('Edit it. Then `ottla dev` starts a broker with it, and `ottla apply` applies it to a running cluster.')
     })
 }

@@ -8,14 +8,14 @@ import { CliError, ottlaCommand, ShutdownSignal, VERSION } from '@ottla/host/pro
 import { type McpOptions, mcpOverHttp, mcpOverStdio } from '@ottla/mcp'
 import { hasNoSchemas } from '@ottla/platform'
 import { Masks, RegistryClient } from '@ottla/schema'
-import { lineLogger, NodeClock, searchLimitOf } from '@ottla/server'
+import { lineLogger, NodeClock, parseSearchLimit } from '@ottla/server'
 import type { Command } from 'commander'
-import { type ClusterOptions, resolveCluster, withCluster } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, resolveCluster } from '../client/cluster.ts'
 import { selectClusters } from '../client/console-clusters.ts'
-import { durationOf } from '../client/offset-position.ts'
-import { note } from '../client/print.ts'
-import { withRegistry } from '../client/registry-options.ts'
-import { port } from '../input/port.ts'
+import { parseDurationMs } from '../client/offset-position.ts'
+import { printNote } from '../client/print.ts'
+import { addRegistryOptions } from '../client/registry-options.ts'
+import { parsePortOption } from '../input/port.ts'
 import { selectedRows } from '../sql/selected-rows.ts'
 import type { ServerOption } from '../sql/server-session.ts'
 
@@ -32,7 +32,7 @@ const HOST = '127.0.0.1'
 const PARTS = ['key', 'value'] as const
 
 export function mcp(command: Command): void {
-  withRegistry(withCluster(command))
+  addRegistryOptions(addClusterOptions(command))
     .description('runs a Model Context Protocol server for AI agents on standard input and output')
     .option('--connect <url>', 'Kafka Connect REST URL (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)')
     .option('--server <url>', 'the SQL server whose streams and tables can be queried (default: as for `ottla sql`)')
@@ -40,7 +40,7 @@ export function mcp(command: Command): void {
     .option(
       '--port <port>',
       `serve HTTP at http://${HOST}:PORT/mcp instead, with $OTTLA_MCP_TOKEN as the bearer token`,
-      port,
+      parsePortOption,
     )
     .option('--allow-writes', 'add tools that create topics, produce records, and pause or restart connectors')
     .option('--max-result-bytes <bytes>', 'maximum size of a result', '40000')
@@ -59,7 +59,7 @@ Examples:
 
 async function serve(options: Options): Promise<void> {
   const maxResultBytes = Number(options.maxResultBytes)
-  const timeoutMs = durationOf(options.timeout)
+  const timeoutMs = parseDurationMs(options.timeout)
   if (!Number.isInteger(maxResultBytes) || maxResultBytes < 1000 || maxResultBytes > 10_000_000) {
     throw new CliError('--max-result-bytes must be a number from 1000 to 10000000', { exitCode: 2 })
   }
@@ -91,7 +91,7 @@ async function serve(options: Options): Promise<void> {
     logger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
     bootstrap: (client.brokers as readonly [string])[0],
     command: ottlaCommand(),
-    searchLimit: new SearchLimit(clock, searchLimitOf('the limit of searches', undefined)),
+    searchLimit: new SearchLimit(clock, parseSearchLimit('the limit of searches', undefined)),
     registry,
     worker,
   })
@@ -120,7 +120,9 @@ async function serve(options: Options): Promise<void> {
 }
 
 async function serveStdio(options: McpOptions, stop: ShutdownSignal): Promise<void> {
-  if (process.stdin.isTTY) note('Waiting for an MCP client on standard input. An agent starts this command: see --help')
+  if (process.stdin.isTTY) {
+    printNote('Waiting for an MCP client on standard input. An agent starts this command: see --help')
+  }
   const server = mcpOverStdio(options)
   await Promise.race([stop.requested, new Promise((resolve) => process.stdin.once('end', resolve))])
   await server.close()

@@ -46,7 +46,9 @@ async function run(file: string, options: Options): Promise<void> {
   const clusters = list('').read((options.clusters ?? []).join(','))
   if (options.status === true || options.json === true) {
     const backlogs = await mirrorMakerStatus(properties, { clusters })
-    return print(options.json === true ? `${JSON.stringify(backlogs, null, 2)}\n` : backlogs.map(textOf).join('\n'))
+    return print(
+      options.json === true ? `${JSON.stringify(backlogs, null, 2)}\n` : backlogs.map(formatBacklog).join('\n'),
+    )
   }
   const stop = new ShutdownSignal()
   try {
@@ -57,7 +59,7 @@ async function run(file: string, options: Options): Promise<void> {
   }
 }
 
-function textOf({ flow, records, bytesPerSecond, diskLastsMs, retentionLastsMs, lost }: Backlog): string {
+function formatBacklog({ flow, records, bytesPerSecond, diskLastsMs, retentionLastsMs, lost }: Backlog): string {
   const disk = diskLastsMs === null ? 'does not fill, or its size is unknown' : `lasts ${formatDuration(diskLastsMs)}`
   return [
     flow,

@@ -1,10 +1,10 @@
 /** `ottla mirror`: offset-preserving replication from another cluster. */
 import type { Command } from 'commander'
-import { addReverse } from '../mirror/reverse.ts'
-import { addSettings } from '../mirror/settings.ts'
-import { addStatus } from '../mirror/status.ts'
-import { addSwitch } from '../mirror/switch.ts'
-import { addVerify } from '../mirror/verify.ts'
+import { addReverseCommand } from '../mirror/reverse.ts'
+import { addSettingsCommands } from '../mirror/settings.ts'
+import { addStatusCommand } from '../mirror/status.ts'
+import { addSwitchCommands } from '../mirror/switch.ts'
+import { addVerifyCommand } from '../mirror/verify.ts'
 
 export function mirror(command: Command): void {
   command.description('replicates topics from another cluster, preserving offsets').addHelpText(
@@ -17,9 +17,9 @@ Examples:
   ottla mirror status move -b ottla-1:9092
   ottla mirror promote move -b ottla-1:9092`,
   )
-  addSettings(command)
-  addStatus(command)
-  addVerify(command)
-  addSwitch(command)
-  addReverse(command)
+  addSettingsCommands(command)
+  addStatusCommand(command)
+  addVerifyCommand(command)
+  addSwitchCommands(command)
+  addReverseCommand(command)
 }

@@ -4,17 +4,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type CompressionName, type Kafka, readRanges } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { Latencies, type LatencySummary } from '../client/latencies.ts'
 import { resolveRange } from '../client/offset-range.ts'
-import { type OutputOptions, printRows, withOutput } from '../client/print.ts'
+import { addOutputOptions, type OutputOptions, printRows } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 
 export function perf(command: Command): void {
   command.description('measures throughput and latency')
-  addProduce(command.command('produce'))
-  addConsume(command.command('consume'))
+  addProduceCommand(command.command('produce'))
+  addConsumeCommand(command.command('consume'))
 }
 
 interface Result extends Partial<LatencySummary> {
@@ -51,9 +51,9 @@ interface ProduceOptions extends ClusterOptions, OutputOptions {
   readonly lingerMs: string
 }
 
-function addProduce(command: Command): void {
+function addProduceCommand(command: Command): void {
   const compressions: CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
-  withOutput(withCluster(command.description('sends records of random bytes').argument('<topic>')))
+  addOutputOptions(addClusterOptions(command.description('sends records of random bytes').argument('<topic>')))
     .option('-n, --records <number>', 'number of records', '100000')
     .option('-s, --size <bytes>', 'size of each value', '100')
     .option('--rate <number>', 'maximum records per second')
@@ -127,8 +127,8 @@ async function measureProduce(kafka: Kafka, topic: string, options: ProduceOptio
   return resultOf(count, count * value.length, performance.now() - startedAt, latencies.summary())
 }
 
-function addConsume(command: Command): void {
-  withOutput(withCluster(command.description('reads all records of a topic').argument('<topic>')))
+function addConsumeCommand(command: Command): void {
+  addOutputOptions(addClusterOptions(command.description('reads all records of a topic').argument('<topic>')))
     .option('-n, --records <number>', 'exit after this many records (default: all)')
     .addHelpText('after', '\nExample:\n  ottla perf consume orders')
     .action(async (topic: string, options: ClusterOptions & OutputOptions & { readonly records?: string }) => {

@@ -3,14 +3,14 @@
 import type { CompressionName, Kafka, ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { note, pluralize, printRows } from '../client/print.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
+import { pluralize, printNote, printRows } from '../client/print.ts'
 import { recordFromJson } from '../client/record-json.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import type { TopicSchemas } from '../client/topic-schemas.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
-import { partitionNumber } from '../input/partition.ts'
+import { parsePartitionNumber } from '../input/partition.ts'
 import { type FieldOptions, fieldReader } from '../produce/fields.ts'
 import { formatOfFile, INPUT_FORMATS, type InputFormat, type InputOptions, readRows } from '../produce/input.ts'
 import { inputError, type Row, withPosition } from '../produce/row.ts'
@@ -38,12 +38,14 @@ interface ProduceOptions extends ClusterOptions, InputOptions, FieldOptions {
 
 export function produce(command: Command): void {
   const compressions: CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
-  withCluster(command.description('sends a CSV, JSON or text file, or standard input, to a topic').argument('<topic>'))
+  addClusterOptions(
+    command.description('sends a CSV, JSON or text file, or standard input, to a topic').argument('<topic>'),
+  )
     .argument('[file]', 'the input, optionally compressed with gzip (default: standard input)')
     .option('-k, --key <key>', 'key for every record')
     .option('-K, --key-delimiter <text>', 'split each line into key and value at this text')
     .option('-H, --header <key=value>', 'header for every record; may be repeated', collect, [])
-    .option('-p, --partition <number>', 'partition for every record (default: partition by key)', partitionNumber)
+    .option('-p, --partition <number>', 'partition for every record (default: partition by key)', parsePartitionNumber)
     .option(
       '-c, --topic-config <key=value>',
       'create the topic with this config, or verify it if the topic exists; may be repeated',
@@ -68,11 +70,11 @@ export function produce(command: Command): void {
     .addHelpText('after', HELP)
     .action(async (topic: string, file: string | undefined, options: ProduceOptions) => {
       const format = chooseFormat(file, options)
-      const toRecord = recordParser(options)
+      const toRecord = createRecordParser(options)
       const configs = Object.fromEntries(resolveUnits(parseKeyValues('-c', options.topicConfig)))
       const input = { file: file ?? '-', format }
       if (file === undefined && process.stdin.isTTY && options.quiet !== true) {
-        note('Each line becomes a record. Press Ctrl-D to finish.')
+        printNote('Each line becomes a record. Press Ctrl-D to finish.')
       }
       if (options.dryRun === true) return await preview(readRows(input.file, format, options), toRecord)
       await withKafka(options, (kafka) => send(kafka, { topic, configs }, input, toRecord, options), {
@@ -123,11 +125,11 @@ function withFileOptions(command: Command): Command {
     )
     .option('--literal-quotes', 'treat quotation marks in CSV or TSV as ordinary text')
     .option('--array <field>', 'the array to read, if the JSON document is an object (default: features)')
-    .option('--skip <rows>', 'skip this many rows, to resume after a bad one', rowCount)
+    .option('--skip <rows>', 'skip this many rows, to resume after a bad one', parseRowCount)
     .option('--dry-run', 'parse the whole input and print its first records, without connecting')
 }
 
-function rowCount(text: string): number {
+function parseRowCount(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Specify a number of rows.')
   return Number(text)
 }
@@ -199,7 +201,7 @@ async function send(
       sendAll(producer, topic, rows, encode, { skipped, prepareTopic, onStored }),
     )
     const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
-    if (options.quiet !== true) note(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)
+    if (options.quiet !== true) printNote(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)
   } finally {
     await timestamps.finish()
   }
@@ -221,7 +223,7 @@ async function preview(rows: AsyncIterable<Row>, toRecord: RecordParser): Promis
     KEY: ({ key }) => key?.toString() ?? null,
     VALUE: ({ value }) => value?.toString() ?? null,
   })
-  note(`parsed ${pluralize(count, 'row')}; nothing was sent`)
+  printNote(`parsed ${pluralize(count, 'row')}; nothing was sent`)
 }
 
 const PREVIEW_RECORDS = 5
@@ -230,7 +232,7 @@ const NO_SCHEMAS: TopicSchemas = { subjects: [], columns: new Map(), encode: (re
 /** Apache Kafka reports a topic as unknown while auto-creating it. */
 const TOPIC_CREATION_TIMEOUT_MS = 3000
 
-function recordParser(options: ProduceOptions): RecordParser {
+function createRecordParser(options: ProduceOptions): RecordParser {
   const { key = null, keyDelimiter, json, tombstone, partition } = options
   if ([key !== null, keyDelimiter !== undefined, json].filter(Boolean).length > 1) {
     throw inputError('specify only one of --key, --key-delimiter and --json')

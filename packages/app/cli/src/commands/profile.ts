@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { type ClusterOptions, unresolvedPropertiesOf, withCluster } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, loadUnresolvedProperties } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
-import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
 import { profileNamed, readProfiles, writeProfiles } from '../client/profiles.ts'
 import { kafkaOptionsOf } from '../client/properties.ts'
 
@@ -19,7 +19,9 @@ Examples:
   ottla profile use prod
   ottla topic ls --profile test`,
   )
-  withCluster(command.command('create').description('creates a profile and makes it the default').argument('<name>'))
+  addClusterOptions(
+    command.command('create').description('creates a profile and makes it the default').argument('<name>'),
+  )
     .addHelpText('after', '\nExample:\n  ottla profile create test -b localhost:19092')
     .action(create)
   command
@@ -28,7 +30,7 @@ Examples:
     .argument('[name]', 'the profile; omit to use the local broker')
     .addHelpText('after', '\nExample:\n  ottla profile use prod')
     .action(use)
-  withOutput(command.command('ls').alias('list').description('lists profiles'))
+  addOutputOptions(command.command('ls').alias('list').description('lists profiles'))
     .addHelpText('after', '\nExample:\n  ottla profile ls')
     .action(list)
   command
@@ -42,7 +44,7 @@ Examples:
 }
 
 async function create(name: string, options: ClusterOptions): Promise<void> {
-  const properties = await unresolvedPropertiesOf(options)
+  const properties = await loadUnresolvedProperties(options)
   await kafkaOptionsOf(properties)
   // A profile must work from any directory. References and librdkafka's `probe` are not files, and stay as they are.
   for (const [key, value] of properties) {

@@ -1,13 +1,13 @@
 /** `ottla quota`: manages quotas for users, client ids and IP addresses. */
 
 import { parseSize } from '@ottla/base'
-import { similar } from '@ottla/base/similar'
+import { similarNames } from '@ottla/base/similar'
 import type { Kafka, QuotaEntity } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
-import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 
 /** Short aliases for Kafka's quota keys. */
@@ -46,7 +46,7 @@ Examples:
   ottla quota set --user ${DEFAULT_ENTITY} --client ${DEFAULT_ENTITY} requests=50
   ottla quota unset --user alice produce`,
   )
-  withOutput(withCluster(command.command('ls').description('lists quotas'))).action(
+  addOutputOptions(addClusterOptions(command.command('ls').description('lists quotas'))).action(
     async (options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => await list(kafka, options))
     },
@@ -56,7 +56,7 @@ Examples:
     .action(async (limits: string[], options: ClusterOptions & EntityOptions) => {
       const values = Array.from(
         parseKeyValues('', limits),
-        ([name, text]) => [keyOf(name), valueOf(name, text)] as const,
+        ([name, text]) => [parseQuotaKey(name), parseQuotaValue(name, text)] as const,
       )
       await alterQuotas(options, Object.fromEntries(values))
     })
@@ -64,12 +64,12 @@ Examples:
     .option(...YES_IS_ACCEPTED)
     .argument('<limit...>', 'for example produce')
     .action(async (limits: string[], options: ClusterOptions & EntityOptions) => {
-      await alterQuotas(options, Object.fromEntries(limits.map((name) => [keyOf(name), null])))
+      await alterQuotas(options, Object.fromEntries(limits.map((name) => [parseQuotaKey(name), null])))
     })
 }
 
 function withEntityOptions(command: Command): Command {
-  return withCluster(command)
+  return addClusterOptions(command)
     .option('--user <name>', 'the user; unauthenticated clients are ANONYMOUS')
     .option('--client <id>', 'the client.id; with --user, the quota applies to that combination')
     .addOption(new Option('--ip <address>', 'the client IP address').conflicts(['user', 'client']))
@@ -113,16 +113,16 @@ function entityOf({ user, client, ip }: EntityOptions): QuotaEntity {
 }
 
 /** Accepts the short name and the name in Kafka. */
-function keyOf(name: string): keyof typeof QUOTA_KEY_ALIASES {
+function parseQuotaKey(name: string): keyof typeof QUOTA_KEY_ALIASES {
   const found = Object.entries(QUOTA_KEY_ALIASES).find((names) => names.includes(name))
   if (found !== undefined) return found[0] as keyof typeof QUOTA_KEY_ALIASES
   const known = Object.values(QUOTA_KEY_ALIASES)
-  const [close] = similar(name, known)
+  const [close] = similarNames(name, known)
   const advice = close === undefined ? `Valid quotas: ${known.join(', ')}.` : `Did you mean ${close}?`
   throw new CliError(`Unknown quota "${name}". ${advice}`, { exitCode: 2 })
 }
 
-function valueOf(name: string, text: string): number {
+function parseQuotaValue(name: string, text: string): number {
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text)
   try {
     return parseSize(text)

@@ -6,8 +6,8 @@ import { REGISTRY_PORT } from '@ottla/host/addresses'
 import { ServiceLogin } from '@ottla/host/login'
 import { ShutdownSignal } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, resolveCluster, withCluster, withKafka } from '../client/cluster.ts'
-import { port } from '../input/port.ts'
+import { addClusterOptions, type ClusterOptions, resolveCluster, withKafka } from '../client/cluster.ts'
+import { parsePortOption } from '../input/port.ts'
 import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
 
 interface RegistryOptions extends ClusterOptions, ServicePortOptions {
@@ -21,9 +21,9 @@ interface RegistryOptions extends ClusterOptions, ServicePortOptions {
 }
 
 export function registry(command: Command): void {
-  withCluster(command)
+  addClusterOptions(command)
     .description('runs a Schema Registry')
-    .option('--port <port>', 'port to listen on', port, REGISTRY_PORT)
+    .option('--port <port>', 'port to listen on', parsePortOption, REGISTRY_PORT)
     .option('--topic <name>', 'the topic that stores the schemas', SCHEMAS_TOPIC)
     .option('--group <id>', 'the group shared by all registries that use this topic', REGISTRY_GROUP)
     .option('--host <address>', 'address to listen on', '127.0.0.1')

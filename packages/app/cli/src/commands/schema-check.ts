@@ -3,9 +3,9 @@ import { CliError, errorText } from '@ottla/host/process'
 import { checkSchemas, type DeclaredSchema, readSchemas, type SchemaCheck } from '@ottla/project'
 import { formats } from '@ottla/schema'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { escapeControls, pluralize, print } from '../client/print.ts'
-import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { addRegistryOptions, type RegistryOption, registryOf } from '../client/registry-options.ts'
 import { FILE_HELP, readSchemaFile } from '../client/schema-file.ts'
 import { type Reader, readersOfTopics } from '../client/topic-readers.ts'
 import { PROJECT_FILE } from '../project/project-file.ts'
@@ -18,8 +18,8 @@ interface CheckOptions extends ClusterOptions, RegistryOption {
 /** Consumer groups by topic, or the error message if they could not be listed. */
 type Readers = ReadonlyMap<string, readonly Reader[]> | string
 
-export function addCheck(command: Command): void {
-  withCluster(withRegistry(command.command('check')))
+export function addCheckCommand(command: Command): void {
+  addClusterOptions(addRegistryOptions(command.command('check')))
     .description('checks that a schema can be registered, and lists the consumers it would break')
     .argument('[subject]', 'the subject (default: every schema in the project file)')
     .argument('[file]', FILE_HELP)
@@ -27,18 +27,18 @@ export function addCheck(command: Command): void {
     .option('--strict', 'also fail if the compatibility level allows a change that can break a consumer')
     .addHelpText('after', '\nExamples:\n  ottla schema check --strict\n  ottla schema check orders-value order.avsc')
     .action(async (subject: string | undefined, file: string | undefined, options: CheckOptions) => {
-      const checks = await checkSchemas(await schemasOf(subject, file, options), await registryOf(options))
+      const checks = await checkSchemas(await loadSchemas(subject, file, options), await registryOf(options))
       if (subject !== undefined && checks[0]!.latest === null) await refuseTopicName(subject, options)
       const readers = checks.some(canBreak) ? await withKafka(options, readersOfTopics).catch(errorText) : new Map()
       const fails = (check: SchemaCheck): boolean =>
         options.strict === true ? canBreak(check) : check.refusal !== null
-      for (const line of checks.flatMap((check) => linesOf(check, readers))) print(`${escapeControls(line)}\n`)
+      for (const line of checks.flatMap((check) => formatCheck(check, readers))) print(`${escapeControls(line)}\n`)
       const failed = checks.filter(fails).map(({ declared }) => declared.subject)
       if (failed.length > 0) throw new CliError(`${pluralize(failed.length, 'breaking change')}: ${failed.join(', ')}`)
     })
 }
 
-async function schemasOf(
+async function loadSchemas(
   subject: string | undefined,
   file: string | undefined,
   { file: project }: CheckOptions,
@@ -69,7 +69,7 @@ function canBreak({ refusal, oldReaders, newReaders }: SchemaCheck): boolean {
   return refusal !== null || oldReaders.length + newReaders.length > 0
 }
 
-function linesOf(check: SchemaCheck, readers: Readers): string[] {
+function formatCheck(check: SchemaCheck, readers: Readers): string[] {
   const { declared, latest, sameAs, refusal, oldReaders, newReaders } = check
   const { location, subject } = declared
   if (latest === null) return [`${location} would be the first version of ${subject}`]

@@ -12,20 +12,25 @@ import {
   registerContract,
 } from '@ottla/schema'
 import type { Command } from 'commander'
-import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { type RegistryOption, registryOf, versionOf, withRegistry } from '../client/registry-options.ts'
+import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
+import { addRegistryOptions, fetchVersion, type RegistryOption, registryOf } from '../client/registry-options.ts'
 
 export const RULES_HELP = 'a JSON file containing domainRules, encodingRules and migrationRules'
 
-export function addContract(command: Command): void {
-  withRegistry(command.command('rules').description('prints or replaces the rules of a subject').argument('<subject>'))
+export function addContractCommands(command: Command): void {
+  addRegistryOptions(
+    command.command('rules').description('prints or replaces the rules of a subject').argument('<subject>'),
+  )
     .argument('[file]', RULES_HELP)
     .action(async (subject: string, file: string | undefined, options: RegistryOption) => {
       const registry = await registryOf(options)
-      if (file === undefined) print(`${JSON.stringify((await versionOf(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
-      else await updateContract(registry, subject, { ruleSet: await readRuleSet(file) })
+      if (file === undefined) {
+        print(`${JSON.stringify((await fetchVersion(registry, subject)).ruleSet ?? {}, null, 2)}\n`)
+      } else {
+        await updateContract(registry, subject, { ruleSet: await readRuleSet(file) })
+      }
     })
-  withRegistry(
+  addRegistryOptions(
     command.command('keys').description('creates missing data keys, and rotates expired ones').argument('<subject>'),
   ).action(async (subject: string, options: RegistryOption) => {
     if (!(await createDataKeys(await registryOf(options), subject))) {
@@ -33,7 +38,9 @@ export function addContract(command: Command): void {
     }
     print(`${subject} has its data keys\n`)
   })
-  withOutput(withRegistry(command.command('tag').description("lists fields and their tags, or sets a field's tags")))
+  addOutputOptions(
+    addRegistryOptions(command.command('tag').description("lists fields and their tags, or sets a field's tags")),
+  )
     .argument('<subject>')
     .argument('[field]', 'a fully qualified field name, or a pattern such as **.email')
     .argument('[tags...]', 'for example PII')
@@ -48,7 +55,7 @@ export function addContract(command: Command): void {
         const registry = await registryOf(options)
         if (field === undefined) {
           const fields = fieldsOf({
-            known: await registry.byVersion(subject, (await versionOf(registry, subject)).version),
+            known: await registry.byVersion(subject, (await fetchVersion(registry, subject)).version),
           })
           const rows = fields.map(({ fullName, type, tags }) => ({ field: fullName, type: type.toLowerCase(), tags }))
           printRows(rows, options.output, {
@@ -61,7 +68,7 @@ export function addContract(command: Command): void {
         if ((given.length === 0) !== (options.remove === true)) {
           throw new CliError('specify either tags for the field or --remove', { exitCode: 2 })
         }
-        const { [field]: old, ...others } = (await versionOf(registry, subject)).metadata?.tags ?? {}
+        const { [field]: old, ...others } = (await fetchVersion(registry, subject)).metadata?.tags ?? {}
         if (given.length === 0 && old === undefined) {
           throw new CliError(
             `the metadata of ${subject} has no tag for ${field}. To remove an inline tag, edit the schema itself`,
@@ -83,12 +90,12 @@ export async function readRuleSet(file: string): Promise<RuleSet> {
 }
 
 async function updateContract(registry: RegistryClient, subject: string, contract: Contract): Promise<void> {
-  const latest = await versionOf(registry, subject)
+  const latest = await fetchVersion(registry, subject)
   const known = await registry.byId(latest.id, subject)
   const { tags = latest.metadata?.tags ?? {}, ruleSet = latest.ruleSet } = contract
   await checkContract({ ...known, metadata: { tags }, ruleSet })
   await registerContract(registry, subject, latest, contract)
   print(
-    `${subject} has version ${(await versionOf(registry, subject)).version}. Restart running producers to apply it\n`,
+    `${subject} has version ${(await fetchVersion(registry, subject)).version}. Restart running producers to apply it\n`,
   )
 }

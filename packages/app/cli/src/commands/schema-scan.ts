@@ -4,10 +4,17 @@ import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { allFields, checkContract, type Finding, type RegistryClient, registerContract } from '@ottla/schema'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { escapeControls, note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
+import {
+  addOutputOptions,
+  escapeControls,
+  type OutputOptions,
+  pluralize,
+  printNote,
+  printRows,
+} from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
-import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { addRegistryOptions, type RegistryOption, registryOf } from '../client/registry-options.ts'
 import { type Sample, sampleTopic } from '../client/sample.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 
@@ -25,9 +32,9 @@ interface Row extends Finding {
 
 const MAX_RECORDS = 100_000
 
-export function addScan(command: Command): void {
+export function addScanCommand(command: Command): void {
   const scan = command.command('scan').description('samples topics, and proposes tags for fields with personal data')
-  withOutput(withRegistry(withCluster(scan)))
+  addOutputOptions(addRegistryOptions(addClusterOptions(scan)))
     .argument('[topics...]', 'topics to scan (default: all except system topics)')
     .option('--records <count>', 'number of recent records to sample per topic', '1000')
     .option('--apply', 'register the proposed tags')
@@ -58,14 +65,14 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
   const rows: Row[] = []
   const failures: string[] = []
   for (const [topic, sample] of samples) {
-    for (const warning of sample.warnings) note(`warning: ${topic}: ${warning}`)
+    for (const warning of sample.warnings) printNote(`warning: ${topic}: ${warning}`)
     if (sample.failure !== null) failures.push(`${topic}: ${sample.failure}`)
     for (const part of ['key', 'value'] as const) {
       const fail = (error: unknown): void => void failures.push(`${topic}-${part}: ${(error as Error).message}`)
-      const found = await rowsOf(registry, topic, part, sample.findings[part]).catch((error: unknown): Row[] => {
+      const found = await scanTopic(registry, topic, part, sample.findings[part]).catch((error: unknown): Row[] => {
         // A cluster may have no registry, and the findings are still of use.
         if (options.apply === true) fail(error)
-        else note(`warning: cannot load the tags of ${topic}-${part}: ${(error as Error).message}`)
+        else printNote(`warning: cannot load the tags of ${topic}-${part}: ${(error as Error).message}`)
         return sample.findings[part].map((finding) => ({
           topic,
           subject: `${topic}-${part}`,
@@ -89,14 +96,16 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
   }
   const read = [...samples.values()].reduce((sum, sample) => sum + sample.records, 0)
   const fields = new Set(rows.map(({ subject, field }) => `${subject} ${field}`)).size
-  note(`Found ${pluralize(fields, 'field')} in ${pluralize(read, 'record')} of ${pluralize(topics.length, 'topic')}.`)
+  printNote(
+    `Found ${pluralize(fields, 'field')} in ${pluralize(read, 'record')} of ${pluralize(topics.length, 'topic')}.`,
+  )
   printTaggingAdvice(rows)
   if (failures.length > 0) {
     throw new CliError(`the scan is incomplete:\n  ${failures.map(escapeControls).join('\n  ')}`)
   }
 }
 
-async function rowsOf(
+async function scanTopic(
   registry: RegistryClient,
   topic: string,
   part: 'key' | 'value',
@@ -130,13 +139,13 @@ async function applyTags(registry: RegistryClient, rows: readonly Row[]): Promis
 function printTaggingAdvice(rows: readonly Row[]): void {
   const topics = [...new Set(rows.filter(({ state }) => state === 'proposed').map(({ topic }) => topic))]
   if (topics.length > 0) {
-    note(`To register the proposed tags: \`ottla schema scan ${topics.join(' ')} --apply\``)
-    note(
+    printNote(`To register the proposed tags: \`ottla schema scan ${topics.join(' ')} --apply\``)
+    printNote(
       'For one field: `ottla schema tag SUBJECT FIELD TAG`. If ottla.yaml declares the schema, write the tags there.',
     )
   }
   if (rows.some(({ state }) => state === 'no schema' || state === 'not in schema')) {
-    note(
+    printNote(
       'Only schema fields can be tagged. Register a schema that declares the field: `ottla schema register SUBJECT FILE`',
     )
   }

@@ -4,25 +4,25 @@ import { CliError } from '@ottla/host/process'
 import {
   checkContract,
   formats,
+  generateTypeScript,
   lineDiff,
   type RegistryClient,
   readableSchema,
   registerContract,
   type StoredVersion,
   typeNameOf,
-  typeScriptOf,
 } from '@ottla/schema'
 import { Argument, type Command } from 'commander'
 import { confirm } from '../client/confirm.ts'
-import { type OutputOptions, pluralize, print, printRows, withOutput } from '../client/print.ts'
-import { type RegistryOption, registryOf, versionOf, withRegistry } from '../client/registry-options.ts'
+import { addOutputOptions, type OutputOptions, pluralize, print, printRows } from '../client/print.ts'
+import { addRegistryOptions, fetchVersion, type RegistryOption, registryOf } from '../client/registry-options.ts'
 import { FILE_HELP, readSchemaFile } from '../client/schema-file.ts'
-import { addCheck } from './schema-check.ts'
-import { addContract, RULES_HELP, readRuleSet } from './schema-contract.ts'
-import { addScan } from './schema-scan.ts'
+import { addCheckCommand } from './schema-check.ts'
+import { addContractCommands, RULES_HELP, readRuleSet } from './schema-contract.ts'
+import { addScanCommand } from './schema-scan.ts'
 
 /** Describes each level of broker-side schema validation. */
-const ENFORCEMENT: Readonly<Record<string, string>> = {
+const ENFORCEMENT_DESCRIPTIONS: Readonly<Record<string, string>> = {
   id: 'records that do not reference one of its schemas are rejected',
   value: 'records that do not match one of its schemas, or that violate one of its rules, are rejected',
   off: 'all records are accepted',
@@ -46,53 +46,57 @@ Examples:
   )
   addReadCommands(command)
   addWriteCommands(command)
-  addCheck(command)
-  addContract(command)
-  addScan(command)
+  addCheckCommand(command)
+  addContractCommands(command)
+  addScanCommand(command)
 }
 
 function addReadCommands(command: Command): void {
-  withOutput(withRegistry(command.command('ls').description('lists the latest version of each subject'))).action(
-    async (options: RegistryOption & OutputOptions) => {
-      const registry = await registryOf(options)
-      const rows = await registry.request('versions', 'GET', '/schemas?latestOnly=true')
-      printRows(rows, options.output, {
-        SUBJECT: (row) => row.subject,
-        VERSION: (row) => row.version,
-        TYPE: typeOf,
-        ID: (row) => row.id,
-      })
-    },
-  )
-  withRegistry(
+  addOutputOptions(
+    addRegistryOptions(command.command('ls').description('lists the latest version of each subject')),
+  ).action(async (options: RegistryOption & OutputOptions) => {
+    const registry = await registryOf(options)
+    const rows = await registry.request('versions', 'GET', '/schemas?latestOnly=true')
+    printRows(rows, options.output, {
+      SUBJECT: (row) => row.subject,
+      VERSION: (row) => row.version,
+      TYPE: typeOf,
+      ID: (row) => row.id,
+    })
+  })
+  addRegistryOptions(
     command.command('get').description('prints a schema').argument('<subject>').argument('[version]'),
   ).action(async (subject: string, version: string | undefined, options: RegistryOption) => {
-    print(`${formatSchema(await versionOf(await registryOf(options), subject, version))}\n`)
+    print(`${formatSchema(await fetchVersion(await registryOf(options), subject, version))}\n`)
   })
-  withRegistry(command.command('diff').description('compares two versions of a schema').argument('<subject>'))
+  addRegistryOptions(command.command('diff').description('compares two versions of a schema').argument('<subject>'))
     .argument('[from]', 'default: the version before `to`')
     .argument('[to]', 'default: the latest version')
     .action(async (subject: string, from: string | undefined, to: string | undefined, options: RegistryOption) => {
       const registry = await registryOf(options)
-      const now = await versionOf(registry, subject, to)
-      const old = await versionOf(registry, subject, from ?? (await versionBefore(registry, now)))
+      const now = await fetchVersion(registry, subject, to)
+      const old = await fetchVersion(registry, subject, from ?? (await versionBefore(registry, now)))
       print(
         lineDiff(formatSchema(old), formatSchema(now))
           .map(({ change, text }) => `${DIFF_MARKERS[change]} ${text}\n`)
           .join(''),
       )
     })
-  withRegistry(command.command('types').description('generates TypeScript types from a schema').argument('<subject>'))
+  addRegistryOptions(
+    command.command('types').description('generates TypeScript types from a schema').argument('<subject>'),
+  )
     .argument('[version]')
     .action(async (subject: string, version: string | undefined, options: RegistryOption) => {
       const registry = await registryOf(options)
       const known = await registry.byVersion(subject, version ?? 'latest')
-      print(typeScriptOf(known.schema, typeNameOf(subject)))
+      print(generateTypeScript(known.schema, typeNameOf(subject)))
     })
 }
 
 function addWriteCommands(command: Command): void {
-  withRegistry(command.command('register').description('registers a schema under a subject').argument('<subject>'))
+  addRegistryOptions(
+    command.command('register').description('registers a schema under a subject').argument('<subject>'),
+  )
     .argument('<file>', FILE_HELP)
     .option('--rules <file>', `${RULES_HELP} (default: the rules of the latest version)`)
     .action(async (subject: string, file: string, options: RegistryOption & { rules?: string }) => {
@@ -110,10 +114,10 @@ function addWriteCommands(command: Command): void {
         `/subjects/${encodeURIComponent(subject)}/versions`,
         body,
       )
-      const { version } = await versionOf(registry, subject)
+      const { version } = await fetchVersion(registry, subject)
       print(`${subject} has version ${version} with the id ${id}\n`)
     })
-  withRegistry(
+  addRegistryOptions(
     command.command('enforce').description('makes brokers reject records without a valid schema').argument('<subject>'),
   )
     .addArgument(
@@ -121,12 +125,12 @@ function addWriteCommands(command: Command): void {
         '[check]',
         "id: records must reference one of the subject's schemas; value: they must also conform to it",
       )
-        .choices(Object.keys(ENFORCEMENT))
+        .choices(Object.keys(ENFORCEMENT_DESCRIPTIONS))
         .default('id'),
     )
     .action(async (subject: string, check: string, options: RegistryOption) => {
       const registry = await registryOf(options)
-      const { schema: text, schemaType, references, metadata } = await versionOf(registry, subject)
+      const { schema: text, schemaType, references, metadata } = await fetchVersion(registry, subject)
       const properties = { ...metadata?.properties, 'ottla.enforce': check }
       await registry.request('registered', 'POST', `/subjects/${encodeURIComponent(subject)}/versions`, {
         schema: text,
@@ -134,9 +138,9 @@ function addWriteCommands(command: Command): void {
         references,
         metadata: { ...metadata, properties },
       })
-      print(`${subject}: ${ENFORCEMENT[check]}\n`)
+      print(`${subject}: ${ENFORCEMENT_DESCRIPTIONS[check]}\n`)
     })
-  withRegistry(command.command('delete').description('deletes all versions of a subject').argument('<subject>'))
+  addRegistryOptions(command.command('delete').description('deletes all versions of a subject').argument('<subject>'))
     .option('--permanent', 'delete permanently, including soft-deleted versions; their records become unreadable')
     .option('-y, --yes', 'do not ask for confirmation')
     .action(async (subject: string, options: RegistryOption & { permanent?: boolean; yes?: boolean }) => {

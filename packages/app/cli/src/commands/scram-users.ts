@@ -19,11 +19,11 @@ const MAX_ITERATIONS = 16_384
 const SALT_BYTES = 24
 
 /** Returns the record for one user. Throws CliError. Messages do not contain the text, because it has a password. */
-export async function scramUser(text: string): Promise<MetadataRecord> {
+export async function createScramUserRecord(text: string): Promise<MetadataRecord> {
   const match = /^\s*(SCRAM-SHA-256|SCRAM-SHA-512)=\[(.*)\]\s*$/.exec(text)
   if (match === null) throw new CliError('--add-scram: expected SCRAM-SHA-256=[name=USER,password=PASSWORD]')
   const { code, hash } = MECHANISMS.get(match[1] as 'SCRAM-SHA-256')!
-  const values = new Map(match[2]!.split(',').map(keyAndValue))
+  const values = new Map(match[2]!.split(',').map(parseKeyAndValue))
   const unknown = [...values.keys()].filter((key) => !KEYS.has(key))
   if (unknown.length > 0) throw new CliError(`--add-scram: unknown key. Valid keys: ${[...KEYS].join(', ')}`)
   const [name, password, saltText, salted] = ['name', 'password', 'salt', 'saltedpassword'].map((key) =>
@@ -52,7 +52,7 @@ export async function scramUser(text: string): Promise<MetadataRecord> {
   return metadataRecord('UserScramCredentialRecord', 0, record)
 }
 
-function keyAndValue(text: string): [string, string] {
+function parseKeyAndValue(text: string): [string, string] {
   const at = text.indexOf('=')
   return [text.slice(0, at).trim(), text.slice(at + 1).replace(/^"(.*)"$/, '$1')]
 }

@@ -18,7 +18,7 @@ import {
   planNodes,
   serverProperties,
 } from '../secure/node-plan.ts'
-import { scramUser } from './scram-users.ts'
+import { createScramUserRecord } from './scram-users.ts'
 
 export function secure(command: Command): void {
   command.description('sets up a new cluster with TLS, passwords and ACLs')
@@ -104,7 +104,7 @@ async function writeCluster(dir: string, nodes: readonly PlannedNode[], { user, 
     .map(({ node: { id }, config, directoryId }) => {
       return { id, directoryId, endpoints: controllerEndpoints(config), kraftVersions: KRAFT_VERSIONS }
     })
-  const admin = await scramUser(`SCRAM-SHA-512=[name=${user},password=${password}]`)
+  const admin = await createScramUserRecord(`SCRAM-SHA-512=[name=${user},password=${password}]`)
   for (const { node, own: nodeDir, text, config } of planned) {
     await mkdir(nodeDir, { recursive: true, mode: 0o700 })
     const hosts = new Set([node.host, ...node.aliases, 'localhost', '127.0.0.1', '::1'])

@@ -21,7 +21,7 @@ export interface SqlServerOptions extends ClusterOptions, ServicePortOptions, Re
 
 type Limits = NonNullable<Parameters<typeof startSql>[0]['limits']>
 
-const LIMITS = {
+const LIMIT_BY_SETTING = {
   'max.persistent.queries': 'persistentQueries',
   'max.sources': 'sources',
   'max.queries': 'queries',
@@ -37,7 +37,7 @@ const LIMITS = {
 
 export async function runSqlServer(options: SqlServerOptions): Promise<void> {
   const { host, port, advertisedUrl: ownUrl, trustedProxies } = options
-  const { sessionTimeoutMs, numStandbyReplicas, ...limits } = settingsOf(options.set)
+  const { sessionTimeoutMs, numStandbyReplicas, ...limits } = parseSettings(options.set)
   const { options: cluster } = await resolveCluster(options)
   // Without SASL a certificate would not help, so let the missing-SASL error surface instead.
   const tls = await serviceTls(cluster.sasl === undefined ? '127.0.0.1' : host, options)
@@ -76,17 +76,21 @@ function warnOfMemoryState(reason: string): void {
   process.stderr.write(`warning: persistent queries keep their state in memory: ${reason}\n`)
 }
 
-function settingsOf(given: readonly string[]): Partial<Record<(typeof LIMITS)[keyof typeof LIMITS], number>> {
+function parseSettings(
+  given: readonly string[],
+): Partial<Record<(typeof LIMIT_BY_SETTING)[keyof typeof LIMIT_BY_SETTING], number>> {
   return Object.fromEntries(
     Array.from(parseKeyValues('--set', given), ([key, value]) => {
-      if (!Object.hasOwn(LIMITS, key)) {
-        throw new CliError(`unknown setting ${key}. Valid settings: ${Object.keys(LIMITS).join(', ')}`, { exitCode: 2 })
+      if (!Object.hasOwn(LIMIT_BY_SETTING, key)) {
+        throw new CliError(`unknown setting ${key}. Valid settings: ${Object.keys(LIMIT_BY_SETTING).join(', ')}`, {
+          exitCode: 2,
+        })
       }
       const isDisabled = key === 'num.standby.replicas' && value === '0'
       if (!isDisabled && !/^[1-9]\d{0,14}$/.test(value)) {
         throw new CliError(`${key} must be a positive integer`, { exitCode: 2 })
       }
-      return [LIMITS[key as keyof typeof LIMITS], Number(value)]
+      return [LIMIT_BY_SETTING[key as keyof typeof LIMIT_BY_SETTING], Number(value)]
     }),
   )
 }

@@ -20,20 +20,20 @@ import {
 } from '@ottla/sql'
 import type { Entity } from '@ottla/sql/client'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { escapeControls, note } from '../client/print.ts'
+import { escapeControls, printNote } from '../client/print.ts'
 import { writeOut } from '../client/read-range.ts'
 import { SHARE_REGISTRY_LOGIN } from '../client/registry-address.ts'
-import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
+import { addRegistryOptions, type RegistryOption, registryOf } from '../client/registry-options.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { collect } from '../input/collect.ts'
-import { port } from '../input/port.ts'
+import { parsePortOption } from '../input/port.ts'
 import { createCompletionSource } from '../sql/completions.ts'
 import { LiveTable } from '../sql/live-table.ts'
 import { prompt } from '../sql/prompt.ts'
 import { RowPrinter } from '../sql/row-printer.ts'
-import { type ServerOption, type ServerOutcome, ServerSession, serverFor } from '../sql/server-session.ts'
+import { findSqlServer, type ServerOption, type ServerOutcome, ServerSession } from '../sql/server-session.ts'
 import { changelogView, describeEmptyResult, type RowFormat, rowWriter } from '../sql/views.ts'
 import type { SqlServerOptions } from './sql-server.ts'
 
@@ -64,7 +64,7 @@ Examples:
 
 export function sql(command: Command): void {
   const described = command.description('queries topics with SQL').argument('[statements]')
-  withRegistry(withCluster(described))
+  addRegistryOptions(addClusterOptions(described))
     .option('-f, --file <path>', 'read the statements from a file')
     .option('-e, --exit', 'end each query after the last existing record')
     .addOption(
@@ -80,13 +80,13 @@ export function sql(command: Command): void {
     .option('--no-server', 'run without a server; declarations and persistent queries end with this command')
     .addHelpText('after', EXAMPLES)
     .action(run)
-  addServer(command.enablePositionalOptions())
+  addServerCommand(command.enablePositionalOptions())
 }
 
-function addServer(parent: Command): void {
-  withRegistry(withCluster(parent.command('server')))
+function addServerCommand(parent: Command): void {
+  addRegistryOptions(addClusterOptions(parent.command('server')))
     .description('runs persistent queries and serves the ksqlDB REST API')
-    .option('--port <port>', 'port to listen on', port, SQL_PORT)
+    .option('--port <port>', 'port to listen on', parsePortOption, SQL_PORT)
     .option('--host <address>', 'address to listen on; remote access requires a cluster with SASL', '127.0.0.1')
     .option(...SHARE_REGISTRY_LOGIN)
     .option('--advertised-url <url>', 'URL that other SQL servers use to reach this one')
@@ -144,10 +144,10 @@ async function openSession(
     kafka,
     registry: await registryOf(options),
     unmask: options.unmask === true,
-    onMask: maskNotes(),
+    onMask: createMaskNotifier(),
     onProblem,
   }
-  const server = await serverFor(kafka, options, hasChanges)
+  const server = await findSqlServer(kafka, options, hasChanges)
   return server === null ? new Session(environment) : new ServerSession(server, environment)
 }
 
@@ -171,9 +171,9 @@ async function runEach(
 async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): Promise<void> {
   let problems = 0
   const onProblem = (message: string): void =>
-    void (++problems <= MAX_PRINTED_PROBLEMS && note(escapeControls(message)))
+    void (++problems <= MAX_PRINTED_PROBLEMS && printNote(escapeControls(message)))
   await using session = await openSession(kafka, options, true, onProblem)
-  note(
+  printNote(
     session instanceof Session
       ? 'There is no SQL server, so declarations and persistent queries end with this prompt.'
       : `Declarations and persistent queries go to ${session.client.url}.`,
@@ -186,7 +186,7 @@ async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): 
     run: async (script, interrupted, ask) => {
       const statements = parseScript(script, variables)
       const loss = options.yes === true ? null : describeDataLoss(statements)
-      if (loss !== null && !(await ask(loss))) return note('canceled: nothing was changed')
+      if (loss !== null && !(await ask(loss))) return printNote('canceled: nothing was changed')
       problems = 0
       const running = withTopicSuggestions(kafka, () => runEach(session, statements, options, interrupted))
       // On interrupt, a query stops and draws its last frame. A wait for persistent queries is abandoned.
@@ -207,7 +207,7 @@ async function execute(
   const exit = options.exit === true
   let problems = 0
   const onProblem = (message: string): void =>
-    void (++problems <= MAX_PRINTED_PROBLEMS && note(escapeControls(message)))
+    void (++problems <= MAX_PRINTED_PROBLEMS && printNote(escapeControls(message)))
   const hasChanges = statements.some(({ type }) => /^(?:create|insert|drop|pause|resume|terminate)/.test(type))
   await using session = await openSession(kafka, options, hasChanges, onProblem)
   const signal = AbortSignal.any([interrupted, session.failed])
@@ -219,16 +219,20 @@ async function execute(
   ]
   const last = statements.at(-1)!
   if (session instanceof Session && options.server !== false && last.type === 'create' && last.select === null) {
-    note(`There is no SQL server, so ${last.name.text} ends with this command. \`ottla sql server\` keeps declarations`)
+    printNote(
+      `There is no SQL server, so ${last.name.text} ends with this command. \`ottla sql server\` keeps declarations`,
+    )
   }
   if (exit) {
     await session.caughtUp()
   } else if (topics.length > 0 && !signal.aborted) {
     const names = `${topics.join(' and ')} ${topics.length === 1 ? 'gets' : 'get'}`
-    note(`${names} new rows until Ctrl-C. Later, the same command resumes. To see them: \`ottla consume ${topics[0]}\``)
+    printNote(
+      `${names} new rows until Ctrl-C. Later, the same command resumes. To see them: \`ottla consume ${topics[0]}\``,
+    )
     await once(signal, 'abort')
   }
-  if (problems > MAX_PRINTED_PROBLEMS) note(`There were ${problems} such problems`)
+  if (problems > MAX_PRINTED_PROBLEMS) printNote(`There were ${problems} such problems`)
   session.failed.throwIfAborted()
 }
 
@@ -248,21 +252,23 @@ async function printOutcome(
     if (inspection.type === 'function') return await printUntruncated(rows, options)
     const isDeclared = inspection.type === 'streams' || inspection.type === 'tables'
     if (rows.length === 0 && inspection.type !== 'plan' && inspection.type !== 'source') {
-      note(`there are no ${inspection.type}${isDeclared ? '. A query can also read each topic of `show topics`' : ''}`)
+      printNote(
+        `there are no ${inspection.type}${isDeclared ? '. A query can also read each topic of `show topics`' : ''}`,
+      )
     }
     await rowWriter(formatOf(options))(rows)
     if (inspection.type === 'plan') await printTopology(inspection.topology, options)
   } else if (statement.type === 'drop') {
-    note(`dropped ${statement.name.text}`)
+    printNote(`dropped ${statement.name.text}`)
   }
 }
 
 async function printEntity(entity: Entity, options: SqlOptions): Promise<void> {
-  if (entity['@type'] === 'warning_entity') return note(escapeControls(entity.message))
+  if (entity['@type'] === 'warning_entity') return printNote(escapeControls(entity.message))
   if (entity['@type'] === 'currentStatus') {
-    for (const { message } of entity.warnings) note(`warning: ${escapeControls(message)}`)
+    for (const { message } of entity.warnings) printNote(`warning: ${escapeControls(message)}`)
     const { message, queryId } = entity.commandStatus
-    return note(
+    return printNote(
       escapeControls(
         queryId === null ? message : `${queryId} runs on the SQL server. \`terminate ${queryId}\` ends it`,
       ),
@@ -270,7 +276,7 @@ async function printEntity(entity: Entity, options: SqlOptions): Promise<void> {
   }
   const { rows = [] } = entity
   if (entity['@type'] === 'describe_function') return await printUntruncated(rows as JsonObject[], options)
-  if (rows.length === 0 && !entity['@type'].endsWith('Description')) note('there are none')
+  if (rows.length === 0 && !entity['@type'].endsWith('Description')) printNote('there are none')
   await rowWriter(formatOf(options))(rows as JsonObject[])
   if (entity['@type'] === 'queryDescription') await printTopology(entity.queryDescription.topology, options)
 }
@@ -287,13 +293,13 @@ async function printTopology(topology: string, options: SqlOptions): Promise<voi
 }
 
 /** Returns a callback that prints the masking notice once per topic. */
-function maskNotes(): (topic: string, mask: Mask) => void {
+function createMaskNotifier(): (topic: string, mask: Mask) => void {
   const noted = new Set<string>()
   return (topic, { fields }) => {
     if (noted.has(topic)) return
     noted.add(topic)
     const names = fields.length === 0 ? '' : ` (${escapeControls(fields.join(', '))})`
-    note(`The tagged fields of ${topic}${names} are masked in this query. To see their values, add --unmask`)
+    printNote(`The tagged fields of ${topic}${names} are masked in this query. To see their values, add --unmask`)
   }
 }
 
@@ -333,7 +339,7 @@ async function printQueryResults(query: Query, options: SqlOptions, signal: Abor
     caughtUp: async (progress) => {
       await caughtUp(progress)
       if (progress.rows === 0) {
-        note(describeEmptyResult(progress) + (exit ? '' : '. Waiting for new ones, until Ctrl-C.'))
+        printNote(describeEmptyResult(progress) + (exit ? '' : '. Waiting for new ones, until Ctrl-C.'))
       }
     },
   }

@@ -5,11 +5,11 @@ import { RunningNode } from '@ottla/host'
 import { CliError } from '@ottla/host/process'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import {
-  bindAddressOf,
   lineLogger,
   NodeClock,
   NodeDisk,
   nodeSettingsOf,
+  parseBindAddress,
   refuseJvmSecurityOptions,
   replicationAdvice,
   securityWarnings,
@@ -17,7 +17,7 @@ import {
 } from '@ottla/server'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { readConfig, readText } from '../node/config-file.ts'
-import { notServedLines } from '../node/not-served.ts'
+import { createUnservedRequestLogger } from '../node/not-served.ts'
 
 export interface StartOptions {
   readonly config: string
@@ -45,7 +45,7 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
   refuseJvmSecurityOptions(config, process.env)
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))
-  logKeys(config, logger)
+  logIgnoredKeys(config, logger)
   for (const warning of securityWarnings(config)) logger.log('warn', warning)
   const running = await RunningNode.start({
     config,
@@ -53,8 +53,8 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
     disk: new NodeDisk(),
     logger,
     metrics: new MetricRegistry(),
-    events: { requestNotServed: notServedLines((text) => logger.log('warn', text)) },
-    http: httpAddress(config),
+    events: { requestNotServed: createUnservedRequestLogger((text) => logger.log('warn', text)) },
+    http: parseHttpAddress(config),
     // `ottla dev --brokers` runs its brokers with this command.
     mayUseOtherHttpPort: process.env['OTTLA_DEV_BROKER'] !== undefined,
     remedies: {
@@ -92,7 +92,7 @@ function refuseDebugger(): void {
 }
 
 /** Logs the ignored keys of server.properties, one line per category. */
-function logKeys(config: BrokerConfig, logger: Logger): void {
+function logIgnoredKeys(config: BrokerConfig, logger: Logger): void {
   const { jvmOnlyKeys, obsoleteKeys, unknownKeys } = config
   if (jvmOnlyKeys.length > 0) {
     logger.log('info', 'ignoring JVM-specific configs', { keys: jvmOnlyKeys.join(', ') })
@@ -106,8 +106,8 @@ function logKeys(config: BrokerConfig, logger: Logger): void {
 }
 
 /** Parses `ottla.http.address=host:port`. Returns null if it is not set. */
-function httpAddress(config: BrokerConfig): Address | null {
-  const address = bindAddressOf(config, 'ottla.http.address')
+function parseHttpAddress(config: BrokerConfig): Address | null {
+  const address = parseBindAddress(config, 'ottla.http.address')
   if (address === null) return null
   const { host, port } = address
   if (!isLoopback(host) && !nodeSettingsOf(config).allowRemotePlaintext) {

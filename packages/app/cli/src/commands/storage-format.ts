@@ -19,7 +19,7 @@ import {
 } from '@ottla/server'
 import { parseKeyValues } from '../input/key-values.ts'
 import { readConfig } from '../node/config-file.ts'
-import { scramUser } from './scram-users.ts'
+import { createScramUserRecord } from './scram-users.ts'
 
 export interface FormatOptions {
   readonly clusterId: string
@@ -43,14 +43,14 @@ export async function storageFormat(options: StorageFormatOptions): Promise<void
 export async function formatDirectories(config: BrokerConfig, options: FormatOptions): Promise<void> {
   checkQuorum(config, options)
   const initialVoters =
-    typeof options.initialControllers === 'string' ? initialVotersOf(options.initialControllers, config) : null
+    typeof options.initialControllers === 'string' ? parseInitialVoters(options.initialControllers, config) : null
   if (!/^[\w-]+$/.test(options.clusterId)) {
     throw new CliError(`invalid cluster id ${options.clusterId}. Generate one with \`ottla storage random-uuid\``)
   }
   const { release, levels } = featuresOf(options)
   const features = createBootstrapRecords(release, levels)
   if (features === null) throw new CliError(`unknown release version ${release}`)
-  const users = await Promise.all(options.addScram.map(scramUser))
+  const users = await Promise.all(options.addScram.map(createScramUserRecord))
   const disk = new NodeDisk()
   const before = await findFormattedDirs(disk, config, options)
   if (before.size === directoriesOf(config).length) {
@@ -120,7 +120,7 @@ function checkQuorum(config: BrokerConfig, options: FormatOptions): void {
 }
 
 /** Parses `id@host:port:directoryId,...`. Each controller gives its metadata directory the id that is named here. */
-function initialVotersOf(text: string, config: BrokerConfig): VoterSet {
+function parseInitialVoters(text: string, config: BrokerConfig): VoterSet {
   const name = config.controllerListenerNames[0]!
   const voters = text.split(',').map((entry) => {
     const match = /^(\d+)@(\[[^\]]+\]|[^:]+):(\d+):([\w-]+)$/.exec(entry.trim())

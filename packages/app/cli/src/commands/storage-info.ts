@@ -14,7 +14,7 @@ export interface StorageInfoOptions {
 export async function storageInfo(options: StorageInfoOptions): Promise<void> {
   const config = await readConfig(options.config)
   const info = await inspect(new NodeDisk(), directoriesOf(config).sort())
-  process.stdout.write(textOf(info))
+  process.stdout.write(formatInfo(info))
   if (info.problems.length > 0) process.exitCode = 1
 }
 
@@ -35,7 +35,7 @@ async function inspect(disk: Disk, directories: readonly string[]): Promise<Info
       continue
     }
     found.push(directory)
-    const meta = await metaOf(disk, directory, problems)
+    const meta = await readMeta(disk, directory, problems)
     if (meta === null) continue
     first ??= meta
     if (meta.clusterId !== first.clusterId) problems.push('Mismatched cluster IDs between storage directories.')
@@ -44,7 +44,7 @@ async function inspect(disk: Disk, directories: readonly string[]): Promise<Info
   return { found, meta: first, problems }
 }
 
-async function metaOf(disk: Disk, directory: string, problems: string[]): Promise<MetaProperties | null> {
+async function readMeta(disk: Disk, directory: string, problems: string[]): Promise<MetaProperties | null> {
   try {
     const meta = await readMetaProperties(disk, directory)
     if (meta === null) problems.push(`${directory} is not formatted.`)
@@ -56,7 +56,7 @@ async function metaOf(disk: Disk, directory: string, problems: string[]): Promis
   }
 }
 
-function textOf({ found, meta, problems }: Info): string {
+function formatInfo({ found, meta, problems }: Info): string {
   let text = ''
   if (found.length > 0) text += section(found.length === 1 ? 'Found log directory:' : 'Found log directories:', found)
   if (meta !== null) {

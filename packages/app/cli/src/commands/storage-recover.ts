@@ -6,11 +6,11 @@ import { checkForLosses, findLogs, isNoSpace, type LogDir, type LogWorld, MoveMa
 import { hasOtherControllers, NodeClock, NodeDisk, NodeRandom, openStorage } from '@ottla/server'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
 import { ACCEPTANCE_EFFECTS, formatDataLoss } from '../client/data-loss.ts'
-import { note, pluralize, print } from '../client/print.ts'
+import { pluralize, print, printNote } from '../client/print.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { readConfig } from '../node/config-file.ts'
 import { isMetadataDamaged, planMetadataRebuild, type RecoveredNode } from '../node/metadata-loss.ts'
-import { scramUser } from './scram-users.ts'
+import { createScramUserRecord } from './scram-users.ts'
 
 const REPLICATE_ADVICE = 'Start Ottla, which replicates it from the other controllers.'
 
@@ -38,7 +38,7 @@ export async function storageRecover(options: StorageRecoverOptions): Promise<vo
         'the directories are not ready for Apache Kafka: transaction state was lost. Start Ottla once, so that it fences the affected producers',
       )
     }
-    if (losses.length === 0) return note('The directories are ready for Ottla or Apache Kafka.')
+    if (losses.length === 0) return printNote('The directories are ready for Ottla or Apache Kafka.')
     const advice = losses.every(({ status }) => status === 'accepted')
       ? 'The loss is accepted. Start Ottla once, so that it salvages these logs.'
       : `Start Ottla, which restores the records from other replicas. If there are none, run \`ottla storage accept-loss ${CONFIG_OPTION}\`.`
@@ -52,13 +52,13 @@ export async function storageRecover(options: StorageRecoverOptions): Promise<vo
 /** Only the broker knows whether another replica can repair a log, so the salvage is left to its next startup. */
 export async function storageAcceptLoss(options: AcceptLossOptions): Promise<void> {
   if (options.dryRun === true) {
-    note('A dry run also replays the write-ahead log and records its findings, as a startup would.')
+    printNote('A dry run also replays the write-ahead log and records its findings, as a startup would.')
   }
   await withRecoveredDirs(options, async (dirs, node) => {
     await acceptMetadataLoss(node, options)
     const all = dirs.flatMap((dir) => dir.losses.all())
     if (all.length === 0) {
-      return note(
+      return printNote(
         'No loss was found in the logs that these directories hold. The running node also reports those of a replaced disk: see `ottla cluster health`.',
       )
     }
@@ -73,7 +73,7 @@ export async function storageAcceptLoss(options: AcceptLossOptions): Promise<voi
       }
       if (!(await losses.save())) throw new CliError(describeFullDisk(path))
     }
-    note('The loss is accepted. Start the node: it salvages the damaged logs that no other replica can repair.')
+    printNote('The loss is accepted. Start the node: it salvages the damaged logs that no other replica can repair.')
   })
 }
 
@@ -83,7 +83,7 @@ async function acceptMetadataLoss(node: RecoveredNode, options: AcceptLossOption
     if (options.addScram.length > 0 || options.partitions.length > 0) {
       throw new CliError("--add-scram and --partitions apply only if a sole controller's metadata log is damaged")
     }
-    if (isDamaged) note(`The metadata log is damaged. ${REPLICATE_ADVICE}`)
+    if (isDamaged) printNote(`The metadata log is damaged. ${REPLICATE_ADVICE}`)
     return
   }
   const partitionCounts = new Map<string, number>()
@@ -91,11 +91,11 @@ async function acceptMetadataLoss(node: RecoveredNode, options: AcceptLossOption
     if (!/^[1-9]\d{0,4}$/.test(count)) throw new CliError(`--partitions ${topic}: the count must be from 1 to 99999`)
     partitionCounts.set(topic, Number(count))
   }
-  const users = await Promise.all(options.addScram.map(scramUser))
+  const users = await Promise.all(options.addScram.map(createScramUserRecord))
   const rebuild = await planMetadataRebuild(node, { partitionCounts, users })
   print(rebuild.preview)
   if (!(await confirmChange('the metadata will be rebuilt from what is intact', options))) return
-  note(`The metadata is rebuilt. The old files are in ${await rebuild.apply()}.`)
+  printNote(`The metadata is rebuilt. The old files are in ${await rebuild.apply()}.`)
 }
 
 /** Runs `work` while the directories are locked. Throws CliError if one of them cannot be recovered. */

@@ -30,7 +30,7 @@ import {
   topicConfigRecord,
 } from '@ottla/server'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { note, pluralize, print } from '../client/print.ts'
+import { pluralize, print, printNote } from '../client/print.ts'
 import { readConfig } from '../node/config-file.ts'
 import { formatOverrides } from '../node/config-overrides.ts'
 
@@ -73,7 +73,7 @@ export async function storageRecoverQuorum(options: RecoverQuorumOptions): Promi
         planRecovery(config, log),
       )
       print(summary)
-      if (!isController) return note(`${IMPORT_ADVICE}.`)
+      if (!isController) return printNote(`${IMPORT_ADVICE}.`)
       print(`${DATA_LOSS_WARNING}${overrides}`)
       if (!(await confirmChange(`node ${nodeId} will be the only voter`, options))) return
       if (from !== undefined) await importMetadataLog(world, from, metadataLogDir)
@@ -81,11 +81,11 @@ export async function storageRecoverQuorum(options: RecoverQuorumOptions): Promi
       const voter = { id: nodeId, directoryId, endpoints, kraftVersions: KRAFT_VERSIONS }
       await withLog(world, metadataLogDir, (log) => recoverQuorum(log, voter, clock.now(), records))
       if (config.quorumVoters.length > 0) {
-        note(
+        printNote(
           'The quorum is dynamic now. On all nodes, replace controller.quorum.voters by controller.quorum.bootstrap.servers.',
         )
       }
-      note(`Node ${nodeId} is the only voter.\n${NEXT_STEPS}`)
+      printNote(`Node ${nodeId} is the only voter.\n${NEXT_STEPS}`)
     }
     if (from === undefined) return await recover()
     await checkSource(disk, from, metadataLogDir)
@@ -154,7 +154,7 @@ Continue only if the other controllers have a leader, and it knows your topics a
 If this node stopped after a quorum recovery, its metadata is newer than theirs, and you should recover from it instead.
 ${IMPORT_ADVICE}.\n`)
     if (!(await confirmChange(`node ${config.nodeId} will discard its copy of the metadata`, options))) return
-    note(`The files are in ${await setAside(disk, new NodeClock(), dir)}. Start the node.`)
+    printNote(`The files are in ${await setAside(disk, new NodeClock(), dir)}. Start the node.`)
   })
 }
 
@@ -163,11 +163,11 @@ export async function storageRestoreIdentity(options: StorageRepairOptions): Pro
   const world = { disk: new NodeDisk(), clock: new NodeClock() }
   const results = await Promise.all(directoriesOf(config).map((dir) => findIdentityMismatch(world.disk, dir)))
   const mismatches = results.filter((mismatch) => mismatch !== null)
-  if (mismatches.length === 0) return note('No meta.properties file differs from an intact copy.')
+  if (mismatches.length === 0) return printNote('No meta.properties file differs from an intact copy.')
   for (const mismatch of mismatches) print(`${describeMismatch(mismatch)}\n`)
   if (!(await confirmChange('the earlier ids will be restored', options))) return
   for (const mismatch of mismatches) await restoreIdentity(world, mismatch)
-  note('The ids are restored. Start the node.')
+  printNote('The ids are restored. Start the node.')
 }
 
 /** Holds the directory lock during `work`. Throws CliError if the node is running or does not own the directory. */

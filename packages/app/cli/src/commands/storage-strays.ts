@@ -6,7 +6,7 @@ import { CliError } from '@ottla/host/process'
 import { findStrayDirectories, type StrayDirectory } from '@ottla/log'
 import { directoriesOf, NodeDisk } from '@ottla/server'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { type Columns, type Format, note, pluralize, printRows } from '../client/print.ts'
+import { type Columns, type Format, pluralize, printNote, printRows } from '../client/print.ts'
 import { readConfig } from '../node/config-file.ts'
 
 export interface ListStraysOptions {
@@ -27,7 +27,7 @@ const COLUMNS: Columns<StrayDirectory> = {
 
 export async function listStrays({ config, output }: ListStraysOptions): Promise<void> {
   const strays = await findStrays(config)
-  if (strays.length === 0 && output === 'table') note('There are no stray directories.')
+  if (strays.length === 0 && output === 'table') printNote('There are no stray directories.')
   else printRows(strays, output, COLUMNS)
 }
 
@@ -36,14 +36,14 @@ export async function removeStrays(names: readonly string[], options: RemoveStra
   if (all ? names.length > 0 : names.length === 0) throw new CliError('specify the directories to remove, or use --all')
   const strays = await findStrays(options.config)
   const selected = all ? strays : names.flatMap((name) => select(strays, name))
-  if (selected.length === 0) return note('There are no stray directories.')
+  if (selected.length === 0) return printNote('There are no stray directories.')
   printRows(selected, 'table', COLUMNS)
   if (!(await confirmChange('these directories will be deleted, and may hold the only copy of records', options))) {
     return
   }
   const disk = new NodeDisk()
   for (const { path } of selected) await disk.removeDir(path)
-  note(`Removed ${pluralize(selected.length, 'stray log')}.`)
+  printNote(`Removed ${pluralize(selected.length, 'stray log')}.`)
 }
 
 function select(strays: readonly StrayDirectory[], name: string): StrayDirectory[] {
@@ -61,7 +61,7 @@ async function findStrays(configFile: string): Promise<StrayDirectory[]> {
     try {
       strays.push(...(await findStrayDirectories(disk, dir)))
     } catch (error) {
-      note(`${dir} could not be checked: ${(error as Error).message}`)
+      printNote(`${dir} could not be checked: ${(error as Error).message}`)
       process.exitCode = 1
     }
   }

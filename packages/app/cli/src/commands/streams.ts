@@ -3,10 +3,10 @@
 import { type Kafka, partial, type ResetTarget } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, parsePosition } from '../client/offset-position.ts'
-import { note, print } from '../client/print.ts'
+import { print, printNote } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { collect } from '../input/collect.ts'
 import { type ApplicationTopics, findApplicationTopics } from '../streams/application-topics.ts'
@@ -30,7 +30,7 @@ Example:
 
 export function streams(command: Command): void {
   command.description('resets a Streams application')
-  withCluster(command.command('reset').argument('<application-id>'))
+  addClusterOptions(command.command('reset').argument('<application-id>'))
     .description("deletes an application's state and rewinds its input topics")
     .option('--to <position>', POSITION_HELP, 'start')
     .option('--input-topic <name>', 'an input topic for which the group has no committed offsets', collect, [])
@@ -91,11 +91,11 @@ async function reset(kafka: Kafka, applicationId: string, target: ResetTarget, o
   try {
     if (internal.length > 0) await topics.delete(internal)
   } catch (error) {
-    note('The offsets are reset, but state remains. Run this command again before you start the application.')
+    printNote('The offsets are reset, but state remains. Run this command again before you start the application.')
     throw error
   }
   print(`${applicationId} is reset\n`)
-  note('A Java application also requires its local state deleted, with KafkaStreams.cleanUp().')
+  printNote('A Java application also requires its local state deleted, with KafkaStreams.cleanUp().')
 }
 
 async function refuseWhileActive(kafka: Kafka, applicationId: string): Promise<void> {

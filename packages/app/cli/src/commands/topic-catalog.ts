@@ -1,10 +1,10 @@
 /** `ottla topic catalog`: the owners, descriptions and tags of topics. */
 
 import { CliError } from '@ottla/host/process'
-import { type CatalogEntry, checkedEntry, NO_ENTRY, readCatalog, writeCatalog } from '@ottla/platform'
+import { type CatalogEntry, NO_ENTRY, normalizeEntry, readCatalog, writeCatalog } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { type OutputOptions, printRows, withOutput } from '../client/print.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
+import { addOutputOptions, type OutputOptions, printRows } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { collect } from '../input/collect.ts'
 
@@ -15,8 +15,8 @@ interface CatalogOptions extends ClusterOptions, OutputOptions {
   readonly removeTag: readonly string[]
 }
 
-export function addCatalog(command: Command): void {
-  withOutput(withCluster(command.command('catalog')))
+export function addCatalogCommand(command: Command): void {
+  addOutputOptions(addClusterOptions(command.command('catalog')))
     .description('shows or sets topic owners, descriptions and tags')
     .argument('[topic...]', 'topics to show or change (default: show all)')
     .option('--owner <name>', "a team or a person; '' removes it")
@@ -36,7 +36,7 @@ async function run(names: readonly string[], options: CatalogOptions): Promise<v
   if (isChange && names.length === 0) throw new CliError('specify the topics to change', { exitCode: 2 })
   const changed = (old: CatalogEntry): CatalogEntry => {
     const tags = [...new Set([...old.tags, ...tag])].filter((existingTag) => !removeTag.includes(existingTag))
-    return checkedEntry({ owner: owner ?? old.owner, description: description ?? old.description, tags })
+    return normalizeEntry({ owner: owner ?? old.owner, description: description ?? old.description, tags })
   }
   await withKafka(options, async (kafka) => {
     const { topics } = kafka.admin()

@@ -4,39 +4,39 @@ import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/clien
 import { CliError } from '@ottla/host/process'
 import { type BackupReport, readBackups } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, parsePosition } from '../client/offset-position.ts'
 import {
+  addOutputOptions,
   escapeControls,
   formatDuration,
-  note,
+  formatTable,
   type OutputOptions,
   pluralize,
   print,
+  printNote,
   printRows,
-  table,
-  withOutput,
 } from '../client/print.ts'
 import { rejectMisspelledConfigs, withTopicSuggestions } from '../client/suggest.ts'
 import { readTiers, TIER_COLUMNS, type TierUsage } from '../client/tiers.ts'
 import { readableTopicConfigs } from '../client/topic-configs.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
-import { partitionNumber } from '../input/partition.ts'
-import { addConfig } from './config.ts'
-import { addCatalog } from './topic-catalog.ts'
+import { parsePartitionNumber } from '../input/partition.ts'
+import { addConfigCommand } from './config.ts'
+import { addCatalogCommand } from './topic-catalog.ts'
 
 export function topic(command: Command): void {
   command.description('lists, creates, configures and deletes topics').addHelpText('after', EXAMPLES)
-  addLs(command)
-  addCreate(command)
-  addDescribe(command)
-  addCatalog(command)
-  addDelete(command)
-  addConfig(command.command('config'), 'topic')
-  addAddPartitions(command)
-  addTrim(command)
+  addLsCommand(command)
+  addCreateCommand(command)
+  addDescribeCommand(command)
+  addCatalogCommand(command)
+  addDeleteCommand(command)
+  addConfigCommand(command.command('config'), 'topic')
+  addAddPartitionsCommand(command)
+  addTrimCommand(command)
 }
 
 const EXAMPLES = `
@@ -45,9 +45,9 @@ Examples:
   ottla topic describe orders
   ottla topic trim orders --before @-7d`
 
-function addLs(command: Command): void {
+function addLsCommand(command: Command): void {
   const ls = command.command('ls').alias('list').description('lists topics')
-  withOutput(withCluster(ls))
+  addOutputOptions(addClusterOptions(ls))
     .option('--internal', 'include internal topics')
     .addHelpText('after', '\nExample:\n  ottla topic ls -o json | jq -r .[].name')
     .action(async (options: ClusterOptions & OutputOptions & { readonly internal?: boolean }) => {
@@ -58,7 +58,7 @@ function addLs(command: Command): void {
           PARTITIONS: (row) => row.partitions,
           REPLICAS: (row) => row.replicas,
         })
-        if (topics.length === 0) note('There are no topics yet. `ottla topic create orders` creates one.')
+        if (topics.length === 0) printNote('There are no topics yet. `ottla topic create orders` creates one.')
       })
     })
 }
@@ -80,8 +80,8 @@ interface CreateOptions extends ClusterOptions {
   readonly dryRun?: boolean
 }
 
-function addCreate(command: Command): void {
-  withCluster(command.command('create').description('creates topics').argument('<name...>'))
+function addCreateCommand(command: Command): void {
+  addClusterOptions(command.command('create').description('creates topics').argument('<name...>'))
     .option('-p, --partitions <count>', "partition count (default: the broker's num.partitions)")
     .option('-r, --replication-factor <count>', "replication factor (default: the broker's default.replication.factor)")
     .option('-c, --topic-config <key=value>', 'a topic config, such as retention.ms=7d; may be repeated', collect, [])
@@ -128,12 +128,12 @@ function parsePositiveInt(option: string, text: string): number {
   throw new CliError(`${option} ${text}: expected a number greater than 0`, { exitCode: 2 })
 }
 
-function addDescribe(command: Command): void {
+function addDescribeCommand(command: Command): void {
   const describe = command
     .command('describe')
     .alias('desc')
     .description('shows the partitions, offsets and config overrides of topics')
-  withOutput(withCluster(describe.argument('<topic...>')))
+  addOutputOptions(addClusterOptions(describe.argument('<topic...>')))
     .addHelpText('after', '\nExample:\n  ottla topic describe orders')
     .action(async (names: string[], options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => {
@@ -211,7 +211,7 @@ function isTiered({ configs }: Pick<DescribedTopic, 'configs'>): boolean {
 
 function formatDescription({ name, id, partitions, configs, backups }: DescribedTopic): string {
   const overrides = Object.entries(configs).map(([key, value]) => `${key}=${value ?? ''}`)
-  const rows = table(partitions, {
+  const rows = formatTable(partitions, {
     PARTITION: (row) => row.partition,
     LEADER: (row) => (row.leader < 0 ? 'none' : row.leader),
     REPLICAS: (row) => row.replicas,
@@ -228,8 +228,8 @@ function formatDescription({ name, id, partitions, configs, backups }: Described
   return `${name}  ${id}\n${overrides.length === 0 ? '' : `${overrides.join(' ')}\n`}${ages.join('')}\n${rows}`
 }
 
-function addDelete(command: Command): void {
-  withCluster(
+function addDeleteCommand(command: Command): void {
+  addClusterOptions(
     command.command('delete').alias('rm').description('deletes topics and all their records').argument('<topic...>'),
   )
     .option('-y, --yes', 'do not ask for confirmation')
@@ -244,8 +244,8 @@ function addDelete(command: Command): void {
     })
 }
 
-function addAddPartitions(command: Command): void {
-  withCluster(command.command('add-partitions').description('adds partitions to a topic').argument('<topic>'))
+function addAddPartitionsCommand(command: Command): void {
+  addClusterOptions(command.command('add-partitions').description('adds partitions to a topic').argument('<topic>'))
     .argument('<count>', 'number of partitions to add')
     .option('--dry-run', 'validate the request without applying it')
     .addHelpText(
@@ -272,10 +272,10 @@ interface TrimOptions extends ClusterOptions {
   readonly dryRun?: boolean
 }
 
-function addTrim(command: Command): void {
-  withCluster(command.command('trim').description('deletes old records from a topic').argument('<topic>'))
+function addTrimCommand(command: Command): void {
+  addClusterOptions(command.command('trim').description('deletes old records from a topic').argument('<topic>'))
     .requiredOption('--before <position>', POSITION_HELP)
-    .option('-p, --partition <number>', 'trim only this partition', partitionNumber)
+    .option('-p, --partition <number>', 'trim only this partition', parsePartitionNumber)
     .option('--dry-run', 'show what would be deleted without deleting it')
     .option('-y, --yes', 'do not ask for confirmation')
     .addHelpText('after', '\nExample:\n  ottla topic trim orders --before @-7d --dry-run')
@@ -304,7 +304,7 @@ async function trim(kafka: Kafka, name: string, { before, partition, yes, dryRun
     }
   })
   print(
-    table(plan, {
+    formatTable(plan, {
       PARTITION: (row) => row.partition,
       START: (row) => row.start,
       'NEW START': (row) => row.offset,

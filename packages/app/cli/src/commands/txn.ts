@@ -2,11 +2,11 @@
 
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { formatDuration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addOutputOptions, formatDuration, type OutputOptions, print, printRows } from '../client/print.ts'
 import { withTopicSuggestions, withTransactionSuggestions } from '../client/suggest.ts'
-import { partitionNumber } from '../input/partition.ts'
+import { parsePartitionNumber } from '../input/partition.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -20,14 +20,14 @@ Examples:
   ottla txn ls
   ottla txn producers orders`,
   )
-  addLs(command)
-  addDescribe(command)
-  addProducers(command)
-  addAbort(command)
+  addLsCommand(command)
+  addDescribeCommand(command)
+  addProducersCommand(command)
+  addAbortCommand(command)
 }
 
-function addLs(command: Command): void {
-  withOutput(withCluster(command.command('ls').alias('list').description('lists transactional ids')))
+function addLsCommand(command: Command): void {
+  addOutputOptions(addClusterOptions(command.command('ls').alias('list').description('lists transactional ids')))
     .addHelpText('after', '\nExample:\n  ottla txn ls -o csv')
     .action(async (options: Options) => {
       await withKafka(options, async (kafka) => {
@@ -40,9 +40,9 @@ function addLs(command: Command): void {
     })
 }
 
-function addDescribe(command: Command): void {
+function addDescribeCommand(command: Command): void {
   const describe = command.command('describe').alias('desc').description('shows the state of a transactional id')
-  withOutput(withCluster(describe.argument('<transactional-id>')))
+  addOutputOptions(addClusterOptions(describe.argument('<transactional-id>')))
     .addHelpText('after', '\nExample:\n  ottla txn describe billing-1')
     .action(async (id: string, options: Options) => {
       await withKafka(options, async (kafka) => {
@@ -60,9 +60,9 @@ function addDescribe(command: Command): void {
     })
 }
 
-function addProducers(command: Command): void {
-  withOutput(
-    withCluster(
+function addProducersCommand(command: Command): void {
+  addOutputOptions(
+    addClusterOptions(
       command.command('producers').description('lists the producers that write to a topic').argument('<topic>'),
     ),
   )
@@ -91,14 +91,14 @@ interface AbortOptions extends ClusterOptions {
   readonly yes?: boolean
 }
 
-function addAbort(command: Command): void {
-  withCluster(
+function addAbortCommand(command: Command): void {
+  addClusterOptions(
     command
       .command('abort')
       .description('aborts a hanging transaction that its coordinator no longer tracks')
       .argument('<topic>'),
   )
-    .requiredOption('-p, --partition <number>', 'the partition with the open transaction', partitionNumber)
+    .requiredOption('-p, --partition <number>', 'the partition with the open transaction', parsePartitionNumber)
     .requiredOption('--producer <id>', 'the producer id from `ottla txn producers`')
     .option('-y, --yes', 'do not ask for confirmation')
     .addHelpText('after', '\nExample:\n  ottla txn abort orders -p 0 --producer 4000')

@@ -4,9 +4,9 @@ import { text } from 'node:stream/consumers'
 import type { Kafka, ScramCredential } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../client/print.ts'
 
 const MECHANISMS = ['scram-sha-256', 'scram-sha-512'] as const
 const PASSWORD_BYTES = 24
@@ -27,24 +27,24 @@ Examples:
   ottla user set-password billing --password-stdin < new.password
   ottla user delete billing`,
   )
-  withOutput(withCluster(command.command('ls').description('lists users and their mechanisms'))).action(
+  addOutputOptions(addClusterOptions(command.command('ls').description('lists users and their mechanisms'))).action(
     (options: ClusterOptions & OutputOptions) => withKafka(options, (kafka) => list(kafka, options)),
   )
-  withPassword(command.command('create').description('creates a user'))
+  addPasswordOptions(command.command('create').description('creates a user'))
     .addOption(
       new Option('--mechanism <name>', 'create a credential for one mechanism (default: both)').choices(MECHANISMS),
     )
     .action(create)
-  withPassword(
+  addPasswordOptions(
     command.command('set-password').description("changes the password for all of a user's mechanisms"),
   ).action(setPassword)
-  withCluster(command.command('delete').description("deletes a user's credentials").argument('<name>'))
+  addClusterOptions(command.command('delete').description("deletes a user's credentials").argument('<name>'))
     .option('-y, --yes', 'do not ask for confirmation')
     .action(remove)
 }
 
-function withPassword(command: Command): Command {
-  return withCluster(command.argument('<name>'))
+function addPasswordOptions(command: Command): Command {
+  return addClusterOptions(command.argument('<name>'))
     .option('--generate', 'generate a random password and print it')
     .addOption(new Option('--password-stdin', 'read the password from standard input').conflicts('generate'))
 }
@@ -74,30 +74,30 @@ async function create(
     for (const mechanism of options.mechanism === undefined ? MECHANISMS : [options.mechanism]) {
       await users.setPassword(name, { password, mechanism })
     }
-    note(`created the user ${name}. Grant permissions with \`ottla acl add\``)
+    printNote(`created the user ${name}. Grant permissions with \`ottla acl add\``)
   })
 }
 
 async function setPassword(name: string, options: PasswordOptions): Promise<void> {
   await withKafka(options, async (kafka) => {
-    const credentials = await credentialsOf(kafka, name)
+    const credentials = await fetchCredentials(kafka, name)
     const password = await choosePassword(options)
     // A credential that was left out would keep the old password valid.
     for (const credential of credentials) await kafka.admin().users.setPassword(name, { ...credential, password })
-    note(`changed the password of ${name}`)
+    printNote(`changed the password of ${name}`)
   })
 }
 
 async function remove(name: string, options: ClusterOptions & { readonly yes?: boolean }): Promise<void> {
   await withKafka(options, async (kafka) => {
-    const credentials = await credentialsOf(kafka, name)
+    const credentials = await fetchCredentials(kafka, name)
     await confirm(`the user ${name} will no longer be able to log in with SCRAM`, options.yes)
     for (const { mechanism } of credentials) await kafka.admin().users.delete(name, mechanism)
-    note(`deleted the user ${name}. Its ACLs and quotas remain, and would apply to a new user of that name`)
+    printNote(`deleted the user ${name}. Its ACLs and quotas remain, and would apply to a new user of that name`)
   })
 }
 
-async function credentialsOf(kafka: Kafka, name: string): Promise<readonly ScramCredential[]> {
+async function fetchCredentials(kafka: Kafka, name: string): Promise<readonly ScramCredential[]> {
   const found = (await kafka.admin().users.list()).find((existing) => existing.name === name)
   if (found === undefined) throw new CliError(`SCRAM user ${name} does not exist`, { exitCode: 3 })
   return found.credentials

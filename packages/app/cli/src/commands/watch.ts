@@ -4,9 +4,9 @@ import { type Alert, Alerts } from '@ottla/console'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { NodeClock } from '@ottla/server'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
-import { durationOf } from '../client/offset-position.ts'
-import { formatDuration, note, print } from '../client/print.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
+import { parseDurationMs } from '../client/offset-position.ts'
+import { formatDuration, print, printNote } from '../client/print.ts'
 import { Webhook } from '../client/webhook.ts'
 
 interface WatchOptions extends ClusterOptions {
@@ -16,7 +16,7 @@ interface WatchOptions extends ClusterOptions {
 }
 
 export function watch(command: Command): void {
-  withCluster(command)
+  addClusterOptions(command)
     .description('prints an alert when a cluster problem starts and when it is resolved')
     .option(
       '--webhook <url>',
@@ -37,14 +37,14 @@ Example:
 }
 
 async function run(options: WatchOptions): Promise<void> {
-  const afterMs = durationOf(options.after)
-  const pollIntervalMs = durationOf(options.every)
-  const webhook = options.webhook === undefined ? null : webhookOf(options.webhook)
+  const afterMs = parseDurationMs(options.after)
+  const pollIntervalMs = parseDurationMs(options.every)
+  const webhook = options.webhook === undefined ? null : createWebhook(options.webhook)
   const clock = new NodeClock()
   const stop = new ShutdownSignal()
   await withKafka(options, async (kafka) => {
     const alerts = new Alerts(kafka, clock, afterMs)
-    note('watching; Ctrl-C ends')
+    printNote('watching; Ctrl-C ends')
     let isOver = false
     void stop.requested.then(() => {
       isOver = true
@@ -53,7 +53,7 @@ async function run(options: WatchOptions): Promise<void> {
     while (!isOver) {
       const newAlerts = await alerts.poll()
       for (const check of alerts.unchecked) {
-        if (!unchecked.includes(check)) note(`not checked: ${check}`)
+        if (!unchecked.includes(check)) printNote(`not checked: ${check}`)
       }
       unchecked = alerts.unchecked
       for (const alert of newAlerts) print(`${new Date(clock.now()).toISOString()} ${messageOf(alert)}\n`)
@@ -65,7 +65,7 @@ async function run(options: WatchOptions): Promise<void> {
   stop.close()
 }
 
-function webhookOf(text: string): Webhook {
+function createWebhook(text: string): Webhook {
   if (/^https?:$/.test(URL.parse(text)?.protocol ?? '')) return new Webhook(text)
   throw new CliError(`"${text}" is not a valid URL for --webhook. It must begin with https://`, { exitCode: 2 })
 }

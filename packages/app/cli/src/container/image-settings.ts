@@ -72,7 +72,7 @@ const UNREPLICATED_INTERNAL_TOPICS: readonly Setting[] = [
  * If the user gives no settings at all, the container is a cluster of one node, which clients on the same machine can
  * use.
  */
-const SINGLE_NODE: readonly Setting[] = [
+const SINGLE_NODE_SETTINGS: readonly Setting[] = [
   ['process.roles', 'broker,controller'],
   ['node.id', '1'],
   ['controller.quorum.voters', '1@localhost:9093'],
@@ -83,7 +83,7 @@ const SINGLE_NODE: readonly Setting[] = [
 ]
 
 /** A container has its own network, so its ports are closed until somebody publishes them. */
-export const OPEN_PORTS: readonly Setting[] = [
+export const OPEN_PORT_SETTINGS: readonly Setting[] = [
   ['ottla.allow.remote.plaintext', 'true'],
   ['ottla.http.address', '0.0.0.0:8080'],
 ]
@@ -103,11 +103,15 @@ export function imageSettings(
 
   const isUnconfigured = settings.properties.trim() === ''
   const own = isUnconfigured
-    ? (readFile(FALLBACK_CONFIG_PATH) ?? readUserFile(CONFLUENT_CONFIG_PATH, readFile) ?? toLines(SINGLE_NODE))
+    ? (readFile(FALLBACK_CONFIG_PATH) ?? readUserFile(CONFLUENT_CONFIG_PATH, readFile) ?? toLines(SINGLE_NODE_SETTINGS))
     : settings.properties
   const parsed = parseProperties(own)
   const logDirs = parsed.get('log.dirs') || parsed.get('log.dir') ? '' : `\nlog.dirs=${defaultLogDir()}\n`
-  return { ...settings, isUnconfigured, properties: `${GENERATED_HEADER}\n${toLines(OPEN_PORTS)}${own}${logDirs}` }
+  return {
+    ...settings,
+    isUnconfigured,
+    properties: `${GENERATED_HEADER}\n${toLines(OPEN_PORT_SETTINGS)}${own}${logDirs}`,
+  }
 }
 
 /** Returns null if the file is missing or generated. */
@@ -148,7 +152,7 @@ function bitnamiSettings(original: Environment, file: string | undefined, readFi
 
 function userProperties(environment: Environment, base: string | null, readFile: ReadFile): string {
   const variables = withoutReferenced(withListeners(environment), base)
-  return `${base ?? ''}\n${toLines([...keysOf(variables), ...secretsOf(environment, readFile)])}`
+  return `${base ?? ''}\n${toLines([...environmentSettings(variables), ...readSecrets(environment, readFile)])}`
 }
 
 function toLines(settings: readonly Setting[]): string {
@@ -173,19 +177,19 @@ function withoutReferenced(environment: Environment, mounted: string | null): En
   const references = [mounted, ...Object.values(environment)].flatMap((text) => configReferencesIn(text ?? ''))
   const referenced = new Set(references.map(({ key }) => key))
   return Object.fromEntries(
-    Object.entries(environment).filter(([name]) => !referenced.has(name) || isBrokerKey(keyOf(name))),
+    Object.entries(environment).filter(([name]) => !referenced.has(name) || isBrokerKey(variableToConfigKey(name))),
   )
 }
 
-function keysOf(environment: Environment): [string, string][] {
+function environmentSettings(environment: Environment): [string, string][] {
   return Object.entries(environment)
     .filter(
       ([name]) => name.startsWith('KAFKA_') && !NON_CONFIG_VARIABLES.has(name) && !SECRET_VARIABLE_PATTERN.test(name),
     )
-    .map(([name, value]) => [keyOf(name), value ?? ''])
+    .map(([name, value]) => [variableToConfigKey(name), value ?? ''])
 }
 
-function keyOf(name: string): string {
+function variableToConfigKey(name: string): string {
   return name
     .slice('KAFKA_'.length)
     .toLowerCase()
@@ -215,7 +219,7 @@ const SECRET_VARIABLE_PATTERN = /^KAFKA_SSL_(KEYSTORE|TRUSTSTORE|KEY)_(FILENAME|
  * KAFKA_SSL_KEYSTORE_FILENAME names a file in the directory for secrets, KAFKA_SSL_KEYSTORE_CREDENTIALS a file with its
  * password.
  */
-function secretsOf(environment: Environment, readFile: ReadFile): [string, string][] {
+function readSecrets(environment: Environment, readFile: ReadFile): [string, string][] {
   return Object.entries(environment).flatMap(([name, value = '']): [string, string][] => {
     const [, what, kind] = SECRET_VARIABLE_PATTERN.exec(name) ?? []
     if (what === undefined || value === '') return []

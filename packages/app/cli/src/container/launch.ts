@@ -10,9 +10,9 @@ import { parseKeyValues } from '../input/key-values.ts'
 import { readProperties, resolveConfig } from '../node/config-file.ts'
 import { readOptionalFile } from './environment.ts'
 import { canGenerateFile, checkSample, readGeneratedFile, writeGeneratedFile } from './generated-file.ts'
-import { CONFIG_PATH, type ImageSettings, imageSettings, OPEN_PORTS } from './image-settings.ts'
+import { CONFIG_PATH, type ImageSettings, imageSettings, OPEN_PORT_SETTINGS } from './image-settings.ts'
 import { readMounts } from './mounts.ts'
-import { quorumFormatOf } from './quorum-format.ts'
+import { chooseQuorumFormat } from './quorum-format.ts'
 import { assertWritable, Volumes } from './volumes.ts'
 
 /** It matches Apache Kafka's image, so that nodes of both images can form a cluster. */
@@ -54,7 +54,7 @@ export async function launch(): Promise<void> {
     addScram: settings.scramUsers,
     ...(initialControllers && config.isController
       ? { initialControllers }
-      : await quorumFormatOf(config, clusterId, logger)),
+      : await chooseQuorumFormat(config, clusterId, logger)),
   })
   if (jaasFile !== undefined) {
     process.env['KAFKA_OPTS'] = `-Djava.security.auth.login.config=${jaasFile} ${process.env['KAFKA_OPTS'] ?? ''}`
@@ -65,7 +65,7 @@ export async function launch(): Promise<void> {
 /** `kafka-server-start`. Like the original, it takes no broker configs from the environment. */
 export async function serverStart(file: string, overrides: readonly string[]): Promise<void> {
   checkSample(file, currentSettings, stderrLogger())
-  const written = [...OPEN_PORTS, ...(await readProperties(file)), ...parseKeyValues('--override', overrides)]
+  const written = [...OPEN_PORT_SETTINGS, ...(await readProperties(file)), ...parseKeyValues('--override', overrides)]
   const config = await resolveConfig(new Map(written))
   checkDirectories(config, stderrLogger())
   await startNode(config, file, () => logStartupMessages(config))

@@ -5,7 +5,7 @@ import { parseProperties } from '@ottla/base'
 import { BrokerConfig } from '@ottla/metadata'
 import { lineLogger, NodeClock } from '@ottla/server'
 import { expect, it, onTestFinished } from 'vitest'
-import { quorumFormatOf } from './quorum-format.ts'
+import { chooseQuorumFormat } from './quorum-format.ts'
 
 it.each(['voters=1@localhost:9093', 'bootstrap.servers=localhost:9093'])(
   'the only controller (%s) does not create empty metadata beside its partitions',
@@ -22,7 +22,7 @@ it.each(['voters=1@localhost:9093', 'bootstrap.servers=localhost:9093'])(
       controller.quorum.${quorum}`)
     const logger = lineLogger(new NodeClock(), 'info', () => {})
     const formatOf = (...dirs: string[]): Promise<unknown> =>
-      quorumFormatOf(new BrokerConfig(new Map(properties).set('log.dirs', dirs.join())), 'a', logger)
+      chooseQuorumFormat(new BrokerConfig(new Map(properties).set('log.dirs', dirs.join())), 'a', logger)
 
     await expect(formatOf(old, added)).resolves.toBeDefined()
     await expect(formatOf(added)).resolves.toBeDefined()

@@ -20,13 +20,17 @@ import type { FormatOptions } from '../commands/storage-format.ts'
 
 type QuorumFormat = Pick<FormatOptions, 'standalone' | 'initialControllers'>
 
-const JOIN: QuorumFormat = { initialControllers: false }
+const JOIN_QUORUM_FORMAT: QuorumFormat = { initialControllers: false }
 
 /**
  * Only the first of `controller.quorum.bootstrap.servers` bootstraps a cluster, and only if all others confirm that
  * there is none. Every other controller joins. Throws CliError.
  */
-export async function quorumFormatOf(config: BrokerConfig, clusterId: string, logger: Logger): Promise<QuorumFormat> {
+export async function chooseQuorumFormat(
+  config: BrokerConfig,
+  clusterId: string,
+  logger: Logger,
+): Promise<QuorumFormat> {
   if (!config.isController || config.quorumVoters.length > 1) return {}
   const disk = new NodeDisk()
   const isStatic = config.quorumVoters.length === 1
@@ -35,7 +39,7 @@ export async function quorumFormatOf(config: BrokerConfig, clusterId: string, lo
     return isStatic ? {} : { standalone: true }
   }
   for (const dir of directoriesOf(config)) {
-    if ((await readMetaProperties(disk, dir)) !== null) return JOIN
+    if ((await readMetaProperties(disk, dir)) !== null) return JOIN_QUORUM_FORMAT
   }
   const [first, ...others] = config.quorumBootstrapServers
   if (others.length > 0 && !config.boolean('controller.quorum.auto.join.enable')) {
@@ -48,12 +52,12 @@ export async function quorumFormatOf(config: BrokerConfig, clusterId: string, lo
       'info',
       `this controller will join the quorum. A new cluster is bootstrapped by ${formatAddress(first!)}`,
     )
-    return JOIN
+    return JOIN_QUORUM_FORMAT
   }
   const [clock, random] = [new NodeClock(), new NodeRandom()]
   const security = nodeSecurity(config, clock, logger)
   const world = { clock, random, disk, network: new NodeNetwork(), logger, security }
-  if (!(await isNewCluster(config, world, clusterId, others))) return JOIN
+  if (!(await isNewCluster(config, world, clusterId, others))) return JOIN_QUORUM_FORMAT
   return { initialControllers: `${config.nodeId}@${formatAddress(first!)}:${randomUuid(random)}` }
 }
 

@@ -13,7 +13,7 @@ import { nearestExisting, ownershipAdvice } from './ownership.ts'
 /** Confluent's default. The image declares it as a volume, so something is always mounted there. */
 const DECLARED_VOLUME = '/var/lib/kafka/data'
 /** The defaults of Bitnami, and of Apache Kafka with and without settings. */
-const OTHER_DEFAULTS = ['/bitnami/kafka/data', '/tmp/kafka-logs', '/tmp/kraft-combined-logs']
+const OTHER_DEFAULT_DIRS = ['/bitnami/kafka/data', '/tmp/kafka-logs', '/tmp/kraft-combined-logs']
 
 export class Volumes {
   /** Innermost first. */
@@ -27,7 +27,7 @@ export class Volumes {
     this.#mounts = mounts.toSorted((a, b) => b.path.length - a.path.length)
     this.#logger = logger
     this.#tmp = join(root, 'tmp')
-    this.#defaults = [...OTHER_DEFAULTS, DECLARED_VOLUME].map((path) => join(root, path))
+    this.#defaults = [...OTHER_DEFAULT_DIRS, DECLARED_VOLUME].map((path) => join(root, path))
   }
 
   /** The directory to use if `log.dirs` is not set. Throws CliError if that is ambiguous. */

@@ -90,11 +90,11 @@ function decodeStrings(record: DumpedRecord): DecodedRecord {
 }
 
 function decodeMetadata(record: DumpedRecord): DecodedRecord {
-  return { key: null, payload: orError(record, 'Error at', () => metadataText(record.value)) }
+  return { key: null, payload: decodeOrError(record, 'Error at', () => metadataText(record.value)) }
 }
 
 function decodeRemoteLog(record: DumpedRecord): DecodedRecord {
-  return { key: null, payload: orError(record, 'Error at offset', () => remoteLogText(record.value)) }
+  return { key: null, payload: decodeOrError(record, 'Error at offset', () => remoteLogText(record.value)) }
 }
 
 function metadataText(value: Buffer | null): string {
@@ -129,7 +129,7 @@ function keyedDecoder(typeOf: (id: number) => KeyedType | null): RecordDecoder {
     const type = typeOf(id)
     if (type === null) return { key: `Unknown record type ${id} at offset ${offset}, skipping.`, payload: null }
     let payload: string | null = null
-    const text = orError(record, 'Error at offset', () => {
+    const text = decodeOrError(record, 'Error at offset', () => {
       const keyText = keyedText('type', id, jsonOf(type.key, key.subarray(2), 0))
       payload = value === null ? '<DELETE>' : valueText(type, value)
       return keyText
@@ -189,7 +189,7 @@ function jsonOf(name: string, bytes: Buffer, version: number): JsonObject {
   return interpret(schema, bytes, version).json
 }
 
-function orError(record: DumpedRecord, prefix: string, run: () => string): string {
+function decodeOrError(record: DumpedRecord, prefix: string, run: () => string): string {
   try {
     return run()
   } catch (error) {

@@ -4,14 +4,14 @@ import { LruCache } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { escapeControls } from '@ottla/server'
 import { pluralize } from '../client/print.ts'
-import { notServedLines } from '../node/not-served.ts'
+import { createUnservedRequestLogger } from '../node/not-served.ts'
 
 /** The minimum interval between lines about the same client. */
 const CLIENT_LOG_INTERVAL_MS = 60_000
 const MAX_CLIENTS = 1000
 
 /** `write` gets whole lines; `now` is the wall clock in ms. */
-export function activityLines(write: (line: string) => void, now: () => number): BrokerEvents {
+export function createActivityLogger(write: (line: string) => void, now: () => number): BrokerEvents {
   const seen = new LruCache<string, number>({ maxSize: MAX_CLIENTS })
   const print = (text: string): void => write(`  ${timeOfDay(now())} ${escapeControls(text)}\n`)
   return {
@@ -24,7 +24,7 @@ export function activityLines(write: (line: string) => void, now: () => number):
       seen.set(key, now())
       if (last === undefined || now() - last >= CLIENT_LOG_INTERVAL_MS) print(name)
     },
-    requestNotServed: notServedLines(print),
+    requestNotServed: createUnservedRequestLogger(print),
     topicCreated: ({ name, partitions, automatic }) => {
       const count = partitions > 0 ? ` (${pluralize(partitions, 'partition')})` : ''
       print(`topic ${name} ${automatic ? 'auto-created' : 'created'}${count}`)

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { devCommand, errorText, ottlaCommand, VERSION } from '@ottla/host/process'
 import { describe, expect, it, vi } from 'vitest'
 import { parseKeyValues } from '../input/key-values.ts'
-import { notServedLines } from '../node/not-served.ts'
-import { activityLines } from './activity.ts'
+import { createUnservedRequestLogger } from '../node/not-served.ts'
+import { createActivityLogger } from './activity.ts'
 import { type BannerInfo, banner, bannerJson, styleFor } from './banner.ts'
 
 const STARTED: BannerInfo = {
@@ -85,7 +85,7 @@ describe('activity lines', () => {
   it('report each client once a minute, and no client can forge a line', () => {
     const lines: string[] = []
     let now = 0
-    const events = activityLines(
+    const events = createActivityLogger(
       (line) => lines.push(line.replace(/^ {2}\d\d:\d\d:\d\d /, '')),
       () => now,
     )
@@ -116,7 +116,7 @@ describe('activity lines', () => {
 describe('a client that uses a missing feature', () => {
   it('gets a single hint, however many requests it sends', () => {
     const lines: string[] = []
-    const tell = notServedLines((text) => lines.push(text))
+    const tell = createUnservedRequestLogger((text) => lines.push(text))
     const client = { id: 'shop\n', software: 'apache-kafka-java', version: '4.3.0', host: '10.0.0.9' }
     const transactions = { feature: 'transactions', advice: 'Remove transactional.id.' }
     for (let count = 0; count < 3; count++) tell({ ...client, ...transactions })

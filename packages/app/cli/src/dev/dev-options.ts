@@ -40,7 +40,7 @@ export function configOf({ durability, audit }: DevOptions): Record<string, stri
 export const DEFAULT_DIR = '.ottla'
 
 /** An alternative to suggest when `port` is in use. */
-export function otherPort(port: number): number {
+export function suggestOtherPort(port: number): number {
   return port < 50_000 ? port + 10_000 : port - 10_000
 }
 
@@ -58,7 +58,7 @@ export function parseTopicSpec(text: string): TopicSpec {
 }
 
 /** The default directory is often inside a git repository, and must not be committed there. */
-export async function ignoreByGit(dir: string): Promise<void> {
+export async function writeGitignore(dir: string): Promise<void> {
   const file = `${dir}/.gitignore`
   const exists = await stat(file).then(
     () => true,

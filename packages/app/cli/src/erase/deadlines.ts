@@ -6,12 +6,12 @@ export type Configs = ReadonlyMap<string, string | null>
 const NO_LIMIT = 1e15
 
 /** A missing or unlimited config yields Infinity. */
-function msOf(configs: Configs, key: string): number {
+function configMs(configs: Configs, key: string): number {
   const value = Number(configs.get(key) ?? -1)
   return value >= 0 && value < NO_LIMIT ? value : Number.POSITIVE_INFINITY
 }
 
-const bounded = (ms: number): number | null => (Number.isFinite(ms) ? ms : null)
+const deadlineOrNull = (ms: number): number | null => (Number.isFinite(ms) ? ms : null)
 
 export const hasPolicy = (topic: Configs, policy: 'compact' | 'delete'): boolean =>
   topic.get('cleanup.policy')?.includes(policy) === true
@@ -21,8 +21,10 @@ export const isTiered = (topic: Configs): boolean => topic.get('remote.storage.e
 /** Log cleanup runs periodically, and segment files are deleted after a further delay. */
 function delayOf(topic: Configs, brokers: readonly Configs[], ...tasks: string[]): number {
   const intervalKeys = ['log.retention.check.interval.ms', ...tasks]
-  const slowest = Math.max(...brokers.map((broker) => intervalKeys.reduce((sum, key) => sum + msOf(broker, key), 0)))
-  return slowest + msOf(topic, 'file.delete.delay.ms')
+  const slowest = Math.max(
+    ...brokers.map((broker) => intervalKeys.reduce((sum, key) => sum + configMs(broker, key), 0)),
+  )
+  return slowest + configMs(topic, 'file.delete.delay.ms')
 }
 
 /** The deadline for compacting away the records before a tombstone. Unbounded without `max.compaction.lag.ms`. */
@@ -30,8 +32,8 @@ export function compactionDeadline(topic: Configs, brokers: readonly Configs[], 
   if (!hasPolicy(topic, 'compact') || brokers.some((broker) => broker.get('log.cleaner.enable') === 'false')) {
     return null
   }
-  const lag = msOf(topic, 'max.compaction.lag.ms') + msOf(topic, 'min.compaction.lag.ms')
-  return bounded(tombstoneMs + lag + delayOf(topic, brokers, 'log.cleaner.backoff.ms'))
+  const lag = configMs(topic, 'max.compaction.lag.ms') + configMs(topic, 'min.compaction.lag.ms')
+  return deadlineOrNull(tombstoneMs + lag + delayOf(topic, brokers, 'log.cleaner.backoff.ms'))
 }
 
 /** Retention removes a segment when its newest record is too old, which can be `segment.ms` after this one. */
@@ -39,5 +41,5 @@ export function retentionDeadline(topic: Configs, brokers: readonly Configs[], r
   // The cleaner merges segments, so an old record can share one with new records.
   if (!hasPolicy(topic, 'delete') || hasPolicy(topic, 'compact')) return null
   const delay = delayOf(topic, brokers, ...(isTiered(topic) ? ['remote.log.manager.task.interval.ms'] : []))
-  return bounded(recordMs + msOf(topic, 'segment.ms') + msOf(topic, 'retention.ms') + delay)
+  return deadlineOrNull(recordMs + configMs(topic, 'segment.ms') + configMs(topic, 'retention.ms') + delay)
 }

@@ -6,7 +6,7 @@ import { BACKUPS_TOPIC, PERSON_KEY_TOPIC, topicPolicy } from '@ottla/base/system
 import { type Kafka, KafkaError } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { Mirrors, readBackups, rightsOfTopics } from '@ottla/platform'
-import { PERSON_KEY_MS, personOf, type RegistryClient } from '@ottla/schema'
+import { hashPersonId, PERSON_KEY_TTL_MS, type RegistryClient } from '@ottla/schema'
 import { pluralize } from '../client/print.ts'
 import { withStore } from '../commands/backup.ts'
 import { type Configs, compactionDeadline, hasPolicy, isTiered, retentionDeadline } from './deadlines.ts'
@@ -45,8 +45,8 @@ interface PersonKeys {
 
 /** The first step destroys the keys. Rejects if the registry, the cluster or a backup cannot be used. */
 export async function planErasure(kafka: Kafka, registry: RegistryClient, erasure: Erasure): Promise<Step[]> {
-  const cluster = await clusterOf(kafka, registry)
-  const person = personOf(erasure.id)
+  const cluster = await inspectCluster(kafka, registry)
+  const person = hashPersonId(erasure.id)
   const path = `/person-keys/v1/persons/${person}`
   const found = await registry.request('personKeys', 'GET', path)
   const keys = await keySteps(cluster, found, () => registry.request('erasure', 'DELETE', path))
@@ -59,7 +59,7 @@ export async function planErasure(kafka: Kafka, registry: RegistryClient, erasur
   return [...keys, ...(await topicSteps(cluster, erasure)), mirrors, ...backups]
 }
 
-async function configsOf(kafka: Kafka, type: 'topic' | 'broker', name: string): Promise<Configs> {
+async function fetchConfigs(kafka: Kafka, type: 'topic' | 'broker', name: string): Promise<Configs> {
   const [described] = await kafka.admin().configs.describe({ type, name })
   return new Map(described!.entries.map((entry) => [entry.name, entry.value]))
 }
@@ -72,7 +72,7 @@ function emptyIfInaccessible(error: unknown): Configs {
   throw error
 }
 
-async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluster> {
+async function inspectCluster(kafka: Kafka, registry: RegistryClient): Promise<Cluster> {
   const { clusterId, brokers } = await kafka.admin().cluster.describe()
   const { scope } = await registry.request('clusterIds', 'GET', '/v1/metadata/id')
   if (scope.clusters['kafka-cluster'] !== clusterId) {
@@ -86,7 +86,7 @@ async function clusterOf(kafka: Kafka, registry: RegistryClient): Promise<Cluste
       `cannot erase: this cluster's encryption keys are mirrored. Run the erasure on the source cluster, ${sources.get(PERSON_KEY_TOPIC)}`,
     )
   }
-  const configs = await Promise.all(brokers.map(({ id }) => configsOf(kafka, 'broker', String(id))))
+  const configs = await Promise.all(brokers.map(({ id }) => fetchConfigs(kafka, 'broker', String(id))))
   return { kafka, brokers: configs, sources }
 }
 
@@ -102,7 +102,7 @@ async function keySteps(
   // A topic is not listed for a user who has only DESCRIBE_CONFIGS on it.
   const topics = await Promise.all(
     (names.length === 0 ? [PERSON_KEY_TOPIC] : names).map((name) =>
-      configsOf(kafka, 'topic', name).catch(emptyIfInaccessible),
+      fetchConfigs(kafka, 'topic', name).catch(emptyIfInaccessible),
     ),
   )
   const subjects = keys.map(({ subject }) => subject).join(', ')
@@ -118,7 +118,7 @@ async function keySteps(
         return times.includes(null) ? null : Math.max(...(times as number[]))
       },
     },
-    { kind: 'clients', place: 'running clients', remains: 'cached keys', until: (nowMs) => nowMs + PERSON_KEY_MS },
+    { kind: 'clients', place: 'running clients', remains: 'cached keys', until: (nowMs) => nowMs + PERSON_KEY_TTL_MS },
   ]
 }
 
@@ -134,7 +134,7 @@ async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<St
     if (!rights[index]!.mayRead) {
       steps.push({ kind: 'topic', place, remains: 'unknown, because you may not read it' })
     } else if (found.has(place)) {
-      steps.push(...stepsOfTopic(cluster, place, await configsOf(kafka, 'topic', place), found.get(place)!, id))
+      steps.push(...stepsOfTopic(cluster, place, await fetchConfigs(kafka, 'topic', place), found.get(place)!, id))
     }
   }
   return steps

@@ -9,7 +9,7 @@
  */
 const MAX_LINE_BYTES: number = 256 * 1024 * 1024 + 1
 const NEWLINE = 0x0a
-const RETURN = 0x0d
+const CARRIAGE_RETURN = 0x0d
 
 /** The lines come without `\n` or `\r\n`. The last line may end without them. */
 export async function* linesOf(
@@ -27,7 +27,7 @@ export async function* linesOf(
     const line = parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts)
     parts = []
     length = 0
-    return line.toString('utf8', 0, line.at(-1) === RETURN ? line.length - 1 : line.length)
+    return line.toString('utf8', 0, line.at(-1) === CARRIAGE_RETURN ? line.length - 1 : line.length)
   }
   for await (const chunk of chunks) {
     const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander'
 
 /** The Commander parser for a partition number. */
-export function partitionNumber(text: string): number {
+export function parsePartitionNumber(text: string): number {
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('Partitions are numbered 0, 1, 2 and so on.')
   return Number(text)
 }

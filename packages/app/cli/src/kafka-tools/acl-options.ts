@@ -1,7 +1,7 @@
 /** Turns the options of `kafka-acls` into resources and access control entries. */
 import type { Acl } from '@ottla/client'
-import { note } from '../client/print.ts'
-import { choose, type ToolOptions } from './options.ts'
+import { printNote } from '../client/print.ts'
+import { parseChoice, type ToolOptions } from './options.ts'
 
 export interface ResourceFilter extends Pick<Acl, 'resource' | 'name'> {
   /** `match` selects every pattern that applies to the name, including prefixes and the wildcard. */
@@ -11,25 +11,25 @@ export interface ResourceFilter extends Pick<Acl, 'resource' | 'name'> {
 export type AclEntry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permission'>
 
 const PATTERN_TYPES = ['literal', 'prefixed', 'any', 'match'] as const
-const CONFIGS = ['describe-configs', 'alter-configs'] as const
+const CONFIG_OPERATIONS = ['describe-configs', 'alter-configs'] as const
 const OPERATIONS: Readonly<Record<Acl['resource'], readonly Acl['operation'][]>> = {
-  topic: ['all', 'read', 'write', 'create', 'describe', 'delete', 'alter', ...CONFIGS],
-  group: ['all', 'read', 'describe', 'delete', ...CONFIGS],
-  cluster: ['all', 'create', 'cluster-action', 'idempotent-write', 'alter', 'describe', ...CONFIGS],
+  topic: ['all', 'read', 'write', 'create', 'describe', 'delete', 'alter', ...CONFIG_OPERATIONS],
+  group: ['all', 'read', 'describe', 'delete', ...CONFIG_OPERATIONS],
+  cluster: ['all', 'create', 'cluster-action', 'idempotent-write', 'alter', 'describe', ...CONFIG_OPERATIONS],
   'transactional-id': ['all', 'describe', 'write', 'two-phase-commit'],
   'delegation-token': ['all', 'describe'],
   user: ['all', 'create-tokens', 'describe-tokens'],
 }
 
 export function resourcesOf(options: ToolOptions): ResourceFilter[] {
-  const pattern = choose(options.value('resource-pattern-type') ?? 'literal', PATTERN_TYPES, 'a pattern type')
+  const pattern = parseChoice(options.value('resource-pattern-type') ?? 'literal', PATTERN_TYPES, 'a pattern type')
   const named = (resource: Acl['resource'], option: string = resource): ResourceFilter[] =>
     options.all(option).map((name) => ({ resource, name: name.trim(), pattern }))
   const cluster: ResourceFilter = { resource: 'cluster', name: 'kafka-cluster', pattern: 'literal' }
   const namesCluster = options.has('cluster') || options.has('idempotent')
   // Kafka's tool skips it too. Otherwise, a script that grants everything on a prefix would create an administrator.
   if (namesCluster && pattern !== 'literal') {
-    note('The cluster is skipped, because it requires the literal pattern type.')
+    printNote('The cluster is skipped, because it requires the literal pattern type.')
   }
   return [
     ...named('topic'),
@@ -77,7 +77,7 @@ function operationsOf(options: ToolOptions, resource: Acl['resource']): Acl['ope
   const [isProducer, isConsumer] = [options.has('producer'), options.has('consumer')]
   if (!isProducer && !isConsumer) {
     const names = options.has('operation') ? options.all('operation') : ['all']
-    return names.map((name) => choose(name, OPERATIONS[resource], `an operation on a ${resource}`))
+    return names.map((name) => parseChoice(name, OPERATIONS[resource], `an operation on a ${resource}`))
   }
   const operations: Acl['operation'][] = []
   if (isProducer && resource === 'topic') operations.push('write', 'describe', 'create')

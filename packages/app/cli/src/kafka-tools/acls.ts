@@ -2,7 +2,7 @@
 import type { Acl, Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { confirm } from '../client/confirm.ts'
-import { note, pluralize } from '../client/print.ts'
+import { pluralize, printNote } from '../client/print.ts'
 import { type AclEntry, checkCombinations, entriesOf, type ResourceFilter, resourcesOf } from './acl-options.ts'
 import type { ToolOptions } from './options.ts'
 import { CONNECTION_OPTIONS, printLine, type Tool, withCluster, words } from './tool.ts'
@@ -47,7 +47,7 @@ async function add(kafka: Kafka, resources: readonly ResourceFilter[], options: 
       throw new CliError(`A '--resource-pattern-type' value of '${pattern}' is not valid when adding acls.`)
     }
     const entries = entriesOf(options, resource)
-    if (entries.length === 0) note(`The chosen role grants nothing on the ${resource} ${name}.`)
+    if (entries.length === 0) printNote(`The chosen role grants nothing on the ${resource} ${name}.`)
     return entries.map((entry) => ({ resource, name, pattern, ...entry }))
   })
   const existing = new Set((await kafka.admin().acls.list()).map(formatAcl))

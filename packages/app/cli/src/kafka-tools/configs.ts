@@ -19,10 +19,10 @@ const RESOURCES = {
   'client-metrics': { type: 'client-metrics', code: 16 },
   groups: { type: 'group', code: 32 },
 } as const
-type Resources = keyof typeof RESOURCES
+type EntityType = keyof typeof RESOURCES
 
 /** The sources of values, by their numbers in the protocol. */
-const SOURCES = [
+const CONFIG_SOURCES = [
   'UNKNOWN',
   'DYNAMIC_TOPIC_CONFIG',
   'DYNAMIC_BROKER_CONFIG',
@@ -66,7 +66,7 @@ export const configs: Tool = {
   ],
   run: async (options) => {
     const action = options.action(ACTIONS)
-    const entities = entitiesOf(options)
+    const entities = parseEntities(options)
     const [{ type, name }] = entities as [Entity]
     const set = await addedConfigs(options)
     const reset = options.all('delete-config').flatMap((list) => list.split(',').map((key) => key.trim()))
@@ -79,7 +79,7 @@ export const configs: Tool = {
       throw new CliError(`An entity name must be specified with --alter of ${type}`)
     }
     await withCluster(options, async (kafka) => {
-      const resource = type in RESOURCES ? RESOURCES[type as Resources].type : null
+      const resource = type in RESOURCES ? RESOURCES[type as EntityType].type : null
       if (action === 'alter') {
         if (resource === null) {
           await alterUser(kafka, entities, set, reset)
@@ -94,14 +94,14 @@ export const configs: Tool = {
       } else if (resource === null) {
         await describeUsers(kafka, entities)
       } else {
-        await describe(kafka, type as Resources, name, options.has('all'))
+        await describe(kafka, type as EntityType, name, options.has('all'))
       }
     })
   },
 }
 
 /** Throws CliError for a type that does not exist. */
-function entitiesOf(options: ToolOptions): Entity[] {
+function parseEntities(options: ToolOptions): Entity[] {
   const names = options.all('entity-name', 'entity-default')
   if (names.length > options.all('entity-type').length) {
     throw new CliError('Each entity name requires its own --entity-type')
@@ -156,7 +156,7 @@ async function addedConfigs(options: ToolOptions): Promise<Map<string, string>> 
   return pairs
 }
 
-async function describe(kafka: Kafka, type: Resources, name: string | null, all: boolean): Promise<void> {
+async function describe(kafka: Kafka, type: EntityType, name: string | null, all: boolean): Promise<void> {
   const names = await listEntityNames(kafka, type)
   if (name !== null && !all && !names.includes(name) && (type === 'topics' || type.startsWith('broker'))) {
     printLine(`The ${type.slice(0, -1)} '${name}' doesn't exist and doesn't have dynamic config.`)
@@ -172,7 +172,7 @@ async function describe(kafka: Kafka, type: Resources, name: string | null, all:
   }
 }
 
-async function listEntityNames(kafka: Kafka, type: Resources): Promise<string[]> {
+async function listEntityNames(kafka: Kafka, type: EntityType): Promise<string[]> {
   if (type === 'topics') return (await kafka.admin().topics.list({ internal: true })).map((topic) => topic.name)
   if (!type.startsWith('broker')) {
     const resources = await kafka.admin().configs.resources()
@@ -182,7 +182,7 @@ async function listEntityNames(kafka: Kafka, type: Resources): Promise<string[]>
   return [...brokers.map(({ id }) => String(id)), ...(type === 'brokers' ? [''] : [])]
 }
 
-async function entryLines(kafka: Kafka, type: Resources, name: string, all: boolean): Promise<string[]> {
+async function entryLines(kafka: Kafka, type: EntityType, name: string, all: boolean): Promise<string[]> {
   const request = DescribeConfigsRequestType.create({
     resources: [{ resourceType: RESOURCES[type].code, resourceName: name, configurationKeys: null, unknownTags: null }],
     includeSynonyms: true,
@@ -192,17 +192,17 @@ async function entryLines(kafka: Kafka, type: Resources, name: string, all: bool
     errorOf: ({ results }) => results[0]?.errorCode ?? 0,
   })
   const own = type === 'brokers' && name === '' ? 'DYNAMIC_DEFAULT_BROKER_CONFIG' : DYNAMIC_SOURCE_BY_TYPE[type]
-  return response.results[0]!.configs.filter(({ configSource }) => all || SOURCES[configSource] === own)
+  return response.results[0]!.configs.filter(({ configSource }) => all || CONFIG_SOURCES[configSource] === own)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((entry) => {
       const synonyms = entry.synonyms
-        .map((synonym) => `${SOURCES[synonym.source]}:${synonym.name}=${synonym.value}`)
+        .map((synonym) => `${CONFIG_SOURCES[synonym.source]}:${synonym.name}=${synonym.value}`)
         .join(', ')
       return `  ${entry.name}=${entry.value} sensitive=${entry.isSensitive} synonyms={${synonyms}}`
     })
 }
 
-const DYNAMIC_SOURCE_BY_TYPE: Readonly<Record<Resources, (typeof SOURCES)[number]>> = {
+const DYNAMIC_SOURCE_BY_TYPE: Readonly<Record<EntityType, (typeof CONFIG_SOURCES)[number]>> = {
   topics: 'DYNAMIC_TOPIC_CONFIG',
   brokers: 'DYNAMIC_BROKER_CONFIG',
   'broker-loggers': 'DYNAMIC_BROKER_LOGGER_CONFIG',

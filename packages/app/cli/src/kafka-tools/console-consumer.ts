@@ -3,7 +3,7 @@
 import type { ConsumerRecord, Kafka, StartOffset } from '@ottla/client'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { writeOut } from '../client/read-range.ts'
-import { choose, type ToolOptions } from './options.ts'
+import { parseChoice, type ToolOptions } from './options.ts'
 import { recordPrinter } from './record-printer.ts'
 import { CONNECTION_OPTIONS, type Tool, takeSettings, withCluster, words } from './tool.ts'
 import { topicPattern } from './topic-pattern.ts'
@@ -27,7 +27,7 @@ export const consoleConsumer: Tool = {
 }
 
 async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap<string, string>): Promise<void> {
-  const topics = await topicsOf(kafka, options)
+  const topics = await resolveTopics(kafka, options)
   const print = await recordPrinter(kafka, topics, options)
   const partition = options.number('partition')
   const groupId = options.value('group') ?? settings.get('group.id')
@@ -40,10 +40,14 @@ async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap
     ...(partition === undefined ? { topics } : {}),
     ...(groupId === undefined ? {} : { groupId }),
     // Java's consumer also defaults to the classic protocol.
-    groupProtocol: choose(settings.get('group.protocol') ?? 'classic', ['classic', 'consumer'], 'a group protocol'),
-    autoCommit: choose(settings.get('enable.auto.commit') ?? 'true', ['true', 'false'], 'a boolean') === 'true',
-    autoOffsetReset: choose(reset, ['earliest', 'latest', 'none'] as const, 'a supported auto.offset.reset'),
-    isolationLevel: choose(
+    groupProtocol: parseChoice(
+      settings.get('group.protocol') ?? 'classic',
+      ['classic', 'consumer'],
+      'a group protocol',
+    ),
+    autoCommit: parseChoice(settings.get('enable.auto.commit') ?? 'true', ['true', 'false'], 'a boolean') === 'true',
+    autoOffsetReset: parseChoice(reset, ['earliest', 'latest', 'none'] as const, 'a supported auto.offset.reset'),
+    isolationLevel: parseChoice(
       isolation ?? 'read_uncommitted',
       ['read_uncommitted', 'read_committed'],
       'an isolation level',
@@ -82,7 +86,7 @@ async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap
 }
 
 /** `--include` is a regular expression for the names of topics. */
-async function topicsOf(kafka: Kafka, options: ToolOptions): Promise<string[]> {
+async function resolveTopics(kafka: Kafka, options: ToolOptions): Promise<string[]> {
   const topic = options.value('topic')
   const include = options.value('include') ?? options.value('whitelist')
   if ((topic === undefined) === (include === undefined)) {

@@ -23,10 +23,10 @@ export const consoleProducer: Tool = {
     if (reader !== undefined && !reader.endsWith('.LineMessageReader')) {
       throw new CliError(`--line-reader ${reader}: Java classes are not supported`)
     }
-    const read = lineReader(options.pairs('property', 'reader-property'))
+    const read = createLineReader(options.pairs('property', 'reader-property'))
     const settings = options.pairs('producer-property', 'command-property')
     const own = await takeSettings(options, settings, ['acks', 'compression.type'])
-    const acks = acksOf(options.value('request-required-acks') ?? own.get('acks') ?? 'all')
+    const acks = parseAcks(options.value('request-required-acks') ?? own.get('acks') ?? 'all')
     const compression = (options.value('compression-codec') ?? own.get('compression.type') ?? 'none') as CompressionName
     await withCluster(
       options,
@@ -46,7 +46,7 @@ export const consoleProducer: Tool = {
   },
 }
 
-function acksOf(text: string): 'all' | 1 | 0 {
+function parseAcks(text: string): 'all' | 1 | 0 {
   if (text === 'all' || text === '-1') return 'all'
   if (text === '1' || text === '0') return Number(text) as 0 | 1
   throw new CliError(`acks ${text}: expected all, 1 or 0`)
@@ -55,7 +55,7 @@ function acksOf(text: string): 'all' | 1 | 0 {
 /**
  * Returns a function that makes a record from a line: `headers<TAB>key<TAB>value`, where headers and key are optional.
  */
-function lineReader(properties: ReadonlyMap<string, string>): (line: string, number: number) => ProducerRecord {
+function createLineReader(properties: ReadonlyMap<string, string>): (line: string, number: number) => ProducerRecord {
   const get = (key: string, fallback: string): string => properties.get(key) ?? fallback
   const isSet = (key: string): boolean => get(key, 'false').trim().toLowerCase() === 'true'
   const marker = properties.get('null.marker')

@@ -50,10 +50,10 @@ export const consumerGroups: Tool = {
 }
 
 async function consumerGroupIds(kafka: Kafka): Promise<string[]> {
-  return (await consumerGroupsOf(kafka)).map(({ groupId }) => groupId)
+  return (await listConsumerGroups(kafka)).map(({ groupId }) => groupId)
 }
 
-async function consumerGroupsOf(kafka: Kafka): Promise<{ groupId: string; state: string; coordinator: number }[]> {
+async function listConsumerGroups(kafka: Kafka): Promise<{ groupId: string; state: string; coordinator: number }[]> {
   const groups = await kafka.admin().groups.list()
   return groups.filter(
     ({ protocolType, type }) => protocolType === 'consumer' || (protocolType === '' && /^(classic)?$/i.test(type)),
@@ -61,7 +61,7 @@ async function consumerGroupsOf(kafka: Kafka): Promise<{ groupId: string; state:
 }
 
 async function list(kafka: Kafka, withState: boolean): Promise<void> {
-  const groups = await consumerGroupsOf(kafka)
+  const groups = await listConsumerGroups(kafka)
   if (!withState) {
     for (const { groupId } of groups) printLine(groupId)
     return
@@ -89,7 +89,7 @@ async function describe(kafka: Kafka, groupId: string, options: ToolOptions): Pr
 }
 
 async function printState(kafka: Kafka, { groupId, assignor, state, members }: GroupDescription): Promise<void> {
-  const id = (await consumerGroupsOf(kafka)).find((group) => group.groupId === groupId)!.coordinator
+  const id = (await listConsumerGroups(kafka)).find((group) => group.groupId === groupId)!.coordinator
   const { host, port } = kafka.engine.metadata.brokers.get(id)!
   const coordinator = `${host}:${port}  (${id})`
   const widths = [Math.max(15, groupId.length), Math.max(25, coordinator.length), 20, 20]
@@ -180,7 +180,7 @@ async function remove(kafka: Kafka, ids: readonly string[]): Promise<void> {
 }
 
 /** `orders` is the whole topic, `orders:0,2` two of its partitions. */
-async function selectionOf(kafka: Kafka, groupId: string, options: ToolOptions): Promise<PartitionSelection> {
+async function resolveSelection(kafka: Kafka, groupId: string, options: ToolOptions): Promise<PartitionSelection> {
   if (options.has('all-topics')) return await kafka.admin().groups.committed(groupId)
   const topics = options.all('topic')
   if (topics.length === 0) throw new CliError('One of the reset scopes should be defined: --all-topics, --topic.')
@@ -193,7 +193,7 @@ async function selectionOf(kafka: Kafka, groupId: string, options: ToolOptions):
 }
 
 async function deleteOffsets(kafka: Kafka, groupId: string, options: ToolOptions): Promise<void> {
-  const selection = await selectionOf(kafka, groupId, options)
+  const selection = await resolveSelection(kafka, groupId, options)
   const { succeeded, failed } = await partial(kafka.admin().groups.deleteOffsets(groupId, selection))
   if (failed.size === 0) printLine(`Request succeeded for deleting offsets from group ${groupId}.`)
   else printLine('\nError: Encountered some partition-level error, see the follow-up details:')
@@ -222,7 +222,7 @@ async function resetOffsets(kafka: Kafka, ids: readonly string[], options: ToolO
       )
       continue
     }
-    const plan = await groups.planReset(id, await selectionOf(kafka, id, options), targetOf(options))
+    const plan = await groups.planReset(id, await resolveSelection(kafka, id, options), targetOf(options))
     if (options.has('execute')) await groups.commit(id, plan)
     rows.push(...plan.map(({ topic, partition, offset }) => [id, topic, partition, offset]))
   }

@@ -125,7 +125,7 @@ function fullName(typed: string, names: readonly string[]): string {
 }
 
 /** Accepts both DescribeConfigs and DESCRIBE_CONFIGS. */
-export function choose<T extends string>(text: string, choices: readonly T[], what: string): T {
+export function parseChoice<T extends string>(text: string, choices: readonly T[], what: string): T {
   const normalize = (name: string): string => name.toLowerCase().replaceAll(/[-_ ]/g, '')
   const choice = choices.find((name) => normalize(name) === normalize(text))
   if (choice === undefined) throw new CliError(`${text} is not ${what}. Choose from ${choices.join(', ')}`)

@@ -1,10 +1,10 @@
 /** `kafka-reassign-partitions`, without moves between the log directories of a broker. */
 import type { Admin, TopicPartition } from '@ottla/client'
 import {
+  fetchPlacedPartitions,
   type Move,
   nameOf,
   type PlanBroker,
-  placedPartitions,
   planDrain,
   planRebalance,
   removeThrottle,
@@ -36,7 +36,7 @@ async function generate(admin: Admin, options: ToolOptions): Promise<void> {
   const ids = options.numbers('broker-list')!
   const brokers = await findBrokers(admin, ids)
   const targets = options.has('disable-rack-aware') ? brokers.map(({ id }) => ({ id, rack: null })) : brokers
-  const current = (await placedPartitions(admin)).filter(({ topic }) => topics.includes(topic))
+  const current = (await fetchPlacedPartitions(admin)).filter(({ topic }) => topics.includes(topic))
   const missing = topics.find((name) => !current.some(({ topic }) => topic === name))
   if (missing !== undefined) throw new CliError(`Topic ${missing} not found.`)
 
@@ -63,7 +63,7 @@ async function execute(admin: Admin, options: ToolOptions): Promise<void> {
     admin,
     moves.flatMap(({ target }) => target),
   )
-  const active = (await placedPartitions(admin)).flatMap((partition) =>
+  const active = (await fetchPlacedPartitions(admin)).flatMap((partition) =>
     partition.movingTo === undefined ? [] : [{ ...partition, target: partition.movingTo }],
   )
   if (active.length > 0 && !options.has('additional')) {
@@ -146,7 +146,7 @@ async function clearThrottles(admin: Admin, moves: readonly TopicPartition[], op
 /** A partition that does not exist has no replicas. Its topic may have been deleted while the throttle is still set. */
 async function readMoves(admin: Admin, options: ToolOptions): Promise<Move[]> {
   const assignments = await readAssignments(options.required('reassignment-json-file'))
-  const placed = new Map((await placedPartitions(admin)).map((partition) => [nameOf(partition), partition]))
+  const placed = new Map((await fetchPlacedPartitions(admin)).map((partition) => [nameOf(partition), partition]))
   const soleDirs = await soleLogDirs(admin)
   return assignments.map((assignment) => {
     const name = nameOf(assignment)

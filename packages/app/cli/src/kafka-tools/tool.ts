@@ -2,7 +2,7 @@
 import { type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { jaasFilePath, parseJaasFile } from '@ottla/net'
-import { type ClusterOptions, propertiesOf, withKafka } from '../client/cluster.ts'
+import { type ClusterOptions, loadProperties, withKafka } from '../client/cluster.ts'
 import { readText } from '../node/config-file.ts'
 import type { OptionNames, ToolOptions } from './options.ts'
 
@@ -30,7 +30,7 @@ export async function withCluster(
 async function jaasFileLogin(cluster: ClusterOptions): Promise<string | undefined> {
   const path = jaasFilePath(process.env)
   if (path === undefined) return undefined
-  const properties = await propertiesOf(cluster)
+  const properties = await loadProperties(cluster)
   const usesSasl = /^sasl/i.test(properties.get('security.protocol') ?? '')
   if (!usesSasl || properties.has('sasl.jaas.config') || properties.has('sasl.username')) return undefined
   const entries = parseJaasFile(await readText(path))?.get('KafkaClient')
@@ -49,7 +49,7 @@ export async function takeSettings(
   properties: Map<string, string>,
   names: readonly string[],
 ): Promise<Map<string, string>> {
-  const all = await propertiesOf(clusterOptionsOf(options, properties))
+  const all = await loadProperties(clusterOptionsOf(options, properties))
   const settings = new Map<string, string>()
   for (const name of names) {
     const value = all.get(name)?.trim() ?? ''

@@ -17,7 +17,7 @@ import { brokerMessage, CONNECTION_OPTIONS, printLine, type Tool, withCluster } 
 import { topicPattern } from './topic-pattern.ts'
 
 const ACTIONS = ['list', 'describe', 'create', 'alter', 'delete'] as const
-const REPORTS = [
+const PARTITION_FILTERS = [
   'under-replicated-partitions',
   'unavailable-partitions',
   'under-min-isr-partitions',
@@ -26,7 +26,7 @@ const REPORTS = [
 
 export const topics: Tool = {
   description: 'creates, lists, describes, changes and deletes topics',
-  flags: [...ACTIONS, ...REPORTS, 'topics-with-overrides', 'if-exists', 'if-not-exists', 'exclude-internal'],
+  flags: [...ACTIONS, ...PARTITION_FILTERS, 'topics-with-overrides', 'if-exists', 'if-not-exists', 'exclude-internal'],
   values: [
     ...CONNECTION_OPTIONS,
     'topic',
@@ -42,7 +42,7 @@ export const topics: Tool = {
     if (action !== 'list' && action !== 'describe') options.required('topic')
     for (const name of ['config', 'replication-factor', 'replica-assignment']) options.needs(name, ['create'])
     options.needs('topic-id', ['describe'])
-    for (const report of [...REPORTS, 'topics-with-overrides']) options.needs(report, ['describe'])
+    for (const report of [...PARTITION_FILTERS, 'topics-with-overrides']) options.needs(report, ['describe'])
     const work = { list, describe, create, alter, delete: remove }[action]
     await withCluster(options, async (kafka) => {
       try {
@@ -130,7 +130,7 @@ async function describe(kafka: Kafka, options: ToolOptions): Promise<void> {
     replicas.reassignments(),
     eligibleLeaders(kafka, names),
   ])
-  const isReport = REPORTS.some((report) => options.has(report))
+  const isReport = PARTITION_FILTERS.some((report) => options.has(report))
   for (const topic of found) {
     const { entries } = described.find(({ name }) => name === topic.name)!
     const own = entries.filter(({ source }) => source !== 'default')
@@ -150,7 +150,7 @@ async function describe(kafka: Kafka, options: ToolOptions): Promise<void> {
     const minIsr = Number(entries.find(({ name }) => name === 'min.insync.replicas')?.value)
     for (const partition of topic.partitions) {
       const move = moveOf(partition.index)
-      if (isReport && !matchesReport(options, partition, move, minIsr)) continue
+      if (isReport && !matchesPartitionFilter(options, partition, move, minIsr)) continue
       const { isr, leader } = partition
       const elr = eligible?.get(`${topic.name}/${partition.index}`)
       const parts = [
@@ -209,7 +209,7 @@ async function eligibleLeaders(
   }
 }
 
-function matchesReport(
+function matchesPartitionFilter(
   options: ToolOptions,
   { replicas, isr, leader }: PartitionInfo,
   reassignment: Reassignment | undefined,

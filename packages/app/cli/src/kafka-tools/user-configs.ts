@@ -14,7 +14,7 @@ const QUOTA_TYPES: Readonly<Record<string, 'user' | 'client-id' | 'ip'>> = {
   clients: 'client-id',
   ips: 'ip',
 }
-const SCRAM = /^SCRAM-SHA-(256|512)$/
+const SCRAM_MECHANISM_PATTERN = /^SCRAM-SHA-(256|512)$/
 
 export async function alterUser(
   kafka: Kafka,
@@ -24,7 +24,9 @@ export async function alterUser(
 ): Promise<void> {
   const { users, quotas } = kafka.admin()
   const [{ type, name }] = entities as [Entity]
-  const passwords = [...set, ...reset.map((key) => [key, null] as const)].filter(([key]) => SCRAM.test(key))
+  const passwords = [...set, ...reset.map((key) => [key, null] as const)].filter(([key]) =>
+    SCRAM_MECHANISM_PATTERN.test(key),
+  )
   if (passwords.length > 0 && (type !== 'users' || entities.length > 1 || name === '')) {
     throw new CliError('SCRAM credentials apply only to users: specify --entity-type users --entity-name NAME')
   }
@@ -35,10 +37,10 @@ export async function alterUser(
   }
   const values = new Map<string, number | null>()
   for (const [key, value] of set) {
-    if (!SCRAM.test(key)) values.set(key, Number(value))
+    if (!SCRAM_MECHANISM_PATTERN.test(key)) values.set(key, Number(value))
   }
   for (const key of reset) {
-    if (!SCRAM.test(key)) values.set(key, null)
+    if (!SCRAM_MECHANISM_PATTERN.test(key)) values.set(key, null)
   }
   if (values.size > 0) await quotas.set(quotaEntity(entities), Object.fromEntries(values))
 }

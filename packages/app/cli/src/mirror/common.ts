@@ -1,11 +1,11 @@
 /** Helpers shared by the `ottla mirror` subcommands. */
 import { parseProperties } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { namesBrokers } from '@ottla/client/internal'
+import { matchesBrokers } from '@ottla/client/internal'
 import { readConfigFile } from '@ottla/io-node/config-providers'
 import type { MirrorStatus } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 
 export interface SourceOptions extends ClusterOptions {
   readonly source?: string
@@ -14,13 +14,13 @@ export interface SourceOptions extends ClusterOptions {
 
 /** A subcommand whose argument is the name of a mirror. */
 export function mirrorSubcommand(parent: Command, name: string, description: string, example = ''): Command {
-  return withCluster(
+  return addClusterOptions(
     parent.command(name).description(description).argument('<name>', 'the name of the mirror'),
   ).addHelpText('after', `\nExample:\n  ottla mirror ${name} dr${example}`)
 }
 
 /** For commands that connect to the source cluster directly. */
-export function withSource(command: Command): Command {
+export function addSourceOptions(command: Command): Command {
   return command
     .option('--source <host:port,...>', "source brokers as reachable from this machine (default: the mirror's --from)")
     .option(
@@ -41,5 +41,5 @@ export async function withSourceKafka<T>(
 
 /** The mirror's creator chose both the path and the brokers, and must not obtain this user's credentials that way. */
 async function isConfigFor(path: string, from: string): Promise<boolean> {
-  return namesBrokers(parseProperties(await readConfigFile(path).catch(() => '')), from.split(','))
+  return matchesBrokers(parseProperties(await readConfigFile(path).catch(() => '')), from.split(','))
 }

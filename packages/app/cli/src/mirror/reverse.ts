@@ -8,11 +8,11 @@ import { beginReverse, Mirrors, planReverse, type ReversePlan } from '@ottla/pla
 import type { Command } from 'commander'
 import { resolveCluster, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { escapeControls, note, pluralize, print, printRows } from '../client/print.ts'
+import { escapeControls, pluralize, print, printNote, printRows } from '../client/print.ts'
 import { recordToJson } from '../client/record-json.ts'
-import { mirrorSubcommand, type SourceOptions, withSource, withSourceKafka } from './common.ts'
+import { addSourceOptions, mirrorSubcommand, type SourceOptions, withSourceKafka } from './common.ts'
 import { printDependentState } from './reverse-report.ts'
-import { changesOf, withConnection } from './settings.ts'
+import { addConnectionOptions, changesOf } from './settings.ts'
 
 interface ReverseOptions extends SourceOptions, ConfirmOptions {
   readonly from?: string
@@ -24,14 +24,17 @@ type DivergentRanges = ReversePlan['extra']
 const SHOWN_RECORDS = 10
 const SHOWN_CHARACTERS = 200
 
-export function addReverse(command: Command): void {
+export function addReverseCommand(command: Command): void {
   const reverse = mirrorSubcommand(
     command,
     'reverse',
     'makes the old source a mirror of this cluster after a switchover',
     ' --save only-old.jsonl',
   )
-  withConnection(withSource(reverse), "this cluster's brokers as reachable from the old source (default: -b)")
+  addConnectionOptions(
+    addSourceOptions(reverse),
+    "this cluster's brokers as reachable from the old source (default: -b)",
+  )
     .option('--save <file>', 'first save the records that exist only on the old source, for `ottla produce --json`')
     .option('--dry-run', 'only list what would be lost, changed or left behind')
     .option('-y, --yes', 'do not ask for confirmation')
@@ -57,7 +60,7 @@ export function addReverse(command: Command): void {
           await beginAndSave(oldSource, name, plan, begin, options.save)
           await new Mirrors(oldSource).resume(name)
           print(`the old source now has the mirror ${name} of this cluster\n`)
-          note(`\`ottla mirror status ${name} -b OLD-SOURCE\` shows its progress.`)
+          printNote(`\`ottla mirror status ${name} -b OLD-SOURCE\` shows its progress.`)
         })
       })
     })

@@ -10,7 +10,7 @@ import { CliError } from '@ottla/host/process'
 import { type MirrorSettings, type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
-import { escapeControls, note, pluralize, print } from '../client/print.ts'
+import { escapeControls, pluralize, print, printNote } from '../client/print.ts'
 import { mirrorSubcommand } from './common.ts'
 import { noteProblems } from './status.ts'
 
@@ -32,9 +32,9 @@ const METADATA_LAG_MS = 2000
 const POLL_MS = 200
 const NONE = 'none'
 
-export function addSettings(command: Command): void {
+export function addSettingsCommands(command: Command): void {
   const example = " --from kafka-1:9092 --topics 'orders|payments' --groups '.*'"
-  withSettings(mirrorSubcommand(command, 'create', 'mirrors the topics of another cluster', example)).action(
+  addSettingsOptions(mirrorSubcommand(command, 'create', 'mirrors the topics of another cluster', example)).action(
     async (name: string, options: SettingsOptions) => {
       const missing = (['from', 'topics'] as const).find((option) => options[option] === undefined)
       if (missing !== undefined) throw new CliError(`--${missing} is required, for example:${example}`, { exitCode: 2 })
@@ -44,14 +44,14 @@ export function addSettings(command: Command): void {
       )
     },
   )
-  withSettings(mirrorSubcommand(command, 'update', 'changes the settings of a mirror', ' --throttle 50MB')).action(
-    async (name: string, options: SettingsOptions) => {
-      const changes = changesOf(options)
-      if (Object.keys(changes).length === 0) throw new CliError('specify a setting to change', { exitCode: 2 })
-      await withKafka(options, (kafka) => new Mirrors(kafka).update(name, changes))
-      print(`changed the mirror ${name}\n`)
-    },
-  )
+  addSettingsOptions(
+    mirrorSubcommand(command, 'update', 'changes the settings of a mirror', ' --throttle 50MB'),
+  ).action(async (name: string, options: SettingsOptions) => {
+    const changes = changesOf(options)
+    if (Object.keys(changes).length === 0) throw new CliError('specify a setting to change', { exitCode: 2 })
+    await withKafka(options, (kafka) => new Mirrors(kafka).update(name, changes))
+    print(`changed the mirror ${name}\n`)
+  })
   mirrorSubcommand(command, 'pause', 'pauses replication; the topics stay read-only').action(
     async (name: string, options: ClusterOptions) => {
       await withKafka(options, (kafka) => new Mirrors(kafka).pause(name))
@@ -66,8 +66,8 @@ export function addSettings(command: Command): void {
   )
 }
 
-function withSettings(command: Command): Command {
-  return withConnection(command, 'source bootstrap brokers, as reachable from the target brokers')
+function addSettingsOptions(command: Command): Command {
+  return addConnectionOptions(command, 'source bootstrap brokers, as reachable from the target brokers')
     .option('--topics <regex>', 'mirror topics whose full name matches')
     .option('--exclude <regex>', `topics to exclude (default: ${DEFAULT_MIRROR_EXCLUDE})`)
     .option('--groups <regex>', `the groups whose offsets are copied (default: ${NONE})`)
@@ -77,7 +77,7 @@ function withSettings(command: Command): Command {
     .option('--no-acls', 'do not copy ACLs (the default)')
 }
 
-export function withConnection(command: Command, from: string): Command {
+export function addConnectionOptions(command: Command, from: string): Command {
   return command
     .option('--from <host:port,...>', from)
     .option('--from-config <file>', 'client properties file for TLS and SASL; must exist on every broker')
@@ -147,6 +147,6 @@ async function create(kafka: Kafka, name: string, settings: MirrorSettings): Pro
   const topics = new Set(status.partitions.map(({ topic }) => topic)).size
   print(`created the mirror ${name}: ${pluralize(topics, 'topic')} from ${settings.from}\n`)
   noteProblems(status)
-  if (settings.groups === undefined) note("Group offsets are not copied. To copy them, add --groups '.*'.")
-  note(`\`ottla mirror status ${name}\` shows the lag.`)
+  if (settings.groups === undefined) printNote("Group offsets are not copied. To copy them, add --groups '.*'.")
+  printNote(`\`ottla mirror status ${name}\` shows the lag.`)
 }

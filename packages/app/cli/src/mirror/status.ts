@@ -1,23 +1,23 @@
 /** `ottla mirror status`. */
 import { type MirrorPartitionStatus, type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
-import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import {
+  addOutputOptions,
   escapeControls,
   formatDuration,
-  note,
   type OutputOptions,
   print,
+  printNote,
   printRows,
-  withOutput,
 } from '../client/print.ts'
 import { printList } from './losses.ts'
 
 const MAX_REASONS = 10
 
-export function addStatus(command: Command): void {
+export function addStatusCommand(command: Command): void {
   const status = command.command('status').alias('ls').description('shows the state and lag of mirrors')
-  withOutput(withCluster(status.argument('[name]', 'a mirror whose partitions to show as well')))
+  addOutputOptions(addClusterOptions(status.argument('[name]', 'a mirror whose partitions to show as well')))
     .addHelpText('after', '\nExample:\n  ottla mirror status dr -o json')
     .action(async (name: string | undefined, options: ClusterOptions & OutputOptions) => {
       const all = await withKafka(options, async (kafka) => {
@@ -29,7 +29,7 @@ export function addStatus(command: Command): void {
         printRows(all, output, {
           MIRROR: (row) => row.name,
           SOURCE: (row) => row.from,
-          STATE: stateOf,
+          STATE: formatState,
           PARTITIONS: (row) => row.partitions.length,
           ...LAG_COLUMNS,
         })
@@ -57,15 +57,15 @@ type Progress = Pick<MirrorPartitionStatus, 'lag' | 'lagMs' | 'lastContactMs'>
 const LAG_COLUMNS = {
   LAG: (row: Progress) => row.lag,
   'TIME LAG': (row: Progress) => formatDuration(row.lagMs),
-  'LAST CONTACT': (row: Progress) => ago(row.lastContactMs),
+  'LAST CONTACT': (row: Progress) => formatAgo(row.lastContactMs),
 }
 
-export function ago(atMs: number | null): string | null {
+export function formatAgo(atMs: number | null): string | null {
   return atMs === null ? null : `${formatDuration(Math.max(0, Date.now() - atMs))} ago`
 }
 
 /** `mirroring (2 waiting, 1 failed)` */
-function stateOf({ state, partitions }: MirrorStatus): string {
+function formatState({ state, partitions }: MirrorStatus): string {
   const troubles = (['waiting', 'failed'] as const).flatMap((bad) => {
     const count = partitions.filter((partition) => partition.state === bad).length
     return count === 0 ? [] : `${count} ${bad}`
@@ -85,5 +85,5 @@ export function noteProblems({ name, problems, warnings, waitingFor, partitions 
   )
   const waits = waitingFor === null ? [] : [`waiting for ${waitingFor}`]
   const lines = [...problems, ...ofPartitions.slice(0, MAX_REASONS), ...warnings, ...waits]
-  for (const line of lines) note(`${name}: ${escapeControls(line)}`)
+  for (const line of lines) printNote(`${name}: ${escapeControls(line)}`)
 }

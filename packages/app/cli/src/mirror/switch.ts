@@ -7,10 +7,10 @@ import { type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
-import { escapeControls, note, pluralize, print } from '../client/print.ts'
+import { escapeControls, pluralize, print, printNote } from '../client/print.ts'
 import { mirrorSubcommand } from './common.ts'
 import { printGroupsAtRisk, printLosses } from './losses.ts'
-import { ago } from './status.ts'
+import { formatAgo } from './status.ts'
 
 interface SwitchOptions extends ClusterOptions, ConfirmOptions {
   readonly acceptGaps?: boolean
@@ -19,13 +19,13 @@ interface SwitchOptions extends ClusterOptions, ConfirmOptions {
 
 /** Waits shorter than this are not reported. */
 const NOTE_AFTER_MS = 700
-const DRY_RUN = ['--dry-run', 'only list what would be lost or left behind'] as const
+const DRY_RUN_OPTION = ['--dry-run', 'only list what would be lost or left behind'] as const
 
-export function addSwitch(command: Command): void {
+export function addSwitchCommands(command: Command): void {
   mirrorSubcommand(command, 'promote', 'makes the topics writable once they have caught up (planned switchover)')
     .option('--timeout <duration>', 'cancel the promotion after this long, such as 5m (default: no limit)')
     .option('--accept-gaps', 'promote even if the mirror may have missed records or tombstones')
-    .option(...DRY_RUN)
+    .option(...DRY_RUN_OPTION)
     .option('-y, --yes', 'ignored; this command never asks for confirmation')
     .action(async (name: string, options: SwitchOptions) => {
       const signal = options.timeout === undefined ? undefined : AbortSignal.timeout(parseDuration(options.timeout))
@@ -37,7 +37,7 @@ export function addSwitch(command: Command): void {
     'makes the topics writable immediately, even if the source is unavailable',
     ' --yes',
   )
-    .option(...DRY_RUN)
+    .option(...DRY_RUN_OPTION)
     .option('-y, --yes', 'do not ask for confirmation')
     .action(async (name: string, options: SwitchOptions) => {
       await withKafka(options, async (kafka) => {
@@ -69,14 +69,14 @@ async function promote(
     const status = await mirrors.describe(name)
     print(`${lagText(status)}.\n`)
     printLosses(status, 'promote')
-    return note('Nothing was changed.')
+    return printNote('Nothing was changed.')
   }
   const complete = async (until: { signal?: AbortSignal }): Promise<void> => {
     const status = await mirrors.promote(name, { onStatus: createWaitReporter(), acceptGaps, ...until })
     printStop(status)
     printLosses(status, 'promote')
   }
-  note(`The brokers continue if this command ends. \`ottla mirror resume ${name}\` cancels the promotion.`)
+  printNote(`The brokers continue if this command ends. \`ottla mirror resume ${name}\` cancels the promotion.`)
   try {
     await complete(signal ? { signal } : {})
   } catch (error) {
@@ -105,7 +105,7 @@ async function confirmStop(status: MirrorStatus, options: SwitchOptions): Promis
 
 function lagText({ lag, lastContactMs }: MirrorStatus): string {
   const contact =
-    lastContactMs === null ? 'The source has never responded' : `The last contact was ${ago(lastContactMs)}`
+    lastContactMs === null ? 'The source has never responded' : `The last contact was ${formatAgo(lastContactMs)}`
   return `${contact}. The last known lag is ${lag === null ? 'unknown for some partitions' : pluralize(lag, 'record')}`
 }
 
@@ -120,7 +120,7 @@ function printStop(status: MirrorStatus): void {
     print(`Aborted: ${pluralize(abortedTransactions, 'open transaction')}, counted in each partition.\n`)
   }
   printGroupsAtRisk(status)
-  note(`Point your clients to this cluster now. \`ottla mirror reverse ${name}\` makes the old source its mirror.`)
+  printNote(`Point your clients to this cluster now. \`ottla mirror reverse ${name}\` makes the old source its mirror.`)
 }
 
 /** Prints what the switchover is waiting for whenever that changes. */
@@ -132,6 +132,6 @@ function createWaitReporter(): (status: MirrorStatus) => void {
     }
     if (last.isShown || Date.now() < last.sinceMs + NOTE_AFTER_MS) return
     last.isShown = true
-    note(`waiting for ${escapeControls(last.text)}`)
+    printNote(`waiting for ${escapeControls(last.text)}`)
   }
 }

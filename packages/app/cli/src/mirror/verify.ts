@@ -5,16 +5,23 @@ import { CliError } from '@ottla/host/process'
 import { type Comparison, comparePartition, type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
 import { withKafka } from '../client/cluster.ts'
-import { escapeControls, note, type OutputOptions, pluralize, printRows, withOutput } from '../client/print.ts'
+import {
+  addOutputOptions,
+  escapeControls,
+  type OutputOptions,
+  pluralize,
+  printNote,
+  printRows,
+} from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
-import { mirrorSubcommand, type SourceOptions, withSource, withSourceKafka } from './common.ts'
+import { addSourceOptions, mirrorSubcommand, type SourceOptions, withSourceKafka } from './common.ts'
 
 const PARTITION_CONCURRENCY = 8
 
-export function addVerify(command: Command): void {
-  withOutput(
-    withSource(mirrorSubcommand(command, 'verify', 'compares the checksums of all batches on both sides')),
+export function addVerifyCommand(command: Command): void {
+  addOutputOptions(
+    addSourceOptions(mirrorSubcommand(command, 'verify', 'compares the checksums of all batches on both sides')),
   ).action(async (name: string, options: SourceOptions & OutputOptions) => {
     const { rows, problems } = await withKafka(options, async (kafka) => {
       const status = await new Mirrors(kafka).describe(name)
@@ -39,11 +46,11 @@ export function addVerify(command: Command): void {
     const different = rows.filter(({ difference }) => difference !== null).length
     const trimmed = rows.filter((row) => row.expired > 0)
     for (const { topic, partition, expired } of trimmed) {
-      note(
+      printNote(
         `${topic}-${partition}: the mirror has already deleted ${pluralize(expired, 'offset')} that the source retains`,
       )
     }
-    for (const problem of problems) note(escapeControls(problem))
+    for (const problem of problems) printNote(escapeControls(problem))
     if (different > 0) throw new CliError(`the mirror differs from its source in ${pluralize(different, 'partition')}`)
     if (problems.length > 0) throw new CliError('the compared records match, but the mirror is incomplete')
     // This has its own exit code, because each cluster applies retention to its own segments.
@@ -52,7 +59,7 @@ export function addVerify(command: Command): void {
         exitCode: UNHEALTHY_EXIT_CODE,
       })
     }
-    note(`The mirror is a prefix of its source in ${pluralize(rows.length, 'partition')}.`)
+    printNote(`The mirror is a prefix of its source in ${pluralize(rows.length, 'partition')}.`)
   })
 }
 

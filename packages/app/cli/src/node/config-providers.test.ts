@@ -8,8 +8,8 @@ import { ServiceLogin } from '@ottla/host/login'
 import { startKafka } from '@ottla/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { removeScratch, scratchDir } from '../child.test-support.ts'
-import { propertiesOf, resolveCluster } from '../client/cluster.ts'
-import { scramUser } from '../commands/scram-users.ts'
+import { loadProperties, resolveCluster } from '../client/cluster.ts'
+import { createScramUserRecord } from '../commands/scram-users.ts'
 import { output, run } from '../commands.test-support.ts'
 import { imageSettings } from '../container/image-settings.ts'
 import { readConfig } from './config-file.ts'
@@ -67,7 +67,7 @@ it('stores the reference in a profile, and resolves it for clients and workers',
   expect(readFileSync(join(home, 'ottla', 'profiles.json'), 'utf8')).not.toContain('canary')
   const options = { profile: 'prod', X: [] }
   expect((await resolveCluster(options)).options.sasl).toMatchObject({ password: 'canary' })
-  expect((await propertiesOf(options)).get('sasl.jaas.config')).toContain('canary')
+  expect((await loadProperties(options)).get('sasl.jaas.config')).toContain('canary')
 })
 
 it("resolves a mirror's file only with the providers of the broker", async () => {
@@ -106,7 +106,9 @@ it('MirrorMaker rejects an undeclared provider and a misspelled security setting
 })
 
 it('rejects a placeholder as a password where there are no providers', async () => {
-  await expect(scramUser(`SCRAM-SHA-256=[name=admin,password=${REFERENCE}]`)).rejects.toThrow('is a placeholder')
+  await expect(createScramUserRecord(`SCRAM-SHA-256=[name=admin,password=${REFERENCE}]`)).rejects.toThrow(
+    'is a placeholder',
+  )
   const users = fileWith(`admin=${REFERENCE}`)
   await expect(ServiceLogin.for({ brokers: [] }, '_schemas', users)).rejects.toThrow('is a placeholder')
 })

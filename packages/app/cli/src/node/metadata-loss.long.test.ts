@@ -3,7 +3,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import { freePort } from '@ottla/io-node/test-support'
 import { batchLeaderEpoch, batchProducerId, batchSizeInBytes } from '@ottla/protocol'
-import { snapshotFileName, snapshotIdOf } from '@ottla/raft'
+import { parseSnapshotId, snapshotFileName } from '@ottla/raft'
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest'
 import { Ottla, ottla, removeScratch, scratchDir } from '../child.test-support.ts'
 import { output, run, runWith } from '../commands.test-support.ts'
@@ -135,7 +135,7 @@ it('falls back to an older snapshot', async () => {
   damage('quorum-state', (bytes) => bytes.subarray(0, 10))
   await output('storage', 'accept-loss', '--yes', ...CONFIG)
   await withNode(async () => void (await output('topic', 'create', 'later', ...CLIENT)))
-  const older = readdirSync(METADATA).flatMap((name) => snapshotIdOf(name) ?? [])[0]!
+  const older = readdirSync(METADATA).flatMap((name) => parseSnapshotId(name) ?? [])[0]!
   writeFileSync(join(METADATA, snapshotFileName({ ...older, offset: older.offset + 1 })), 'damaged')
   expect(await output('storage', 'accept-loss', '--yes', ...CONFIG)).toContain('No metadata record is lost')
   await expectService('987654321')

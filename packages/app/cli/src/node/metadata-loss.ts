@@ -23,7 +23,7 @@ import {
 import { escapeControls, pluralize } from '../client/print.ts'
 import { formatOverrides } from './config-overrides.ts'
 
-const EFFECTS = `
+const METADATA_LOSS_EFFECTS = `
 Every change in the lost records is reverted, including changes to ACLs, users, quotas, features and configs.
 Revoked permissions and old passwords may work again, and deleted topics may return empty.
 This node is taken to be the only broker. Any other broker would rename its partitions to -stray.
@@ -71,7 +71,7 @@ export async function planMetadataRebuild(node: RecoveredNode, options: RebuildO
   const details =
     gaps.length === 0
       ? '  No metadata record is lost. The damaged files are replaced.\n'
-      : `  lost:  ${describeLostOffsets(gaps, Infinity)}${tail}\n${EFFECTS}${rebuilt.topics.map(formatTopic).join('')}`
+      : `  lost:  ${describeLostOffsets(gaps, Infinity)}${tail}\n${METADATA_LOSS_EFFECTS}${rebuilt.topics.map(formatTopic).join('')}`
   return {
     preview: `${METADATA_LOG_DIR}\n${details}${formatOverrides(rebuilt.topics.flatMap(({ overrides }) => overrides))}`,
     apply: () => replaceMetadataLog(world, config.metadataLogDir, { ...rebuilt, quorum }),

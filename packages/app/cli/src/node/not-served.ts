@@ -7,7 +7,9 @@ import { escapeControls } from '@ottla/server'
 const MAX_REPORTED = 1000
 
 /** `write` gets each text once, without a line end. */
-export function notServedLines(write: (text: string) => void): NonNullable<BrokerEvents['requestNotServed']> {
+export function createUnservedRequestLogger(
+  write: (text: string) => void,
+): NonNullable<BrokerEvents['requestNotServed']> {
   const reported = new LruCache<string, true>({ maxSize: MAX_REPORTED })
   return ({ id, software, version, host, feature, advice }) => {
     const name = id === '' ? 'a client' : `client ${JSON.stringify(id)}`

@@ -1,9 +1,9 @@
-import { type Framed, isJson, LABEL } from '@ottla/schema'
+import { type FramedValue, isJson, LABEL } from '@ottla/schema'
 import { ENUM } from '@ottla/schema/connect-schema'
 import { type DataType, fromSchema, requiredProperties } from '@ottla/schema/type-mapping'
 import type { ColumnType, SchemaColumn } from './csv-rows.ts'
 
-type SchemaRoot = Pick<Framed, 'known' | 'message'>
+type SchemaRoot = Pick<FramedValue, 'known' | 'message'>
 
 const MAX_TYPES = 100_000
 const COLUMN_TYPES: Partial<Record<DataType['kind'], ColumnType>> = {

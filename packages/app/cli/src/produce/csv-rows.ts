@@ -7,7 +7,7 @@ import { inputError, MAX_ROW_LENGTH, type Row } from './row.ts'
 const SAMPLE_ROWS = 20_000
 const SAMPLE_BYTES = 16 * 1024 * 1024
 const MAX_COLUMNS = 100_000
-const SYNTAX = {
+const SYNTAX_BY_TYPE = {
   // A long exponent needs a sign, because 12e345 is more likely a hexadecimal id.
   number: /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE](?:\d{1,2}|[+-]\d{1,3}))?$/,
   boolean: /^(?:true|false)$/i,
@@ -139,7 +139,9 @@ async function readSample(rows: AsyncIterator<ParsedRow>): Promise<ParsedRow[]> 
 function inferType(cells: readonly string[]): Column['type'] {
   const filled = cells.filter((cell) => cell !== '')
   if (filled.length === 0) return 'string'
-  return (['number', 'boolean'] as const).find((type) => filled.every((cell) => SYNTAX[type].test(cell))) ?? 'string'
+  return (
+    (['number', 'boolean'] as const).find((type) => filled.every((cell) => SYNTAX_BY_TYPE[type].test(cell))) ?? 'string'
+  )
 }
 
 function toJson({ record, line }: ParsedRow, columns: readonly Column[]): Row {
@@ -155,7 +157,7 @@ function toJson({ record, line }: ParsedRow, columns: readonly Column[]): Row {
 function cellToJson(cell: string, { name, type, isInferred, whenEmpty }: Column, line: number): string {
   if (cell === '' && (type !== 'string' || whenEmpty === 'null')) return 'null'
   if (type === 'string') return JSON.stringify(cell)
-  if (SYNTAX[type].test(cell)) return cell.toLowerCase()
+  if (SYNTAX_BY_TYPE[type].test(cell)) return cell.toLowerCase()
   // The schema's encoder decides: it accepts NaN, for example, and keeps encrypted fields out of its errors.
   if (!isInferred) return JSON.stringify(cell)
   const problem = `${JSON.stringify(cell.slice(0, 80))} is not a ${type}, unlike the earlier values of "${name}"`

@@ -1,6 +1,6 @@
 import { untilAborted } from '@ottla/base'
 import type { Producer, ProducerRecord } from '@ottla/client'
-import { note, pluralize } from '../client/print.ts'
+import { pluralize, printNote } from '../client/print.ts'
 import { formatPosition, type Row, withPosition } from './row.ts'
 
 /** Reading pauses at either limit until the records are acknowledged. */
@@ -78,7 +78,7 @@ export async function sendAll(
       failure === undefined
         ? ` before the error${resume}`
         : `, but ${failures.length} failed, including ${formatPosition(failure.row)}. Later rows may have been stored`
-    note(`sent ${pluralize(acknowledged, 'record')} to ${topic}${ending}`)
+    printNote(`sent ${pluralize(acknowledged, 'record')} to ${topic}${ending}`)
   }
   throw failure?.error ?? inputFailure
 }

@@ -1,7 +1,7 @@
 import { type Kafka, KafkaError } from '@ottla/client'
-import { formatDuration, note } from '../client/print.ts'
+import { formatDuration, printNote } from '../client/print.ts'
 
-const KEYS = ['retention.ms', 'cleanup.policy', 'message.timestamp.type']
+const TOPIC_CONFIG_KEYS = ['retention.ms', 'cleanup.policy', 'message.timestamp.type']
 const DESCRIBE_TIMEOUT_MS = 5000
 
 /** Warns once if a topic will delete records because of their timestamps, or will replace the timestamps. */
@@ -21,9 +21,10 @@ export class TimestampCheck {
   /** Does nothing if the topic does not exist yet, or if the user may not read its configs. */
   async #loadConfigs(): Promise<void> {
     try {
-      const [described] = await this.#kafka
-        .admin()
-        .configs.describe([{ type: 'topic', name: this.#topic }], { keys: KEYS, totalTimeoutMs: DESCRIBE_TIMEOUT_MS })
+      const [described] = await this.#kafka.admin().configs.describe([{ type: 'topic', name: this.#topic }], {
+        keys: TOPIC_CONFIG_KEYS,
+        totalTimeoutMs: DESCRIBE_TIMEOUT_MS,
+      })
       this.#configs = new Map(described!.entries.map(({ name, value }) => [name, value]))
       this.#warn()
     } catch (error) {
@@ -52,7 +53,7 @@ export class TimestampCheck {
     const problem = this.#findProblem(this.#configs)
     if (problem === null) return
     this.#hasWarned = true
-    note(`warning: ${problem}`)
+    printNote(`warning: ${problem}`)
   }
 
   #findProblem(configs: ReadonlyMap<string, string | null>): string | null {

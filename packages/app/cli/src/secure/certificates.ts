@@ -19,7 +19,7 @@ export class CertificateAuthority {
   readonly identity: Identity
   readonly #name: string
   readonly #now: Date
-  readonly #keys = newKeys()
+  readonly #keys = newKeyPair()
 
   constructor(name: string, now: Date) {
     this.#name = name
@@ -37,7 +37,7 @@ export class CertificateAuthority {
       sequence(objectId('1.3.6.1.5.5.7.3.1'), objectId('1.3.6.1.5.5.7.3.2')),
     )
     const alternativeNames = extension('2.5.29.17', sequence(...hosts.map(generalName)))
-    return this.#issue(name, newKeys(), [keyUsage, extendedKeyUsage, alternativeNames])
+    return this.#issue(name, newKeyPair(), [keyUsage, extendedKeyUsage, alternativeNames])
   }
 
   #issue(subject: string, keys: Keys, extensions: readonly Buffer[]): Identity {
@@ -50,13 +50,13 @@ export class CertificateAuthority {
       commonName(this.#name),
       sequence(time(from), time(to)),
       commonName(subject),
-      publicBytes(keys),
+      publicKeyBytes(keys),
       der(
         0xa3,
         sequence(
           ...extensions,
-          extension('2.5.29.14', der(Tag.OctetString, idOf(keys))),
-          extension('2.5.29.35', sequence(der(0x80, idOf(this.#keys)))),
+          extension('2.5.29.14', der(Tag.OctetString, keyIdentifier(keys))),
+          extension('2.5.29.35', sequence(der(0x80, keyIdentifier(this.#keys)))),
         ),
       ),
     )
@@ -74,16 +74,16 @@ interface Keys {
   readonly privateKey: KeyObject
 }
 
-function newKeys(): Keys {
+function newKeyPair(): Keys {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' })
 }
 
-function publicBytes({ publicKey }: Keys): Buffer {
+function publicKeyBytes({ publicKey }: Keys): Buffer {
   return publicKey.export({ type: 'spki', format: 'der' })
 }
 
-function idOf(keys: Keys): Buffer {
-  return createHash('sha256').update(publicBytes(keys)).digest().subarray(0, 20)
+function keyIdentifier(keys: Keys): Buffer {
+  return createHash('sha256').update(publicKeyBytes(keys)).digest().subarray(0, 20)
 }
 
 function commonName(name: string): Buffer {

@@ -46,7 +46,7 @@ const KEYWORDS =
     /\s+/,
   )
 const BEFORE_SOURCE = /\b(from|join|into|describe|drop\s+(stream|table))\s+$/i
-const SOURCE = /\b(?:from|join|into)\s+(?:table\s+)?([\w.-]+)/gi
+const SOURCE_PATTERN = /\b(?:from|join|into)\s+(?:table\s+)?([\w.-]+)/gi
 
 /**
  * `before` and `after` are the text on both sides of the cursor. Resolves to the candidates, and to the part that they
@@ -61,24 +61,24 @@ export async function completionsOf(
   const name = /[\w.-]*$/.exec(statement)![0]
   const orNone = (list: Promise<readonly string[]>): Promise<readonly string[]> => list.catch(() => [])
   if (BEFORE_SOURCE.test(statement.slice(0, statement.length - name.length))) {
-    return matching(await orNone(names.sources()), name)
+    return matchingCompletions(await orNone(names.sources()), name)
   }
   const word = /\w*$/.exec(statement)![0]
   const head = statement.slice(0, statement.length - word.length)
-  if (head.trim() === '') return matching(STATEMENTS, word)
+  if (head.trim() === '') return matchingCompletions(STATEMENTS, word)
   const previous = /(\w+)\s+$/.exec(head)?.[1]?.toLowerCase() ?? ''
-  if (Object.hasOwn(NEXT_KEYWORDS, previous)) return matching(NEXT_KEYWORDS[previous]!.split(' '), word)
-  const sources = new Set(Array.from((statement + after).matchAll(SOURCE), ([, source]) => source!))
+  if (Object.hasOwn(NEXT_KEYWORDS, previous)) return matchingCompletions(NEXT_KEYWORDS[previous]!.split(' '), word)
+  const sources = new Set(Array.from((statement + after).matchAll(SOURCE_PATTERN), ([, source]) => source!))
   const columns = (await Promise.all([...sources].map((source) => orNone(names.columns(source))))).flat()
   // All keywords and functions together would fill the screen.
-  if (word === '') return matching(columns, word)
+  if (word === '') return matchingCompletions(columns, word)
   const functions = (await orNone(names.functions())).map((name) => `${name.toLowerCase()}(`)
-  const found = matching(columns, word)
-  return found[0].length > 0 ? found : matching([...KEYWORDS, ...functions], word)
+  const found = matchingCompletions(columns, word)
+  return found[0].length > 0 ? found : matchingCompletions([...KEYWORDS, ...functions], word)
 }
 
 /** A name that has only capitals was declared without quotes, so the user may write it in lower case. */
-function matching(all: readonly string[], prefix: string): [string[], string] {
+function matchingCompletions(all: readonly string[], prefix: string): [string[], string] {
   const isUpper = /[A-Z]/.test(prefix) && prefix === prefix.toUpperCase()
   const found = all.flatMap((candidate) => {
     if (candidate.startsWith(prefix)) return candidate

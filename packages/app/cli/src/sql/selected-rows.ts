@@ -4,13 +4,13 @@ import type { McpOptions } from '@ottla/mcp'
 import type { RegistryClient } from '@ottla/schema'
 import { Catalog, type JsonObject, jsonText, parse, Query, SqlError } from '@ottla/sql'
 import type { ClusterOptions } from '../client/cluster.ts'
-import { catalogOf, type ServerOption, serverFor } from './server-session.ts'
+import { fetchCatalog, findSqlServer, type ServerOption } from './server-session.ts'
 import { changelogView } from './views.ts'
 
 const MAX_QUERY_MEMORY_BYTES = 256 * 1024 * 1024
 
 /** A number that JavaScript would round becomes a string, as in the other results. */
-function exactNumbers(_: string, value: unknown, context?: { readonly source?: string }): unknown {
+function exactNumberReviver(_: string, value: unknown, context?: { readonly source?: string }): unknown {
   return typeof value === 'number' &&
     String(value) !== context?.source &&
     /\d{16}/.test(context!.source!.replace('.', ''))
@@ -28,8 +28,8 @@ export async function selectedRows(
   if (statement.type !== 'select') throw new Error('Only SELECT is allowed here')
   const { select } = statement
   const notes = new Set<string>()
-  const server = await serverFor(kafka, options, false, (message) => void notes.add(message))
-  const catalog = server === null ? Catalog.EMPTY : await catalogOf(server, signal)
+  const server = await findSqlServer(kafka, options, false, (message) => void notes.add(message))
+  const catalog = server === null ? Catalog.EMPTY : await fetchCatalog(server, signal)
   for (const { name } of [select.from, ...select.joins.map(({ source }) => source)]) {
     checkTopic(catalog.source(name)?.topic ?? name.text)
   }
@@ -49,7 +49,7 @@ export async function selectedRows(
       const json = jsonText(row)
       keptBytes += json.length
       onMemory(0)
-      rows.push(JSON.parse(json, exactNumbers) as object)
+      rows.push(JSON.parse(json, exactNumberReviver) as object)
     }
     if (rows.length > limit) limitReached.abort()
   }

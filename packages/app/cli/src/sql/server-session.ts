@@ -1,13 +1,13 @@
 /** Statements that go to a SQL server, so that declarations and persistent queries outlive the command. */
 import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { defaultSql } from '@ottla/host/addresses'
+import { defaultSqlUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
-import { topicRights } from '@ottla/platform'
+import { fetchTopicRights } from '@ottla/platform'
 import { Catalog, type Environment, type Outcome, Query, SqlError, type Statement, withSetting } from '@ottla/sql'
 import { type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
-import { type ClusterOptions, propertiesOf, resolveCluster } from '../client/cluster.ts'
-import { note } from '../client/print.ts'
+import { type ClusterOptions, loadProperties, resolveCluster } from '../client/cluster.ts'
+import { printNote } from '../client/print.ts'
 import { CONSOLE_URLS } from '../client/properties.ts'
 
 /** The first request to the server of `ottla dev` starts its process. */
@@ -22,17 +22,18 @@ export interface ServerOption {
  * Resolves to the cluster's SQL server, or null. Without `hasChanges`, a server is used only if it has declarations.
  * Rejects with CliError if an explicitly specified server is unusable.
  */
-export async function serverFor(
+export async function findSqlServer(
   kafka: Kafka,
   options: ClusterOptions & ServerOption,
   hasChanges: boolean,
-  onNote: (message: string) => void = note,
+  onNote: (message: string) => void = printNote,
 ): Promise<SqlClient | null> {
   if (options.server === false) return null
-  const { isMissing, mayRead } = await topicRights(kafka, SQL_COMMANDS_TOPIC).catch(() => FALLBACK_TOPIC_RIGHTS)
+  const { isMissing, mayRead } = await fetchTopicRights(kafka, SQL_COMMANDS_TOPIC).catch(() => FALLBACK_TOPIC_RIGHTS)
   if (isMissing && !hasChanges && options.server === undefined) return null
-  const explicitUrl = options.server ?? (await propertiesOf(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
-  const url = explicitUrl ?? defaultSql()
+  const explicitUrl =
+    options.server ?? (await loadProperties(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
+  const url = explicitUrl ?? defaultSqlUrl()
   const { clusterId } = await kafka.admin().cluster.describe()
   const problem = await probeServer(url, clusterId)
   if (problem === null) {
@@ -72,7 +73,7 @@ async function authorizationHeader(url: string, options: ClusterOptions): Promis
 }
 
 /** The streams and tables, without the queries. */
-export async function catalogOf(client: SqlClient, signal: AbortSignal): Promise<Catalog> {
+export async function fetchCatalog(client: SqlClient, signal: AbortSignal): Promise<Catalog> {
   const sources = await client.sources(signal).catch(rethrowWithHint)
   return Catalog.of(sources.map((source) => ({ type: 'create', source, query: null, replaces: false })))
 }
@@ -96,7 +97,7 @@ export class ServerSession {
   }
 
   catalog(): Promise<Catalog> {
-    return catalogOf(this.client, this.#closed.signal)
+    return fetchCatalog(this.client, this.#closed.signal)
   }
 
   async execute(statement: Statement, options?: Parameters<typeof Query.open>[3]): Promise<ServerOutcome> {

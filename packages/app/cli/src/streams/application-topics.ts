@@ -5,7 +5,7 @@
 import { forEachConcurrently } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError, partial, readRanges } from '@ottla/client'
-import { reportOf, reportTopic } from '@ottla/console/streams-reports'
+import { parseReport, reportTopic } from '@ottla/console/streams-reports'
 
 /** Each thread's last record is a tombstone, so the last report lies further back. */
 const REPORTS_TO_READ = 200
@@ -45,7 +45,7 @@ export async function findApplicationTopics(kafka: Kafka, applicationId: string)
   }
   const otherGroups = (await groups.list()).map(({ groupId }) => groupId).filter((id) => id !== applicationId)
   const others = [...reporters.filter((id) => id !== applicationId), ...otherGroups]
-  const readers = await readersOf(kafka, deletable, otherGroups)
+  const readers = await findReaders(kafka, deletable, otherGroups)
   const created = await createdByStreams(kafka, deletable)
   const ambiguous = new Map<string, string>()
   for (const name of deletable) {
@@ -67,7 +67,7 @@ async function createdByStreams(kafka: Kafka, topics: readonly string[]): Promis
 }
 
 /** Maps each topic to one of the groups that have offsets for it. Such a topic may be an output. */
-async function readersOf(
+async function findReaders(
   kafka: Kafka,
   topics: readonly string[],
   groupIds: readonly string[],
@@ -98,7 +98,7 @@ export function couldBeInternal(topic: string, applicationId: string): boolean {
   )
 }
 
-type Steps = NonNullable<ReturnType<typeof reportOf>>['steps']
+type Steps = NonNullable<ReturnType<typeof parseReport>>['steps']
 
 /** Empty once the reports have expired. */
 async function lastReportedSteps(kafka: Kafka, applicationId: string): Promise<Steps> {
@@ -108,7 +108,7 @@ async function lastReportedSteps(kafka: Kafka, applicationId: string): Promise<S
   const range = { ...partition, from: Math.max(start!.offset, end!.offset - REPORTS_TO_READ), to: end!.offset }
   let steps: Steps = []
   await readRanges(kafka, [range], async (records) => {
-    for (const { value } of records) steps = reportOf(value?.toString() ?? null)?.steps ?? steps
+    for (const { value } of records) steps = parseReport(value?.toString() ?? null)?.steps ?? steps
     return null
   })
   return steps

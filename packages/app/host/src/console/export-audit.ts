@@ -1,7 +1,7 @@
 import type { AuditLog } from '@ottla/dispatch'
 
 /** Returns the console's `onExport` binding, which records each export of `actor`. */
-export function auditExports(
+export function createExportAuditor(
   actor: { readonly principal: string; readonly host: string },
   record: (event: Parameters<AuditLog['record']>[0]) => void,
 ): (topic: string, query: object, errorCode: string | null) => void {

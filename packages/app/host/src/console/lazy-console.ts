@@ -20,7 +20,7 @@ import {
 import type { ChildService } from '../children/child-service.ts'
 import { NodeLogin } from '../login/node-login.ts'
 import { ottlaCommand } from '../process/own-command.ts'
-import { defaultConnect, defaultRegistry, defaultSql } from '../services/addresses.ts'
+import { defaultConnectUrl, defaultRegistryUrl, defaultSqlUrl } from '../services/addresses.ts'
 import { ConnectedClients } from './connected-clients.ts'
 import { ConsoleSessions } from './console-sessions.ts'
 import type { ConsoleParentFunctions, ConsolesSettings, Sender, UserSettings } from './user-consoles.ts'
@@ -44,11 +44,11 @@ export interface LazyConsoleOptions {
 
 export class LazyConsole {
   /** The URL of the schema registry. */
-  registry: string = defaultRegistry()
+  registry: string = defaultRegistryUrl()
   /** The URL of Kafka Connect. */
-  worker: string = defaultConnect()
+  worker: string = defaultConnectUrl()
   /** The URL of the SQL server. */
-  sql: string = defaultSql()
+  sql: string = defaultSqlUrl()
   /** null if authentication is disabled. */
   readonly login: NodeLogin | null
   readonly #options: LazyConsoleOptions

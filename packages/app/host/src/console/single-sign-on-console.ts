@@ -13,7 +13,7 @@ import { protectedConsole } from '../login/protected-app.ts'
 import { ServiceAudit } from '../login/service-audit.ts'
 import { ConsolePool } from './console-pool.ts'
 import { ConsoleSessions } from './console-sessions.ts'
-import { auditExports } from './export-audit.ts'
+import { createExportAuditor } from './export-audit.ts'
 import { bearerSasl, type UserSasl } from './user-credentials.ts'
 
 interface Options {
@@ -74,7 +74,7 @@ export function singleSignOnConsole(options: Options): { readonly app: FetchHand
     const user = c.get('user')
     sessions.track(user, c.env.outgoing)
     const actor = { principal: user.principal, host: authenticator.addressOf(c.env.incoming) }
-    const onExport = auditExports(actor, (event) => audit.record(event))
+    const onExport = createExportAuditor(actor, (event) => audit.record(event))
     return await (await consoles.of(user)).app.fetch(c.req.raw, { ...c.env, rights: user.rights, onExport })
   })
   app.get('*', ({ req }) => sendPage(req.path))

@@ -3,7 +3,7 @@
 import { formatAddress, type Logger, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
-import { Console, type ConsoleOptions, type OwnBroker, type Rights, SearchLimit, sendPage } from '@ottla/console'
+import { Console, type ConsoleOptions, type LocalBroker, type Rights, SearchLimit, sendPage } from '@ottla/console'
 import { createApp } from '@ottla/http'
 import { errorResponse, HttpError } from '@ottla/http/light'
 import { NodeClock } from '@ottla/io-node'
@@ -12,7 +12,7 @@ import type { Remote } from '../children/channel.ts'
 import { type AuditFunctions, SENDER_HEADER } from '../children/messages.ts'
 import type { Service } from '../services/lazy-service.ts'
 import { ConsolePool } from './console-pool.ts'
-import { auditExports } from './export-audit.ts'
+import { createExportAuditor } from './export-audit.ts'
 import { authorizationOf, bearerSasl, type ServiceUrls, serviceAddresses, type UserSasl } from './user-credentials.ts'
 
 /** The settings shared by all users' consoles. */
@@ -41,7 +41,7 @@ export interface Sender {
 }
 
 /** The RPC functions that the node exposes to its consoles. */
-export interface ConsoleParentFunctions extends AuditFunctions, Pick<OwnBroker, 'localState' | 'history' | 'audit'> {
+export interface ConsoleParentFunctions extends AuditFunctions, Pick<LocalBroker, 'localState' | 'history' | 'audit'> {
   readonly settingsOf: (user: KnownUser | null) => UserSettings
   readonly accessToken: (user: KnownUser) => Promise<string>
   readonly log: Logger['log']
@@ -59,7 +59,7 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
     const sender = JSON.parse(Buffer.from(req.header(SENDER_HEADER)!, 'base64').toString()) as Sender | null
     if (sender === null) return await sendPage(req.path)
     const actor = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
-    const onExport = auditExports(actor, (event) => void parent.record(event).catch(() => {}))
+    const onExport = createExportAuditor(actor, (event) => void parent.record(event).catch(() => {}))
     return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })
   })
   app.onError((error) => {
@@ -116,7 +116,7 @@ class ConsoleFactory {
     return { ...nodeWorld({ logger: 'error' }), network: ownNetwork(listener, security) }
   }
 
-  #ownBroker(sasl: UserSasl | null): OwnBroker {
+  #ownBroker(sasl: UserSasl | null): LocalBroker {
     const parent = this.#parent
     return {
       id: this.#settings.nodeId,

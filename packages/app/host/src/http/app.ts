@@ -8,8 +8,8 @@ import { PROMETHEUS_CONTENT_TYPE, prometheusText } from '@ottla/server'
 import { metricsRejectionReason, rejectionReason } from './guard.ts'
 import type { HttpOptions } from './server.ts'
 
-const text = (status: number, line: string): Response => respond(status, 'text/plain', `${line}\n`)
-const methodNotAllowed = (): Response => text(405, 'only GET and HEAD are allowed')
+const textResponse = (status: number, line: string): Response => respond(status, 'text/plain', `${line}\n`)
+const methodNotAllowed = (): Response => textResponse(405, 'only GET and HEAD are allowed')
 
 export function renderMetrics(metrics: MetricRegistry): Response {
   return respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
@@ -20,31 +20,31 @@ export function serverListener(options: HttpOptions): RequestListener {
   const isLoopbackOnly = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const publicHosts = new Set(options.publicUrls?.map((url) => new URL(url).host))
   const app = createApp()
-  app.onError((error) => (error instanceof HttpError ? errorResponse(error) : text(500, 'the request failed')))
+  app.onError((error) => (error instanceof HttpError ? errorResponse(error) : textResponse(500, 'the request failed')))
   app.get('/metrics', async ({ req, env }) => {
     const { incoming } = env
     const refused = isLoopbackOnly ? metricsRejectionReason(incoming) : null
-    if (refused !== null) return text(403, refused)
+    if (refused !== null) return textResponse(403, refused)
     if (options.forwardsMetrics === true && fallback !== undefined) return await (await fallback()).fetch(req.raw, env)
     return (await checkReader?.(incoming)) ?? renderMetrics(metrics)
   })
   app.get('/healthz', () => {
     const fault = notHealthy?.() ?? null
-    return fault === null ? text(200, 'ok') : text(503, fault)
+    return fault === null ? textResponse(200, 'ok') : textResponse(503, fault)
   })
   app.get('/readyz', async () => {
     const reason = await notReady()
-    return reason === null ? text(200, 'ready') : text(503, reason)
+    return reason === null ? textResponse(200, 'ready') : textResponse(503, reason)
   })
   if (fallback === undefined) {
-    app.get('*', () => text(404, 'not found; this server provides /metrics, /healthz and /readyz'))
+    app.get('*', () => textResponse(404, 'not found; this server provides /metrics, /healthz and /readyz'))
     app.notFound(methodNotAllowed)
   } else {
     for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, methodNotAllowed)
     app.notFound(async ({ req, env }) => {
       const isPublicHost = publicHosts.has(env.incoming.headers.host ?? '')
       const refused = rejectionReason(env.incoming, isLoopbackOnly && !isPublicHost, options.allowedOrigins)
-      return refused === null ? await (await fallback()).fetch(req.raw, env) : text(403, refused)
+      return refused === null ? await (await fallback()).fetch(req.raw, env) : textResponse(403, refused)
     })
   }
   return toRequestListener(app)

@@ -6,10 +6,10 @@ import { ServiceLogin } from '@ottla/host/login'
 import {
   type DecodeOptions,
   decodeValue,
+  encodePrefix,
+  hashPersonId,
   Masks,
   namedSchema,
-  personOf,
-  prefix,
   RecordDecoder,
   RegistryClient,
   registerContract,
@@ -49,7 +49,7 @@ const tagged = (field: string) => ({ metadata: { tags: { [`Order.${field}`]: ['P
 const ORDER = record('id', 'email')
 const serde = avro(ORDER.schema)
 /** An order whose id is `a` and whose email is `b`. */
-const framed = (id: number): Buffer => Buffer.concat([prefix({ id }, null), Buffer.from('\x02a\x02b')])
+const framed = (id: number): Buffer => Buffer.concat([encodePrefix({ id }, null), Buffer.from('\x02a\x02b')])
 const statusOf = (call: Promise<unknown>): Promise<number | null> =>
   call.then(
     () => 200,
@@ -374,7 +374,7 @@ it.each(['Order', 'orders-Order'])(
     for (const title of ['scratch-value', ':.:scratch-value', 'Order', '..']) {
       const body = { schemaType: 'JSON', schema: JSON.stringify({ title }), ...upper }
       const bytes = Buffer.concat([
-        prefix({ id: await register('eve', body, 'scratch-value') }, null),
+        encodePrefix({ id: await register('eve', body, 'scratch-value') }, null),
         Buffer.from('{}'),
       ])
       for (const user of ['admin', 'alice']) {
@@ -402,19 +402,19 @@ it("a saved copy of a person's wrapped key does not undo an erasure", async () =
     registry('eve').request(
       'personKey',
       method,
-      `/person-keys/v1/keks/main/subjects/orders-value/persons/${personOf(person)}`,
+      `/person-keys/v1/keks/main/subjects/orders-value/persons/${hashPersonId(person)}`,
       body,
     )
   const saved = await keyOf('ada', 'GET')
   const copiedBefore = await keyOf('nobody', 'POST', saved)
-  await registry('admin').call('DELETE', `/person-keys/v1/persons/${personOf('ada')}`)
+  await registry('admin').call('DELETE', `/person-keys/v1/persons/${hashPersonId('ada')}`)
   for (const { keyId } of [copiedBefore, await keyOf('ada', 'POST', saved)]) {
     const forged = Buffer.from(bytes.toString('hex').replace(saved.keyId, keyId), 'hex')
     await expect(read(connect('admin'), forged)).rejects.toThrow('was not encrypted')
   }
   const id = await register('admin', { ...record({ name: 'email', type: 'bytes', ...PII }), ...rules(HIDE) })
   const wrapped = Buffer.from(saved.encryptedKeyMaterial, 'base64')
-  const asField = Buffer.concat([prefix({ id }, null), Buffer.of(2 * wrapped.length), wrapped])
+  const asField = Buffer.concat([encodePrefix({ id }, null), Buffer.of(2 * wrapped.length), wrapped])
   await expect(read(connect('admin'), asField), 'the key as a field').rejects.toThrow('was not encrypted')
   const unbound = { encryptedKeyMaterial: Buffer.alloc(60).toString('base64') }
   expect(await statusOf(keyOf('ben', 'POST', unbound))).toBe(422)

@@ -6,7 +6,7 @@ import { Ottla, output, removeScratch, run, runWith, scratchDir } from '@ottla/c
 import { Kafka } from '@ottla/client'
 import { converterOf } from '@ottla/connect'
 import { Mirrors } from '@ottla/platform'
-import { personOf, RegistryClient } from '@ottla/schema'
+import { hashPersonId, RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 
@@ -255,7 +255,7 @@ it('a mirror has the keys, and an erasure reaches it', async () => {
       { timeout: 60_000, interval: 200 },
     )
   await copyIs(ADA)
-  await send('DELETE', `${at.registry}/person-keys/v1/persons/${personOf('ada')}`)
+  await send('DELETE', `${at.registry}/person-keys/v1/persons/${hashPersonId('ada')}`)
   expect(await consumed('mirrored')).toEqual({ ...ADA, email: null })
   await copyIs({ ...ADA, email: null })
 })

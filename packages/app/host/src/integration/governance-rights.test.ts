@@ -4,7 +4,7 @@ import { output, run } from '@ottla/cli/test-support'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
-import { personOf, RegistryClient } from '@ottla/schema'
+import { hashPersonId, RegistryClient } from '@ottla/schema'
 import { expect, it, onTestFinished } from 'vitest'
 import { startBroker } from './users.test-support.ts'
 
@@ -38,7 +38,7 @@ it('an erasure says when the keys have left the disks, also to a user who cannot
   const urlOf = (user: string): string => registry.url.replace('//', `//${user}:${user}-secret@`)
   const client = new RegistryClient(urlOf('admin'))
   await client.call('POST', '/dek-registry/v1/keks', { name: 'k', kmsType: 'local-kms', kmsKeyId: 'id' })
-  await client.call('POST', `/person-keys/v1/keks/k/subjects/s/persons/${personOf('ada')}`, {
+  await client.call('POST', `/person-keys/v1/keks/k/subjects/s/persons/${hashPersonId('ada')}`, {
     encryptedKeyMaterial: 'AAAA',
   })
   const { acls } = admin.admin()

@@ -2,7 +2,7 @@
 import { output, run, runWith } from '@ottla/cli/test-support'
 import { Kafka } from '@ottla/client'
 import { serveConsole } from '@ottla/console/test-support'
-import { MASKED, prefix, RegistryClient } from '@ottla/schema'
+import { encodePrefix, MASKED, RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 
@@ -118,7 +118,7 @@ it('does not reveal the end of a tagged key as a window', async () => {
   const schema = JSON.stringify({ type: 'record', name: 'Key', fields })
   const registry = new RegistryClient(cluster.registryUrl)
   const { id } = await registry.request('registered', 'POST', '/subjects/tagged-key/versions', { schema })
-  const key = Buffer.concat([prefix({ id }, null), Buffer.from('100000000000003039', 'hex')])
+  const key = Buffer.concat([encodePrefix({ id }, null), Buffer.from('100000000000003039', 'hex')])
   await kafka.producer().send('tagged', { key, value: '1' })
   const url = await consoleUrl('tagged')
   for (const path of ['export', 'records/0/0']) {

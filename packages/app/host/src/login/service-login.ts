@@ -10,10 +10,10 @@ import type { IpNetwork } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
 import { HttpError, jsonResponse } from '@ottla/http'
 import { Authenticator, type Credentials, principalOf, type Verify } from '@ottla/http/auth'
-import { rightsOfTopics, type TopicRights, topicRights } from '@ottla/platform'
-import { NodeClock, networksOf } from '@ottla/server'
+import { fetchTopicRights, rightsOfTopics, type TopicRights } from '@ottla/platform'
+import { NodeClock, parseNetworks } from '@ottla/server'
 import { ClientPool, unlessRejected } from '@ottla/service-kit'
-import { auditExports } from '../console/export-audit.ts'
+import { createExportAuditor } from '../console/export-audit.ts'
 import type { FetchHandler } from '../http/server.ts'
 import { CliError } from '../process/cli-error.ts'
 import { createListVerifier, hasCredentials, type ListedUser, readUsers, type ServiceUser } from './listed-users.ts'
@@ -21,7 +21,7 @@ import { protectedApp, protectedConsole } from './protected-app.ts'
 import { ServiceAudit } from './service-audit.ts'
 
 /** The registry verifies the ticket of a forwarded request itself. */
-const PEER: ServiceUser = { principal: '', mayRead: false, mayChange: false }
+const PEER_USER: ServiceUser = { principal: '', mayRead: false, mayChange: false }
 
 type UserSource =
   | { readonly users: readonly ListedUser[]; readonly token?: string }
@@ -56,7 +56,7 @@ export class ServiceLogin {
     usersFile?: string,
     trustedProxies?: string,
   ): Promise<ServiceLogin | null> {
-    const proxies = networksOf('--trusted-proxies', trustedProxies)
+    const proxies = parseNetworks('--trusted-proxies', trustedProxies)
     if (usersFile !== undefined) return new ServiceLogin({ users: await readUsers(usersFile) }, proxies)
     if (!hasCredentials(cluster)) return null
     if (cluster.sasl !== undefined) {
@@ -109,7 +109,7 @@ export class ServiceLogin {
     const app = protectedConsole(this.#authenticator, this.#audit.sink(this.#authenticator))
     app.get('/api/*', (c) => {
       const actor = { principal: c.get('user').principal, host: this.#authenticator.addressOf(c.env.incoming) }
-      const onExport = auditExports(actor, (event) => this.#audit.record(event))
+      const onExport = createExportAuditor(actor, (event) => this.#audit.record(event))
       return webConsole.fetch(c.req.raw, { ...c.env, onExport })
     })
     return app.all('*', ({ req, env }) => webConsole.fetch(req.raw, env))
@@ -119,7 +119,7 @@ export class ServiceLogin {
   protectRegistry(registry: FetchHandler, ticketHeader: string): FetchHandler {
     const source = this.#source
     const identify = (request: IncomingMessage) =>
-      ticketHeader in request.headers ? PEER : this.#authenticator.identify(request)
+      ticketHeader in request.headers ? PEER_USER : this.#authenticator.identify(request)
     return protectedApp('*', identify, this.#audit.sink(this.#authenticator)).all('*', (c) => {
       const { principal, mayRead, mayChange, credentials } = c.get('user')
       const rightsForTopics =
@@ -154,7 +154,7 @@ function verifyAtCluster(clients: ClientPool, topic: string): Verify<ServiceUser
   const verify = async (credentials: Credentials): Promise<ServiceUser | null> => {
     // A pooled connection would stay authenticated after a password change.
     await using kafka = clients.connect(credentials)
-    const rights = await unlessRejected(topicRights(kafka, topic))
+    const rights = await unlessRejected(fetchTopicRights(kafka, topic))
     return (
       rights && {
         principal: principalOf(credentials),

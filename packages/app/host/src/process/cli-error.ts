@@ -1,5 +1,5 @@
 /** Errors that a user can fix are printed as one line, and all others with their stack trace. */
-import { asTyped } from './own-command.ts'
+import { withInvokedCommand } from './own-command.ts'
 
 /** The command prints the message to standard error and exits with `exitCode` (default 1). */
 export class CliError extends Error {
@@ -47,8 +47,8 @@ const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
 export function errorText(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   // A ProjectError lists one problem per line.
-  if (error.name === 'ProjectError') return asTyped(error.message.replaceAll('\n', '\n       '))
-  if (USER_FACING_ERRORS.has(error.name)) return asTyped(error.message.replaceAll('\n', ' '))
+  if (error.name === 'ProjectError') return withInvokedCommand(error.message.replaceAll('\n', '\n       '))
+  if (USER_FACING_ERRORS.has(error.name)) return withInvokedCommand(error.message.replaceAll('\n', ' '))
   return diskErrorText(error) ?? error.stack ?? error.message
 }
 

@@ -1,5 +1,5 @@
 export { VERSION } from '@ottla/base'
 export { CliError, errorText } from './cli-error.ts'
 export { handleOutputErrors } from './output.ts'
-export { asTyped, devCommand, helpAsTyped, ottlaCommand } from './own-command.ts'
+export { devCommand, helpWithInvokedCommand, ottlaCommand, withInvokedCommand } from './own-command.ts'
 export { ShutdownSignal } from './shutdown-signal.ts'

@@ -15,12 +15,12 @@ export function devCommand(env?: Environment, program?: string): string {
 }
 
 /** Rewrites `ottla` in a message, in backquotes or after `$(`, to the command that the user invoked. */
-export function asTyped(message: string): string {
+export function withInvokedCommand(message: string): string {
   return message.replace(/(`|\$\()ottla /g, `$1${ottlaCommand()} `)
 }
 
 /** The same for help text, where commands also begin a line or follow `Usage: `, `|` or `<(`. */
-export function helpAsTyped(help: string): string {
+export function helpWithInvokedCommand(help: string): string {
   return help.replace(/(Usage: |^ {2}|\| |[`(])ottla (dev\b)?/gm, (_, before: string, dev?: string) =>
     dev === undefined ? `${before}${ottlaCommand()} ` : `${before}${devCommand()}`,
   )

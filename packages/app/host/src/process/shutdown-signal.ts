@@ -49,7 +49,7 @@ export class ShutdownSignal {
   }
 
   #watchParent(): void {
-    const hasParentExited = parentWatch()
+    const hasParentExited = createParentExitCheck()
     if (hasParentExited === null) return
     let failedChecks = 0
     this.#parentPoll = setInterval(() => {
@@ -70,7 +70,7 @@ function hasTerminal(): boolean {
 }
 
 /** Returns a test for whether the process in `OTTLA_STOP_WITH_PARENT=<pid>` has exited. null if it is unset. */
-function parentWatch(): (() => boolean) | null {
+function createParentExitCheck(): (() => boolean) | null {
   const text = process.env['OTTLA_STOP_WITH_PARENT']
   if (text === undefined || !/^\d+$/.test(text)) return null
   const parent = Number(text)

@@ -16,14 +16,14 @@ export const SQL_PORT_OPTIONS = {
   forwardsMetrics: true,
 } as const
 
-export function defaultRegistry(): string {
+export function defaultRegistryUrl(): string {
   return process.env['OTTLA_REGISTRY'] ?? `http://127.0.0.1:${REGISTRY_PORT}`
 }
 
-export function defaultConnect(): string {
+export function defaultConnectUrl(): string {
   return process.env['OTTLA_CONNECT'] ?? `http://127.0.0.1:${CONNECT_PORT}`
 }
 
-export function defaultSql(): string {
+export function defaultSqlUrl(): string {
   return process.env['OTTLA_SQL'] ?? `http://127.0.0.1:${SQL_PORT}`
 }

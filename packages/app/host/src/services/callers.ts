@@ -4,7 +4,7 @@ import { isLoopback, splitUrls } from '@ottla/base'
 import type { KafkaOptions, RegistryOptions } from '@ottla/client'
 import { Authenticator } from '@ottla/http/auth'
 import { NodeClock } from '@ottla/io-node'
-import { networksOf } from '@ottla/server'
+import { parseNetworks } from '@ottla/server'
 import type { ImpersonationOptions } from '@ottla/service-kit'
 import { hasCredentials } from '../login/listed-users.ts'
 import { ServiceAudit } from '../login/service-audit.ts'
@@ -57,7 +57,7 @@ export function proxyOptions({
 export async function impersonationOptions(settings: CallerSettings, clientId: string): Promise<ImpersonationOptions> {
   const { ClientPool, ReadinessProbe } = await import('@ottla/service-kit')
   const cluster = { ...settings.cluster, clientId }
-  const proxies = networksOf('--trusted-proxies', settings.trustedProxies)
+  const proxies = parseNetworks('--trusted-proxies', settings.trustedProxies)
   const clock = cluster.world?.clock ?? new NodeClock()
   const audit = new ServiceAudit(clock)
   const clients = new ClientPool({ ...settings, cluster, clock, onOpen: audit.onLogin })

@@ -6,7 +6,7 @@ import type { ServiceLogin } from '../login/service-login.ts'
 import { defaultAdvertisedHost, LazyService, type LazyServiceOptions, type Service } from './lazy-service.ts'
 
 /** "Error in the backend data store", as in Confluent's registry. */
-const STORE_ERROR = 50_001
+const STORE_ERROR_CODE = 50_001
 
 export interface RegistryServerOptions {
   readonly host: string
@@ -34,7 +34,7 @@ export interface RegistryTls {
 
 export async function startRegistry(options: RegistryServerOptions): Promise<LazyService> {
   const { host, port, tls, keepAlive } = options
-  const httpOptions = { host, port, keepAlive, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
+  const httpOptions = { host, port, keepAlive, errorCode: STORE_ERROR_CODE, ...(tls === undefined ? {} : { tls }) }
   return await LazyService.start(httpOptions, (address) => openRegistry(options, address))
 }
 

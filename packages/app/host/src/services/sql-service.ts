@@ -2,7 +2,7 @@
 import { formatAddress } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import type { SqlServer, SqlServerOptions } from '@ottla/sql-server'
-import { defaultRegistry, SQL_PORT_OPTIONS } from './addresses.ts'
+import { defaultRegistryUrl, SQL_PORT_OPTIONS } from './addresses.ts'
 import { type CallerSettings, checkCallers, checkUrls, impersonationOptions, proxyOptions } from './callers.ts'
 import { defaultAdvertisedHost, LazyService, type LazyServiceOptions } from './lazy-service.ts'
 
@@ -33,7 +33,7 @@ export async function openSql(settings: SqlSettings & { readonly ownUrl: string 
   const { SqlServer: Opened } = await import('@ottla/sql-server')
   const { registryOptions } = await import('@ottla/service-kit')
   const { renderMetrics } = await import('../http/app.ts')
-  const { cluster, limits, sessionTimeoutMs, ownUrl, registry = defaultRegistry() } = settings
+  const { cluster, limits, sessionTimeoutMs, ownUrl, registry = defaultRegistryUrl() } = settings
   const own: KafkaOptions = { ...cluster, clientId: 'ottla-sql', callTimeoutMs: 60_000, missingTopicTimeoutMs: 5000 }
   return await Opened.start({
     ...(await impersonationOptions({ ...settings, registry }, 'ottla-sql')),

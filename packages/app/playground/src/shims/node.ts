@@ -2,8 +2,8 @@
 import { Buffer } from './buffer.ts'
 
 const channel = new MessageChannel()
-const waiting: (() => void)[] = []
-channel.port1.addEventListener('message', () => waiting.shift()!())
+const pendingCallbacks: (() => void)[] = []
+channel.port1.addEventListener('message', () => pendingCallbacks.shift()!())
 channel.port1.start()
 
 export const shims: Readonly<Record<string, unknown>> = {
@@ -12,7 +12,7 @@ export const shims: Readonly<Record<string, unknown>> = {
   clearTimeout: clearTimeout.bind(globalThis),
   // Browsers clamp a nested `setTimeout(0)` to 4 ms.
   setImmediate: (run: () => void): void => {
-    waiting.push(run)
+    pendingCallbacks.push(run)
     channel.port2.postMessage(null)
   },
   randomFillSync: (array: Uint32Array<ArrayBuffer>) => crypto.getRandomValues(array),

@@ -2,7 +2,7 @@ import { HIDDEN } from '@ottla/base'
 import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import { KafkaError } from '@ottla/client'
 import { type ConnectFailure, type ConnectResponses, connectRequest } from '@ottla/client/connect-rest'
-import { TopicStore, topicRights } from '@ottla/platform'
+import { fetchTopicRights, TopicStore } from '@ottla/platform'
 import { messageOf, ProjectError } from '../error.ts'
 import { type DeclaredConnector, type Project, REGISTRY_URL_PLACEHOLDER } from '../read/project.ts'
 import type { Draft } from './types.ts'
@@ -88,7 +88,7 @@ async function diffConfigs(
 }
 
 async function storedConfig(name: string, { kafka }: Draft): Promise<Props | null> {
-  if (!(await topicRights(kafka, CONNECT_CONFIG_TOPIC)).mayRead) return null
+  if (!(await fetchTopicRights(kafka, CONNECT_CONFIG_TOPIC)).mayRead) return null
   const parse = (json: unknown): Props | undefined => (json as { properties?: Props }).properties
   const store = new TopicStore(kafka, { topic: CONNECT_CONFIG_TOPIC, prefix: 'connector-', parse })
   return (await store.read()).get(name) ?? null

@@ -1,5 +1,5 @@
 import { isManagedTopic } from '@ottla/base/system-topics'
-import { describeIncompatibility, incompatibilities } from '@ottla/registry/compatibility'
+import { describeIncompatibility, findIncompatibilities } from '@ottla/registry/compatibility'
 import { contractChanges, RegistryClient, registerContract, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Project } from '../read/project.ts'
 import type { DeclaredSchema, Level } from '../read/schemas.ts'
@@ -139,7 +139,7 @@ export class Subjects {
       compared.map(async (version) => ({ version, ...(await this.registry.byVersion(subject, version)) })),
     )
     return (
-      incompatibilities(declared, older, level, ({ schema }) => schema)
+      findIncompatibilities(declared, older, level, ({ schema }) => schema)
         .map(describeIncompatibility)
         .join('; ') || null
     )

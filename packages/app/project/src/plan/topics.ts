@@ -7,7 +7,7 @@ import { Mirrors } from '@ottla/platform'
 import type { DeclaredTopic, Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
 
-const MIN_ISR = 'min.insync.replicas'
+const MIN_ISR_CONFIG = 'min.insync.replicas'
 /** Apache Kafka propagates metadata asynchronously after the response. */
 const METADATA_WAIT = { attempts: 100, pauseMs: 50 }
 
@@ -70,7 +70,10 @@ async function planNew(topic: DeclaredTopic, maxReplicas: number, draft: Draft):
   const configs = configsOf(topic, maxReplicas)
   const desired = { name, configs, ...(partitions && { partitions }), ...(replicationFactor && { replicationFactor }) }
   const [checked] = await topics.create(desired, { validateOnly: true })
-  if (replicationFactor !== topic.replicationFactor || configs[MIN_ISR] !== topic.configs.get(MIN_ISR)?.value) {
+  if (
+    replicationFactor !== topic.replicationFactor ||
+    configs[MIN_ISR_CONFIG] !== topic.configs.get(MIN_ISR_CONFIG)?.value
+  ) {
     draft.notes.push(
       `topic ${name} will have fewer replicas than the file specifies, because the cluster has too few brokers`,
     )
@@ -138,7 +141,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
 
 function configsOf({ configs }: DeclaredTopic, maxReplicas: number): Record<string, string> {
   const values = Object.fromEntries(Array.from(configs, ([key, { value }]) => [key, value]))
-  return Number(values[MIN_ISR]) > maxReplicas ? { ...values, [MIN_ISR]: String(maxReplicas) } : values
+  return Number(values[MIN_ISR_CONFIG]) > maxReplicas ? { ...values, [MIN_ISR_CONFIG]: String(maxReplicas) } : values
 }
 
 /** Brokers return values in a normal form: `0.5` for `0.50`, and lists without spaces. */

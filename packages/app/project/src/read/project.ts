@@ -3,12 +3,12 @@ import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { configValueOf, hidePasswords, isSecretName } from '@ottla/base'
-import { type CatalogEntry, checkedEntry } from '@ottla/platform'
+import { type CatalogEntry, normalizeEntry } from '@ottla/platform'
 import { messageOf, ProjectError } from '../error.ts'
 import { type DeclaredAcl, parseAcls } from './acls.ts'
 import { Entry, type Environment } from './entry.ts'
-import { type DeclaredSchema, schemasOf } from './schemas.ts'
-import { typedTopicsOf } from './typed-topics.ts'
+import { type DeclaredSchema, loadSchemas } from './schemas.ts'
+import { loadTypedTopics } from './typed-topics.ts'
 
 export interface Setting {
   readonly location: string
@@ -56,8 +56,8 @@ export async function readProject(file: string | URL, env: Environment): Promise
   const listed = (root.topics?.entries() ?? []).map(parseTopic)
   const acls = (root.acls?.items() ?? []).flatMap(parseAcls)
   const connectors = (root.connectors?.entries() ?? []).map(parseConnector)
-  const typed = await typedTopicsOf(root.topicsFrom?.items() ?? [], dirname(path))
-  const schemas = await schemasOf(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
+  const typed = await loadTypedTopics(root.topicsFrom?.items() ?? [], dirname(path))
+  const schemas = await loadSchemas(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
   const others = typed.topics.filter(({ name }) => !listed.some((topic) => topic.name === name))
   const values = connectors.flatMap(({ configs }) => Array.from(configs.values(), ({ value }) => value))
   return {
@@ -73,8 +73,8 @@ export async function readProject(file: string | URL, env: Environment): Promise
 /** Reads only the schemas, so it does not need the secrets of connectors. Rejects with ProjectError. */
 export async function readSchemas(path: string, env: Environment): Promise<DeclaredSchema[]> {
   const root = await readSections(path, env)
-  const typed = await typedTopicsOf(root.topicsFrom?.items() ?? [], dirname(path))
-  return await schemasOf(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
+  const typed = await loadTypedTopics(root.topicsFrom?.items() ?? [], dirname(path))
+  return await loadSchemas(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
 }
 
 async function readSections(path: string, env: Environment): Promise<Partial<Record<Section | 'topicsFrom', Entry>>> {
@@ -100,11 +100,11 @@ function parseTopic(entry: Entry): DeclaredTopic {
     replicationFactor: replicationFactor?.count(),
     configs: new Map(settings),
     catalog: {
-      ...(owner && { owner: owner.attempt(() => checkedEntry({ owner: owner.string() }).owner) }),
+      ...(owner && { owner: owner.attempt(() => normalizeEntry({ owner: owner.string() }).owner) }),
       ...(description && {
-        description: description.attempt(() => checkedEntry({ description: description.string() }).description),
+        description: description.attempt(() => normalizeEntry({ description: description.string() }).description),
       }),
-      ...(tags && { tags: tags.attempt(() => checkedEntry({ tags: tags.items().map((tag) => tag.string()) }).tags) }),
+      ...(tags && { tags: tags.attempt(() => normalizeEntry({ tags: tags.items().map((tag) => tag.string()) }).tags) }),
     },
   }
 }

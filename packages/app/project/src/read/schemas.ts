@@ -36,7 +36,7 @@ export interface DeclaredSchema {
  * `typed` has the schemas of typed topics. An entry for one of their subjects can only add a compatibility level, tags
  * and rules.
  */
-export async function schemasOf(
+export async function loadSchemas(
   entries: readonly Entry[],
   typed: readonly DeclaredSchema[],
   dir: string,

@@ -18,7 +18,7 @@ interface TypedTopic {
   readonly value: Serde
 }
 
-export async function typedTopicsOf(
+export async function loadTypedTopics(
   modules: readonly Entry[],
   dir: string,
 ): Promise<{ topics: { location: string; name: string }[]; schemas: DeclaredSchema[] }> {

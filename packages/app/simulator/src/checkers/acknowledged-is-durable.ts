@@ -1,7 +1,7 @@
 /** No acknowledged record is lost: at the end each one is at its acknowledged offset, unchanged. */
 import { type History, keyOf, nameOf, type SeenRecord } from '../history.ts'
 import { unambiguousOps } from '../names.ts'
-import { type Checker, deletableBelow, deletedBefore, deletionsOf, expiringSince } from './checker.ts'
+import { type Checker, deletableBelow, deletionsOf, expiringSince, topicsDeletedBefore } from './checker.ts'
 import { difference } from './same-record.ts'
 
 export const acknowledgedIsDurable: Checker = {
@@ -9,7 +9,7 @@ export const acknowledgedIsDurable: Checker = {
   check(history) {
     if (!history.of('topics').some(({ final, outcome }) => final && outcome === 'ok')) return []
     const finalReads = lastRead(history)
-    const deleted = deletedBefore(history, Infinity)
+    const deleted = topicsDeletedBefore(history, Infinity)
     const deletions = deletionsOf(history)
     const expiring = expiringSince(history)
     const found: string[] = []

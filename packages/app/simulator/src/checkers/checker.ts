@@ -4,7 +4,7 @@ import { topicsOf } from '../names.ts'
 import type { Fault } from '../swarm.ts'
 
 /** The client that reads everything at the end. */
-export const LAST_READER = 'reader'
+export const FINAL_READER = 'reader'
 
 export interface Checker {
   readonly name: string
@@ -18,7 +18,7 @@ export interface Violation {
 }
 
 /** The ids of topics whose deletion was requested before `historyIndex`. */
-export function deletedBefore(history: History, historyIndex: number): Set<string> {
+export function topicsDeletedBefore(history: History, historyIndex: number): Set<string> {
   const ids = history.of('delete-topic').filter(({ invoked }) => invoked < historyIndex)
   return new Set(ids.map(({ topicId }) => topicId))
 }
@@ -59,7 +59,7 @@ export function deletableBelow(
  */
 export function mayBeStale(history: History, op: Op): boolean {
   return (
-    history.isReplicated && op.client !== LAST_READER && mayReachStaleBroker(op) && history.excuses.allow('stale-read')
+    history.isReplicated && op.client !== FINAL_READER && mayReachStaleBroker(op) && history.excuses.allow('stale-read')
   )
 }
 
@@ -78,7 +78,7 @@ export function servingEpoch(op: Op): number | null {
 }
 
 /** Splits observations of state that a leader holds only in memory, and that its successor may therefore lack. */
-export function byLeaderEpoch<O extends Observed>(observations: readonly O[]): O[][] {
+export function byLeaderEpoch<O extends ObservedValue>(observations: readonly O[]): O[][] {
   const stable = observations.filter(({ op }) => servingEpoch(op) !== null)
   return [...groupBy(stable, ({ op }) => String(servingEpoch(op))).values()]
 }
@@ -95,7 +95,7 @@ export function groupBy<T>(items: Iterable<T>, keyOfItem: (item: T) => string): 
 }
 
 /** A value that a client saw during an operation, and that must not decrease later. */
-export interface Observed {
+export interface ObservedValue {
   readonly op: Op
   readonly value: number
   /** True if later values must not be lower than this one. */
@@ -105,11 +105,11 @@ export interface Observed {
 }
 
 /** An observed value that belongs to a partition. */
-export interface Observation extends Observed {
+export interface Observation extends ObservedValue {
   readonly topicPartition: PartitionRef
 }
 
-export interface Regression<O extends Observed> {
+export interface Regression<O extends ObservedValue> {
   readonly observation: O
   readonly floor: number
 }
@@ -122,7 +122,7 @@ export function subjectKey({ topicPartition }: Pick<Observation, 'topicPartition
  * Finds values that are lower than an earlier value of the same subject. The earlier operation must have ended before
  * the later one began.
  */
-export function findRegressions<O extends Observed>(
+export function findRegressions<O extends ObservedValue>(
   observations: readonly O[],
   subjectOf: (observation: O) => string,
 ): Regression<O>[] {
@@ -155,7 +155,7 @@ const CRASH_FAULTS: ReadonlySet<Fault> = new Set<Fault>([
   'outage-lost-writes',
 ])
 /** Faults after which a coordinator may have lost state that was only in memory. */
-const INTERRUPTIONS: ReadonlySet<Fault> = new Set<Fault>([
+const INTERRUPTING_FAULTS: ReadonlySet<Fault> = new Set<Fault>([
   ...CRASH_FAULTS,
   'clean-restart',
   'slow-disk',
@@ -168,11 +168,14 @@ export function crashes(history: History): Op<FaultOp>[] {
 }
 
 export function interruptions(history: History): Op<FaultOp>[] {
-  return history.of('fault').filter(({ fault }) => INTERRUPTIONS.has(fault))
+  return history.of('fault').filter(({ fault }) => INTERRUPTING_FAULTS.has(fault))
 }
 
 /** Groups the observations that lie completely between two of these faults. */
-export function splitByFaults<O extends Observed>(faults: readonly Op<FaultOp>[], observations: readonly O[]): O[][] {
+export function splitByFaults<O extends ObservedValue>(
+  faults: readonly Op<FaultOp>[],
+  observations: readonly O[],
+): O[][] {
   const ends = [...faults.map(({ invoked }) => invoked), Infinity]
   const begins = [-1, ...faults.map(({ completed }) => completed)]
   return begins.map((begin, index) =>

@@ -8,7 +8,7 @@
  */
 import { type CommitOp, type CommittedOp, type History, nameOf, type Op } from '../history.ts'
 import { topicsOf, unambiguousOps } from '../names.ts'
-import { type Checker, deletedBefore, groupBy, interruptions, mayBeStale } from './checker.ts'
+import { type Checker, groupBy, interruptions, mayBeStale, topicsDeletedBefore } from './checker.ts'
 
 const NO_OFFSET = -1
 /** Virtual ms that a running node may take to delete the offsets of a deleted topic. */
@@ -24,7 +24,9 @@ export const committedOffsetsSurvive: Checker = {
     for (const read of unambiguousOps(history, 'committed')) {
       if (mayBeStale(history, read)) continue
       // The offsets of a deleted topic may be deleted too.
-      if (read.outcome !== 'ok' || deletedBefore(history, read.completed).has(read.topicPartition.topicId)) continue
+      if (read.outcome !== 'ok' || topicsDeletedBefore(history, read.completed).has(read.topicPartition.topicId)) {
+        continue
+      }
       const allowed = allowedOffsets(history, read, byName.get(subjectKey(read)) ?? [])
       if (allowed.has(read.offset)) continue
       const expected = [...allowed].join(' or ')

@@ -6,7 +6,7 @@ import { type Checker, findRegressions, groupBy, servingEpoch } from './checker.
 const MEMBER_REMOVED_ERRORS: ReadonlySet<string | null> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
 /** A member that joins gets the newest epoch, so no member may have had a later one. */
-const epochsRise: Checker = {
+const epochsAreMonotonic: Checker = {
   name: 'G2',
   check: (history) => {
     const assignedEpochs = history
@@ -119,4 +119,4 @@ function wasSilentBefore(ops: readonly Op<ConsumerHeartbeatOp>[], refused: Op<Co
   return sinceJoin.some((op, n) => n > 0 && op.completedMs - sinceJoin[n - 1]!.invokedMs >= CONSUMER_SESSION_MS)
 }
 
-export const CONSUMER_GROUP_CHECKERS: readonly Checker[] = [epochsRise, oneOwnerAtATime, removalIsJustified]
+export const CONSUMER_GROUP_CHECKERS: readonly Checker[] = [epochsAreMonotonic, oneOwnerAtATime, removalIsJustified]

@@ -6,7 +6,7 @@ import { nameOf } from '../history.ts'
 import { unambiguousOps } from '../names.ts'
 import { type Checker, groupBy, subjectKey } from './checker.ts'
 
-export const currentEnds: Checker = {
+export const endOffsetsAreCurrent: Checker = {
   name: 'I9',
   check(history) {
     const found: string[] = []

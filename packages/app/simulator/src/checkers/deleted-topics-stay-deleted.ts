@@ -15,10 +15,10 @@ const DELETED_TOPIC_SESSION_ERRORS: ReadonlySet<string | null> = new Set([
 
 export const deletedTopicsStayDeleted: Checker = {
   name: 'deleted-topics-stay-deleted',
-  check: (history) => [...reads(history), ...writes(history)],
+  check: (history) => [...readsFromDeletedTopics(history), ...writesToDeletedTopics(history)],
 }
 
-function* reads(history: History): Generator<string> {
+function* readsFromDeletedTopics(history: History): Generator<string> {
   const isDeleted = deletedTopicMatcher(history)
   for (const op of history.of('read')) {
     const hasExpectedError = op.inSession
@@ -30,7 +30,7 @@ function* reads(history: History): Generator<string> {
   }
 }
 
-function* writes(history: History): Generator<string> {
+function* writesToDeletedTopics(history: History): Generator<string> {
   const isDeleted = deletedTopicMatcher(history)
   for (const op of history.of('produce')) {
     if (!op.byName && op.acks !== 0 && isDeleted(op) && op.outcome === 'ok') {

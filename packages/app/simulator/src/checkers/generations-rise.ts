@@ -11,12 +11,12 @@ import {
   findRegressions,
   interruptions,
   mayBeStale,
-  type Observed,
+  type ObservedValue,
   splitByFaults,
 } from './checker.ts'
 import { processedHeartbeats } from './heartbeats.ts'
 
-export const generationsRise: Checker = {
+export const generationsAreMonotonic: Checker = {
   name: 'G2',
   check(history) {
     const seen = observations(history)
@@ -42,12 +42,12 @@ export const generationsRise: Checker = {
 
 type GenerationOp = Op<Extract<GroupOp, { readonly generation: number }> | CommitOp>
 
-function groupOf({ op }: Observed): string {
+function groupOf({ op }: ObservedValue): string {
   return (op as GenerationOp).group
 }
 
 /** All requests that were accepted in a generation. For joins and syncs it comes from the response. */
-function observations(history: History): Observed[] {
+function observations(history: History): ObservedValue[] {
   const ops: GenerationOp[] = [
     ...history.of('join'),
     ...history.of('sync'),
@@ -59,7 +59,7 @@ function observations(history: History): Observed[] {
       const isRebalanceNotice = kind === 'heartbeat' && error === 'REBALANCE_IN_PROGRESS'
       return generation >= 0 && (outcome === 'ok' || isRebalanceNotice)
     })
-    .map((op): Observed => {
+    .map((op): ObservedValue => {
       const setsFloor = op.kind === 'join' || op.kind === 'sync'
       return { op, value: op.generation, setsFloor, mustReachFloor: true }
     })

@@ -8,24 +8,24 @@ import { acknowledgedIsDurable } from './acknowledged-is-durable.ts'
 import type { Checker, Violation } from './checker.ts'
 import { committedOffsetsSurvive } from './committed-offsets-survive.ts'
 import { CONSUMER_GROUP_CHECKERS } from './consumer-groups.ts'
-import { currentEnds } from './current-ends.ts'
+import { endOffsetsAreCurrent } from './current-ends.ts'
 import { deletedTopicsStayDeleted } from './deleted-topics-stay-deleted.ts'
 import { fencingIsJustified } from './fencing-is-deserved.ts'
-import { generationsRise } from './generations-rise.ts'
+import { generationsAreMonotonic } from './generations-rise.ts'
 import { groupsStabilize } from './groups-come-to-rest.ts'
-import { lastValuesStay } from './last-values-stay.ts'
+import { compactionKeepsLastValues } from './last-values-stay.ts'
 import { leaderEpochNeverGoesBack } from './leader-epoch-never-goes-back.ts'
 import { logStartNeverGoesBack } from './log-start-never-goes-back.ts'
 import { noDuplicates } from './no-duplicates.ts'
 import { offsetsAreDense } from './offsets-are-dense.ts'
 import { oneLiveInstance } from './one-live-instance.ts'
-import { oneOwner } from './one-owner.ts'
+import { oneOwnerPerPartition } from './one-owner.ts'
 import { PROBE_CHECKERS } from './probes.ts'
 import { producersAreKnown, retriesAreDeduplicated } from './producers-are-known.ts'
 import { recordsAreWhatWasSent } from './records-are-what-was-sent.ts'
 import { SHARE_CHECKERS } from './share-groups.ts'
-import { timesAreFound } from './times-are-found.ts'
-import { topicsStay } from './topics-stay.ts'
+import { timestampLookupsAreCorrect } from './times-are-found.ts'
+import { acknowledgedTopicsExist } from './topics-stay.ts'
 import { TRANSACTION_CHECKERS } from './transactions.ts'
 import { watermarkNeverGoesBack } from './watermark-never-goes-back.ts'
 
@@ -39,17 +39,17 @@ export const CHECKERS: readonly Checker[] = [
   committedOffsetsSurvive,
   watermarkNeverGoesBack,
   logStartNeverGoesBack,
-  topicsStay,
+  acknowledgedTopicsExist,
   leaderEpochNeverGoesBack,
-  timesAreFound,
+  timestampLookupsAreCorrect,
   producersAreKnown,
   deletedTopicsStayDeleted,
-  oneOwner,
-  generationsRise,
+  oneOwnerPerPartition,
+  generationsAreMonotonic,
   fencingIsJustified,
   groupsStabilize,
-  currentEnds,
-  lastValuesStay,
+  endOffsetsAreCurrent,
+  compactionKeepsLastValues,
   oneLiveInstance,
   retriesAreDeduplicated,
   ...PROBE_CHECKERS,

@@ -1,7 +1,7 @@
 /** Compaction keeps the last committed value of each key, and the order of the values. */
 import type { Checker } from './checker.ts'
 
-export const lastValuesStay: Checker = {
+export const compactionKeepsLastValues: Checker = {
   name: 'L12',
   check: (history) =>
     history.of('compacted').flatMap(({ last, read }) =>

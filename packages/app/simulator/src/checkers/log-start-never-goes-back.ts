@@ -43,17 +43,19 @@ function* logStartRegressions(history: History): Generator<string> {
     mustReachFloor: !mayBeStale(history, seenStart.op),
   }))
   for (const { observation, floor } of findRegressions([...deletions, ...laterReads], subjectKey)) {
-    yield textOf(observation, floor)
+    yield describeRegression(observation, floor)
   }
   // While the node runs, the log start must also not go back below a value that a client saw.
   const uptimes = splitByFaults(crashes(history), seen)
   const mayMove = history.isReplicated && history.excuses.allow('moved-leader')
   for (const uptime of mayMove ? uptimes.flatMap(byLeaderEpoch) : uptimes) {
-    for (const { observation, floor } of findRegressions(uptime, subjectKey)) yield textOf(observation, floor)
+    for (const { observation, floor } of findRegressions(uptime, subjectKey)) {
+      yield describeRegression(observation, floor)
+    }
   }
 }
 
-function textOf({ topicPartition, value, op }: Observation, floor: number): string {
+function describeRegression({ topicPartition, value, op }: Observation, floor: number): string {
   return `${nameOf(topicPartition)} starts at ${value} for ${op.client}, after ${floor}`
 }
 

@@ -8,10 +8,10 @@ import { type Checker, groupBy } from './checker.ts'
 
 export const offsetsAreDense: Checker = {
   name: 'offsets-monotonic-and-dense',
-  check: (history) => [...gaps(history), ...overlaps(history), ...disorder(history)],
+  check: (history) => [...findGaps(history), ...findOverlaps(history), ...findReorderings(history)],
 }
 
-function* gaps(history: History): Generator<string> {
+function* findGaps(history: History): Generator<string> {
   for (const { topicPartition, fetchOffset, records } of history.of('read')) {
     let expected = fetchOffset
     for (const { offset } of records) {
@@ -23,7 +23,7 @@ function* gaps(history: History): Generator<string> {
   }
 }
 
-function* overlaps(history: History): Generator<string> {
+function* findOverlaps(history: History): Generator<string> {
   const acknowledged = unambiguousOps(history, 'produce').filter(({ baseOffset }) => baseOffset >= 0)
   for (const batches of groupBy(acknowledged, ({ topicPartition }) => keyOf(topicPartition)).values()) {
     batches.sort((a, b) => a.baseOffset - b.baseOffset)
@@ -36,7 +36,7 @@ function* overlaps(history: History): Generator<string> {
   }
 }
 
-function* disorder(history: History): Generator<string> {
+function* findReorderings(history: History): Generator<string> {
   const acknowledged = unambiguousOps(history, 'produce').filter(({ baseOffset }) => baseOffset >= 0)
   for (const batches of groupBy(
     acknowledged,

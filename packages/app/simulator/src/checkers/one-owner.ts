@@ -6,7 +6,7 @@ import type { SyncOp } from '../group-ops.ts'
 import type { History, Op } from '../history.ts'
 import { type Checker, groupBy } from './checker.ts'
 
-export const oneOwner: Checker = {
+export const oneOwnerPerPartition: Checker = {
   name: 'G3',
   check: (history) => {
     const syncs = history.of('sync').filter(({ outcome }) => outcome !== 'refused')

@@ -9,7 +9,7 @@ import { type Checker, groupBy } from './checker.ts'
 type Probe = Op<ProbeOp>
 
 /** `find` gets each operation, and all operations with the same subject. It returns a text for a violation, or null. */
-function checker(name: string, find: (op: Probe, all: readonly Probe[]) => string | null): Checker {
+function defineChecker(name: string, find: (op: Probe, all: readonly Probe[]) => string | null): Checker {
   return {
     name,
     check: (history) =>
@@ -31,7 +31,7 @@ function completedBefore(op: Probe, all: readonly Probe[], step: ProbeStep): Pro
   )
 }
 
-const offsetsWaitForCommit = checker('G10', (op, all) => {
+const offsetsWaitForCommit = defineChecker('G10', (op, all) => {
   if (!isFetched(op)) return null
   const { subject, number } = op
   const isOfTransaction = all.some((other) => other.step === 'commit-offset-in-transaction' && other.number === number)
@@ -51,7 +51,7 @@ const offsetsWaitForCommit = checker('G10', (op, all) => {
   return newer === undefined ? null : `${subject} reports offset ${number} as stable, but ${newer.number} is pending`
 })
 
-const deletedGroupsStayDeleted = checker('G11', (op, all) => {
+const deletedGroupsStayDeleted = defineChecker('G11', (op, all) => {
   const deletion = isFetched(op) ? completedBefore(op, all, 'delete-group').at(-1) : undefined
   if (deletion === undefined) return null
   // A commit without a response may arrive after the deletion.
@@ -61,10 +61,10 @@ const deletedGroupsStayDeleted = checker('G11', (op, all) => {
   return isOld ? `${op.subject} has the offset ${op.number} from before its deletion` : null
 })
 
-const endsCanBeRepeated = checker('T14', (op, all) => {
+const endTxnIsIdempotent = defineChecker('T14', (op, all) => {
   if (op.outcome !== 'refused' || (op.step !== 'commit' && op.step !== 'abort')) return null
   const isRepeated = completedBefore(op, all, op.step).some(({ number }) => number === op.number)
   return isRepeated ? `${op.subject} repeats the ${op.step} of transaction ${op.number} and gets ${op.error}` : null
 })
 
-export const PROBE_CHECKERS: readonly Checker[] = [offsetsWaitForCommit, deletedGroupsStayDeleted, endsCanBeRepeated]
+export const PROBE_CHECKERS: readonly Checker[] = [offsetsWaitForCommit, deletedGroupsStayDeleted, endTxnIsIdempotent]

@@ -7,7 +7,7 @@
  * the batch is in the log.
  */
 import { type History, keyOf, nameOf } from '../history.ts'
-import { type Checker, deletedBefore, deletionsOf, expiringSince, interruptions } from './checker.ts'
+import { type Checker, deletionsOf, expiringSince, interruptions, topicsDeletedBefore } from './checker.ts'
 import { idOf } from './records-are-what-was-sent.ts'
 
 const SEQUENCE_ERRORS: ReadonlySet<string | null> = new Set([
@@ -19,7 +19,7 @@ const SEQUENCE_ERRORS: ReadonlySet<string | null> = new Set([
 
 export const producersAreKnown: Checker = {
   name: 'producers-are-known',
-  check: (history) => [...sharedIds(history), ...refusedSequences(history)],
+  check: (history) => [...duplicateProducerIds(history), ...refusedSequences(history)],
 }
 
 /**
@@ -30,7 +30,7 @@ export const retriesAreDeduplicated: Checker = {
   name: 'T11',
   check: (history) => {
     const firstLoad = interruptions(history)[0]?.invoked ?? Infinity
-    const deleted = deletedBefore(history, Infinity)
+    const deleted = topicsDeletedBefore(history, Infinity)
     const deletions = deletionsOf(history)
     const expiring = expiringSince(history)
     return history
@@ -53,7 +53,7 @@ export const retriesAreDeduplicated: Checker = {
   },
 }
 
-function* sharedIds(history: History): Generator<string> {
+function* duplicateProducerIds(history: History): Generator<string> {
   const owners = new Map<string, string>()
   for (const { outcome, producer, producerId, producerEpoch } of history.of('producer-id')) {
     if (outcome !== 'ok') continue
@@ -65,7 +65,7 @@ function* sharedIds(history: History): Generator<string> {
 }
 
 function* refusedSequences(history: History): Generator<string> {
-  const deleted = deletedBefore(history, Infinity)
+  const deleted = topicsDeletedBefore(history, Infinity)
   const deletions = deletionsOf(history)
   const expiring = expiringSince(history)
   const inLog = new Set(history.of('read').flatMap(({ records }) => records.map(idOf)))

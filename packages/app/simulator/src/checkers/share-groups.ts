@@ -1,7 +1,7 @@
 /** A share group delivers each record until a worker has finished it, to one worker at a time. */
 import { type History, keyOf, type Op } from '../history.ts'
 import type { AcknowledgeOp, AcknowledgeType, DeliverOp } from '../share-ops.ts'
-import { MAX_DELIVERIES, unfinished } from '../unfinished-work.ts'
+import { MAX_DELIVERIES, unfinishedRecords } from '../unfinished-work.ts'
 import type { Checker } from './checker.ts'
 
 const TERMINAL_ACK_TYPES: ReadonlySet<AcknowledgeType> = new Set<AcknowledgeType>(['accept', 'reject'])
@@ -36,7 +36,7 @@ function recordHistories(history: History): Map<string, RecordHistory> {
   return histories
 }
 
-function checker(
+function defineChecker(
   name: string,
   find: (recordHistory: RecordHistory, record: string, history: History) => string[],
 ): Checker {
@@ -48,49 +48,56 @@ function checker(
 }
 
 /** An isolated leader may redeliver a record that its successor has completed, so only one broker is compared. */
-const isFinishedOnce = checker('finished-records-stay-finished', ({ deliveries, verdicts }, record, history) => {
-  const ends = verdicts.filter(({ verdict }) => TERMINAL_ACK_TYPES.has(verdict))
-  const [first] = ends.map(({ op }) => op).sort((a, b) => a.completed - b.completed)
-  if (first === undefined) return []
-  const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-leader')
-  const redelivery = deliveries.find(
-    ({ op }) => op.invoked > first.completed && (op.broker === first.broker || !mayMove),
-  )
-  return redelivery === undefined
-    ? []
-    : [`${redelivery.op.client} received ${record} again after ${first.client} had finished it`]
-})
-
-const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts, finalAcknowledgements }, record) =>
-  verdicts.flatMap(({ op, verdict }) => {
-    // As in Kafka, acknowledging a record below the share-partition start offset succeeds without effect.
-    if (finalAcknowledgements.some((ending) => ending !== op && ending.invoked < op.completed)) return []
-    if (deliveries.some(({ count }) => count === MAX_DELIVERIES)) return []
-    const own = deliveries.filter((delivery) => delivery.op.client === op.client && delivery.op.completed < op.invoked)
-    const last = Math.max(-1, ...own.map((delivery) => delivery.op.completed))
-    const other = deliveries.find(
-      (delivery) =>
-        delivery.op.client !== op.client && delivery.op.invoked > last && delivery.op.completed < op.invoked,
+const recordsFinishOnce = defineChecker(
+  'finished-records-stay-finished',
+  ({ deliveries, verdicts }, record, history) => {
+    const ends = verdicts.filter(({ verdict }) => TERMINAL_ACK_TYPES.has(verdict))
+    const [first] = ends.map(({ op }) => op).sort((a, b) => a.completed - b.completed)
+    if (first === undefined) return []
+    const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-leader')
+    const redelivery = deliveries.find(
+      ({ op }) => op.invoked > first.completed && (op.broker === first.broker || !mayMove),
     )
-    // Another broker has its own locks.
-    if (other === undefined || other.op.broker !== op.broker) return []
-    return [`${op.client} was allowed to ${verdict} ${record} after ${other.op.client} had acquired it`]
-  }),
+    return redelivery === undefined
+      ? []
+      : [`${redelivery.op.client} received ${record} again after ${first.client} had finished it`]
+  },
 )
 
-const countsAttempts = checker('attempts-are-limited', ({ deliveries }, record) =>
+const oneWorkerPerRecord = defineChecker(
+  'one-worker-per-record',
+  ({ deliveries, verdicts, finalAcknowledgements }, record) =>
+    verdicts.flatMap(({ op, verdict }) => {
+      // As in Kafka, acknowledging a record below the share-partition start offset succeeds without effect.
+      if (finalAcknowledgements.some((ending) => ending !== op && ending.invoked < op.completed)) return []
+      if (deliveries.some(({ count }) => count === MAX_DELIVERIES)) return []
+      const own = deliveries.filter(
+        (delivery) => delivery.op.client === op.client && delivery.op.completed < op.invoked,
+      )
+      const last = Math.max(-1, ...own.map((delivery) => delivery.op.completed))
+      const other = deliveries.find(
+        (delivery) =>
+          delivery.op.client !== op.client && delivery.op.invoked > last && delivery.op.completed < op.invoked,
+      )
+      // Another broker has its own locks.
+      if (other === undefined || other.op.broker !== op.broker) return []
+      return [`${op.client} was allowed to ${verdict} ${record} after ${other.op.client} had acquired it`]
+    }),
+)
+
+const attemptsAreLimited = defineChecker('attempts-are-limited', ({ deliveries }, record) =>
   deliveries
     .filter(({ count }) => count < 1 || count > MAX_DELIVERIES)
     .map(({ op, count }) => `${op.client} gets ${record} with the delivery count ${count}`),
 )
 
-const isAllDone: Checker = {
+const allRecordsFinish: Checker = {
   name: 'all-work-is-done',
   check: (history) =>
     history.of('work').flatMap((work) => {
       const delivered = new Set(history.of('deliver').flatMap(({ deliveries }) => deliveries.map(({ value }) => value)))
       return [
-        ...unfinished(history, work).map((value) => `no member could finish record ${value}`),
+        ...unfinishedRecords(history, work).map((value) => `no member could finish record ${value}`),
         ...[...delivered]
           .filter((value) => !work.attempted.has(value))
           .map((value) => `nobody has sent record ${value}`),
@@ -98,4 +105,9 @@ const isAllDone: Checker = {
     }),
 }
 
-export const SHARE_CHECKERS: readonly Checker[] = [isFinishedOnce, hasOneWorker, countsAttempts, isAllDone]
+export const SHARE_CHECKERS: readonly Checker[] = [
+  recordsFinishOnce,
+  oneWorkerPerRecord,
+  attemptsAreLimited,
+  allRecordsFinish,
+]

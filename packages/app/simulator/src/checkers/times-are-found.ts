@@ -1,14 +1,14 @@
 /** A search by timestamp finds the first record that is not older, the same one as reading everything would find. */
 import { type History, keyOf, nameOf, type OffsetsOp, type Op } from '../history.ts'
 import { unambiguousOps } from '../names.ts'
-import { type Checker, deletableBelow, deletedBefore, deletionsOf, expiringSince, mayBeStale } from './checker.ts'
+import { type Checker, deletableBelow, deletionsOf, expiringSince, mayBeStale, topicsDeletedBefore } from './checker.ts'
 
-export const timesAreFound: Checker = {
+export const timestampLookupsAreCorrect: Checker = {
   name: 'times-are-found',
   check(history) {
     const known = knownRecords(history)
     const deletions = deletionsOf(history)
-    const deleted = deletedBefore(history, Infinity)
+    const deleted = topicsDeletedBefore(history, Infinity)
     const expiring = expiringSince(history)
     const found: string[] = []
     for (const op of unambiguousOps(history, 'offsets')) {

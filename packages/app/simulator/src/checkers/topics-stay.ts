@@ -6,7 +6,7 @@
 import type { CreateTopicOp, History, Op, TopicsOp } from '../history.ts'
 import { type Checker, groupBy } from './checker.ts'
 
-export const topicsStay: Checker = {
+export const acknowledgedTopicsExist: Checker = {
   name: 'topics-acknowledged-exist',
   check(history) {
     const deletions = groupBy(history.of('delete-topic'), ({ topicId }) => topicId)

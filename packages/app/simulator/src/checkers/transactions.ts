@@ -5,7 +5,7 @@ import type { Checker } from './checker.ts'
 
 type FindViolations = (transactions: readonly Op<TransactionOp>[], ledger: Op<LedgerOp>) => string[]
 
-function checker(name: string, find: FindViolations): Checker {
+function defineChecker(name: string, find: FindViolations): Checker {
   return {
     name,
     check: (history: History) => history.of('ledger').flatMap((ledger) => find(history.of('transaction'), ledger)),
@@ -18,7 +18,7 @@ function visiblePartitions(transaction: Op<TransactionOp>, { read }: LedgerOp): 
   return transaction.partitions.filter((partition) => read[partition]!.includes(name))
 }
 
-const endsAsDecided = checker('T2', (transactions, ledger) =>
+const endsAsDecided = defineChecker('T2', (transactions, ledger) =>
   transactions.flatMap((transaction) => {
     const { partitions, commits, outcome } = transaction
     const visible = visiblePartitions(transaction, ledger)
@@ -29,7 +29,7 @@ const endsAsDecided = checker('T2', (transactions, ledger) =>
   }),
 )
 
-const isAtomic = checker('T3', (transactions, ledger) =>
+const transactionsAreAtomic = defineChecker('T3', (transactions, ledger) =>
   transactions.flatMap((transaction) => {
     const visible = visiblePartitions(transaction, ledger)
     if (visible.length === 0 || visible.length === transaction.partitions.length || ledger.stuck.length > 0) return []
@@ -37,15 +37,15 @@ const isAtomic = checker('T3', (transactions, ledger) =>
   }),
 )
 
-const eventuallyEnds = checker('T10', (_, { client, stuck }) =>
+const eventuallyEnds = defineChecker('T10', (_, { client, stuck }) =>
   stuck.map((partition) => `${client} cannot read partition ${partition} to its end: a transaction stays open`),
 )
 
-const isDelivered = checker('T6', (_, { undelivered }) =>
+const commitsAreDelivered = defineChecker('T6', (_, { undelivered }) =>
   undelivered.map((teller) => `the last decision about a transaction of ${teller} does not reach all partitions`),
 )
 
-const isOnceAndInOrder = checker('T11', (transactions, { client, read }) =>
+const deliveredOnceInOrder = defineChecker('T11', (transactions, { client, read }) =>
   read.flatMap((names, partition) => {
     const expected = transactions.map(transactionName).filter((name) => names.includes(name))
     const tellers = new Set(transactions.map((transaction) => transaction.client))
@@ -57,7 +57,7 @@ const isOnceAndInOrder = checker('T11', (transactions, { client, read }) =>
   }),
 )
 
-const includesOffsets = checker('T13', (transactions, ledger) =>
+const offsetsCommitAtomically = defineChecker('T13', (transactions, ledger) =>
   [...ledger.offsets].flatMap(([teller, offset]) => {
     const own = transactions.filter(({ client, partitions }) => client === teller && partitions.length > 0)
     const last = own.findLast((transaction) => visiblePartitions(transaction, ledger).length > 0)?.number ?? -1
@@ -71,7 +71,7 @@ const includesOffsets = checker('T13', (transactions, ledger) =>
   }),
 )
 
-const movesOnce: Checker = {
+const recordsMoveExactlyOnce: Checker = {
   name: 'moved-exactly-once',
   check: (history) =>
     history.of('moves').flatMap(({ sent, attempted, moved }) => {
@@ -88,10 +88,10 @@ const movesOnce: Checker = {
 
 export const TRANSACTION_CHECKERS: readonly Checker[] = [
   endsAsDecided,
-  isAtomic,
+  transactionsAreAtomic,
   eventuallyEnds,
-  isDelivered,
-  isOnceAndInOrder,
-  includesOffsets,
-  movesOnce,
+  commitsAreDelivered,
+  deliveredOnceInOrder,
+  offsetsCommitAtomically,
+  recordsMoveExactlyOnce,
 ]

@@ -7,15 +7,15 @@ import { unambiguousOps } from '../names.ts'
 import {
   type Checker,
   deletableBelow,
-  deletedBefore,
   deletionsOf,
   expiringSince,
+  FINAL_READER,
   findRegressions,
-  LAST_READER,
   mayBeStale,
   type Observation,
   servingEpoch,
   subjectKey,
+  topicsDeletedBefore,
 } from './checker.ts'
 
 export const watermarkNeverGoesBack: Checker = {
@@ -61,7 +61,7 @@ function* observations(history: History): Generator<Observation> {
 
 /** A follower's high watermark trails the leader's. KIP-207 hides that after an election, but only in ListOffsets. */
 function mayBeFromNewLeader(history: History, op: Op<ReadOp>): boolean {
-  if (!history.isReplicated || op.client === LAST_READER) return false
+  if (!history.isReplicated || op.client === FINAL_READER) return false
   const isSettled = servingEpoch(op) !== null && op.leadershipAtStart?.isHighWatermarkCurrent === true
   return !isSettled && history.excuses.allow('new-leader')
 }
@@ -73,7 +73,7 @@ function* lostPositions(history: History): Generator<string> {
   for (const op of unambiguousOps(history, 'read')) {
     const { topicPartition, client, fetchOffset, error, completed } = op
     if (mayBeStale(history, op) || mayBeOfOlderTopic(history, op)) continue
-    if (error !== 'OFFSET_OUT_OF_RANGE' || deletedBefore(history, completed).has(topicPartition.topicId)) continue
+    if (error !== 'OFFSET_OUT_OF_RANGE' || topicsDeletedBefore(history, completed).has(topicPartition.topicId)) continue
     if (
       expiring.has(topicPartition.topic) ||
       fetchOffset < deletableBelow(deletions.get(keyOf(topicPartition)), completed)

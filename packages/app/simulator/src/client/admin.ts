@@ -31,9 +31,9 @@ import type { CreateTopicOp, History, Op, TopicsOp } from '../history.ts'
 import { type Client, networkErrorName } from './client.ts'
 
 /** The first version that deletes a topic by its id. */
-const FIRST_DELETE_BY_ID = 6
+const FIRST_DELETE_BY_ID_VERSION = 6
 const TOPIC_RESOURCE = 2
-const SET = 0
+const CONFIG_OP_SET = 0
 
 export class Admin {
   readonly #client: Client
@@ -117,8 +117,8 @@ export class Admin {
     const op = this.#history.begin(this.#client.name, { kind: 'delete-topic', topic, topicId })
     await this.#retryUntilDefinite(op, async () => {
       const types = { request: DeleteTopicsRequestType, response: DeleteTopicsResponseType }
-      const { response, broker } = await this.#client.call(types, byId ? FIRST_DELETE_BY_ID : 1, (version) =>
-        version >= FIRST_DELETE_BY_ID
+      const { response, broker } = await this.#client.call(types, byId ? FIRST_DELETE_BY_ID_VERSION : 1, (version) =>
+        version >= FIRST_DELETE_BY_ID_VERSION
           ? createDeleteTopicsRequest({
               topics: [createDeleteTopicsRequestDeleteTopicState({ name: null, topicId })],
               timeoutMs: 10_000,
@@ -164,7 +164,11 @@ export class Admin {
       resourceType: TOPIC_RESOURCE,
       resourceName: topic,
       configs: Object.entries(configs).map(([name, value]) =>
-        createIncrementalAlterConfigsRequestAlterableConfig({ name, configOperation: SET, value: String(value) }),
+        createIncrementalAlterConfigsRequestAlterableConfig({
+          name,
+          configOperation: CONFIG_OP_SET,
+          value: String(value),
+        }),
       ),
     })
     await this.#retryUntilDefinite(op, async () => {

@@ -7,7 +7,7 @@ import {
 import type { PartitionRef } from '../history.ts'
 
 /** The bytes of a consumer's subscription in version 0. The coordinator reads them. */
-export function subscriptionOf(topics: readonly string[]): Buffer {
+export function encodeSubscription(topics: readonly string[]): Buffer {
   const message = createConsumerProtocolSubscription({ topics: [...topics] })
   return encodeConsumerMessage(ConsumerProtocolSubscriptionType, message, 0)
 }

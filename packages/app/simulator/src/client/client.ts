@@ -24,8 +24,8 @@ import type { World } from '../world.ts'
 const CONNECT_TIMEOUT_MS = 300_000
 /** The first version of Metadata with topic ids. */
 const FIRST_METADATA_WITH_IDS = 10
-const FIRST_FIND_WITH_TYPE = 1
-const FIRST_FIND_WITH_KEYS = 4
+const FIRST_VERSION_WITH_KEY_TYPE = 1
+const FIRST_VERSION_WITH_BATCHED_KEYS = 4
 
 /** The kinds of coordinators in FindCoordinator. */
 export const KeyType = { GROUP: 0, TRANSACTION: 1 } as const
@@ -45,7 +45,7 @@ const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set([
 ])
 
 /** No broker could be reached for `CONNECT_TIMEOUT_MS`. */
-export class Unreachable extends Error {
+export class UnreachableError extends Error {
   override name = 'Unreachable'
 }
 
@@ -77,7 +77,7 @@ export class Client {
       const peer = await this.#connect(this.random.pick(hostsOf(shape, 'broker')))
       if (peer !== null) return peer
     }
-    throw new Unreachable(`${this.name} did not reach a broker within ${CONNECT_TIMEOUT_MS} ms`)
+    throw new UnreachableError(`${this.name} did not reach a broker within ${CONNECT_TIMEOUT_MS} ms`)
   }
 
   /** Connects to the partition's leader, or to any broker if none is known. Throws Unreachable. */
@@ -208,14 +208,14 @@ export class Client {
     try {
       const { response, version } = await this.call(
         types,
-        keyType === KeyType.GROUP ? 0 : FIRST_FIND_WITH_TYPE,
+        keyType === KeyType.GROUP ? 0 : FIRST_VERSION_WITH_KEY_TYPE,
         (requestVersion) =>
           createFindCoordinatorRequest({
             keyType,
-            ...(requestVersion >= FIRST_FIND_WITH_KEYS ? { coordinatorKeys: [key] } : { key }),
+            ...(requestVersion >= FIRST_VERSION_WITH_BATCHED_KEYS ? { coordinatorKeys: [key] } : { key }),
           }),
       )
-      const found = version >= FIRST_FIND_WITH_KEYS ? response.coordinators[0]! : response
+      const found = version >= FIRST_VERSION_WITH_BATCHED_KEYS ? response.coordinators[0]! : response
       if (found.errorCode === ErrorCode.NONE) this.#coordinators.set(`${keyType} ${key}`, hostOf(found.nodeId))
     } catch (error) {
       networkErrorName(error)

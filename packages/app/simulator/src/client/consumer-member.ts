@@ -29,11 +29,11 @@ export interface ConsumerMemberSettings {
   readonly pattern: string | null
 }
 
-const LEAVING = -1
-const LEAVING_TEMPORARILY = -2
+const LEAVE_EPOCH = -1
+const STATIC_LEAVE_EPOCH = -2
 
 /** Errors after which the request certainly has no effect. */
-const REFUSALS: ReadonlySet<number> = new Set([
+const DEFINITE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.FENCED_MEMBER_EPOCH,
   ErrorCode.UNRELEASED_INSTANCE_ID,
@@ -114,7 +114,7 @@ export class ConsumerMember {
     if (this.#epoch === 0) return
     const isShort = this.settings.instanceId !== null && this.#client.random.chance(0.7)
     this.#revokeAll()
-    await this.#send(isShort ? LEAVING_TEMPORARILY : LEAVING)
+    await this.#send(isShort ? STATIC_LEAVE_EPOCH : LEAVE_EPOCH)
     this.#memberId = randomUuid(this.#client.random)
   }
 
@@ -154,7 +154,7 @@ export class ConsumerMember {
       }
       this.#history.end(
         op,
-        REFUSALS.has(response.errorCode) ? 'refused' : 'unknown',
+        DEFINITE_ERRORS.has(response.errorCode) ? 'refused' : 'unknown',
         errorInfo(response.errorCode).name,
       )
       if (REJOIN_ERRORS.has(response.errorCode)) this.#revokeAll()

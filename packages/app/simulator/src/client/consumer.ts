@@ -21,7 +21,7 @@ import {
 import { type History, keyOf, type Op, type PartitionRef, type ReadOp, type SeenRecord } from '../history.ts'
 import { type Client, networkErrorName } from './client.ts'
 
-interface Assigned {
+interface AssignedPartition {
   readonly topicPartition: PartitionRef
   position: number
 }
@@ -32,7 +32,7 @@ interface Session {
   epoch: number
   readonly version: number
   /** The partitions in the session, with the positions that the broker knows. */
-  readonly sent: Map<string, Assigned>
+  readonly sent: Map<string, AssignedPartition>
 }
 
 export interface FetchSettings {
@@ -51,13 +51,13 @@ const FETCH_VERSIONS: readonly number[] = [7, 11, 12, 13, 17, 18]
 /** The versions that get all records. */
 export const FULL_FETCH_VERSIONS: readonly number[] = FETCH_VERSIONS.slice(1)
 
-type Pending = Map<string, Op<ReadOp>>
+type PendingReads = Map<string, Op<ReadOp>>
 
 export class Consumer {
   readonly #client: Client
   readonly #history: History
   readonly #versions: readonly number[]
-  readonly #assigned = new Map<string, Assigned>()
+  readonly #assigned = new Map<string, AssignedPartition>()
   /** By the machine of the broker. */
   readonly #sessions = new Map<string, Session>()
 
@@ -106,7 +106,7 @@ export class Consumer {
     const { peer, led } = await this.#nextBroker()
     const broker = peer.address.host
     const session = this.#sessionWith(peer)
-    const pending: Pending = new Map()
+    const pending: PendingReads = new Map()
     for (const { topicPartition, position } of led) {
       const byName = session.version < FIRST_VERSION_WITH_IDS
       const op = this.#begin(topicPartition, position, byName, session.epoch > 0, settings.final ?? false)
@@ -128,7 +128,7 @@ export class Consumer {
   }
 
   /** One of the brokers that lead an assigned partition, with all partitions that it leads. */
-  async #nextBroker(): Promise<{ readonly peer: PeerConnection; readonly led: Assigned[] }> {
+  async #nextBroker(): Promise<{ readonly peer: PeerConnection; readonly led: AssignedPartition[] }> {
     const assigned = [...this.#assigned.values()]
     const first = this.#client.random.pick(assigned)
     const peer = await this.#client.leader(first.topicPartition)
@@ -172,7 +172,7 @@ export class Consumer {
     })
   }
 
-  #onResponse(response: FetchResponse, session: Session, pending: Pending): void {
+  #onResponse(response: FetchResponse, session: Session, pending: PendingReads): void {
     const { version } = session
     if (response.errorCode !== ErrorCode.NONE) {
       const { name } = errorInfo(response.errorCode)
@@ -224,7 +224,7 @@ export class Consumer {
 /** Within a session, only changes are sent. */
 function requestOf(
   { id, epoch, sent }: Session,
-  led: readonly Assigned[],
+  led: readonly AssignedPartition[],
   { maxWaitMs, maxBytes, partitionMaxBytes }: FetchSettings,
 ): ReturnType<typeof createFetchRequest> {
   const changed = led.filter(

@@ -26,7 +26,7 @@ import {
 } from '@ottla/protocol'
 import type { HeartbeatOp, JoinOp, LeaveOp, MemberRef, SyncOp } from '../group-ops.ts'
 import { type History, keyOf, type Op, type PartitionRef } from '../history.ts'
-import { assign, decodeAssignment, encodeAssignment, subscriptionOf } from './assignment.ts'
+import { assign, decodeAssignment, encodeAssignment, encodeSubscription } from './assignment.ts'
 import { type Client, networkErrorName } from './client.ts'
 import { OffsetsClient } from './offsets.ts'
 
@@ -40,15 +40,15 @@ export interface MemberSettings {
 }
 
 /** The partitions that a leader distributes. */
-export type Assignable = () => readonly PartitionRef[]
+export type AssignablePartitions = () => readonly PartitionRef[]
 
-const FIRST_WITH_INSTANCE = { join: 5, sync: 3, heartbeat: 3, leave: 3 }
+const FIRST_VERSION_WITH_INSTANCE_ID = { join: 5, sync: 3, heartbeat: 3, leave: 3 }
 /** Older versions have one timeout for session and rebalance. */
 const FIRST_JOIN_WITH_REBALANCE_TIMEOUT = 1
 const FIRST_LEAVE_WITH_MEMBERS = 3
 
 /** Errors after which the request certainly has no effect. */
-const REFUSALS: ReadonlySet<number> = new Set([
+const DEFINITE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.MEMBER_ID_REQUIRED,
   ErrorCode.UNKNOWN_MEMBER_ID,
@@ -76,7 +76,7 @@ export class Member {
   readonly #client: Client
   readonly #history: History
   readonly #offsets: OffsetsClient
-  readonly #assignable: Assignable
+  readonly #assignable: AssignablePartitions
   #state: 'out' | 'joined' | 'in' = 'out'
   #memberId = ''
   #generation = -1
@@ -85,7 +85,7 @@ export class Member {
   #zombie: Identity | null = null
   readonly #positions = new Map<string, number>()
 
-  constructor(client: Client, history: History, settings: MemberSettings, assignable: Assignable) {
+  constructor(client: Client, history: History, settings: MemberSettings, assignable: AssignablePartitions) {
     this.#client = client
     this.#history = history
     this.settings = settings
@@ -176,7 +176,7 @@ export class Member {
       leader: '',
       members: [],
     })
-    const protocols = [createJoinGroupRequestProtocol({ name: 'range', metadata: subscriptionOf(topics) })]
+    const protocols = [createJoinGroupRequestProtocol({ name: 'range', metadata: encodeSubscription(topics) })]
     const error = await this.#exchange(op, async () => {
       const types = { request: JoinGroupRequestType, response: JoinGroupResponseType }
       const { response } = await this.#call(types, this.#minVersion('join', FIRST_JOIN_WITH_REBALANCE_TIMEOUT), () =>
@@ -265,8 +265,8 @@ export class Member {
     return await this.#client.call(types, minVersion, body, await this.#client.coordinator(this.settings.group))
   }
 
-  #minVersion(api: keyof typeof FIRST_WITH_INSTANCE, minVersion: number): number {
-    return this.settings.instanceId === null ? minVersion : FIRST_WITH_INSTANCE[api]
+  #minVersion(api: keyof typeof FIRST_VERSION_WITH_INSTANCE_ID, minVersion: number): number {
+    return this.settings.instanceId === null ? minVersion : FIRST_VERSION_WITH_INSTANCE_ID[api]
   }
 
   /** Sends a request once. Returns the name of the error, or null. */
@@ -306,5 +306,5 @@ export class Member {
 
 /** A leader's assignment may be stored even if the response reports a rebalance or a stopped coordinator. */
 function isRefusal(kind: string, code: number): boolean {
-  return REFUSALS.has(code) && !(kind === 'sync' && code === ErrorCode.REBALANCE_IN_PROGRESS)
+  return DEFINITE_ERRORS.has(code) && !(kind === 'sync' && code === ErrorCode.REBALANCE_IN_PROGRESS)
 }

@@ -29,7 +29,7 @@ import type { CommitOp, CommittedOp, DeleteRecordsOp, History, OffsetsOp, Op, Pa
 import { type Client, networkErrorName } from './client.ts'
 
 /** Errors after which the request certainly has no effect. */
-const REFUSALS: ReadonlySet<number> = new Set([
+const DEFINITE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.UNKNOWN_MEMBER_ID,
@@ -208,7 +208,7 @@ export class OffsetsClient {
         },
         coordinator,
       )
-      return committedIn(op, response, version)
+      return committedOffsetIn(op, response, version)
     })
     return op
   }
@@ -219,14 +219,14 @@ export class OffsetsClient {
       const code = await send()
       this.#client.onErrorCode(code)
       if (code === ErrorCode.NONE) this.#history.end(op, 'ok')
-      else this.#history.end(op, REFUSALS.has(code) ? 'refused' : 'unknown', errorInfo(code).name)
+      else this.#history.end(op, DEFINITE_ERRORS.has(code) ? 'refused' : 'unknown', errorInfo(code).name)
     } catch (error) {
       this.#history.end(op, 'unknown', networkErrorName(error))
     }
   }
 }
 
-function committedIn(op: Op<CommittedOp>, response: OffsetFetchResponse, version: number): number {
+function committedOffsetIn(op: Op<CommittedOp>, response: OffsetFetchResponse, version: number): number {
   const group = version >= FIRST_FETCH_WITH_GROUPS ? response.groups[0]! : response
   if (group.errorCode !== ErrorCode.NONE) return group.errorCode
   const found = group.topics[0]?.partitions[0]

@@ -18,10 +18,10 @@ import {
   ProduceResponseType,
 } from '@ottla/protocol'
 import { type History, keyOf, nameOf, type Op, type PartitionRef, type ProduceOp, type SentRecord } from '../history.ts'
-import { type Client, networkErrorName, Unreachable } from './client.ts'
+import { type Client, networkErrorName, UnreachableError } from './client.ts'
 
 /** Errors after which the batch is certainly not in the log. */
-const REFUSALS: ReadonlySet<number> = new Set([
+const DEFINITE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -96,7 +96,7 @@ export class Producer {
         ({ op }) => op.outcome === 'refused' || (op.outcome === 'unknown' && op.completed < Infinity),
       )
       if (rest.length > 0 && !isDeleting() && clock.monotonic() > deadline) {
-        throw new Unreachable(
+        throw new UnreachableError(
           `timed out waiting for ${topicPartition.topic}-${topicPartition.partition} to accept a batch from ${this.#client.name}`,
         )
       }
@@ -252,7 +252,7 @@ export class Producer {
       }
       // If a retry is refused, an earlier attempt may still have succeeded.
       else {
-        const refused = REFUSALS.has(response) && op.attempts === 1
+        const refused = DEFINITE_ERRORS.has(response) && op.attempts === 1
         this.#history.end(op, refused ? 'refused' : 'unknown', errorInfo(response).name)
       }
     }

@@ -38,7 +38,7 @@ const MAX_BYTES = 1_000_000
  * Errors after which the verdicts certainly have no effect. NOT_LEADER_OR_FOLLOWER is not one of them: if the leader
  * and the coordinator move at the same time, the verdicts may be stored although the old leader gets no response.
  */
-const REFUSALS: ReadonlySet<number> = new Set([
+const DEFINITE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_RECORD_STATE,
   ErrorCode.SHARE_SESSION_NOT_FOUND,
   ErrorCode.INVALID_SHARE_SESSION_EPOCH,
@@ -185,7 +185,7 @@ export class ShareWorker {
         this.#history.end(op, 'ok')
         return
       }
-      this.#history.end(op, REFUSALS.has(code) ? 'refused' : 'unknown', errorInfo(code).name)
+      this.#history.end(op, DEFINITE_ERRORS.has(code) ? 'refused' : 'unknown', errorInfo(code).name)
     } catch (error) {
       this.#history.end(op, 'unknown', networkErrorName(error))
     }

@@ -7,7 +7,7 @@ import { GroupShard, groupRecordCodec } from '@ottla/coordinator'
 import { ShardHosts, TransactionShard } from '@ottla/coordinator/simulation'
 import { PartitionLog } from '@ottla/log'
 import { Runtime } from '@ottla/state-machine'
-import { BrokenRules } from '../broken-rules.ts'
+import { RuleViolations } from '../broken-rules.ts'
 import type { Violation } from '../checkers/index.ts'
 import type { History } from '../history.ts'
 import { restoreAll, wrapMethod } from '../replace-method.ts'
@@ -21,19 +21,19 @@ import { TransactionRules } from './transaction-rules.ts'
 const IGNORED_TOPICS = /^(topic-|__cluster_metadata|__share_group_state)/
 
 /** A shard that is being loaded. */
-interface Loading {
+interface LoadingShard {
   readonly partition: number
   readonly endOffset: () => number
 }
 
 export class CoordinationChecks {
-  readonly #rules = new BrokenRules(COORDINATION_RULES)
+  readonly #rules = new RuleViolations(COORDINATION_RULES)
   readonly #batches = new CommittedBatches(this.#rules, (log, batch) => this.#onBatchCommitted(log, batch))
   readonly #transactions = new TransactionRules(this.#rules)
   readonly #groups: GroupRules
   /** The committed batches of the internal topics, by partition. */
   readonly #logs = new Map<string, Batch[]>()
-  readonly #loading = new WeakMap<object, Loading>()
+  readonly #loading = new WeakMap<object, LoadingShard>()
 
   constructor(history: History) {
     this.#groups = new GroupRules(this.#rules, (id) => history.of('create-topic').find(({ topicId }) => topicId === id))

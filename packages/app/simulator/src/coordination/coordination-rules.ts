@@ -1,5 +1,5 @@
 /** The group and transaction invariants of the committed logs. Those of responses are in `checkers/`. */
-import type { BrokenRules } from '../broken-rules.ts'
+import type { RuleViolations } from '../broken-rules.ts'
 
 export const COORDINATION_RULES = {
   G3: 'a generation has one leader, which is one of its members',
@@ -23,4 +23,4 @@ export const COORDINATION_RULES = {
   'committed-is-appended': 'a leader has appended each committed batch',
 } as const
 
-export type CoordinationRules = BrokenRules<keyof typeof COORDINATION_RULES>
+export type CoordinationRules = RuleViolations<keyof typeof COORDINATION_RULES>

@@ -9,7 +9,7 @@ import {
   createOffsetCommitValue,
 } from '@ottla/protocol'
 import { expect, it } from 'vitest'
-import { BrokenRules } from '../broken-rules.ts'
+import { RuleViolations } from '../broken-rules.ts'
 import type { Batch } from './committed-batches.ts'
 import { COORDINATION_RULES } from './coordination-rules.ts'
 import { GroupRules } from './group-rules.ts'
@@ -54,7 +54,7 @@ function generation(number: number, leader: string): GroupRecord {
 
 /** The names of the rules that the batch breaks in a group with the members `a` and `b`. */
 function brokenBy(batch: readonly GroupRecord[]): string[] {
-  const broken = new BrokenRules(COORDINATION_RULES)
+  const broken = new RuleViolations(COORDINATION_RULES)
   const rules = new GroupRules(broken, () => ({ topic: 't', partitions: 2 }))
   rules.onStateCommitted([member('a'), member('b'), target('a', 0), target('b', 1), ...epochs(2)])
   rules.onStateCommitted(batch)

@@ -6,7 +6,7 @@ import { type GroupShard, groupRecordCodec, transactionRecordCodec } from '@ottl
 import type { TransactionShard } from '@ottla/coordinator/simulation'
 import type { Batch } from './committed-batches.ts'
 import { partitionsOf, ReplayedGroups, setOrDelete } from './replayed-groups.ts'
-import { type TransactionState, textOf } from './transaction-rules.ts'
+import { formatState, type TransactionState } from './transaction-rules.ts'
 
 export const transactionCodec: ReturnType<typeof transactionRecordCodec> = transactionRecordCodec(() => 2)
 
@@ -22,11 +22,11 @@ export function differenceOfGroups({ state }: Pick<GroupShard, 'state'>, batches
     ...[...log.pending.values()].flatMap((offsets) => [...offsets.keys()].map((key) => `open offset ${key}`)),
     ...describeClassicGroup(log.classic),
     ...[...log.consumer].flatMap(([groupId, { epoch, targetEpoch, members, targets, assignments }]) => [
-      `${groupId} ${epoch} ${targetEpoch ?? 0} ${sorted(members.keys())}`,
-      ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${sorted(partitions)}`),
+      `${groupId} ${epoch} ${targetEpoch ?? 0} ${joinSorted(members.keys())}`,
+      ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${joinSorted(partitions)}`),
       ...[...assignments].map(
         ([memberId, member]) =>
-          `member ${memberId} ${member.memberEpoch} ${sorted(partitionsOf(member.assignedPartitions))}`,
+          `member ${memberId} ${member.memberEpoch} ${joinSorted(partitionsOf(member.assignedPartitions))}`,
       ),
     ]),
   ]
@@ -37,10 +37,10 @@ export function differenceOfGroups({ state }: Pick<GroupShard, 'state'>, batches
     ...[...state.pendingOffsets()].map(({ group, topic, partition }) => `open offset ${group} ${topic}-${partition}`),
     ...describeClassicGroup(state.classic),
     ...[...state.consumer].flatMap(([groupId, { epoch, assignmentEpoch, members, targets, assignments }]) => [
-      `${groupId} ${epoch} ${assignmentEpoch} ${sorted(members.keys())}`,
-      ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${sorted(partitions)}`),
+      `${groupId} ${epoch} ${assignmentEpoch} ${joinSorted(members.keys())}`,
+      ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${joinSorted(partitions)}`),
       ...[...assignments].map(
-        ([memberId, assignment]) => `member ${memberId} ${assignment.epoch} ${sorted(assignment.assigned.keys())}`,
+        ([memberId, assignment]) => `member ${memberId} ${assignment.epoch} ${joinSorted(assignment.assigned.keys())}`,
       ),
     ]),
   ]
@@ -58,7 +58,7 @@ export function differenceOfTransactions(
     setOrDelete(log, record.transactionalId, record.value)
   }
   const description = (steps: Iterable<[string, TransactionState]>): string[] =>
-    Array.from(steps, ([id, step]) => `${id} ${textOf(step)}`)
+    Array.from(steps, ([id, step]) => `${id} ${formatState(step)}`)
   return differenceOf(description(transactions.entries()), description(log))
 }
 
@@ -69,7 +69,7 @@ function describeClassicGroup(groups: Iterable<[string, Generation | null]>): st
   return [...groups].flatMap(([groupId, value]) =>
     value === null
       ? []
-      : [`classic ${groupId} ${value.generation} ${sorted(value.members.map(({ memberId }) => memberId))}`],
+      : [`classic ${groupId} ${value.generation} ${joinSorted(value.members.map(({ memberId }) => memberId))}`],
   )
 }
 
@@ -80,6 +80,6 @@ function differenceOf(loaded: readonly string[], inLog: readonly string[]): stri
   return `the coordinator has "${extra ?? 'nothing'}", and the log has "${missing ?? 'nothing'}"`
 }
 
-function sorted(texts: Iterable<string>): string {
+function joinSorted(texts: Iterable<string>): string {
   return [...texts].sort().join()
 }

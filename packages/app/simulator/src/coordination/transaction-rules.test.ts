@@ -1,6 +1,6 @@
 /** Each rule gets correct and broken logs. This proves that it can fail. */
 import { expect, it } from 'vitest'
-import { BrokenRules } from '../broken-rules.ts'
+import { RuleViolations } from '../broken-rules.ts'
 import { COORDINATION_RULES } from './coordination-rules.ts'
 import { TransactionRules, type TransactionState } from './transaction-rules.ts'
 
@@ -11,7 +11,7 @@ import { TransactionRules, type TransactionState } from './transaction-rules.ts'
  *   STATUS P [PARTITION ...]    records P PARTITION    commit|abort P PARTITION [COORDINATOR-EPOCH]    stable OFFSET
  */
 function brokenBy(events: string): string[] {
-  const broken = new BrokenRules(COORDINATION_RULES)
+  const broken = new RuleViolations(COORDINATION_RULES)
   const rules = new TransactionRules(broken)
   let end = 0
   for (const event of events.split(', ')) {

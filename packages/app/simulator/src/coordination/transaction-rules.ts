@@ -58,7 +58,7 @@ export class TransactionRules {
 
   onStateCommitted(id: string, next: TransactionState | null): void {
     const before = this.#states.get(id)
-    const text = (): string => `${id} goes from ${textOf(before)} to ${textOf(next)}`
+    const text = (): string => `${id} goes from ${formatState(before)} to ${formatState(next)}`
     if (before !== undefined) this.#checkStatus(before, next, text)
     if (next === null) return void this.#states.delete(id)
     this.#checkEpoch(before, next, text)
@@ -138,7 +138,7 @@ export class TransactionRules {
   /** Records may arrive after the decision about their transaction, as long as the marker comes after them. */
   #checkRecords(name: string, { producerId, producerEpoch }: ProducerBatch, text: () => string): void {
     const step = this.#states.get(this.#owners.get(producerId) ?? '')
-    const message = (): string => `${text()}, but the coordinator has ${textOf(step)}`
+    const message = (): string => `${text()}, but the coordinator has ${formatState(step)}`
     if (step === undefined) return this.#rules.must('T4', false, message)
     const openEpoch = isPrepared(step) ? step.producerEpoch - 1 : step.producerEpoch
     if (step.producerId !== producerId || producerEpoch < openEpoch) this.#rules.must('T5', false, message)
@@ -149,7 +149,7 @@ export class TransactionRules {
   #checkMarker(name: string, batch: ProducerBatch, { committed }: Marker, text: () => string): void {
     const decision = this.#decisions.get(identityOf(batch))
     const message = (): string =>
-      `${text()} that ${committed ? 'commits' : 'aborts'}, but the decision is ${textOf(decision?.step)}`
+      `${text()} that ${committed ? 'commits' : 'aborts'}, but the decision is ${formatState(decision?.step)}`
     this.#rules.must('T3', decision?.step.status === (committed ? 'PrepareCommit' : 'PrepareAbort'), message)
     if (decision === undefined) return
     this.#rules.must(
@@ -173,7 +173,7 @@ function partitionNames({ partitions }: TransactionState): string[] {
   return [...partitions].flatMap(([topic, indexes]) => indexes.map((index) => `${topic}-${index}`))
 }
 
-export function textOf(step: TransactionState | null | undefined): string {
+export function formatState(step: TransactionState | null | undefined): string {
   if (step === null || step === undefined) return 'nothing'
   return `${step.status} ${identityOf(step)} [${partitionNames(step).sort().join()}]`
 }

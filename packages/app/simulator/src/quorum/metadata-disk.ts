@@ -2,7 +2,7 @@
 
 import type { SimDisk } from '@ottla/io-sim'
 import { isControlBatch } from '@ottla/protocol'
-import { METADATA_LOG_DIR, snapshotIdOf } from '@ottla/raft'
+import { METADATA_LOG_DIR, parseSnapshotId } from '@ottla/raft'
 import {
   type ControlEntry,
   type ElectionState,
@@ -14,7 +14,7 @@ import { LogOnDisk } from '../log-on-disk.ts'
 import { LOG_DIR } from '../node-process.ts'
 import { digestOfSnapshot } from './replayed-metadata.ts'
 
-const DIR = `${LOG_DIR}/${METADATA_LOG_DIR}`
+const METADATA_DIR = `${LOG_DIR}/${METADATA_LOG_DIR}`
 
 export class MetadataDisk implements WatchedDisk {
   readonly #disk: SimDisk
@@ -29,11 +29,11 @@ export class MetadataDisk implements WatchedDisk {
 
   constructor(disk: SimDisk) {
     this.#disk = disk
-    this.#log = new LogOnDisk(disk, DIR)
+    this.#log = new LogOnDisk(disk, METADATA_DIR)
   }
 
   get election(): ElectionState | null {
-    const bytes = this.#disk.peekDurable(`${DIR}/quorum-state`)
+    const bytes = this.#disk.peekDurable(`${METADATA_DIR}/quorum-state`)
     if (bytes === null || bytes.length === 0) return null
     const { leaderId, leaderEpoch, votedId, votedDirectoryId } = JSON.parse(bytes.toString()) as {
       readonly leaderId: number
@@ -73,11 +73,12 @@ export class MetadataDisk implements WatchedDisk {
   }
 
   get snapshots(): readonly { readonly offset: number; readonly digest: number }[] {
-    if (this.#disk.tree.find(DIR) === null) return []
-    return [...this.#disk.tree.dir('list', DIR).entries.keys()].flatMap((name) => {
-      const id = snapshotIdOf(name)
+    if (this.#disk.tree.find(METADATA_DIR) === null) return []
+    return [...this.#disk.tree.dir('list', METADATA_DIR).entries.keys()].flatMap((name) => {
+      const id = parseSnapshotId(name)
       if (id === null) return []
-      const digest = this.#snapshots.get(name) ?? digestOfSnapshot(this.#disk.peekDurable(`${DIR}/${name}`)!, name)
+      const digest =
+        this.#snapshots.get(name) ?? digestOfSnapshot(this.#disk.peekDurable(`${METADATA_DIR}/${name}`)!, name)
       this.#snapshots.set(name, digest)
       return [{ offset: id.offset, digest }]
     })

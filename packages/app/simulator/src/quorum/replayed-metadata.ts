@@ -47,11 +47,11 @@ export class ReplayedMetadata implements Replay {
   }
 }
 
-const known = new WeakMap<MetadataImage, number>()
+const digestCache = new WeakMap<MetadataImage, number>()
 
 export function digestOfImage(image: MetadataImage): number {
-  let digest = known.get(image)
-  if (digest === undefined) known.set(image, (digest = digestOf(image.toRecords())))
+  let digest = digestCache.get(image)
+  if (digest === undefined) digestCache.set(image, (digest = digestOf(image.toRecords())))
   return digest
 }
 

@@ -1,11 +1,11 @@
 /** Replicas that a fault has destroyed or corrupted. They may lack records until a node can detect the damage. */
 import { parsePartitionDir } from '@ottla/log'
 import { DIRECTORY_UNVERIFIED, directoryOf, type MetadataImage } from '@ottla/metadata'
-import type { Excuse } from '../excuses.ts'
+import type { Exemption } from '../excuses.ts'
 import type { NodeProcess } from '../node-process.ts'
 
 interface Damage {
-  readonly excuse: Excuse
+  readonly excuse: Exemption
   readonly node: NodeProcess
   /** `topic-partition`. null for all. */
   readonly partition: string | null
@@ -45,7 +45,7 @@ export class DamagedReplicas {
   }
 
   /** The reason why this replica may lack committed records now, or null. */
-  excuseOf(node: NodeProcess, partition: string): Excuse | null {
+  excuseOf(node: NodeProcess, partition: string): Exemption | null {
     const damage = this.#all.find(
       (candidate) => candidate.node === node && (candidate.partition ?? partition) === partition,
     )

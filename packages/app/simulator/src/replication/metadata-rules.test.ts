@@ -1,6 +1,6 @@
 import { DIRECTORY_INCOMPLETE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import { describe, expect, it } from 'vitest'
-import { BrokenRules } from '../broken-rules.ts'
+import { RuleViolations } from '../broken-rules.ts'
 import type { Cluster } from '../cluster.ts'
 import { MetadataRules } from './metadata-rules.ts'
 import { REPLICA_RULES } from './replica-rules.ts'
@@ -30,7 +30,7 @@ function imageOf(change: Change, epoch = 7, returning = 2): MetadataImage {
 /** The names of the rules that these changes break. Nobody asks a broker to stop. Broker 1 lacks committed records. */
 function broken(...images: readonly MetadataImage[]): string[] {
   const brokers = [1, 2, 3].map((id) => ({ id, stops: 0, running: null }))
-  const rules = new BrokenRules(REPLICA_RULES)
+  const rules = new RuleViolations(REPLICA_RULES)
   const metadata = new MetadataRules({ brokers } as unknown as Cluster, rules, (broker) => broker !== 1)
   const unregistered = { topics: images[0]?.topics, cluster: { broker: () => undefined } } as unknown as MetadataImage
   for (const [at, image] of images.entries()) metadata.changed(images[at - 1] ?? unregistered, image)

@@ -11,7 +11,7 @@ import {
   type PartitionRegistration,
   type TopicImage,
 } from '@ottla/metadata'
-import { BrokenRules } from '../broken-rules.ts'
+import { RuleViolations } from '../broken-rules.ts'
 import { deletableBelow, deletionsOf, expiringSince } from '../checkers/checker.ts'
 import type { Violation } from '../checkers/index.ts'
 import type { Cluster } from '../cluster.ts'
@@ -29,7 +29,7 @@ import { RoleChecks } from './role-checks.ts'
 /** Time between two comparisons, in ms. */
 const CHECK_INTERVAL_MS = 500
 /** Broker metadata is expensive to compare, so only every nth check includes it. */
-const METADATA_EVERY = 4
+const CHECKS_PER_METADATA_COMPARISON = 4
 /** After the last fault, all replicas must be in the ISR within this time in ms. */
 const CATCH_UP_TIMEOUT_MS = 60_000
 
@@ -38,7 +38,7 @@ export class ReplicaChecks {
   readonly #cluster: Cluster
   readonly #history: History
   readonly #quorum: QuorumChecks
-  readonly #rules = new BrokenRules(REPLICA_RULES)
+  readonly #rules = new RuleViolations(REPLICA_RULES)
   readonly #metadata: MetadataRules
   readonly #roles: RoleChecks
   /** The highest committed offset of each partition that clients have observed. */
@@ -115,7 +115,7 @@ export class ReplicaChecks {
 
   #check(): void {
     const { image } = this.#quorum
-    if (this.#checkCount++ % METADATA_EVERY === 0) this.#checkBrokers()
+    if (this.#checkCount++ % CHECKS_PER_METADATA_COMPARISON === 0) this.#checkBrokers()
     this.#learnCommitted()
     const expiring = expiringSince(this.#history)
     const deletions = deletionsOf(this.#history)

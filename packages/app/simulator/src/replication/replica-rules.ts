@@ -1,5 +1,5 @@
 /** The rules of replicated partitions by name. */
-import type { BrokenRules } from '../broken-rules.ts'
+import type { RuleViolations } from '../broken-rules.ts'
 
 export const REPLICA_RULES = {
   I1: 'all replicas in the ISR have every committed record',
@@ -18,4 +18,4 @@ export const REPLICA_RULES = {
   'replicas-catch-up': 'after the last fault, every replica returns to the ISR without help',
 } as const
 
-export type ReplicaRules = BrokenRules<keyof typeof REPLICA_RULES>
+export type ReplicaRules = RuleViolations<keyof typeof REPLICA_RULES>

@@ -8,7 +8,7 @@ import { PartitionLog } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 import type { Cluster } from '../cluster.ts'
-import type { Excuses } from '../excuses.ts'
+import type { Exemptions } from '../excuses.ts'
 import type { NodeProcess } from '../node-process.ts'
 import { wrapMethod } from '../replace-method.ts'
 import { CommittedEpochs } from './committed-epochs.ts'
@@ -27,12 +27,12 @@ export class RoleChecks {
   /** The newest committed metadata. */
   readonly #image: () => MetadataImage
   readonly #rules: ReplicaRules
-  readonly #excuses: Excuses
+  readonly #excuses: Exemptions
   readonly #gaps = new Map<string, CopiedGaps>()
   readonly #committed = new Map<string, CommittedEpochs>()
   readonly #leaders = new WeakMap<LeaderRole, Partition>()
 
-  constructor(cluster: Cluster, image: () => MetadataImage, rules: ReplicaRules, excuses: Excuses) {
+  constructor(cluster: Cluster, image: () => MetadataImage, rules: ReplicaRules, excuses: Exemptions) {
     this.#cluster = cluster
     this.#image = image
     this.#rules = rules

@@ -14,8 +14,8 @@ import type { World } from '../world.ts'
 import type { ExtraLoad } from './extra-load.ts'
 
 const TOPIC = 'accounts'
-const KEYS = 8
-const END = 'end'
+const KEY_COUNT = 8
+const END_MARKER = 'end'
 /** With these configs, the cleaner has new work all the time. */
 const CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'compact',
@@ -32,7 +32,7 @@ const RETENTION_MS = { oneCopy: 500, severalCopies: 90 * 86_400_000 }
 /** Writes values for some keys. Resolves to false if the outcome is unknown, and to null if they were aborted. */
 type Write = (values: ReadonlyMap<string, CompactedValue>) => Promise<boolean | null>
 
-export class Compaction implements ExtraLoad {
+export class CompactionWorkload implements ExtraLoad {
   readonly #world: World
   readonly #history: History
   readonly #thinkMs: number
@@ -66,12 +66,12 @@ export class Compaction implements ExtraLoad {
     const read = new Map<string, CompactedValue[]>()
     const op = this.#history.begin('clerk', { kind: 'compacted', last: this.#possibleLastValues, read })
     const { kafka } = new ClientProcess(this.#world, 'clerk')
-    await kafka.producer().send(TOPIC, { key: END, value: END })
+    await kafka.producer().send(TOPIC, { key: END_MARKER, value: END_MARKER })
     const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
     consumer.assign([{ topic: TOPIC, partition: 0, offset: 'earliest' }])
     for await (const { key, value } of consumer) {
       const name = String(key)
-      if (name === END) break
+      if (name === END_MARKER) break
       read.set(name, [...(read.get(name) ?? []), value === null ? null : Number(String(value))])
     }
     await kafka.close()
@@ -117,7 +117,7 @@ export class Compaction implements ExtraLoad {
     for (let number = 1; !this.#isFinished; number++) {
       const values = new Map<string, CompactedValue>()
       for (let count = 1 + random.below(maxKeys); count > 0; count--) {
-        values.set(`${name} ${random.below(KEYS)}`, random.chance(0.15) ? null : number)
+        values.set(`${name} ${random.below(KEY_COUNT)}`, random.chance(0.15) ? null : number)
       }
       const isValid = await write(values)
       for (const [key, value] of values) {

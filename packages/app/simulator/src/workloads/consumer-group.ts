@@ -4,7 +4,7 @@
  * all partitions.
  */
 import { sleep } from '@ottla/base'
-import { LAST_READER } from '../checkers/checker.ts'
+import { FINAL_READER } from '../checkers/checker.ts'
 import { Admin } from '../client/admin.ts'
 import { Client } from '../client/client.ts'
 import { ConsumerMember } from '../client/consumer-member.ts'
@@ -17,9 +17,9 @@ import type { ExtraLoad } from './extra-load.ts'
 import { readCommitted } from './read-all.ts'
 
 export const GROUP = 'couriers'
-const PATTERN = 'parcels|letters'
-const MEMBERS = 4
-const LAST_MEMBERS = 2
+const SUBSCRIPTION_PATTERN = 'parcels|letters'
+const MEMBER_COUNT = 4
+const FINAL_MEMBER_COUNT = 2
 const MAX_PARTITIONS = 6
 /** Virtual ms in which the last members must have all partitions. Longer than the session of any other member. */
 const STABILIZE_TIMEOUT_MS = 60_000
@@ -32,7 +32,7 @@ interface GrowingTopic {
   partitions: number
 }
 
-export class ConsumerGroup implements ExtraLoad {
+export class ConsumerGroupWorkload implements ExtraLoad {
   readonly #world: World
   readonly #history: History
   readonly #thinkMs: number
@@ -55,7 +55,7 @@ export class ConsumerGroup implements ExtraLoad {
   }
 
   async run(): Promise<void> {
-    await Promise.all([this.#grow(), ...Array.from({ length: MEMBERS }, (_, n) => this.#work(n))])
+    await Promise.all([this.#grow(), ...Array.from({ length: MEMBER_COUNT }, (_, n) => this.#work(n))])
   }
 
   finish(): void {
@@ -72,7 +72,7 @@ export class ConsumerGroup implements ExtraLoad {
     })
     const deadline = this.#world.clock.monotonic() + STABILIZE_TIMEOUT_MS
     const clients = Array.from(
-      { length: LAST_MEMBERS },
+      { length: FINAL_MEMBER_COUNT },
       (_, n) => new Client(this.#world, `last-${n}`, LONG_TIMEOUT_MS),
     )
     const members = clients.map((client) => this.#member(client, null, null))
@@ -96,7 +96,7 @@ export class ConsumerGroup implements ExtraLoad {
   }
 
   async #readOffsets(): Promise<void> {
-    const client = new Client(this.#world, LAST_READER)
+    const client = new Client(this.#world, FINAL_READER)
     const offsets = new OffsetsClient(client, this.#history)
     for (const at of this.#partitions()) await readCommitted(client, offsets, at, GROUP)
     client.close()
@@ -118,7 +118,7 @@ export class ConsumerGroup implements ExtraLoad {
   async #work(n: number): Promise<void> {
     const client = new Client(this.#world, `courier-${n}`)
     const { random } = client
-    const member = this.#member(client, n === 0 ? 'static-courier' : null, n === 1 ? PATTERN : null)
+    const member = this.#member(client, n === 0 ? 'static-courier' : null, n === 1 ? SUBSCRIPTION_PATTERN : null)
     while (!this.#isFinished) {
       const choice = random.below(100)
       if (choice < 2) await member.leave()

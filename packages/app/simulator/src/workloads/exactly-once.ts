@@ -15,11 +15,11 @@ import type { ExtraLoad } from './extra-load.ts'
 const INPUT_TOPIC = 'inbox'
 const OUTPUT_TOPIC = 'outbox'
 const PARTITIONS = 3
-const MOVERS = 2
+const PROCESSOR_COUNT = 2
 /** Virtual ms in which the members must move all records after the last fault. */
 const MOVE_LIMIT_MS = 180_000
 
-export class ExactlyOnce implements ExtraLoad {
+export class ExactlyOnceWorkload implements ExtraLoad {
   readonly #world: World
   readonly #history: History
   readonly #thinkMs: number
@@ -45,7 +45,7 @@ export class ExactlyOnce implements ExtraLoad {
   }
 
   async run(): Promise<void> {
-    for (let n = 0; n < MOVERS; n++) void this.#supervise(`mover-${n}`)
+    for (let n = 0; n < PROCESSOR_COUNT; n++) void this.#supervise(`mover-${n}`)
     void this.#collect()
     await this.#send()
   }

@@ -1,13 +1,13 @@
 /** Expensive workloads that only some seeds run, in addition to the basic one. They use Ottla's real client. */
 import type { History } from '../history.ts'
 import type { World } from '../world.ts'
-import { Compaction } from './compaction.ts'
-import { ConsumerGroup } from './consumer-group.ts'
-import { ExactlyOnce } from './exactly-once.ts'
-import { ShareGroup } from './share-group.ts'
+import { CompactionWorkload } from './compaction.ts'
+import { ConsumerGroupWorkload } from './consumer-group.ts'
+import { ExactlyOnceWorkload } from './exactly-once.ts'
+import { ShareGroupWorkload } from './share-group.ts'
 import { ShortLivedGroups } from './short-lived-groups.ts'
 import { TransactionProbes } from './transaction-probes.ts'
-import { Transactions } from './transactions.ts'
+import { TransactionsWorkload } from './transactions.ts'
 
 export interface ExtraLoad {
   /** Creates the topics. */
@@ -21,20 +21,25 @@ export interface ExtraLoad {
 
 export type ExtraLoadName = 'none' | 'transactions' | 'exactly-once' | 'compaction' | 'share-group' | 'consumer-group'
 
-export function extraLoad(name: ExtraLoadName, world: World, history: History, thinkMs: number): ExtraLoad | null {
+export function createExtraLoad(
+  name: ExtraLoadName,
+  world: World,
+  history: History,
+  thinkMs: number,
+): ExtraLoad | null {
   switch (name) {
     case 'none':
       return null
     case 'transactions':
-      return both(new Transactions(world, history, thinkMs), new TransactionProbes(world, history))
+      return combineLoads(new TransactionsWorkload(world, history, thinkMs), new TransactionProbes(world, history))
     case 'exactly-once':
-      return new ExactlyOnce(world, history, thinkMs)
+      return new ExactlyOnceWorkload(world, history, thinkMs)
     case 'compaction':
-      return new Compaction(world, history, thinkMs)
+      return new CompactionWorkload(world, history, thinkMs)
     case 'share-group':
-      return new ShareGroup(world, history, thinkMs)
+      return new ShareGroupWorkload(world, history, thinkMs)
     case 'consumer-group':
-      return both(new ConsumerGroup(world, history, thinkMs), new ShortLivedGroups(world, history))
+      return combineLoads(new ConsumerGroupWorkload(world, history, thinkMs), new ShortLivedGroups(world, history))
   }
 }
 
@@ -44,7 +49,7 @@ export function configFor(name: ExtraLoadName): Readonly<Record<string, string>>
 }
 
 /** A load, and a smaller one that reads nothing at the end. */
-function both(first: ExtraLoad, second: Omit<ExtraLoad, 'readAll'>): ExtraLoad {
+function combineLoads(first: ExtraLoad, second: Omit<ExtraLoad, 'readAll'>): ExtraLoad {
   return {
     prepare: async () => {
       await first.prepare()

@@ -7,15 +7,15 @@ import type { World } from '../world.ts'
 import type { Topics } from './topics.ts'
 
 /** The topics that groups subscribe to. They may not exist. */
-const SUBSCRIBED: readonly string[] = ['topic-0', 'topic-1', 'topic-2', 'topic-4']
+const SUBSCRIBED_TOPICS: readonly string[] = ['topic-0', 'topic-1', 'topic-2', 'topic-4']
 export const GROUPS: readonly string[] = ['team-0', 'team-0', 'team-1']
 /** Virtual ms in which a group must become stable. Longer than any session timeout and any rebalance of a run. */
 const STABILIZE_TIMEOUT_MS = 60_000
 /** Longer than any rebalance, so that the last members do not give up waiting. */
 const LONG_TIMEOUT_MS = 30_000
-const LAST_MEMBERS = 2
+const FINAL_MEMBER_COUNT = 2
 
-export class Groups {
+export class GroupsWorkload {
   readonly names: Set<string> = new Set()
   readonly #world: World
   readonly #history: History
@@ -34,7 +34,7 @@ export class Groups {
     const member = this.#member(client, {
       group,
       instanceId: random.chance(0.4) ? `static-${client.name}` : null,
-      topics: SUBSCRIBED,
+      topics: SUBSCRIBED_TOPICS,
       sessionTimeoutMs: random.pick([300, 1_000, 3_000]),
       rebalanceTimeoutMs: random.pick([300, 1_500, 3_000]),
     })
@@ -61,9 +61,15 @@ export class Groups {
     const { clock } = this.#world
     const expected = this.#partitions().map(keyOf)
     const op = this.#history.begin<SettledOp>('settler', { kind: 'settled', group, expected, missing: expected })
-    const settings = { group, topics: SUBSCRIBED, instanceId: null, sessionTimeoutMs: 3_000, rebalanceTimeoutMs: 3_000 }
+    const settings = {
+      group,
+      topics: SUBSCRIBED_TOPICS,
+      instanceId: null,
+      sessionTimeoutMs: 3_000,
+      rebalanceTimeoutMs: 3_000,
+    }
     const clients = Array.from(
-      { length: LAST_MEMBERS },
+      { length: FINAL_MEMBER_COUNT },
       (_, n) => new Client(this.#world, `${group}-last-${n}`, LONG_TIMEOUT_MS),
     )
     const members = clients.map((client) => this.#member(client, settings))
@@ -97,6 +103,6 @@ export class Groups {
   }
 
   #partitions(): PartitionRef[] {
-    return this.#topics.partitions().filter(({ topic }) => SUBSCRIBED.includes(topic))
+    return this.#topics.partitions().filter(({ topic }) => SUBSCRIBED_TOPICS.includes(topic))
   }
 }

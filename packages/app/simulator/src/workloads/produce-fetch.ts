@@ -9,7 +9,7 @@ import { OffsetsClient } from '../client/offsets.ts'
 import { Producer } from '../client/producer.ts'
 import type { History, PartitionRef } from '../history.ts'
 import type { World } from '../world.ts'
-import { Groups } from './groups.ts'
+import { GroupsWorkload } from './groups.ts'
 import { readAll } from './read-all.ts'
 import { Topics } from './topics.ts'
 
@@ -23,9 +23,9 @@ export interface ProduceFetchOptions {
 }
 
 /** The number of clients that are members of groups. One more client is the administrator. */
-const MEMBERS = 3
+const MEMBER_COUNT = 3
 const MAX_TOPICS = 6
-const MAX_ASSIGNED = 6
+const MAX_ASSIGNED_PARTITIONS = 6
 const MAX_PARTITIONS = 5
 const DELETED_TOPIC_ERRORS: ReadonlySet<string> = new Set([
   'UNKNOWN_TOPIC_ID',
@@ -35,13 +35,13 @@ const DELETED_TOPIC_ERRORS: ReadonlySet<string> = new Set([
 
 type Role = (client: Client) => () => Promise<number>
 
-export class ProduceFetch {
+export class ProduceFetchWorkload {
   readonly #world: World
   readonly #history: History
   readonly #options: ProduceFetchOptions
   readonly #topics = new Topics()
   readonly #groups: string[] = []
-  readonly #memberGroups: Groups
+  readonly #memberGroups: GroupsWorkload
   #remainingOps: number
 
   constructor(world: World, history: History, options: ProduceFetchOptions) {
@@ -49,7 +49,7 @@ export class ProduceFetch {
     this.#history = history
     this.#options = options
     this.#remainingOps = options.operations
-    this.#memberGroups = new Groups(world, history, this.#topics)
+    this.#memberGroups = new GroupsWorkload(world, history, this.#topics)
   }
 
   /** Creates the first topics. */
@@ -68,7 +68,7 @@ export class ProduceFetch {
       (client) => this.#producer(client, client.random.chance(0.5)),
       (client) => this.#offsets(client),
       (client) => this.#admin(client),
-      ...Array.from({ length: MEMBERS }, (): Role => (client) => this.#memberGroups.role(client)),
+      ...Array.from({ length: MEMBER_COUNT }, (): Role => (client) => this.#memberGroups.role(client)),
     ]
     await Promise.all(
       Array.from({ length: this.#options.clients }, async (_, n) => {
@@ -132,7 +132,7 @@ export class ProduceFetch {
 
   async #reassign(client: Client, consumer: Consumer, offsets: OffsetsClient): Promise<void> {
     const { random, world } = client
-    if (consumer.partitions.length >= MAX_ASSIGNED) consumer.drop(random.pick(consumer.partitions))
+    if (consumer.partitions.length >= MAX_ASSIGNED_PARTITIONS) consumer.drop(random.pick(consumer.partitions))
     const deletedPartition = random.chance(0.2) ? this.#topics.pickDeleted(random) : null
     if (deletedPartition !== null) {
       consumer.seek(deletedPartition, 0)

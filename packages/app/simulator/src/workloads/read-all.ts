@@ -1,5 +1,5 @@
 /** Reads everything at the end: every partition from start to end, every committed offset, every topic. */
-import { LAST_READER } from '../checkers/checker.ts'
+import { FINAL_READER } from '../checkers/checker.ts'
 import { Admin } from '../client/admin.ts'
 import { Client } from '../client/client.ts'
 import { Consumer, FULL_FETCH_VERSIONS } from '../client/consumer.ts'
@@ -23,7 +23,7 @@ export async function readAll(
   topics: Topics,
   groups: readonly string[],
 ): Promise<void> {
-  const client = new Client(world, LAST_READER)
+  const client = new Client(world, FINAL_READER)
   const offsets = new OffsetsClient(client, history)
   for (const at of topics.partitions()) {
     const start = await fetchOffset(client, offsets, at, 'earliest')

@@ -9,7 +9,7 @@ import { ClientProcess } from '../client/client-process.ts'
 import { ShareWorker } from '../client/share-worker.ts'
 import type { History, PartitionRef } from '../history.ts'
 import type { AcknowledgeType, Delivery, WorkOp } from '../share-ops.ts'
-import { unfinished } from '../unfinished-work.ts'
+import { unfinishedRecords } from '../unfinished-work.ts'
 import type { World } from '../world.ts'
 import type { ExtraLoad } from './extra-load.ts'
 
@@ -22,7 +22,7 @@ const WORK_LIMIT_MS = 180_000
 /** Longer than any response, so that the last workers do not give up waiting. */
 const LONG_TIMEOUT_MS = 30_000
 
-export class ShareGroup implements ExtraLoad {
+export class ShareGroupWorkload implements ExtraLoad {
   readonly #world: World
   readonly #history: History
   readonly #thinkMs: number
@@ -62,7 +62,7 @@ export class ShareGroup implements ExtraLoad {
     const { clock } = this.#world
     const op = this.#history.begin<WorkOp>('foreman', { kind: 'work', sent: this.#sent, attempted: this.#attempted })
     const deadline = clock.monotonic() + WORK_LIMIT_MS
-    const isOver = (): boolean => unfinished(this.#history, op).length === 0 || clock.monotonic() >= deadline
+    const isOver = (): boolean => unfinishedRecords(this.#history, op).length === 0 || clock.monotonic() >= deadline
     await Promise.all(
       this.#partitions.map(async (partition) => {
         const client = new Client(this.#world, `last-worker-${partition.partition}`, LONG_TIMEOUT_MS)

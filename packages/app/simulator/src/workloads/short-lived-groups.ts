@@ -28,10 +28,10 @@ import { GROUPS } from './groups.ts'
 
 const TOPIC = 'leases'
 /** Only these versions of OffsetCommit have a retention. */
-const WITH_RETENTION = [2, 4] as const
+const VERSIONS_WITH_RETENTION = [2, 4] as const
 const RETENTIONS_MS = [300, 600_000]
 const PAUSE_MS = 1_500
-const LEAVING = -1
+const LEAVE_EPOCH = -1
 
 export class ShortLivedGroups {
   readonly #history: History
@@ -65,7 +65,7 @@ export class ShortLivedGroups {
       await this.#heartbeat(memberId, 0)
       await this.#client.pause(PAUSE_MS)
       if (random.chance(0.5)) await this.#deleteGroup()
-      await this.#heartbeat(memberId, LEAVING)
+      await this.#heartbeat(memberId, LEAVE_EPOCH)
       if (random.chance(0.5)) await this.#deleteGroup()
       await this.#client.pause(PAUSE_MS)
       await this.#prober.fetchOffset(this.#partition, false)
@@ -84,7 +84,7 @@ export class ShortLivedGroups {
       step: 'commit-offset',
       number: offset,
       types: { request: OffsetCommitRequestType, response: OffsetCommitResponseType },
-      versions: WITH_RETENTION,
+      versions: VERSIONS_WITH_RETENTION,
       request: createOffsetCommitRequest({ groupId: this.#prober.subject, retentionTimeMs, topics }),
       errorOf: (response) => response.topics[0]!.partitions[0]!.errorCode,
     })

@@ -38,7 +38,7 @@ const PAUSE_MS = 400
 /** The first versions with which each transaction has its own epoch (KIP-890). */
 const MIN_VERSIONS = { produce: 12, offsetCommit: 5, end: 5, markers: 2 }
 /** Lower than the epoch of any real coordinator. */
-const FORMER_COORDINATOR = -1
+const FORMER_COORDINATOR_EPOCH = -1
 
 export class TransactionProbes {
   readonly #history: History
@@ -180,7 +180,7 @@ export class TransactionProbes {
       producerId,
       producerEpoch: producerEpoch + 1,
       transactionResult,
-      coordinatorEpoch: FORMER_COORDINATOR,
+      coordinatorEpoch: FORMER_COORDINATOR_EPOCH,
       transactionVersion: 2,
       topics: [{ name: TOPIC, partitionIndexes: [0], unknownTags: null }],
     })

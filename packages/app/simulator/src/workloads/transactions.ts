@@ -17,7 +17,7 @@ import type { ExtraLoad } from './extra-load.ts'
 const TOPIC = 'ledger'
 const PARTITIONS = 3
 const CLIENTS = 2
-const END = 'end'
+const END_MARKER = 'end'
 /** Virtual ms after which an open transaction must have been aborted, and its partitions can be read. */
 const READ_TIMEOUT_MS = 120_000
 /** The longest time by which a commit is late. */
@@ -26,7 +26,7 @@ const TRANSACTION_TIMEOUTS_MS = [1_000, 30_000]
 /** Shorter than most faults, so that commits and aborts time out. */
 const SHORT_CALL_TIMEOUT_MS = 300
 
-export class Transactions implements ExtraLoad {
+export class TransactionsWorkload implements ExtraLoad {
   readonly #world: World
   readonly #history: History
   readonly #thinkMs: number
@@ -62,7 +62,9 @@ export class Transactions implements ExtraLoad {
   async readAll(): Promise<void> {
     const kafka = new ClientProcess(this.#world, 'treasurer').kafka
     const producer = kafka.producer()
-    for (let partition = 0; partition < PARTITIONS; partition++) await producer.send(TOPIC, { value: END, partition })
+    for (let partition = 0; partition < PARTITIONS; partition++) {
+      await producer.send(TOPIC, { value: END_MARKER, partition })
+    }
     this.#hasLastRecords = true
     await kafka.close()
     const [witness, auditor] = [await this.#reading!, await this.#read('auditor')]
@@ -155,7 +157,7 @@ export class Transactions implements ExtraLoad {
     const open = new Set(read.keys())
     void this.#stopAfterTimeout(() => consumer.stop())
     for await (const { value, partition } of consumer) {
-      if (String(value) === END) open.delete(partition)
+      if (String(value) === END_MARKER) open.delete(partition)
       else read[partition]!.push(String(value))
       if (open.size === 0) break
     }

@@ -25,7 +25,7 @@ export interface TestNetwork {
 /** One side of a connection. The clients of this package are not among `'clients'`. */
 type Party = number | 'controller' | { readonly clientId: string; readonly isInternal: boolean }
 
-export interface CutsOptions {
+export interface NetworkPartitionsOptions {
   readonly brokers: number
   readonly network: SimNetwork
   readonly clock: Clock
@@ -36,16 +36,16 @@ export interface CutsOptions {
 /** Kafka's default of `broker.session.timeout.ms`. */
 const BROKER_SESSION_TIMEOUT_MS = 9000
 
-export class Cuts implements TestNetwork {
+export class NetworkPartitions implements TestNetwork {
   /** Called after a cut has healed. */
   onHealed: () => void = () => {}
-  readonly #options: CutsOptions
+  readonly #options: NetworkPartitionsOptions
   readonly #nodes: ReadonlyMap<string, Party>
   readonly #cuts = new Map<Cut, (a: Party, b: Party) => boolean>()
   /** The brokers that cannot reach the controller. */
   readonly #sessions = new Map<number, { readonly endMs: number; readonly timer: Timer; fenced?: Promise<void> }>()
 
-  constructor(options: CutsOptions) {
+  constructor(options: NetworkPartitionsOptions) {
     this.#options = options
     const ids = Array.from({ length: options.brokers }, (_, index) => index + 1)
     const nodes = ids.map((id): [string, Party] => [hostOf(id), id])

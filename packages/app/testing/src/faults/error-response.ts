@@ -19,11 +19,11 @@ import {
   writeResponseFrame,
 } from '@ottla/protocol'
 import type { TestBroker } from '../test-broker.ts'
-import { type Message, requestOf } from './requests.ts'
+import { decodeRequest, type Message } from './requests.ts'
 
-const ERROR_CODE = /^(errorCode|partitionErrorCode)$/
+const ERROR_CODE_FIELD = /^(errorCode|partitionErrorCode)$/
 /** The fields that identify an element of a response, and their other names in requests. */
-const IDENTITIES: Readonly<Record<string, string | null>> = {
+const IDENTITY_FIELDS: Readonly<Record<string, string | null>> = {
   name: null,
   topic: null,
   topicName: null,
@@ -57,7 +57,7 @@ export function errorFrame(
   running: readonly TestBroker[],
 ): readonly Uint8Array[] | null {
   const { apiKey, apiVersion, correlationId, connection } = frame
-  const request = requestOf(frame)!
+  const request = decodeRequest(frame)!
   if (apiKey === ApiKey.Produce && request['acks'] === 0) return null
   const isMetadata = apiKey === ApiKey.Metadata
   if (isMetadata) request['topics'] ??= node.metadataImage.topics.names().map((name) => ({ name }))
@@ -78,13 +78,13 @@ export function errorResponse(apiKey: number, version: number, request: Message,
     const fields = struct.fields.filter((field) => contains(field.versions, version))
     const message = defaultsOf(struct)
     for (const { jsonName: name, type, bigint } of fields) {
-      if (ERROR_CODE.test(name)) {
+      if (ERROR_CODE_FIELD.test(name)) {
         message[name] = errorCode
       } else if (name === 'errorMessage') {
         message[name] = errorInfo(errorCode).text
       } else if (/^(baseOffset|highWatermark|committedOffset|nodeId)$/.test(name)) {
         message[name] = bigint ? -1n : -1
-      } else if (name in IDENTITIES) {
+      } else if (name in IDENTITY_FIELDS) {
         message[name] = identityOf(name, requested, message[name])
       } else if (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)) {
         const element = type.element.struct
@@ -104,7 +104,7 @@ export function errorResponse(apiKey: number, version: number, request: Message,
 function identityOf(name: string, requested: unknown, otherwise: unknown): unknown {
   if (typeof requested !== 'object') return name === 'topicId' ? otherwise : requested
   const fields = requested as Message
-  return fields[name] ?? fields[IDENTITIES[name] ?? name] ?? otherwise
+  return fields[name] ?? fields[IDENTITY_FIELDS[name] ?? name] ?? otherwise
 }
 
 function elementsOf(requested: unknown): unknown[] {
@@ -117,7 +117,7 @@ function elementsOf(requested: unknown): unknown[] {
 function hasErrorCode({ fields }: Struct): boolean {
   return fields.some(
     ({ jsonName, type }) =>
-      ERROR_CODE.test(jsonName) ||
+      ERROR_CODE_FIELD.test(jsonName) ||
       (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)),
   )
 }

@@ -2,7 +2,7 @@
 
 import { assertOptions, type OptionRules, option } from '@ottla/base'
 import { ApiKey, apiInfo, ErrorCode } from '@ottla/protocol'
-import { type Duration, msOf } from '../duration.ts'
+import { type Duration, durationToMs } from '../duration.ts'
 
 /** Kafka's name of an API, for example `'Produce'`. */
 export type ApiName = keyof typeof ApiKey
@@ -56,7 +56,7 @@ export interface PlannedFault extends Fault {
   hits: number
 }
 
-const OPTIONS: OptionRules<FaultOptions> = {
+const OPTION_RULES: OptionRules<FaultOptions> = {
   times: option.number,
   topic: option.anyOf(option.string, option.object),
   clientId: option.string,
@@ -79,7 +79,7 @@ export class RequestFaults implements Faults {
   }
 
   delay(api: ApiName, duration: Duration, options: FaultOptions = {}): Fault {
-    return this.#plan(api, { delayMs: msOf(duration) }, `delay ${api} by ${duration}`, options)
+    return this.#plan(api, { delayMs: durationToMs(duration) }, `delay ${api} by ${duration}`, options)
   }
 
   loseResponse(api: ApiName, options: FaultOptions = {}): Fault {
@@ -110,7 +110,7 @@ export class RequestFaults implements Faults {
     if (!Object.hasOwn(ApiKey, api) || apiInfo(ApiKey[api])?.broker == null) {
       throw new RangeError(`unknown API "${api}". Use a name such as Produce, Fetch or OffsetCommit`)
     }
-    assertOptions('a fault', options, OPTIONS)
+    assertOptions('a fault', options, OPTION_RULES)
     if (!(times >= 1)) throw new RangeError(`\`times\` must be at least 1, but is ${times}`)
     checkBroker(broker, this.#brokers)
     const topic = typeof options.topic === 'object' ? options.topic.name : options.topic

@@ -5,12 +5,12 @@ import type { DisconnectedMember } from '@ottla/coordinator'
 import type { ConnectionContext } from '@ottla/dispatch'
 import type { ConnectionHandler, RequestFrame, ServerConnection } from '@ottla/net'
 import { ApiKey, ErrorCode } from '@ottla/protocol'
-import { type ClusterProperties, INTERNAL_PRINCIPAL, PEERS } from '../properties.ts'
+import { type ClusterProperties, INTERNAL_PRINCIPAL, PEERS_LISTENER } from '../properties.ts'
 import type { TestBroker } from '../test-broker.ts'
-import type { Cuts } from './cuts.ts'
+import type { NetworkPartitions } from './cuts.ts'
 import { errorFrame } from './error-response.ts'
 import type { Effect, RequestFaults } from './faults.ts'
-import { clientIdOf, type Message, namesTopic, requestOf } from './requests.ts'
+import { clientIdOf, decodeRequest, type Message, mentionsTopic } from './requests.ts'
 
 type Handler = ConnectionHandler<ConnectionContext>
 type Frame = RequestFrame<ConnectionContext>
@@ -30,7 +30,7 @@ export const INTERNAL_CLIENTS = {
 export interface InterceptorOptions {
   readonly clock: Clock
   readonly faults: RequestFaults
-  readonly cuts: Cuts
+  readonly cuts: NetworkPartitions
   readonly properties: ClusterProperties
   readonly brokers: () => readonly TestBroker[]
 }
@@ -85,7 +85,7 @@ export class RequestInterceptor {
 
   /** `brokerId` is null for the controller. */
   wrap(inner: Handler, brokerId: number | null): Handler {
-    const isInMemory = ({ listenerName }: Connection): boolean => brokerId === null || listenerName === PEERS
+    const isInMemory = ({ listenerName }: Connection): boolean => brokerId === null || listenerName === PEERS_LISTENER
     return {
       open: (connection) => {
         const context = inner.open(connection)
@@ -179,7 +179,7 @@ export class RequestInterceptor {
   }
 
   #admit(frame: Frame, link: ClientLink, handle: () => void): void {
-    if (MEMBER_APIS.has(frame.apiKey)) this.#trackMember(requestOf(frame), link)
+    if (MEMBER_APIS.has(frame.apiKey)) this.#trackMember(decodeRequest(frame), link)
     const effect = this.#effectOn(frame, link)
     if (effect === null) return handle()
     if (effect === 'lose response') {
@@ -210,7 +210,7 @@ export class RequestInterceptor {
       .plannedFor(frame.apiKey, link.brokerId)
       .filter(({ options: { clientId } }) => (clientId === undefined ? !link.isInternal : clientId === link.clientId))
     const broker = planned.length === 0 ? undefined : this.#broker(link)
-    const request = broker === undefined ? null : requestOf(frame)
+    const request = broker === undefined ? null : decodeRequest(frame)
     if (request === null) return null
     // An incremental fetch does not name its partitions. This error makes the client send a full one.
     if (frame.apiKey === ApiKey.Fetch && (request['sessionEpoch'] as number) > 0) {
@@ -218,7 +218,7 @@ export class RequestInterceptor {
     }
     const { topics } = broker!.node.metadataImage
     const fault = planned.find(
-      ({ topic }) => topic === undefined || namesTopic(request, topic, topics.topic(topic)?.id),
+      ({ topic }) => topic === undefined || mentionsTopic(request, topic, topics.topic(topic)?.id),
     )
     if (fault !== undefined) faults.hit(fault)
     return fault?.effect ?? null

@@ -10,7 +10,7 @@ export function clientIdOf({ bytes }: Frame): string {
   return unlessMalformed(() => readRequestHeader(new Reader(bytes)).clientId) ?? ''
 }
 
-export function requestOf({ bytes, apiKey, apiVersion }: Frame): Message | null {
+export function decodeRequest({ bytes, apiKey, apiVersion }: Frame): Message | null {
   const type = apiInfo(apiKey)?.request
   if (type == null || !isVersionOf(type, apiVersion)) return null
   return unlessMalformed(() => {
@@ -21,15 +21,15 @@ export function requestOf({ bytes, apiKey, apiVersion }: Frame): Message | null 
 }
 
 /** Newer versions of requests have the id of a topic in place of its name. */
-export function namesTopic(value: unknown, name: string, id: string | undefined): boolean {
+export function mentionsTopic(value: unknown, name: string, id: string | undefined): boolean {
   if (typeof value === 'string') return value === name || value === id
   if (typeof value !== 'object' || value === null) return false
-  if (Array.isArray(value)) return value.some((item) => namesTopic(item, name, id))
+  if (Array.isArray(value)) return value.some((item) => mentionsTopic(item, name, id))
   return Object.entries(value).some(
     ([key, item]) =>
       /topic|^(name|groups|resources|resourceName)$/i.test(key) &&
       !key.startsWith('forgotten') &&
-      namesTopic(item, name, id),
+      mentionsTopic(item, name, id),
   )
 }
 

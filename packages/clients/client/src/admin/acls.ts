@@ -33,7 +33,7 @@ const OPERATIONS = {
   'two-phase-commit': 15,
 } as const
 const PERMISSIONS = { deny: 2, allow: 3 } as const
-const ANY = 1
+const MATCH_ANY = 1
 
 export interface Acl {
   readonly resource: keyof typeof RESOURCES
@@ -161,13 +161,13 @@ function toWireFilter(filter: Partial<Acl>) {
   checkOptions('an ACL filter', filter, ACL_FIELDS)
   const { resource, name, pattern, principal, host, operation, permission } = filter
   return {
-    resourceTypeFilter: resource === undefined ? ANY : RESOURCES[resource],
+    resourceTypeFilter: resource === undefined ? MATCH_ANY : RESOURCES[resource],
     resourceNameFilter: name ?? null,
-    patternTypeFilter: pattern === undefined ? ANY : PATTERNS[pattern],
+    patternTypeFilter: pattern === undefined ? MATCH_ANY : PATTERNS[pattern],
     principalFilter: principal ?? null,
     hostFilter: host ?? null,
-    operation: operation === undefined ? ANY : OPERATIONS[operation],
-    permissionType: permission === undefined ? ANY : PERMISSIONS[permission],
+    operation: operation === undefined ? MATCH_ANY : OPERATIONS[operation],
+    permissionType: permission === undefined ? MATCH_ANY : PERMISSIONS[permission],
     unknownTags: null,
   }
 }

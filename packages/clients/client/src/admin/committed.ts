@@ -12,7 +12,7 @@ import { groupCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
-import { byTopic, partitionName } from './partitions.ts'
+import { groupByTopic, partitionName } from './partitions.ts'
 
 /** From version 10 on, requests contain topic ids. With them, the offsets of deleted topics could not be read. */
 const TOPIC_NAME_VERSIONS = { maxVersion: 9 }
@@ -25,7 +25,7 @@ export interface CommittedOffset extends TopicPartition {
 }
 
 /** Returns only partitions with a committed offset. Throws PartialError. */
-export async function committedOffsets(
+export async function fetchCommittedOffsets(
   engine: Engine,
   groupId: string,
   options: AdminCallOptions,
@@ -77,7 +77,7 @@ export async function commitOffsets(
   offsets: readonly (TopicPartition & { readonly offset: number; readonly metadata?: string })[],
   options: AdminCallOptions,
 ): Promise<TopicPartition[]> {
-  const topics = Array.from(byTopic(offsets), ([name, list]) => ({
+  const topics = Array.from(groupByTopic(offsets), ([name, list]) => ({
     name,
     topicId: ZERO_UUID,
     partitions: list.map(({ partition, offset, metadata }) => ({
@@ -105,7 +105,7 @@ export async function deleteOffsets(
   partitions: readonly TopicPartition[],
   options: AdminCallOptions,
 ): Promise<TopicPartition[]> {
-  const topics = Array.from(byTopic(partitions), ([name, list]) => ({
+  const topics = Array.from(groupByTopic(partitions), ([name, list]) => ({
     name,
     partitions: list.map(({ partition }) => ({ partitionIndex: partition })),
   }))

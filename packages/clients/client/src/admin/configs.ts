@@ -97,7 +97,7 @@ export class Configs {
     })
     const { keys, documentation, ...call } = options
     const outcomes = new Outcomes<DescribedConfigs>()
-    const groups = byDestination(toArray(resources), anyBroker)
+    const groups = groupByDestination(toArray(resources), anyBroker)
     await Promise.all(
       groups.map(async ([to, list]) => {
         const body = DescribeConfigsRequestType.create({
@@ -167,7 +167,7 @@ export class Configs {
       ],
       validateOnly: validateOnly === true,
     })
-    const [[to]] = byDestination([resource], controller) as [[Destination, ConfigResource[]]]
+    const [[to]] = groupByDestination([resource], controller) as [[Destination, ConfigResource[]]]
     const type = IncrementalAlterConfigsRequestType
     const response = await this.#engine.call(type, body, to, {
       ...call,
@@ -199,7 +199,10 @@ interface AlterableConfig {
 }
 
 /** Groups resources by destination. Broker configs and loggers must be requested from that broker. */
-function byDestination(resources: readonly ConfigResource[], fallback: Destination): [Destination, ConfigResource[]][] {
+function groupByDestination(
+  resources: readonly ConfigResource[],
+  fallback: Destination,
+): [Destination, ConfigResource[]][] {
   const groups = new Map<string, [Destination, ConfigResource[]]>()
   for (const resource of resources) {
     const isBroker = (resource.type === 'broker' || resource.type === 'broker-logger') && resource.name !== ''

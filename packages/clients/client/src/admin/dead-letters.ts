@@ -1,10 +1,10 @@
 import { forEachConcurrently, option } from '@ottla/base'
 import { isRedriveHelper } from '@ottla/base/system-topics'
 import { checkOptions } from '../check-options.ts'
-import { isDeadLetterTopic, kindOf } from '../dead-letters/headers.ts'
+import { isDeadLetterTopic, normalizeReason } from '../dead-letters/headers.ts'
 import { Ledger } from '../dead-letters/ledger.ts'
 import { beginsWithDeadLetter } from '../dead-letters/peek.ts'
-import { type DeadLetter, type LetterSource, readDeadLetters } from '../dead-letters/read.ts'
+import { type DeadLetter, type DeadLetterSource, readDeadLetters } from '../dead-letters/read.ts'
 import { type RedriveOptions, type RedriveResult, redrive } from '../dead-letters/redrive.ts'
 import { RedriveWriter } from '../dead-letters/writer.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -29,7 +29,7 @@ export interface DeadLetterSummary {
 
 export interface ReadDeadLettersOptions extends AdminCallOptions {
   /** @internal */
-  readonly source?: LetterSource
+  readonly source?: DeadLetterSource
 }
 
 const PROBE_CONCURRENCY = 16
@@ -96,7 +96,7 @@ export class DeadLetters {
     checkOptions('`deadLetters.summarize`', options, { ...CALL_OPTIONS, source: option.internal })
     const all = new Map<string, { -readonly [K in keyof DeadLetterSummary]: DeadLetterSummary[K] }>()
     for await (const letter of this.read(topic, options)) {
-      let kind = { group: letter.group, origin: letter.origin, reason: kindOf(letter) }
+      let kind = { group: letter.group, origin: letter.origin, reason: normalizeReason(letter) }
       if (all.size >= MAX_SUMMARIES && !all.has(JSON.stringify(kind))) kind = OVERFLOW_SUMMARY
       const name = JSON.stringify(kind)
       const summary = all.get(name) ?? { ...kind, waiting: 0, redriven: 0, newest: 0 }

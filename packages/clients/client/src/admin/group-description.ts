@@ -20,7 +20,7 @@ import { groupCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 import type { AdminCallOptions } from './partial.ts'
-import { shareGroup } from './share-groups.ts'
+import { toShareGroupDescription } from './share-groups.ts'
 
 export interface GroupMember {
   readonly memberId: string
@@ -95,7 +95,7 @@ async function describeConsumerGroup(
       errorOf: ({ groups }) => groups[0]?.errorCode ?? ErrorCode.NONE,
     })
     const group = response.groups[0]
-    return group === undefined ? null : consumerGroup(group)
+    return group === undefined ? null : toConsumerGroupDescription(group)
   } catch (error) {
     if (error instanceof KafkaError && WRONG_GROUP_TYPE_ERRORS.has(error.errorCode)) return null
     throw error
@@ -115,7 +115,9 @@ async function describeStreamsGroup(
       errorOf: ({ groups }) => groups[0]?.errorCode ?? ErrorCode.NONE,
     })
     const group = response.groups[0]
-    return group === undefined ? null : streamsGroup(group, await partitionCounts(engine, group, options))
+    return group === undefined
+      ? null
+      : toStreamsGroupDescription(group, await fetchPartitionCounts(engine, group, options))
   } catch (error) {
     if (error instanceof KafkaError && WRONG_GROUP_TYPE_ERRORS.has(error.errorCode)) return null
     throw error
@@ -135,7 +137,7 @@ export async function describeShareGroup(
       errorOf: ({ groups }) => groups[0]?.errorCode ?? ErrorCode.NONE,
     })
     const group = response.groups[0]
-    return group === undefined ? null : shareGroup(group)
+    return group === undefined ? null : toShareGroupDescription(group)
   } catch (error) {
     if (error instanceof KafkaError && WRONG_GROUP_TYPE_ERRORS.has(error.errorCode)) return null
     throw error
@@ -148,7 +150,7 @@ const WRONG_GROUP_TYPE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_GROUP_ID,
 ])
 
-function consumerGroup(group: ConsumerGroupDescribeResponse['groups'][number]): GroupDescription {
+function toConsumerGroupDescription(group: ConsumerGroupDescribeResponse['groups'][number]): GroupDescription {
   return {
     groupId: group.groupId,
     type: 'consumer',
@@ -175,7 +177,7 @@ function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology): stri
 }
 
 /** Returns the partition count of each existing source topic. */
-async function partitionCounts(
+async function fetchPartitionCounts(
   engine: Engine,
   { topology }: StreamsGroup,
   { signal }: AdminCallOptions,
@@ -194,7 +196,7 @@ async function partitionCounts(
 }
 
 /** A task reads the same partition number of all source topics. Some of these topics may have fewer partitions. */
-function streamsGroup(group: StreamsGroup, counts: ReadonlyMap<string, number>): GroupDescription {
+function toStreamsGroupDescription(group: StreamsGroup, counts: ReadonlyMap<string, number>): GroupDescription {
   const sources = new Map(
     (group.topology?.subtopologies ?? []).map((subtopology) => [subtopology.subtopologyId, sourcesOf(subtopology)]),
   )

@@ -5,19 +5,19 @@ import type { TopicPartition } from '../engine/call-leaders.ts'
 import { broker, groupCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
-import { type CommittedOffset, commitOffsets, committedOffsets, deleteOffsets } from './committed.ts'
+import { type CommittedOffset, commitOffsets, deleteOffsets, fetchCommittedOffsets } from './committed.ts'
 import {
   type DescribeGroupOptions,
   describeGroup,
   describeShareGroup,
   type GroupDescription,
 } from './group-description.ts'
-import { groupLag, type LagOptions, type PartitionLag } from './lag.ts'
+import { fetchGroupLag, type LagOptions, type PartitionLag } from './lag.ts'
 import type { OffsetPosition, Offsets } from './offsets.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, type OneOrMany, Outcomes, toArray } from './partial.ts'
-import { type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
-import { deleteShareOffsets, setShareOffsets, shareOffsets } from './share-groups.ts'
+import { type PartitionSelection, partitionName, resolvePartitions } from './partitions.ts'
+import { deleteShareOffsets, fetchShareOffsets, setShareOffsets } from './share-groups.ts'
 
 export interface ListedGroup {
   readonly groupId: string
@@ -99,7 +99,7 @@ export class Groups {
     checkOptions('`groups.committed`', options, { ...CALL_OPTIONS, isShareGroup: option.boolean })
     const { isShareGroup, ...call } = options
     const isShared = isShareGroup ?? (await this.#isShareGroup(groupId, call))
-    return await (isShared ? shareOffsets : committedOffsets)(this.#engine, groupId, call)
+    return await (isShared ? fetchShareOffsets : fetchCommittedOffsets)(this.#engine, groupId, call)
   }
 
   /**
@@ -113,7 +113,7 @@ export class Groups {
    */
   async lag(groupId: string, options: LagOptions = {}): Promise<PartitionLag[]> {
     checkOptions('`groups.lag`', options, { ...CALL_OPTIONS, time: option.boolean, only: option.function })
-    return await groupLag(this.#engine, this.#offsets, groupId, options)
+    return await fetchGroupLag(this.#engine, this.#offsets, groupId, options)
   }
 
   /**
@@ -131,7 +131,7 @@ export class Groups {
     options: AdminCallOptions = {},
   ): Promise<PlannedOffset[]> {
     checkOptions('`groups.planReset`', options, CALL_OPTIONS)
-    const partitions = await partitionsOf(this.#engine, selection, options)
+    const partitions = await resolvePartitions(this.#engine, selection, options)
     const [committed, starts, ends, found] = await Promise.all([
       this.committed(groupId, options),
       this.#offsets.list(partitions, 'start', options),
@@ -202,7 +202,7 @@ export class Groups {
     if (await this.#isShareGroup(groupId, options)) {
       return await deleteShareOffsets(this.#engine, groupId, toArray(selection), options)
     }
-    const partitions = await partitionsOf(this.#engine, selection, options)
+    const partitions = await resolvePartitions(this.#engine, selection, options)
     return await deleteOffsets(this.#engine, groupId, partitions, options)
   }
 

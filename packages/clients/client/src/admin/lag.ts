@@ -15,12 +15,12 @@ import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchBatches } from '../engine/fetch-batches.ts'
 import { KafkaError } from '../errors.ts'
-import { type CommittedOffset, committedOffsets } from './committed.ts'
+import { type CommittedOffset, fetchCommittedOffsets } from './committed.ts'
 import { describeGroup, type GroupMember } from './group-description.ts'
 import type { Offsets } from './offsets.ts'
 import { type AdminCallOptions, Outcomes, partial } from './partial.ts'
 import { partitionName } from './partitions.ts'
-import { type ShareOffset, shareOffsets } from './share-groups.ts'
+import { fetchShareOffsets, type ShareOffset } from './share-groups.ts'
 
 /** The console polls the lag and may share its thread with a broker, so huge batches are not decompressed. */
 const BATCH_LIMITS: BatchLimits = { bytes: 1024 * 1024, objects: 1024 * 1024 }
@@ -53,7 +53,7 @@ export interface LagOptions extends AdminCallOptions {
 }
 
 /** Returns all partitions for which the group has an offset, and those that a member reads. Throws PartialError. */
-export async function groupLag(
+export async function fetchGroupLag(
   engine: Engine,
   offsets: Offsets,
   groupId: string,
@@ -62,8 +62,8 @@ export async function groupLag(
   const group = await describeGroup(engine, groupId, options)
   const isShareGroup = group.type === 'share'
   const committed: readonly (CommittedOffset | ShareOffset)[] = isShareGroup
-    ? await shareOffsets(engine, groupId, options)
-    : await committedOffsets(engine, groupId, options)
+    ? await fetchShareOffsets(engine, groupId, options)
+    : await fetchCommittedOffsets(engine, groupId, options)
   const rows = new Map<string, GroupPartition>(
     committed.map((commit) => [partitionName(commit), { ...commit, committed: commit, member: null }]),
   )
@@ -92,7 +92,7 @@ export async function groupLag(
       const error = starts.failed.get(name) ?? ends.failed.get(name)
       if (error !== undefined) return error
       const next = { start: startOf.get(name)!, end: endOf.get(name)! }
-      return await lagOf(engine, row, next, time, options)
+      return await fetchPartitionLag(engine, row, next, time, options)
     }),
   )
   for (const [index, lag] of lags.entries()) {
@@ -107,7 +107,7 @@ interface GroupPartition extends TopicPartition {
   readonly member: GroupMember | null
 }
 
-async function lagOf(
+async function fetchPartitionLag(
   engine: Engine,
   { topic, partition, committed, member }: GroupPartition,
   { start, end }: { readonly start: number; readonly end: number },

@@ -7,7 +7,7 @@ import { findTruncation } from '../engine/truncation.ts'
 import { KafkaError } from '../errors.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
-import { type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
+import { type PartitionSelection, partitionName, resolvePartitions } from './partitions.ts'
 
 /**
  * A position in a partition.
@@ -69,7 +69,7 @@ export class Offsets {
       ...CALL_OPTIONS,
       isolation: option.knownAs(option.oneOf('committed', 'uncommitted'), 'isolationLevel'),
     })
-    const partitions = await partitionsOf(this.#engine, selection, options)
+    const partitions = await resolvePartitions(this.#engine, selection, options)
     const found = await this.#listOffsets(partitions, position, options)
     const isTime = typeof position !== 'string'
     const after = isTime ? partitions.filter((_, index) => hasNoOffset(found[index]!)) : []
@@ -123,7 +123,7 @@ export class Offsets {
     selection: PartitionSelection,
     options: ListOffsetsOptions = {},
   ): Promise<(PartitionOffset & { readonly leaderEpoch: number })[]> {
-    const partitions = await partitionsOf(this.#engine, selection, options)
+    const partitions = await resolvePartitions(this.#engine, selection, options)
     const found = await this.#listOffsets(partitions, 'end', options)
     const outcomes = new Outcomes<PartitionOffset & { leaderEpoch: number }>()
     for (const [index, { topic, partition }] of partitions.entries()) {

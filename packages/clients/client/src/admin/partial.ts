@@ -96,7 +96,7 @@ export class Outcomes<T> {
 }
 
 /** An `errorOf` for responses without a top-level error. NOT_CONTROLLER on any item triggers controller rediscovery. */
-export function notController(items: readonly { readonly errorCode: number }[]): number {
+export function findNotControllerError(items: readonly { readonly errorCode: number }[]): number {
   const moved = items.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER)
   return moved ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE
 }

@@ -7,7 +7,7 @@ import { type AdminCallOptions, type OneOrMany, toArray } from './partial.ts'
 export type PartitionSelection = OneOrMany<string | TopicPartition>
 
 /** Returns the selected partitions. Throws a KafkaError for a topic that does not exist. */
-export async function partitionsOf(
+export async function resolvePartitions(
   engine: Engine,
   selection: PartitionSelection,
   options: AdminCallOptions = {},
@@ -28,6 +28,6 @@ export function partitionName({ topic, partition }: TopicPartition): string {
 }
 
 /** Groups items by topic. The topics keep the order in which they first appear. */
-export function byTopic<P extends { readonly topic: string }>(items: readonly P[]): Map<string, P[]> {
+export function groupByTopic<P extends { readonly topic: string }>(items: readonly P[]): Map<string, P[]> {
   return groupBy(items, ({ topic }) => topic)
 }

@@ -11,7 +11,7 @@ import { broker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, type OneOrMany, Outcomes, toArray } from './partial.ts'
-import { byTopic, type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
+import { groupByTopic, type PartitionSelection, partitionName, resolvePartitions } from './partitions.ts'
 
 export interface Reassignment extends TopicPartition {
   readonly replicas: readonly number[]
@@ -41,11 +41,11 @@ export class Replicas {
     options: AdminCallOptions = {},
   ): Promise<TopicPartition[]> {
     checkOptions('`replicas.electLeaders`', options, CALL_OPTIONS)
-    const partitions = selection === undefined ? null : await partitionsOf(this.#engine, selection, options)
+    const partitions = selection === undefined ? null : await resolvePartitions(this.#engine, selection, options)
     const type = ElectLeadersRequestType
     const topics =
       partitions &&
-      Array.from(byTopic(partitions), ([topic, list]) => ({
+      Array.from(groupByTopic(partitions), ([topic, list]) => ({
         topic,
         partitions: list.map(({ partition }) => partition),
         unknownTags: null,
@@ -77,7 +77,7 @@ export class Replicas {
   ): Promise<TopicPartition[]> {
     checkOptions('`replicas.reassign`', options, CALL_OPTIONS)
     const type = AlterPartitionReassignmentsRequestType
-    const topics = Array.from(byTopic(toArray(moves)), ([name, list]) => ({
+    const topics = Array.from(groupByTopic(toArray(moves)), ([name, list]) => ({
       name,
       partitions: list.map(({ partition, replicas }) => ({
         partitionIndex: partition,
@@ -130,7 +130,7 @@ export class Replicas {
   ): Promise<TopicPartition[]> {
     checkOptions('`replicas.moveToDirectory`', options, CALL_OPTIONS)
     const type = AlterReplicaLogDirsRequestType
-    const topics = Array.from(byTopic(toArray(partitions)), ([name, list]) => ({
+    const topics = Array.from(groupByTopic(toArray(partitions)), ([name, list]) => ({
       name,
       partitions: list.map(({ partition }) => partition),
       unknownTags: null,

@@ -16,9 +16,9 @@ import { brokerError, KafkaError } from '../errors.ts'
 import type { CommittedOffset } from './committed.ts'
 import type { GroupDescription } from './group-description.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
-import { byTopic, partitionName, partitionsOf } from './partitions.ts'
+import { groupByTopic, partitionName, resolvePartitions } from './partitions.ts'
 
-export function shareGroup(group: ShareGroupDescribeResponse['groups'][number]): GroupDescription {
+export function toShareGroupDescription(group: ShareGroupDescribeResponse['groups'][number]): GroupDescription {
   return {
     groupId: group.groupId,
     type: 'share',
@@ -46,7 +46,11 @@ export interface ShareOffset extends CommittedOffset {
 }
 
 /** Returns the start offsets of a share group, only for partitions that have one. Throws PartialError. */
-export async function shareOffsets(engine: Engine, groupId: string, options: AdminCallOptions): Promise<ShareOffset[]> {
+export async function fetchShareOffsets(
+  engine: Engine,
+  groupId: string,
+  options: AdminCallOptions,
+): Promise<ShareOffset[]> {
   const type = DescribeShareGroupOffsetsRequestType
   const body = type.create({ groups: [{ groupId, topics: null, unknownTags: null }] })
   const { groups } = await engine.call(type, body, groupCoordinator(groupId), {
@@ -73,7 +77,7 @@ export async function setShareOffsets(
   options: AdminCallOptions,
 ): Promise<TopicPartition[]> {
   const type = AlterShareGroupOffsetsRequestType
-  const topics = Array.from(byTopic(offsets), ([topicName, list]) => ({
+  const topics = Array.from(groupByTopic(offsets), ([topicName, list]) => ({
     topicName,
     partitions: list.map(({ partition: partitionIndex, offset: startOffset }) => ({
       partitionIndex,
@@ -115,7 +119,7 @@ export async function deleteShareOffsets(
   for (const { topicName: topic, ...response } of responses) {
     outcomes.take(topic, response, { request: 'DeleteShareGroupOffsets', topic }, () => topic)
   }
-  return await partitionsOf(engine, outcomes.settle(), options)
+  return await resolvePartitions(engine, outcomes.settle(), options)
 }
 
 /** Ignores NON_EMPTY_GROUP, so that the caller can throw it with a remedy. */

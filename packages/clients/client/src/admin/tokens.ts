@@ -51,7 +51,7 @@ export class Tokens {
     const type = CreateDelegationTokenRequestType
     const body = type.create({
       maxLifetimeMs,
-      renewers: renewers.map((renewer) => ({ ...principalOf(renewer), unknownTags: null })),
+      renewers: renewers.map((renewer) => ({ ...parsePrincipal(renewer), unknownTags: null })),
     })
     const created = await this.#engine.call(type, body, controller, call)
     return {
@@ -105,7 +105,7 @@ export class Tokens {
   }
 }
 
-function principalOf(text: string): { principalType: string; principalName: string } {
+function parsePrincipal(text: string): { principalType: string; principalName: string } {
   const at = text.indexOf(':')
   return at < 0
     ? { principalType: 'User', principalName: text }

@@ -17,7 +17,7 @@ import { KafkaError } from '../errors.ts'
 import { type Topic } from '../topic.ts'
 import { Configs } from './configs.ts'
 import { CALL_OPTIONS, CHANGE_OPTIONS } from './option-names.ts'
-import { type AdminCallOptions, notController, type OneOrMany, Outcomes, toArray } from './partial.ts'
+import { type AdminCallOptions, findNotControllerError, type OneOrMany, Outcomes, toArray } from './partial.ts'
 import { partitionName } from './partitions.ts'
 
 export interface NewTopic {
@@ -121,7 +121,7 @@ export class Topics {
           validateOnly: options.validateOnly === true,
         })
       }
-      const errorOf = (found: CreateTopicsResponse): number => notController(found.topics)
+      const errorOf = (found: CreateTopicsResponse): number => findNotControllerError(found.topics)
       return this.#engine.call(CreateTopicsRequestType, body, controller, { ...options, errorOf })
     }
     let response = await request(requested)
@@ -169,7 +169,7 @@ export class Topics {
           timeoutMs: SERVER_TIMEOUT_MS,
         }),
       controller,
-      { ...options, errorOf: (found) => notController(found.responses) },
+      { ...options, errorOf: (found) => findNotControllerError(found.responses) },
     )
     const outcomes = new Outcomes<string>()
     for (const result of response.responses) {
@@ -193,7 +193,7 @@ export class Topics {
     })
     const response = await this.#engine.call(CreatePartitionsRequestType, body, controller, {
       ...options,
-      errorOf: (found) => notController(found.results),
+      errorOf: (found) => findNotControllerError(found.results),
     })
     const outcomes = new Outcomes<string>()
     for (const result of response.results) {

@@ -15,7 +15,7 @@ import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
-import { type PartitionSelection, partitionName, partitionsOf } from './partitions.ts'
+import { type PartitionSelection, partitionName, resolvePartitions } from './partitions.ts'
 
 export interface ListedTransaction {
   readonly transactionalId: string
@@ -124,7 +124,7 @@ export class Transactions {
    */
   async producers(selection: PartitionSelection, options: AdminCallOptions = {}): Promise<ActiveProducer[]> {
     checkOptions('`transactions.producers`', options, CALL_OPTIONS)
-    const partitions = await partitionsOf(this.#engine, selection, options)
+    const partitions = await resolvePartitions(this.#engine, selection, options)
     const request = {
       body: (topics: ReadonlyMap<string, readonly TopicPartition[]>) =>
         DescribeProducersRequestType.create({

@@ -31,7 +31,7 @@ const MAX_LIST_BYTES = 64 * 1024 * 1024
 /** A larger batch leaves so little room in a list that it would be decompressed too often. */
 const MAX_REOPENED_BYTES = 48 * 1024 * 1024
 /** The estimated memory of a record or header object, including its buffer views. */
-const OBJECT_BYTES = 256
+const OBJECT_OVERHEAD_BYTES = 256
 
 /** Decodes the records of Fetch responses, a few at a time. It decompresses only one batch at a time to save memory. */
 export class BatchReader {
@@ -157,7 +157,7 @@ export class BatchReader {
         this.exceedsLimit = true
         break
       }
-      bytes += OBJECT_BYTES * (1 + cursor.headerCount)
+      bytes += OBJECT_OVERHEAD_BYTES * (1 + cursor.headerCount)
       this.position = offset + 1
       records.push({
         topic,
@@ -218,7 +218,7 @@ export class BatchReader {
     const result = readRecords(bytes, position)
     this.error = result.error
     for (const { key, value } of result.records ?? []) {
-      this.#listBytes += OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+      this.#listBytes += OBJECT_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
     }
     for (const record of result.records ?? []) {
       if (record.offset >= this.position) records.push(this.#toLegacyRecord(record))

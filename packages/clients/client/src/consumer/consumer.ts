@@ -6,7 +6,7 @@ import type { Engine } from '../engine/engine.ts'
 import { isOutage, KafkaError, toError } from '../errors.ts'
 import type { ConsumerHealth } from '../health.ts'
 import type { ConsumerMetrics } from '../metrics.ts'
-import { TOPICS } from '../option-names.ts'
+import { TOPICS_RULE } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { AssignedPartition, keyOf } from './assigned-partition.ts'
@@ -15,7 +15,7 @@ import { Fetcher } from './fetcher.ts'
 import type { OffsetAndMetadata } from './group/group-offsets.ts'
 import { GroupSession } from './group/group-session.ts'
 import type { ConsumerGroupMetadata } from './group/membership.ts'
-import { groupSettingsOf } from './group/options.ts'
+import { resolveGroupSettings } from './group/options.ts'
 import { type ConsumerLag, fetchCutoff, hasStaleOffsets, isFetchStalled, lagOf, maxLagOf } from './lag.ts'
 import { RUN_OPTIONS } from './option-names.ts'
 import {
@@ -81,7 +81,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     const spans = new Spans(engine, options.groupId, options.isTraced)
     this.#feed = new Feed<R>(engine, this.#fetcher, this.#typedTopics, retry, spans)
     this.#feed.onSkipped = options.onSkipped
-    const group = groupSettingsOf(options)
+    const group = resolveGroupSettings(options)
     this.#group =
       group === null
         ? null
@@ -169,7 +169,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * previous topics. It cannot be combined with `assign` (INVALID_ARGUMENT).
    */
   async subscribe(topics: readonly (string | RegExp | Topic<R['key'], R['value']>)[]): Promise<void> {
-    checkOptions('`subscribe`', { topics }, { topics: option.required(TOPICS) })
+    checkOptions('`subscribe`', { topics }, { topics: option.required(TOPICS_RULE) })
     if (this.#hasManualAssignment) throw mixedAssignmentError()
     this.#hasCalledSubscribe = true
     await this.#subscriber.change([...topics])

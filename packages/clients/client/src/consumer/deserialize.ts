@@ -8,7 +8,7 @@ import type { ConsumerRecord } from './record.ts'
 export const OUTAGE_BACKOFF_MS = 1000
 
 /** Records with deserialized keys and values. */
-export interface Deserialized {
+export interface DeserializedRecords {
   /** The records before the first unreadable one. */
   readonly records: ConsumerRecord<unknown, unknown>[]
   /** The error of the first unreadable record. null if all records are readable. */
@@ -22,7 +22,7 @@ export function deserialize(
   raw: readonly ConsumerRecord[],
   registry: RegistryConnection | undefined,
   encryption?: EncryptionObserver,
-): Deserialized | Promise<Deserialized> {
+): DeserializedRecords | Promise<DeserializedRecords> {
   const records: ConsumerRecord<unknown, unknown>[] = []
   const pending: Promise<void>[] = []
   let error: KafkaError | null = null

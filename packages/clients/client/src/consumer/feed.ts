@@ -15,7 +15,7 @@ import type { Topic } from '../topic.ts'
 import type { Spans } from '../tracing/spans.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
 import { Batch } from './batch.ts'
-import { type Deserialized, deserialize, OUTAGE_BACKOFF_MS } from './deserialize.ts'
+import { type DeserializedRecords, deserialize, OUTAGE_BACKOFF_MS } from './deserialize.ts'
 import type { Fetcher } from './fetcher.ts'
 import type { ConsumerRecord } from './record.ts'
 import type { RetryPolicy } from './retry.ts'
@@ -194,7 +194,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
         ? deserialize(typedTopic!, originals, this.#registry, this.spans.decrypted.observer)
         : { records: [], error: originError }
     if (result instanceof Promise) result = await result
-    const { records, error } = result as Deserialized & { readonly records: R[] }
+    const { records, error } = result as DeserializedRecords & { readonly records: R[] }
     if (partition.version === version) {
       if (error === null) return new Batch<R>(partition, log, raw, records)
       partition.requeue(raw.slice(records.length))

@@ -418,7 +418,7 @@ export class Fetcher {
 
   /** Refreshes the metadata, and waits before the partition is fetched again. */
   #retryLater(partition: AssignedPartition): void {
-    const delayMs = backoffMs(partition.failures++, RETRY_MS, MAX_RETRY_MS)
+    const delayMs = backoffMs(partition.failures++, RETRY_BACKOFF_MS, MAX_RETRY_BACKOFF_MS)
     partition.notBefore = this.#engine.world.clock.monotonic() + delayMs
     this.#removeFromSession(partition)
     this.#reviewAllAt(partition.notBefore)
@@ -560,8 +560,8 @@ export class Fetcher {
 }
 
 const CLOSE_SESSIONS_TIMEOUT_MS = 1000
-const RETRY_MS = 100
-const MAX_RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 100
+const MAX_RETRY_BACKOFF_MS = 1000
 /** The number of consecutive fetch errors between two warnings: about half a minute. */
 const WARNING_INTERVAL = 30
 /** How long a preferred read replica stays valid, as in Kafka's client. */

@@ -1,26 +1,29 @@
 /** The consumer's options, with their names in KafkaJS, librdkafka and Java. */
 
 import { type OptionRule, type OptionRules, option } from '@ottla/base'
-import { AT_LEAST_ONE, AUTO_CREATION, CONCURRENCY, EACH_RECORD, TOPICS } from '../option-names.ts'
+import { AT_LEAST_ONE, AUTO_CREATION_RULE, CONCURRENCY_RULE, EACH_RECORD_RULE, TOPICS_RULE } from '../option-names.ts'
 import type { ConsumerOptions } from './options.ts'
 import type { RunOptions } from './run.ts'
 
 const { anyOf, arrayOf, knownAs, oneOf } = option
 
-const TIMESTAMP: OptionRule = {
+const TIMESTAMP_RULE: OptionRule = {
   expected: '{ timestamp: number }',
   accepts: (value) => option.number.accepts((value as { timestamp?: unknown } | null)?.timestamp),
 }
 
 export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
   groupId: option.string,
-  topics: TOPICS,
-  autoOffsetReset: knownAs(anyOf(oneOf('earliest', 'latest', 'none'), TIMESTAMP, option.function), 'fromBeginning'),
+  topics: TOPICS_RULE,
+  autoOffsetReset: knownAs(
+    anyOf(oneOf('earliest', 'latest', 'none'), TIMESTAMP_RULE, option.function),
+    'fromBeginning',
+  ),
   retry: option.object,
   isolationLevel: knownAs(oneOf('read_committed', 'read_uncommitted'), 'readUncommitted'),
   autoCommit: knownAs(option.boolean, 'enable.auto.commit'),
   autoCommitIntervalMs: option.number,
-  allowAutoTopicCreation: AUTO_CREATION,
+  allowAutoTopicCreation: AUTO_CREATION_RULE,
   signal: option.signal,
   groupProtocol: oneOf('auto', 'consumer', 'classic'),
   groupInstanceId: option.string,
@@ -52,7 +55,7 @@ export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
 }
 
 export const RUN_OPTIONS: OptionRules<RunOptions<never>> = {
-  eachRecord: EACH_RECORD,
+  eachRecord: EACH_RECORD_RULE,
   eachBatch: option.function,
   maxBatchRecords: {
     expected: 'a positive integer',
@@ -60,6 +63,6 @@ export const RUN_OPTIONS: OptionRules<RunOptions<never>> = {
     foreignNames: ['max.poll.records', 'batchSize', 'maxBatchSize'],
   },
   autoResolve: knownAs(option.boolean, 'eachBatchAutoResolve'),
-  concurrency: CONCURRENCY,
+  concurrency: CONCURRENCY_RULE,
   orderedBy: oneOf('partition', 'key'),
 }

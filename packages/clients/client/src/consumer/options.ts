@@ -114,7 +114,7 @@ export function fetchSettingsOf(options: FetchOptions, lane: string): FetchSetti
   }
 }
 
-export function resetOf({ autoOffsetReset }: FetchSettings, topic: string): OffsetReset {
+export function resetPolicyOf({ autoOffsetReset }: FetchSettings, topic: string): OffsetReset {
   if (typeof autoOffsetReset !== 'function') return autoOffsetReset
   const reset = requireSync('autoOffsetReset', autoOffsetReset(topic))
   if (reset === 'earliest' || reset === 'latest' || reset === 'none' || Number.isInteger(reset?.timestamp)) return reset

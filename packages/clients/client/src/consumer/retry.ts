@@ -29,8 +29,8 @@ export interface RetryOptions {
   readonly deadLetterTopic?: string
 }
 
-const RETRY_MS = 100
-const MAX_RETRY_MS = 5000
+const RETRY_BACKOFF_MS = 100
+const MAX_RETRY_BACKOFF_MS = 5000
 
 const RETRY_OPTIONS: OptionRules<RetryOptions> = {
   attempts: option.knownAs(option.number, 'retries'),
@@ -175,7 +175,7 @@ export class RetryPolicy {
         if (!isRetriable || failed + 1 >= attempts || isStale()) {
           return await this.routeFailure(raw, error, isRetriable, span, attempt, spans.decrypted)
         }
-        await sleep(this.#engine.world.clock, backoffMs(failed, RETRY_MS, MAX_RETRY_MS))
+        await sleep(this.#engine.world.clock, backoffMs(failed, RETRY_BACKOFF_MS, MAX_RETRY_BACKOFF_MS))
       }
     }
   }

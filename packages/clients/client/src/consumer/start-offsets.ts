@@ -3,7 +3,7 @@ import { callLeaders } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
-import { type FetchSettings, resetOf, type StartOffset } from './options.ts'
+import { type FetchSettings, resetPolicyOf, type StartOffset } from './options.ts'
 
 const LATEST = -1n
 const EARLIEST = -2n
@@ -82,7 +82,7 @@ export function listOffsets(
 }
 
 function timestampOf({ start, topic, partition }: AssignedPartition, settings: FetchSettings): bigint {
-  const position = start === 'reset' ? resetOf(settings, topic) : (start as Exclude<StartOffset, number>)
+  const position = start === 'reset' ? resetPolicyOf(settings, topic) : (start as Exclude<StartOffset, number>)
   if (position === 'earliest') return EARLIEST
   if (position === 'latest') return LATEST
   if (typeof position === 'object') return BigInt(position.timestamp)

@@ -30,7 +30,7 @@ const DEFAULT_LIFETIME_MS = 60_000
 /** Excludes the control characters that delimit a SASL message or an HTTP header. */
 const TOKEN_SYNTAX = /^[!-~]+$/
 /** Nothing else of a response is reported: it may echo the secret, or come from a server that issues no tokens. */
-const STANDARD_ERROR =
+const OAUTH_ERROR_PATTERN =
   /^(?:invalid_(?:request|client|grant|scope|target)|unauthorized_client|unsupported_grant_type|access_denied|temporarily_unavailable)$/
 
 /**
@@ -57,7 +57,7 @@ async function fetchToken(options: ClientCredentialsOptions, clock: Clock): Prom
   })
   const { access_token: value, expires_in: expiresIn, error: errorCode } = parseObject(text)
   if (status >= 300) {
-    const code = typeof errorCode === 'string' && STANDARD_ERROR.test(errorCode) ? ` (${errorCode})` : ''
+    const code = typeof errorCode === 'string' && OAUTH_ERROR_PATTERN.test(errorCode) ? ` (${errorCode})` : ''
     const message = `${endpoint} responded with status ${status}${code}.`
     if (isTransientStatus(status) || errorCode === 'temporarily_unavailable') {
       throw transientTokenError(message)

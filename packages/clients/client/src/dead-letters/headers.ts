@@ -89,14 +89,14 @@ export function quotesRecord({ key }: Header): boolean {
 }
 
 /** The first line of the reason with numbers and ids masked, for grouping similar failures. */
-export function kindOf({ reason }: Failure): string | null {
+export function normalizeReason({ reason }: Failure): string | null {
   if (reason === null) return null
   const [line = ''] = reason.trim().split('\n', 1)
   return line.replace(/\b[\da-f]{8}-[\da-f-]{27}\b|\d+/gi, '…').slice(0, MAX_REASON_LENGTH)
 }
 
 /** The headers that the record had before it failed. */
-export function withoutFailure<T extends Header>(headers: readonly T[]): T[] {
+export function withoutFailureHeaders<T extends Header>(headers: readonly T[]): T[] {
   return headers.filter(({ key }) => !HEADER_CONVENTIONS.some(({ prefix }) => key.startsWith(prefix)))
 }
 

@@ -22,7 +22,7 @@ import { TopicReader } from '../read/topic-reader.ts'
 import { ledgerTopicOf } from './headers.ts'
 
 /** The first offset, and the offset after the last one. */
-export type Span = readonly [from: number, to: number]
+export type OffsetSpan = readonly [from: number, to: number]
 
 /** The key of an entry or of a handover. */
 export const LEDGER_KEY: RegExp = /^(?:[\w-]{22}\/\d+\/\d+|handover\/[\w-]{16,22})$/
@@ -36,7 +36,7 @@ const MAX_HANDOVER_WORK = 10 * MAX_SPANS
 interface Entry {
   readonly topicId: string
   readonly partition: number
-  readonly spans: readonly Span[]
+  readonly spans: readonly OffsetSpan[]
 }
 
 export class Ledger {
@@ -45,7 +45,7 @@ export class Ledger {
   readonly #options: AdminCallOptions
   readonly name: string
   /** Sorted, non-adjacent spans by partition. */
-  readonly #spans = new Map<number, Span[]>()
+  readonly #spans = new Map<number, OffsetSpan[]>()
   /** The entries of all topic ids, by key. */
   readonly #entries = new Map<string, Entry>()
   #spanCount = 0
@@ -105,7 +105,7 @@ export class Ledger {
   /** Builds the entry that marks the spans as redriven, keyed by its first dead letter, which is unique to it. */
   entryOf(
     { partition, offset }: { readonly partition: number; readonly offset: number },
-    spans: readonly Span[],
+    spans: readonly OffsetSpan[],
   ): ProducerRecord {
     const key = `${this.#topicInfo.id}/${partition}/${offset}`
     return { partition: 0, key, value: JSON.stringify(mergeSpans(spans)) }
@@ -159,7 +159,7 @@ export class Ledger {
     }
   }
 
-  #validSpans({ topicId, partition, spans }: Entry): readonly Span[] {
+  #validSpans({ topicId, partition, spans }: Entry): readonly OffsetSpan[] {
     if (topicId === this.#topicInfo.id) return spans
     if (topicId !== this.#source?.sourceTopicId) return []
     const { stoppedAt } = this.#source
@@ -218,17 +218,17 @@ export class Ledger {
   }
 }
 
-function isSpanList(json: unknown): json is Span[] {
+function isSpanList(json: unknown): json is OffsetSpan[] {
   const isSpan = (span: unknown): boolean =>
     Array.isArray(span) && span.length === 2 && span.every(Number.isSafeInteger)
   return Array.isArray(json) && json.length > 0 && json.every(isSpan)
 }
 
-function spansBelow(spans: readonly Span[], end: number): Span[] {
+function spansBelow(spans: readonly OffsetSpan[], end: number): OffsetSpan[] {
   return spans.filter(([from]) => from < end).map(([from, to]) => [from, Math.min(to, end)])
 }
 
-function mergeSpans(spans: readonly Span[]): Span[] {
+function mergeSpans(spans: readonly OffsetSpan[]): OffsetSpan[] {
   const all: [number, number][] = []
   for (const [from, to] of spans.toSorted((a, b) => a[0] - b[0])) {
     const last = all.at(-1)

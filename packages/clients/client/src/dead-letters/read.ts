@@ -20,7 +20,7 @@ export interface DeadLetter extends Failure {
 }
 
 /** Yields all committed records of a range, in order, or throws. The console decodes them in another thread. */
-export type LetterSource = (range: OffsetRange) => AsyncIterable<readonly DeadLetter[]>
+export type DeadLetterSource = (range: OffsetRange) => AsyncIterable<readonly DeadLetter[]>
 
 /** Throws CORRUPT_MESSAGE at a batch that cannot be read. */
 export async function* readDeadLetters(

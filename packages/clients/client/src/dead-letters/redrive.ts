@@ -9,9 +9,9 @@ import type { Engine } from '../engine/engine.ts'
 import { fetchControlResources } from '../engine/security-context.ts'
 import { KafkaError } from '../errors.ts'
 import type { ProducerRecord } from '../producer/record.ts'
-import { HEADER, redriveTopicOf, withoutFailure } from './headers.ts'
-import type { Ledger, Span } from './ledger.ts'
-import type { DeadLetter, LetterSource } from './read.ts'
+import { HEADER, redriveTopicOf, withoutFailureHeaders } from './headers.ts'
+import type { Ledger, OffsetSpan } from './ledger.ts'
+import type { DeadLetter, DeadLetterSource } from './read.ts'
 import { type Move, RedriveWriter } from './writer.ts'
 
 export interface RedriveOptions extends AdminCallOptions {
@@ -32,7 +32,7 @@ export interface RedriveOptions extends AdminCallOptions {
   /** Called after each transaction, with the result so far. */
   readonly onProgress?: (result: RedriveResult) => unknown
   /** @internal */
-  readonly source?: LetterSource
+  readonly source?: DeadLetterSource
 }
 
 export interface RedriveResult {
@@ -54,7 +54,7 @@ export async function redrive(
   engine: Engine,
   topic: string,
   ledger: Ledger,
-  options: RedriveOptions & { readonly source: LetterSource; readonly call: AdminCallOptions },
+  options: RedriveOptions & { readonly source: DeadLetterSource; readonly call: AdminCallOptions },
 ): Promise<RedriveResult> {
   const { toOriginal, perSecond = Infinity, dryRun = false, call } = options
   if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be greater than 0')
@@ -113,7 +113,10 @@ function sizeOf(letter: DeadLetter): number {
 }
 
 /** Yields each record with the offsets up to the next one, so the spans of all records cover the whole range. */
-async function* withSpans(range: OffsetRange, source: LetterSource): AsyncGenerator<readonly [DeadLetter, Span]> {
+async function* withSpans(
+  range: OffsetRange,
+  source: DeadLetterSource,
+): AsyncGenerator<readonly [DeadLetter, OffsetSpan]> {
   let last: DeadLetter | null = null
   let { from } = range
   for await (const letters of source(range)) {
@@ -142,7 +145,7 @@ function targetOf(
     if (group !== null && letter.key === null && letter.value === null) {
       return 'They have no key and no value. A share group copies these only with errors.deadletterqueue.copy.record.enable=true'
     }
-    return { topic: toOriginal, record: recordOf(letter, withoutFailure(headers)) }
+    return { topic: toOriginal, record: recordOf(letter, withoutFailureHeaders(headers)) }
   }
   if (group === null) {
     return `They name no group, like the dead letters of Connect, Streams and Spring. ${TO_ORIGINAL_ADVICE}`

@@ -11,14 +11,14 @@ import { KafkaError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
 import type { ProducerRecord } from '../producer/record.ts'
 import type { Transaction } from '../producer/transaction.ts'
-import type { Ledger, Span } from './ledger.ts'
+import type { Ledger, OffsetSpan } from './ledger.ts'
 
 /** A dead letter to redrive. */
 export interface Move {
   readonly partition: number
   readonly offset: number
   /** Includes adjacent offsets without records, such as transaction markers, so they do not count as waiting. */
-  readonly span: Span
+  readonly span: OffsetSpan
   /** null only marks the dead letter as redriven. */
   readonly to: { readonly topic: string; readonly record: ProducerRecord } | null
 }

@@ -35,7 +35,7 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
   const { missingTopicTimeoutMs = DEFAULT_MISSING_TOPIC_TIMEOUT_MS } = engine.options
   const startMs = engine.world.clock.monotonic()
   for (let pending = partitions; ; ) {
-    const groups = await byLeader(engine, pending, deadline, results)
+    const groups = await groupByLeader(engine, pending, deadline, results)
     const limited = { ...options, deadline }
     await Promise.all([...groups].map(([id, group]) => callLeader(engine, type, id, group, request, limited, results)))
     const elapsedMs = engine.world.clock.monotonic() - startMs
@@ -56,7 +56,7 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
   return partitions.map((partition) => results.get(partition)!)
 }
 
-async function byLeader<P extends TopicPartition, A>(
+async function groupByLeader<P extends TopicPartition, A>(
   engine: Engine,
   partitions: readonly P[],
   deadline: Deadline,

@@ -52,7 +52,7 @@ export async function fetchBatches(
     const fetched = await fetchOnce(engine, topicPartition, offset, maxBytes, options)
     // A broker that waits for its object store responds without records and without an error.
     if (fetched.bytes.length > 0 || offset >= fetched.end) return fetched
-    if (offset >= (await localStart(engine, topicPartition, options))) return fetched
+    if (offset >= (await fetchLocalStartOffset(engine, topicPartition, options))) return fetched
     if (await deadline.backOff()) continue
     const message = `offset ${offset} of ${topicPartition.topic}-${topicPartition.partition} is in tiered storage, and the broker could not fetch it in time`
     throw new KafkaError('REQUEST_TIMED_OUT', message, { errorCode: ErrorCode.REQUEST_TIMED_OUT, retriable: true })
@@ -60,7 +60,7 @@ export async function fetchBatches(
 }
 
 /** The leader's local log start offset. A broker too old for this request has no tiered storage. */
-async function localStart(
+async function fetchLocalStartOffset(
   engine: Engine,
   { topic: name, partition }: TopicPartition,
   { signal }: FetchBatchesOptions,

@@ -5,7 +5,7 @@ import { leaderOf } from './destination.ts'
 import type { Engine } from './engine.ts'
 
 /** Before Apache Kafka 2.3, only brokers could send OffsetForLeaderEpoch. */
-const UNSUPPORTED: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'])
+const UNSUPPORTED_ERRORS: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'])
 
 /**
  * Asks the leader whether the record before a stored position still exists, even if the log has since grown past it
@@ -39,7 +39,7 @@ export async function findTruncation(
     if (endOffset < 0 || (endOffset >= offset && (isObservedEpoch || foundEpoch >= leaderEpoch))) return null
     return Math.min(endOffset, offset - 1)
   } catch (error) {
-    if (error instanceof KafkaError && UNSUPPORTED.has(error.code)) return null
+    if (error instanceof KafkaError && UNSUPPORTED_ERRORS.has(error.code)) return null
     throw error
   }
 }

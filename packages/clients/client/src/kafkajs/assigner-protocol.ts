@@ -25,7 +25,7 @@ export const AssignerProtocol: {
       )
     },
     decode: (buffer) => {
-      const { topics, userData } = ConsumerProtocolSubscriptionType.read(contentOf(buffer), 0)
+      const { topics, userData } = ConsumerProtocolSubscriptionType.read(contentReader(buffer), 0)
       return { version: buffer.readInt16BE(), topics, userData: userData! }
     },
   },
@@ -37,7 +37,7 @@ export const AssignerProtocol: {
     // If a member gets no partitions, the assignment may be empty.
     decode: (buffer) => {
       if (buffer.length < VERSION_BYTES) return null
-      const { assignedPartitions, userData } = ConsumerProtocolAssignmentType.read(contentOf(buffer), 0)
+      const { assignedPartitions, userData } = ConsumerProtocolAssignmentType.read(contentReader(buffer), 0)
       const assignment = Object.fromEntries(assignedPartitions.map(({ topic, partitions }) => [topic, partitions]))
       return { version: buffer.readInt16BE(), assignment, userData: userData! }
     },
@@ -55,6 +55,6 @@ function encode<T>(type: MessageType<T>, version: number, message: T): Buffer {
   return Buffer.concat([number, encodeMessage(type, message, 0)])
 }
 
-function contentOf(buffer: Buffer): Reader {
+function contentReader(buffer: Buffer): Reader {
   return new Reader(buffer.subarray(VERSION_BYTES))
 }

@@ -5,7 +5,7 @@ import type { KafkaConfig } from './types/client.ts'
 const TLS_OPTION = /^(?:(?:use|enable)[._-]?)?(?:tls|ssl)/i
 const PROTOCOL_OPTION = /^security[._-]?protocol$/i
 /** A flag may be a string from the environment. */
-const DISABLED = /^(?:false|0|no|off)$/i
+const DISABLED_VALUES = /^(?:false|0|no|off)$/i
 
 /** A socket factory may add TLS by itself. */
 export function isPlaintext({ ssl, socketFactory }: KafkaConfig): boolean {
@@ -26,7 +26,7 @@ function checkSection(config: KafkaConfig, section: object, prefix: string): voi
   for (const [name, value] of Object.entries(section)) {
     const asksForTls = PROTOCOL_OPTION.test(name)
       ? /ssl$/i.test(String(value))
-      : TLS_OPTION.test(name) && Boolean(value) && !(typeof value === 'string' && DISABLED.test(value))
+      : TLS_OPTION.test(name) && Boolean(value) && !(typeof value === 'string' && DISABLED_VALUES.test(value))
     // With `ssl: false`, the application has decided, and leftovers such as `sslCaPath` are harmless.
     if (!asksForTls || (config.ssl === false && name !== 'tls')) continue
     throw new KafkaJSNonRetriableError(

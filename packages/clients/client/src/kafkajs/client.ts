@@ -13,8 +13,8 @@ import { kafkaJsError } from './convert-error.ts'
 import { KafkaJSConnectionError, KafkaJSError, KafkaJSNonRetriableError } from './errors.ts'
 import { Events } from './events.ts'
 import { engineLogger } from './logger.ts'
-import { flagOf, integerOf } from './loose-values.ts'
-import { type Retry, retryOf, retryTimeOf, totalTimeMs, withRetries } from './retry.ts'
+import { coerceFlag, coerceInteger } from './loose-values.ts'
+import { type Retry, resolveRetry, retryTimeOf, totalTimeMs, withRetries } from './retry.ts'
 import { saslOptions } from './sasl.ts'
 import type { BrokersFunction, KafkaConfig, Logger, RetryOptions } from './types/client.ts'
 
@@ -65,10 +65,10 @@ export class Client<Names extends CommonEvents> {
   constructor(options: ClientOptions<Names>) {
     const { config, role, logger, events } = options
     this.#options = options
-    this.world = worldOf(config, logger)
+    this.world = createWorld(config, logger)
     this.logger = logger.namespace(role[0]!.toUpperCase() + role.slice(1))
     this.events = new Events(role, events, this.world.clock, this.logger)
-    this.retry = retryOf(config.retry, options.retry)
+    this.retry = resolveRetry(config.retry, options.retry)
     this.requestTimeoutMs = requestTimeoutOf(config)
   }
 
@@ -141,13 +141,13 @@ export class Client<Names extends CommonEvents> {
 
   #createEngine(): Engine {
     const { retry, requestTimeoutMs } = this
-    const metadataMaxAge = integerOf('metadataMaxAge', this.#options.metadataMaxAge)
+    const metadataMaxAge = coerceInteger('metadataMaxAge', this.#options.metadataMaxAge)
     const { config, logger, tracing = true, onRequest = () => {} } = this.#options
     const { brokers, clientId = 'kafkajs', connectionTimeout, sasl } = config
     // KafkaJS also takes null and false for "no authentication".
     const authenticate = sasl ? { authenticate: clientAuthenticator(saslOptions(sasl, logger), this.world) } : {}
     const hooks: ChannelHooks = {
-      maxInFlight: integerOf('maxInFlightRequests', this.#options.maxInFlightRequests) || Infinity,
+      maxInFlight: coerceInteger('maxInFlightRequests', this.#options.maxInFlightRequests) || Infinity,
       onQueueSize: (broker, queueSize) =>
         this.events.emit(this.events.names.REQUEST_QUEUE_SIZE, { broker, clientId, queueSize }),
       onRequest,
@@ -163,7 +163,7 @@ export class Client<Names extends CommonEvents> {
       tracing,
       openChannel: (own: ChannelOptions) => new KafkaJsChannel(own, hooks),
       clientId,
-      connectTimeoutMs: integerOf('connectionTimeout', connectionTimeout) || DEFAULT_CONNECT_TIMEOUT_MS,
+      connectTimeoutMs: coerceInteger('connectionTimeout', connectionTimeout) || DEFAULT_CONNECT_TIMEOUT_MS,
       requestTimeoutMs,
       callTimeoutMs: totalTimeMs(retry, requestTimeoutMs),
       retryPolicy: (retryCount: number) =>
@@ -212,13 +212,13 @@ const API_NAMES: ReadonlyMap<number, string> = new Map(Object.entries(ApiKey).ma
 
 function requestTimeoutOf(config: KafkaConfig): number {
   const timeoutMs = Math.min(
-    integerOf('requestTimeout', config.requestTimeout) || DEFAULT_REQUEST_TIMEOUT_MS,
+    coerceInteger('requestTimeout', config.requestTimeout) || DEFAULT_REQUEST_TIMEOUT_MS,
     MAX_TIMER_MS,
   )
-  return flagOf(config.enforceRequestTimeout, true) ? timeoutMs : Math.max(timeoutMs, UNENFORCED_REQUEST_TIMEOUT_MS)
+  return coerceFlag(config.enforceRequestTimeout, true) ? timeoutMs : Math.max(timeoutMs, UNENFORCED_REQUEST_TIMEOUT_MS)
 }
 
-function worldOf({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logger): ClientWorld {
+function createWorld({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logger): ClientWorld {
   if (given !== undefined) return given
   const world = nodeWorld({ logger: engineLogger(logger.namespace('Cluster')), tls: ssl || false })
   if (socketFactory === undefined) return world

@@ -21,10 +21,10 @@ export const CompressionCodecs: {
   [CompressionTypes.LZ4]: () => unknown
   [CompressionTypes.ZSTD]: () => unknown
 } = {
-  [CompressionTypes.GZIP]: codec(CompressionTypes.GZIP),
-  [CompressionTypes.Snappy]: codec(CompressionTypes.Snappy),
-  [CompressionTypes.LZ4]: codec(CompressionTypes.LZ4),
-  [CompressionTypes.ZSTD]: codec(CompressionTypes.ZSTD),
+  [CompressionTypes.GZIP]: codecFactory(CompressionTypes.GZIP),
+  [CompressionTypes.Snappy]: codecFactory(CompressionTypes.Snappy),
+  [CompressionTypes.LZ4]: codecFactory(CompressionTypes.LZ4),
+  [CompressionTypes.ZSTD]: codecFactory(CompressionTypes.ZSTD),
 }
 
 const BUILT_IN_CODECS = { ...CompressionCodecs }
@@ -32,9 +32,9 @@ const CODEC_IDS = [CompressionTypes.GZIP, CompressionTypes.Snappy, CompressionTy
 /** Byte offsets in the batch header. */
 const HEADER_OFFSETS = { length: 8, crc: 17, attributes: 21 }
 
-type Codec = ReturnType<ReturnType<typeof codec>>
+type Codec = ReturnType<ReturnType<typeof codecFactory>>
 
-function codec(type: CompressionTypes) {
+function codecFactory(type: CompressionTypes) {
   return () => ({
     compress: async (encoder: { buffer: Buffer }): Promise<Buffer> => compress(type, encoder.buffer),
     decompress: async (bytes: Buffer): Promise<Buffer> => decompress(type, bytes),

@@ -2,7 +2,7 @@
 import { logLevel } from './constants.ts'
 import type { LogEntry } from './types/client.ts'
 
-export function environment(
+export function readEnvironmentVariable(
   name: 'KAFKAJS_LOG_LEVEL' | 'KAFKAJS_NO_PARTITIONER_WARNING' | 'NODE_ENV',
 ): string | undefined {
   return process.env[name]

@@ -1,7 +1,7 @@
 import type { Clock, Logger as EngineLogger, LogLevel } from '@ottla/base'
 import { logSafely } from '../logger.ts'
 import { logLevel } from './constants.ts'
-import { environment } from './environment.ts'
+import { readEnvironmentVariable } from './environment.ts'
 import type { LogEntry, Logger, logCreator } from './types/client.ts'
 
 /**
@@ -9,7 +9,7 @@ import type { LogEntry, Logger, logCreator } from './types/client.ts'
  * `logger: 'kafkajs'`.
  */
 export function createLogger(clock: Clock, level: logLevel, creator: logCreator): Logger {
-  let rootLevel = fromEnvironment() ?? level
+  let rootLevel = logLevelFromEnvironment() ?? level
   const write = creator(rootLevel)
   const withNamespace = (namespace: string | undefined, namespaceLevel: logLevel | undefined): Logger => {
     const logAt = (label: 'ERROR' | 'WARN' | 'INFO' | 'DEBUG') => {
@@ -26,7 +26,7 @@ export function createLogger(clock: Clock, level: logLevel, creator: logCreator)
       warn: logAt('WARN'),
       info: logAt('INFO'),
       debug: logAt('DEBUG'),
-      namespace: (name, nameLevel) => withNamespace(name, fromEnvironment() ?? nameLevel),
+      namespace: (name, nameLevel) => withNamespace(name, logLevelFromEnvironment() ?? nameLevel),
       setLogLevel: (changed) => {
         rootLevel = changed
       },
@@ -35,8 +35,8 @@ export function createLogger(clock: Clock, level: logLevel, creator: logCreator)
   return withNamespace(undefined, undefined)
 }
 
-function fromEnvironment(): logLevel | undefined {
-  const name = (environment('KAFKAJS_LOG_LEVEL') ?? '').toUpperCase()
+function logLevelFromEnvironment(): logLevel | undefined {
+  const name = (readEnvironmentVariable('KAFKAJS_LOG_LEVEL') ?? '').toUpperCase()
   return (logLevel as Readonly<Record<string, logLevel>>)[name]
 }
 

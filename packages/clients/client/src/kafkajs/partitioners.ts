@@ -12,18 +12,18 @@ export const Partitioners: {
   /** The old name of `DefaultPartitioner`. */
   JavaCompatiblePartitioner: ICustomPartitioner
 } = {
-  DefaultPartitioner: partitionerOf(murmur2),
-  LegacyPartitioner: partitionerOf(legacyMurmur2),
-  JavaCompatiblePartitioner: partitionerOf(murmur2),
+  DefaultPartitioner: createPartitioner(murmur2),
+  LegacyPartitioner: createPartitioner(legacyMurmur2),
+  JavaCompatiblePartitioner: createPartitioner(murmur2),
 }
 
-function partitionerOf(hash: (key: Buffer) => number): ICustomPartitioner {
+function createPartitioner(hash: (key: Buffer) => number): ICustomPartitioner {
   return () => {
     const lastIndexes = new Map<string, number>()
     return ({ topic, partitionMetadata, message }) => {
       const { key, partition } = message
       if (partition !== undefined && partition !== null) return partition
-      if (key !== undefined && key !== null) return positive(hash(bytesOf(key))) % partitionMetadata.length
+      if (key !== undefined && key !== null) return toPositive(hash(bytesOf(key))) % partitionMetadata.length
       // Begin with a random partition. Otherwise many producers that start at the same time would all use the same one.
       const previous = lastIndexes.get(topic) ?? new NodeRandom().bytes(4).readUInt32BE()
       const nextIndex = nextAvailableIndex(partitionMetadata, previous)
@@ -46,7 +46,7 @@ function bytesOf(key: NonNullable<Message['key']>): Buffer {
   return Buffer.isBuffer(key) ? key : Buffer.from(String(key))
 }
 
-function positive(number: number): number {
+function toPositive(number: number): number {
   return number & 0x7fffffff
 }
 
@@ -60,17 +60,17 @@ export function legacyMurmur2(key: Buffer): number {
   for (let at = 0; at < length; at += 4) {
     // Bytes after the end count as 0.
     const word = (key[at] ?? 0) + ((key[at + 1] ?? 0) << 8) + ((key[at + 2] ?? 0) << 16) + ((key[at + 3] ?? 0) << 24)
-    const mixed = word * M
-    hash = (hash * M) ^ ((mixed ^ (mixed >>> 24)) * M)
+    const mixed = word * MULTIPLIER
+    hash = (hash * MULTIPLIER) ^ ((mixed ^ (mixed >>> 24)) * MULTIPLIER)
   }
   const left = length % 4
   const end = length - left
   if (left === 3) hash ^= key[end + 2]! << 16
   if (left >= 2) hash ^= key[end + 1]! << 8
-  if (left >= 1) hash = (hash ^ key[end]!) * M
-  hash = (hash ^ (hash >>> 13)) * M
+  if (left >= 1) hash = (hash ^ key[end]!) * MULTIPLIER
+  hash = (hash ^ (hash >>> 13)) * MULTIPLIER
   return hash ^ (hash >>> 15)
 }
 
 const SEED = 0x9747b28c
-const M = 0x5bd1e995
+const MULTIPLIER = 0x5bd1e995

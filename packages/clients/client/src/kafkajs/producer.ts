@@ -11,7 +11,7 @@ import { clusterViews } from './cluster-view.ts'
 import type { CommitListeners } from './commit-listeners.ts'
 import { reconnectError } from './convert-error.ts'
 import { KafkaJSNonRetriableError } from './errors.ts'
-import { flagOf, integerOf } from './loose-values.ts'
+import { coerceFlag, coerceInteger } from './loose-values.ts'
 import { partitionMetadata } from './metadata.ts'
 import { Partitioners } from './partitioners.ts'
 import { totalTimeMs } from './retry.ts'
@@ -110,9 +110,9 @@ class ProducerPool {
   }
 
   async send(batch: ProducerBatch): Promise<RecordMetadata[]> {
-    const acks = integerOf('acks', batch.acks) ?? -1
-    const timeout = integerOf('timeout', batch.timeout)
-    const idempotent = flagOf(this.#options.idempotent, false)
+    const acks = coerceInteger('acks', batch.acks) ?? -1
+    const timeout = coerceInteger('timeout', batch.timeout)
+    const idempotent = coerceFlag(this.#options.idempotent, false)
     if (idempotent && acks !== -1) {
       throw new KafkaJSNonRetriableError(
         "Not requiring ack for all messages invalidates the idempotent producer's EoS guarantees",
@@ -138,7 +138,7 @@ class ProducerPool {
 
   async transaction(): Promise<Transaction> {
     const { transactionalId } = this.#options
-    const transactionTimeout = integerOf('transactionTimeout', this.#options.transactionTimeout)
+    const transactionTimeout = coerceInteger('transactionTimeout', this.#options.transactionTimeout)
     if (!transactionalId) {
       throw new KafkaJSNonRetriableError('Must provide transactional id for transactional producer')
     }
@@ -226,7 +226,7 @@ class ProducerPool {
   ): EngineProducer {
     let producer = this.#producers.get(name)
     if (producer === undefined) {
-      const allowAutoTopicCreation = flagOf(this.#options.allowAutoTopicCreation, true)
+      const allowAutoTopicCreation = coerceFlag(this.#options.allowAutoTopicCreation, true)
       const deliveryTimeoutMs = this.#deliveryTimeoutMs(this.#client.requestTimeoutMs)
       producer = new EngineProducer(engine, { allowAutoTopicCreation, deliveryTimeoutMs, ...options() })
       this.#producers.set(name, producer)
@@ -242,11 +242,11 @@ class ProducerPool {
 
   async #sendTo(engine: Engine, batch: ProducerBatch, target: BatchSender): Promise<RecordMetadata[]> {
     const { topicMessages = [], compression } = batch
-    const acks = integerOf('acks', batch.acks)
-    const codec = { compression: CODECS[integerOf('compression', compression) ?? 0]! }
+    const acks = coerceInteger('acks', batch.acks)
+    const codec = { compression: CODECS[coerceInteger('compression', compression) ?? 0]! }
     if (topicMessages.length === 1) {
       const stored = await this.#sendTopic(engine, topicMessages[0]!, target, codec)
-      return acks === 0 ? [] : byPartition(stored)
+      return acks === 0 ? [] : metadataByPartition(stored)
     }
     const settled = await Promise.allSettled(
       topicMessages.map((batch) => this.#sendTopic(engine, batch, target, codec)),
@@ -254,7 +254,7 @@ class ProducerPool {
     const failed = settled.find((result) => result.status === 'rejected')
     if (failed !== undefined) throw failed.reason
     const stored = settled.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
-    return acks === 0 ? [] : byPartition(stored)
+    return acks === 0 ? [] : metadataByPartition(stored)
   }
 
   async #sendTopic(
@@ -263,7 +263,7 @@ class ProducerPool {
     target: BatchSender,
     codec: { readonly compression: CompressionName },
   ): Promise<EngineRecordMetadata[]> {
-    const allowAutoTopicCreation = flagOf(this.#options.allowAutoTopicCreation, true)
+    const allowAutoTopicCreation = coerceFlag(this.#options.allowAutoTopicCreation, true)
     const info = engine.metadata.topic(topic) ?? (await engine.topics([topic], { create: allowAutoTopicCreation }))[0]!
     return await target.sendBatch(topic, this.#records(info, messages), codec)
   }
@@ -312,7 +312,7 @@ function checkTopics({ topicMessages = [] }: ProducerBatch): void {
 }
 
 /** Returns one result for each partition, with the offset of its first record. */
-function byPartition(stored: readonly EngineRecordMetadata[]): RecordMetadata[] {
+function metadataByPartition(stored: readonly EngineRecordMetadata[]): RecordMetadata[] {
   const results: RecordMetadata[] = []
   const seen = new Map<string, Set<number>>()
   for (const { topic, partition, offset, appendTimeMs, logStartOffset } of stored) {

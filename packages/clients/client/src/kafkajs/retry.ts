@@ -1,9 +1,9 @@
 import type { Clock, Random } from '@ottla/base'
 import { sleep } from '@ottla/base'
 import { providerErrorOf, reasonOf } from './convert-error.ts'
-import { environment } from './environment.ts'
+import { readEnvironmentVariable } from './environment.ts'
 import { KafkaJSError, KafkaJSNumberOfRetriesExceeded } from './errors.ts'
-import { numberOf } from './loose-values.ts'
+import { coerceNumber } from './loose-values.ts'
 import type { RetryOptions } from './types/client.ts'
 
 /** The `retry` options of KafkaJS, with its defaults. Times are in ms. */
@@ -21,10 +21,10 @@ const DEFAULTS = { maxRetryTime: 30_000, initialRetryTime: 300, factor: 0.2, mul
 const TEST_DEFAULTS = { maxRetryTime: 1000, initialRetryTime: 50, factor: 0.02, multiplier: 1.5, retries: 15 }
 
 /** Later options override earlier ones. */
-export function retryOf(...options: readonly (RetryOptions | undefined)[]): Retry {
+export function resolveRetry(...options: readonly (RetryOptions | undefined)[]): Retry {
   const chosen = options.reduce<RetryOptions>((all, option) => ({ ...all, ...option }), {})
-  const defaults = environment('NODE_ENV') === 'test' ? TEST_DEFAULTS : DEFAULTS
-  const valueOf = (name: keyof typeof DEFAULTS): number => numberOf(`retry.${name}`, chosen[name]) ?? defaults[name]
+  const defaults = readEnvironmentVariable('NODE_ENV') === 'test' ? TEST_DEFAULTS : DEFAULTS
+  const valueOf = (name: keyof typeof DEFAULTS): number => coerceNumber(`retry.${name}`, chosen[name]) ?? defaults[name]
   return {
     maxRetryTime: valueOf('maxRetryTime'),
     initialRetryTime: valueOf('initialRetryTime'),

@@ -15,7 +15,7 @@ export function saslOptions(sasl: SASLOptions | Mechanism, logger: Logger): Sasl
     case 'oauthbearer':
       return { mechanism: 'oauthbearer', token: options.oauthBearerProvider }
     case 'aws':
-      return aws(options)
+      return awsMechanism(options)
   }
   throw new KafkaJSSASLAuthenticationError(
     `unsupported SASL mechanism "${sasl.mechanism}". Use plain, scram-sha-256, scram-sha-512, oauthbearer or aws, ` +
@@ -23,7 +23,7 @@ export function saslOptions(sasl: SASLOptions | Mechanism, logger: Logger): Sasl
   )
 }
 
-function aws({
+function awsMechanism({
   authorizationIdentity,
   accessKeyId,
   secretAccessKey,

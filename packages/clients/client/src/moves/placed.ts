@@ -2,7 +2,7 @@ import type { Admin } from '../admin/admin.ts'
 import { nameOf, type PlacedPartition } from './plan.ts'
 
 /** Returns the current replicas and size of every partition, as input for a reassignment plan. */
-export async function placedPartitions({ topics, cluster, replicas }: Admin): Promise<PlacedPartition[]> {
+export async function fetchPlacedPartitions({ topics, cluster, replicas }: Admin): Promise<PlacedPartition[]> {
   const [all, directories, moving] = await Promise.all([
     topics.list({ internal: true }),
     cluster.logDirectories(),

@@ -2,7 +2,7 @@
 import type { Admin } from '../admin/admin.ts'
 import type { ConfigResource } from '../admin/configs.ts'
 import { partial } from '../admin/partial.ts'
-import { byTopic } from '../admin/partitions.ts'
+import { groupByTopic } from '../admin/partitions.ts'
 import { addedReplicas, type Move } from './plan.ts'
 
 const RATE_CONFIGS = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
@@ -23,7 +23,7 @@ export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPer
     await admin.configs.change({ type: 'broker', name }, { set: rates })
   }
   const copying = moves.filter((move) => addedReplicas(move).length > 0)
-  for (const [name, list] of byTopic(copying)) {
+  for (const [name, list] of groupByTopic(copying)) {
     const pairs = (brokersOf: (move: Move) => readonly number[]): string =>
       list.flatMap((move) => brokersOf(move).map((id) => `${move.partition}:${id}`)).join(',')
     const set = {

@@ -1,7 +1,7 @@
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 
-export function deliveryTimeout(
+export function deliveryTimeoutError(
   timeoutMs: number,
   reason: string,
   details: { readonly topic: string; readonly partition?: number; readonly cause?: unknown },

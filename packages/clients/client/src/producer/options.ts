@@ -1,6 +1,6 @@
 import { type OptionRule, type OptionRules, option } from '@ottla/base'
 import { CODEC_NAMES, type CompressionCodec } from '@ottla/protocol'
-import { AUTO_CREATION } from '../option-names.ts'
+import { AUTO_CREATION_RULE } from '../option-names.ts'
 import type { CustomPartitioner } from './custom-partitioner.ts'
 
 export interface ProducerOptions {
@@ -64,7 +64,7 @@ export interface ProducerSettings {
   readonly partitioner: CustomPartitioner | null
 }
 
-export const COMPRESSION: OptionRule = option.knownAs(
+export const COMPRESSION_RULE: OptionRule = option.knownAs(
   option.oneOf(...CODEC_NAMES),
   'compression.type',
   'compression.codec',
@@ -73,14 +73,14 @@ export const COMPRESSION: OptionRule = option.knownAs(
 export const PRODUCER_OPTIONS: OptionRules<ProducerOptions> = {
   acks: option.knownAs(option.oneOf('all', 1, 0), 'request.required.acks'),
   idempotent: option.knownAs(option.boolean, 'enable.idempotence'),
-  compression: COMPRESSION,
+  compression: COMPRESSION_RULE,
   lingerMs: option.knownAs(option.number, 'queue.buffering.max.ms'),
   batchBytes: option.knownAs(option.number, 'batch.size'),
   bufferBytes: option.knownAs(option.number, 'buffer.memory', 'queue.buffering.max.kbytes'),
   deliveryTimeoutMs: option.knownAs(option.number, 'retry', 'retries', 'message.timeout.ms'),
   transactionalId: option.string,
   transactionTimeoutMs: option.number,
-  allowAutoTopicCreation: AUTO_CREATION,
+  allowAutoTopicCreation: AUTO_CREATION_RULE,
   partitioner: option.knownAs(option.function, 'createPartitioner', 'partitioner.class'),
   traced: option.internal,
 }

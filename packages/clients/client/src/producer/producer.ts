@@ -12,7 +12,7 @@ import type { ProducerOptions, ProducerSettings } from './options.ts'
 import { PendingSend, type RecordMetadata } from './pending-send.ts'
 import { type ProducerRecord, type RecordOptions, SEND_OPTIONS, type SendOptions } from './record.ts'
 import { Sender } from './sender.ts'
-import { codecOf, settingsOf } from './settings.ts'
+import { requireCodec, resolveSettings } from './settings.ts'
 import { type QueuedRecord, type QueuedSend, TopicQueue } from './topic-queue.ts'
 import { Transaction } from './transaction.ts'
 
@@ -38,7 +38,7 @@ export class Producer {
   /** @internal */
   constructor(engine: Engine, options: ProducerOptions = {}) {
     this.#engine = engine
-    this.#settings = settingsOf(options)
+    this.#settings = resolveSettings(options)
     this.#spans = new Spans(engine, undefined, options.traced !== 'none')
     this.#tracesOnlyAdopted = options.traced === 'adopted'
     this.#sender = new Sender(engine, this.#settings)
@@ -52,9 +52,9 @@ export class Producer {
    */
   async beginTransaction(): Promise<Transaction> {
     const { transactions } = this.#sender
-    if (transactions === null) throw invalid('set `transactionalId` to use transactions.')
+    if (transactions === null) throw invalidArgument('set `transactionalId` to use transactions.')
     if (this.#transaction?.isActive === true) {
-      throw invalid('the previous transaction is still open. Commit or abort it first.')
+      throw invalidArgument('the previous transaction is still open. Commit or abort it first.')
     }
     const transaction = new Transaction(transactions, {
       add: (topic, records, sendOptions) => this.#add(topic, records, sendOptions),
@@ -233,7 +233,7 @@ export class Producer {
     const { signal } = options
     if (this.#sender.transactions !== null) {
       return Promise.reject(
-        invalid('this producer has a `transactionalId`: records must be sent within a transaction.'),
+        invalidArgument('this producer has a `transactionalId`: records must be sent within a transaction.'),
       )
     }
     if (signal?.aborted === true) return Promise.reject(abortedError(signal))
@@ -271,7 +271,7 @@ export class Producer {
       queue = new TopicQueue(name, this.#engine, this.#settings, this.#accumulator)
       this.#topics.set(name, queue)
     }
-    const codec = compression === undefined ? this.#settings.codec : codecOf(compression)
+    const codec = compression === undefined ? this.#settings.codec : requireCodec(compression)
     const pendingSend = new PendingSend(
       records.length,
       codec,
@@ -312,9 +312,11 @@ export class Producer {
     for (const record of records) {
       const { timestamp = now } = record
       const partition = Number(record.partition ?? -1)
-      if (!Number.isInteger(partition)) throw invalid(`\`partition\` must be an integer, but is ${record.partition}.`)
+      if (!Number.isInteger(partition)) {
+        throw invalidArgument(`\`partition\` must be an integer, but is ${record.partition}.`)
+      }
       if (typeof timestamp !== 'bigint' && !Number.isFinite(timestamp)) {
-        throw invalid(`\`timestamp\` must be a number of ms since 1970, but is ${String(timestamp)}.`)
+        throw invalidArgument(`\`timestamp\` must be a number of ms since 1970, but is ${String(timestamp)}.`)
       }
       const headers = record.headers === undefined || record.headers === NO_HEADERS ? [] : headersOf(record.headers)
       const key = encode(topic, 'key', record.key ?? null, headers, context)
@@ -332,7 +334,7 @@ export class Producer {
   }
 }
 
-function invalid(message: string): KafkaError {
+function invalidArgument(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message)
 }
 
@@ -348,10 +350,10 @@ function encode<K, V>(
   { registry, encryption }: Pick<SerdeContext, 'registry' | 'encryption'>,
 ): Encoded | null | Promise<Encoded | null> {
   if (value === null) return null
-  if (value === undefined) throw invalid('a record requires a `value`. For a tombstone, use `value: null`.')
+  if (value === undefined) throw invalidArgument('a record requires a `value`. For a tombstone, use `value: null`.')
   if (typeof topic === 'string') {
     if (isEncoded(value)) return value
-    throw notEncoded(
+    throw notEncodedError(
       `the ${part} for topic "${topic}"`,
       value,
       ' Convert it, or send it to a typed topic with a serde.',
@@ -367,7 +369,7 @@ function encode<K, V>(
   if (isEncoded(result)) return result
   const check = (bytes: unknown): Encoded | null => {
     if (bytes === null || isEncoded(bytes)) return bytes
-    throw notEncoded(`the serialized ${part} for topic "${topic.name}"`, bytes)
+    throw notEncodedError(`the serialized ${part} for topic "${topic.name}"`, bytes)
   }
   if (typeof (result as Promise<unknown> | undefined)?.then !== 'function') return check(result)
   const later = Promise.resolve(result).then(check)
@@ -382,13 +384,13 @@ function isEncoded(value: unknown): value is Encoded {
   return typeof value === 'string' || (ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1)
 }
 
-function notEncoded(what: string, value: unknown, advice = ''): KafkaError {
-  return invalid(`${what} must be a string, a Uint8Array or null, but has the type ${typeof value}.${advice}`)
+function notEncodedError(what: string, value: unknown, advice = ''): KafkaError {
+  return invalidArgument(`${what} must be a string, a Uint8Array or null, but has the type ${typeof value}.${advice}`)
 }
 
 function encodeHeader(name: string, value: unknown): HeaderList[number] {
   if (value === null || isEncoded(value)) return [name, value]
-  throw notEncoded(`the header "${name}"`, value)
+  throw notEncodedError(`the header "${name}"`, value)
 }
 
 function headersOf(headers: NonNullable<ProducerRecord['headers']>): HeaderList {

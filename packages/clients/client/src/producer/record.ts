@@ -1,6 +1,6 @@
 import { type OptionRules, option } from '@ottla/base'
 import type { Encoded } from '../topic.ts'
-import { COMPRESSION, type CompressionName } from './options.ts'
+import { COMPRESSION_RULE, type CompressionName } from './options.ts'
 
 /** A record to send. */
 export interface ProducerRecord<K = Encoded, V = Encoded> {
@@ -27,4 +27,4 @@ export interface SendOptions extends RecordOptions {
   readonly signal?: AbortSignal
 }
 
-export const SEND_OPTIONS: OptionRules<SendOptions> = { compression: COMPRESSION, signal: option.signal }
+export const SEND_OPTIONS: OptionRules<SendOptions> = { compression: COMPRESSION_RULE, signal: option.signal }

@@ -14,7 +14,7 @@ import { DEFAULT_REQUEST_TIMEOUT_MS } from '../engine/options.ts'
 import { brokerError, KafkaError, toKafkaError } from '../errors.ts'
 import { ResponseTimes } from '../metrics.ts'
 import type { Batch } from './batch.ts'
-import { deliveryTimeout } from './delivery-timeout.ts'
+import { deliveryTimeoutError } from './delivery-timeout.ts'
 import type { ProducerSettings } from './options.ts'
 import { type BatchOutcome, type PartitionQueue, SEQUENCE_GAP_ERRORS } from './partition-queue.ts'
 import { type ProducerId, Transactions } from './transactions.ts'
@@ -211,7 +211,7 @@ export class Sender {
       cause = batch.lastError ?? cause
       const reason = cause?.message ?? 'the brokers are not accepting records fast enough.'
       const caveat = batch.attempts > 0 ? ' It may have been stored.' : ''
-      const error = deliveryTimeout(deliveryTimeoutMs, `${reason}${caveat}`, {
+      const error = deliveryTimeoutError(deliveryTimeoutMs, `${reason}${caveat}`, {
         topic,
         partition,
         cause: cause ?? undefined,
@@ -232,7 +232,7 @@ export class Sender {
       const details = { request: 'Produce', topic: queue.topic, partition: queue.index }
       this.#applyRetryPolicy(queue, queue.next!, brokerError(ErrorCode.LEADER_NOT_AVAILABLE, null, details))
     }
-    queue.notBefore = Math.max(queue.notBefore, now + RETRY_MS)
+    queue.notBefore = Math.max(queue.notBefore, now + RETRY_BACKOFF_MS)
     this.#refresh(queue.topic)
     return null
   }
@@ -412,7 +412,7 @@ export class Sender {
 
   #backOff(queue: PartitionQueue, batch: Batch): void {
     const { clock, random } = this.#engine.world
-    queue.notBefore = clock.monotonic() + backoffMs(batch.attempts - 1, RETRY_MS, MAX_RETRY_MS, random)
+    queue.notBefore = clock.monotonic() + backoffMs(batch.attempts - 1, RETRY_BACKOFF_MS, MAX_RETRY_BACKOFF_MS, random)
   }
 
   /** If the engine has a retry policy, it replaces the default backoff or fails the batch. */
@@ -443,8 +443,8 @@ export class Sender {
 export const MAX_REQUESTS_IN_FLIGHT = 5
 /** Full batches of a thousand partitions would exceed the `socket.request.max.bytes` of a broker. */
 const MAX_REQUEST_BYTES = 8 * 1024 * 1024
-const RETRY_MS = 100
-const MAX_RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 100
+const MAX_RETRY_BACKOFF_MS = 1000
 const LAST_VERSION_WITH_NAMES = 12
 const ISOLATED_LEADER_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,

@@ -6,7 +6,7 @@ import type { Encoded } from '../topic.ts'
 import type { Accumulator } from './accumulator.ts'
 import type { EncodedRecord } from './batch.ts'
 import { customPartition } from './custom-partitioner.ts'
-import { deliveryTimeout } from './delivery-timeout.ts'
+import { deliveryTimeoutError } from './delivery-timeout.ts'
 import type { ProducerSettings } from './options.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import { Partitioner } from './partitioner.ts'
@@ -148,7 +148,9 @@ export class TopicQueue {
     const { deliveryTimeoutMs } = this.#settings
     const now = this.#engine.world.clock.monotonic()
     const firstUnexpired = this.#waiting.findIndex(({ pendingSend }) => pendingSend.calledAt + deliveryTimeoutMs > now)
-    const error = deliveryTimeout(deliveryTimeoutMs, `${this.#blockedReason()} It was not sent.`, { topic: this.name })
+    const error = deliveryTimeoutError(deliveryTimeoutMs, `${this.#blockedReason()} It was not sent.`, {
+      topic: this.name,
+    })
     this.fail(error, firstUnexpired < 0 ? this.#waiting.length : firstUnexpired)
     this.pump()
   }

@@ -42,7 +42,7 @@ export class PropertyReader {
   takeMs(name: string): number | undefined {
     const value = this.take(name)
     if (value === undefined) return undefined
-    if (!/^\d+$/.test(value)) throw invalid(`${name} must be a number of milliseconds`)
+    if (!/^\d+$/.test(value)) throw invalidArgument(`${name} must be a number of milliseconds`)
     return Math.min(Number(value), MAX_TIMER_MS)
   }
 
@@ -53,7 +53,7 @@ export class PropertyReader {
   }
 }
 
-export function invalid(message: string): KafkaError {
+export function invalidArgument(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message)
 }
 

@@ -4,11 +4,11 @@ import { splitUrls } from '@ottla/base'
 import { type ConnectionOptions as TlsOptions, withDefaultAuthorities } from '@ottla/io-node'
 import { oauthClientCredentials } from '../credentials/client-credentials.ts'
 import type { RegistryOptions } from '../registry.ts'
-import { invalid, PropertyReader } from './reader.ts'
-import { tlsOf } from './tls.ts'
+import { invalidArgument, PropertyReader } from './reader.ts'
+import { loadTlsOptions } from './tls.ts'
 
 export const REGISTRY_PROPERTY: RegExp = /^(schema\.registry|basic\.auth|bearer\.auth)\./
-const HEADERS = {
+const HEADERS_BY_PROPERTY = {
   'bearer.auth.logical.cluster': 'target-sr-cluster',
   'bearer.auth.identity.pool.id': 'confluent-identity-pool-id',
 }
@@ -26,18 +26,20 @@ export async function registryOptionsOf(
   const url = properties.take('url')
   if (url === undefined) return undefined
   if (!splitUrls(url).every((server) => /^https?:\/\//i.test(server) && URL.canParse(server))) {
-    throw invalid('the schema registry address must be a URL such as http://localhost:8081')
+    throw invalidArgument('the schema registry address must be a URL such as http://localhost:8081')
   }
-  const tls = await tlsOf(properties)
+  const tls = await loadTlsOptions(properties)
   const basic = basicAuthentication(properties, sasl)
   const authentication = bearerAuthentication(properties, sasl, tls) ?? basic
   const headers: Record<string, string> = {}
-  for (const [name, header] of Object.entries(HEADERS)) {
+  for (const [name, header] of Object.entries(HEADERS_BY_PROPERTY)) {
     const value = properties.take(name)
     if (value !== undefined) headers[header] = value
   }
   const [unused] = properties.remaining.keys()
-  if (unused !== undefined) throw invalid(`the schema registry property ${unused} would have no effect. Remove it`)
+  if (unused !== undefined) {
+    throw invalidArgument(`the schema registry property ${unused} would have no effect. Remove it`)
+  }
   return {
     url,
     headers,
@@ -58,7 +60,7 @@ function basicAuthentication(
   }
   const [username = '', ...password] = userInfo?.split(':') ?? []
   if (source === 'USER_INFO' && password.length > 0) return { username, password: password.join(':') }
-  throw invalid(
+  throw invalidArgument(
     'basic.auth.credentials.source must be URL, USER_INFO with basic.auth.user.info=NAME:PASSWORD, or SASL_INHERIT with a SASL password',
   )
 }
@@ -74,13 +76,13 @@ function bearerAuthentication(
   if (source === undefined) return undefined
   if (source === 'SASL_OAUTHBEARER_INHERIT' && sasl?.mechanism === 'oauthbearer') return bearerOf(sasl)
   if (source !== 'OAUTHBEARER') {
-    throw invalid(
+    throw invalidArgument(
       'bearer.auth.credentials.source must be OAUTHBEARER, STATIC_TOKEN with bearer.auth.token, or SASL_OAUTHBEARER_INHERIT with sasl.mechanism=OAUTHBEARER',
     )
   }
   const required = (name: string): string => {
     const value = properties.take(name)
-    if (value === undefined) throw invalid(`bearer.auth.credentials.source=OAUTHBEARER requires ${name}`)
+    if (value === undefined) throw invalidArgument(`bearer.auth.credentials.source=OAUTHBEARER requires ${name}`)
     return value
   }
   return bearerOf(

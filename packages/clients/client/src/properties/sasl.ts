@@ -6,8 +6,8 @@ import { awsRegionFromEnvironment, type ConnectionOptions as TlsOptions, withDef
 import { delegationTokenOption, parseJaas, unsupportedJaas, unsupportedLoginModule } from '@ottla/net'
 import { oauthClientCredentials } from '../credentials/client-credentials.ts'
 import { type MskIamOptions, mskIam } from '../credentials/msk-iam.ts'
-import { invalid, PropertyReader } from './reader.ts'
-import { tlsOf } from './tls.ts'
+import { invalidArgument, PropertyReader } from './reader.ts'
+import { loadTlsOptions } from './tls.ts'
 
 /** A login that acts with the host's privileges: it sends an HTTP request, or uses the host's AWS credentials. */
 export type PrivilegedLogin =
@@ -49,13 +49,13 @@ const GRANT_SELECTORS = {
 }
 
 /** Resolves to null if the properties configure no SASL. */
-export async function saslOf(properties: PropertyReader, connection: Connection): Promise<SaslOptions | null> {
+export async function loadSaslOptions(properties: PropertyReader, connection: Connection): Promise<SaslOptions | null> {
   const entry = properties.take('sasl.jaas.config') ?? ''
   const jaas = entry === '' ? new Map<string, string>() : parseJaas(entry)
   if (jaas === null) {
     // The message omits the value, which contains the password.
     const syntax = 'MODULE required username="NAME" password="PASSWORD";'
-    throw invalid(`sasl.jaas.config is malformed: expected ${syntax} (including the semicolon)`)
+    throw invalidArgument(`sasl.jaas.config is malformed: expected ${syntax} (including the semicolon)`)
   }
   const mechanism = properties.take('sasl.mechanism')?.toLowerCase()
   if (mechanism !== 'oauthbearer' && mechanism !== 'aws_msk_iam') {
@@ -66,7 +66,9 @@ export async function saslOf(properties: PropertyReader, connection: Connection)
   const isIam = mechanism === 'aws_msk_iam' || handlers.some((name) => IAM_HANDLER.test(name))
   const foreign = handlers.find((name) => !(isIam ? IAM_HANDLER : OAUTH_HANDLER).test(name))
   if (foreign !== undefined) {
-    throw invalid(`Ottla cannot run the callback handler ${foreign}: use client credentials (KIP-768) or MSK IAM`)
+    throw invalidArgument(
+      `Ottla cannot run the callback handler ${foreign}: use client credentials (KIP-768) or MSK IAM`,
+    )
   }
   if (entry !== '' && !(isIam && IAM_MODULE.test(entry))) rejectJaasProblem(unsupportedLoginModule(entry))
   const options = new PropertyReader(jaas)
@@ -77,7 +79,7 @@ export async function saslOf(properties: PropertyReader, connection: Connection)
 }
 
 function rejectJaasProblem(problem: string | null): void {
-  if (problem !== null) throw invalid(`sasl.jaas.config ${problem}`)
+  if (problem !== null) throw invalidArgument(`sasl.jaas.config ${problem}`)
 }
 
 function passwordLogin(
@@ -90,10 +92,10 @@ function passwordLogin(
   if (mechanism === undefined && username === undefined) return null
   if (mechanism !== 'plain' && mechanism !== 'scram-sha-256' && mechanism !== 'scram-sha-512') {
     const supported = 'PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM'
-    throw invalid(`sasl.mechanism=${mechanism ?? ''}: expected ${supported}`)
+    throw invalidArgument(`sasl.mechanism=${mechanism ?? ''}: expected ${supported}`)
   }
   if (username === undefined || password === undefined) {
-    throw invalid(`sasl.mechanism=${mechanism} requires sasl.username and sasl.password`)
+    throw invalidArgument(`sasl.mechanism=${mechanism} requires sasl.username and sasl.password`)
   }
   return { mechanism, username, password, ...delegationTokenOption(jaas) }
 }
@@ -106,7 +108,7 @@ async function oauthLogin(
   for (const [name, supported] of Object.entries(GRANT_SELECTORS)) {
     const value = properties.take(name)
     if (value !== undefined && !supported.test(value)) {
-      throw invalid(`${name}=${value} is not supported: Ottla obtains tokens with client credentials (KIP-768)`)
+      throw invalidArgument(`${name}=${value} is not supported: Ottla obtains tokens with client credentials (KIP-768)`)
     }
   }
   const setting = (property: string, jaasOption: string): string | undefined => {
@@ -117,7 +119,7 @@ async function oauthLogin(
   const clientId = setting('sasl.oauthbearer.client.credentials.client.id', 'clientId')
   const clientSecret = setting('sasl.oauthbearer.client.credentials.client.secret', 'clientSecret')
   if (tokenEndpointUrl === undefined || clientId === undefined || clientSecret === undefined) {
-    throw invalid(
+    throw invalidArgument(
       'sasl.mechanism=OAUTHBEARER requires sasl.oauthbearer.token.endpoint.url, sasl.oauthbearer.client.id and sasl.oauthbearer.client.secret (or clientId and clientSecret in sasl.jaas.config)',
     )
   }
@@ -153,7 +155,7 @@ async function tokenEndpointTls(
     ['ssl.ca.location', properties.take('https.ca.location') ?? ''],
     ['ssl.ca.pem', properties.take('https.ca.pem') ?? ''],
   ])
-  return { ...inherited, ...(await tlsOf(librdkafka)), ...(await tlsOf(jaas)) }
+  return { ...inherited, ...(await loadTlsOptions(librdkafka)), ...(await loadTlsOptions(jaas)) }
 }
 
 function iamLogin(jaas: PropertyReader, { brokers, tls, loginPolicy, mskSigner }: Connection): SaslOptions {
@@ -168,11 +170,11 @@ function iamLogin(jaas: PropertyReader, { brokers, tls, loginPolicy, mskSigner }
     loginPolicy({ kind: 'iam', identity, brokers, verifiesBrokers })
   }
   if (mskSigner === undefined) {
-    throw invalid("MSK IAM requires the option `mskSigner: () => import('aws-msk-iam-sasl-signer-js')`")
+    throw invalidArgument("MSK IAM requires the option `mskSigner: () => import('aws-msk-iam-sasl-signer-js')`")
   }
   const region = MSK_HOST.exec(brokers[0] ?? '')?.[1] ?? awsRegionFromEnvironment()
   if (region === undefined) {
-    throw invalid('cannot determine the AWS region for MSK IAM from bootstrap.servers: set AWS_REGION')
+    throw invalidArgument('cannot determine the AWS region for MSK IAM from bootstrap.servers: set AWS_REGION')
   }
   return mskIam({ signer: mskSigner, region, profile, roleArn, roleSessionName: jaas.take('awsRoleSessionName') })
 }

@@ -8,16 +8,16 @@ import {
   parseTrustStore,
   pemBlocks,
 } from '@ottla/io-node/key-stores'
-import { invalid, type PropertyReader } from './reader.ts'
+import { invalidArgument, type PropertyReader } from './reader.ts'
 
 const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
 /** A store's content determines its type. The other two are customary, and have no effect on the handshake here. */
-const UNUSED = ['ssl.truststore.type', 'ssl.keystore.type', 'ssl.protocol', 'ssl.client.auth']
-const LEGACY_PKCS12 = 'A PKCS12 file with legacy RC2 encryption must be converted with `openssl pkcs12 -legacy`'
+const UNUSED_PROPERTIES = ['ssl.truststore.type', 'ssl.keystore.type', 'ssl.protocol', 'ssl.client.auth']
+const LEGACY_PKCS12_ADVICE = 'A PKCS12 file with legacy RC2 encryption must be converted with `openssl pkcs12 -legacy`'
 
 /** `isTrusted` is false unless the owner of this process wrote the properties. */
-export async function tlsOf(properties: PropertyReader, isTrusted = true): Promise<TlsOptions> {
-  for (const name of UNUSED) properties.take(name)
+export async function loadTlsOptions(properties: PropertyReader, isTrusted = true): Promise<TlsOptions> {
+  for (const name of UNUSED_PROPERTIES) properties.take(name)
   const ca = await trustedCertificates(properties)
   const identity = await usableIdentity(await clientIdentity(properties), isTrusted)
   // An empty value disables host name verification in Java, and `none` does in librdkafka.
@@ -34,8 +34,8 @@ export async function tlsOf(properties: PropertyReader, isTrusted = true): Promi
 async function usableIdentity(given: TlsOptions, isTrusted: boolean): Promise<TlsOptions> {
   if ((given.pfx ?? given.key) === undefined) return given
   const reject = (problem: string): never => {
-    const advice = `check ssl.keystore.password and ssl.key.password. ${LEGACY_PKCS12}`
-    throw invalid(`cannot load the client certificate (${problem}): ${advice}`)
+    const advice = `check ssl.keystore.password and ssl.key.password. ${LEGACY_PKCS12_ADVICE}`
+    throw invalidArgument(`cannot load the client certificate (${problem}): ${advice}`)
   }
   const identity = isTrusted ? given : await loadUntrustedKey(given).catch((error: Error) => reject(error.message))
   const problem = keyMaterialProblem(identity)
@@ -51,7 +51,7 @@ async function trustedCertificates(properties: PropertyReader): Promise<string |
   if (path === undefined || path === 'probe') return undefined
   const certificates = parseTrustStore(await readStore('ssl.truststore.location', path), password)
   if (certificates !== null) return certificates
-  throw invalid(`${path} has no readable certificates: check ssl.truststore.password. ${LEGACY_PKCS12}`)
+  throw invalidArgument(`${path} has no readable certificates: check ssl.truststore.password. ${LEGACY_PKCS12_ADVICE}`)
 }
 
 async function clientIdentity(properties: PropertyReader): Promise<TlsOptions> {
@@ -65,11 +65,13 @@ async function clientIdentity(properties: PropertyReader): Promise<TlsOptions> {
   const cert = properties.take('ssl.keystore.certificate.chain') ?? store?.toString('latin1')
   if (store !== undefined && key === undefined) {
     const identity = parseKeyStore(store, storePassword, passphrase)
-    if (typeof identity === 'string') throw invalid(`${storePath} ${identity}`)
+    if (typeof identity === 'string') throw invalidArgument(`${storePath} ${identity}`)
     return identity
   }
   if (cert === undefined && key === undefined) return {}
-  if (cert === undefined || key === undefined) throw invalid('a client certificate and its key must be set together')
+  if (cert === undefined || key === undefined) {
+    throw invalidArgument('a client certificate and its key must be set together')
+  }
   return { cert: restoreLineBreaks(cert), key: restoreLineBreaks(key), ...(passphrase !== undefined && { passphrase }) }
 }
 
@@ -79,7 +81,7 @@ function inlineKey(properties: PropertyReader): string | undefined {
   if (text === undefined) return undefined
   const key = pemBlocks(text, /PRIVATE KEY$/)
   if (/^[A-Za-z\d\s+/=-]+$/.test(key)) return key
-  throw invalid(
+  throw invalidArgument(
     'ssl.keystore.key must be a PEM private key without legacy headers: convert it with `openssl pkcs8 -topk8`',
   )
 }
@@ -88,7 +90,7 @@ function protocolVersions(properties: PropertyReader): TlsOptions {
   const enabled = properties.take('ssl.enabled.protocols')
   if (enabled === undefined) return {}
   const versions = TLS_VERSIONS.filter((version) => enabled.includes(version))
-  if (versions.length === 0) throw invalid(`ssl.enabled.protocols must include ${TLS_VERSIONS.join(' or ')}`)
+  if (versions.length === 0) throw invalidArgument(`ssl.enabled.protocols must include ${TLS_VERSIONS.join(' or ')}`)
   return { minVersion: versions[0]!, maxVersion: versions.at(-1)! }
 }
 
@@ -99,6 +101,6 @@ function restoreLineBreaks(pem: string): string {
 
 async function readStore(property: string, path: string): Promise<Buffer> {
   return await readConfigBytes(path).catch((error: { code?: string }) => {
-    throw invalid(`${property}=${path} cannot be read: ${error.code}`)
+    throw invalidArgument(`${property}=${path} cannot be read: ${error.code}`)
   })
 }

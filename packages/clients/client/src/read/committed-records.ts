@@ -19,7 +19,7 @@ const RETRY_BACKOFF_MS = 200
 const RECORDS_PER_YIELD = 500
 
 /** Resolves to at least one batch from the start of the range, or to the offset for the next attempt. */
-export async function committedAt(
+export async function fetchCommittedAt(
   engine: Engine,
   range: OffsetRange,
   options: AdminCallOptions & { readonly lane?: string },
@@ -44,8 +44,8 @@ export async function committedAt(
   return from
 }
 
-/** Repeats `committedAt` until it makes progress. */
-async function nextCommitted(
+/** Repeats `fetchCommittedAt` until it makes progress. */
+async function fetchNextCommitted(
   engine: Engine,
   range: OffsetRange,
   options: AdminCallOptions,
@@ -53,7 +53,7 @@ async function nextCommitted(
   const { topic, partition, from } = range
   const deadline = engine.deadline(options.totalTimeoutMs ?? Infinity)
   do {
-    const fetched = await committedAt(engine, range, options)
+    const fetched = await fetchCommittedAt(engine, range, options)
     if (fetched !== from) return fetched
   } while (deadline.leftMs > 0)
   const message = `timed out waiting for record ${partition}:${from} of "${topic}" to be committed. A transaction may be open`
@@ -74,7 +74,7 @@ export async function* committedRecords(
   const budget = LoopBudget.of(engine.world.clock)
   const reader = new BatchReader(topic, partition, true, Infinity, decoding.batchLimits)
   for (reader.position = range.from; reader.position < to; ) {
-    const fetched = await nextCommitted(engine, { ...range, from: reader.position }, options)
+    const fetched = await fetchNextCommitted(engine, { ...range, from: reader.position }, options)
     if (typeof fetched === 'number') {
       reader.position = fetched
       continue

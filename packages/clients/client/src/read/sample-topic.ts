@@ -6,7 +6,7 @@ import { committedRecords, SMALL_BATCH_LIMITS } from './committed-records.ts'
 const MAX_PARTITIONS = 16
 const OFFSETS_PER_END = 20
 const CALL_OPTIONS = { totalTimeoutMs: 5000, isolation: 'committed' } as const
-const DECODING = { batchLimits: SMALL_BATCH_LIMITS, skipsOversized: true } as const
+const DECODING_OPTIONS = { batchLimits: SMALL_BATCH_LIMITS, skipsOversized: true } as const
 
 /** Yields the oldest and the newest committed records of a topic's largest partitions. Throws a KafkaError. */
 export async function* sampleTopic(engine: Engine, topic: string): AsyncGenerator<ConsumerRecord> {
@@ -23,7 +23,7 @@ export async function* sampleTopic(engine: Engine, topic: string): AsyncGenerato
       { ...range, from: Math.max(range.from + OFFSETS_PER_END, range.to - OFFSETS_PER_END) },
     ])
   for (const range of ranges) {
-    for await (const records of committedRecords(engine, range, CALL_OPTIONS, DECODING)) {
+    for await (const records of committedRecords(engine, range, CALL_OPTIONS, DECODING_OPTIONS)) {
       for (const record of records) {
         yield record
         // The caller decodes each record, possibly in a process that several users share.

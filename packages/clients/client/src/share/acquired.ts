@@ -15,7 +15,7 @@ export interface AcquiredOffset {
 }
 
 /** The broker sends whole batches. Only the offsets in `acquiredRecords` are for this member. */
-export function* acquiredIn(
+export function* acquiredOffsets(
   topic: string,
   data: ShareFetchResponsePartitionData,
   logger: Logger,

@@ -16,7 +16,7 @@ import type { Engine } from '../engine/engine.ts'
 import { isNonRetriable, KafkaError } from '../errors.ts'
 import type { ConsumerHealth } from '../health.ts'
 import type { ShareConsumerMetrics } from '../metrics.ts'
-import { CONCURRENCY, EACH_RECORD, TOPICS } from '../option-names.ts'
+import { CONCURRENCY_RULE, EACH_RECORD_RULE, TOPICS_RULE } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { Acknowledge } from './acquired.ts'
@@ -69,14 +69,14 @@ export interface ShareRunOptions<R> {
 
 export const SHARE_CONSUMER_OPTIONS: OptionRules<ShareConsumerOptions> = {
   groupId: option.required(option.string),
-  topics: option.required(TOPICS),
+  topics: option.required(TOPICS_RULE),
   maxRecords: option.knownAs(option.number, 'max.poll.records'),
   maxPollIntervalMs: option.number,
 }
 
 const SHARE_RUN_OPTIONS: OptionRules<ShareRunOptions<never>> = {
-  eachRecord: option.required(EACH_RECORD),
-  concurrency: CONCURRENCY,
+  eachRecord: option.required(EACH_RECORD_RULE),
+  concurrency: CONCURRENCY_RULE,
 }
 
 /**
@@ -152,7 +152,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
    * the previous topics.
    */
   async subscribe(topics: readonly (string | Topic<R['key'], R['value']>)[]): Promise<void> {
-    checkOptions('`subscribe`', { topics }, { topics: option.required(TOPICS) })
+    checkOptions('`subscribe`', { topics }, { topics: option.required(TOPICS_RULE) })
     const requested = [...topics]
     await this.#subscriptionChanges.runExclusive(async () => {
       await this.#engine.topics(requested.map(shareTopicName))

@@ -84,7 +84,7 @@ export class ShareMember {
         continue
       }
       this.#engine.forget(to, errorCode)
-      await this.#pause(RETRY_MS)
+      await this.#pause(RETRY_BACKOFF_MS)
     }
   }
 
@@ -123,7 +123,7 @@ export class ShareMember {
 }
 
 const LEAVE_TIMEOUT_MS = 2000
-const RETRY_MS = 200
+const RETRY_BACKOFF_MS = 200
 /** Arbitrary, because `subscribe` and `leave` end the wait. */
 const IDLE_MS = 60_000
 const FENCED_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])

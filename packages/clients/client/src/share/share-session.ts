@@ -14,7 +14,7 @@ import type { ConsumerRecord } from '../consumer/record.ts'
 import { broker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
-import { Acknowledge, acquiredIn } from './acquired.ts'
+import { Acknowledge, acquiredOffsets } from './acquired.ts'
 import { isPermanentPartitionError } from './partition-errors.ts'
 import { ShareLocks } from './share-locks.ts'
 import type { ShareMetrics } from './share-metrics.ts'
@@ -105,7 +105,7 @@ export class ShareSession {
         this.#pendingAcks.clear()
         this.#locks.forget()
         this.#engine.forget(broker(this.#brokerId), error.errorCode)
-        await sleep(this.#engine.world.clock, RETRY_MS)
+        await sleep(this.#engine.world.clock, RETRY_BACKOFF_MS)
       }
     }
     if (this.#epoch > 0) await this.#acknowledge(this.#takeAcknowledged(), { isLast: true }).catch(() => {})
@@ -171,7 +171,7 @@ export class ShareSession {
     // The leader may have changed. With fresh metadata, the partitions move to the session with the new one.
     if (staleTopics.size > 0) await this.#engine.refresh([...staleTopics])
     // The broker reports an error without waiting, so the next fetch would spin.
-    if (staleTopics.size > 0 && !hasRecords) await sleep(this.#engine.world.clock, RETRY_MS)
+    if (staleTopics.size > 0 && !hasRecords) await sleep(this.#engine.world.clock, RETRY_BACKOFF_MS)
   }
 
   /** Reports an error that retrying cannot resolve. The session stays open, so processed records are acknowledged. */
@@ -190,7 +190,7 @@ export class ShareSession {
     this.#options.metrics.fetchedBytes += toSingleBuffer(data.records ?? []).length
     const acquired: AcquiredRecord[] = []
     const now = this.#engine.world.clock.monotonic()
-    for (const { offset, deliveryCount, found } of acquiredIn(partition.topic, data, this.#engine.world.logger)) {
+    for (const { offset, deliveryCount, found } of acquiredOffsets(partition.topic, data, this.#engine.world.logger)) {
       if (typeof found === 'number') {
         this.#queueAcknowledgement(partition, { offset, acknowledgeType: found })
         continue
@@ -343,7 +343,7 @@ const RECORD_LIMIT_MODE = 1
 const FINAL_EPOCH = -1
 const FIRST_VERSION_WITH_RENEWAL = 2
 const LARGEST_EPOCH = 2 ** 31 - 1
-const RETRY_MS = 100
+const RETRY_BACKOFF_MS = 100
 const SESSION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.SHARE_SESSION_NOT_FOUND,
   ErrorCode.INVALID_SHARE_SESSION_EPOCH,

@@ -19,7 +19,7 @@ export function aclText({ permission, principal, operation, resource, pattern, n
 }
 
 /** Returns a test for whether a literal ACL is the narrowed form of one of `acls`. */
-export function aclCoverage(acls: readonly Acl[], control: ControlResources | null): (literal: Acl) => boolean {
+export function createAclMatcher(acls: readonly Acl[], control: ControlResources | null): (literal: Acl) => boolean {
   const ruleOf = (acl: Acl): string => aclKey({ ...acl, name: '', pattern: 'literal' })
   const indexes = new Map(Array.from(groupBy(acls, ruleOf), ([rule, group]) => [rule, indexAcls(group)]))
   return (literal) => {

@@ -29,7 +29,7 @@ export async function compareKeys(clients: Clients, range: OffsetRange): Promise
 
   const unmatched = new Map<string, { readonly offset: number; readonly side: Side }>()
   let bytes = 0
-  for await (const { source, mirror } of pairsOf(clients, { ...range, to })) {
+  for await (const { source, mirror } of joinByOffset(clients, { ...range, to })) {
     const record = (source ?? mirror)!
     const { offset } = record
     const key = keyOf(record)
@@ -46,7 +46,7 @@ export async function compareKeys(clients: Clients, range: OffsetRange): Promise
   }
   // The record that replaced a value may be beyond the common range.
   for (const side of ['source', 'mirror'] as const) {
-    for await (const record of recordsOf(clients[side], { ...range, from: to, to: await endOf(side) })) {
+    for await (const record of readRecords(clients[side], { ...range, from: to, to: await endOf(side) })) {
       if (unmatched.size === 0) break
       if (unmatched.get(keyOf(record))?.side !== side) unmatched.delete(keyOf(record))
     }
@@ -56,10 +56,13 @@ export async function compareKeys(clients: Clients, range: OffsetRange): Promise
 }
 
 /** Joins the committed records of both sides by offset. */
-async function* pairsOf(clients: Clients, range: OffsetRange): AsyncGenerator<Partial<Record<Side, ConsumerRecord>>> {
-  const mirrored = recordsOf(clients.mirror, range)
+async function* joinByOffset(
+  clients: Clients,
+  range: OffsetRange,
+): AsyncGenerator<Partial<Record<Side, ConsumerRecord>>> {
+  const mirrored = readRecords(clients.mirror, range)
   let next = await mirrored.next()
-  for await (const source of recordsOf(clients.source, range)) {
+  for await (const source of readRecords(clients.source, range)) {
     for (; !next.done && next.value.offset < source.offset; next = await mirrored.next()) yield { mirror: next.value }
     if (next.done || next.value.offset > source.offset) {
       yield { source }
@@ -71,7 +74,7 @@ async function* pairsOf(clients: Clients, range: OffsetRange): AsyncGenerator<Pa
   for (; !next.done; next = await mirrored.next()) yield { mirror: next.value }
 }
 
-async function* recordsOf(kafka: Kafka, range: OffsetRange): AsyncGenerator<ConsumerRecord> {
+async function* readRecords(kafka: Kafka, range: OffsetRange): AsyncGenerator<ConsumerRecord> {
   for await (const records of committedRecords(kafka.engine, range, {})) yield* records
 }
 

@@ -11,7 +11,7 @@ import {
   type MirrorLink,
   type MirrorTopicState,
   mirrorConfigsOf,
-  PRODUCER_ID_FLOOR,
+  PRODUCER_ID_FLOOR_CONFIG,
   parseMirrorLink,
 } from '@ottla/protocol'
 import { MirrorReports } from './reports.ts'
@@ -77,7 +77,7 @@ export class Mirrors {
     options: AdminCallOptions = {},
   ): Promise<void> {
     if (!MIRROR_NAME_PATTERN.test(name)) {
-      throw invalid(`"${name}" is not a valid mirror name. Use letters, digits, ".", "_" and "-"`)
+      throw invalidArgument(`"${name}" is not a valid mirror name. Use letters, digits, ".", "_" and "-"`)
     }
     const { random } = this.#kafka.engine.world
     const link = validateLink({
@@ -89,7 +89,9 @@ export class Mirrors {
       order,
     })
     const { links, hasFloor } = await this.stored(options)
-    if (links.has(name) && links.get(name)!.id !== link.previousId) throw invalid(`the mirror "${name}" already exists`)
+    if (links.has(name) && links.get(name)!.id !== link.previousId) {
+      throw invalidArgument(`the mirror "${name}" already exists`)
+    }
     const set = { [MIRROR_LINK_PREFIX + name]: JSON.stringify(link) }
     for (const [topic, topicState] of topicStates) {
       set[MIRROR_TOPIC_PREFIX + topic] = JSON.stringify({
@@ -99,7 +101,7 @@ export class Mirrors {
         ...topicState,
       })
     }
-    if (!hasFloor) set[PRODUCER_ID_FLOOR] = String(randomProducerIdFloor(random))
+    if (!hasFloor) set[PRODUCER_ID_FLOOR_CONFIG] = String(randomProducerIdFloor(random))
     await this.#configs.change(ALL_BROKERS, { set }, options)
     const stored = await this.#awaitPropagation(name, link, options)
     if (stored) return
@@ -189,7 +191,7 @@ export class Mirrors {
     const [described] = await this.#configs.describe(ALL_BROKERS, options)
     const { entries } = described!
     const configs = mirrorConfigsOf(entries.map(({ name, value }) => [name, value ?? '']))
-    return { ...configs, hasFloor: entries.some(({ name }) => name === PRODUCER_ID_FLOOR) }
+    return { ...configs, hasFloor: entries.some(({ name }) => name === PRODUCER_ID_FLOOR_CONFIG) }
   }
 
   async #switchOver(
@@ -234,7 +236,7 @@ export class Mirrors {
 
   async #requireRunning(name: string, options: AdminCallOptions): Promise<MirrorLink> {
     const link = await this.#requireLink(name, options)
-    if (link.order === 'stopping') throw invalid(`the mirror "${name}" was stopped, and cannot be resumed`)
+    if (link.order === 'stopping') throw invalidArgument(`the mirror "${name}" was stopped, and cannot be resumed`)
     return link
   }
 
@@ -265,27 +267,27 @@ export class Mirrors {
   }
 }
 
-/** A value for `PRODUCER_ID_FLOOR`. */
+/** A value for `PRODUCER_ID_FLOOR_CONFIG`. */
 export function randomProducerIdFloor(random: Random): number {
   return MIN_PRODUCER_ID_FLOOR + Math.floor(random.float() * (MAX_PRODUCER_ID_FLOOR - MIN_PRODUCER_ID_FLOOR))
 }
 
 function validateLink(fields: object): MirrorLink {
   const link = parseMirrorLink(JSON.stringify(fields))
-  if (link === null) throw invalid('a mirror setting is missing, unknown or has the wrong type')
+  if (link === null) throw invalidArgument('a mirror setting is missing, unknown or has the wrong type')
   for (const address of link.from.split(',')) parseAddress(address)
   // The brokers may run on another operating system than this client.
   if (link.configFile !== undefined && !/^(\/|[A-Za-z]:[\\/])/.test(link.configFile)) {
-    throw invalid('`configFile` must be an absolute path on the brokers')
+    throw invalidArgument('`configFile` must be an absolute path on the brokers')
   }
   return link
 }
 
 function noSuchMirror(name: string, names: readonly string[]): never {
   const others = names.length === 0 ? 'This cluster has no mirrors' : `Existing mirrors: ${names.join(', ')}`
-  throw invalid(`mirror "${name}" does not exist. ${others}`)
+  throw invalidArgument(`mirror "${name}" does not exist. ${others}`)
 }
 
-function invalid(message: string): KafkaError {
+function invalidArgument(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message)
 }

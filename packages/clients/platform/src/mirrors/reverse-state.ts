@@ -12,7 +12,7 @@ import {
   InitProducerIdRequestType,
 } from '@ottla/protocol'
 import { isAllowedOnCluster } from '../topic-rights.ts'
-import { batchesOf } from './verify.ts'
+import { readBatches } from './verify.ts'
 
 /** The offsets at which the logs diverge, by topic and partition. */
 type Truncations = ReadonlyMap<string, { readonly truncateTo?: readonly number[] }>
@@ -61,7 +61,7 @@ export async function rewindGroups(old: Kafka, rewinds: readonly GroupRewind[]):
 }
 
 /** Returns the transactional ids with an open transaction in one of the topics. */
-export async function openTransactions(old: Kafka, topics: Truncations): Promise<string[]> {
+export async function findOpenTransactions(old: Kafka, topics: Truncations): Promise<string[]> {
   const { transactions } = old.admin()
   const ids: string[] = []
   for (const { transactionalId } of await transactions.list({ states: ['Ongoing'] })) {
@@ -125,7 +125,7 @@ export async function findAbortedBatches(
     const cut = aborted.filter(({ firstOffset }) => firstOffset < stoppedAt)
     const starts = new Map(cut.map(({ producerId, firstOffset }) => [Number(producerId), firstOffset]))
     const from = Math.max(await offsetOf(old, 'start'), Math.min(stoppedAt, ...starts.values()))
-    for await (const batch of batchesOf(old, { ...at, from, to: stoppedAt })) {
+    for await (const batch of readBatches(old, { ...at, from, to: stoppedAt })) {
       const baseOffset = batchBaseOffset(batch, 0)
       if (baseOffset >= (starts.get(batchProducerId(batch, 0)) ?? Infinity)) {
         batches.push({ ...at, from: baseOffset, to: batchNextOffset(batch, 0) })

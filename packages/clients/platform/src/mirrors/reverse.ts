@@ -9,8 +9,8 @@ import {
   describeUnchecked,
   fenceProducers,
   findAbortedBatches,
+  findOpenTransactions,
   type GroupRewind,
-  openTransactions,
   planGroupRewinds,
   rewindGroups,
   trimLocalLedgers,
@@ -47,7 +47,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     acls = false,
   } = await new Mirrors(currentKafka).describe(name)
   if (state !== 'stopped') {
-    throw invalid(`cannot reverse the mirror "${name}": it is ${state}. Promote it first, or fail over`)
+    throw invalidArgument(`cannot reverse the mirror "${name}": it is ${state}. Promote it first, or fail over`)
   }
   const [stored, currentCluster, oldCluster] = await Promise.all([
     new Mirrors(currentKafka).stored(),
@@ -61,7 +61,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
   )
   const source = stopped[0]?.[1].sourceClusterId ?? oldCluster.clusterId
   if (source !== oldCluster.clusterId) {
-    throw invalid(`expected the old source to be cluster ${source}, but found ${oldCluster.clusterId}`)
+    throw invalidArgument(`expected the old source to be cluster ${source}, but found ${oldCluster.clusterId}`)
   }
   const found = await partial(old.topics.describe(stopped.map(([topic]) => topic)))
   for (const error of found.failed.values()) {
@@ -71,7 +71,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
   for (const { name: topic, id, partitions } of found.succeeded) {
     const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.topicStates.get(topic)!
     if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) {
-      throw invalid(
+      throw invalidArgument(
         `cannot reverse the mirror: the old source has recreated topic ${topic} or added partitions to it. Delete the topic there`,
       )
     }
@@ -86,7 +86,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     acls: acls
       ? await planAclRevocations(currentKafka, oldKafka, stored.links.get(name)!.id, new Set(topicStates.keys()))
       : EMPTY_ACL_PLAN,
-    transactions: await openTransactions(oldKafka, topicStates),
+    transactions: await findOpenTransactions(oldKafka, topicStates),
     unchecked: await describeUnchecked(oldKafka, extra, topicStates),
     unmirrored: (await old.topics.list())
       .filter((topic) => !topicStates.has(topic.name) && topicPolicy(topic.name).mirror !== 'never')
@@ -110,7 +110,7 @@ export async function beginReverse(
   const old = oldKafka.admin()
   checkGroupsStopped(plan.groups)
   const [conflict] = plan.acls.conflicts
-  if (conflict !== undefined) throw invalid(`${describeAclConflict(conflict)}. Nothing was changed`)
+  if (conflict !== undefined) throw invalidArgument(`${describeAclConflict(conflict)}. Nothing was changed`)
   for (const acl of plan.acls.revoked) await old.acls.delete(acl)
   const existing = (await new Mirrors(oldKafka).list()).find((mirror) => mirror.name === name)
   // An existing mirror is left over from an earlier switchover (if stopped) or from an interrupted attempt.
@@ -119,7 +119,7 @@ export async function beginReverse(
     const settings = { ...plan.settings, ...connection, ...predecessor, isFailback: true }
     await new Mirrors(oldKafka).createWith(name, settings, 'paused', plan.topicStates)
   }
-  await fenceProducers(oldKafka, await openTransactions(oldKafka, plan.topicStates))
+  await fenceProducers(oldKafka, await findOpenTransactions(oldKafka, plan.topicStates))
   const extra = await extraRecords(old, plan.topicStates)
   const rewinds = await planGroupRewinds(oldKafka, extra, plan.topicStates)
   checkGroupsStopped(rewinds)
@@ -147,7 +147,7 @@ async function retireMirror(oldKafka: Kafka, name: string, plan: ReversePlan): P
 function checkGroupsStopped(rewinds: readonly GroupRewind[]): void {
   const active = rewinds.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => JSON.stringify(groupId))
   if (active.length === 0) return
-  throw invalid(
+  throw invalidArgument(
     `these groups of the old source still read partitions that would be truncated: ${active.join(', ')}. ` +
       'Stop their consumers, or wait until their sessions expire, and try again. No record was removed',
   )
@@ -163,6 +163,6 @@ async function extraRecords(old: Admin, topicStates: ReversePlan['topicStates'])
   })
 }
 
-function invalid(message: string): KafkaError {
+function invalidArgument(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message)
 }

@@ -3,7 +3,7 @@
 import { forEachConcurrently } from '@ottla/base'
 import { type Acl, type Kafka, KafkaError } from '@ottla/client'
 import { type ControlResources, WILDCARD } from '@ottla/protocol'
-import { aclCoverage, aclKey, aclsByKey, aclText, isGrant, parseAclReportEntry } from './acl-sets.ts'
+import { aclKey, aclsByKey, aclText, createAclMatcher, isGrant, parseAclReportEntry } from './acl-sets.ts'
 import { MirrorReports } from './reports.ts'
 
 const CONCURRENT_GROUP_CHECKS = 8
@@ -28,9 +28,9 @@ export function findRevocations(
   { active, standby }: Readonly<Record<'active' | 'standby', readonly Acl[]>>,
   control: ControlResources | null,
 ): Revocations {
-  const isInActive = aclCoverage(active, control)
+  const isInActive = createAclMatcher(active, control)
   const lapsed = aclsByKey(shared.filter((acl) => !isInActive(acl)))
-  const remainsInStandby = aclCoverage(
+  const remainsInStandby = createAclMatcher(
     standby.filter((acl) => !lapsed.has(aclKey(acl))),
     control,
   )

@@ -23,7 +23,7 @@ export async function comparePartition(
   range: TopicPartition & { readonly from: number; readonly to: number; readonly isCompacted: boolean },
 ): Promise<Comparison> {
   const result: Comparison = { equal: 0, compacted: 0, difference: null }
-  const sides = [batchesOf(clients.source, range), batchesOf(clients.mirror, range)] as const
+  const sides = [readBatches(clients.source, range), readBatches(clients.mirror, range)] as const
   const next = async (side: 0 | 1): Promise<Buffer | null> => (await sides[side].next()).value ?? null
   const offsetOf = (batch: Buffer | null): number => (batch === null ? Infinity : batchBaseOffset(batch, 0))
   let [source, mirror] = await Promise.all([next(0), next(1)])
@@ -48,7 +48,7 @@ function compare(source: Buffer | null, mirror: Buffer | null, isCompacted: bool
   return isCompacted && matchesSourceBatch(mirror, source) ? 'compacted' : 'the checksums differ'
 }
 
-export async function* batchesOf(
+export async function* readBatches(
   kafka: Kafka,
   range: TopicPartition & { readonly from: number; readonly to: number },
 ): AsyncGenerator<Buffer, undefined> {

@@ -46,10 +46,10 @@ export const avroFormat: SchemaFormat = {
     let names: ReadonlyMap<string, NamedType> = new Map()
     for (const { schema } of references) {
       const parser = new AvroParser(names, false)
-      parser.parse(jsonOf(schema))
+      parser.parse(parseSchemaJson(schema))
       names = parser.names
     }
-    const json = jsonOf(text)
+    const json = parseSchemaJson(text)
     const type = inDocument(json, () => new AvroParser(names, !isStored).parse(json))
     return new AvroSchema(type, [...names.values()])
   },
@@ -58,7 +58,7 @@ export const avroFormat: SchemaFormat = {
 const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*(?:"|\\?$)|\/\/[^\n\r]*|\/\*.*?(?:\*\/|$)/gs
 
 /** An unquoted `string` is a valid schema too. Java's parser also accepts comments. */
-function jsonOf(given: string): unknown {
+function parseSchemaJson(given: string): unknown {
   const isComment = (part: string): boolean => part.startsWith('//') || (part.startsWith('/*') && part.endsWith('*/'))
   const text = given.replace(STRING_OR_COMMENT, (part) => (isComment(part) ? ' ' : part))
   if (/^\s*\w+\s*$/.test(text)) return text.trim()

@@ -1,7 +1,7 @@
 /** Avro's schema resolution rules: whether a reader schema can read a writer's data. */
 
 import type { Problem } from '../format.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import { type Avro, isNamed, type NamedType, type RecordType, shortName, type Union } from './types.ts'
 
 /** For each writer type, the reader types that it can be promoted to. */
@@ -25,7 +25,7 @@ class Comparison {
   readonly #branchesByName = new Map<Union, Map<string, Avro[]>>()
 
   compare(reader: Avro, writer: Avro, path: string): Problem[] {
-    spend(STEP)
+    spendWork(STEP_WORK)
     if (writer.kind === 'union') return this.#compareWriterUnion(reader, writer, path)
     if (reader.kind === 'union') return this.#compareReaderUnion(reader, writer, path)
     if (isNamed(reader) && isNamed(writer) && reader.kind === writer.kind) {
@@ -61,7 +61,7 @@ class Comparison {
       const entries = reader.branches.flatMap((branch) =>
         (isNamed(branch) ? [branch.name, ...branch.aliases].map(shortName) : ['']).map((name) => ({ name, branch })),
       )
-      spend(STEP * entries.length)
+      spendWork(STEP_WORK * entries.length)
       index = new Map()
       for (const { name, branch } of entries) {
         if (!index.has(name)) index.set(name, [])
@@ -84,7 +84,7 @@ class Comparison {
   }
 
   #compareDefinitions(reader: NamedType, writer: NamedType, path: string): Problem[] {
-    spend(reader.name.length + writer.name.length + reader.aliases.length)
+    spendWork(reader.name.length + writer.name.length + reader.aliases.length)
     if (shortName(reader.name) !== shortName(writer.name) && !reader.aliases.includes(writer.name)) {
       return [problem('NAME_MISMATCH', `${path}/name`, `expected: ${writer.name}, but the reader has ${reader.name}`)]
     }
@@ -92,7 +92,7 @@ class Comparison {
       return [problem('FIXED_SIZE_MISMATCH', `${path}/size`, `expected: ${writer.size}, found: ${reader.size}`)]
     }
     if (reader.kind === 'enum' && writer.kind === 'enum' && reader.default === null) {
-      spend(STEP * (reader.symbols.length + writer.symbols.length))
+      spendWork(STEP_WORK * (reader.symbols.length + writer.symbols.length))
       const symbols = new Set(reader.symbols)
       const missing = writer.symbols.filter((symbol) => !symbols.has(symbol))
       const message = `the reader has no symbol ${missing.join(', ')}, and no default`
@@ -102,11 +102,11 @@ class Comparison {
   }
 
   #compareRecords(reader: RecordType, writer: RecordType, path: string): Problem[] {
-    spend(STEP * writer.fields.length)
+    spendWork(STEP_WORK * writer.fields.length)
     const writtenFields = new Map(writer.fields.map((field) => [field.name, field]))
     return reader.fields.flatMap((field, index) => {
       const names = [field.name, ...field.aliases]
-      spend(STEP * names.length)
+      spendWork(STEP_WORK * names.length)
       const written = names.map((name) => writtenFields.get(name)).find((field) => field !== undefined)
       if (written !== undefined) return this.compare(field.type, written.type, `${path}/fields/${index}/type`)
       if (field.default !== undefined) return []

@@ -3,7 +3,7 @@
 import { Decimal, setField } from '@ottla/base'
 import { ByteReader, ByteWriter } from '../bytes.ts'
 import type { MakeTime } from '../times.ts'
-import { budgetForData, STEP, spend, withBudget } from '../work.ts'
+import { budgetForData, STEP_WORK, spendWork, withBudget } from '../work.ts'
 import { fromDefault } from './defaults.ts'
 import { decimalOf, haveSameUnit, timeUnitOf, unitName } from './logical.ts'
 import { resolveBranch, resolveFields, resolveSymbols } from './resolve.ts'
@@ -24,7 +24,7 @@ const MAX_VALUES_PER_BYTE = 100
  */
 export function decodeAvro(bytes: Buffer, writer: Avro, reader: Avro = writer, time?: MakeTime): unknown {
   const decode = (): unknown => new Decoder(new ByteReader(bytes), false, time).read(writer, reader)
-  return withBudget('decoding', decode, MAX_EMPTY_VALUES * STEP + budgetForData(bytes.length))
+  return withBudget('decoding', decode, MAX_EMPTY_VALUES * STEP_WORK + budgetForData(bytes.length))
 }
 
 /** As `decodeAvro`, for a whole key or value. If it is only bytes, Confluent's clients omit their length. */
@@ -73,7 +73,7 @@ class Decoder {
   read(writer: Avro, reader: Avro): unknown {
     if (++this.#depth > MAX_DEPTH) throw new RangeError(`the data is nested more than ${MAX_DEPTH} levels deep`)
     if (--this.#valuesLeft < 0) throw new RangeError(`the data contains more than ${this.#maxEmpty} zero-length values`)
-    spend(STEP)
+    spendWork(STEP_WORK)
     const value = this.#readValue(writer, reader)
     this.#depth--
     return value
@@ -174,7 +174,7 @@ class Decoder {
       const value = this.read(field.type, (readerField ?? field).type)
       if (readerField !== undefined) setField(record, readerField.name, value)
     }
-    spend(STEP * missing.length)
+    spendWork(STEP_WORK * missing.length)
     // Each record gets its own defaults, because the application may change them.
     for (const { name, type, default: fallback } of missing) setField(record, name, fromDefault(type, fallback))
     return record

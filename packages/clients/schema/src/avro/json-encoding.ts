@@ -5,7 +5,7 @@
 import { ByteReader } from '../bytes.ts'
 import type { Schema } from '../format.ts'
 import { isPlainObject } from '../plain-object.ts'
-import { spend } from '../work.ts'
+import { spendWork } from '../work.ts'
 import { isAvro } from './avro.ts'
 import { decodeAvroRecord } from './decode.ts'
 import { type Avro, isNamed, type Union } from './types.ts'
@@ -61,7 +61,7 @@ function readAsJson(type: Avro, reader: ByteReader): string {
 
 /** One byte can expand to a long name. MAX_WORK allows 12 million characters of names. */
 function nameText(name: string): string {
-  spend(4 * name.length)
+  spendWork(4 * name.length)
   return JSON.stringify(name)
 }
 

@@ -12,27 +12,27 @@ export function decimalOf({ kind, props }: Avro): { readonly precision: number; 
 
 type TimeUnit = readonly [kind: TimeKind, nanos: bigint]
 
-const MICRO = 1000n
-const MILLI = 1_000_000n
-const DAY = 86_400_000_000_000n
+const NANOS_PER_MICRO = 1000n
+const NANOS_PER_MILLI = 1_000_000n
+const NANOS_PER_DAY = 86_400_000_000_000n
 
 /** Debezium names its types with `connect.name`. */
 const TIME_UNITS: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([
-  ['date', ['date', DAY]],
-  ['time-millis', ['time', MILLI]],
-  ['time-micros', ['time', MICRO]],
-  ['timestamp-millis', ['timestamp', MILLI]],
-  ['timestamp-micros', ['timestamp', MICRO]],
+  ['date', ['date', NANOS_PER_DAY]],
+  ['time-millis', ['time', NANOS_PER_MILLI]],
+  ['time-micros', ['time', NANOS_PER_MICRO]],
+  ['timestamp-millis', ['timestamp', NANOS_PER_MILLI]],
+  ['timestamp-micros', ['timestamp', NANOS_PER_MICRO]],
   ['timestamp-nanos', ['timestamp', 1n]],
-  ['local-timestamp-millis', ['timestamp', MILLI]],
-  ['local-timestamp-micros', ['timestamp', MICRO]],
+  ['local-timestamp-millis', ['timestamp', NANOS_PER_MILLI]],
+  ['local-timestamp-micros', ['timestamp', NANOS_PER_MICRO]],
   ['local-timestamp-nanos', ['timestamp', 1n]],
-  ['io.debezium.time.Date', ['date', DAY]],
-  ['io.debezium.time.Time', ['time', MILLI]],
-  ['io.debezium.time.MicroTime', ['time', MICRO]],
+  ['io.debezium.time.Date', ['date', NANOS_PER_DAY]],
+  ['io.debezium.time.Time', ['time', NANOS_PER_MILLI]],
+  ['io.debezium.time.MicroTime', ['time', NANOS_PER_MICRO]],
   ['io.debezium.time.NanoTime', ['time', 1n]],
-  ['io.debezium.time.Timestamp', ['timestamp', MILLI]],
-  ['io.debezium.time.MicroTimestamp', ['timestamp', MICRO]],
+  ['io.debezium.time.Timestamp', ['timestamp', NANOS_PER_MILLI]],
+  ['io.debezium.time.MicroTimestamp', ['timestamp', NANOS_PER_MICRO]],
   ['io.debezium.time.NanoTimestamp', ['timestamp', 1n]],
 ])
 
@@ -54,7 +54,9 @@ export function storedTime(type: Avro, date: Date): bigint | null {
   const [kind, nanos] = timeUnitOf(type) ?? ['time', 1n]
   const ms = date.getTime()
   if (kind === 'time' || Number.isNaN(ms) || String(type.props['logicalType']).startsWith('local-')) return null
-  return kind === 'date' ? BigInt(Math.floor(ms / Number(DAY / MILLI))) : (BigInt(ms) * MILLI) / nanos
+  return kind === 'date'
+    ? BigInt(Math.floor(ms / Number(NANOS_PER_DAY / NANOS_PER_MILLI)))
+    : (BigInt(ms) * NANOS_PER_MILLI) / nanos
 }
 
 /** False if the two types interpret the same stored integer with different time units or scales. */

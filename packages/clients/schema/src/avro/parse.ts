@@ -1,16 +1,24 @@
-import { atMember, blame } from '../error-location.ts'
+import { atMember, attributeError } from '../error-location.ts'
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, numberOf } from '../json-text.ts'
 import { DefaultValidator } from './defaults.ts'
-import { type Avro, type Field, isNamed, type Named, type NamedType, PRIMITIVES, type RecordType } from './types.ts'
+import {
+  type Avro,
+  type Field,
+  isNamed,
+  type NamedAttributes,
+  type NamedType,
+  PRIMITIVES,
+  type RecordType,
+} from './types.ts'
 
-const NAME = /^[A-Za-z_]\w*$/
+const NAME_PATTERN = /^[A-Za-z_]\w*$/
 /** Attributes that the specification defines. Others are preserved as custom properties. */
-const RESERVED: ReadonlySet<string> = new Set(
+const RESERVED_ATTRIBUTES: ReadonlySet<string> = new Set(
   'type name namespace doc aliases fields items values symbols size'.split(' '),
 )
-const ENUM_RESERVED: ReadonlySet<string> = new Set([...RESERVED, 'default'])
-const FIELD_RESERVED: ReadonlySet<string> = new Set(['name', 'type', 'doc', 'default', 'order', 'aliases'])
+const ENUM_RESERVED_ATTRIBUTES: ReadonlySet<string> = new Set([...RESERVED_ATTRIBUTES, 'default'])
+const FIELD_RESERVED_ATTRIBUTES: ReadonlySet<string> = new Set(['name', 'type', 'doc', 'default', 'order', 'aliases'])
 const MAX_DEPTH = 500
 
 export class AvroParser {
@@ -33,7 +41,7 @@ export class AvroParser {
     for (const [field, record, source] of this.#checksDefaults ? this.#defaults : []) {
       const wrong = checks.problem(field.type, field.default)
       if (wrong !== null) {
-        throw blame(
+        throw attributeError(
           new SchemaError('INVALID_SCHEMA', `the default of the field "${field.name}" of "${record}" ${wrong}`),
           source,
           'default',
@@ -53,7 +61,7 @@ export class AvroParser {
       if (!isObject(json)) throw new SchemaError('INVALID_SCHEMA', `${JSON.stringify(json)} is not a valid Avro type`)
       return this.#parseComplex(json, enclosingNamespace)
     } catch (error) {
-      throw blame(error, json, null)
+      throw attributeError(error, json, null)
     } finally {
       this.#depth--
     }
@@ -90,7 +98,7 @@ export class AvroParser {
         `a type definition is missing "type": ${JSON.stringify(json).slice(0, 200)}`,
       )
     }
-    const props = customProps(json, type === 'enum' ? ENUM_RESERVED : RESERVED)
+    const props = customProps(json, type === 'enum' ? ENUM_RESERVED_ATTRIBUTES : RESERVED_ATTRIBUTES)
     const primitive = PRIMITIVES.find((candidate) => candidate === type)
     if (primitive !== undefined) return { kind: primitive, props }
     switch (type) {
@@ -123,7 +131,7 @@ export class AvroParser {
     return type
   }
 
-  #parseFixed(json: JsonObject, common: Named): Avro {
+  #parseFixed(json: JsonObject, common: NamedAttributes): Avro {
     const size = numberOf(json['size'])
     if (size === null || !Number.isInteger(size) || size < 0) {
       throw new SchemaError('INVALID_SCHEMA', `the size of "${common.name}" must be an integer`)
@@ -131,7 +139,7 @@ export class AvroParser {
     return this.#define({ ...common, kind: 'fixed', size })
   }
 
-  #parseEnum(json: JsonObject, common: Named): Avro {
+  #parseEnum(json: JsonObject, common: NamedAttributes): Avro {
     const { symbols, default: fallback = null } = json
     if (!isStringArray(symbols)) {
       throw new SchemaError('INVALID_SCHEMA', `the symbols of "${common.name}" must be a list of strings`)
@@ -150,7 +158,7 @@ export class AvroParser {
     return this.#define({ ...common, kind: 'enum', symbols, default: fallback as string | null })
   }
 
-  #parseRecord(json: JsonObject, common: Named): Avro {
+  #parseRecord(json: JsonObject, common: NamedAttributes): Avro {
     const { fields } = json
     if (!Array.isArray(fields)) {
       throw new SchemaError('INVALID_SCHEMA', `the record "${common.name}" must have a "fields" array`)
@@ -162,7 +170,7 @@ export class AvroParser {
     for (const field of fields as readonly unknown[]) {
       const parsed = atMember(field, null, () => this.#parseField(field, record.name, enclosingNamespace))
       if (seen.has(parsed.name)) {
-        throw blame(
+        throw attributeError(
           new SchemaError('INVALID_SCHEMA', `"${record.name}" contains duplicate field "${parsed.name}"`),
           field,
           'name',
@@ -188,14 +196,14 @@ export class AvroParser {
       type: this.#childType(json, 'type', enclosingNamespace),
       default: json['default'],
       order: textOrNull(json['order']) ?? 'ascending',
-      props: customProps(json, FIELD_RESERVED),
+      props: customProps(json, FIELD_RESERVED_ATTRIBUTES),
     }
     if (field.default !== undefined) this.#defaults.push([field, record, json])
     return field
   }
 }
 
-function parseNamed(json: JsonObject, enclosingNamespace: string | null, props: JsonObject): Named {
+function parseNamed(json: JsonObject, enclosingNamespace: string | null, props: JsonObject): NamedAttributes {
   const { name, namespace } = json
   if (typeof name !== 'string') {
     throw new SchemaError('INVALID_SCHEMA', `a type of kind "${String(json['type'])}" must have a name`)
@@ -218,7 +226,7 @@ function fullName(name: string, enclosingNamespace: string | null): string {
 }
 
 function checkName(name: string): void {
-  if (!NAME.test(name)) {
+  if (!NAME_PATTERN.test(name)) {
     throw new SchemaError(
       'INVALID_SCHEMA',
       `invalid name "${name}": use letters, digits and _, and begin with a letter or _`,

@@ -1,5 +1,5 @@
 /** Schema resolution: maps writer fields, symbols and branches to the reader's, once per schema pair. */
-import { meteredFind, STEP, spend } from '../work.ts'
+import { meteredFind, STEP_WORK, spendWork } from '../work.ts'
 import { avroProblems } from './compatibility.ts'
 import { type Avro, type Enum, isNamed, type RecordType } from './types.ts'
 
@@ -32,14 +32,14 @@ export const resolveFields: (writer: RecordType, reader: RecordType) => Fields =
     field,
     readerField: meteredFind(reader.fields, ({ name, aliases }) => name === field.name || aliases.includes(field.name)),
   }))
-  spend(STEP * reader.fields.length)
+  spendWork(STEP_WORK * reader.fields.length)
   const known = new Set(written.map(({ readerField }) => readerField))
   return { written, missing: reader.fields.filter((field) => !known.has(field)) }
 })
 
 /** Returns the reader's symbol for each one of the writer. */
 export const resolveSymbols: (writer: Enum, reader: Enum) => readonly string[] = memoizePair((writer, reader) => {
-  spend(writer.symbols.length + reader.symbols.length)
+  spendWork(writer.symbols.length + reader.symbols.length)
   const known = new Set(reader.symbols)
   return writer.symbols.map((symbol) => (known.has(symbol) ? symbol : (reader.default ?? symbol)))
 })

@@ -3,49 +3,49 @@ import type { JsonObject } from '../json-text.ts'
 
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
 
-interface Common {
+interface CommonAttributes {
   /** All attributes without a meaning in the specification, and `logicalType`. */
   readonly props: JsonObject
 }
 
-export interface Named extends Common {
+export interface NamedAttributes extends CommonAttributes {
   /** Fully qualified. */
   readonly name: string
   readonly doc: string | null
   readonly aliases: readonly string[]
 }
 
-export interface Primitive extends Common {
+export interface Primitive extends CommonAttributes {
   readonly kind: (typeof PRIMITIVES)[number]
 }
 
-export interface ArrayType extends Common {
+export interface ArrayType extends CommonAttributes {
   readonly kind: 'array'
   readonly items: Avro
 }
 
-export interface MapType extends Common {
+export interface MapType extends CommonAttributes {
   readonly kind: 'map'
   readonly values: Avro
 }
 
-export interface Union extends Common {
+export interface Union extends CommonAttributes {
   readonly kind: 'union'
   readonly branches: readonly Avro[]
 }
 
-export interface Fixed extends Named {
+export interface Fixed extends NamedAttributes {
   readonly kind: 'fixed'
   readonly size: number
 }
 
-export interface Enum extends Named {
+export interface Enum extends NamedAttributes {
   readonly kind: 'enum'
   readonly symbols: readonly string[]
   readonly default: string | null
 }
 
-export interface Field extends Common {
+export interface Field extends CommonAttributes {
   readonly name: string
   readonly doc: string | null
   readonly aliases: readonly string[]
@@ -55,7 +55,7 @@ export interface Field extends Common {
   readonly order: string
 }
 
-export interface RecordType extends Named {
+export interface RecordType extends NamedAttributes {
   readonly kind: 'record'
   readonly isError: boolean
   /** Filled after the creation, because a field may have the type of its own record. */

@@ -2,7 +2,7 @@ import { Decimal } from '@ottla/base'
 import { expect, expectTypeOf, it } from 'vitest'
 import { parseAvro } from '../avro.ts'
 import type { AvroValue } from '../serde/types.ts'
-import { typeScriptOf } from '../typescript.ts'
+import { generateTypeScript } from '../typescript.ts'
 import { avroFormat } from './avro.ts'
 import { decodeAvro } from './decode.ts'
 import { encodeAvro } from './encode.ts'
@@ -46,7 +46,7 @@ it('has the same form in the TypeScript types', () => {
   >()
   expectTypeOf<AvroValue<typeof different>>().toEqualTypeOf<{ a: number } | { b: number } | string>()
   expectTypeOf<AvroValue<readonly ['int', typeof price]>>().toEqualTypeOf<{ int: number } | { bytes: Decimal }>()
-  const types = typeScriptOf(avroFormat.parse(JSON.stringify(events), []), 'Event')
+  const types = generateTypeScript(avroFormat.parse(JSON.stringify(events), []), 'Event')
   expect(types).toContain('export type Event = null | { Opened: Opened } | { Closed: Closed }')
 })
 

@@ -3,7 +3,7 @@ import {
   type Avro,
   type Field,
   isNamed,
-  type Named,
+  type NamedAttributes,
   type NamedType,
   namespaceOf,
   PRIMITIVES,
@@ -58,7 +58,7 @@ export function writeAvro(type: Avro, known: Iterable<NamedType>, sortsProps: bo
   return JSON.stringify(json(type, null))
 }
 
-function nameAttributes({ name, doc }: Named, enclosingNamespace: string | null): object {
+function nameAttributes({ name, doc }: NamedAttributes, enclosingNamespace: string | null): object {
   const ownNamespace = namespaceOf(name)
   return {
     name: shortName(name),
@@ -67,7 +67,7 @@ function nameAttributes({ name, doc }: Named, enclosingNamespace: string | null)
   }
 }
 
-function aliasAttribute({ aliases: all }: Named, ownNamespace: string | null): object {
+function aliasAttribute({ aliases: all }: NamedAttributes, ownNamespace: string | null): object {
   return all.length === 0 ? {} : { aliases: all.map((alias) => relativeName(alias, ownNamespace)) }
 }
 

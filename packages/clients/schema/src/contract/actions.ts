@@ -2,7 +2,7 @@ import { type RegistryConnection, type RuleDeadLetter, readFailureCause } from '
 import { SchemaError } from '../format.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { isEncryption, type Rule, RuleError } from './rule-set.ts'
-import { HIDDEN, isSensitive } from './secrets.ts'
+import { HIDDEN_MESSAGE, isSensitive } from './secrets.ts'
 
 export interface RuleContext {
   readonly topic: string
@@ -100,7 +100,7 @@ export function ruleErrorOf(rule: Rule, failure: Error | null, known: KnownSchem
     return new RuleError('RULE_FAILED', rule.name, `rejected the record, because its onSuccess is ${rule.onSuccess}`)
   }
   if (!(failure instanceof SchemaError) && isSensitive(known)) {
-    return new RuleError('RULE_FAILED', rule.name, `failed. ${HIDDEN}`)
+    return new RuleError('RULE_FAILED', rule.name, `failed. ${HIDDEN_MESSAGE}`)
   }
   const status = failure instanceof SchemaError && failure.status !== 404 ? failure.status : null
   const code = failure instanceof SchemaError && failure.code === 'NO_KEY' ? 'NO_KEY' : 'RULE_FAILED'

@@ -14,7 +14,7 @@ import {
   listType,
   type parse,
 } from '@bufbuild/cel'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 
 type Expr = ReturnType<typeof parse>['expr']
 
@@ -29,7 +29,7 @@ const FORMATTER_WORK = 10_000
 /** Creating an error with its stack trace. `||`, `&&` and loops continue after an error. */
 const ERROR_WORK = 1000
 /** Operators that take constant time, or whose result is charged instead. */
-const CHEAP = new Set(['_+_', '_?_:_', '!_', '@not_strictly_false'])
+const CHEAP_OPERATORS = new Set(['_+_', '_?_:_', '!_', '@not_strictly_false'])
 
 const sizeOf = (value: unknown): number =>
   typeof value === 'string' || value instanceof Uint8Array
@@ -38,13 +38,13 @@ const sizeOf = (value: unknown): number =>
       ? value.size
       : 0
 
-function spendDeeply(value: CelValue): void {
-  spend(STEP + CHARACTER_WORK * sizeOf(value))
+function chargeForValue(value: CelValue): void {
+  spendWork(STEP_WORK + CHARACTER_WORK * sizeOf(value))
   if (isCelMap(value)) {
-    for (const key of value.keys()) spend(sizeOf(key))
+    for (const key of value.keys()) spendWork(sizeOf(key))
   }
   if (isCelList(value) || isCelMap(value)) {
-    for (const item of value.values()) spendDeeply(item)
+    for (const item of value.values()) chargeForValue(item)
   }
 }
 
@@ -57,7 +57,7 @@ const itemsByList = new WeakMap<CelList, readonly CelValue[]>()
 
 function itemsOf(list: CelList): readonly CelValue[] {
   const items = itemsByList.get(list)
-  spend(items === undefined ? 10 * list.size : 0)
+  spendWork(items === undefined ? 10 * list.size : 0)
   return items ?? [...list]
 }
 
@@ -73,11 +73,11 @@ export const BUDGET_FUNCTIONS: readonly CelFunc[] = [
   celFunc('_+_', [LIST, LIST], LIST, concatLists),
   // Functions never receive an error, so its cost is charged in advance and refunded on success.
   celFunc('@reserve', [], INT, () => {
-    spend(ERROR_WORK)
+    spendWork(ERROR_WORK)
     return 0n
   }),
   celFunc('@refund', [INT, DYN], DYN, (_, value) => {
-    if (typeof value === 'boolean') spend(-ERROR_WORK)
+    if (typeof value === 'boolean') spendWork(-ERROR_WORK)
     return value
   }),
   // A map is scanned for a numeric key that it lacks.
@@ -85,14 +85,14 @@ export const BUDGET_FUNCTIONS: readonly CelFunc[] = [
     '@indexed',
     [DYN, INT],
     DYN,
-    passThrough((value) => spend(isCelMap(value) ? value.size : 0)),
+    passThrough((value) => spendWork(isCelMap(value) ? value.size : 0)),
   ),
-  celFunc('@deep', [DYN, INT], DYN, passThrough(spendDeeply)),
+  celFunc('@deep', [DYN, INT], DYN, passThrough(chargeForValue)),
   celFunc(
     '@size',
     [DYN, INT],
     DYN,
-    passThrough((value, units) => spend(Number(units) * (1 + sizeOf(value)))),
+    passThrough((value, units) => spendWork(Number(units) * (1 + sizeOf(value)))),
   ),
 ]
 
@@ -106,11 +106,11 @@ const timeZoneCost: Cost = (_, args) => args.length * FORMATTER_WORK
 const replaceCost: Cost = (text, args) => {
   const [part, replacement, limit] = args
   if (typeof text !== 'string' || typeof part !== 'string') return 0
-  spend(searchCost(text, args))
+  spendWork(searchCost(text, args))
   const matches = part === '' ? Infinity : text.split(part).length - 1
   const count = Math.max(0, Math.min(matches, typeof limit === 'bigint' ? Number(limit) : text.length))
   const length = text.length + count * sizeOf(replacement)
-  return CHARACTER_WORK * length + count * (STEP + length / 32)
+  return CHARACTER_WORK * length + count * (STEP_WORK + length / 32)
 }
 
 /** The worst case of each function whose time or result is not linear in its operands. */
@@ -136,7 +136,7 @@ export function metered(func: CelFunc): CelFunc {
   if (cost === undefined) return func
   const call: CelFunc['call'] = (callId, self, args) => {
     if (args.length !== parameters.length) return undefined
-    spend(cost(self, args))
+    spendWork(cost(self, args))
     return func.call(callId, self, args)
   }
   return { ...func, id, name, target, arguments: parameters, result, call }
@@ -160,7 +160,7 @@ function chargeOperands(name: string, operands: readonly Expr[]): void {
     if (name === '_&&_' || name === '_||_' || (name === '_?_:_' && index === 0)) chargeErrors(operand)
     else if (name === '_[_]') wrap(operand, index === 0 ? '@indexed' : '@size')
     else if (name === 'size') wrap(operand, '@size', BigInt(CHARACTER_WORK))
-    else if (!CHEAP.has(name)) wrap(operand, '@deep')
+    else if (!CHEAP_OPERATORS.has(name)) wrap(operand, '@deep')
   }
 }
 

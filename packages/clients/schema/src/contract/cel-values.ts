@@ -5,7 +5,7 @@ import { isReflectMessage } from '@bufbuild/protobuf/reflect'
 import { type Timestamp, TimestampSchema, timestampDate, timestampFromDate } from '@bufbuild/protobuf/wkt'
 import { Decimal } from '@ottla/base'
 import { isPlainObject } from '../plain-object.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import type { Field, VisitedRecord } from './fields.ts'
 
 const NANOS_PER_SECOND = 1_000_000_000n
@@ -20,7 +20,7 @@ class ConvertedValue {
 }
 
 /** Preserves the full precision of timestamps that an expression passes through. */
-const originals = new WeakMap<object, unknown>()
+const originalValues = new WeakMap<object, unknown>()
 
 export function fieldToCel(value: unknown, { type, logicalType }: Pick<Field, 'type' | 'logicalType'>): CelInput {
   if (value === null || value instanceof Decimal) return toCel(value)
@@ -33,7 +33,7 @@ export function fieldToCel(value: unknown, { type, logicalType }: Pick<Field, 't
       value instanceof Date
         ? timestampFromDate(value)
         : create(TimestampSchema, { seconds: (all - nanos) / NANOS_PER_SECOND, nanos: Number(nanos) })
-    originals.set(exact, value)
+    originalValues.set(exact, value)
     return exact
   }
   return typeof value === 'number' && (type === 'FLOAT' || type === 'DOUBLE' || logicalType?.kind === 'decimal')
@@ -58,7 +58,7 @@ function toCel(value: unknown): CelInput {
 }
 
 export function fromCel(value: CelValue): unknown {
-  spend(STEP + (typeof value === 'string' ? value.length : 0))
+  spendWork(STEP_WORK + (typeof value === 'string' ? value.length : 0))
   if (isCelUint(value)) return fromCel(value.value)
   if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value
   if (value instanceof Uint8Array) return Buffer.from(value)
@@ -67,7 +67,7 @@ export function fromCel(value: CelValue): unknown {
     return Object.fromEntries(Array.from(value, ([key, item]) => [String(fromCel(key)), fromCel(item)]))
   }
   if (isReflectMessage(value, TimestampSchema)) {
-    return originals.get(value.message) ?? timestampDate(value.message as Timestamp)
+    return originalValues.get(value.message) ?? timestampDate(value.message as Timestamp)
   }
   if (typeof value === 'object' && value !== null) throw new TypeError('its result has an unsupported type')
   return value

@@ -3,7 +3,7 @@ import { type CelInput, type CelValue, celEnv, isCelError, parse, plan } from '@
 import { strings } from '@bufbuild/cel/ext'
 import { SchemaError } from '../format.ts'
 import { matches } from '../json/pattern.ts'
-import { spend } from '../work.ts'
+import { spendWork } from '../work.ts'
 import { addBudget, BUDGET_FUNCTIONS, metered } from './cel-budget.ts'
 import { FORMAT_FUNCTIONS } from './cel-formats.ts'
 import { fieldToCel, fromCel, recordToCel } from './cel-values.ts'
@@ -40,7 +40,7 @@ function compileProgram(rule: Rule, text: string): Program {
   return (variables) => {
     const result = run(variables)
     // `||` and `&&` can swallow the error of an exhausted budget.
-    spend(text.length)
+    spendWork(text.length)
     if (isCelError(result)) throw new Error(result.message)
     return result
   }

@@ -1,6 +1,6 @@
 /** Checks the conditions of a contract on a record as it is stored. It needs no key and no registry, and loads CEL. */
 import { SchemaError } from '../format.ts'
-import { decodeValue, type Framed } from '../serde/decode.ts'
+import { decodeValue, type FramedValue } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { ruleErrorOf } from './actions.ts'
 import { compileCel } from './cel.ts'
@@ -19,7 +19,7 @@ export interface Conditions {
    * Returns the first condition that the record breaks, or null. An expression that fails or uses up its budget (about
    * 50 ms) is broken. Throws as `decodeValue` does if the data does not match the schema. No RuleError shows a value.
    */
-  check(stored: Framed): RuleError | null
+  check(stored: FramedValue): RuleError | null
 }
 
 /**
@@ -59,7 +59,7 @@ export function compileConditions(known: KnownSchema): Conditions {
   }
 }
 
-function valueOf(stored: Framed): unknown {
+function valueOf(stored: FramedValue): unknown {
   try {
     return decodeValue(stored)
   } catch (error) {

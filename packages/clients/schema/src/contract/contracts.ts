@@ -4,7 +4,7 @@ import { machineClock } from '../encryption/environment.ts'
 import { KeyCache } from '../encryption/key-cache.ts'
 import type { Keys } from '../encryption/keys.ts'
 import { SchemaError } from '../format.ts'
-import { decodeValue, type Framed, framed } from '../serde/decode.ts'
+import { decodeValue, type FramedValue, toFramedValue } from '../serde/decode.ts'
 import { encodeValue } from '../serde/encode.ts'
 import type { SchemaPayload } from '../serde/frame.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
@@ -14,7 +14,7 @@ import { checkEncryptedFields } from './check.ts'
 import type { SchemaRoot } from './fields.ts'
 import { lazily, Pending, whenReady } from './pending.ts'
 import { RuleBudget } from './rule-budget.ts'
-import { enabledRules, hasSecrets, isEncryption, RULE_WORK, type Rule, RuleError, rulesFor } from './rule-set.ts'
+import { enabledRules, hasSecrets, isEncryption, RULE_WORK_BUDGET, type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { redactError, redactedText } from './secrets.ts'
 import { recordNameSubjects } from './subjects.ts'
 
@@ -53,7 +53,7 @@ export class Contracts {
    * if the registry or the KMS is unavailable. Returns a promise only if it must load something, or sends a dead
    * letter.
    */
-  write(plain: Framed, context: RuleContext): Buffer | Promise<Buffer> {
+  write(plain: FramedValue, context: RuleContext): Buffer | Promise<Buffer> {
     const { ruleSet, foreignRules = [] } = plain.known
     if (foreignRules.length > 0) {
       throw new SchemaError(
@@ -65,7 +65,7 @@ export class Contracts {
   }
 
   /** Applies the writer schema's read rules, if it is a version of the reader's subject. Fails like `write`. */
-  read(stored: Framed, context: RuleContext): Framed | Promise<Framed> {
+  read(stored: FramedValue, context: RuleContext): FramedValue | Promise<FramedValue> {
     if (stored.known.ruleSet === undefined) return stored
     // State stores cannot wait for another lookup.
     if (context.isInternal !== true) this.#keys?.forgetMissing()
@@ -92,12 +92,12 @@ export class Contracts {
   async prepareRead(payload: SchemaPayload, known: KnownSchema, context: RuleContext): Promise<void> {
     if (readRulesOf(known).length === 0) return
     const load = async (): Promise<unknown> =>
-      await whenReady(() => this.#isOwnContract(framed(payload, known), context) && this.#stepsOf(known, 'READ'))
+      await whenReady(() => this.#isOwnContract(toFramedValue(payload, known), context) && this.#stepsOf(known, 'READ'))
     await load().catch(() => {})
   }
 
   /** A record can name any schema, including one whose rules the owner of another topic has written. */
-  #read(stored: Framed, context: RuleContext): Buffer | Promise<Buffer> {
+  #read(stored: FramedValue, context: RuleContext): Buffer | Promise<Buffer> {
     const { known, data } = stored
     const rules = readRulesOf(known)
     if (rules.length === 0) return data
@@ -108,7 +108,7 @@ export class Contracts {
     }
     if (skipsRules || keepsCiphertext) {
       const [encoding] = enabledRules(known.ruleSet, 'encodingRules')
-      if (encoding !== undefined) throw encryptedPayload(String(encoding['name']))
+      if (encoding !== undefined) throw encryptedPayloadError(String(encoding['name']))
       return data
     }
     // Skipping a transform would deliver a wrong value, such as a ciphertext.
@@ -117,7 +117,7 @@ export class Contracts {
   }
 
   /** A cached verdict must not fail a record, because any writer can name a schema just before the subject gets it. */
-  async #readIfRegistered(stored: Framed, context: RuleContext, transform: string): Promise<Buffer> {
+  async #readIfRegistered(stored: FramedValue, context: RuleContext, transform: string): Promise<Buffer> {
     const subject = await this.#findSubject(stored.known, candidateSubjects(stored, context))
     if (mayExecute(subject, stored.known, context)) {
       this.#subjects.delete(stored.known)
@@ -131,7 +131,7 @@ export class Contracts {
   }
 
   /** Throws `Pending` until the registry has responded. */
-  #isOwnContract(stored: Framed, context: RuleContext): boolean {
+  #isOwnContract(stored: FramedValue, context: RuleContext): boolean {
     const { known } = stored
     const candidates = candidateSubjects(stored, context)
     if (!this.#subjects.has(known)) this.#subjects.set(known, new KeyCache(this.#connection.clock ?? machineClock))
@@ -170,7 +170,7 @@ export class Contracts {
     return steps
   }
 
-  #execute(mode: Mode, given: Framed, context: RuleContext): Buffer | Promise<Buffer> {
+  #execute(mode: Mode, given: FramedValue, context: RuleContext): Buffer | Promise<Buffer> {
     const { known } = given
     const steps = this.#stepsOf(known, mode)
     // The state of Streams may get the registry's default rules, and have no classified field.
@@ -188,10 +188,10 @@ export class Contracts {
         if (value.erasure.isErased && step.rule.kind === 'CONDITION') continue
         actions.after(
           step.rule,
-          failureOf(() => value.apply(step, context)),
+          captureFailure(() => value.apply(step, context)),
         )
         if (step.rule.type === 'ENCRYPT_PAYLOAD' && mode === 'READ' && value.data === given.data) {
-          throw encryptedPayload(step.rule.name)
+          throw encryptedPayloadError(step.rule.name)
         }
       }
       return value.data
@@ -203,7 +203,7 @@ export class Contracts {
 }
 
 /** A reader that names no subject does not know the topic's naming strategy. */
-function candidateSubjects(stored: Framed, context: RuleContext): string[] {
+function candidateSubjects(stored: FramedValue, context: RuleContext): string[] {
   return [subjectOf(context), ...(context.subject === undefined ? recordNameSubjects(context.topic, stored) : [])]
 }
 
@@ -217,19 +217,19 @@ function readRulesOf({ ruleSet }: KnownSchema): ReturnType<typeof enabledRules> 
   return enabledRules(ruleSet, 'domainRules', 'encodingRules').filter(({ mode }) => mode !== 'WRITE')
 }
 
-function encryptedPayload(rule: string): RuleError {
+function encryptedPayloadError(rule: string): RuleError {
   return new RuleError('RULE_FAILED', rule, 'has encrypted the whole value, and this program does not have the key')
 }
 
 /** Decodes and encodes only if a rule needs it. */
 class LazyPayload {
-  readonly #original: Framed
+  readonly #original: FramedValue
   readonly erasure: Erasure = { isErased: false }
   readonly #budget: RuleBudget
   #data: Buffer | null
   #decoded: { readonly value: unknown } | null = null
 
-  constructor(given: Framed) {
+  constructor(given: FramedValue) {
     this.#original = given
     this.#budget = new RuleBudget(given)
     this.#data = given.data
@@ -250,7 +250,7 @@ class LazyPayload {
     const { value: before } = this.#decoded
     const work = (): unknown => run(this.#original, before, context, this.erasure)
     const value = isEncryption(rule)
-      ? withBudget('it', work, RULE_WORK + budgetForData(this.#original.data.length))
+      ? withBudget('it', work, RULE_WORK_BUDGET + budgetForData(this.#original.data.length))
       : this.#budget.run(work)
     if (rule.kind === 'CONDITION') return
     this.#decoded = { value }
@@ -259,7 +259,7 @@ class LazyPayload {
 }
 
 /** A registry or KMS outage is not the record's fault, so it triggers no action. */
-function failureOf(work: () => void): Error | null {
+function captureFailure(work: () => void): Error | null {
   try {
     work()
     return null

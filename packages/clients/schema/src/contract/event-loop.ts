@@ -2,4 +2,4 @@
 
 export const monotonicMs = (): number => performance.now()
 
-export const nextTurn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0))
+export const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0))

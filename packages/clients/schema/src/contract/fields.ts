@@ -10,15 +10,15 @@ import { isJson, type JsonSchema } from '../json/json.ts'
 import { matches } from '../json/pattern.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
-import type { Framed } from '../serde/decode.ts'
-import { STEP, spend, withBudget } from '../work.ts'
+import type { FramedValue } from '../serde/decode.ts'
+import { STEP_WORK, spendWork, withBudget } from '../work.ts'
 import { avroShape } from './avro-shape.ts'
 import { jsonShape } from './json-shape.ts'
 import { protobufShape } from './protobuf-shape.ts'
 import type { FieldType, LogicalType, Member, Shape } from './shape.ts'
 
 /** A schema with its metadata. For Protobuf, `message` is by default the first of the file. */
-export type SchemaRoot = Pick<Framed, 'known'> & Partial<Pick<Framed, 'message'>>
+export type SchemaRoot = Pick<FramedValue, 'known'> & Partial<Pick<FramedValue, 'message'>>
 
 export interface Field {
   readonly name: string
@@ -77,13 +77,13 @@ function patternOf(wildcard: string): string {
 
 const NO_TAGS: readonly string[] = []
 const MAX_CACHED_NAMES = 10_000
-const byMetadata = new WeakMap<object, LruCache<string, readonly string[]>>()
+const tagsByMetadata = new WeakMap<object, LruCache<string, readonly string[]>>()
 
 export function tagsOf({ known: { metadata } }: SchemaRoot, { fullName, tags }: Member): readonly string[] {
   const given = metadata?.tags
   if (given === undefined) return tags
-  const cache = byMetadata.get(given) ?? new LruCache<string, readonly string[]>({ maxSize: MAX_CACHED_NAMES })
-  byMetadata.set(given, cache)
+  const cache = tagsByMetadata.get(given) ?? new LruCache<string, readonly string[]>({ maxSize: MAX_CACHED_NAMES })
+  tagsByMetadata.set(given, cache)
   const found = cache.getOrCompute(fullName, () =>
     Object.entries(given).flatMap(([name, all]) => (matches(patternOf(name), fullName) ? all : [])),
   )
@@ -111,7 +111,7 @@ export function fieldsOf(schemaRoot: SchemaRoot): Field[] {
   // In JSON Schema, full names are paths, so they differ for each use of a type.
   const repeatsTypes = schemaRoot.known.schemaType === 'JSON'
   const walk = (shape: Shape, outer: FieldIdentity | null): void => {
-    spend(10 * STEP)
+    spendWork(10 * STEP_WORK)
     const named = outer && { ...outer, tags: mergeTags(outer.tags, shape.tags) }
     if (named !== null && shape.inner === undefined && shape.type !== 'NULL') fields.push(fieldOf(named, shape))
     const { identity } = shape
@@ -150,7 +150,7 @@ class FieldWalker {
   }
 
   value(shape: Shape, value: unknown, outer: FieldContext | null): unknown {
-    spend(STEP)
+    spendWork(STEP_WORK)
     const context =
       outer !== null && (shape.tags?.length ?? 0) > 0 ? { ...outer, tags: mergeTags(outer.tags, shape.tags) } : outer
     if (shape.choose !== undefined) {

@@ -6,7 +6,7 @@ import { SchemaError } from '../format.ts'
 import { decodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import type { ProtobufSchema } from '../protobuf/protobuf.ts'
-import { decodeValue, type Framed } from '../serde/decode.ts'
+import { decodeValue, type FramedValue } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { type Field, fieldsOf, mapFields } from './fields.ts'
 import { appliesTo, type Rule } from './rule-set.ts'
@@ -18,7 +18,7 @@ export interface VersionRules {
 }
 
 /** Throws SchemaError, which shows no value. */
-type Check = (stored: Framed) => void
+type Check = (stored: FramedValue) => void
 
 /** `newer` are the versions whose rules the records of `own` must obey too. */
 export function compileRuleBypassCheck(own: VersionRules, newer: readonly VersionRules[]): Check {

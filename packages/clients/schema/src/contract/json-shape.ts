@@ -4,13 +4,13 @@
  */
 import type { JsonDocument } from '../json/document.ts'
 import { matches } from '../json/pattern.ts'
-import { violation } from '../json/validate.ts'
+import { findViolation } from '../json/validate.ts'
 import { isObject, type JsonObject } from '../json-text.ts'
 import { isPlainObject } from '../plain-object.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import { type FieldType, INLINE_TAGS, type Member, type Shape, tagsIn } from './shape.ts'
 
-const LEAVES: Readonly<Record<string, FieldType>> = {
+const LEAF_TYPES: Readonly<Record<string, FieldType>> = {
   string: 'STRING',
   integer: 'INT',
   number: 'DOUBLE',
@@ -22,7 +22,7 @@ const objectOf = (value: unknown): JsonObject => (isObject(value) ? value : {})
 
 /** `path` is the full name: `$.address.street`. Items of a list have the name of the list. */
 export function jsonShape(document: JsonDocument, schemas: readonly unknown[] = [document.root], path = '$'): Shape {
-  const fits = (schema: unknown, value: unknown): boolean => violation({ document, schema }, value, '') === null
+  const fits = (schema: unknown, value: unknown): boolean => findViolation({ document, schema }, value, '') === null
   return {
     type: 'COMBINED',
     choose(value) {
@@ -49,7 +49,7 @@ export function jsonShape(document: JsonDocument, schemas: readonly unknown[] = 
       const named = new Set(all.flatMap(({ type }) => tagsIn(type)))
       const has = (...keywords: string[]): boolean =>
         all.some((subschema) => keywords.some((name) => name in subschema))
-      const types: FieldType[] = [...named].flatMap((name) => LEAVES[name] ?? [])
+      const types: FieldType[] = [...named].flatMap((name) => LEAF_TYPES[name] ?? [])
       if (named.has('object') || has('properties')) types.push('RECORD')
       if (named.has('array') || has('items', 'prefixItems')) types.push('ARRAY')
       const isNullable = schemas.every((schema) => fits(schema, null))
@@ -65,7 +65,7 @@ function typeOf(value: unknown, all: readonly JsonObject[]): FieldType {
   if (value === null) return 'NULL'
   if (Array.isArray(value)) return 'ARRAY'
   if (isPlainObject(value)) return 'RECORD'
-  if (typeof value === 'string' || typeof value === 'boolean') return LEAVES[typeof value]!
+  if (typeof value === 'string' || typeof value === 'boolean') return LEAF_TYPES[typeof value]!
   const isWhole = typeof value === 'bigint' || Number.isSafeInteger(value)
   return isWhole && !all.some(({ type }) => tagsIn(type).includes('number')) ? 'INT' : 'DOUBLE'
 }
@@ -77,7 +77,7 @@ function expandSchemas(
 ): JsonObject[] {
   const all = new Set(schemas.filter(isObject))
   for (const schema of all) {
-    spend(STEP)
+    spendWork(STEP_WORK)
     const { $ref, $dynamicRef, allOf, anyOf, oneOf, dependentSchemas } = schema
     const referred = tagsIn([$ref, $dynamicRef]).map((reference) => document.find(reference, schema).schema)
     const conditional = [schema['then'], schema['else'], ...Object.values(objectOf(dependentSchemas))]
@@ -105,7 +105,7 @@ function shapeOf(document: JsonDocument, all: readonly JsonObject[], path: strin
   }
   if (type !== 'RECORD') return common
   const member = (name: string, schemas: readonly unknown[]): Member => {
-    spend(STEP * (1 + all.length))
+    spendWork(STEP_WORK * (1 + all.length))
     const fullName = `${path}.${name}`
     return { name, fullName, tags: [], shape: jsonShape(document, schemas, fullName) }
   }

@@ -4,7 +4,7 @@
  */
 import jsonata from 'jsonata'
 import { isPlainObject } from '../plain-object.ts'
-import { monotonicMs, nextTurn } from './event-loop.ts'
+import { monotonicMs, yieldToEventLoop } from './event-loop.ts'
 
 /** A step is the evaluation of one AST node. */
 export const MAX_STEPS = 200_000
@@ -63,7 +63,7 @@ export class JsonataBudget {
     this.#sliceMs += nowMs - this.#checkedAtMs
     this.#checkedAtMs = nowMs
     if (this.#sliceMs < TIME_SLICE_MS) return
-    await nextTurn()
+    await yieldToEventLoop()
     // Concurrent branches of the expression wait for the same slice.
     if (this.#sliceMs >= TIME_SLICE_MS && ++this.#slices > MAX_TIME_SLICES) this.spend(Infinity)
     this.#sliceMs = 0
@@ -95,10 +95,10 @@ export function countCopiedNodes(text: string): number {
 type Cost = (args: readonly unknown[], size: number) => number
 
 const lengthOf = (value: unknown): number => (typeof value === 'string' || Array.isArray(value) ? value.length : 0)
-const linear: Cost = () => 0
-const search: Cost = ([text, part]) => (lengthOf(text) * lengthOf(part)) / 1000
+const linearCost: Cost = () => 0
+const searchCost: Cost = ([text, part]) => (lengthOf(text) * lengthOf(part)) / 1000
 /** A picture such as `[Y,999999999]` pads its component to that width. */
-const picture: Cost = (args, size) => {
+const pictureCost: Cost = (args, size) => {
   const isTooLarge = (item: unknown): boolean =>
     typeof item === 'string' &&
     (item.length > MAX_PICTURE_LENGTH || /\[[^\]]*,[^\],]*(?:\d{4}|0x)/i.test(item.replace(/\s/g, '')))
@@ -107,11 +107,11 @@ const picture: Cost = (args, size) => {
 
 /** The builtins whose work or result can exceed the size of one argument, with their additional cost. */
 export const BUILTIN_COSTS: Readonly<Record<string, Cost>> = {
-  contains: search,
-  split: search,
-  substringBefore: search,
-  substringAfter: search,
-  replace: (args, size) => search(args, size) + lengthOf(args[0]) * lengthOf(args[2]) * CHARACTER_STEPS,
+  contains: searchCost,
+  split: searchCost,
+  substringBefore: searchCost,
+  substringAfter: searchCost,
+  replace: (args, size) => searchCost(args, size) + lengthOf(args[0]) * lengthOf(args[2]) * CHARACTER_STEPS,
   join: ([items, separator]) => lengthOf(items) * lengthOf(separator) * CHARACTER_STEPS,
   pad: ([, width, filler]) => Math.abs(Number(width) || 0) * (1 + lengthOf(filler)) * VALUE_STEPS,
   distinct: ([items], size) => (lengthOf(items) * size) / 10,
@@ -121,23 +121,23 @@ export const BUILTIN_COSTS: Readonly<Record<string, Cost>> = {
     lengthOf(text) > MAX_STEPS_AT_ONCE || typeof text !== 'string'
       ? lengthOf(text)
       : text.length + countCopiedNodes(text),
-  formatNumber: picture,
+  formatNumber: pictureCost,
   // Roman numerals repeat an M for each thousand.
   formatInteger: (args, size) =>
-    picture(args, size) + (/^i/i.test(String(args[1])) ? Math.abs(Number(args[0]) || 0) / 1000 : 0),
-  parseInteger: picture,
-  fromMillis: picture,
-  toMillis: picture,
-  now: picture,
+    pictureCost(args, size) + (/^i/i.test(String(args[1])) ? Math.abs(Number(args[0]) || 0) / 1000 : 0),
+  parseInteger: pictureCost,
+  fromMillis: pictureCost,
+  toMillis: pictureCost,
+  now: pictureCost,
   // `$reduce` and `$map` can call these repeatedly with a growing or large argument, without evaluating any node.
-  append: linear,
-  zip: linear,
-  string: linear,
-  lookup: linear,
-  substring: linear,
-  map: linear,
-  filter: linear,
-  reduce: linear,
-  each: linear,
-  sift: linear,
+  append: linearCost,
+  zip: linearCost,
+  string: linearCost,
+  lookup: linearCost,
+  substring: linearCost,
+  map: linearCost,
+  filter: linearCost,
+  reduce: linearCost,
+  each: linearCost,
+  sift: linearCost,
 }

@@ -1,7 +1,7 @@
 /** Migrates a record between versions of a subject by applying each intermediate version's rules. */
 import { SchemaError } from '../format.ts'
 import { isJson } from '../json/json.ts'
-import { decodeValue, type Framed } from '../serde/decode.ts'
+import { decodeValue, type FramedValue } from '../serde/decode.ts'
 import { encodeValue } from '../serde/encode.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { Actions, type RuleContext } from './actions.ts'
@@ -10,10 +10,10 @@ import { type Rule, RuleError, rulesFor } from './rule-set.ts'
 import { redactError } from './secrets.ts'
 
 /** `plain` is the record after the read rules. A dead letter gets the record as it is stored. */
-export type Migration = (plain: Framed, reader: SchemaRoot, context: RuleContext) => Promise<Framed>
+export type Migration = (plain: FramedValue, reader: SchemaRoot, context: RuleContext) => Promise<FramedValue>
 
 /** null if no migration rule applies, or if either schema is not a version of the subject. */
-export async function migrationOf(
+export async function loadMigration(
   client: RegistryClient,
   subject: string,
   writer: KnownSchema,

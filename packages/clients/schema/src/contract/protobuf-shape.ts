@@ -1,11 +1,11 @@
 import {
-  ENUM,
   LABEL,
-  MESSAGE,
   mapEntry,
   type ProtoField,
   type ProtoMessage,
-  TYPES,
+  TYPE_ENUM,
+  TYPE_MESSAGE,
+  TYPE_NAMES,
   tagsOf,
 } from '../protobuf/descriptor.ts'
 import type { ParsedProto } from '../protobuf/parse.ts'
@@ -67,14 +67,14 @@ function valueShape(parsed: ParsedProto, { type, typeName = '' }: ProtoField): S
     }
     return { type: 'LONG', logicalType: { kind: 'timestamp', nanosOf } }
   }
-  if (type === MESSAGE) return messageShape(parsed, typeName.slice(1))
-  if (type === ENUM) {
+  if (type === TYPE_MESSAGE) return messageShape(parsed, typeName.slice(1))
+  if (type === TYPE_ENUM) {
     const numbers = new Map<unknown, number>(
       parsed.enumeration(typeName)!.value.map((symbol) => [symbol.name, symbol.number]),
     )
     return { type: 'ENUM', logicalType: { kind: 'enum', numberOf: (value) => numbers.get(value) ?? Number(value) } }
   }
-  const name = TYPES[type]!
+  const name = TYPE_NAMES[type]!
   const logicalType = /^(?:uint|fixed)/.test(name) ? ({ kind: 'unsigned' } as const) : undefined
   return { type: SCALARS[name] ?? (name.endsWith('32') ? 'INT' : 'LONG'), logicalType }
 }

@@ -1,9 +1,9 @@
 /** Limits the CEL rules of one record, and keeps a series of expensive records from blocking the event loop. */
-import type { Framed } from '../serde/decode.ts'
+import type { FramedValue } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { MAX_WORK, withBudget } from '../work.ts'
-import { nextTurn } from './event-loop.ts'
-import { RULE_WORK } from './rule-set.ts'
+import { yieldToEventLoop } from './event-loop.ts'
+import { RULE_WORK_BUDGET } from './rule-set.ts'
 
 const WORK_PER_BYTE = 100
 /** About 10 ms. */
@@ -17,9 +17,9 @@ export class RuleBudget {
   readonly #known: KnownSchema
   #remaining: number
 
-  constructor({ known, data }: Framed) {
+  constructor({ known, data }: FramedValue) {
     this.#known = known
-    this.#remaining = Math.min(MAX_WORK, RULE_WORK + WORK_PER_BYTE * data.length)
+    this.#remaining = Math.min(MAX_WORK, RULE_WORK_BUDGET + WORK_PER_BYTE * data.length)
   }
 
   /** Throws SchemaError once the budget is exhausted. */
@@ -36,7 +36,7 @@ export class RuleBudget {
 /** Runs `work`, after yielding if the rules of this schema have used up their turn. Other schemas do not wait. */
 export async function throttleRules<T>(known: KnownSchema, work: () => T | Promise<T>): Promise<T> {
   for (let used = usage.get(known); used !== undefined && used.work >= WORK_PER_TURN; used = usage.get(known)) {
-    used.pause ??= nextTurn().then(() => usage.delete(known))
+    used.pause ??= yieldToEventLoop().then(() => usage.delete(known))
     await used.pause
   }
   return await work()

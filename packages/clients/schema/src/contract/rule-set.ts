@@ -9,8 +9,8 @@ export interface Metadata {
   readonly properties?: Readonly<Record<string, string>>
 }
 
-const GROUPS = ['domainRules', 'encodingRules', 'migrationRules'] as const
-type Group = (typeof GROUPS)[number]
+const RULE_GROUPS = ['domainRules', 'encodingRules', 'migrationRules'] as const
+type Group = (typeof RULE_GROUPS)[number]
 
 /** The unvalidated form that a registry stores. */
 export type RuleSet = { readonly [Name in Group]?: readonly Readonly<Record<string, unknown>>[] | null } & {
@@ -44,7 +44,7 @@ export class RuleError extends SchemaError {
 }
 
 /** The work budget for a record's rules (about 50 ms), in addition to the allowance for the record's size. */
-export const RULE_WORK = 5_000_000
+export const RULE_WORK_BUDGET = 5_000_000
 /** These bound the time for compiling the rules of one schema and mode. */
 const MAX_RULES = 200
 const MAX_CEL_LENGTH = 20_000
@@ -186,8 +186,8 @@ export function allRules(ruleSet: RuleSet): Rule[] {
   for (const [name, rules] of Object.entries(ruleSet)) {
     const isList =
       rules === null || (Array.isArray(rules) && rules.every((rule) => typeof rule === 'object' && rule !== null))
-    if (name !== 'enableAt' && !(isList && (GROUPS as readonly string[]).includes(name))) {
-      throw new SchemaError('INVALID_RULE', `unknown rule list "${name}". Valid lists: ${GROUPS.join(', ')}`)
+    if (name !== 'enableAt' && !(isList && (RULE_GROUPS as readonly string[]).includes(name))) {
+      throw new SchemaError('INVALID_RULE', `unknown rule list "${name}". Valid lists: ${RULE_GROUPS.join(', ')}`)
     }
   }
   return (['WRITE', 'READ', 'UPGRADE', 'DOWNGRADE'] as const).flatMap((mode) => rulesFor(ruleSet, mode))

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { AvroSchema } from '../avro/avro.ts'
 import { encodeAvro } from '../avro/encode.ts'
 import { formats } from '../index.ts'
-import { HIDDEN, redactError } from './secrets.ts'
+import { HIDDEN_MESSAGE, redactError } from './secrets.ts'
 
 const ruleSet = { encodingRules: [{ name: 'all', type: 'ENCRYPT_PAYLOAD' }] }
 const fields = [
@@ -12,9 +12,9 @@ const fields = [
 const schema = formats['AVRO']!.parse(JSON.stringify({ type: 'record', name: 'User', fields }), []) as AvroSchema
 
 it.each([
-  [{ pin: 'secret' }, `pin does not match the schema. ${HIDDEN}`],
-  [{ pin: 1, cards: { secret: { secret: 'secret' } } }, `cards does not match the schema. ${HIDDEN}`],
-  [{ pin: 1, secret: 1 }, `the value does not match the schema. ${HIDDEN}`],
+  [{ pin: 'secret' }, `pin does not match the schema. ${HIDDEN_MESSAGE}`],
+  [{ pin: 1, cards: { secret: { secret: 'secret' } } }, `cards does not match the schema. ${HIDDEN_MESSAGE}`],
+  [{ pin: 1, secret: 1 }, `the value does not match the schema. ${HIDDEN_MESSAGE}`],
   [{}, 'the value is missing "pin", which "User" requires'],
 ])('reports only names from the schema for %j', (value, message) => {
   const encode = (): Buffer => {

@@ -11,20 +11,20 @@ import { hasTags } from './inline.ts'
 import { appliesTo, hasSecrets, isEncryption, rulesFor } from './rule-set.ts'
 
 const REDACTED = '<REDACTED>'
-export const HIDDEN = 'The details are hidden, because the schema has encrypted or tagged data'
+export const HIDDEN_MESSAGE = 'The details are hidden, because the schema has encrypted or tagged data'
 
 const SCALAR_TYPES = new Set(['INT', 'LONG', 'FLOAT', 'DOUBLE', 'BOOLEAN', 'ENUM'])
 
-const sensitivity = new WeakMap<object, boolean>()
+const sensitivityCache = new WeakMap<object, boolean>()
 const encryptedFieldsBySchema = new WeakMap<KnownSchema, EncryptedFields>()
 
 /** True if the schema has encrypted or tagged data, in which case errors must not quote values. */
 export function isSensitive(known: Partial<KnownSchema>): boolean {
-  let result = sensitivity.get(known)
+  let result = sensitivityCache.get(known)
   if (result === undefined) {
     result =
       hasSecrets(known.ruleSet) || known.hasReferencedTags === true || hasTags(known.schema?.text ?? '', known.metadata)
-    sensitivity.set(known, result)
+    sensitivityCache.set(known, result)
   }
   return result
 }
@@ -54,10 +54,10 @@ export function encryptedFields(known: KnownSchema): EncryptedFields {
  */
 export function redactError(error: unknown, known: Partial<KnownSchema>): unknown {
   if (error instanceof SchemaError || !isSensitive(known)) return error
-  if (error instanceof SyntaxError) return new SyntaxError(`the value is not valid JSON. ${HIDDEN}`)
+  if (error instanceof SyntaxError) return new SyntaxError(`the value is not valid JSON. ${HIDDEN_MESSAGE}`)
   if (isMismatch(error) && !error.quotesData) return error
   const location = isMismatch(error) && error.field !== '' ? error.field : 'the value'
-  return new TypeError(`${location} does not match the schema. ${HIDDEN}`)
+  return new TypeError(`${location} does not match the schema. ${HIDDEN_MESSAGE}`)
 }
 
 /** The dead letter's value: JSON in which tagged and encrypted fields are redacted. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { formats } from '../formats.ts'
-import { framed } from '../serde/decode.ts'
-import { namedSchema, prefix } from '../serde/frame.ts'
+import { toFramedValue } from '../serde/decode.ts'
+import { encodePrefix, namedSchema } from '../serde/frame.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { compileStoredCheck } from './stored-check.ts'
 
@@ -16,7 +16,10 @@ const knownOf = (schemaType: string, text: string, rule: Record<string, unknown>
 })
 
 function refusal(own: KnownSchema, latest: KnownSchema, data: string, indexes: number[] | null = null): string | null {
-  const stored = framed(namedSchema(Buffer.concat([prefix({ id: 1 }, indexes), Buffer.from(data)]), null)!, own)
+  const stored = toFramedValue(
+    namedSchema(Buffer.concat([encodePrefix({ id: 1 }, indexes), Buffer.from(data)]), null)!,
+    own,
+  )
   const check = compileStoredCheck({ own, lastBeforeMigration: latest, latest })
   try {
     return check(stored)?.message ?? null

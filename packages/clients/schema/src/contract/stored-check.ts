@@ -2,7 +2,7 @@
 import { mayBeCiphertext } from '../encryption/encrypt.ts'
 import { parseSettings } from '../encryption/settings.ts'
 import { SchemaError } from '../format.ts'
-import { decodeValue, type Framed } from '../serde/decode.ts'
+import { decodeValue, type FramedValue } from '../serde/decode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { withBudget } from '../work.ts'
 import { checkEncryptedFields, encryptsFields, findRuleBypass, findUncoveredField } from './check.ts'
@@ -28,7 +28,7 @@ export function compileStoredCheck({
   own,
   lastBeforeMigration,
   latest,
-}: Versions): (stored: Framed) => RuleError | null {
+}: Versions): (stored: FramedValue) => RuleError | null {
   const conditions = compileConditions(own)
   const required = own === lastBeforeMigration ? [] : compileConditions(lastBeforeMigration).checked
   const bypass =
@@ -71,7 +71,7 @@ function findMissingCondition(
 }
 
 /** The last transform determines a value's stored form. */
-function compilePlainCheck(known: KnownSchema): (stored: Framed) => RuleError | null {
+function compilePlainCheck(known: KnownSchema): (stored: FramedValue) => RuleError | null {
   const transforms = rulesFor(known.ruleSet, 'WRITE').filter(({ kind }) => kind === 'TRANSFORM')
   const settings = new Map(transforms.filter(isEncryption).map((rule) => [rule, parseSettings(rule)]))
   if (settings.size === 0) return () => null

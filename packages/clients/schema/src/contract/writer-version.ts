@@ -4,11 +4,11 @@
  * text.
  */
 import { SchemaError } from '../format.ts'
-import type { Registered } from '../serde/frame.ts'
+import type { RegisteredIds } from '../serde/frame.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { findRuleBypass, writeRuleNames } from './check.ts'
 
-export interface WriterVersion extends Registered {
+export interface WriterVersion extends RegisteredIds {
   /** With the tags and rules that the registry has for the id. */
   readonly known: KnownSchema
 }

@@ -12,7 +12,8 @@ const TAG_BYTES = 16
 const SIV_KEY_BYTES = KEY_LENGTHS.AES256_SIV
 const EMPTY = new Uint8Array()
 
-const gcmOf = (key: Buffer): 'aes-128-gcm' | 'aes-256-gcm' => (key.length === 16 ? 'aes-128-gcm' : 'aes-256-gcm')
+const gcmCipherName = (key: Buffer): 'aes-128-gcm' | 'aes-256-gcm' =>
+  key.length === 16 ? 'aes-128-gcm' : 'aes-256-gcm'
 
 /** The bytes that `encrypt` adds. */
 export const overheadOf = (algorithm: Algorithm): number =>
@@ -23,7 +24,7 @@ export function encrypt(key: Buffer, plain: Uint8Array): Buffer {
   // One empty piece of associated data is not the same as none.
   if (key.length === SIV_KEY_BYTES) return Buffer.from(aessiv(key, EMPTY).encrypt(plain))
   const nonce = randomBytes(NONCE_BYTES)
-  const cipher = createCipheriv(gcmOf(key), key, nonce)
+  const cipher = createCipheriv(gcmCipherName(key), key, nonce)
   return Buffer.concat([nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()])
 }
 
@@ -32,7 +33,7 @@ export function decrypt(key: Buffer, sealed: Buffer): Buffer | null {
   try {
     if (key.length === SIV_KEY_BYTES) return Buffer.from(aessiv(key, EMPTY).decrypt(sealed))
     if (sealed.length < NONCE_BYTES + TAG_BYTES) return null
-    const cipher = createDecipheriv(gcmOf(key), key, sealed.subarray(0, NONCE_BYTES)).setAuthTag(
+    const cipher = createDecipheriv(gcmCipherName(key), key, sealed.subarray(0, NONCE_BYTES)).setAuthTag(
       sealed.subarray(-TAG_BYTES),
     )
     return Buffer.concat([cipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()])

@@ -6,7 +6,7 @@ import { appliesTo, type Rule, RuleError } from '../contract/rule-set.ts'
 import { SchemaError } from '../format.ts'
 import { decrypt, encrypt, overheadOf } from './cipher.ts'
 import type { Keys } from './keys.ts'
-import { personOf } from './person.ts'
+import { hashPersonId } from './person.ts'
 import { parseSettings, type Settings } from './settings.ts'
 
 export { Keys } from './keys.ts'
@@ -98,7 +98,7 @@ function findPersonId({ parent, fullName, name: own }: VisitedField, name: strin
     if (!Object.hasOwn(record.value as object, name)) continue
     const id = (record.value as Readonly<Record<string, unknown>>)[name]
     if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id)) {
-      return personOf(String(id as string))
+      return hashPersonId(String(id as string))
     }
     break
   }

@@ -20,7 +20,7 @@ import {
 } from './environment.ts'
 import { KeyCache, MissingKeyError } from './key-cache.ts'
 import { createKms, type Kms } from './kms.ts'
-import { PERSON_KEY_MS } from './person.ts'
+import { PERSON_KEY_TTL_MS } from './person.ts'
 import type { Settings } from './settings.ts'
 
 const DAY_MS = 86_400_000
@@ -134,7 +134,7 @@ export class Keys {
       }
       return unwrapPersonKey(stored, dek)
     }
-    return this.#persons.get(path, load, () => PERSON_KEY_MS)!
+    return this.#persons.get(path, load, () => PERSON_KEY_TTL_MS)!
   }
 
   /** null if the key is erased. */
@@ -148,7 +148,7 @@ export class Keys {
       await this.#confirmMiss(settings)
       return null
     }
-    return this.#persons.get(path, load, () => PERSON_KEY_MS)
+    return this.#persons.get(path, load, () => PERSON_KEY_TTL_MS)
   }
 
   /** A registry without the rule's KEK has lost its keys or never had them, so a miss says nothing about the record. */

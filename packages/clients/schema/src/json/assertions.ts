@@ -1,7 +1,7 @@
 /** Assertion keywords, which have no subschemas. Numbers are compared exactly. */
 import { Decimal, jsonNumberText } from '@ottla/base'
 import { isObject, type JsonObject, numberOf } from '../json-text.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import { matches } from './pattern.ts'
 
 /** Returns the first violation as a predicate, such as "does not match ...", or null. */
@@ -20,7 +20,7 @@ const isNumber = (value: unknown): boolean =>
 
 function toDecimal(value: unknown): Decimal {
   const decimal = Decimal.of(jsonNumberText(value) ?? (value as number | bigint | Decimal))
-  spend(STEP * (Math.abs(decimal.scale) / 50 + decimal.unscaled.toString(16).length))
+  spendWork(STEP_WORK * (Math.abs(decimal.scale) / 50 + decimal.unscaled.toString(16).length))
   return decimal
 }
 
@@ -41,7 +41,7 @@ function hasType(type: string, value: unknown): boolean {
 
 /** The same string for values that JSON Schema calls equal, such as 1 and 1.0. */
 function canonicalKey(value: unknown): string {
-  spend(STEP + (typeof value === 'string' ? value.length : 0))
+  spendWork(STEP_WORK + (typeof value === 'string' ? value.length : 0))
   if (Array.isArray(value)) return `[${value.map(canonicalKey).join()}]`
   if (isObject(value)) {
     const entries = Object.entries(value).map(([name, item]) => `${canonicalKey(name)}:${canonicalKey(item)}`)
@@ -76,7 +76,7 @@ function sizeAssertions(what: string, sizeOf: (value: unknown) => number | null)
     side + what,
     (value, limit) => {
       const [size, expected] = [sizeOf(value), numberOf(limit)!]
-      spend(size ?? 0)
+      spendWork(size ?? 0)
       return size !== null && (side === 'max' ? size > expected : size < expected)
         ? `violates ${side}${what} ${expected}`
         : null
@@ -85,14 +85,14 @@ function sizeAssertions(what: string, sizeOf: (value: unknown) => number | null)
 }
 
 function checkRequired(value: unknown, names: readonly string[]): string | null {
-  spend(names.length)
+  spendWork(names.length)
   const missing = isObject(value) ? names.find((name) => !Object.hasOwn(value, name)) : undefined
   return missing === undefined ? null : `is missing "${missing}"`
 }
 
 function checkDependentRequired(value: unknown, all: JsonObject): string | null {
   const entries = isObject(value) ? Object.entries(all) : []
-  spend(STEP * entries.length)
+  spendWork(STEP_WORK * entries.length)
   const needed = entries.filter(([name, needs]) => Array.isArray(needs) && Object.hasOwn(value as object, name))
   return checkRequired(
     value,
@@ -105,7 +105,7 @@ const ASSERTIONS: ReadonlyMap<string, Assertion> = new Map<string, Assertion>([
     'type',
     (value, type: string | string[]) => {
       const types = typeof type === 'string' ? [type] : type
-      spend(types.length)
+      spendWork(types.length)
       return types.some((type) => hasType(type, value)) ? null : `must have the type ${types.slice(0, 7).join(' or ')}`
     },
   ],

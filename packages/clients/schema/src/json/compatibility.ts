@@ -2,7 +2,7 @@
 
 import type { Problem } from '../format.ts'
 import { numberOf, sortedJson } from '../json-text.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import { arrayProblems } from './arrays.ts'
 import { type Compare, limitProblems, minMaxProblems, problem, requireUnchanged } from './limits.ts'
 import { objectProblems } from './objects.ts'
@@ -21,7 +21,7 @@ class Comparison {
   readonly #memo = new Map<View, Map<View, readonly Problem[]>>()
 
   readonly compare: Compare = (reader, writer, path) => {
-    spend(2 * STEP)
+    spendWork(2 * STEP_WORK)
     if (reader === writer || reader.kind === 'anything' || writer.kind === 'nothing') return []
     const pairs = this.#memo.get(reader) ?? new Map<View, readonly Problem[]>()
     // Report one problem on repeat visits, or the list would grow exponentially with nesting.

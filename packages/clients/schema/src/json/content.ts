@@ -1,7 +1,7 @@
 /** What a JSON Schema says about the content of arrays and objects. */
 
 import { isObject } from '../json-text.ts'
-import { spend } from '../work.ts'
+import { spendWork } from '../work.ts'
 import { matches } from './pattern.ts'
 import { ANYTHING, NOTHING, type TypedView, type View } from './view.ts'
 
@@ -14,7 +14,7 @@ export function itemsOf({ keywords, inner }: TypedView): { readonly first: reado
     : Array.isArray(prefixItems)
       ? (prefixItems as readonly unknown[])
       : []
-  spend(first.length)
+  spendWork(first.length)
   return { first: first.map(inner), rest: inner((hasList ? additionalItems : items) ?? unevaluatedItems ?? true) }
 }
 
@@ -26,7 +26,7 @@ export function contentModelFor({ keywords, inner }: TypedView, name: string | n
   const { patternProperties, additionalProperties, unevaluatedProperties } = keywords
   if (isObject(patternProperties) && name !== null) {
     const patterns = Object.keys(patternProperties)
-    spend(patterns.length)
+    spendWork(patterns.length)
     const pattern = patterns.find((candidate) => matches(candidate, name))
     if (pattern !== undefined) return inner(patternProperties[pattern])
   }

@@ -1,7 +1,7 @@
 /** A JSON Schema with its references. It finds schemas by their URIs, as section 8 of draft 2020-12 says. */
 import { type NamedSchema, SchemaError } from '../format.ts'
 import { isObject, type JsonObject, parseJson } from '../json-text.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import { type Conditions, conditionsOf, type Draft, draftOf, innerSchemas, isOnlyReference } from './keywords.ts'
 
 const MAX_DEPTH = 500
@@ -79,7 +79,7 @@ export class JsonDocument {
 
   /** Finds the schema that a reference in the schema `from` names. Throws SchemaError. */
   find(reference: string, from: JsonObject): ResolvedSchema {
-    spend(STEP + reference.length)
+    spendWork(STEP_WORK + reference.length)
     const [address = '', fragment = ''] = reference.split('#')
     const { resource: own } = this.infoOf(from)
     const resource = address === '' ? own : this.#findResource(address, own)
@@ -126,7 +126,7 @@ export class JsonDocument {
   /** References have the names that clients have given them: a URI, or only its last part. */
   #findResource(address: string, { uri }: Resource): Resource | undefined {
     const { resources } = this.#index
-    spend(4 * STEP + uri.length)
+    spendWork(4 * STEP_WORK + uri.length)
     const last = address.slice(address.lastIndexOf('/') + 1)
     return resources.get(resolveUri(address, uri)) ?? resources.get(address) ?? resources.get(last || address)
   }
@@ -147,7 +147,7 @@ export class JsonDocument {
   #indexSchema(schema: JsonObject, outer: Resource): SchemaInfo {
     const known = this.#index.schemaInfos.get(schema)
     if (known !== undefined) return known
-    spend(STEP)
+    spendWork(STEP_WORK)
     const { $schema, $anchor, $dynamicAnchor, $defs, definitions } = schema
     const draft = (typeof $schema === 'string' ? draftOf($schema) : null) ?? outer.draft
     const id = isOnlyReference(schema, draft) && schema !== outer.root ? '' : schema[draft === 4 ? 'id' : '$id']
@@ -155,7 +155,7 @@ export class JsonDocument {
     let resource = outer
     if (address !== '' || schema === outer.root) {
       resource = { ...outer, uri: resolveUri(address, outer.uri), root: schema, draft, anchors: new Map() }
-      spend(resource.uri.length)
+      spendWork(resource.uri.length)
       this.#index.resources.set(resource.uri, resource)
     }
     for (const name of [anchor, $anchor, $dynamicAnchor]) {

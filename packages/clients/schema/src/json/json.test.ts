@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { mismatch } from '../serde/decode.ts'
+import { findMismatch } from '../serde/decode.ts'
 import { type JsonSchema, jsonFormat } from './json.ts'
 
 const object = (properties: object, others: object = {}): object => ({ type: 'object', properties, ...others })
@@ -92,7 +92,7 @@ describe('JSON Schema', () => {
     }
     const schema = jsonFormat.parse(JSON.stringify(object({ a: { $ref: '#/$defs/0' } }, { $defs })), [])
     const known = { schemaType: 'JSON', schema } as const
-    expect(mismatch({ known, message: null, data: Buffer.from('{"a":1}') })).toContain(
+    expect(findMismatch({ known, message: null, data: Buffer.from('{"a":1}') })).toContain(
       'validation exceeded the work limit',
     )
     const writer = jsonFormat.parse('{"enum":[{"a":1}]}', [])

@@ -6,7 +6,7 @@ import { withBudget } from '../work.ts'
 import { jsonProblems } from './compatibility.ts'
 import { JsonDocument } from './document.ts'
 import { explainUncheckedKeyword } from './unchecked.ts'
-import { violation } from './validate.ts'
+import { findViolation } from './validate.ts'
 import { type View, Views } from './view.ts'
 
 export class JsonSchema implements Schema {
@@ -43,7 +43,7 @@ export class JsonSchema implements Schema {
    * `maxSchemas` parts of the schema, and SchemaError if it needs a keyword that cannot be checked.
    */
   violation(value: unknown, maxSchemas: number = Number.POSITIVE_INFINITY): string | null {
-    return violation({ document: this.document, schema: this.document.root }, value, '', { left: maxSchemas })
+    return findViolation({ document: this.document, schema: this.document.root }, value, '', { left: maxSchemas })
   }
 
   problemsReading(writer: Schema): readonly Problem[] {

@@ -20,18 +20,19 @@ export function draftOf(uri: string): Draft {
 
 const isSchema = (value: unknown): boolean => typeof value === 'boolean' || isObject(value)
 const isString = (value: unknown): boolean => typeof value === 'string'
-const listOf = (is: (item: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(is)
-const mapOf = (is: (item: unknown) => boolean) => (value: unknown) => isObject(value) && Object.values(value).every(is)
+const isListOf = (is: (item: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(is)
+const isMapOf = (is: (item: unknown) => boolean) => (value: unknown) =>
+  isObject(value) && Object.values(value).every(is)
 
-const FORMS = {
+const VALUE_CHECKS = {
   'a schema': isSchema,
-  'a list of schemas': listOf(isSchema),
-  'a schema or a list of schemas': (value) => isSchema(value) || listOf(isSchema)(value),
-  'an object with schemas': mapOf(isSchema),
-  'an object with schemas or lists of strings': mapOf((item) => isSchema(item) || listOf(isString)(item)),
-  'an object with lists of strings': mapOf(listOf(isString)),
-  'a list of strings': listOf(isString),
-  'a string or a list of strings': (value) => isString(value) || listOf(isString)(value),
+  'a list of schemas': isListOf(isSchema),
+  'a schema or a list of schemas': (value) => isSchema(value) || isListOf(isSchema)(value),
+  'an object with schemas': isMapOf(isSchema),
+  'an object with schemas or lists of strings': isMapOf((item) => isSchema(item) || isListOf(isString)(item)),
+  'an object with lists of strings': isMapOf(isListOf(isString)),
+  'a list of strings': isListOf(isString),
+  'a string or a list of strings': (value) => isString(value) || isListOf(isString)(value),
   'a list': Array.isArray,
   'a string': isString,
   'a number': (value) => numberOf(value) !== null,
@@ -42,39 +43,39 @@ const FORMS = {
 } satisfies Record<string, (value: unknown) => boolean>
 
 interface Keyword {
-  readonly form: keyof typeof FORMS
+  readonly form: keyof typeof VALUE_CHECKS
   readonly first: number
   readonly last: number
 }
 
-const keywords = (names: string, form: Keyword['form'], first = 4, last = 2020): [string, Keyword][] =>
+const defineKeywords = (names: string, form: Keyword['form'], first = 4, last = 2020): [string, Keyword][] =>
   names.split(' ').map((name) => [name, { form, first, last }])
 
 const KEYWORDS: ReadonlyMap<string, Keyword> = new Map([
-  ...keywords('$ref pattern', 'a string'),
-  ...keywords('$recursiveRef', 'a string', 2019, 2019),
-  ...keywords('$dynamicRef', 'a string', 2020),
-  ...keywords('type', 'a string or a list of strings'),
-  ...keywords('enum', 'a list'),
-  ...keywords('const', 'anything', 6),
-  ...keywords('maximum minimum maxLength minLength maxItems minItems maxProperties minProperties', 'a number'),
-  ...keywords('exclusiveMaximum exclusiveMinimum', 'a number or a boolean'),
-  ...keywords('multipleOf', 'a number above 0'),
-  ...keywords('maxContains minContains', 'a number', 2019),
-  ...keywords('uniqueItems', 'a boolean'),
-  ...keywords('required', 'a list of strings'),
-  ...keywords('allOf anyOf oneOf', 'a list of schemas'),
-  ...keywords('prefixItems', 'a list of schemas', 2020),
-  ...keywords('items', 'a schema or a list of schemas'),
-  ...keywords('not additionalItems additionalProperties', 'a schema'),
-  ...keywords('contains propertyNames', 'a schema', 6),
-  ...keywords('if then else', 'a schema', 7),
-  ...keywords('unevaluatedItems unevaluatedProperties', 'a schema', 2019),
-  ...keywords('properties patternProperties', 'an object with schemas'),
-  ...keywords('dependentSchemas', 'an object with schemas', 2019),
-  ...keywords('dependentRequired', 'an object with lists of strings', 2019),
-  ...keywords('dependencies', 'an object with schemas or lists of strings'),
-  ...keywords('divisibleBy extends disallow', 'anything', 3, 3),
+  ...defineKeywords('$ref pattern', 'a string'),
+  ...defineKeywords('$recursiveRef', 'a string', 2019, 2019),
+  ...defineKeywords('$dynamicRef', 'a string', 2020),
+  ...defineKeywords('type', 'a string or a list of strings'),
+  ...defineKeywords('enum', 'a list'),
+  ...defineKeywords('const', 'anything', 6),
+  ...defineKeywords('maximum minimum maxLength minLength maxItems minItems maxProperties minProperties', 'a number'),
+  ...defineKeywords('exclusiveMaximum exclusiveMinimum', 'a number or a boolean'),
+  ...defineKeywords('multipleOf', 'a number above 0'),
+  ...defineKeywords('maxContains minContains', 'a number', 2019),
+  ...defineKeywords('uniqueItems', 'a boolean'),
+  ...defineKeywords('required', 'a list of strings'),
+  ...defineKeywords('allOf anyOf oneOf', 'a list of schemas'),
+  ...defineKeywords('prefixItems', 'a list of schemas', 2020),
+  ...defineKeywords('items', 'a schema or a list of schemas'),
+  ...defineKeywords('not additionalItems additionalProperties', 'a schema'),
+  ...defineKeywords('contains propertyNames', 'a schema', 6),
+  ...defineKeywords('if then else', 'a schema', 7),
+  ...defineKeywords('unevaluatedItems unevaluatedProperties', 'a schema', 2019),
+  ...defineKeywords('properties patternProperties', 'an object with schemas'),
+  ...defineKeywords('dependentSchemas', 'an object with schemas', 2019),
+  ...defineKeywords('dependentRequired', 'an object with lists of strings', 2019),
+  ...defineKeywords('dependencies', 'an object with schemas or lists of strings'),
+  ...defineKeywords('divisibleBy extends disallow', 'anything', 3, 3),
 ])
 
 export interface Conditions {
@@ -92,7 +93,7 @@ export function conditionsOf(schema: JsonObject, draft: Draft): Conditions {
     if (keyword === undefined) return false
     const isInDraft = keyword.last >= (draft ?? 4) && keyword.first <= (draft ?? 2020)
     if (!isInDraft) problems.push(`"${name}" belongs to another draft. Remove it, or change "$schema"`)
-    else if (!FORMS[keyword.form](value)) problems.push(`"${name}" must be ${keyword.form}`)
+    else if (!VALUE_CHECKS[keyword.form](value)) problems.push(`"${name}" must be ${keyword.form}`)
     else return true
     return false
   })

@@ -4,7 +4,7 @@
  * Every step counts for the budget.
  */
 import { SchemaError } from '../format.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 
 type Positions = ReadonlySet<number>
 type Matcher = (characters: readonly string[], from: Positions) => Positions
@@ -12,7 +12,7 @@ type Matcher = (characters: readonly string[], from: Positions) => Positions
 const MAX_PATTERN_LENGTH = 2000
 const MAX_DEPTH = 20
 const MAX_REPEAT = 1000
-const TOKEN =
+const TOKEN_PATTERN =
   /\[(?:\\.|[^\]\\])*\]|\\[pPu]\{[\w=]+\}|\\u\w{4}|\\x\w\w|\\c\w|\\.|\((?:\?(?:[:=!]|<\w+>))?|\{\d+(?:,\d*)?\}\??|[*+?]\??|./gsu
 const QUANTIFIER = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
 
@@ -20,15 +20,15 @@ export function hasLookahead(source: string): boolean {
   return source.length <= MAX_PATTERN_LENGTH && tokensOf(source).some((token) => token === '(?=' || token === '(?!')
 }
 
-const tokensOf = (source: string): string[] => source.match(TOKEN) ?? []
+const tokensOf = (source: string): string[] => source.match(TOKEN_PATTERN) ?? []
 
 /** Compiles an unanchored matcher. Throws on backreferences, lookbehind and invalid syntax. */
 export function compileLookahead(source: string): (text: string) => boolean {
-  spend(20 * STEP * source.length)
+  spendWork(20 * STEP_WORK * source.length)
   const tokens = tokensOf(source).toReversed()
   const whole = parseAlternatives(tokens, 0)
   return (text) => {
-    spend(STEP * text.length)
+    spendWork(STEP_WORK * text.length)
     const characters = Array.from(text)
     return whole(characters, new Set([...characters.keys(), characters.length])).size > 0
   }
@@ -52,7 +52,7 @@ function parseAlternatives(tokens: string[], depth: number): Matcher {
   return (characters, from) => {
     const ends = new Set<number>()
     for (const parts of choices) {
-      spend(STEP * (1 + from.size))
+      spendWork(STEP_WORK * (1 + from.size))
       let at = from
       for (const matcher of parts) {
         if (at.size > 0) at = matcher(characters, at)
@@ -81,14 +81,14 @@ function parseAtom(token: string): Matcher {
   }
   // The expression stands for one character, so it cannot backtrack.
   const needsUnicode = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u.test(token)
-  if (needsUnicode) spend(200 * STEP * token.length)
+  if (needsUnicode) spendWork(200 * STEP_WORK * token.length)
   const character = new RegExp(token, needsUnicode ? 'u' : '')
   return advanceIf(1, (characters, position) => position < characters.length && character.test(characters[position]!))
 }
 
 function advanceIf(distance: number, fits: (characters: readonly string[], position: number) => boolean): Matcher {
   return (characters, from) => {
-    spend(STEP * (1 + from.size))
+    spendWork(STEP_WORK * (1 + from.size))
     const ends = new Set<number>()
     for (const at of from) {
       if (fits(characters, at)) ends.add(at + distance)

@@ -2,7 +2,7 @@
 
 import type { Problem } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import { contentModelFor } from './content.ts'
 import { type Compare, minMaxProblems, problem } from './limits.ts'
 import type { TypedView, View } from './view.ts'
@@ -10,7 +10,7 @@ import type { TypedView, View } from './view.ts'
 export function objectProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): Problem[] {
   const [inReader, inWriter] = [propertiesOf(reader), propertiesOf(writer)]
   const names = new Set([...Object.keys(inWriter), ...Object.keys(inReader)])
-  spend(STEP * names.size)
+  spendWork(STEP_WORK * names.size)
   return [
     ...[...names].flatMap((name): readonly Problem[] => {
       const at = `${path}/properties/${name}`
@@ -22,7 +22,7 @@ export function objectProblems(reader: TypedView, writer: TypedView, path: strin
     }),
     ...requiredProblems(reader, writer, path, inReader),
     ...minMaxProblems(reader, writer, path, 'Properties'),
-    ...restProblems(reader, writer, path, compare),
+    ...additionalPropertiesProblems(reader, writer, path, compare),
     ...dependencyProblems(reader, writer, path),
   ]
 }
@@ -31,7 +31,7 @@ function propertiesOf({ keywords: { properties } }: TypedView): JsonObject {
   return isObject(properties) ? properties : {}
 }
 
-function requiredOf({ keywords: { required } }: TypedView): readonly unknown[] {
+function requiredNames({ keywords: { required } }: TypedView): readonly unknown[] {
   return Array.isArray(required) ? required : []
 }
 
@@ -68,9 +68,9 @@ function addedPropertyProblems(
 }
 
 function requiredProblems(reader: TypedView, writer: TypedView, path: string, properties: JsonObject): Problem[] {
-  const inWriter = new Set(requiredOf(writer))
-  spend(STEP * (inWriter.size + requiredOf(reader).length))
-  return requiredOf(reader)
+  const inWriter = new Set(requiredNames(writer))
+  spendWork(STEP_WORK * (inWriter.size + requiredNames(reader).length))
+  return requiredNames(reader)
     .filter((name) => !inWriter.has(name))
     .filter((name) => {
       const property = properties[name as string]
@@ -81,7 +81,12 @@ function requiredProblems(reader: TypedView, writer: TypedView, path: string, pr
     )
 }
 
-function restProblems(reader: TypedView, writer: TypedView, path: string, compare: Compare): readonly Problem[] {
+function additionalPropertiesProblems(
+  reader: TypedView,
+  writer: TypedView,
+  path: string,
+  compare: Compare,
+): readonly Problem[] {
   const inReader = contentModelFor(reader, null)
   const inWriter = contentModelFor(writer, null)
   if (inReader === 'open' || inWriter === 'closed') return []
@@ -111,9 +116,9 @@ function dependencyProblems(reader: TypedView, writer: TypedView, path: string):
 }
 
 function isNarrower(inReader: unknown, inWriter: unknown): boolean {
-  spend(STEP)
+  spendWork(STEP_WORK)
   if (Array.isArray(inReader) && Array.isArray(inWriter)) {
-    spend(inReader.length * inWriter.length)
+    spendWork(inReader.length * inWriter.length)
     return inReader.every((name) => inWriter.includes(name))
   }
   return sortedJson(inReader) === sortedJson(inWriter ?? null)

@@ -1,19 +1,19 @@
 import { LruCache } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { SchemaError } from '../format.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import { compileLookahead, hasLookahead } from './lookahead.ts'
 
-type Compiled = Pick<Pattern, 'instructions' | 'isFoundIn'>
+type CompiledPattern = Pick<Pattern, 'instructions' | 'isFoundIn'>
 
 /** Limits both a single pattern and the whole cache. */
 const MAX_INSTRUCTIONS = 100_000
 /** The work for compiling one instruction. */
-const COMPILE_WORK = 2 * STEP
+const COMPILE_WORK = 2 * STEP_WORK
 const FAILURE_WORK = 500_000
 /** Small patterns count as this many instructions, which bounds their number. */
 const MIN_CACHED_SIZE = 100
-const cache = new LruCache<string, Compiled>({
+const cache = new LruCache<string, CompiledPattern>({
   maxSize: MAX_INSTRUCTIONS,
   sizeOf: ({ instructions }) => Math.max(MIN_CACHED_SIZE, instructions),
 })
@@ -21,7 +21,7 @@ const cache = new LruCache<string, Compiled>({
 /** True if a part of the string matches. Throws SchemaError for backreferences and lookbehind. */
 export function matches(source: string, text: string): boolean {
   const pattern = cache.get(source) ?? compilePattern(source)
-  spend(STEP + text.length * pattern.instructions)
+  spendWork(STEP_WORK + text.length * pattern.instructions)
   return pattern.isFoundIn(text)
 }
 
@@ -33,21 +33,21 @@ function toRe2Syntax(source: string): string {
   )
 }
 
-function compilePattern(source: string): Compiled {
-  let pattern: Compiled
+function compilePattern(source: string): CompiledPattern {
+  let pattern: CompiledPattern
   try {
     pattern = hasLookahead(source)
       ? { instructions: source.length, isFoundIn: compileLookahead(source) }
       : new Pattern(toRe2Syntax(source), { maxInstructions: MAX_INSTRUCTIONS })
   } catch (error) {
     // Failures are not cached, and a rule can ignore them and try again.
-    spend(FAILURE_WORK + STEP * source.length)
+    spendWork(FAILURE_WORK + STEP_WORK * source.length)
     throw new SchemaError(
       'INVALID_SCHEMA',
       `the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`,
     )
   }
   cache.set(source, pattern)
-  spend(COMPILE_WORK * pattern.instructions)
+  spendWork(COMPILE_WORK * pattern.instructions)
   return pattern
 }

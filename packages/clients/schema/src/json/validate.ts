@@ -4,7 +4,7 @@
  */
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, numberOf } from '../json-text.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import { failedAssertion } from './assertions.ts'
 import type { JsonDocument, ResolvedSchema, Resource } from './document.ts'
 import { matches } from './pattern.ts'
@@ -20,7 +20,7 @@ const TOO_MUCH_WORK =
 const MAX_DEPTH = 1000
 
 /** Returns the first violation with its path, or null. Throws RangeError or SchemaError. */
-export function violation(
+export function findViolation(
   { document, schema }: ResolvedSchema,
   value: unknown,
   path: string,
@@ -51,7 +51,7 @@ class Validator {
   /** Adds the evaluated keys to `outer` only if the value is valid. */
   apply(schema: unknown, value: unknown, path: string, outer: Evaluated): string | null {
     if (--this.#work.left < 0) throw new RangeError(TOO_MUCH_WORK)
-    spend(STEP)
+    spendWork(STEP_WORK)
     if (!isObject(schema)) return schema === false ? messageAt(path, 'is not allowed') : null
     const { keywords, resource, problems } = this.#document.infoOf(schema)
     if (problems.length > 0) throw new SchemaError('INVALID_SCHEMA', `the schema cannot be checked: ${problems[0]}`)
@@ -72,7 +72,7 @@ class Validator {
       (evaluated === null ? null : this.#validateUnevaluated(keywords, value, path, evaluated))
     this.#scope.pop()
     if (failure !== null || outer === null) return failure
-    spend(evaluated!.size)
+    spendWork(evaluated!.size)
     for (const key of evaluated!) outer.add(key)
     return null
   }
@@ -115,7 +115,7 @@ class Validator {
     const [anchor, expected] = keyword === '$dynamicRef' ? ['$dynamicAnchor', name] : ['$recursiveAnchor', true]
     const isAnchor = (candidate: unknown): boolean => isObject(candidate) && candidate[anchor] === expected
     if (!isAnchor(schema)) return schema
-    spend(this.#scope.length)
+    spendWork(this.#scope.length)
     return (
       this.#scope.map(({ root, anchors }) => (expected === true ? root : anchors.get(name))).find(isAnchor) ?? schema
     )
@@ -196,9 +196,9 @@ class Validator {
     const { properties, patternProperties, additionalProperties, propertyNames } = keywords
     const patterns = isObject(patternProperties) ? Object.entries(patternProperties) : []
     const dependent = [keywords['dependentSchemas'], keywords['dependencies']].filter(isObject)
-    spend(STEP * patterns.length)
+    spendWork(STEP_WORK * patterns.length)
     for (const [name, item] of Object.entries(value)) {
-      spend(STEP)
+      spendWork(STEP_WORK)
       const at = path === '' ? name : `${path}.${name}`
       if (propertyNames !== undefined && this.apply(propertyNames, name, at, null) !== null) {
         return `the name "${at}" is not allowed`

@@ -2,13 +2,13 @@
  * A JSON Schema as a tree with one kind of condition in each node, for comparing schemas and generating sample data.
  */
 
-import { atMember, blame } from '../error-location.ts'
+import { atMember, attributeError } from '../error-location.ts'
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 import type { JsonDocument, ResolvedSchema } from './document.ts'
 import { isOnlyReference } from './keywords.ts'
-import { violation } from './validate.ts'
+import { findViolation } from './validate.ts'
 
 const TYPES = ['null', 'boolean', 'string', 'number', 'integer', 'object', 'array'] as const
 type TypeName = (typeof TYPES)[number]
@@ -84,7 +84,7 @@ export function viewViolation(view: View, value: unknown, path: string, work: { 
   if (view.kind === 'anything') return null
   return view.kind === 'nothing'
     ? `${path || 'the value'} is not allowed`
-    : violation(schemas.get(view)!, value, path, work)
+    : findViolation(schemas.get(view)!, value, path, work)
 }
 
 const MAX_REFERENCES = 100
@@ -115,7 +115,7 @@ export class Views {
     if (known !== undefined) return known
     // A schema that refers only to itself forbids nothing.
     if (references > MAX_REFERENCES) return ANYTHING
-    spend(STEP)
+    spendWork(STEP_WORK)
     const { $ref } = schema
     const target =
       typeof $ref === 'string'
@@ -151,7 +151,7 @@ export class Views {
       const parts = schema[kind]
       if (parts === undefined) continue
       if (!Array.isArray(parts) || parts.length === 0) {
-        throw blame(new SchemaError('INVALID_SCHEMA', `"${kind}" must be a list of schemas`), schema, kind)
+        throw attributeError(new SchemaError('INVALID_SCHEMA', `"${kind}" must be a list of schemas`), schema, kind)
       }
       if (parts.length === 1) views.push(this.of(document, parts[0], references + 1))
       else add({ kind, parts: parts.map(part) }, kind)
@@ -185,7 +185,7 @@ export class Views {
     const views = [...new Set<unknown>(names)].map((name): View => {
       const kind = TYPES.find((type) => type === name)
       if (kind === undefined) {
-        throw blame(
+        throw attributeError(
           new SchemaError('INVALID_SCHEMA', `${JSON.stringify(name)} is not one of the types ${TYPES.join(', ')}`),
           schema,
           'type',

@@ -4,11 +4,11 @@ export type DataKind = 'e-mail address' | 'phone number' | 'card number' | 'acco
 
 /** No value of these kinds is longer. This also limits the time for the patterns. */
 const MAX_LENGTH = 254
-const EMAIL = /^[\p{L}\p{N}._%+'-]{1,64}@(?:[\p{L}\p{N}-]{1,63}\.){1,8}\p{L}{2,24}$/u
+const EMAIL_PATTERN = /^[\p{L}\p{N}._%+'-]{1,64}@(?:[\p{L}\p{N}-]{1,63}\.){1,8}\p{L}{2,24}$/u
 /** The prefixes and lengths of Visa, Mastercard, American Express, Diners, JCB, Discover and UnionPay. */
-const CARD =
+const CARD_PATTERN =
   /^(?:4\d{15}|5[1-5]\d{14}|2[2-7]\d{14}|3[47]\d{13}|3[068]\d{12}|35\d{14}|6(?:011|[45]\d\d)\d{12}|62\d{14,17})$/
-const IBAN = /^[A-Z]{2}\d\d[A-Z\d]{11,30}$/
+const IBAN_PATTERN = /^[A-Z]{2}\d\d[A-Z\d]{11,30}$/
 const INTERNATIONAL_PHONE = /^\+[1-9][\d ()./-]{7,22}$/
 const NORTH_AMERICAN_PHONE = /^(?:\([2-9]\d\d\) ?|[2-9]\d\d-)[2-9]\d\d-\d{4}$/
 const PHONE_FIELD_NAME = /(?:^|[^a-z])(?:(?:tele|cell)?phones?|mobile|tel|fax|msisdn)(?:[^a-z]?(?:number|no|nr))?$/
@@ -19,10 +19,10 @@ export function kindOfValue(value: unknown, name: string): DataKind | null {
   if (typeof value !== 'string' && !isInteger) return null
   const text = String(value).trim()
   if (text.length > MAX_LENGTH) return null
-  if (EMAIL.test(text)) return 'e-mail address'
+  if (EMAIL_PATTERN.test(text)) return 'e-mail address'
   const compact = text.replaceAll(/[ -]/g, '')
-  if (IBAN.test(compact) && hasIbanChecksum(compact)) return 'account number'
-  if (/^\d/.test(text) && CARD.test(compact) && hasLuhnChecksum(compact)) return 'card number'
+  if (IBAN_PATTERN.test(compact) && hasIbanChecksum(compact)) return 'account number'
+  if (/^\d/.test(text) && CARD_PATTERN.test(compact) && hasLuhnChecksum(compact)) return 'card number'
   return isPhone(text, name) ? 'phone number' : null
 }
 

@@ -4,7 +4,7 @@
  */
 import { type SchemaRoot, tagsOf } from '../contract/fields.ts'
 import type { Member, Shape } from '../contract/shape.ts'
-import { STEP, spend } from '../work.ts'
+import { STEP_WORK, spendWork } from '../work.ts'
 
 export interface Candidate {
   readonly shape: Shape
@@ -36,7 +36,7 @@ export class MaskNode {
   private constructor(shared: TreeState, given: readonly Candidate[], isClassified: boolean) {
     this.#shared = shared
     const all = given.flatMap(({ shape, isWriter }) => {
-      spend(STEP)
+      spendWork(STEP_WORK)
       for (const name of shape.wrappers ?? []) this.#wrappers.add(name)
       return branchesOf(shape).map((branch) => ({ shape: branch, isWriter }))
     })
@@ -67,7 +67,7 @@ export class MaskNode {
     const members = this.#candidates.flatMap(({ shape, isWriter }) =>
       (shape.members?.({ [name]: null }) ?? []).map((member) => ({ member, isWriter })),
     )
-    spend(members.length)
+    spendWork(members.length)
     // A field may have another name in another version.
     const writerMembers = members.filter(({ member, isWriter }) => isWriter && member.name === name)
     const names = new Set([name, ...writerMembers.flatMap(({ member }) => member.aliases ?? [])])

@@ -4,7 +4,7 @@ import { rootShape, type SchemaRoot } from '../contract/fields.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
-import { STEP, spend, withBudget } from '../work.ts'
+import { STEP_WORK, spendWork, withBudget } from '../work.ts'
 import { type Candidate, MaskNode } from './mask-node.ts'
 
 /** Stands in place of a classified field, whatever its type is. */
@@ -83,7 +83,7 @@ export class Mask {
   }
 
   #maskValue(value: unknown, node: MaskNode, matchByName: boolean): unknown {
-    spend(STEP)
+    spendWork(STEP_WORK)
     if (value === null) return null
     if (node.isClassified) return MASKED
     if (Array.isArray(value)) return value.map((item) => this.#maskValue(item, node.child(null), matchByName))

@@ -2,7 +2,7 @@
 import { allFields } from '../contract/check.ts'
 import { mapFields, type SchemaRoot } from '../contract/fields.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
-import { STEP, spend, withBudget } from '../work.ts'
+import { STEP_WORK, spendWork, withBudget } from '../work.ts'
 import { type DataKind, kindOfValue } from './classify.ts'
 import { isRecord } from './mask.ts'
 
@@ -79,7 +79,7 @@ export class Scan {
   }
 
   #addJson(value: unknown, path: string, name: string, declared: ReadonlySet<string>): void {
-    spend(STEP)
+    spendWork(STEP_WORK)
     if (Array.isArray(value)) {
       for (const item of value) this.#addJson(item, path, name, declared)
     } else if (!isRecord(value)) {

@@ -5,7 +5,7 @@
  */
 import protobuf from 'protobufjs'
 import { SchemaError } from '../format.ts'
-import { spend } from '../work.ts'
+import { spendWork } from '../work.ts'
 
 const TOKEN_WORK = 100
 /** To search one namespace for a name, and cache the result. */
@@ -60,7 +60,7 @@ export class BoundedParser {
       if (keyword === 'extend') {
         this.#maxExtendeeParts = Math.max(this.#maxExtendeeParts, countParts(statement.join('')))
       }
-      if (block === this.#extensions) spend(this.#searchWork(this.#maxExtendeeParts))
+      if (block === this.#extensions) spendWork(this.#searchWork(this.#maxExtendeeParts))
       if (statement.at(-1) === '}') blocks.pop()
       if (statement.at(-1) !== '{') continue
 
@@ -69,7 +69,7 @@ export class BoundedParser {
       else blocks.push(newBlock(keyword === 'enum' ? 'none' : 'dense'))
       this.#namespaces++
       // Each new type makes the library retry all unresolved extensions, mostly from its caches.
-      spend(((this.#extensions.fields - resolvedExtensions) * this.#searchWork(this.#maxExtendeeParts)) / 20)
+      spendWork(((this.#extensions.fields - resolvedExtensions) * this.#searchWork(this.#maxExtendeeParts)) / 20)
     }
   }
 
@@ -100,13 +100,13 @@ export class BoundedParser {
     let type = name.startsWith('.') ? findInScope(name.slice(1), this.root) : findInScope(name, scope)
     if (type === null) {
       // The library also accepts names that are not in scope, and reports unknown ones.
-      spend(this.#searchWork(countParts(name)))
+      spendWork(this.#searchWork(countParts(name)))
       type = scope.lookupTypeOrEnum(name)
     }
     const { fullName } = type
-    spend(fullName.length * countParts(fullName))
+    spendWork(fullName.length * countParts(fullName))
     // The library lists an enum's values to find each field's default.
-    if (type instanceof protobuf.Enum) spend(10 * Object.keys(type.values).length)
+    if (type instanceof protobuf.Enum) spendWork(10 * Object.keys(type.values).length)
     return fullName
   }
 }
@@ -115,7 +115,7 @@ export class BoundedParser {
 function findInScope(name: string, innermost: protobuf.Namespace): protobuf.Type | protobuf.Enum | null {
   const parts = name.split('.')
   for (let scope: protobuf.Namespace | null = innermost; scope !== null; scope = scope.parent) {
-    spend(10 * parts.length)
+    spendWork(10 * parts.length)
     let found: protobuf.ReflectionObject | null = scope
     for (const part of parts) found = found instanceof protobuf.Namespace ? found.get(part) : null
     if (found instanceof protobuf.Type || found instanceof protobuf.Enum) return found
@@ -126,15 +126,15 @@ function findInScope(name: string, innermost: protobuf.Namespace): protobuf.Type
 function chargeStatement(statement: readonly string[], block: Block): void {
   const assignments = statement.filter((token) => token === '=').length
   // Each option is searched among the earlier ones.
-  spend(assignments ** 2)
+  spendWork(assignments ** 2)
   if (statement[0] === 'option') {
-    spend(2 * block.options++)
+    spendWork(2 * block.options++)
   } else if (statement[0] === 'reserved') {
     block.reservedTokens += statement.length
   } else if (assignments > 0) {
     const isDense = Number(statement[statement.indexOf('=') + 1]) <= 2 * block.fields + 100
     if (block.index === 'dense' && !isDense) block.index = 'sparse'
-    spend(INDEX_WORK[block.index] * block.fields++ + block.reservedTokens)
+    spendWork(INDEX_WORK[block.index] * block.fields++ + block.reservedTokens)
   }
 }
 
@@ -151,12 +151,12 @@ function* statementsOf(text: string): Generator<string[]> {
     } else if (token.length > MAX_NAME_LENGTH) {
       throw new SchemaError('TOO_COMPLEX', `a name in the schema exceeds ${MAX_NAME_LENGTH} characters`)
     }
-    spend(TOKEN_WORK)
+    spendWork(TOKEN_WORK)
     if (token === '{' && (optionDepth > 0 || statement.at(-1) === '=')) optionDepth++
     statement.push(token)
     if (optionDepth > 0) {
       // Each entry of the value copies the entries before it.
-      spend(statement.length / 10)
+      spendWork(statement.length / 10)
       if (token === '}') optionDepth--
     } else if (token === ';' || token === '{' || token === '}') {
       yield statement

@@ -6,8 +6,17 @@ import { bytesOf, floatOf } from '../json-forms.ts'
 import { MismatchError } from '../mismatch.ts'
 import { isPlainObject } from '../plain-object.ts'
 import type { MakeTime } from '../times.ts'
-import { budgetForData, meteredFind, STEP, spend, withBudget } from '../work.ts'
-import { ENUM, LABEL, MESSAGE, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPES } from './descriptor.ts'
+import { budgetForData, meteredFind, STEP_WORK, spendWork, withBudget } from '../work.ts'
+import {
+  LABEL,
+  mapEntry,
+  oneofOf,
+  type ProtoField,
+  type ProtoMessage,
+  TYPE_ENUM,
+  TYPE_MESSAGE,
+  TYPE_NAMES,
+} from './descriptor.ts'
 import { logicalValue, storedMessage } from './logical.ts'
 import type { ParsedProto } from './parse.ts'
 
@@ -97,8 +106,8 @@ function writeMessage(
 function isImplicit(parsed: ParsedProto, message: ProtoMessage, field: ProtoField, value: unknown): boolean {
   const defaultValue = message.options?.['mapEntry'] === true ? undefined : defaultValueOf(parsed, message, field)
   if (Buffer.isBuffer(defaultValue)) return bytesOf(value)?.length === 0
-  if (defaultValue === 0 && /float|double/.test(TYPES[field.type]!)) return Object.is(floatOf(value, 'double'), 0)
-  const isNumber = defaultValue === 0 || (defaultValue !== undefined && field.type === ENUM)
+  if (defaultValue === 0 && /float|double/.test(TYPE_NAMES[field.type]!)) return Object.is(floatOf(value, 'double'), 0)
+  const isNumber = defaultValue === 0 || (defaultValue !== undefined && field.type === TYPE_ENUM)
   return value === defaultValue || (isNumber && (value === 0 || value === 0n))
 }
 
@@ -122,7 +131,7 @@ function writeList(
 
 /** The keys of an object are strings, but those of a map may be numbers. */
 function keyOf(entry: ProtoMessage, key: string): unknown {
-  const type = TYPES[entry.field[0]!.type]
+  const type = TYPE_NAMES[entry.field[0]!.type]
   if (type === 'bool' && (key === 'true' || key === 'false')) return key === 'true'
   return type !== 'string' && /^-?\d+$/.test(key) ? BigInt(key) : key
 }
@@ -146,12 +155,12 @@ function writeValue(
   writer: protobuf.Writer,
   path: string,
 ): void {
-  const type = TYPES[field.type]!
-  if (field.type === MESSAGE) {
+  const type = TYPE_NAMES[field.type]!
+  if (field.type === TYPE_MESSAGE) {
     writer.fork()
     writeMessage(parsed, entry ?? parsed.message(field.typeName!)!, storedMessage(field.typeName!, value), writer, path)
     writer.ldelim()
-  } else if (field.type === ENUM) {
+  } else if (field.type === TYPE_ENUM) {
     const number = parsed.enumeration(field.typeName!)!.value.find(({ name }) => name === value)?.number ?? value
     if (!fitsInteger(number, 32)) throw new TypeError(`${path} has unknown enum value ${String(value)}`)
     writer.int32(Number(number))
@@ -222,7 +231,7 @@ function readMessage(
   const { parsed, reader } = context
   if (depth > MAX_DEPTH) throw new RangeError(`the message is nested more than ${MAX_DEPTH} levels deep`)
   // Two bytes can expand to a message with defaults for all its fields.
-  spend(STEP * (1 + message.field.length))
+  spendWork(STEP_WORK * (1 + message.field.length))
   const values = new Map<string, unknown>()
   for (const [start, end] of ranges) {
     reader.pos = start
@@ -241,14 +250,14 @@ function readMessage(
   return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Record<string, unknown>
 }
 
-const isMerged = ({ type, label }: ProtoField): boolean => type === MESSAGE && label !== LABEL.repeated
+const isMerged = ({ type, label }: ProtoField): boolean => type === TYPE_MESSAGE && label !== LABEL.repeated
 
 function checkEnd({ pos }: protobuf.Reader, end: number): void {
   if (pos > end) throw new RangeError('a value extends beyond the end of its message or list')
 }
 
 function skipMessage(reader: protobuf.Reader): ByteRange {
-  spend(STEP)
+  spendWork(STEP_WORK)
   const length = reader.uint32()
   const start = reader.pos
   return [start, reader.skip(length).pos]
@@ -277,7 +286,7 @@ function readField(context: DecodeContext, message: ProtoMessage, values: Map<st
     return
   }
   clearOneofSiblings(message, field, values)
-  if (field.label !== LABEL.repeated && field.type !== MESSAGE) {
+  if (field.label !== LABEL.repeated && field.type !== TYPE_MESSAGE) {
     values.set(field.name, readItem())
     return
   }
@@ -296,7 +305,7 @@ function readField(context: DecodeContext, message: ProtoMessage, values: Map<st
 function clearOneofSiblings(message: ProtoMessage, field: ProtoField, values: Map<string, unknown>): void {
   const oneof = oneofOf(message, field)
   if (oneof === null) return
-  spend(message.field.length)
+  spendWork(message.field.length)
   for (const other of message.field) {
     if (other !== field && oneofOf(message, other) === oneof) values.delete(other.name)
   }
@@ -315,7 +324,7 @@ function readNestedMessage(
 }
 
 function wireTypeOf({ type }: ProtoField): number {
-  return type === MESSAGE ? LENGTH_DELIMITED : (WIRE_TYPES[TYPES[type]!] ?? 0)
+  return type === TYPE_MESSAGE ? LENGTH_DELIMITED : (WIRE_TYPES[TYPE_NAMES[type]!] ?? 0)
 }
 
 /**
@@ -323,23 +332,23 @@ function wireTypeOf({ type }: ProtoField): number {
  */
 function defaultValueOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): unknown {
   if (field.label === LABEL.repeated) return mapEntry(message, field) === null ? [] : {}
-  const canBeMissing = field.proto3Optional === true || field.type === MESSAGE || oneofOf(message, field) !== null
+  const canBeMissing = field.proto3Optional === true || field.type === TYPE_MESSAGE || oneofOf(message, field) !== null
   if (canBeMissing || parsed.hasPresence(field) || parsed.file.syntax !== 'proto3') return undefined
-  if (field.type === ENUM) return parsed.enumeration(field.typeName!)!.value[0]!.name
-  const type = TYPES[field.type]
+  if (field.type === TYPE_ENUM) return parsed.enumeration(field.typeName!)!.value[0]!.name
+  const type = TYPE_NAMES[field.type]
   return type === 'string' ? '' : type === 'bytes' ? Buffer.alloc(0) : type !== 'bool' && 0
 }
 
 function readValue(context: DecodeContext, field: ProtoField, entry: ProtoMessage | null, depth: number): unknown {
   const { parsed, reader } = context
-  spend(STEP)
-  if (field.type === MESSAGE) return readNestedMessage(context, field, entry, [skipMessage(reader)], depth)
-  if (field.type === ENUM) {
+  spendWork(STEP_WORK)
+  if (field.type === TYPE_MESSAGE) return readNestedMessage(context, field, entry, [skipMessage(reader)], depth)
+  if (field.type === TYPE_ENUM) {
     const number = reader.int32()
     return meteredFind(parsed.enumeration(field.typeName!)!.value, (symbol) => symbol.number === number)?.name ?? number
   }
   const scalarMethods = reader as unknown as ScalarMethods
-  const value = scalarMethods[TYPES[field.type]!]!.call(reader)
+  const value = scalarMethods[TYPE_NAMES[field.type]!]!.call(reader)
   if (value instanceof Uint8Array) return Buffer.from(value)
   if (typeof value !== 'object' || value === null) return value
   // protobufjs returns 64-bit integers as `Long` objects.

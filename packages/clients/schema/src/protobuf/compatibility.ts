@@ -1,16 +1,16 @@
 /** Compares two `.proto` files. Fields are matched by number, not by name. */
 
 import type { Problem } from '../format.ts'
-import { meteredFind, STEP, spend } from '../work.ts'
+import { meteredFind, STEP_WORK, spendWork } from '../work.ts'
 import {
   LABEL,
-  MESSAGE,
   mapEntry,
   oneofOf,
   type ProtoField,
   type ProtoMessage,
   shortName,
-  TYPES,
+  TYPE_MESSAGE,
+  TYPE_NAMES,
 } from './descriptor.ts'
 import type { ParsedProto } from './parse.ts'
 
@@ -69,7 +69,7 @@ class Comparison {
     nameOld: string,
   ): Problem[] {
     const pair = `${nameNow} ${nameOld}`
-    spend(STEP + pair.length)
+    spendWork(STEP_WORK + pair.length)
     if (this.#visited.has(pair)) return []
     this.#visited.add(pair)
     return [
@@ -95,7 +95,7 @@ class Comparison {
       return [problem('FIELD_KIND_CHANGED', at, `the field "${current.name}" was a ${kindOld} and is now a ${kindNow}`)]
     }
     if (kindNow === 'message') return this.#compareMessageTypes(current, old, at)
-    const [typeNow, typeOld] = [TYPES[current.type]!, TYPES[old.type]!]
+    const [typeNow, typeOld] = [TYPE_NAMES[current.type]!, TYPE_NAMES[old.type]!]
     if (groupOf(typeNow) !== groupOf(typeOld)) {
       return [
         problem('FIELD_SCALAR_KIND_CHANGED', at, `the field "${current.name}" was ${typeOld} and is now ${typeNow}`),
@@ -126,7 +126,7 @@ class Comparison {
 }
 
 function kindOf({ type }: ProtoField, entry: ProtoMessage | null): string {
-  return entry !== null ? 'map' : type === MESSAGE ? 'message' : 'scalar'
+  return entry !== null ? 'map' : type === TYPE_MESSAGE ? 'message' : 'scalar'
 }
 
 function groupOf(type: string): string {
@@ -154,7 +154,7 @@ function oneofProblems(current: ProtoMessage, old: ProtoMessage, path: string): 
   const numbers = new Set(current.field.map(({ number }) => number))
   return current.oneofDecl.flatMap(({ name }): Problem[] => {
     const at = `${path}/${name}`
-    spend(STEP * (current.field.length + old.field.length))
+    spendWork(STEP_WORK * (current.field.length + old.field.length))
     const memberNumbers = current.field.filter((field) => oneofOf(current, field) === name).map(({ number }) => number)
     const sources = memberNumbers.flatMap((number) => oldOneofs.get(number) ?? [])
     const source = sources.includes(name) ? name : (sources[0] ?? name)

@@ -62,12 +62,12 @@ export interface ProtoService {
 export const LABEL = { optional: 1, required: 2, repeated: 3 } as const
 
 /** The names of the types by their numbers. Messages and enums have a name of their own. */
-export const TYPES: readonly string[] =
+export const TYPE_NAMES: readonly string[] =
   ' double float int64 uint64 int32 fixed64 fixed32 bool string group message bytes uint32 enum sfixed32 sfixed64 sint32 sint64'.split(
     ' ',
   )
-export const MESSAGE: number = TYPES.indexOf('message')
-export const ENUM: number = TYPES.indexOf('enum')
+export const TYPE_MESSAGE: number = TYPE_NAMES.indexOf('message')
+export const TYPE_ENUM: number = TYPE_NAMES.indexOf('enum')
 
 /** The field's oneof, or null. Ignores the synthetic oneof of a proto3 optional field. */
 export function oneofOf(message: ProtoMessage, field: ProtoField): string | null {
@@ -77,7 +77,7 @@ export function oneofOf(message: ProtoMessage, field: ProtoField): string | null
 
 /** The message with the key and value of a map, or null if the field is not a map. */
 export function mapEntry(message: ProtoMessage, field: ProtoField): ProtoMessage | null {
-  if (field.type !== MESSAGE || field.label !== LABEL.repeated) return null
+  if (field.type !== TYPE_MESSAGE || field.label !== LABEL.repeated) return null
   const name = shortName(field.typeName!)
   return (
     meteredFind(message.nestedType, (nested) => nested.name === name && nested.options?.['mapEntry'] === true) ?? null

@@ -5,7 +5,7 @@ import { BoundedParser } from './bounded-parser.ts'
 import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage } from './descriptor.ts'
 import { invalidProto } from './parse-error.ts'
 import { enumOf, messageOf, optionsOf, serviceOf } from './reflect.ts'
-import { WELL_KNOWN } from './well-known.ts'
+import { WELL_KNOWN_FILES } from './well-known.ts'
 
 /** A file with all types that it uses. */
 export interface ParsedProto {
@@ -87,8 +87,8 @@ function addWellKnown(
     const known = protobuf.common.get(path)
     if (known?.nested !== undefined) {
       root.addJSON(known.nested)
-    } else if (Object.hasOwn(WELL_KNOWN, path)) {
-      addWellKnown(root, protobuf.parse(WELL_KNOWN[path]!, root, { keepCase: true }).imports, references)
+    } else if (Object.hasOwn(WELL_KNOWN_FILES, path)) {
+      addWellKnown(root, protobuf.parse(WELL_KNOWN_FILES[path]!, root, { keepCase: true }).imports, references)
     } else if (known === null) {
       throw new SchemaError('INVALID_SCHEMA', `the schema imports "${path}", but has no reference with that name`)
     }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { protobufFormat } from './protobuf.ts'
-import { WELL_KNOWN } from './well-known.ts'
+import { WELL_KNOWN_FILES } from './well-known.ts'
 
 const file = (...lines: string[]): string => `syntax = "proto3";\npackage shop;\n\n${lines.join('\n')}\n`
 const order = (...fields: string[]): string => file('message Order {', ...fields.map((one) => `  ${one}`), '}')
@@ -55,7 +55,7 @@ describe('Protobuf', () => {
   })
 
   it('knows the files that clients do not register', () => {
-    for (const [path, text] of Object.entries(WELL_KNOWN)) {
+    for (const [path, text] of Object.entries(WELL_KNOWN_FILES)) {
       protobufFormat.parse(text, [])
       protobufFormat.parse(`syntax = "proto3"; import "${path}";`, [])
     }

@@ -1,15 +1,15 @@
 /** Builds descriptors from protobufjs types. Its own use unqualified type names, which other libraries reject. */
 import protobuf from 'protobufjs'
 import {
-  ENUM,
   LABEL,
-  MESSAGE,
   type Options,
   type ProtoEnum,
   type ProtoField,
   type ProtoMessage,
   type ProtoService,
-  TYPES,
+  TYPE_ENUM,
+  TYPE_MESSAGE,
+  TYPE_NAMES,
 } from './descriptor.ts'
 
 export function messageOf(type: protobuf.Type): ProtoMessage {
@@ -47,7 +47,7 @@ function fieldOf(parent: protobuf.Type, field: protobuf.Field, oneofs: readonly 
     name: field.name,
     number: field.id,
     label: field.required ? LABEL.required : field.repeated || isMap ? LABEL.repeated : LABEL.optional,
-    ...(isMap ? { type: MESSAGE, typeName: `${parent.fullName}.${entryName(field)}` } : typeOf(field)),
+    ...(isMap ? { type: TYPE_MESSAGE, typeName: `${parent.fullName}.${entryName(field)}` } : typeOf(field)),
     ...(field.partOf === null ? {} : { oneofIndex: oneofs.indexOf(field.partOf) }),
     ...(isProto3Optional(field) ? { proto3Optional: true } : {}),
     ...(value === undefined ? {} : { defaultValue: String(value) }),
@@ -77,8 +77,8 @@ function paramsOf({ parsedOptions }: protobuf.Field): Pick<ProtoField, 'params'>
 }
 
 function typeOf({ type, resolvedType }: protobuf.FieldBase): Pick<ProtoField, 'type' | 'typeName'> {
-  if (resolvedType === null) return { type: TYPES.indexOf(type) }
-  return { type: resolvedType instanceof protobuf.Enum ? ENUM : MESSAGE, typeName: resolvedType.fullName }
+  if (resolvedType === null) return { type: TYPE_NAMES.indexOf(type) }
+  return { type: resolvedType instanceof protobuf.Enum ? TYPE_ENUM : TYPE_MESSAGE, typeName: resolvedType.fullName }
 }
 
 /** A map is a list of messages with a key and a value. */
@@ -87,7 +87,7 @@ function entryOf(field: protobuf.MapField): ProtoMessage {
   return {
     name: entryName(field),
     field: [
-      { ...part, name: 'key', number: 1, type: TYPES.indexOf(field.keyType) },
+      { ...part, name: 'key', number: 1, type: TYPE_NAMES.indexOf(field.keyType) },
       { ...part, name: 'value', number: 2, ...typeOf(field) },
     ],
     nestedType: [],

@@ -1,8 +1,6 @@
 /** Writes a descriptor as the text of a `.proto` file. */
 import {
-  ENUM,
   LABEL,
-  MESSAGE,
   mapEntry,
   type Options,
   oneofOf,
@@ -11,7 +9,9 @@ import {
   type ProtoFile,
   type ProtoMessage,
   type ProtoService,
-  TYPES,
+  TYPE_ENUM,
+  TYPE_MESSAGE,
+  TYPE_NAMES,
   tagsOf,
 } from './descriptor.ts'
 import { OPTIMIZE_MODES } from './reflect.ts'
@@ -86,11 +86,11 @@ function fieldLine(message: ProtoMessage, field: ProtoField, scope: Scope): stri
 }
 
 function defaultText({ type, defaultValue = '' }: ProtoField): string {
-  return ['string', 'bytes'].includes(TYPES[type]!) ? JSON.stringify(defaultValue) : defaultValue
+  return ['string', 'bytes'].includes(TYPE_NAMES[type]!) ? JSON.stringify(defaultValue) : defaultValue
 }
 
 function typeText({ type, typeName }: ProtoField, scope: Scope): string {
-  return type === MESSAGE || type === ENUM ? relativeTypeName(typeName!, scope) : TYPES[type]!
+  return type === TYPE_MESSAGE || type === TYPE_ENUM ? relativeTypeName(typeName!, scope) : TYPE_NAMES[type]!
 }
 
 /** Types of the same package need no package, unless a type inside the message has the same name. */

@@ -6,8 +6,8 @@ import { ByteWriter } from '../bytes.ts'
 import { DAY_MS, plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
 import {
   bytesInJson,
-  entryOf,
-  fieldOf,
+  entryPosition,
+  fieldPosition,
   MAX_NODES,
   type Position,
   ROOT,
@@ -27,7 +27,7 @@ function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position
   sampler.count(position, type.kind === 'fixed' ? type.size : 0)
   const entries = (inner: Avro): unknown[] =>
     Array.from({ length: sizeOf(inner, sizes) > MAX_NODES ? 0 : sampler.entries(position) }, (_, index) =>
-      generate(sampler, sizes, inner, entryOf(position, index)),
+      generate(sampler, sizes, inner, entryPosition(position, index)),
     )
   if (type.kind === 'record') {
     if (!sizes.has(type) && position.ancestors.includes(type)) {
@@ -37,7 +37,7 @@ function generate(sampler: Sampler, sizes: Sizes, type: Avro, position: Position
     return Object.fromEntries(
       type.fields.map((field) => [
         sampler.copy(position, field.name),
-        generate(sampler, sizes, field.type, fieldOf(inside, field.name)),
+        generate(sampler, sizes, field.type, fieldPosition(inside, field.name)),
       ]),
     )
   }

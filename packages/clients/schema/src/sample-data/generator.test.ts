@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { PRIMITIVES } from '../avro/types.ts'
 import type { NamedSchema } from '../format.ts'
 import { formats } from '../formats.ts'
-import { decodeValue, mismatch } from '../serde/decode.ts'
+import { decodeValue, findMismatch } from '../serde/decode.ts'
 import { encodeJsonText } from '../serde/encode.ts'
 import { sampleGenerator } from './generator.ts'
 
@@ -26,7 +26,7 @@ function valuesOf(schemaType: Type, schema: unknown, references: NamedSchema[] =
     const { text } = make({ random, now: NOW, isComplete: at === 0 })
     expect(text.length).toBeLessThan(300_000)
     const record = encodeJsonText(text, 7, known)
-    expect(mismatch(record)).toBeNull()
+    expect(findMismatch(record)).toBeNull()
     return decodeValue(record) as Fields
   })
 }

@@ -6,7 +6,7 @@ import { isObject, sortedJson } from '../json-text.ts'
 import { sampleNumber, sampleText, sizeLimits, valuesOf } from './json-scalars.ts'
 import { textForPattern } from './pattern.ts'
 import { plausibleText } from './plausible.ts'
-import { entryOf, fieldOf, type Position, ROOT, SampleDataError, type Sampler } from './sampler.ts'
+import { entryPosition, fieldPosition, type Position, ROOT, SampleDataError, type Sampler } from './sampler.ts'
 
 const MAX_ATTEMPTS = 30
 /** The work limit of one validation. */
@@ -143,7 +143,7 @@ function sampleArray({ sampler, position, views }: Attempt, typed: readonly Type
     const at = values.size
     const contained = mustContain.filter((_, index) => index === length - 1 - at)
     const conditions = [...items.map(({ first, rest }) => first[at] ?? rest), ...contained]
-    const entry = { ...entryOf(inside, at), ...(repeats > 2 ? { words: '' } : {}) }
+    const entry = { ...entryPosition(inside, at), ...(repeats > 2 ? { words: '' } : {}) }
     const value = (at < needed ? generate : generateOptional)(sampler, conditions, entry)
     if (value === undefined) break
     values.set(isUnique ? sortedJson(value) : at, value)
@@ -161,7 +161,7 @@ function sampleObject({ sampler, position, number, views }: Attempt, typed: read
   const add = (name: string, make: typeof generate): void => {
     if (values.has(name)) return
     const conditions = typed.map((view) => propertyView(view, name))
-    const value = make(sampler, conditions, fieldOf(inside, sampler.copy(position, name)))
+    const value = make(sampler, conditions, fieldPosition(inside, sampler.copy(position, name)))
     if (value === undefined) return
     values.set(name, value)
     const needs: unknown = dependent.get(name)

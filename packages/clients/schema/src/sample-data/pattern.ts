@@ -5,7 +5,7 @@
 import { matches } from '../json/pattern.ts'
 import type { Position, Sampler } from './sampler.ts'
 
-const TOKEN =
+const TOKEN_PATTERN =
   /\[\^?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\[pP]\{\w+\}|\\x\w\w|\\.|\((?:\?P?<\w+>|\?[:=!])?|\{\d+,?\d*\}\??|[*+?]\??|./gsu
 const QUANTIFIER = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
 /** A class such as `[^,]` draws from the first alphabet that it overlaps. */
@@ -19,7 +19,7 @@ const MAX_EXTRA_REPEATS = 8
 type Fragment = () => string
 
 export function textForPattern(sampler: Sampler, pattern: string, position: Position): string {
-  const tokens = (pattern.match(TOKEN) ?? []).toReversed()
+  const tokens = (pattern.match(TOKEN_PATTERN) ?? []).toReversed()
   const alternatives = (): Fragment => {
     const choices: Fragment[][] = [[]]
     for (let token = tokens.pop(); token !== undefined && token !== ')'; token = tokens.pop()) {

@@ -1,21 +1,31 @@
 /** Generates sample values for Protobuf schemas. */
 
 import {
-  ENUM,
   LABEL,
-  MESSAGE,
   mapEntry,
   oneofOf,
   type ProtoField,
   type ProtoMessage,
-  TYPES,
+  TYPE_ENUM,
+  TYPE_MESSAGE,
+  TYPE_NAMES,
 } from '../protobuf/descriptor.ts'
 import type { ParsedProto } from '../protobuf/parse.ts'
 import { plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
-import { bytesInJson, entryOf, fieldOf, type Position, ROOT, SampleDataError, type Sampler } from './sampler.ts'
+import {
+  bytesInJson,
+  entryPosition,
+  fieldPosition,
+  type Position,
+  ROOT,
+  SampleDataError,
+  type Sampler,
+} from './sampler.ts'
 
 /** Well-known types with constraints beyond their field types. */
-const WELL_KNOWN: Readonly<Record<string, (sampler: Sampler, position: Position, field: ProtoField) => object>> = {
+const WELL_KNOWN_GENERATORS: Readonly<
+  Record<string, (sampler: Sampler, position: Position, field: ProtoField) => object>
+> = {
   '.google.protobuf.Timestamp': (sampler, position) => {
     const ms = plausibleTime(sampler, position)
     const seconds = Math.floor(ms / 1000)
@@ -42,7 +52,7 @@ export function protobufGenerator(parsed: ParsedProto): (sampler: Sampler) => un
 
 function sampleMessage(sampler: Sampler, parsed: ParsedProto, message: ProtoMessage, position: Position): object {
   const inside = sampler.enter(position, [message], message.name)
-  const isSmall = ({ type }: ProtoField): boolean => type !== MESSAGE || !sampler.isFull(inside)
+  const isSmall = ({ type }: ProtoField): boolean => type !== TYPE_MESSAGE || !sampler.isFull(inside)
   const possible = message.field.filter((field) => field.label === LABEL.required || isSmall(field))
   const oneofs = Map.groupBy(possible, (field) => oneofOf(message, field))
   const chosen = new Set([...oneofs].flatMap(([name, fields]) => (name === null ? fields : [sampler.oneOf(fields)])))
@@ -52,7 +62,7 @@ function sampleMessage(sampler: Sampler, parsed: ParsedProto, message: ProtoMess
   return Object.fromEntries(
     fields.map((field) => [
       sampler.copy(position, field.name),
-      sampleField(sampler, parsed, message, field, fieldOf(inside, field.name)),
+      sampleField(sampler, parsed, message, field, fieldPosition(inside, field.name)),
     ]),
   )
 }
@@ -65,7 +75,7 @@ function sampleField(
   position: Position,
 ): unknown {
   if (field.label !== LABEL.repeated) return sampleElement(sampler, parsed, field, position)
-  const positions = Array.from({ length: sampler.entries(position) }, (_, index) => entryOf(position, index))
+  const positions = Array.from({ length: sampler.entries(position) }, (_, index) => entryPosition(position, index))
   const [key, value] = mapEntry(message, field)?.field ?? []
   if (key === undefined) return positions.map((position) => sampleElement(sampler, parsed, field, position))
   return Object.fromEntries(
@@ -79,19 +89,21 @@ function sampleField(
 function sampleElement(sampler: Sampler, parsed: ParsedProto, field: ProtoField, position: Position): unknown {
   sampler.count(position)
   const { typeName = '' } = field
-  if (field.type === ENUM) {
+  if (field.type === TYPE_ENUM) {
     const names = parsed.enumeration(typeName)!.value.map(({ name }) => name)
     const meaningful = names.filter((name) => !/(UNSPECIFIED|UNKNOWN)$/.test(name))
     return sampler.copy(position, sampler.oneOf(meaningful.length > 0 ? meaningful : names))
   }
-  if (field.type === MESSAGE) {
+  if (field.type === TYPE_MESSAGE) {
     const message = parsed.message(typeName)!
     // The field inside a wrapper is always `value`, so the outer name says more.
     const isWrapper = /^\.google\.protobuf\.\w+Value$/.test(typeName) && message.field[0]?.name === 'value'
     if (isWrapper) return { value: sampleElement(sampler, parsed, message.field[0]!, position) }
-    return WELL_KNOWN[typeName]?.(sampler, position, field) ?? sampleMessage(sampler, parsed, message, position)
+    return (
+      WELL_KNOWN_GENERATORS[typeName]?.(sampler, position, field) ?? sampleMessage(sampler, parsed, message, position)
+    )
   }
-  const type = TYPES[field.type]!
+  const type = TYPE_NAMES[field.type]!
   if (type === 'string') return plausibleText(sampler, position)
   if (type === 'bool') return sampler.oneOf([true, false])
   if (type === 'bytes') return bytesInJson(sampler.bytes(6))

@@ -122,13 +122,13 @@ export class Sampler {
   }
 }
 
-export function fieldOf(position: Position, name: string): Position {
+export function fieldPosition(position: Position, name: string): Position {
   const path = position.path === '' ? name : `${position.path}.${name}`
   return { ...position, path, words: wordsOf(name), owner: position.words, depth: position.depth + 1 }
 }
 
 /** Singularizes the field name (`emails` to `email`), and gives each entry a different persona. */
-export function entryOf(position: Position, index: number): Position {
+export function entryPosition(position: Position, index: number): Position {
   const words = position.words.replace(/ies$/, 'y').replace(/(?<=ss)es$|(?<![su])s$/, '')
   return {
     ...position,

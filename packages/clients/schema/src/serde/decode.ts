@@ -6,7 +6,7 @@ import { decodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from '../protobuf/protobuf.ts'
 import type { MakeTime } from '../times.ts'
-import { budgetForData, MAX_WORK, STEP, spend, withBudget } from '../work.ts'
+import { budgetForData, MAX_WORK, STEP_WORK, spendWork, withBudget } from '../work.ts'
 import { readIndexes, type SchemaPayload } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 
@@ -14,7 +14,7 @@ import type { KnownSchema } from './registry-client.ts'
 export type Headers = Readonly<Record<string, Buffer | null | readonly (Buffer | null)[]>>
 
 /** A value with the schema that wrote it. */
-export interface Framed {
+export interface FramedValue {
   readonly known: KnownSchema
   readonly data: Buffer
   /** Only for Protobuf. */
@@ -24,7 +24,7 @@ export interface Framed {
 }
 
 /** Throws RangeError if the schema does not fit the record. */
-export function framed({ frame, isInHeader, bytes }: SchemaPayload, known: KnownSchema): Framed {
+export function toFramedValue({ frame, isInHeader, bytes }: SchemaPayload, known: KnownSchema): FramedValue {
   // The message indexes follow the schema id, so they must be read to find the start of the payload.
   const rest = frame.rest()
   const message = isProtobuf(known.schema) ? messageAt(known.schema, readIndexes(rest)) : null
@@ -39,14 +39,14 @@ export function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readon
   return found
 }
 
-const EXACT_NUMBER_WORK = 8 * STEP
+const EXACT_NUMBER_WORK = 8 * STEP_WORK
 
 /** Decodes with the writer schema. `time` constructs the values of temporal types. */
-export function decodeValue({ known: { schema }, data, message }: Framed, time?: MakeTime): unknown {
+export function decodeValue({ known: { schema }, data, message }: FramedValue, time?: MakeTime): unknown {
   if (isAvro(schema)) return decodeAvroRecord(data, schema.type, schema.type, time)
   if (isProtobuf(schema)) return decodeProto(schema.parsed, message!, data, time)
   const text = data.toString()
-  if (mayLoseDigits(text)) spend(EXACT_NUMBER_WORK * countJsonValues(text, MAX_WORK / EXACT_NUMBER_WORK))
+  if (mayLoseDigits(text)) spendWork(EXACT_NUMBER_WORK * countJsonValues(text, MAX_WORK / EXACT_NUMBER_WORK))
   return parseJson(text)
 }
 
@@ -55,11 +55,11 @@ const MIN_CONDITIONS = 10_000
 const CONDITIONS_PER_BYTE = 100
 
 /** Returns the reason why the data do not match their schema, or null. */
-export function mismatch(value: Framed): string | null {
+export function findMismatch(value: FramedValue): string | null {
   return withBudget('the check', () => validatePayload(value), Math.min(MAX_WORK, budgetForData(value.data.length)))
 }
 
-function validatePayload(value: Framed): string | null {
+function validatePayload(value: FramedValue): string | null {
   const { schema } = value.known
   if (isAvro(schema)) return avroValidationError(value.data, schema.type)
   try {

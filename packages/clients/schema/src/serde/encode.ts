@@ -10,12 +10,12 @@ import { isJson } from '../json/json.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
-import { type Framed, mismatch } from './decode.ts'
-import { prefix } from './frame.ts'
+import { type FramedValue, findMismatch } from './decode.ts'
+import { encodePrefix } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
 
 /** An encoded value and its schema prefix, before the write rules have run. */
-export interface PendingWrite extends Framed {
+export interface PendingWrite extends FramedValue {
   readonly prefix: Buffer
 }
 
@@ -28,12 +28,12 @@ export function encodeJsonText(text: string, id: number, known: KnownSchema, mes
   const { schema } = known
   const found = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, messageName) : null
   if (found === undefined) throw new TypeError(`the schema has no message ${messageName ?? ''}`.trim())
-  const described = { known, message: found?.message ?? null, prefix: prefix({ id }, found?.path ?? null) }
+  const described = { known, message: found?.message ?? null, prefix: encodePrefix({ id }, found?.path ?? null) }
   try {
     const value = parseJson(text)
     if (!isJson(schema)) return { ...described, data: encodeValue(described, value) }
     const unsent = { ...described, data: Buffer.from(text) }
-    const wrong = mismatch(unsent)
+    const wrong = findMismatch(unsent)
     if (wrong !== null) throw new TypeError(wrong)
     return unsent
   } catch (error) {
@@ -50,7 +50,10 @@ export async function bytesToSend(client: RegistryClient, unsent: PendingWrite, 
 }
 
 /** The inverse of `decodeValue`. It does not check JSON. Throws TypeError or RangeError. */
-export function encodeValue({ known: { schema }, message }: Pick<Framed, 'known' | 'message'>, value: unknown): Buffer {
+export function encodeValue(
+  { known: { schema }, message }: Pick<FramedValue, 'known' | 'message'>,
+  value: unknown,
+): Buffer {
   if (isAvro(schema)) return encodeAvroRecord(schema.type, value)
   return isProtobuf(schema) ? encodeProto(schema.parsed, message!, value) : Buffer.from(stringifyJson(value))
 }

@@ -15,7 +15,7 @@ const MAX_PLAUSIBLE_ID = 2 ** 24
 export const headerName = (part: 'key' | 'value'): string => (part === 'key' ? '__key_schema_id' : '__value_schema_id')
 
 /** The two identifiers of a registered schema. */
-export interface Registered {
+export interface RegisteredIds {
   readonly id: number
   /** Older registries assign none. */
   readonly guid?: string | undefined
@@ -30,7 +30,7 @@ export interface Frame {
 }
 
 /** The wire format prefix that precedes the payload. */
-export function prefix({ id }: Pick<Registered, 'id'>, indexes: readonly number[] | null): Buffer {
+export function encodePrefix({ id }: Pick<RegisteredIds, 'id'>, indexes: readonly number[] | null): Buffer {
   const out = new ByteWriter()
   out.byte(MAGIC_ID)
   out.int32(id)
@@ -40,11 +40,11 @@ export function prefix({ id }: Pick<Registered, 'id'>, indexes: readonly number[
 
 /** The payload with its wire format prefix. */
 export function withPrefix(
-  registered: Pick<Registered, 'id'>,
+  registered: Pick<RegisteredIds, 'id'>,
   indexes: readonly number[] | null,
   data: Buffer,
 ): Buffer {
-  if (indexes !== null) return Buffer.concat([prefix(registered, indexes), data])
+  if (indexes !== null) return Buffer.concat([encodePrefix(registered, indexes), data])
   const bytes = Buffer.allocUnsafe(1 + ID_LENGTH + data.length)
   bytes[0] = MAGIC_ID
   bytes.writeInt32BE(registered.id, 1)
@@ -53,7 +53,7 @@ export function withPrefix(
 }
 
 /** The value of the header. */
-export function header({ guid }: Registered, indexes: readonly number[] | null): Buffer {
+export function encodeHeader({ guid }: RegisteredIds, indexes: readonly number[] | null): Buffer {
   if (guid === undefined) {
     throw new SchemaError(
       'REGISTRY_FAILED',
@@ -77,8 +77,8 @@ export interface SchemaPayload {
 /** `headerValue` is the value of the `headerName` header, whose last occurrence wins. null if there is no schema. */
 export function namedSchema(bytes: Buffer, headerValue: unknown): SchemaPayload | null {
   const last: unknown = Array.isArray(headerValue) ? headerValue.at(-1) : headerValue
-  const fromHeader = Buffer.isBuffer(last) ? frameOf(last) : null
-  const frame = fromHeader ?? frameOf(bytes)
+  const fromHeader = Buffer.isBuffer(last) ? parseFrame(last) : null
+  const frame = fromHeader ?? parseFrame(bytes)
   return frame === null ? null : { frame, isInHeader: fromHeader !== null, bytes }
 }
 
@@ -108,7 +108,7 @@ export function schemaKey(name: SchemaName): string {
 }
 
 /** Returns null if the bytes name no schema. */
-export function frameOf(bytes: Buffer): Frame | null {
+export function parseFrame(bytes: Buffer): Frame | null {
   if (bytes[0] !== MAGIC_ID && bytes[0] !== MAGIC_GUID) return null
   const reader = new ByteReader(bytes)
   const magic = reader.byte()

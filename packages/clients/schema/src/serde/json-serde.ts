@@ -3,7 +3,7 @@ import { SchemaError } from '../format.ts'
 import { type JsonSchema, jsonFormat } from '../json/json.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { decodeValue } from './decode.ts'
-import { type Format, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
+import { createSerde, type Format, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions } from './serde.ts'
 import {
   isStandardSchema,
   jsonSchemaOf,
@@ -48,8 +48,8 @@ export function json<Output, Input = Output>(
 export function json<T>(schema: JsonSchemaObject | string, options?: SerdeOptions): SchemaSerde<T>
 export function json(schema: object | string, options: StandardSchemaOptions = {}): SchemaSerde<unknown> {
   assertOptions('`json`', options, { ...SERDE_OPTIONS, jsonSchema: option.anyOf(option.object, option.string) })
-  if (!isStandardSchema(schema)) return serde(options, validatingFormat(parseJsonSchema(schema)))
-  return serde(options, {
+  if (!isStandardSchema(schema)) return createSerde(options, validatingFormat(parseJsonSchema(schema)))
+  return createSerde(options, {
     schemaType: 'JSON',
     schema: parseJsonSchema(options.jsonSchema ?? jsonSchemaOf(schema)),
     indexes: null,

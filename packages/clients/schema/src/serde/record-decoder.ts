@@ -3,7 +3,7 @@ import { type RuleContext, subjectOf } from '../contract/actions.ts'
 import { throttleRules } from '../contract/rule-budget.ts'
 import { RuleError } from '../contract/rule-set.ts'
 import { SchemaError } from '../format.ts'
-import { type Framed, framed, mismatch } from './decode.ts'
+import { type FramedValue, findMismatch, toFramedValue } from './decode.ts'
 import { mayBeLong, type SchemaPayload, schemaKey } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
 import type { ProbeTarget } from './topic-probe.ts'
@@ -16,7 +16,7 @@ export type DecodeFailure =
   | { readonly kind: 'malformed'; readonly error: Error }
 
 export type DecodeResult<T> =
-  | { readonly kind: 'decoded'; readonly value: T; readonly writer: Framed }
+  | { readonly kind: 'decoded'; readonly value: T; readonly writer: FramedValue }
   /**
    * The bytes only resemble the wire format. If `schemaExists`, they could also be a damaged record of that schema, so
    * its tags must still mask them.
@@ -32,7 +32,7 @@ export interface DecodeOptions<T> extends ProbeTarget, Pick<RuleContext, 'keepsC
   /** If true, an unknown schema counts as an outage unless the registry is known to serve the topic. */
   readonly expectsSchema?: boolean
   /** Converts the data after the read rules have run, usually with `decodeValue`. */
-  readonly read: (writer: Framed) => T
+  readonly read: (writer: FramedValue) => T
 }
 
 interface Lookup {
@@ -40,7 +40,7 @@ interface Lookup {
   readonly expiresAt: number
 }
 
-const MAX_FAILURES = 10_000
+const FAILED_LOOKUP_CACHE_SIZE = 10_000
 const REFUSAL_TTL_MS = 5000
 const MIN_OUTAGE_TTL_MS = 1000
 
@@ -60,7 +60,7 @@ export class RecordDecoder {
   readonly #isRegistryOptional: boolean
   readonly #authorize: DecoderOptions['authorize']
   readonly #schemas = new Map<string, KnownSchema>()
-  readonly #failures = new LruCache<string, Lookup>({ maxSize: MAX_FAILURES })
+  readonly #failures = new LruCache<string, Lookup>({ maxSize: FAILED_LOOKUP_CACHE_SIZE })
   /** Applies to all ids. Otherwise every binary key would wait for its own timeout. */
   #outage: Lookup | null = null
   #hasLoadedSchema = false
@@ -137,13 +137,13 @@ export class RecordDecoder {
       const isPlain = isAmbiguous && this.#rulesOutSchema(known, payload)
       return isPlain ? { kind: 'plain', schemaExists: false } : { kind: 'lookup-failed', error: known }
     }
-    const succeeded = (writer: Framed): DecodeResult<T> => ({ kind: 'decoded', value: read(writer), writer })
+    const succeeded = (writer: FramedValue): DecodeResult<T> => ({ kind: 'decoded', value: read(writer), writer })
     const failed = (error: unknown): DecodeResult<T> => classify(error as Error, isAmbiguous)
     try {
-      const stored = framed(payload, known)
+      const stored = toFramedValue(payload, known)
       // Avro's decoder ignores trailing bytes, so it would accept most binary data.
       const isPlainAvro = known.schemaType === 'AVRO' && (known.ruleSet?.encodingRules?.length ?? 0) === 0
-      if (isAmbiguous && isPlainAvro && mismatch(stored) !== null) return { kind: 'plain', schemaExists: true }
+      if (isAmbiguous && isPlainAvro && findMismatch(stored) !== null) return { kind: 'plain', schemaExists: true }
       const writer = this.#registry.contracts.read(stored, options)
       return writer instanceof Promise ? writer.then(succeeded).catch(failed) : succeeded(writer)
     } catch (error) {

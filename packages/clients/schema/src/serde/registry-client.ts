@@ -10,12 +10,12 @@ import type { Metadata, RuleSet } from '../contract/rule-set.ts'
 import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import { sortedJson } from '../json-text.ts'
-import { type Registered, type SchemaName, schemaKey } from './frame.ts'
+import { type RegisteredIds, type SchemaName, schemaKey } from './frame.ts'
 import {
   type Reference,
   type RegistryResponses,
   responseSchemas,
-  type Stored,
+  type StoredSchema,
   type StoredVersion,
 } from './registry-responses.ts'
 import { type ProbeTarget, TopicProbe } from './topic-probe.ts'
@@ -55,7 +55,7 @@ export class RegistryClient {
   }
 
   /** Registers a schema idempotently. Without `autoRegister`, only looks it up. */
-  async register(subject: string, schemaType: string, schema: string, autoRegister: boolean): Promise<Registered> {
+  async register(subject: string, schemaType: string, schema: string, autoRegister: boolean): Promise<RegisteredIds> {
     const path = `/subjects/${encodeURIComponent(subject)}${autoRegister ? '/versions' : ''}`
     return await this.#memoize(`${path} ${schema}`, () =>
       this.request('registered', 'POST', path, { schemaType, schema }),
@@ -100,7 +100,7 @@ export class RegistryClient {
 
   /** True if the schema, with exactly these tags and rules, is a version of the subject, even a soft-deleted one. */
   async isVersionOf(subject: string, known: KnownSchema): Promise<boolean> {
-    const contractOf = ({ references, metadata, ruleSet }: KnownSchema | Stored): string =>
+    const contractOf = ({ references, metadata, ruleSet }: KnownSchema | StoredSchema): string =>
       sortedJson([references ?? [], metadata?.tags ?? {}, ruleSet ?? {}])
     const contract = contractOf(known)
     for (const version of (await this.#history(subject)).toReversed()) {
@@ -247,7 +247,7 @@ export class RegistryClient {
       if (format === undefined) {
         throw new SchemaError('INVALID_SCHEMA', `schemas of the type ${schemaType} are not supported`)
       }
-      const referenced = new Map<string, Stored>()
+      const referenced = new Map<string, StoredSchema>()
       await this.#collectReferences(references, referenced)
       const own = writeRuleNames(stored)
       const foreignRules = [...referenced.values()].flatMap(writeRuleNames).filter((name) => !own.includes(name))
@@ -278,12 +278,12 @@ export class RegistryClient {
 
   /** @internal The directly and indirectly referenced schemas, in dependency order. */
   async referencedSchemas(references: readonly Reference[]): Promise<{ name: string; schema: string }[]> {
-    const referenced = new Map<string, Stored>()
+    const referenced = new Map<string, StoredSchema>()
     await this.#collectReferences(references, referenced)
     return Array.from(referenced, ([name, { schema }]) => ({ name, schema }))
   }
 
-  async #collectReferences(references: readonly Reference[], into: Map<string, Stored>): Promise<void> {
+  async #collectReferences(references: readonly Reference[], into: Map<string, StoredSchema>): Promise<void> {
     for (const { name, subject, version } of references) {
       if (into.has(name)) continue
       const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`

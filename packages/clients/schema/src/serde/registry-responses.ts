@@ -2,7 +2,7 @@
 import type { ResponseSchema } from '@ottla/http-client'
 import * as v from 'valibot'
 import type { Metadata, RuleSet } from '../contract/rule-set.ts'
-import type { Registered } from './frame.ts'
+import type { RegisteredIds } from './frame.ts'
 
 export interface Reference {
   readonly name: string
@@ -11,7 +11,7 @@ export interface Reference {
 }
 
 /** A subject version as the registry returns it. */
-export interface StoredVersion extends Registered {
+export interface StoredVersion extends RegisteredIds {
   readonly subject: string
   readonly version: number
   /** Default: AVRO. */
@@ -22,13 +22,13 @@ export interface StoredVersion extends Registered {
   readonly ruleSet?: RuleSet
 }
 
-export type Stored = Pick<StoredVersion, 'schema' | 'schemaType' | 'references' | 'metadata' | 'ruleSet'>
+export type StoredSchema = Pick<StoredVersion, 'schema' | 'schemaType' | 'references' | 'metadata' | 'ruleSet'>
 
 type Level = 'NONE' | `${'BACKWARD' | 'FORWARD' | 'FULL'}${'' | '_TRANSITIVE'}`
 
 export interface RegistryResponses {
-  registered: Registered
-  schema: Stored
+  registered: RegisteredIds
+  schema: StoredSchema
   version: StoredVersion
   versions: StoredVersion[]
   subjects: string[]
@@ -55,8 +55,8 @@ export interface RegistryResponses {
 }
 
 const optionalString = v.exactOptional(v.string())
-const strings = v.array(v.string())
-const level = v.picklist([
+const stringsSchema = v.array(v.string())
+const levelSchema = v.picklist([
   'NONE',
   'BACKWARD',
   'BACKWARD_TRANSITIVE',
@@ -65,47 +65,54 @@ const level = v.picklist([
   'FULL',
   'FULL_TRANSITIVE',
 ])
-const rules = v.exactOptional(v.array(v.record(v.string(), v.unknown())))
-const registered = v.object({ id: v.number(), guid: optionalString })
+const rulesSchema = v.exactOptional(v.array(v.record(v.string(), v.unknown())))
+const registeredIdsSchema = v.object({ id: v.number(), guid: optionalString })
 const schema = v.object({
   schema: v.string(),
   // The caller reports an unsupported type.
-  schemaType: v.exactOptional(v.custom<NonNullable<Stored['schemaType']>>((type) => typeof type === 'string')),
+  schemaType: v.exactOptional(v.custom<NonNullable<StoredSchema['schemaType']>>((type) => typeof type === 'string')),
   references: v.exactOptional(v.array(v.object({ name: v.string(), subject: v.string(), version: v.number() }))),
   metadata: v.exactOptional(
     v.object({
-      tags: v.exactOptional(v.record(v.string(), strings)),
+      tags: v.exactOptional(v.record(v.string(), stringsSchema)),
       properties: v.exactOptional(v.record(v.string(), v.string())),
     }),
   ),
-  ruleSet: v.exactOptional(v.object({ domainRules: rules, encodingRules: rules, migrationRules: rules })),
+  ruleSet: v.exactOptional(
+    v.object({ domainRules: rulesSchema, encodingRules: rulesSchema, migrationRules: rulesSchema }),
+  ),
 })
-const version = v.object({ ...registered.entries, ...schema.entries, subject: v.string(), version: v.number() })
-const personKey = v.object({ keyId: v.string(), encryptedKeyMaterial: v.string() })
+const versionSchema = v.object({
+  ...registeredIdsSchema.entries,
+  ...schema.entries,
+  subject: v.string(),
+  version: v.number(),
+})
+const personKeySchema = v.object({ keyId: v.string(), encryptedKeyMaterial: v.string() })
 
 export const responseSchemas: { readonly [Kind in keyof RegistryResponses]: ResponseSchema<RegistryResponses[Kind]> } =
   {
-    registered,
+    registered: registeredIdsSchema,
     schema,
-    version,
-    versions: v.array(version),
-    subjects: strings,
+    version: versionSchema,
+    versions: v.array(versionSchema),
+    subjects: stringsSchema,
     numbers: v.array(v.number()),
     contextIds: v.array(v.object({ context: v.string(), id: v.number() })),
-    config: v.object({ compatibilityLevel: v.exactOptional(level) }),
-    globalConfig: v.object({ compatibilityLevel: level }),
+    config: v.object({ compatibilityLevel: v.exactOptional(levelSchema) }),
+    globalConfig: v.object({ compatibilityLevel: levelSchema }),
     changedLevel: v.object({ compatibility: v.string() }),
     changedConfig: v.union([v.string(), v.pipe(v.record(v.string(), v.unknown()), v.minEntries(1))]),
     compatibility: v.object({
       is_compatible: v.boolean(),
-      messages: v.exactOptional(strings),
+      messages: v.exactOptional(stringsSchema),
       problems: v.exactOptional(v.array(v.object({ message: v.string(), rule: optionalString, path: optionalString }))),
     }),
     clusterIds: v.object({ scope: v.object({ clusters: v.record(v.string(), v.string()) }) }),
     kek: v.object({ kmsType: v.string(), kmsKeyId: v.string() }),
     dek: v.object({ version: v.number(), encryptedKeyMaterial: v.string(), ts: v.number() }),
-    personKey,
-    optionalPersonKey: v.union([personKey, v.strictObject({})]),
+    personKey: personKeySchema,
+    optionalPersonKey: v.union([personKeySchema, v.strictObject({})]),
     personKeys: v.object({ topic: v.string(), keys: v.array(v.object({ subject: v.string() })) }),
     erasure: v.object({ destroyed: v.array(v.unknown()) }),
   }

@@ -1,7 +1,7 @@
 /** Supplies ids and schemas to serdes. Cache hits are synchronous, because state stores cannot await. */
 import type { RegistryConnection } from '@ottla/base'
 import type { Contracts } from '../contract/contracts.ts'
-import { type Migration, migrationOf } from '../contract/migration.ts'
+import { loadMigration, type Migration } from '../contract/migration.ts'
 import { type WriterVersion, writerVersion } from '../contract/writer-version.ts'
 import { SchemaError } from '../format.ts'
 import type { SchemaName } from './frame.ts'
@@ -71,7 +71,7 @@ class RegistrySource implements SchemaSource {
     if (!byWriter.has(writer)) byWriter.set(writer, new Map())
     const bySubject = byWriter.get(writer)!
     if (!bySubject.has(subject)) {
-      const loading = migrationOf(this.#client, subject, writer, own)
+      const loading = loadMigration(this.#client, subject, writer, own)
       bySubject.set(subject, loading)
       loading.then(
         (found) => bySubject.set(subject, found),

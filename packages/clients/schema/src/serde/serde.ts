@@ -8,8 +8,8 @@ import { encryptedFields, isSensitive, redactError } from '../contract/secrets.t
 import type { WriterVersion } from '../contract/writer-version.ts'
 import { SchemaError } from '../format.ts'
 import type { ProtobufSchema } from '../protobuf/protobuf.ts'
-import { type Framed, framed, type Headers, messageAt } from './decode.ts'
-import { frameOf, header, headerName, namedSchema, type Registered, withPrefix } from './frame.ts'
+import { type FramedValue, type Headers, messageAt, toFramedValue } from './decode.ts'
+import { encodeHeader, headerName, namedSchema, parseFrame, type RegisteredIds, withPrefix } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 import { type SchemaSource, sourceOf } from './schema-source.ts'
 
@@ -87,14 +87,16 @@ export interface Format extends KnownSchema {
   /** The path to the message, for Protobuf. */
   readonly indexes: readonly number[] | null
   readonly encode: (value: unknown, context: Context) => Buffer | Promise<Buffer>
-  readonly decode: (framed: Framed) => unknown
+  readonly decode: (framed: FramedValue) => unknown
 }
 
-export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSerde<T, Input> {
+export function createSerde<T, Input>(options: SerdeOptions, format: Format): SchemaSerde<T, Input> {
   const override = options.registry === undefined ? undefined : connectRegistry({ url: options.registry })
   const sourceFor = (context: Context): SchemaSource =>
     sourceOf(
-      (context.registry?.isInMemory === true ? context.registry : override) ?? context.registry ?? noRegistry(context),
+      (context.registry?.isInMemory === true ? context.registry : override) ??
+        context.registry ??
+        throwNoRegistry(context),
     )
   const subjectOf = (context: Context): string => options.subject ?? defaultSubject(context)
   const idFor = (context: Context): WriterVersion | Promise<WriterVersion> => {
@@ -136,7 +138,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
         throw new SchemaError('WRONG_FORMAT', `the ${part} has no schema id, so it was produced without a schema`)
       }
       return after(sourceFor(context).schema(payload.frame.schema, subjectOf(context), context), (known) => {
-        if (known.schemaType === format.schemaType) return read(framed(payload, known), bind(context)) as T
+        if (known.schemaType === format.schemaType) return read(toFramedValue(payload, known), bind(context)) as T
         throw new SchemaError(
           'WRONG_FORMAT',
           `the record has a schema of the type ${known.schemaType}, not ${format.schemaType}`,
@@ -148,7 +150,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
         after(prepareRules(id, bind(context)), () => sourceFor(context).loadVersions(subjectOf(context))),
       ) as Promise<void> | undefined,
     prepareFor(bytes, context) {
-      const frame = frameOf(bytes)
+      const frame = parseFrame(bytes)
       if (frame === null) return undefined
       const source = sourceFor(context)
       return after(source.schema(frame.schema, subjectOf(context), context), (known) =>
@@ -172,13 +174,13 @@ function defaultSubject({ topic, part }: Context): string {
   return subjects[part]
 }
 
-function withId(data: Buffer, id: Registered, context: Context, options: SerdeOptions, { indexes }: Format): Buffer {
+function withId(data: Buffer, id: RegisteredIds, context: Context, options: SerdeOptions, { indexes }: Format): Buffer {
   const { isInternal, addHeader, part } = context
   if (options.schemaIdLocation !== 'header' || isInternal === true) return withPrefix(id, indexes, data)
   if (addHeader === undefined) {
     throw new SchemaError('INVALID_USAGE', 'record headers are not available here: use `schemaIdLocation: "payload"`')
   }
-  addHeader(headerName(part), header(id, indexes))
+  addHeader(headerName(part), encodeHeader(id, indexes))
   return data
 }
 
@@ -205,12 +207,12 @@ function withRules(data: Buffer, { known }: WriterVersion, binding: SerdeBinding
 }
 
 /** Executes the read rules and the migrations, and decodes. */
-function read(stored: Framed, binding: SerdeBinding): unknown {
+function read(stored: FramedValue, binding: SerdeBinding): unknown {
   const { source, subject, format, context } = binding
   const { known } = stored
   const migration = context.isInternal === true ? null : source.migration(subject, known, format)
   if (migration === null && known.ruleSet === undefined && !isSensitive(known)) return format.decode(stored)
-  const decode = (plain: Framed): unknown =>
+  const decode = (plain: FramedValue): unknown =>
     recover(
       () => format.decode(plain),
       (error) => {
@@ -246,7 +248,7 @@ function prepareRules({ known }: WriterVersion, binding: SerdeBinding): Promise<
     | undefined
 }
 
-function noRegistry({ topic, part }: Context): never {
+function throwNoRegistry({ topic, part }: Context): never {
   throw new SchemaError(
     'NO_REGISTRY',
     `the ${part}s of "${topic}" have a schema, but the client has no schema registry. Configure its URL: new Kafka({ brokers, registry: 'http://localhost:8081' })`,

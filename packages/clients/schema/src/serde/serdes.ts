@@ -9,7 +9,7 @@ import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { type ProtobufSchema, protobufFormat } from '../protobuf/protobuf.ts'
 import { decodeValue } from './decode.ts'
-import { type SchemaSerde, SERDE_OPTIONS, type SerdeOptions, serde } from './serde.ts'
+import { createSerde, type SchemaSerde, SERDE_OPTIONS, type SerdeOptions } from './serde.ts'
 import type { AvroInput, AvroValue } from './types.ts'
 
 /**
@@ -25,7 +25,7 @@ export function avro<const S extends object | string>(
 ): SchemaSerde<AvroValue<S>, AvroInput<S>> {
   assertOptions('`avro`', options, SERDE_OPTIONS)
   const parsed = avroFormat.parse(typeof schema === 'string' ? schema : JSON.stringify(schema), []) as AvroSchema
-  return serde(options, {
+  return createSerde(options, {
     schemaType: 'AVRO',
     schema: parsed,
     indexes: null,
@@ -51,7 +51,7 @@ export function protobuf<T extends object>(
   const found = indexes.reduce((parent: Pick<ProtoMessage, 'nestedType'>, index) => parent.nestedType[index]!, {
     nestedType: messageType,
   })
-  return serde(options, {
+  return createSerde(options, {
     schemaType: 'PROTOBUF',
     schema: parsed,
     indexes,

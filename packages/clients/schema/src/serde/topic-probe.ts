@@ -7,7 +7,7 @@ import { whenReady } from '../contract/pending.ts'
 import { enabledRules } from '../contract/rule-set.ts'
 import { machineClock } from '../encryption/environment.ts'
 import { KeyCache } from '../encryption/key-cache.ts'
-import { framed, mismatch } from './decode.ts'
+import { findMismatch, toFramedValue } from './decode.ts'
 import { detectSchema, headerName, type SchemaName, type SchemaPayload, schemaKey } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 
@@ -55,7 +55,9 @@ export class TopicProbe {
 function matches(payload: SchemaPayload, known: KnownSchema): boolean {
   try {
     // An encrypted payload cannot be checked without its key.
-    return enabledRules(known.ruleSet, 'encodingRules').length > 0 || mismatch(framed(payload, known)) === null
+    return (
+      enabledRules(known.ruleSet, 'encodingRules').length > 0 || findMismatch(toFramedValue(payload, known)) === null
+    )
   } catch {
     return false
   }

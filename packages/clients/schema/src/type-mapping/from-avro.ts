@@ -5,8 +5,8 @@ import { ENUM, FIXED_SIZE, LogicalType, UNION } from './connect-schema.ts'
 import { annotate, type DataType, Expansion, narrowInteger } from './data-type.ts'
 import { AVRO_LOGICAL_TYPES, MAP_ENTRY_NAME } from './to-avro.ts'
 
-const UNNAMED = /^io\.confluent\.connect\.avro\.ConnectDefault\d*$/
-const RENAMED = { int: 'int32', long: 'int64', fixed: 'bytes' } as const
+const DEFAULT_NAME_PATTERN = /^io\.confluent\.connect\.avro\.ConnectDefault\d*$/
+const RENAMED_TYPES = { int: 'int32', long: 'int64', fixed: 'bytes' } as const
 
 export function fromAvro(avro: Avro, maxTypes: number): DataType {
   return typeOf(avro, new Expansion(maxTypes))
@@ -22,7 +22,7 @@ function typeOf(avro: Avro, expansion: Expansion): DataType {
     'connect.decimal.precision': String(Number(props['precision'])),
   }
   const isPlainTime = avro.kind === 'long' && logicalName === undefined && timeUnitByName(props['logicalType']) !== null
-  const type = { ...structureOf(avro, expansion), logical: logicalOf(avro) }
+  const type = { ...structureOf(avro, expansion), logical: logicalTypeOf(avro) }
   return annotate(type, {
     name: props['connect.name'] ?? logicalName,
     avroLogicalType: isPlainTime ? props['logicalType'] : null,
@@ -31,7 +31,7 @@ function typeOf(avro: Avro, expansion: Expansion): DataType {
   })
 }
 
-function logicalOf(avro: Avro): DataType['logical'] {
+function logicalTypeOf(avro: Avro): DataType['logical'] {
   const decimal = decimalOf(avro)
   if (decimal !== null) return { kind: 'decimal', ...decimal }
   const kind = timeUnitOf(avro)?.[0]
@@ -47,23 +47,23 @@ function structureOf(avro: Exclude<Avro, Union>, expansion: Expansion): DataType
       items.kind === 'record' && (items.name === MAP_ENTRY_NAME || items.props['connect.internal.type'] === 'MapEntry')
     return { kind: 'array', items: typeOf(items, expansion), isMap }
   }
-  if (avro.kind === 'enum') return enums.get(avro) ?? enumOf(avro)
+  if (avro.kind === 'enum') return enumCache.get(avro) ?? enumOf(avro)
   const { kind, props } = avro
   return {
     kind:
       kind === 'int' || kind === 'long' || kind === 'fixed'
-        ? narrowInteger(RENAMED[kind], props['connect.type'])
+        ? narrowInteger(RENAMED_TYPES[kind], props['connect.type'])
         : kind,
   }
 }
 
 /** A large enum can be used thousands of times. */
-const enums = new WeakMap<Enum, DataType>()
+const enumCache = new WeakMap<Enum, DataType>()
 
 function enumOf(avro: Enum): DataType {
   const symbols = Object.fromEntries(avro.symbols.map((symbol) => [`${ENUM}.${symbol}`, symbol]))
   const type = annotate({ kind: 'string' }, { name: avro.name, parameters: { [ENUM]: avro.name, ...symbols } })
-  enums.set(avro, type)
+  enumCache.set(avro, type)
   return type
 }
 
@@ -75,7 +75,7 @@ function recordOf(record: RecordType, expansion: Expansion): DataType {
       default: fallback === null ? null : () => fromDefault(type, fallback),
     }),
   }))
-  return annotate({ kind: 'struct', fields }, { name: UNNAMED.test(record.name) ? null : record.name })
+  return annotate({ kind: 'struct', fields }, { name: DEFAULT_NAME_PATTERN.test(record.name) ? null : record.name })
 }
 
 function unionOf(union: Union, expansion: Expansion): DataType {

@@ -3,23 +3,25 @@ import { SchemaError } from '../format.ts'
 import type { JsonDocument } from '../json/document.ts'
 import { isOnlyReference } from '../json/keywords.ts'
 import { exactIntegerOf, isObject, type JsonObject, numberOf, sortedJson } from '../json-text.ts'
-import { STEP, spend, withBudget } from '../work.ts'
+import { STEP_WORK, spendWork, withBudget } from '../work.ts'
 import { LogicalType } from './connect-schema.ts'
 import { ANY, annotate, type DataType, Expansion, type PrimitiveType } from './data-type.ts'
 import { PRIMITIVES } from './to-json-schema.ts'
 
-const BY_TYPE = new Map<unknown, PrimitiveType>([
+const PRIMITIVE_BY_JSON_TYPE = new Map<unknown, PrimitiveType>([
   ['integer', 'int64'],
   ['number', 'double'],
   ['boolean', 'boolean'],
   ['string', 'string'],
 ])
-const BY_HINT = new Map<unknown, string>(Object.entries(PRIMITIVES).map(([kind, [, hint = kind]]) => [hint, kind]))
-const CONSTRAINT = /^(?:required|format|pattern|multipleOf|not|description)$|^(?:min|max|exclusive)/
+const PRIMITIVE_BY_HINT = new Map<unknown, string>(
+  Object.entries(PRIMITIVES).map(([kind, [, hint = kind]]) => [hint, kind]),
+)
+const CONSTRAINT_KEYWORD = /^(?:required|format|pattern|multipleOf|not|description)$|^(?:min|max|exclusive)/
 
 /** The work for each further schema that is merged into a type, because every keyword is searched in all of them. */
-const MERGE_WORK = 10 * STEP
-const ITEM_WORK = STEP / 2
+const MERGE_WORK = 10 * STEP_WORK
+const ITEM_WORK = STEP_WORK / 2
 
 /**
  * - `full` infers a type wherever possible.
@@ -60,7 +62,7 @@ class Mapper {
   typeOf(schemas: readonly unknown[], variants: readonly unknown[] = []): DataType {
     this.#expansion.count()
     const { parts, isNullable } = this.#flatten(schemas)
-    spend(MERGE_WORK * Math.max(0, parts.length - 2))
+    spendWork(MERGE_WORK * Math.max(0, parts.length - 2))
     const definitions = parts.filter((part) =>
       ['type', 'properties', 'items', 'enum', 'const'].some((name) => name in part),
     )
@@ -73,7 +75,7 @@ class Mapper {
     if (structure === ANY) return ANY
     const keyword = (name: string): unknown => valuesOf(definitions, name).at(-1)
     const fallback = keyword('default') ?? null
-    const type = { ...structure, logical: logicalOf(keyword('title'), keyword('connect.parameters')) }
+    const type = { ...structure, logical: logicalTypeOf(keyword('title'), keyword('connect.parameters')) }
     return annotate(type, {
       optional: isNullable || null,
       name: keyword('title'),
@@ -97,7 +99,7 @@ class Mapper {
     let isNullable = false
     while (stack.length > 0) {
       const schema = stack.pop()
-      spend(STEP)
+      spendWork(STEP_WORK)
       if (!isObject(schema) || seen.has(schema)) continue
       seen.add(schema)
       if (this.#inference === 'conservative' && 'allOf' in schema) return { parts: [], isNullable }
@@ -128,7 +130,7 @@ class Mapper {
     const variants = new Set([...inherited, ...parts.flatMap(conditionalSchemas)].filter(isObject))
     // The iterator of a set also visits the items that the loop adds.
     for (const variant of variants) {
-      spend(MERGE_WORK)
+      spendWork(MERGE_WORK)
       const { $ref, allOf, anyOf, oneOf } = variant
       const nested = [...conditionalSchemas(variant), ...[allOf, anyOf, oneOf].flatMap(listOf)]
       if (typeof $ref === 'string') nested.push(this.#document.find($ref, variant).schema)
@@ -166,7 +168,7 @@ class Mapper {
     }
     // A numeric hint on a string would make valid documents unreadable.
     if (this.#inference === 'full' && type === 'string' && hint !== 'bytes') return { kind: 'string' }
-    const kind = (BY_HINT.get(hint) as PrimitiveType | undefined) ?? BY_TYPE.get(type)
+    const kind = (PRIMITIVE_BY_HINT.get(hint) as PrimitiveType | undefined) ?? PRIMITIVE_BY_JSON_TYPE.get(type)
     return kind === undefined ? ANY : { kind }
   }
 
@@ -213,7 +215,7 @@ class Mapper {
 function signatureOf(type: DataType): string {
   return JSON.stringify({ ...type, annotations: undefined }, (key, value: unknown) => {
     if (key === 'doc') return undefined
-    spend(STEP + key.length + (typeof value === 'string' ? value.length : 0))
+    spendWork(STEP_WORK + key.length + (typeof value === 'string' ? value.length : 0))
     return value
   })
 }
@@ -240,22 +242,22 @@ function commonTypes(lists: readonly (readonly unknown[])[]): unknown[] {
 
 function entriesOf(value: unknown): [string, unknown][] {
   const entries = isObject(value) ? Object.entries(value) : []
-  spend(STEP * entries.length)
+  spendWork(STEP_WORK * entries.length)
   return entries
 }
 
 /** Charges for the items, because a definition is visited once for each reference to it. */
 function listOf(value: unknown): readonly unknown[] {
   const items: readonly unknown[] = Array.isArray(value) ? value : []
-  spend(ITEM_WORK * items.length)
+  spendWork(ITEM_WORK * items.length)
   return items
 }
 
 function mayAffectType(schema: unknown): boolean {
   if (!isObject(schema)) return true
   const keywords = Object.keys(schema)
-  spend(STEP * (1 + keywords.length))
-  return keywords.some((keyword) => !CONSTRAINT.test(keyword))
+  spendWork(STEP_WORK * (1 + keywords.length))
+  return keywords.some((keyword) => !CONSTRAINT_KEYWORD.test(keyword))
 }
 
 function valuesOf(parts: readonly JsonObject[], keyword: string): unknown[] {
@@ -286,7 +288,7 @@ function firstEnumType({ enum: values }: JsonObject): readonly unknown[] {
   return types.length > 1 ? types : [typeof values[0]]
 }
 
-function logicalOf(title: unknown, parameters: unknown): DataType['logical'] {
+function logicalTypeOf(title: unknown, parameters: unknown): DataType['logical'] {
   if (title === LogicalType.decimal) {
     if (!isObject(parameters)) return { kind: 'decimal' }
     const { 'connect.decimal.precision': precision = 64, scale = 0 } = parameters

@@ -1,8 +1,8 @@
-import { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPES } from '../protobuf/descriptor.ts'
+import { LABEL, mapEntry, type ProtoField, type ProtoMessage, TYPE_NAMES } from '../protobuf/descriptor.ts'
 import type { ParsedProto } from '../protobuf/parse.ts'
 import { LogicalType } from './connect-schema.ts'
 import { annotate, type DataType, Expansion, narrowInteger, type PrimitiveType } from './data-type.ts'
-import { WELL_KNOWN } from './to-protobuf.ts'
+import { WELL_KNOWN_TYPES } from './to-protobuf.ts'
 
 /** All other integers need 64 bits. */
 const SCALARS: Readonly<Record<string, PrimitiveType>> = {
@@ -44,11 +44,11 @@ export function fromProtobuf(parsed: ParsedProto, root: ProtoMessage, maxTypes: 
   }
 
   function itemType({ type, typeName = '', params = {} }: ProtoField): DataType {
-    if (TYPES[type] === 'enum') return { kind: 'string', annotations: { name: typeName.slice(1) } }
-    if (TYPES[type] !== 'message') {
-      return { kind: narrowInteger(SCALARS[TYPES[type]!] ?? 'int64', params['connect.type']) }
+    if (TYPE_NAMES[type] === 'enum') return { kind: 'string', annotations: { name: typeName.slice(1) } }
+    if (TYPE_NAMES[type] !== 'message') {
+      return { kind: narrowInteger(SCALARS[TYPE_NAMES[type]!] ?? 'int64', params['connect.type']) }
     }
-    const kind = WELL_KNOWN.find(({ name }) => name === typeName)?.kind
+    const kind = WELL_KNOWN_TYPES.find(({ name }) => name === typeName)?.kind
     if (kind === undefined) return structOf(parsed.message(typeName)!, typeName)
     if (kind === 'decimal') return decimalOf(params)
     return {

@@ -1,16 +1,16 @@
 /** Connect's schemas as Protobuf, in the form of Confluent's converter. */
 import { namespaceOf, shortName } from '../avro/types.ts'
-import { TYPES } from '../protobuf/descriptor.ts'
+import { TYPE_NAMES } from '../protobuf/descriptor.ts'
 import type { TimeKind } from '../times.ts'
 import { entryFields, type Field, LogicalType, type Schema, type SchemaType } from './connect-schema.ts'
 import { validName } from './to-avro.ts'
 import { Layouts, TypeNames } from './type-names.ts'
 
 /** How a field represents null. With `lost`, it reads back as 0 or as an empty string. */
-export type Nulls = 'lost' | 'optional' | 'wrapper'
+export type NullEncoding = 'lost' | 'optional' | 'wrapper'
 
 interface ProtobufOptions {
-  readonly nulls: Nulls
+  readonly nulls: NullEncoding
   /** Writes `map<string, V>` instead of repeated entries. All keys must be strings then. */
   readonly hasNativeMaps?: boolean
 }
@@ -22,7 +22,7 @@ interface Scope {
 }
 
 /** A field declaration that begins with one of these words does not refer to a message of that name. */
-const KEYWORDS = [...TYPES, ...'extend extensions map oneof option optional repeated required reserved'.split(' ')]
+const KEYWORDS = [...TYPE_NAMES, ...'extend extensions map oneof option optional repeated required reserved'.split(' ')]
 
 /** The type of Protobuf, and the message that wraps it. */
 const PRIMITIVE_TYPES: Readonly<Partial<Record<SchemaType, readonly [string, string]>>> = {
@@ -37,7 +37,7 @@ const PRIMITIVE_TYPES: Readonly<Partial<Record<SchemaType, readonly [string, str
   bytes: ['bytes', 'BytesValue'],
 }
 
-export const WELL_KNOWN = [
+export const WELL_KNOWN_TYPES = [
   { kind: 'decimal', name: '.confluent.type.Decimal', file: 'confluent/type/decimal.proto' },
   { kind: 'date', name: '.google.type.Date', file: 'google/type/date.proto' },
   { kind: 'time', name: '.google.type.TimeOfDay', file: 'google/type/timeofday.proto' },
@@ -84,7 +84,7 @@ class ProtoFile {
 
   /** Returns the name of the type, and adds the messages that it needs to `scope`. */
   type(schema: Schema, scope: Scope): string {
-    const logical = WELL_KNOWN.find(({ kind }) => LogicalType[kind] === schema.name)
+    const logical = WELL_KNOWN_TYPES.find(({ kind }) => LogicalType[kind] === schema.name)
     if (logical !== undefined) {
       this.imports.add(logical.file)
       return logical.name

@@ -16,7 +16,7 @@ export interface PersistentQuery {
   readonly applicationId: string
   /** The initial position in the first source. */
   readonly start: Start
-  /** The value of `DIALECT` when the query was created. */
+  /** The value of `DIALECT_VERSION` when the query was created. */
   readonly dialect?: number
   /** True if its author was allowed to copy classified fields. */
   readonly unmask: boolean

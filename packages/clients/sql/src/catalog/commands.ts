@@ -3,7 +3,7 @@
 import { crc32c } from '@ottla/base'
 import { isControlTopic } from '@ottla/base/system-topics'
 import { SqlError, withSourceLocation } from '../errors.ts'
-import { writerFor } from '../formats/writer.ts'
+import { createWriter } from '../formats/writer.ts'
 import {
   type Create,
   type Drop,
@@ -26,7 +26,7 @@ import { refuseUnstableHistories } from '../run/upstream.ts'
 import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
 import { checkKey, declareSink, declareSource } from './declare.ts'
-import { checkDialect, DIALECT } from './dialect.ts'
+import { checkDialect, DIALECT_VERSION } from './dialect.ts'
 import { checkProperties, integerProperty } from './properties.ts'
 import { checkUpgrade, upgradedSources } from './query-changes.ts'
 import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
@@ -39,7 +39,7 @@ export type Change = Extract<Statement, { readonly type: 'create' | 'insert sele
  * query's start offsets. Resolves to null if there is nothing to do, as after `if not exists`. Rejects with SqlError,
  * KafkaError or SchemaError. `check` gets the command before anything changes, and may reject.
  */
-export async function commandOf(
+export async function prepareCommand(
   statement: Change,
   catalog: Catalog,
   environment: Environment,
@@ -54,7 +54,7 @@ export async function commandOf(
     await ensureTopic(command.source, command.query, (statement as Create).properties, environment)
   }
   // Register the schemas as the author, because the account that runs the query may have more permissions.
-  if (command.type === 'insert') await writerFor(command.query.sink, environment.registry)
+  if (command.type === 'insert') await createWriter(command.query.sink, environment.registry)
   if ('query' in command && command.query !== null) await commitStart(command.query, environment)
   return command
 }
@@ -75,7 +75,7 @@ async function draftForExistingState(
     return command
   }
   // Starting over under a new application id would silently repeat the query's output.
-  for (let dialect = 1; dialect < DIALECT; dialect++) {
+  for (let dialect = 1; dialect < DIALECT_VERSION; dialect++) {
     const applicationId = deriveApplicationId({ ...query, dialect })
     if (await hasState(applicationId)) {
       throw new SqlError(
@@ -140,7 +140,7 @@ export async function draftCommand(
   const sink = declareSink(statement, text, plan, sources[0]!)
   const id = `${kind === 'stream' ? 'CSAS' : 'CTAS'}_${sink.name.toUpperCase()}_${catalog.version}`
   const query = await buildQuery(
-    { id, statement: text, ownsSink: true, sources, sink, dialect: DIALECT },
+    { id, statement: text, ownsSink: true, sources, sink, dialect: DIALECT_VERSION },
     select,
     environment,
   )
@@ -286,7 +286,7 @@ async function planInsert(
   }
   const id = properties['QUERY_ID']?.toUpperCase() ?? `INSERTQUERY_${catalog.version}`
   return await buildQuery(
-    { id, statement: text, ownsSink: false, sources, sink, dialect: DIALECT },
+    { id, statement: text, ownsSink: false, sources, sink, dialect: DIALECT_VERSION },
     select,
     environment,
   )
@@ -380,7 +380,7 @@ async function ensureTopic(
     if (partitions === undefined) {
       throw new SqlError(`topic "${name}" does not exist. To create it, set PARTITIONS in the WITH clause`)
     }
-    await writerFor(source, registry)
+    await createWriter(source, registry)
     await topics.create({ name, partitions, configs, ...(replicationFactor !== undefined && { replicationFactor }) })
     return
   }
@@ -402,7 +402,7 @@ async function ensureTopic(
     const advice = `Choose another name. If another query created it: \`ottla sql "drop ${kind} ${name} delete topic"\``
     throw new SqlError(`the topic ${name} already exists and was not created by this query. ${advice}`)
   }
-  await writerFor(source, registry)
+  await createWriter(source, registry)
 }
 
 export async function describeTopicConfigs(

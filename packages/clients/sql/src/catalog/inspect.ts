@@ -12,7 +12,7 @@ import type { Environment } from '../run/environment.ts'
 import { resolveInputs } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
 import { queryReader } from '../run/masking.ts'
-import { topologyOf } from '../run/topology.ts'
+import { buildTopology } from '../run/topology.ts'
 import { typeText } from '../types/type.ts'
 import type { Catalog, PersistentQuery } from './catalog.ts'
 import { draftCommand, resolveQueryId } from './commands.ts'
@@ -114,7 +114,7 @@ async function explain(
     type: 'plan',
     query,
     columns: query.sink.columns,
-    topology: (await topologyOf(query, environment)).topology.describe(),
+    topology: (await buildTopology(query, environment)).topology.describe(),
   }
 }
 

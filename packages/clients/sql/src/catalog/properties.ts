@@ -2,11 +2,11 @@
 
 import { SqlError } from '../errors.ts'
 import { KAFKA_TYPES } from '../formats/plain.ts'
-import { plainProtobuf } from '../formats/protobuf.ts'
+import { plainProtobufCodec } from '../formats/protobuf.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { datePattern } from '../functions/time-patterns.ts'
 import { Cursor } from '../language/cursor.ts'
-import { duration } from '../language/durations.ts'
+import { parseDuration } from '../language/durations.ts'
 import type { Properties } from '../language/syntax.ts'
 import { findByName, isNested, type SqlType, typeText } from '../types/type.ts'
 import type { Column, Encoding, Format, Source } from './source.ts'
@@ -128,7 +128,7 @@ export function resolveEncoding(
   }
   if (format === 'AUTO') return encoding
   checkStorable(format, part, columns)
-  if (format === 'PROTOBUF_NOSR') plainProtobuf(encoding, columns)
+  if (format === 'PROTOBUF_NOSR') plainProtobufCodec(encoding, columns)
   return canUnwrap && (part === 'KEY' || wraps === 'false') ? { ...encoding, isUnwrapped: true } : encoding
 }
 
@@ -178,5 +178,5 @@ export function parseWindowType({ WINDOW_TYPE: specified, WINDOW_SIZE: size }: P
   if (type === undefined || (type === 'session') !== (size === undefined)) {
     throw new SqlError("WINDOW_TYPE must be 'session', or 'tumbling' or 'hopping' with a WINDOW_SIZE such as '1 hour'")
   }
-  return { type, sizeMs: size === undefined ? 0 : duration(new Cursor(size), "WINDOW_SIZE = '1 hour'") }
+  return { type, sizeMs: size === undefined ? 0 : parseDuration(new Cursor(size), "WINDOW_SIZE = '1 hour'") }
 }

@@ -4,11 +4,11 @@ import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it } from 'vitest'
 import { parseScript } from '../language/statements.ts'
 import { type Environment, withSetting } from '../run/environment.ts'
-import { topologyOf } from '../run/topology.ts'
+import { buildTopology } from '../run/topology.ts'
 import { Script } from '../script.test-support.ts'
 import { Catalog } from './catalog.ts'
 import { type Change, checksum, draftCommand } from './commands.ts'
-import { DIALECT } from './dialect.ts'
+import { DIALECT_VERSION } from './dialect.ts'
 
 const server = await startKafka({ topics: ['s', 'r', 't', 'u', 'raw', 'people'], registry: true })
 const kafka = new Kafka({ brokers: server.brokers })
@@ -108,13 +108,16 @@ it('does not start a second copy of an insert after its source was replaced', as
   await expect(catalogAfter(insert, catalog)).rejects.toThrow('is already running as INSERTQUERY_4')
 })
 
-it.each([1, DIALECT - 1, DIALECT + 1])('can drop a query of dialect %i, but not run or replace it', async (dialect) => {
-  const query = { ...(await catalogAfter(SOURCES + FILTER)).ownerOf('O')!, dialect }
-  const catalog = (await catalogAfter(SOURCES)).with({ type: 'create', source: query.sink, query, replaces: false })
-  await expect(topologyOf(query, environment)).rejects.toThrow(`uses SQL dialect ${dialect}`)
-  await expect(catalogAfter(FILTER.replace('0', '1'), catalog)).rejects.toThrow(`uses SQL dialect ${dialect}`)
-  expect((await catalogAfter('drop stream o', catalog)).queries.size).toBe(0)
-})
+it.each([1, DIALECT_VERSION - 1, DIALECT_VERSION + 1])(
+  'can drop a query of dialect %i, but not run or replace it',
+  async (dialect) => {
+    const query = { ...(await catalogAfter(SOURCES + FILTER)).ownerOf('O')!, dialect }
+    const catalog = (await catalogAfter(SOURCES)).with({ type: 'create', source: query.sink, query, replaces: false })
+    await expect(buildTopology(query, environment)).rejects.toThrow(`uses SQL dialect ${dialect}`)
+    await expect(catalogAfter(FILTER.replace('0', '1'), catalog)).rejects.toThrow(`uses SQL dialect ${dialect}`)
+    expect((await catalogAfter('drop stream o', catalog)).queries.size).toBe(0)
+  },
+)
 
 it('keeps the sampled types of an undeclared topic', async () => {
   await kafka.producer().send('raw', { value: '{"n":1}' })
@@ -135,7 +138,7 @@ it('without a server, refuses the state of another dialect, and a replacement', 
   await expect(run(FILTER)).rejects.toThrow(`dialect 1. To start over, delete the group ${applicationId}`)
   expect(await kafka.admin().groups.committed(applicationId)).toHaveLength(1)
   const fresh = FILTER.replace('o as', 'fresh as')
-  expect([(await run(fresh)).dialect, (await run(fresh)).dialect]).toEqual([DIALECT, DIALECT])
+  expect([(await run(fresh)).dialect, (await run(fresh)).dialect]).toEqual([DIALECT_VERSION, DIALECT_VERSION])
   await expect(run(fresh.replace('0', '1'))).rejects.toThrow('only a SQL server can replace')
 }, 60_000)
 

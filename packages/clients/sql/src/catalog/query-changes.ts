@@ -3,7 +3,7 @@ import { SqlError } from '../errors.ts'
 import { withStepLimit } from '../functions/work.ts'
 import { parse } from '../language/statements.ts'
 import { type Expression, type InsertSelect, isStar, mentionsColumn, type Select } from '../language/syntax.ts'
-import { identity } from '../plan/context.ts'
+import { expressionIdentity } from '../plan/context.ts'
 import { hasGroups, planQuery } from '../plan/query.ts'
 import { Scope } from '../plan/scope.ts'
 import { localRows } from '../run/local-topology.ts'
@@ -65,13 +65,15 @@ function traitsOf({ statement, sources, joinsCurrentRows }: PersistentQuery): Tr
     read: localRows,
     now: () => 0,
     onProblem: () => {},
-    onAggregate: (call) => void aggregates.set(identity(call, scope), call),
+    onAggregate: (call) => void aggregates.set(expressionIdentity(call, scope), call),
     lifetime: 'persistent',
   }).builder.build()
   const clause = (name: string, expressions: readonly Expression[]): Trait => ({
     name,
     text: expressions.map(({ text }) => `\`${text}\``).join(', '),
-    identity: withStepLimit(() => JSON.stringify(expressions.map((expression) => identity(expression, scope)))),
+    identity: withStepLimit(() =>
+      JSON.stringify(expressions.map((expression) => expressionIdentity(expression, scope))),
+    ),
   })
   // To retract a row, these queries evaluate the filter on its old value again, and need the same result as before.
   const retracts = sources[0]!.kind === 'table' && joins.length + groupBy.length + aggregates.size > 0

@@ -28,7 +28,7 @@ interface Codec {
 const codecs = new WeakMap<Encoding, Codec>()
 
 /** Fields are numbered from 1 in column order. Throws SqlError if Protobuf cannot represent the columns. */
-export function plainProtobuf(encoding: Encoding, columns: readonly Field[]): Codec {
+export function plainProtobufCodec(encoding: Encoding, columns: readonly Field[]): Codec {
   if (!codecs.has(encoding)) codecs.set(encoding, createCodec(encoding, columns))
   return codecs.get(encoding)!
 }

@@ -12,7 +12,7 @@ import { isObject, type JsonObject, objectOf, type Row, type Window } from '../p
 import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields } from '../types/coerce.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
-import { plainProtobuf, unwrapperFor } from './protobuf.ts'
+import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
 import { windowSuffixBytes } from './writer.ts'
 
 /**
@@ -126,7 +126,7 @@ function readColumns(
     return after(reader.isMasked(source.topic, bytes, headers, part), (isMasked) => {
       if (isMasked) return maskedRow()
       if (format === 'PROTOBUF_NOSR') {
-        return coerceFields(plainProtobuf(source[part], columns).decode(bytes), columns, '', unwrap)
+        return coerceFields(plainProtobufCodec(source[part], columns).decode(bytes), columns, '', unwrap)
       }
       return all(
         format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),

@@ -1,5 +1,5 @@
 /** Converts between SQL types and the data types of `@ottla/schema`. */
-import type { Framed, JsonSchema } from '@ottla/schema'
+import type { FramedValue, JsonSchema } from '@ottla/schema'
 import { LogicalType, type Schema } from '@ottla/schema/connect-schema'
 import * as mapping from '@ottla/schema/type-mapping'
 import type { Encoding } from '../catalog/source.ts'
@@ -37,7 +37,7 @@ const CONNECT_SCHEMAS: Readonly<Record<string, Schema>> = {
   TIMESTAMP: { type: 'int64', name: LogicalType.timestamp },
 }
 
-export type SchemaRoot = Pick<Framed, 'known' | 'message'>
+export type SchemaRoot = Pick<FramedValue, 'known' | 'message'>
 
 /**
  * The type of decoded values. Unions and recursive references are `ANY`. Throws SqlError if the schema is too large.

@@ -1,14 +1,14 @@
 /** Serialization for the formats that use the schema registry. */
 import {
   bytesToSend,
+  encodePrefix,
   encodeValue,
+  findMismatch,
   formats,
   isAvro,
   isProtobuf,
   type JsonSchema,
   type KnownSchema,
-  mismatch,
-  prefix,
   type RegistryClient,
   redactError,
   schemaForWriter,
@@ -153,7 +153,7 @@ export async function schemaWriter(
     if (isAvro(schema)) return encodeValue(target, avroValue(value, schema.type))
     if (isProtobuf(schema)) return encodeValue(target, protobufValue(value, schema.parsed, target.message!))
     const data = encodeValue(target, jsonValue(value, names))
-    const violation = mismatch({ ...target, data })
+    const violation = findMismatch({ ...target, data })
     if (violation !== null) throw new TypeError(violation)
     return data
   }
@@ -166,7 +166,11 @@ export async function schemaWriter(
         `a row does not match the schema of ${subject}: ${(redactError(error, known) as Error).message}`,
       )
     }
-    return await bytesToSend(registry, { ...target, data, prefix: prefix({ id }, path) }, { ...destination, subject })
+    return await bytesToSend(
+      registry,
+      { ...target, data, prefix: encodePrefix({ id }, path) },
+      { ...destination, subject },
+    )
   }
 }
 

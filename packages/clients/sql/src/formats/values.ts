@@ -8,11 +8,11 @@ import {
   type ParsedProto,
   type ProtoField,
   type ProtoMessage,
-  TYPES,
+  TYPE_NAMES,
   timeUnitOf,
 } from '@ottla/schema'
 import { timeMessage } from '@ottla/schema/type-mapping'
-import { valueOf } from '../functions/json.ts'
+import { parseJsonValue } from '../functions/json.ts'
 import { DAY_MS, Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
@@ -26,7 +26,8 @@ function withoutNull(avro: Avro): Avro {
 
 /** Map keys are strings in SQL. `keyType` is the Avro or Protobuf name of their type in the schema. */
 function entryList(map: JsonObject, keyType: string): Value[] {
-  const parseKey = (key: string): Value => (/int|long|fixed\d|float|double|bool/.test(keyType) ? valueOf(key) : key)
+  const parseKey = (key: string): Value =>
+    /int|long|fixed\d|float|double|bool/.test(keyType) ? parseJsonValue(key) : key
   return Object.entries(map).map(([key, value]) => ({ key: parseKey(key), value }))
 }
 
@@ -78,7 +79,7 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
   // A primitive in place of a message is the content of a wrapper.
   if (!isObject(value)) return value === null ? null : { value }
   const single = (value: Value, { type, typeName }: ProtoField): unknown =>
-    TYPES[type] === 'message' ? protobufValue(value, parsed, parsed.message(typeName!)!) : value
+    TYPE_NAMES[type] === 'message' ? protobufValue(value, parsed, parsed.message(typeName!)!) : value
   return Object.fromEntries(
     Object.entries(value).map(([name, candidate]) => {
       const field = findByName(message.field, name)
@@ -90,9 +91,10 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
           Object.fromEntries(Object.entries(candidate).map(([key, inner]) => [key, single(inner, item)])),
         ]
       }
-      const isMessageList = field.label === LABEL.repeated && TYPES[field.type] === 'message'
+      const isMessageList = field.label === LABEL.repeated && TYPE_NAMES[field.type] === 'message'
       const entry = isMessageList ? entryOf(parsed.message(field.typeName!)!.field) : null
-      const items = entry !== null && isObject(candidate) ? entryList(candidate, TYPES[entry.key.type]!) : candidate
+      const items =
+        entry !== null && isObject(candidate) ? entryList(candidate, TYPE_NAMES[entry.key.type]!) : candidate
       return [
         field.name,
         Array.isArray(items) ? items.map((inner: Value) => single(inner, field)) : single(items, field),

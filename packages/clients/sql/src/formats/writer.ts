@@ -8,7 +8,7 @@ import { type JsonObject, objectOf, type Result, type Window } from '../plan/row
 import { coerce } from '../types/coerce.ts'
 import { structOf } from '../types/type.ts'
 import { toDelimited, toKafka } from './plain.ts'
-import { plainProtobuf } from './protobuf.ts'
+import { plainProtobufCodec } from './protobuf.ts'
 import { SCHEMA_TYPES, schemaWriter } from './schemas.ts'
 import { jsonValue } from './values.ts'
 
@@ -23,11 +23,11 @@ export interface EncodedRecord {
 export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Awaitable<EncodedRecord>
 
 /** With `autoRegister`, registers the schemas that the source needs. Rejects with SchemaError. */
-export async function writerFor(source: Source, registry: RegistryClient, autoRegister = true): Promise<Writer> {
+export async function createWriter(source: Source, registry: RegistryClient, autoRegister = true): Promise<Writer> {
   const [keys, values] = [keyColumns(source), valueColumns(source)]
   const { topic } = source
-  const encodeKey = await encoder(source.key, keys, registry, { topic, part: 'key', autoRegister })
-  const encodeValue = await encoder(source.value, values, registry, { topic, part: 'value', autoRegister })
+  const encodeKey = await createEncoder(source.key, keys, registry, { topic, part: 'key', autoRegister })
+  const encodeValue = await createEncoder(source.value, values, registry, { topic, part: 'value', autoRegister })
   const keyOfResult = (
     { key, id, window }: Omit<Result, 'order'>,
     topologyKey?: string | null,
@@ -51,7 +51,7 @@ export async function writerFor(source: Source, registry: RegistryClient, autoRe
     after(keyOfResult(result, id), (key) => after(result.row && valueOfRow(result.row), (value) => ({ key, value })))
 }
 
-async function encoder(
+async function createEncoder(
   encoding: Encoding,
   columns: readonly Column[],
   registry: RegistryClient,
@@ -67,7 +67,7 @@ async function encoder(
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
     const value = isUnwrapped ? values[0]! : objectOf(columns, values)
     if (value === null) return null
-    if (format === 'PROTOBUF_NOSR') return plainProtobuf(encoding, columns).encode(value)
+    if (format === 'PROTOBUF_NOSR') return plainProtobufCodec(encoding, columns).encode(value)
     return withSchema === null ? Buffer.from(jsonText(jsonValue(value))) : withSchema(value)
   }
 }

@@ -2,13 +2,13 @@ import { Decimal } from '@ottla/base'
 import { expect, it } from 'vitest'
 import type { Value } from '../language/syntax.ts'
 import { NUMBER } from '../types/type.ts'
-import { aggregateNamed } from './aggregates.ts'
+import { findAggregate } from './aggregates.ts'
 import { typedJson } from './json.ts'
 import { Time } from './time.ts'
 
 /** Stores the state after each value, as a topology does. */
 function result(name: string, values: readonly Value[]): Value {
-  const { initial, add, result } = aggregateNamed(name)![0](NUMBER, [])
+  const { initial, add, result } = findAggregate(name)![0](NUMBER, [])
   const place = { topic: 'state', part: 'value' } as const
   const stored = (state: Value): Value =>
     typedJson.deserialize(Buffer.from(typedJson.serialize(state, place) as string), place) as Value

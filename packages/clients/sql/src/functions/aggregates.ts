@@ -2,7 +2,7 @@ import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { BIGINT, DOUBLE, digitsOf, isNumeric, itemOf, NUMBER, type SqlType } from '../types/type.ts'
-import { describeValue, order } from './comparisons.ts'
+import { compareValues, describeValue } from './comparisons.ts'
 import { correlation } from './correlation.ts'
 import { addDistinct, distinctCount, mergeDistinct } from './count-distinct.ts'
 import type { Numeric } from './define.ts'
@@ -88,7 +88,7 @@ const sampleDeviation: AggregateFactory = (_type, _options, reversible) => {
 }
 
 const unchanged = (state: Value): Value => state
-const pick =
+const selectingAggregate =
   (choose: (state: Value, value: Value) => Value): AggregateFactory =>
   (type) => {
     const either = (state: Value, value: Value): Value =>
@@ -149,10 +149,10 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
     return { ...sumAggregate(type), type: isDouble ? DOUBLE : NUMBER, result: (state) => result(state as Sum) }
   },
   stddev_sample: sampleDeviation,
-  min: pick((state, value) => (order(value, state) < 0 ? value : state)),
-  max: pick((state, value) => (order(value, state) > 0 ? value : state)),
-  first: pick(unchanged),
-  last: pick((_state, value) => value),
+  min: selectingAggregate((state, value) => (compareValues(value, state) < 0 ? value : state)),
+  max: selectingAggregate((state, value) => (compareValues(value, state) > 0 ? value : state)),
+  first: selectingAggregate(unchanged),
+  last: selectingAggregate((_state, value) => value),
 }
 
 const aggregates: ReadonlyMap<string, readonly [AggregateFactory, options: number]> = new Map([
@@ -161,7 +161,7 @@ const aggregates: ReadonlyMap<string, readonly [AggregateFactory, options: numbe
 ])
 
 /** Returns the factory and its maximum number of constant arguments. */
-export function aggregateNamed(name: string): readonly [AggregateFactory, options: number] | undefined {
+export function findAggregate(name: string): readonly [AggregateFactory, options: number] | undefined {
   return aggregates.get(name)
 }
 

@@ -21,7 +21,7 @@ const FLOAT_OPERATORS: Readonly<Record<Operator, (left: number, right: number) =
   '%': (left, right) => left % right,
 }
 
-export function operation(operator: Operator, left: SqlType, right: SqlType): Operation {
+export function resolveOperation(operator: Operator, left: SqlType, right: SqlType): Operation {
   if (left.kind === 'DOUBLE' || right.kind === 'DOUBLE') {
     return { type: DOUBLE, run: (left, right) => FLOAT_OPERATORS[operator](Number(left), Number(right)) }
   }

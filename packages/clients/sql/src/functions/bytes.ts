@@ -9,7 +9,7 @@ import { simplify } from './numbers.ts'
 
 const NON_ASCII = /\P{ASCII}/gu
 
-const integer = define(['any', 'text?'], BIGINT, (value, order) =>
+const integerFromBytes = define(['any', 'text?'], BIGINT, (value, order) =>
   simplify(Decimal.fromBytes(applyByteOrder(value, order), 0)),
 )
 
@@ -32,8 +32,8 @@ export const bytesFunctions: Functions = {
   // As in ksqlDB, an unknown encoding is null here, even if it is a literal.
   encode: define(['text', 'text', 'text'], STRING, (text, from, to) => format(parse(text, from), to)),
   md5: define(['text'], STRING, md5),
-  int_from_bytes: integer,
-  bigint_from_bytes: integer,
+  int_from_bytes: integerFromBytes,
+  bigint_from_bytes: integerFromBytes,
   double_from_bytes: define(['bytes', 'text?'], DOUBLE, (bytes, order) => {
     if (bytes.length !== 8) throw new SqlError(`a double requires 8 bytes, not ${bytes.length}`)
     return applyByteOrder(bytes, order).readDoubleBE()

@@ -5,7 +5,7 @@ import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
 import { ANY, arrayOf, BOOLEAN, INTEGER, itemOf, mapOf, STRING, structOf } from '../types/type.ts'
 import { textOf } from './casts.ts'
-import { extreme, order } from './comparisons.ts'
+import { compareValues, extreme } from './comparisons.ts'
 import {
   commonArgType,
   define,
@@ -19,7 +19,7 @@ import { equalityKey } from './json.ts'
 import { EXACT_OPERATORS, isNumber } from './numbers.ts'
 import { joinStrings } from './strings.ts'
 import { asText } from './text.ts'
-import { spend } from './work.ts'
+import { spendSteps } from './work.ts'
 
 const MAX_SERIES_LENGTH = 1_000_000
 
@@ -48,9 +48,14 @@ export const collectionFunctions: Functions = {
     },
   ),
   array_length: define(['array'], INTEGER, (items) => items.length),
-  array_contains: define(['array', 'any'], BOOLEAN, (items, item) => items !== null && memberOf(items)(item), {
-    acceptsNull: true,
-  }),
+  array_contains: define(
+    ['array', 'any'],
+    BOOLEAN,
+    (items, item) => items !== null && createMembershipTest(items)(item),
+    {
+      acceptsNull: true,
+    },
+  ),
   array_distinct: define(['array'], firstArgType, distinct),
   array_concat: define(
     ['array', 'array'],
@@ -61,9 +66,11 @@ export const collectionFunctions: Functions = {
     },
   ),
   array_union: define(['array', 'array'], commonArgType, (left, right) => distinct([...left, ...right])),
-  array_intersect: define(['array', 'array'], firstArgType, (left, right) => distinct(left).filter(memberOf(right))),
+  array_intersect: define(['array', 'array'], firstArgType, (left, right) =>
+    distinct(left).filter(createMembershipTest(right)),
+  ),
   array_except: define(['array', 'array'], firstArgType, (left, right) => {
-    const isInOther = memberOf(right)
+    const isInOther = createMembershipTest(right)
     return distinct(left).filter((item) => !isInOther(item))
   }),
   array_remove: define(
@@ -91,7 +98,7 @@ export const collectionFunctions: Functions = {
   array_sort: define(['array', 'text?'], firstArgType, (items, direction = 'asc') => {
     if (!/^(?:asc|desc)(?:ending)?$/i.test(direction)) throw new SqlError("the sort direction must be 'asc' or 'desc'")
     const sign = /^a/i.test(direction) ? 1 : -1
-    const sorted = items.filter((item) => item !== null).sort((left, right) => sign * order(left, right))
+    const sorted = items.filter((item) => item !== null).sort((left, right) => sign * compareValues(left, right))
     return [...sorted, ...items.filter((item) => item === null)]
   }),
   slice: define(['array', 'number', 'number'], firstArgType, (items, from, to) =>
@@ -106,7 +113,9 @@ export const collectionFunctions: Functions = {
       const items = series(from, to, step)
       // The floating-point quotient can fall just short of the last step: 0.3 / 0.1 is less than 3.
       const reachesEnd =
-        step !== undefined && order(items.at(-1)!, to) !== 0 && order(seriesItem(from, step, items.length), to) === 0
+        step !== undefined &&
+        compareValues(items.at(-1)!, to) !== 0 &&
+        compareValues(seriesItem(from, step, items.length), to) === 0
       return reachesEnd ? [...items, to] : items
     },
   ),
@@ -163,7 +172,7 @@ function cube(items: readonly Value[]): Value[][] {
   let rows: Value[][] = [[]]
   for (const item of items) {
     const choices = item === null ? [null] : [null, item]
-    spend(rows.length * choices.length * items.length)
+    spendSteps(rows.length * choices.length * items.length)
     rows = rows.flatMap((row) => choices.map((choice) => [...row, choice]))
   }
   return rows
@@ -173,7 +182,7 @@ export function distinct(items: readonly Value[]): Value[] {
   return [...new Map(items.map((item) => [equalityKey(item), item])).values()]
 }
 
-function memberOf(items: readonly Value[]): (item: Value) => boolean {
+function createMembershipTest(items: readonly Value[]): (item: Value) => boolean {
   const all = new Set(items.map(equalityKey))
   return (item) => all.has(equalityKey(item))
 }

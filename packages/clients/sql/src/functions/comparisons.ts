@@ -23,19 +23,19 @@ export const comparisonFunctions: Functions = {
 }
 
 function isSame(left: Value, right: Value): boolean {
-  return left === null || right === null ? left === right : order(left, right) === 0
+  return left === null || right === null ? left === right : compareValues(left, right) === 0
 }
 
 /** The maximum if `sign` is 1, the minimum if it is -1. Ignores nulls. */
 export function extreme(values: readonly Value[], sign: 1 | -1): Value {
   return values.reduce<Value>(
-    (best, value) => (value !== null && (best === null || sign * order(value, best) > 0) ? value : best),
+    (best, value) => (value !== null && (best === null || sign * compareValues(value, best) > 0) ? value : best),
     null,
   )
 }
 
 /** Negative if `left` sorts first. JSON has no temporal types, so two date strings are compared as times. */
-export function order(left: Value, right: Value): number {
+export function compareValues(left: Value, right: Value): number {
   if (isNumber(left) && isNumber(right)) return compareNumbers(left, right)
   const isTime = left instanceof Time || right instanceof Time
   const times = isTime || (looksLikeDate(left) && looksLikeDate(right)) ? compareTimes(left, right) : null
@@ -64,7 +64,7 @@ function compareComposites(left: object, right: object): number {
   for (let at = 0; at < leftItems.length && at < rightItems.length; at++) {
     const [first, second] = [leftItems[at]!, rightItems[at]!]
     if (kindOf(first) !== kindOf(second)) return kindOf(first) < kindOf(second) ? -1 : 1
-    const found = first === second ? 0 : order(first, second)
+    const found = first === second ? 0 : compareValues(first, second)
     if (found !== 0) return found
   }
   return leftItems.length - rightItems.length

@@ -28,12 +28,12 @@ type Arg<P> = P extends `${infer K extends Kind}?`
     : never
 
 /** The type of the result, or how it follows from the types of the arguments. */
-type Returns = SqlType | ((types: readonly SqlType[]) => SqlType)
+type ResultType = SqlType | ((types: readonly SqlType[]) => SqlType)
 
 /** A scalar function. Unless `acceptsNull` is set, a null argument yields null without calling `run`. */
 export interface SqlFunction {
   readonly params: readonly Param[]
-  readonly returns: Returns
+  readonly returns: ResultType
   /** The last argument may be repeated. */
   readonly isVariadic: boolean
   /** Calls `run` even if an argument is null. */
@@ -49,12 +49,12 @@ export type Functions = Readonly<Record<string, SqlFunction>>
 
 type Options = Partial<Pick<SqlFunction, 'isVariadic' | 'acceptsNull'>>
 
-export const firstArgType: Returns = ([first]) => first!
+export const firstArgType: ResultType = ([first]) => first!
 export const commonArgType = (types: readonly SqlType[]): SqlType => commonType(types) ?? ANY
 
 export function define<const P extends readonly Param[]>(
   params: P,
-  returns: Returns,
+  returns: ResultType,
   run: (...args: { [I in keyof P]: Arg<P[I]> }) => Value,
   { isVariadic = false, acceptsNull = false }: Options = {},
 ): SqlFunction {
@@ -62,7 +62,7 @@ export function define<const P extends readonly Param[]>(
 }
 
 /** Defines a variadic function, which also receives nulls. */
-export function defineVariadic(returns: Returns, run: (...args: readonly Value[]) => Value): SqlFunction {
+export function defineVariadic(returns: ResultType, run: (...args: readonly Value[]) => Value): SqlFunction {
   return { params: ['any'], returns, run, isVariadic: true, acceptsNull: true }
 }
 

@@ -42,7 +42,7 @@ export function canonicalName(name: string): string {
   return ALIASES.get(name) ?? name
 }
 
-export function functionNamed(name: string): SqlFunction | undefined {
+export function findFunction(name: string): SqlFunction | undefined {
   return functions.get(canonicalName(name))
 }
 

@@ -4,7 +4,7 @@ import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
 import { arrayOf, BOOLEAN, INTEGER, mapOf, STRING } from '../types/type.ts'
 import { define, defineVariadic, type Functions } from './define.ts'
-import { identityOf, jsonText, toJsonString, valueOf } from './json.ts'
+import { identityOf, jsonText, parseJsonValue, toJsonString } from './json.ts'
 import { asText } from './text.ts'
 
 const PATH_SEGMENT = /\.([^.[\]]+)|\[(\d+)\]|\[["']([^"']*)["']\]/gy
@@ -63,7 +63,7 @@ export const jsonFunctions: Functions = {
 /** The JSON of an undeclared topic is parsed already. Undefined if a string is not JSON. */
 export function tryParse(json: Value): Value | undefined {
   try {
-    return typeof json === 'string' ? valueOf(json) : json
+    return typeof json === 'string' ? parseJsonValue(json) : json
   } catch {
     return undefined
   }

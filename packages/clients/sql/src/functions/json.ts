@@ -60,14 +60,14 @@ function mapLeaves(value: unknown, change: (value: unknown) => unknown): unknown
 const MIN_SLICE_LENGTH = 13
 
 /** Copies a value that will be retained, so that it cannot keep a larger string or a fetch buffer alive. */
-export function detached(value: Value): Value {
+export function detachedCopy(value: Value): Value {
   const mayBeView =
     typeof value === 'string' ? value.length >= MIN_SLICE_LENGTH : typeof value === 'object' && value !== null
   return mayBeView ? (parseTyped(stringifyTyped(value)) as Value) : value
 }
 
 /** Throws SyntaxError. */
-export function valueOf(text: string): Value {
+export function parseJsonValue(text: string): Value {
   return parseJson(text) as Value
 }
 

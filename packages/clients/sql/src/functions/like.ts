@@ -1,4 +1,4 @@
-import { spend, spendSearch } from './work.ts'
+import { chargeForSearch, spendSteps } from './work.ts'
 
 /**
  * `%` is any string, `_` any character. After a mismatch, only the last `%` takes one more character, so the time is at
@@ -8,7 +8,7 @@ export function isLike(text: string, pattern: string, escapeChar?: string): bool
   // Fast path for common patterns.
   const inner = pattern.replace(/^%|%$/g, '')
   if (escapeChar === undefined && !/[%_]/.test(inner)) {
-    spendSearch(text, inner)
+    chargeForSearch(text, inner)
     if (pattern.startsWith('%')) return pattern.endsWith('%') ? text.includes(inner) : text.endsWith(inner)
     return pattern.endsWith('%') ? text.startsWith(inner) : text === inner
   }
@@ -27,7 +27,7 @@ export function isLike(text: string, pattern: string, escapeChar?: string): bool
     } else if (afterPercent < 0) {
       return false
     } else {
-      spend((at - percentEnd) / 8)
+      spendSteps((at - percentEnd) / 8)
       tokenIndex = afterPercent
       at = ++percentEnd
     }

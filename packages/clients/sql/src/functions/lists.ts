@@ -6,7 +6,7 @@ import { type JsonObject } from '../plan/row.ts'
 import { arrayOf, BIGINT, mapOf } from '../types/type.ts'
 import type { Aggregate, AggregateFactory } from './aggregates.ts'
 import { distinct } from './collections.ts'
-import { order } from './comparisons.ts'
+import { compareValues } from './comparisons.ts'
 import { equalityKey } from './json.ts'
 import { asText } from './text.ts'
 
@@ -32,7 +32,7 @@ function countOf(value: Value | undefined): number {
 }
 
 /** Accepts `(value)` or `(value, count)`. A trailing `false` argument retains nulls. */
-const byOffset =
+const byOffsetAggregate =
   (isLatest: boolean): AggregateFactory =>
   (type, options) => {
     const acceptsNull = options.at(-1) === false
@@ -43,14 +43,14 @@ const byOffset =
     return { ...aggregate, type, result: (state) => (state as Items)[0] ?? null }
   }
 
-const top =
+const topKAggregate =
   (prepare: (all: Items) => Items): AggregateFactory =>
   (type, [count]) => {
     const size = countOf(count)
     return {
       ...listAggregate((all) =>
         prepare(all)
-          .toSorted((left, right) => order(right, left))
+          .toSorted((left, right) => compareValues(right, left))
           .slice(0, size),
       ),
       type: arrayOf(type),
@@ -64,7 +64,7 @@ const topRows: AggregateFactory = (type, [count]) => {
   const keep = (rows: Items): Items =>
     rows
       .filter((row) => rank(row) !== null)
-      .sort((left, right) => order(rank(right), rank(left)))
+      .sort((left, right) => compareValues(rank(right), rank(left)))
       .slice(0, size)
   return { ...listAggregate(keep), type: arrayOf(type) }
 }
@@ -72,7 +72,7 @@ const topRows: AggregateFactory = (type, [count]) => {
 type Tally = readonly (readonly [value: Value, count: number])[]
 
 /** The value that all rows of a group share, or null if they differ. */
-const attr: AggregateFactory = (type) => ({
+const attrAggregate: AggregateFactory = (type) => ({
   type,
   acceptsNull: true,
   initial: () => [],
@@ -103,12 +103,12 @@ function addCounts(state: Value, changes: Counts): Counts {
 
 /** Each entry includes the maximum number of constant arguments. */
 export const listAggregates: Readonly<Record<string, readonly [AggregateFactory, options: number]>> = {
-  earliest_by_offset: [byOffset(false), 2],
-  latest_by_offset: [byOffset(true), 2],
-  topk: [top((all) => all), 1],
+  earliest_by_offset: [byOffsetAggregate(false), 2],
+  latest_by_offset: [byOffsetAggregate(true), 2],
+  topk: [topKAggregate((all) => all), 1],
   'topk rows': [topRows, 1],
-  attr: [attr, 0],
-  topkdistinct: [top(distinct), 1],
+  attr: [attrAggregate, 0],
+  topkdistinct: [topKAggregate(distinct), 1],
   collect_set: [
     (type) => ({
       ...listAggregate((all) => distinct(all).slice(0, MAX_ITEMS)),

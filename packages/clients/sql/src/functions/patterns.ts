@@ -6,7 +6,7 @@ import { SqlError } from '../errors.ts'
 import { arrayOf, INTEGER, STRING } from '../types/type.ts'
 import { define, type Functions, type SqlFunction } from './define.ts'
 import { checkLength } from './strings.ts'
-import { spend } from './work.ts'
+import { spendSteps } from './work.ts'
 
 const MAX_CACHED_PATTERNS = 100
 const cache = new LruCache<string, Pattern>({ maxSize: MAX_CACHED_PATTERNS })
@@ -18,7 +18,7 @@ export const patternFunctions: Functions = {
   regexp_extract: define(
     ['text', 'text', 'number?'],
     STRING,
-    (pattern, text, group = 0) => search(patternOf(pattern), text)?.groups[Number(group)] ?? null,
+    (pattern, text, group = 0) => search(compileCachedPattern(pattern), text)?.groups[Number(group)] ?? null,
   ),
   regexp_extract_all: define(['text', 'text', 'number?'], arrayOf(STRING), (pattern, text, group = 0) =>
     matches(pattern, text).map(({ groups }) => groups[Number(group)] ?? null),
@@ -26,7 +26,7 @@ export const patternFunctions: Functions = {
   regexp_replace: define(['text', 'text', 'text'], STRING, (text, pattern, by) => {
     // The matches total at most the input length, and each `$` can copy them once.
     checkLength(text.length * by.split('$').length + matches(pattern, text).length * by.length)
-    return withSqlErrors(() => patternOf(pattern).replaceAll(text, by))
+    return withSqlErrors(() => compileCachedPattern(pattern).replaceAll(text, by))
   }),
   regexp_split_to_array: define(['text', 'text'], arrayOf(STRING), (text, pattern) => {
     const parts: string[] = []
@@ -63,32 +63,32 @@ export const urlDecode = (text: string): string => withSqlErrors(() => decodeURI
 
 /** Converting an international host name to or from Punycode is quadratic. */
 function isUrl(text: string): boolean {
-  spend(text.length ** 2 / 256)
+  spendSteps(text.length ** 2 / 256)
   return URL.canParse(text)
 }
 
-function patternOf(source: string): Pattern {
+function compileCachedPattern(source: string): Pattern {
   const cached = cache.get(source)
   if (cached !== undefined) return cached
   // An invalid pattern is compiled again for each use.
-  spend(source.length * 200)
+  spendSteps(source.length * 200)
   const pattern = withSqlErrors(() => Pattern.ofConfig(source))
   cache.set(source, pattern)
-  spend(pattern.instructions * 20)
+  spendSteps(pattern.instructions * 20)
   return pattern
 }
 
 function search(pattern: Pattern, text: string): ReturnType<Pattern['find']> {
-  spend((text.length * pattern.instructions) / 8)
+  spendSteps((text.length * pattern.instructions) / 8)
   return pattern.find(text, 0)
 }
 
 function matches(source: string, text: string): NonNullable<ReturnType<Pattern['find']>>[] {
-  const [pattern, all] = [patternOf(source), []] as [Pattern, ReturnType<typeof matches>]
+  const [pattern, all] = [compileCachedPattern(source), []] as [Pattern, ReturnType<typeof matches>]
   // With alternation, each match can scan the entire remaining input.
   const mayRescan = /\||\)[?*+{]/.test(source) && /[*+{]/.test(source)
   for (let found = search(pattern, text); found !== null; ) {
-    spend(8 + found.groups.length + (mayRescan ? ((text.length - found.index) * pattern.instructions) / 8 : 0))
+    spendSteps(8 + found.groups.length + (mayRescan ? ((text.length - found.index) * pattern.instructions) / 8 : 0))
     all.push(found)
     found = pattern.find(text, found.index + Math.max(1, found.groups[0]!.length))
   }

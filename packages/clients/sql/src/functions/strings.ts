@@ -5,7 +5,7 @@ import { withBytesOverload } from './bytes.ts'
 import { define, defineVariadic, type Functions, type Numeric, type SqlFunction } from './define.ts'
 import { isLike } from './like.ts'
 import { asText } from './text.ts'
-import { spend, spendSearch } from './work.ts'
+import { chargeForSearch, spendSteps } from './work.ts'
 
 /** The maximum length of any function's result. */
 const MAX_STRING_LENGTH = 16 * 1024 * 1024
@@ -115,10 +115,10 @@ export function joinStrings(parts: readonly Value[], by = ''): string {
 
 /** Charges for each occurrence before anything is allocated for it. */
 function countSeparators(text: string, separator: string): number {
-  spendSearch(text, separator)
+  chargeForSearch(text, separator)
   let count = 0
   for (let at = text.indexOf(separator); at >= 0 && at < text.length; count++) {
-    spend(STEPS_PER_OCCURRENCE)
+    spendSteps(STEPS_PER_OCCURRENCE)
     at = text.indexOf(separator, at + Math.max(1, separator.length))
   }
   return count
@@ -137,11 +137,11 @@ function padString(side: 'padStart' | 'padEnd', text: string, given: Numeric, pa
 
 /** A negative start searches backwards from the end. 0 if the part does not occur. */
 export function position(text: string, part: string, start: Numeric = 1, occurrence: Numeric = 1): number {
-  spendSearch(text, part)
+  chargeForSearch(text, part)
   const isBackward = Number(start) < 0
   let at = isBackward ? text.length + Number(start) + 2 - part.length : Number(start) - 2
   for (let left = Number(occurrence); left > 0; left--) {
-    spend(1 + part.length / 8)
+    spendSteps(1 + part.length / 8)
     if (isBackward ? at <= 0 : at >= text.length) return 0
     at = isBackward ? text.lastIndexOf(part, at - 1) : text.indexOf(part, at + 1)
     if (at < 0) return 0
@@ -154,7 +154,7 @@ function maskText(
   text: string,
   [upper = 'X', lower = 'x', digit = 'n', other = '-']: readonly (string | null | undefined)[],
 ): string {
-  spend(text.length)
+  spendSteps(text.length)
   return text.replaceAll(/./gsu, (character) => {
     const sign = /\p{Lu}/u.test(character)
       ? upper
@@ -185,7 +185,7 @@ function maskPart(range: (length: number, count: number) => readonly [number, nu
 /** Folds per character, because lower-casing a word is context-sensitive and can change its length. */
 function foldCase(text: string): string {
   if (Buffer.byteLength(text) === text.length) return text.toLowerCase()
-  spend(text.length / 2)
+  spendSteps(text.length / 2)
   return text.replaceAll(/./gsu, (character) => {
     const lower = character.toLowerCase()
     return lower.length === character.length ? lower : character

@@ -33,7 +33,7 @@ const withPattern = (definition: SqlFunction): SqlFunction => withLiteralCheck(1
 const withUnit = (definition: SqlFunction): SqlFunction =>
   withLiteralCheck(0, (unit) => definition.run(unit, Time.ofMs(0), Time.ofMs(0)), definition)
 
-const formatter = define(['time', 'text'], STRING, formatTime)
+const formatFunction = define(['time', 'text'], STRING, formatTime)
 const defineParser = (type: SqlType): SqlFunction =>
   define(['text', 'text'], type, (text, pattern) => parseWithPattern(text, pattern).as(kindOf(type)))
 
@@ -50,8 +50,8 @@ export const timeFunctions: Functions = {
   timeadd: defineShift(TIME, 1),
   timesub: defineShift(TIME, -1),
   format_timestamp: withPattern(define(['time', 'text', 'text?'], STRING, formatTime)),
-  format_date: withPattern(formatter),
-  format_time: withPattern(formatter),
+  format_date: withPattern(formatFunction),
+  format_time: withPattern(formatFunction),
   parse_timestamp: withPattern(define(['text', 'text', 'text?'], TIMESTAMP, parseWithPattern)),
   parse_date: withPattern(defineParser(DATE)),
   parse_time: withPattern(defineParser(TIME)),

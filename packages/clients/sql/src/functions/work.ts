@@ -26,7 +26,7 @@ export function hasBudget(): boolean {
 }
 
 /** Throws WorkLimitError. */
-export function spend(steps: number): void {
+export function spendSteps(steps: number): void {
   budget.spend(steps)
 }
 
@@ -34,16 +34,16 @@ export function spend(steps: number): void {
 export function chargeFor<T>(value: T, depth = 0): T {
   if (!budget.isActive) return value
   if (typeof value === 'string' || Buffer.isBuffer(value)) {
-    spend(1 + value.length / 8)
+    spendSteps(1 + value.length / 8)
   } else if (typeof value === 'bigint') {
-    spend(value < SMALL_BIGINT_LIMIT && value > -SMALL_BIGINT_LIMIT ? 1 : value.toString(16).length * 4)
+    spendSteps(value < SMALL_BIGINT_LIMIT && value > -SMALL_BIGINT_LIMIT ? 1 : value.toString(16).length * 4)
   } else if (typeof value !== 'object' || value === null) {
-    spend(1)
+    spendSteps(1)
   } else if (value instanceof Decimal) {
     chargeFor(value.unscaled)
   } else {
     if (depth > MAX_DEPTH) throw new SqlError(`a value is nested more than ${MAX_DEPTH} levels deep`)
-    spend(4)
+    spendSteps(4)
     if (Array.isArray(value)) {
       for (const item of value) chargeFor(item, depth + 1)
     } else {
@@ -54,6 +54,6 @@ export function chargeFor<T>(value: T, depth = 0): T {
 }
 
 /** Charges for the worst case of a substring search. */
-export function spendSearch(text: string, part: string): void {
-  spend((Math.max(0, text.length - part.length) * part.length) / 256)
+export function chargeForSearch(text: string, part: string): void {
+  spendSteps((Math.max(0, text.length - part.length) * part.length) / 256)
 }

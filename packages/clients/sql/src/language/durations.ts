@@ -1,6 +1,6 @@
 import type { Cursor } from './cursor.ts'
 
-const UNITS: ReadonlyMap<string, number> = new Map([
+const MS_PER_UNIT: ReadonlyMap<string, number> = new Map([
   ['millisecond', 1],
   ['second', 1000],
   ['minute', 60_000],
@@ -11,11 +11,11 @@ const UNITS: ReadonlyMap<string, number> = new Map([
 
 /** The length of a unit in ms. Also accepts the plural. Undefined if it is not a unit. */
 export function unitMs(word: string): number | undefined {
-  return UNITS.get(word.toLowerCase().replace(/s$/, ''))
+  return MS_PER_UNIT.get(word.toLowerCase().replace(/s$/, ''))
 }
 
 /** Parses a time span such as `5 minutes`, in ms. */
-export function duration(cursor: Cursor, example: string): number {
+export function parseDuration(cursor: Cursor, example: string): number {
   cursor.accept('interval')
   if (cursor.next.type === 'text') {
     const [, count, unit] = /^\s*([\d.]+)\s*(\w+)\s*$/.exec(cursor.next.text) ?? []

@@ -4,9 +4,9 @@ import { isNumber, negative, simplify, withSqlErrors } from '../functions/number
 import { parseTime } from '../functions/time.ts'
 import { ANY, BIGINT, BOOLEAN, DOUBLE, decimal, INTEGER, type SqlType, STRING } from '../types/type.ts'
 import type { Cursor } from './cursor.ts'
-import { duration, unitMs } from './durations.ts'
+import { parseDuration, unitMs } from './durations.ts'
 import type { CallExpression, ColumnExpression, Expression, Name, Value } from './syntax.ts'
-import { sqlType } from './types.ts'
+import { parseSqlType } from './types.ts'
 import { RESERVED_WORDS } from './words.ts'
 
 const COMPARISONS = ['=', '<>', '!=', '<=', '>=', '<', '>']
@@ -20,13 +20,13 @@ const CONSTANTS: ReadonlyMap<string, Value> = new Map([
 const TIME_TYPES = new Set(['timestamp', 'date', 'time'])
 
 /** The first argument of these functions is a word such as `days`. */
-const TAKES_UNIT = new Set('timestampadd timestampsub dateadd datesub timeadd timesub'.split(' '))
+const TIME_UNIT_FUNCTIONS = new Set('timestampadd timestampsub dateadd datesub timeadd timesub'.split(' '))
 
 const EXAMPLE = 'select total * 2 from orders'
 
-export function expression(cursor: Cursor): Expression {
+export function parseExpression(cursor: Cursor): Expression {
   return cursor.nested(() =>
-    leftAssociative(cursor, ['or'], () => leftAssociative(cursor, ['and'], () => parseNegation(cursor))),
+    parseLeftAssociative(cursor, ['or'], () => parseLeftAssociative(cursor, ['and'], () => parseNegation(cursor))),
   )
 }
 
@@ -66,7 +66,7 @@ function parseComparison(cursor: Cursor): Expression {
 function parseMembership(cursor: Cursor, position: number, left: Expression): Expression | null {
   if (cursor.accept('in')) {
     cursor.expect('(', "where region in ('EU', 'US')")
-    return callExpression(cursor, position, 'in', left, ...list(cursor))
+    return callExpression(cursor, position, 'in', left, ...parseList(cursor))
   }
   const like = ['like', 'ilike'].find((word) => cursor.accept(word))
   if (like !== undefined) {
@@ -96,14 +96,14 @@ function parseMembership(cursor: Cursor, position: number, left: Expression): Ex
 function parseOperation(cursor: Cursor, level: number): Expression {
   const operators = PRECEDENCE[level]
   return operators === undefined
-    ? sign(cursor)
-    : leftAssociative(cursor, operators, () => parseOperation(cursor, level + 1))
+    ? parseSign(cursor)
+    : parseLeftAssociative(cursor, operators, () => parseOperation(cursor, level + 1))
 }
 
-function sign(cursor: Cursor): Expression {
+function parseSign(cursor: Cursor): Expression {
   const { at } = cursor.next
   if (!cursor.accept('-')) return parseSuffixes(cursor)
-  const operand = cursor.nested(() => sign(cursor))
+  const operand = cursor.nested(() => parseSign(cursor))
   if (operand.type === 'value' && isNumber(operand.value)) {
     return { ...operand, value: negative(operand.value), at, text: cursor.query.slice(at, cursor.end) }
   }
@@ -122,7 +122,7 @@ function parseSuffixes(cursor: Cursor): Expression {
       const names = [cursor.identifier('a field', example)]
       node = callNode(cursor, at, { name: '->', args: [node], names })
     } else if (cursor.accept('[')) {
-      const index = expression(cursor)
+      const index = parseExpression(cursor)
       cursor.expect(']', example)
       node = callExpression(cursor, at, '[]', node, index)
     } else {
@@ -136,34 +136,34 @@ function parseOperand(cursor: Cursor): Expression {
   const { at, type, text } = next
   const word = type === 'word' ? text.toLowerCase() : ''
   if (cursor.accept('(')) {
-    const inner = expression(cursor)
+    const inner = parseExpression(cursor)
     cursor.expect(')', 'select (total + 1) * 2 from orders')
     return checkSize({ ...inner, at, text: cursor.query.slice(at, cursor.end) })
   }
   if (type === 'text') return literalExpression(cursor, cursor.take().text, at)
-  if (type === 'number') return numberOrDuration(cursor)
-  if (word === 'interval') return timeSpan(cursor)
-  if (TIME_TYPES.has(word) && /^\s*'/.test(cursor.query.slice(next.end))) return timeLiteral(cursor)
+  if (type === 'number') return parseNumberOrDuration(cursor)
+  if (word === 'interval') return parseTimeSpan(cursor)
+  if (TIME_TYPES.has(word) && /^\s*'/.test(cursor.query.slice(next.end))) return parseTimeLiteral(cursor)
   if (CONSTANTS.has(word)) {
     cursor.take()
     return literalExpression(cursor, CONSTANTS.get(word)!, at)
   }
   if (word === 'case') return parseCase(cursor)
-  if (cursor.accept('array', '[')) return callExpression(cursor, at, 'array', ...list(cursor, ']'))
+  if (cursor.accept('array', '[')) return callExpression(cursor, at, 'array', ...parseList(cursor, ']'))
   if (cursor.accept('struct', '(')) return parseStruct(cursor, at)
   if (cursor.accept('map', '(')) return parseMap(cursor, at)
-  if (type === 'word' && word !== 'select' && cursor.isAt('(', 1)) return functionCall(cursor)
+  if (type === 'word' && word !== 'select' && cursor.isAt('(', 1)) return parseFunctionCall(cursor)
   const isClause = RESERVED_WORDS.has(word) || cursor.isAt('by', 1)
   if ((type !== 'word' && type !== 'name') || isClause) return cursor.fail('an expression', EXAMPLE)
   return parseColumn(cursor)
 }
 
-function numberOrDuration(cursor: Cursor): Expression {
+function parseNumberOrDuration(cursor: Cursor): Expression {
   const { at } = cursor.next
   const { text } = cursor.next
   const number = /e/i.test(text) ? Number(text) : withSqlErrors(() => simplify(Decimal.of(text)))
   const ahead = cursor.query.slice(cursor.next.end).match(/^\s+([a-z]+)/i)?.[1]
-  if (ahead !== undefined && unitMs(ahead) !== undefined) return timeSpan(cursor)
+  if (ahead !== undefined && unitMs(ahead) !== undefined) return parseTimeSpan(cursor)
   cursor.take()
   return literalExpression(cursor, number, at, literalType(text))
 }
@@ -184,7 +184,7 @@ function parseStruct(cursor: Cursor, position: number): Expression {
     : cursor.list(() => {
         names.push(cursor.identifier('the name of a field', example))
         cursor.expect(':=', example)
-        return expression(cursor)
+        return parseExpression(cursor)
       })
   cursor.expect(')', example)
   return callNode(cursor, position, { name: 'struct', args, names })
@@ -193,9 +193,9 @@ function parseStruct(cursor: Cursor, position: number): Expression {
 function parseMap(cursor: Cursor, position: number): Expression {
   const example = "map('EU' := 1, 'US' := 2)"
   const entry = (): Expression[] => {
-    const key = expression(cursor)
+    const key = parseExpression(cursor)
     cursor.expect(':=', example)
-    return [key, expression(cursor)]
+    return [key, parseExpression(cursor)]
   }
   const args = cursor.isAt(')') ? [] : cursor.list(entry).flat()
   cursor.expect(')', example)
@@ -206,17 +206,17 @@ function parseMap(cursor: Cursor, position: number): Expression {
 function parseArgument(cursor: Cursor): Expression {
   const { at } = cursor.next
   const hasBrackets = cursor.isAt('(') && [3, 5, 7].some((end) => cursor.isAt(')', end - 1) && cursor.isAt('=>', end))
-  if (!hasBrackets && !cursor.isAt('=>', 1)) return expression(cursor)
+  if (!hasBrackets && !cursor.isAt('=>', 1)) return parseExpression(cursor)
   const example = 'transform(totals, x => x * 2)'
   cursor.accept('(')
   const names = cursor.list(() => cursor.identifier('a parameter', example))
   if (hasBrackets) cursor.expect(')', example)
   cursor.expect('=>', example)
-  return callNode(cursor, at, { name: 'lambda', args: [expression(cursor)], names })
+  return callNode(cursor, at, { name: 'lambda', args: [parseExpression(cursor)], names })
 }
 
 /** `timestamp '2026-03-01 10:00:00'` */
-function timeLiteral(cursor: Cursor): Expression {
+function parseTimeLiteral(cursor: Cursor): Expression {
   const { at, text: type } = cursor.take()
   const { text } = cursor.take()
   if (parseTime(text) === null) {
@@ -226,9 +226,9 @@ function timeLiteral(cursor: Cursor): Expression {
   return callNode(cursor, at, { name: 'cast', args: [literalExpression(cursor, text, at)], to })
 }
 
-function timeSpan(cursor: Cursor): Expression {
+function parseTimeSpan(cursor: Cursor): Expression {
   const { at } = cursor.next
-  const ms = duration(cursor, 'where _time > now() - 1 hour')
+  const ms = parseDuration(cursor, 'where _time > now() - 1 hour')
   return { type: 'duration', ms, at, text: cursor.query.slice(at, cursor.end) }
 }
 
@@ -236,26 +236,26 @@ function timeSpan(cursor: Cursor): Expression {
 function parseCase(cursor: Cursor): Expression {
   const example = "case when total > 100 then 'large' else 'small' end"
   const { at } = cursor.take()
-  const subject = cursor.isAt('when') ? null : expression(cursor)
+  const subject = cursor.isAt('when') ? null : parseExpression(cursor)
   const parts: Expression[] = []
   while (cursor.accept('when')) {
-    const condition = expression(cursor)
+    const condition = parseExpression(cursor)
     parts.push(subject === null ? condition : callExpression(cursor, condition.at, '=', subject, condition))
     cursor.expect('then', example)
-    parts.push(expression(cursor))
+    parts.push(parseExpression(cursor))
   }
   if (parts.length === 0) cursor.fail('"when"', example)
-  if (cursor.accept('else')) parts.push(expression(cursor))
+  if (cursor.accept('else')) parts.push(parseExpression(cursor))
   cursor.expect('end', example)
   return callExpression(cursor, at, 'case', ...parts)
 }
 
-function functionCall(cursor: Cursor): Expression {
+function parseFunctionCall(cursor: Cursor): Expression {
   const { at, text } = cursor.take()
   const name = text.toLowerCase()
   cursor.take()
   if (name === 'cast') {
-    const inner = expression(cursor)
+    const inner = parseExpression(cursor)
     cursor.expect('as', 'cast(total as number)')
     const node = castExpression(cursor, at, inner)
     cursor.expect(')', 'cast(total as number)')
@@ -264,31 +264,38 @@ function functionCall(cursor: Cursor): Expression {
   if (name === 'extract') {
     const unit = literalExpression(cursor, cursor.name('a unit of time', 'extract(hour from _time)'))
     cursor.expect('from', 'extract(hour from _time)')
-    return callExpression(cursor, at, 'date_part', unit, ...list(cursor))
+    return callExpression(cursor, at, 'date_part', unit, ...parseList(cursor))
   }
   if (name === 'cube_explode') {
-    return callExpression(cursor, at, 'explode', callExpression(cursor, at, 'cube of', ...list(cursor)))
+    return callExpression(cursor, at, 'explode', callExpression(cursor, at, 'cube of', ...parseList(cursor)))
   }
-  if (TAKES_UNIT.has(name)) {
+  if (TIME_UNIT_FUNCTIONS.has(name)) {
     const unit = literalExpression(cursor, cursor.name('a unit of time', `${name}(days, 1, ...)`))
     cursor.expect(',', `${name}(days, 1, ...)`)
-    return callExpression(cursor, at, name, unit, ...list(cursor))
+    return callExpression(cursor, at, name, unit, ...parseList(cursor))
   }
   if (cursor.accept('*')) {
     cursor.expect(')', 'select count(*) from orders')
     return callExpression(cursor, at, name)
   }
   const isDistinct = cursor.accept('distinct')
-  return checkSize({ type: 'call', name, args: list(cursor), isDistinct, at, text: cursor.query.slice(at, cursor.end) })
+  return checkSize({
+    type: 'call',
+    name,
+    args: parseList(cursor),
+    isDistinct,
+    at,
+    text: cursor.query.slice(at, cursor.end),
+  })
 }
 
 /** Parses the target type. */
 function castExpression(cursor: Cursor, position: number, inner: Expression): Expression {
-  return callNode(cursor, position, { name: 'cast', args: [inner], to: sqlType(cursor) })
+  return callNode(cursor, position, { name: 'cast', args: [inner], to: parseSqlType(cursor) })
 }
 
 /** Parses the arguments up to the closing bracket. */
-function list(cursor: Cursor, end = ')'): Expression[] {
+function parseList(cursor: Cursor, end = ')'): Expression[] {
   const items = cursor.isAt(end) ? [] : cursor.list(parseArgument)
   cursor.expect(end, end === ')' ? 'round(total, 2)' : 'array[1, 2]')
   return items
@@ -304,7 +311,7 @@ function parseColumn(cursor: Cursor): ColumnExpression {
   return { type: 'column', path, isQuoted: type === 'name', at, text: cursor.query.slice(at, cursor.end) }
 }
 
-function leftAssociative(cursor: Cursor, operators: readonly string[], next: () => Expression): Expression {
+function parseLeftAssociative(cursor: Cursor, operators: readonly string[], next: () => Expression): Expression {
   const { at } = cursor.next
   let left = next()
   for (;;) {

@@ -1,7 +1,7 @@
 import { SqlError } from '../errors.ts'
 import type { Cursor } from './cursor.ts'
-import { duration } from './durations.ts'
-import { expression } from './expressions.ts'
+import { parseDuration } from './durations.ts'
+import { parseExpression } from './expressions.ts'
 import {
   type Expression,
   isStar,
@@ -14,7 +14,7 @@ import {
   type Star,
   type Start,
 } from './syntax.ts'
-import { window } from './windows.ts'
+import { parseWindow } from './windows.ts'
 
 export const EXAMPLE = 'select region, total from orders where total > 100'
 const MAX_JOINS = 32
@@ -24,7 +24,7 @@ const CLAUSE_KEYWORDS = new Set(
   'where limit from emit join left right full inner on within group partition order having window'.split(' '),
 )
 
-export function select(cursor: Cursor): Select {
+export function parseSelect(cursor: Cursor): Select {
   cursor.expect('select', EXAMPLE)
   const isDistinct = cursor.accept('distinct')
   const items = cursor.list(parseSelectItem)
@@ -128,11 +128,11 @@ function parseClauses(cursor: Cursor): Clauses {
     return true
   }
   for (;;) {
-    if (acceptClause('where')) clauses.where = expression(cursor)
-    else if (acceptClause('window')) clauses.window = window(cursor)
-    else if (acceptClause('group', 'by')) clauses.groupBy = keyExpressions(cursor)
-    else if (acceptClause('partition', 'by')) clauses.partitionBy = keyExpressions(cursor)
-    else if (acceptClause('having')) clauses.having = expression(cursor)
+    if (acceptClause('where')) clauses.where = parseExpression(cursor)
+    else if (acceptClause('window')) clauses.window = parseWindow(cursor)
+    else if (acceptClause('group', 'by')) clauses.groupBy = parseKeyExpressions(cursor)
+    else if (acceptClause('partition', 'by')) clauses.partitionBy = parseKeyExpressions(cursor)
+    else if (acceptClause('having')) clauses.having = parseExpression(cursor)
     else if (acceptClause('order', 'by')) clauses.orderBy = cursor.list(parseOrderItem)
     else if (acceptClause('limit')) clauses.limit = parseLimit(cursor)
     else if (acceptClause('emit', 'final')) clauses.emit = 'final'
@@ -141,15 +141,15 @@ function parseClauses(cursor: Cursor): Clauses {
   }
 }
 
-function keyExpressions(cursor: Cursor): Expression[] {
+function parseKeyExpressions(cursor: Cursor): Expression[] {
   const isTuple = cursor.isAtTuple() && cursor.accept('(')
-  const expressions = cursor.list(expression)
+  const expressions = cursor.list(parseExpression)
   if (isTuple) cursor.expect(')', 'group by (region, product)')
   return expressions
 }
 
 function parseOrderItem(cursor: Cursor): Order {
-  const value = expression(cursor)
+  const value = parseExpression(cursor)
   const isDescending = cursor.accept('desc')
   if (!isDescending) cursor.accept('asc')
   return { expression: value, isDescending }
@@ -163,7 +163,7 @@ function parseSelectItem(cursor: Cursor): SelectItem | Star {
     cursor.accept('.', '*')
     return { source, struct: null, at }
   }
-  const value = expression(cursor)
+  const value = parseExpression(cursor)
   if (cursor.accept('->', '*')) return { source: null, struct: value, at }
   return { expression: value, name: parseAlias(cursor, 'select total * 2 as double') }
 }
@@ -176,7 +176,7 @@ function parseAlias(cursor: Cursor, example: string): Name | null {
 
 function parseSource(cursor: Cursor): SourceName {
   const isTable = cursor.accept('table')
-  const name = sourceName(cursor)
+  const name = parseSourceName(cursor)
   return { name, alias: parseAlias(cursor, 'from orders as o') ?? name, isTable }
 }
 
@@ -191,21 +191,21 @@ function parseJoins(cursor: Cursor): Join[] {
     const joined = parseSource(cursor)
     const within = cursor.accept('within') ? parseWithin(cursor) : null
     cursor.expect('on', JOIN_EXAMPLE)
-    joins.push({ source: joined, type: outer ?? 'inner', within, on: expression(cursor) })
+    joins.push({ source: joined, type: outer ?? 'inner', within, on: parseExpression(cursor) })
   }
 }
 
 function parseWithin(cursor: Cursor): Join['within'] {
   const hasBothBounds = cursor.accept('(')
-  const beforeMs = duration(cursor, WITHIN_EXAMPLE)
+  const beforeMs = parseDuration(cursor, WITHIN_EXAMPLE)
   if (hasBothBounds) cursor.expect(',', 'within (1 hour, 2 hours)')
-  const afterMs = hasBothBounds ? duration(cursor, WITHIN_EXAMPLE) : beforeMs
+  const afterMs = hasBothBounds ? parseDuration(cursor, WITHIN_EXAMPLE) : beforeMs
   if (hasBothBounds) cursor.expect(')', 'within (1 hour, 2 hours)')
-  return { beforeMs, afterMs, graceMs: cursor.accept('grace', 'period') ? duration(cursor, WITHIN_EXAMPLE) : null }
+  return { beforeMs, afterMs, graceMs: cursor.accept('grace', 'period') ? parseDuration(cursor, WITHIN_EXAMPLE) : null }
 }
 
 /** Names of topics may contain `-` and `.`, so they can be several tokens without a space between them. */
-export function sourceName(cursor: Cursor): Name {
+export function parseSourceName(cursor: Cursor): Name {
   const { type, at } = cursor.next
   if (type !== 'name' && type !== 'word' && type !== 'number') return cursor.fail('the name of a topic', EXAMPLE)
   const { text } = cursor.take()
@@ -221,7 +221,7 @@ function parseStart(cursor: Cursor): Start | null {
   if (cursor.accept('beginning')) return 'beginning'
   if (cursor.accept('now')) return 'now'
   const example = 'from orders from beginning, from orders from now, or from orders from 1 hour ago'
-  const agoMs = duration(cursor, example)
+  const agoMs = parseDuration(cursor, example)
   cursor.expect('ago', example)
   return { agoMs }
 }

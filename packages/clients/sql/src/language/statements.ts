@@ -1,7 +1,7 @@
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { Cursor } from './cursor.ts'
-import { expression } from './expressions.ts'
-import { EXAMPLE, select, sourceName } from './select.ts'
+import { parseExpression } from './expressions.ts'
+import { EXAMPLE, parseSelect, parseSourceName } from './select.ts'
 import {
   type ColumnDefinition,
   type Create,
@@ -12,7 +12,7 @@ import {
   type StatementBody,
 } from './syntax.ts'
 import { tokenize } from './tokens.ts'
-import { sqlType } from './types.ts'
+import { parseSqlType } from './types.ts'
 import { Variables } from './variables.ts'
 
 const MAX_COLUMNS = 2000
@@ -22,7 +22,7 @@ const INSERT_EXAMPLE = 'insert into orders (id, total) values (1, 12.5)'
 const SET_EXAMPLE = "set 'auto.offset.reset' = 'earliest'"
 const DESCRIBE_HINT = 'Use `describe NAME` or `explain ID` for details'
 /** Unsupported ksqlDB statements by their leading keywords, with an alternative. */
-const UNSUPPORTED: Readonly<Record<string, string | null>> = {
+const UNSUPPORTED_STATEMENTS: Readonly<Record<string, string | null>> = {
   alter: 'Use `create or replace`',
   assert: null,
   print: 'A query can read any topic: select _key, _value from orders emit changes',
@@ -93,27 +93,33 @@ function parseStatement(text: string): Statement {
 }
 
 function parseBody(cursor: Cursor): StatementBody {
-  if (cursor.isAt('select')) return { type: 'select', select: select(cursor) }
+  if (cursor.isAt('select')) return { type: 'select', select: parseSelect(cursor) }
   rejectUnsupported(cursor)
-  if (cursor.accept('create')) return create(cursor)
+  if (cursor.accept('create')) return parseCreate(cursor)
   if (cursor.accept('insert', 'into')) return parseInsert(cursor)
   if (cursor.accept('show') || cursor.accept('list')) return parseShow(cursor)
   if (cursor.accept('drop')) {
     const kind = parseSourceKind(cursor, 'drop table sales')
     const ifExists = cursor.accept('if', 'exists')
-    return { type: 'drop', kind, ifExists, name: sourceName(cursor), deletesTopic: cursor.accept('delete', 'topic') }
+    return {
+      type: 'drop',
+      kind,
+      ifExists,
+      name: parseSourceName(cursor),
+      deletesTopic: cursor.accept('delete', 'topic'),
+    }
   }
   if (cursor.accept('describe')) return parseDescribe(cursor)
   if (cursor.accept('explain')) {
     if (!['select', 'create', 'insert'].some((word) => cursor.isAt(word))) {
-      return { type: 'explain', subject: sourceName(cursor) }
+      return { type: 'explain', subject: parseSourceName(cursor) }
     }
     const { at } = cursor.next
     while (cursor.next.type !== 'end') cursor.take()
     return { type: 'explain', subject: withErrorOffset(at, () => parseStatement(cursor.query.slice(at))) }
   }
   const action = (['terminate', 'pause', 'resume'] as const).find((keyword) => cursor.accept(keyword))
-  if (action !== undefined) return { type: action, id: cursor.accept('all') ? null : sourceName(cursor) }
+  if (action !== undefined) return { type: action, id: cursor.accept('all') ? null : parseSourceName(cursor) }
   if (cursor.accept('unset')) return { type: 'set', name: cursor.text('a setting', SET_EXAMPLE), value: null }
   if (cursor.accept('set')) {
     const name = cursor.text('a setting', SET_EXAMPLE)
@@ -129,16 +135,16 @@ function parseBody(cursor: Cursor): StatementBody {
 function parseDescribe(cursor: Cursor): StatementBody {
   // `extended` is accepted but has no effect, because descriptions are always complete.
   cursor.accept('extended')
-  const name = sourceName(cursor)
+  const name = parseSourceName(cursor)
   cursor.accept('extended')
   const namesFunction = name.text.toLowerCase() === 'function' && cursor.next.type !== 'end' && !cursor.isAt(';')
-  return namesFunction ? { type: 'describe function', name: sourceName(cursor) } : { type: 'describe', name }
+  return namesFunction ? { type: 'describe function', name: parseSourceName(cursor) } : { type: 'describe', name }
 }
 
 function rejectUnsupported(cursor: Cursor): void {
   const isAt = (word: string, ahead: number): boolean =>
     cursor.isAt(word, ahead) || (word === 'show' && cursor.isAt('list'))
-  const [words, advice] = Object.entries(UNSUPPORTED).find(([first]) => first.split(' ').every(isAt)) ?? []
+  const [words, advice] = Object.entries(UNSUPPORTED_STATEMENTS).find(([first]) => first.split(' ').every(isAt)) ?? []
   if (words === undefined) return
   throw new SqlError(`ksqlDB's statement "${words}" is not supported${advice ? `. ${advice}` : ''}`, cursor.next.at)
 }
@@ -157,13 +163,13 @@ function parseSourceKind(cursor: Cursor, example: string): SourceKind {
   )
 }
 
-function create(cursor: Cursor): Create {
+function parseCreate(cursor: Cursor): Create {
   const replaces = cursor.accept('or', 'replace')
   const isReadOnly = cursor.accept('source')
   const kind = parseSourceKind(cursor, CREATE_EXAMPLE)
   const ifExists = cursor.accept('if', 'not', 'exists') ? 'skip' : replaces ? 'replace' : 'fail'
-  const name = sourceName(cursor)
-  const columns = cursor.accept('(') ? inBrackets(cursor, CREATE_EXAMPLE, () => parseColumn(cursor, kind)) : []
+  const name = parseSourceName(cursor)
+  const columns = cursor.accept('(') ? parseBracketedList(cursor, CREATE_EXAMPLE, () => parseColumn(cursor, kind)) : []
   const properties = parseProperties(cursor)
   const hasQuery = columns.length === 0 && !isReadOnly && cursor.accept('as')
   return {
@@ -174,13 +180,13 @@ function create(cursor: Cursor): Create {
     isReadOnly,
     columns,
     properties,
-    select: hasQuery ? select(cursor) : null,
+    select: hasQuery ? parseSelect(cursor) : null,
   }
 }
 
 function parseColumn(cursor: Cursor, kind: SourceKind): ColumnDefinition {
   const name = declaredName(cursor.identifier('the name of a column', CREATE_EXAMPLE))
-  const type = sqlType(cursor)
+  const type = parseSqlType(cursor)
   const { at } = cursor.next
   const isPrimary = cursor.accept('primary', 'key')
   if (isPrimary || cursor.accept('key')) {
@@ -209,24 +215,24 @@ function parseProperties(cursor: Cursor): Properties {
     const isValue = ['text', 'number'].includes(cursor.next.type) || cursor.isAt('true') || cursor.isAt('false')
     return [name, isValue ? sign + cursor.take().text : cursor.fail('a value in quotes, or a number', CREATE_EXAMPLE)]
   }
-  return Object.fromEntries(inBrackets(cursor, CREATE_EXAMPLE, property))
+  return Object.fromEntries(parseBracketedList(cursor, CREATE_EXAMPLE, property))
 }
 
 function parseInsert(cursor: Cursor): StatementBody {
-  const name = sourceName(cursor)
+  const name = parseSourceName(cursor)
   if (cursor.isAt('with') || cursor.isAt('select')) {
-    return { type: 'insert select', name, properties: parseProperties(cursor), select: select(cursor) }
+    return { type: 'insert select', name, properties: parseProperties(cursor), select: parseSelect(cursor) }
   }
   const columns = cursor.accept('(')
-    ? inBrackets(cursor, INSERT_EXAMPLE, () => cursor.identifier('a column', INSERT_EXAMPLE))
+    ? parseBracketedList(cursor, INSERT_EXAMPLE, () => cursor.identifier('a column', INSERT_EXAMPLE))
     : []
   cursor.expect('values', INSERT_EXAMPLE)
   cursor.expect('(', INSERT_EXAMPLE)
-  return { type: 'insert values', name, columns, values: inBrackets(cursor, INSERT_EXAMPLE, expression) }
+  return { type: 'insert values', name, columns, values: parseBracketedList(cursor, INSERT_EXAMPLE, parseExpression) }
 }
 
 /** Parses a list and its closing bracket. */
-function inBrackets<T>(cursor: Cursor, example: string, read: (cursor: Cursor) => T): T[] {
+function parseBracketedList<T>(cursor: Cursor, example: string, read: (cursor: Cursor) => T): T[] {
   const all = cursor.list(read)
   if (all.length > MAX_COLUMNS) throw new SqlError(`a list can have at most ${MAX_COLUMNS} entries`, cursor.next.at)
   cursor.expect(')', example)

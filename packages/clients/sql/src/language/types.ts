@@ -13,22 +13,22 @@ const PRIMITIVE_TYPES: ReadonlyMap<string, SqlType> = new Map(
 const EXAMPLE = 'int, bigint, double, decimal(10, 2), string, timestamp, array<int>, map<string, int>, struct<id int>'
 const MAX_PRECISION = 1000
 
-export function sqlType(cursor: Cursor): SqlType {
+export function parseSqlType(cursor: Cursor): SqlType {
   return cursor.nested(() => {
-    if (cursor.accept('array', '<')) return expectClosing(cursor, arrayOf(sqlType(cursor)))
+    if (cursor.accept('array', '<')) return expectClosing(cursor, arrayOf(parseSqlType(cursor)))
     if (cursor.accept('map', '<')) {
-      const key = sqlType(cursor)
+      const key = parseSqlType(cursor)
       cursor.expect(',', EXAMPLE)
-      return expectClosing(cursor, { kind: 'MAP', key, item: sqlType(cursor) })
+      return expectClosing(cursor, { kind: 'MAP', key, item: parseSqlType(cursor) })
     }
     if (cursor.accept('struct', '<')) {
       const fields = cursor.list(() => ({
         name: declaredName(cursor.identifier('the name of a field', EXAMPLE)),
-        type: sqlType(cursor),
+        type: parseSqlType(cursor),
       }))
       return expectClosing(cursor, structOf(fields))
     }
-    if (['decimal', 'numeric', 'number'].some((word) => cursor.accept(word))) return decimalType(cursor)
+    if (['decimal', 'numeric', 'number'].some((word) => cursor.accept(word))) return parseDecimalType(cursor)
     const type = cursor.next.type === 'word' ? PRIMITIVE_TYPES.get(cursor.next.text.toLowerCase()) : undefined
     if (type === undefined) return cursor.fail('a type', EXAMPLE)
     cursor.take()
@@ -42,7 +42,7 @@ function expectClosing(cursor: Cursor, type: SqlType): SqlType {
   return type
 }
 
-function decimalType(cursor: Cursor): SqlType {
+function parseDecimalType(cursor: Cursor): SqlType {
   const { at } = cursor.next
   if (!cursor.accept('(')) return NUMBER
   const precision = cursor.number('the number of digits', 'decimal(10, 2)')

@@ -1,6 +1,6 @@
 import { SqlError } from '../errors.ts'
 import type { Cursor } from './cursor.ts'
-import { duration } from './durations.ts'
+import { parseDuration } from './durations.ts'
 import type { WindowClause } from './syntax.ts'
 
 const EXAMPLE = 'window tumbling (1 minute), window hopping (1 hour, advance by 5 minutes), window session (30 minutes)'
@@ -10,7 +10,7 @@ const DAY_MS = 86_400_000
 const MAX_WINDOWS = 10_000
 
 /** Reads what follows the word `window`. */
-export function window(cursor: Cursor): WindowClause {
+export function parseWindow(cursor: Cursor): WindowClause {
   const { at } = cursor.next
   // ksqlDB allows a name, which has no effect.
   if (cursor.next.type === 'word' && !cursor.isAt('(', 1) && cursor.isAt('(', 2)) cursor.take()
@@ -18,21 +18,21 @@ export function window(cursor: Cursor): WindowClause {
   if (type === undefined) return cursor.fail('tumbling, hopping or session', EXAMPLE)
   cursor.expect('(', EXAMPLE)
   cursor.accept('size')
-  const sizeMs = duration(cursor, EXAMPLE)
+  const sizeMs = parseDuration(cursor, EXAMPLE)
   let advanceMs = sizeMs
   let graceMs = Math.max(0, DAY_MS - sizeMs)
   let retentionMs: number | null = null
   if (type === 'hopping') {
     cursor.expect(',', EXAMPLE)
     if (!cursor.accept('advance', 'by')) cursor.fail('"advance by"', EXAMPLE)
-    advanceMs = duration(cursor, EXAMPLE)
+    advanceMs = parseDuration(cursor, EXAMPLE)
   }
-  if (cursor.accept(',', 'retention')) retentionMs = duration(cursor, 'window tumbling (1 hour, retention 7 days)')
+  if (cursor.accept(',', 'retention')) retentionMs = parseDuration(cursor, 'window tumbling (1 hour, retention 7 days)')
   const hasGrace = cursor.accept(',')
   if (hasGrace) {
     cursor.expect('grace', 'window tumbling (1 minute, grace 10 seconds)')
     cursor.accept('period')
-    graceMs = duration(cursor, 'window tumbling (1 minute, grace 10 seconds)')
+    graceMs = parseDuration(cursor, 'window tumbling (1 minute, grace 10 seconds)')
   }
   cursor.expect(')', EXAMPLE)
   if (advanceMs > 0 && sizeMs / advanceMs > MAX_WINDOWS) {

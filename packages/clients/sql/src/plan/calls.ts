@@ -3,10 +3,10 @@
 import { SqlError } from '../errors.ts'
 import { describeValue } from '../functions/comparisons.ts'
 import type { Kind, SqlFunction } from '../functions/define.ts'
-import { functionNamed } from '../functions/functions.ts'
+import { findFunction } from '../functions/functions.ts'
 import { isNumber, withSqlErrors } from '../functions/numbers.ts'
 import { Time, timeOf } from '../functions/time.ts'
-import { chargeFor, spend } from '../functions/work.ts'
+import { chargeFor, spendSteps } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { isNumeric, isTime, type SqlType, typeText } from '../types/type.ts'
 import type { CompiledExpression } from './fields.ts'
@@ -28,7 +28,7 @@ const CONSTANT_COST_FUNCTIONS = ['[]', 'is null', 'array_length']
 
 /** Selects the definition for the argument types. Throws SqlError for an invalid literal. */
 export function resolveFunction(call: CallExpression, args: readonly CompiledExpression<never>[]): SqlFunction {
-  const definition = functionNamed(call.name)!
+  const definition = findFunction(call.name)!
   definition.checkLiterals?.(call.args.map((arg) => (arg.type === 'value' ? arg.value : undefined)))
   if (args.some(({ isSampled }) => isSampled)) return definition
   return definition.overload?.(args.map(({ type }) => type)) ?? definition
@@ -48,7 +48,7 @@ export function compileCall<Input>(
     type: typeof returns === 'function' ? returns(args.map(({ type }) => type)) : returns,
     evaluate: (input) => {
       const values: Value[] = []
-      spend(2)
+      spendSteps(2)
       for (const [index, { evaluate }] of args.entries()) {
         const value = isCheap && index === 0 ? evaluate(input) : chargeFor(evaluate(input))
         if (value === null && !acceptsNull) return null

@@ -1,8 +1,8 @@
 import type { KStream, StreamsBuilder } from '@ottla/streams'
 import { type ProblemListener, SqlError } from '../errors.ts'
-import { jsonText, valueOf } from '../functions/json.ts'
+import { jsonText, parseJsonValue } from '../functions/json.ts'
 import { keyData } from '../functions/text.ts'
-import { chargeFor, hasBudget, MAX_STEPS, spend, WorkLimitError, withStepLimit } from '../functions/work.ts'
+import { chargeFor, hasBudget, MAX_STEPS, spendSteps, WorkLimitError, withStepLimit } from '../functions/work.ts'
 import { declaredName, type Expression, type Name, type Value } from '../language/syntax.ts'
 import { coerce } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
@@ -67,7 +67,7 @@ const STEPS_PER_ERROR = 500
 
 export function reportFailure(onProblem: Context['onProblem'], text: string, error: SqlError): void {
   onProblem(`\`${text}\` is null for a row: ${error.message}`)
-  spend(STEPS_PER_ERROR + text.length / 8)
+  spendSteps(STEPS_PER_ERROR + text.length / 8)
 }
 
 /** A row's expressions share one budget. If it runs out, a row of a declared source is skipped and reported. */
@@ -88,8 +88,8 @@ export function isRowKey(expression: Expression): boolean {
 }
 
 /** A canonical string that is equal for equivalent expressions. */
-export function identity(expression: Expression, scope: Scope): string {
-  spend(1 + expression.text.length / 512)
+export function expressionIdentity(expression: Expression, scope: Scope): string {
+  spendSteps(1 + expression.text.length / 512)
   if (expression.type === 'value') {
     return `${jsonText(expression.value)} ${typeText(expression.of)}`
   }
@@ -108,14 +108,16 @@ export function identity(expression: Expression, scope: Scope): string {
     return scope.isTyped ? declaredName(identifier) : identifier.text
   }
   const parts = [isDistinct, to && typeText(to), ...names.map(spelling)]
-  return `${name}(${[...parts, ...args.map((arg) => identity(arg, scope))].join()})`
+  return `${name}(${[...parts, ...args.map((arg) => expressionIdentity(arg, scope))].join()})`
 }
 
 /** The inverse of `keyOf`, for deleted rows, of which only the key is left. */
 export function keyValues(key: string, types: readonly SqlType[], { isTyped }: Scope): Value[] {
   if (!isTyped || types.length === 0) return []
   const [data, type] = [keyData(key), types[0]!]
-  if (types.length > 1) return (valueOf(key) as Value[]).map((value, index) => coerce(value, types[index]!, 'the key'))
+  if (types.length > 1) {
+    return (parseJsonValue(key) as Value[]).map((value, index) => coerce(value, types[index]!, 'the key'))
+  }
   if (type.kind === 'BYTES') return [Buffer.from(data)]
-  return [coerce(type.kind === 'STRING' || isTime(type) ? data.toString() : valueOf(key), type, 'the key')]
+  return [coerce(type.kind === 'STRING' || isTime(type) ? data.toString() : parseJsonValue(key), type, 'the key')]
 }

@@ -1,17 +1,17 @@
 import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
 import { cast, checkCast, shortTextOf, textOf } from '../functions/casts.ts'
-import { functionNamed, unknownFunctionError } from '../functions/functions.ts'
+import { findFunction, unknownFunctionError } from '../functions/functions.ts'
 import { withSqlErrors } from '../functions/numbers.ts'
 import { Time } from '../functions/time.ts'
-import { chargeFor, spend, WorkLimitError } from '../functions/work.ts'
+import { chargeFor, spendSteps, WorkLimitError } from '../functions/work.ts'
 import { type CallExpression, type ColumnExpression, declaredName, type Expression } from '../language/syntax.ts'
 import { ANY, BOOLEAN, commonType, structOf, TIMESTAMP } from '../types/type.ts'
 import { checkKind, compileCall, resolveFunction } from './calls.ts'
-import { type CompiledExpression, fieldOf } from './fields.ts'
+import { type CompiledExpression, compileFieldAccess } from './fields.ts'
 import { withImplicitCasts } from './implicit-casts.ts'
 import { compileLambdaCall, LAMBDA_FUNCTIONS } from './lambdas.ts'
-import { OPERATORS, operator } from './operators.ts'
+import { compileOperator, OPERATORS } from './operators.ts'
 
 /** Resolves the column references and context-dependent calls of an expression. */
 export interface Resolver<Input> {
@@ -33,7 +33,7 @@ const STEPS_PER_NODE = 50
 
 /** Type-checks an expression and compiles it to a closure. Both steps can throw SqlError. */
 export function compileExpression<Input>(expression: Expression, resolver: Resolver<Input>): CompiledExpression<Input> {
-  spend(STEPS_PER_NODE)
+  spendSteps(STEPS_PER_NODE)
   const special = resolver.resolveSpecial?.(expression)
   if (special !== undefined) return special
   if (expression.type === 'column') return resolver.column(expression)
@@ -85,7 +85,7 @@ function containErrors<Input>(
   compiled: CompiledExpression<Input>,
   { onCallError }: Resolver<Input>,
 ): CompiledExpression<Input> {
-  if (onCallError === undefined || (name !== 'cast' && functionNamed(name) === undefined)) return compiled
+  if (onCallError === undefined || (name !== 'cast' && findFunction(name) === undefined)) return compiled
   return {
     ...compiled,
     evaluate: (input) => {
@@ -101,7 +101,7 @@ function containErrors<Input>(
 }
 
 /** For `where` and `having`. */
-export function condition<Input>(expression: Expression, resolver: Resolver<Input>): CompiledExpression<Input> {
+export function compileCondition<Input>(expression: Expression, resolver: Resolver<Input>): CompiledExpression<Input> {
   const typed = compileExpression(expression, resolver)
   checkKind('boolean', typed, expression, 'a condition')
   return typed
@@ -114,10 +114,10 @@ function compileOperation<Input>(
 ): CompiledExpression<Input> {
   const { name, names = [] } = call
   const first = args[0]!
-  if (OPERATORS.includes(name)) return operator(call, args)
+  if (OPERATORS.includes(name)) return compileOperator(call, args)
   if (name === 'and' || name === 'or') return compileLogical(call, first, args[1]!)
   if (name === 'case') return compileCase(call, args)
-  if (name === '->') return fieldOf(first, names[0]!, call.args[0]!.text)
+  if (name === '->') return compileFieldAccess(first, names[0]!, call.args[0]!.text)
   if (name === 'cast') {
     return {
       type: call.to!,
@@ -199,6 +199,6 @@ function checkName({ name, at }: CallExpression): void {
       at,
     )
   }
-  if (SPECIAL_FORMS.includes(name) || OPERATORS.includes(name) || functionNamed(name) !== undefined) return
+  if (SPECIAL_FORMS.includes(name) || OPERATORS.includes(name) || findFunction(name) !== undefined) return
   throw unknownFunctionError(name, at)
 }

@@ -1,7 +1,7 @@
 /** `explode(items)` makes a row for each item. */
 
 import { SqlError } from '../errors.ts'
-import { spend } from '../functions/work.ts'
+import { spendSteps } from '../functions/work.ts'
 import { type CallExpression, type Expression, isStar, type Select, type Value } from '../language/syntax.ts'
 import { itemOf } from '../types/type.ts'
 import { checkKind, coerceArgument } from './calls.ts'
@@ -36,7 +36,7 @@ export function planExplode({ items }: Select, context: Context): ExplodePlan | 
     rows: (rows) => {
       const all = arrays.map((array) => array.items(rows))
       const length = Math.max(...all.map((items) => items.length))
-      spend(length * (STEPS_PER_ROW + all.length))
+      spendSteps(length * (STEPS_PER_ROW + all.length))
       return Array.from({ length }, (_, index) => [
         ...rows,
         { value: all.map((items) => items[index] ?? null) } as unknown as Row,

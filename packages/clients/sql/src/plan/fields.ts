@@ -12,7 +12,7 @@ export interface CompiledExpression<Input> {
 }
 
 /** A field of a struct. `path` is the text of the struct, for messages. */
-export function fieldOf<Input>(
+export function compileFieldAccess<Input>(
   outer: CompiledExpression<Input>,
   { text, at }: Pick<Name, 'text' | 'at'>,
   path: string,

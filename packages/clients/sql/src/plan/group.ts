@@ -1,13 +1,13 @@
 import { SqlError } from '../errors.ts'
-import { type Aggregate, aggregateNamed, aggregateNames } from '../functions/aggregates.ts'
+import { type Aggregate, aggregateNames, findAggregate } from '../functions/aggregates.ts'
 import type { DistinctSets } from '../functions/distinct-sets.ts'
-import { detached } from '../functions/json.ts'
+import { detachedCopy } from '../functions/json.ts'
 import { Time } from '../functions/time.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
 import { packArguments } from './aggregate-arguments.ts'
 import { checkKind } from './calls.ts'
-import { type Context, identity, type KeyPart, nullOnError } from './context.ts'
+import { type Context, expressionIdentity, type KeyPart, nullOnError } from './context.ts'
 import { compileExpression, type Resolver } from './evaluate.ts'
 import type { CompiledExpression } from './fields.ts'
 import type { Rows, Window } from './row.ts'
@@ -77,8 +77,8 @@ export class Grouping {
 
   contribution(rows: Rows): Contribution {
     return {
-      values: this.#groupKeys.map((key) => detached(key.evaluate(rows))),
-      args: this.#aggregates.map(({ arg }) => detached(arg(rows))),
+      values: this.#groupKeys.map((key) => detachedCopy(key.evaluate(rows))),
+      args: this.#aggregates.map(({ arg }) => detachedCopy(arg(rows))),
     }
   }
 
@@ -103,7 +103,7 @@ export class Grouping {
   }
 
   #resolveGrouped(expression: Expression): CompiledExpression<Group> | undefined {
-    const id = identity(expression, this.#context.scope)
+    const id = expressionIdentity(expression, this.#context.scope)
     const by = this.#groupKeys.findIndex(({ identities }) => identities.includes(id))
     if (by >= 0 && expression.type !== 'value') {
       return { ...this.#groupKeys[by]!, evaluate: ({ values }) => values[by]! }
@@ -122,7 +122,7 @@ export class Grouping {
   }
 
   #compileAggregate({ name, isDistinct, args: [arg, ...others], at }: CallExpression): CompiledExpression<Group> {
-    const [factory, maxOptions = 0] = aggregateNamed(isDistinct ? `${name} distinct` : name) ?? []
+    const [factory, maxOptions = 0] = findAggregate(isDistinct ? `${name} distinct` : name) ?? []
     if (factory === undefined) throw new SqlError(`${name} does not support DISTINCT`, at)
     if (others.length > maxOptions || (arg === undefined && name !== 'count')) {
       const more = maxOptions === 0 ? '' : ` and at most ${maxOptions} constants`

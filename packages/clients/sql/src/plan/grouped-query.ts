@@ -17,11 +17,11 @@ import type { Select, WindowClause } from '../language/syntax.ts'
 import { sizeOf } from '../run/size.ts'
 import { isNumeric, type SqlType } from '../types/type.ts'
 import { type Context, type KeyPart, keyValues, nullOnError, RESULTS_STORE, withRowBudget } from './context.ts'
-import { compileExpression, condition } from './evaluate.ts'
+import { compileCondition, compileExpression } from './evaluate.ts'
 import { type Contribution, type Group, Grouping, type GroupState } from './group.ts'
 import { keysOf, type Relation } from './join.ts'
 import { type KeyPartitioner, repartition } from './partitioning.ts'
-import { type Projection, projection } from './projection.ts'
+import { type Projection, planProjection } from './projection.ts'
 import type { Result, Rows, Window } from './row.ts'
 
 const STORE_OPTIONS = { store: RESULTS_STORE, miniBatch: { sizeOf } }
@@ -45,8 +45,9 @@ export function planAggregation(
   if (window !== null && 'table' in relation) throw new SqlError('WINDOW requires a stream, not a table')
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
   const { resolver } = grouping
-  const { row, ...columns } = projection(select.items, context, { resolver, keys, expand: rejectStar })
-  const passesHaving = having === null ? () => true : nullOnError(context, condition(having, resolver), having.text)
+  const { row, ...columns } = planProjection(select.items, context, { resolver, keys, expand: rejectStar })
+  const passesHaving =
+    having === null ? () => true : nullOnError(context, compileCondition(having, resolver), having.text)
   const order = orderBy.map(({ expression }) =>
     nullOnError(context, compileExpression(expression, resolver), expression.text),
   )

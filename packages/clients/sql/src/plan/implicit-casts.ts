@@ -2,7 +2,7 @@
 import { SqlError } from '../errors.ts'
 import { textOf } from '../functions/casts.ts'
 import { parseTime, type Time } from '../functions/time.ts'
-import { chargeFor, spend } from '../functions/work.ts'
+import { chargeFor, spendSteps } from '../functions/work.ts'
 import { literalType } from '../language/expressions.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { numberOf } from '../types/coerce.ts'
@@ -64,7 +64,7 @@ function castLiterals(expression: Expression, to: SqlType): Expression {
   if (expression.type !== 'call' || expression.name !== to.kind.toLowerCase()) return expression
   const typeAt = (index: number): SqlType => {
     if (to.kind !== 'STRUCT') return to.kind === 'MAP' && index % 2 === 0 ? to.key : itemOf(to)
-    spend(to.fields.length)
+    spendSteps(to.fields.length)
     return findByName(to.fields, expression.names![index]!.text)?.type ?? ANY
   }
   return { ...expression, args: expression.args.map((arg, index) => castLiterals(arg, typeAt(index))) }
@@ -94,7 +94,7 @@ function mergeTypes(left: SqlType, right: SqlType): SqlType | null {
     return item && { ...left, item }
   }
   if (left.kind !== 'STRUCT' || right.kind !== 'STRUCT') return commonType([left, right])
-  spend(left.fields.length + right.fields.length)
+  spendSteps(left.fields.length + right.fields.length)
   const fields = new Map(left.fields.map((field) => [field.name, field]))
   for (const { name, type } of right.fields) {
     const merged = mergeTypes(fields.get(name)?.type ?? ANY, type)
@@ -105,7 +105,7 @@ function mergeTypes(left: SqlType, right: SqlType): SqlType | null {
 }
 
 function addMissingFields(value: Value, type: SqlType): Value {
-  spend(1)
+  spendSteps(1)
   if (Array.isArray(value)) return value.map((item: Value) => addMissingFields(item, itemOf(type)))
   if (!isObject(value)) return value
   const fields = type.kind === 'STRUCT' ? type.fields : Object.keys(value).map((name) => ({ name, type: itemOf(type) }))

@@ -12,7 +12,7 @@ type KeyOf = (row: Row) => string
 
 /** How far a stream may be out of order and still find replaced versions. Every update in this period takes space. */
 const HISTORY_RETENTION_MS = 3_600_000
-const VERSIONED = { historyRetentionMs: HISTORY_RETENTION_MS, revokesTombstones: true } as const
+const VERSIONED_STORE_OPTIONS = { historyRetentionMs: HISTORY_RETENTION_MS, revokesTombstones: true } as const
 /** Each lookup visits all of these rows. */
 const MAX_ROWS_PER_JOIN_KEY = 10_000
 
@@ -63,7 +63,7 @@ export function newestRows(
     : withoutSuperseded(byKey, updateOf, name, onProblem)
   return updates
     .mapValues(orTombstone, { name: `${name}-row` })
-    .toTable({ ...options, ...(isVersioned && { ...VERSIONED, winsTie }) })
+    .toTable({ ...options, ...(isVersioned && { ...VERSIONED_STORE_OPTIONS, winsTie }) })
 }
 
 /** The changes of a table by join key. A row matches until a record with its primary key replaces or deletes it. */
@@ -118,7 +118,13 @@ function indexedRows(changes: KStream<string, Change>, name: string): KTable<str
   return changes
     .map(toEntry, { name: `${name}-entry` })
     .repartition({ name: `${name}-key`, partitioner })
-    .toTable({ name: `${name}-table`, store: `${name}-table`, ...VERSIONED, index, winsTie: winsIndexTie })
+    .toTable({
+      name: `${name}-table`,
+      store: `${name}-table`,
+      ...VERSIONED_STORE_OPTIONS,
+      index,
+      winsTie: winsIndexTie,
+    })
 }
 
 /** For a join with the current rows on a column other than the primary key. */

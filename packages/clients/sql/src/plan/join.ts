@@ -5,7 +5,7 @@ import { SqlError } from '../errors.ts'
 import { keyOf, keyText } from '../functions/text.ts'
 import type { Expression, Join } from '../language/syntax.ts'
 import { commonType, typeText } from '../types/type.ts'
-import { type Context, identity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
+import { type Context, expressionIdentity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
 import { compileExpression } from './evaluate.ts'
 import { lookupTable, newestRows } from './join-table.ts'
 import { implicitName } from './projection.ts'
@@ -157,7 +157,7 @@ function compileSides(join: Join, sourceIndex: number, keys: readonly KeyPart[],
       const value = evaluate(rows)
       return (value === null ? null : keyText(value)) as string
     }
-    return { ...typed, evaluate, text, expression, identity: identity(expression, scope) }
+    return { ...typed, evaluate, text, expression, identity: expressionIdentity(expression, scope) }
   }) as [Side & KeyPart & { expression: Expression }, Side & KeyPart & { expression: Expression }]
   const type = commonType([leftSide.type, rightSide.type])
   if (type === null && !leftSide.isSampled && !rightSide.isSampled) {

@@ -2,12 +2,12 @@
 
 import { SqlError } from '../errors.ts'
 import { asText } from '../functions/text.ts'
-import { chargeFor, spend } from '../functions/work.ts'
+import { chargeFor, spendSteps } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { ANY, arrayOf, commonType, itemOf, type SqlType, STRING } from '../types/type.ts'
 import { checkKind, coerceArgument } from './calls.ts'
 import type { compileExpression, Resolver } from './evaluate.ts'
-import { type CompiledExpression, fieldOf } from './fields.ts'
+import { type CompiledExpression, compileFieldAccess } from './fields.ts'
 import type { JsonObject } from './row.ts'
 
 export const LAMBDA_FUNCTIONS: readonly string[] = ['transform', 'filter', 'reduce']
@@ -97,7 +97,7 @@ function bindLambda<Input>(
   let current: readonly Value[] = []
   const indexOf = (name: string): number => names!.findIndex(({ text }) => text.toUpperCase() === name.toUpperCase())
   const usesParameter = (expression: Expression): boolean => {
-    spend(1)
+    spendSteps(1)
     if (expression.type === 'column') return indexOf(expression.path[0]) >= 0
     return expression.type === 'call' && expression.args.some(usesParameter)
   }
@@ -107,14 +107,14 @@ function bindLambda<Input>(
     const [name, ...inner] = expression.path
     const index = indexOf(name)
     const parameter: CompiledExpression<Input> = { type: types[index]!, isSampled, evaluate: () => current[index]! }
-    return inner.reduce((outer, text) => fieldOf(outer, { text, at: expression.at }, name), parameter)
+    return inner.reduce((outer, text) => compileFieldAccess(outer, { text, at: expression.at }, name), parameter)
   }
   const { type, evaluate } = compile(args[0]!, { ...resolver, resolveSpecial })
   return {
     type,
     run: (input, values) => {
       current = values
-      spend(4 + args[0]!.text.length / 16)
+      spendSteps(4 + args[0]!.text.length / 16)
       return chargeFor(evaluate(input))
     },
   }

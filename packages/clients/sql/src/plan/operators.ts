@@ -1,8 +1,8 @@
 /** Operators that are overloaded by operand type. */
 
 import { SqlError } from '../errors.ts'
-import { type Operator, operation } from '../functions/arithmetic.ts'
-import { order } from '../functions/comparisons.ts'
+import { type Operator, resolveOperation } from '../functions/arithmetic.ts'
+import { compareValues } from '../functions/comparisons.ts'
 import { define } from '../functions/define.ts'
 import { joinStrings } from '../functions/strings.ts'
 import { Time } from '../functions/time.ts'
@@ -26,7 +26,7 @@ export const OPERATORS: readonly string[] = [...Object.keys(COMPARISONS), '+', '
 
 const CONCAT = define(['text', 'text'], STRING, (left, right) => joinStrings([left, right]))
 
-export function operator<Input>(
+export function compileOperator<Input>(
   call: CallExpression,
   args: readonly CompiledExpression<Input>[],
 ): CompiledExpression<Input> {
@@ -35,7 +35,7 @@ export function operator<Input>(
   if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING')) {
     return compileCall(call, args, CONCAT)
   }
-  const { type, run } = operation(call.name as Operator, left.type, right.type)
+  const { type, run } = resolveOperation(call.name as Operator, left.type, right.type)
   return compileCall(call, args, define(['number', 'number'], type, run))
 }
 
@@ -46,7 +46,7 @@ function compileComparison<Input>(
   others: readonly CompiledExpression<Input>[],
 ): CompiledExpression<Input> {
   const test = COMPARISONS[call.name]!
-  const sides = others.map((right) => ({ evaluate: right.evaluate, compare: comparer(call, left, right) }))
+  const sides = others.map((right) => ({ evaluate: right.evaluate, compare: createComparator(call, left, right) }))
   return {
     type: BOOLEAN,
     evaluate: (input) => {
@@ -60,12 +60,12 @@ function compileComparison<Input>(
   }
 }
 
-function comparer(
+function createComparator(
   call: CallExpression,
   left: CompiledExpression<never>,
   right: CompiledExpression<never>,
 ): (left: Value, right: Value) => number {
-  if (left.isSampled || right.isSampled) return order
+  if (left.isSampled || right.isSampled) return compareValues
   const [first, second] = [left.type, right.type]
   if (first.kind === 'STRING' && second.kind === 'STRING') return (a, b) => (a === b ? 0 : a! < b! ? -1 : 1)
   // `rowtime > '2026-03-01T10:00:00'`
@@ -73,10 +73,10 @@ function comparer(
     const operand = call.args[index]!
     return operand.type === 'column' && /^(?:rowtime|windowstart|windowend)$/i.test(operand.path.at(-1)!)
   }
-  if (second.kind === 'STRING' && isRowTime(0)) return (a, b) => order(toTimestamp(a), b)
-  if (first.kind === 'STRING' && isRowTime(1)) return (a, b) => order(a, toTimestamp(b))
+  if (second.kind === 'STRING' && isRowTime(0)) return (a, b) => compareValues(toTimestamp(a), b)
+  if (first.kind === 'STRING' && isRowTime(1)) return (a, b) => compareValues(a, toTimestamp(b))
   if (commonType([first, second]) !== null || isTimeComparison(first, second) || isTimeComparison(second, first)) {
-    return order
+    return compareValues
   }
   throw new SqlError(
     `${typeText(first)} cannot be compared with ${typeText(second)}. For example, use cast(... as string)`,

@@ -15,9 +15,9 @@ import {
   type Value,
 } from '../language/syntax.ts'
 import { coerce } from '../types/coerce.ts'
-import { type Context, identity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
+import { type Context, expressionIdentity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
 import { compileExpression, type Resolver } from './evaluate.ts'
-import { type CompiledExpression, fieldOf } from './fields.ts'
+import { type CompiledExpression, compileFieldAccess } from './fields.ts'
 import { isObject, type JsonObject, type Rows } from './row.ts'
 import { columnIdentity } from './scope.ts'
 import { type TimeKind, timeKindOf, timeKindOfName } from './time-columns.ts'
@@ -53,7 +53,7 @@ interface ProjectionOptions<Input> {
   readonly expand: (star: Star) => Expansion<Input>
 }
 
-export function projection<Input>(
+export function planProjection<Input>(
   items: Select['items'],
   context: Context,
   { resolver, keys, expand }: ProjectionOptions<Input>,
@@ -69,7 +69,7 @@ export function projection<Input>(
         {
           ...typed,
           name: nameOf(item),
-          identity: hasSyntheticKey && isRowKey(expression) ? ROW_KEY : identity(expression, context.scope),
+          identity: hasSyntheticKey && isRowKey(expression) ? ROW_KEY : expressionIdentity(expression, context.scope),
           at: expression.at,
           text: expression.text,
           time: timeKindOf(expression),
@@ -149,7 +149,7 @@ export function implicitName(expression: Expression, { scope }: Context): string
     return scope.isTyped ? declaredName(expression.names![0]!) : expression.names![0]!.text
   }
   if (expression.type !== 'column') return null
-  if (identity(expression, scope).startsWith('column ')) return scope.nameOf(expression)
+  if (expressionIdentity(expression, scope).startsWith('column ')) return scope.nameOf(expression)
   return scope.isTyped || isRowKey(expression) ? expression.text.toUpperCase() : expression.text
 }
 
@@ -169,7 +169,7 @@ function fieldsOf<Input>(struct: Expression, resolver: Resolver<Input>): Expansi
   if (outer.type.kind !== 'STRUCT') throw new SqlError(`\`${text}\` is not a struct, so it has no fields`, at)
   return {
     columns: outer.type.fields.map(({ name }) => ({
-      ...fieldOf(outer, { text: name, at }, text),
+      ...compileFieldAccess(outer, { text: name, at }, text),
       name,
       identity: null,
       at,

@@ -9,7 +9,7 @@ import { type Expression, isStar, type Select, type SourceKind, type Value } fro
 import { coerce } from '../types/coerce.ts'
 import {
   type Context,
-  identity,
+  expressionIdentity,
   type KeyPart,
   keyValues,
   nullOnError,
@@ -17,14 +17,14 @@ import {
   reportFailure,
   withRowBudget,
 } from './context.ts'
-import { compileExpression, condition, type Resolver } from './evaluate.ts'
+import { compileCondition, compileExpression, type Resolver } from './evaluate.ts'
 import { planExplode } from './explode.ts'
 import { hasAggregate } from './group.ts'
 import { type PlanOutput, planAggregation } from './grouped-query.ts'
 import { firstRelation, type KeyedRelation, keysOf, planJoin, type Relation, resolverWithKeys } from './join.ts'
 import { originOf, type Update, withoutSuperseded } from './moved-keys.ts'
 import { repartition, sourcePartitioner } from './partitioning.ts'
-import { allColumns, implicitName, projection } from './projection.ts'
+import { allColumns, implicitName, planProjection } from './projection.ts'
 import type { Result, Row, Rows } from './row.ts'
 import { columnIdentity, Scope } from './scope.ts'
 
@@ -166,7 +166,7 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
 function joinsOnSourceKey({ joins }: Select, scope: Scope): boolean {
   const on = joins[0]?.on
   const [sourceKey] = keysOf(0, scope)
-  return on?.type === 'call' && on.args.some((side) => sourceKey?.identities.includes(identity(side, scope)))
+  return on?.type === 'call' && on.args.some((side) => sourceKey?.identities.includes(expressionIdentity(side, scope)))
 }
 
 /** A query over one source without groups. It needs no state, also for a table. */
@@ -237,7 +237,7 @@ function materialize(changes: KStream<string, Result>): Pick<PlanOutput, 'result
 function rowResults(select: Select, keys: readonly KeyPart[], context: Context, kind: SourceKind) {
   const exploding = kind === 'stream' ? planExplode(select, context) : null
   const resolver = exploding?.resolver ?? context.resolver
-  const { row, ...columns } = projection(select.items, context, {
+  const { row, ...columns } = planProjection(select.items, context, {
     resolver,
     keys,
     expand: (star) => allColumns(star, context, keys),
@@ -257,7 +257,7 @@ function rowResults(select: Select, keys: readonly KeyPart[], context: Context, 
 }
 
 function wherePredicate({ where }: Select, context: Context): (rows: Rows) => boolean {
-  const test = where === null ? () => true : nullOnError(context, condition(where, context.resolver), where.text)
+  const test = where === null ? () => true : nullOnError(context, compileCondition(where, context.resolver), where.text)
   return (rows) => test(rows) === true
 }
 
@@ -274,7 +274,7 @@ function applyWhere(relation: Relation, select: Select, context: Context): Relat
 function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
   const values = new Set(valueColumns(context.scope.sources[0]!).map(({ name }) => columnIdentity(0, name)))
   const usesValue = (node: Expression): boolean =>
-    node.type === 'call' ? node.args.some(usesValue) : values.has(identity(node, context.scope))
+    node.type === 'call' ? node.args.some(usesValue) : values.has(expressionIdentity(node, context.scope))
   return by
     .filter((expression) => expression.type !== 'value' || expression.value !== null)
     .map((expression, index) => {
@@ -288,7 +288,7 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
         ...typed,
         evaluate: nullOnError(context, context.scope.isTyped ? { ...typed, evaluate } : typed, expression.text),
         name,
-        identities: [identity(expression, context.scope)],
+        identities: [expressionIdentity(expression, context.scope)],
       }
     })
 }

@@ -3,7 +3,7 @@ import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
 import { type ColumnExpression, declaredName, type Expression, type Select, type Value } from '../language/syntax.ts'
 import { ANY, BIGINT, findByName, INTEGER, type SqlType, TIMESTAMP } from '../types/type.ts'
-import { type CompiledExpression, fieldOf } from './fields.ts'
+import { type CompiledExpression, compileFieldAccess } from './fields.ts'
 import { isObject, type Row, type Rows } from './row.ts'
 
 /** A source with its alias in the query. */
@@ -64,7 +64,7 @@ export class Scope {
     return inner.reduce(
       (outer, field, depth) => {
         const path = [name, ...inner.slice(0, depth)].join('.')
-        return fieldOf(outer, { text: field, at: column.at }, path)
+        return compileFieldAccess(outer, { text: field, at: column.at }, path)
       },
       this.columnOf(at, name),
     )

@@ -33,7 +33,7 @@ interface History {
 
 /** The join column of an undeclared topic can occur in every partition, and each update rewrites all histories. */
 const MAX_OTHER_HISTORIES = 4
-const AMBIGUOUS_ORDER =
+const AMBIGUOUS_ORDER_MESSAGE =
   "a table's key alternates between partitions, or has moved and its timestamps do not increase, so the version that a record joins can depend on timing"
 const HISTORY_SERDES = { key: string(), value: typedJson as Serde<History[]> }
 
@@ -114,7 +114,7 @@ export function versionsByPrimaryKey(
       // Rows that are dated by their Kafka timestamps sort themselves, as long as none is deleted.
       const needsHistories = row.recordTime !== undefined || [after, ...others].some(hasTombstone)
       if (!needsHistories) return context.forward({ key, value: row })
-      if (others.length >= MAX_OTHER_HISTORIES || !areSequential([after, ...others])) onProblem(AMBIGUOUS_ORDER)
+      if (others.length >= MAX_OTHER_HISTORIES || !areSequential([after, ...others])) onProblem(AMBIGUOUS_ORDER_MESSAGE)
       const deleteUnlessRevoked = (history: History, timestamp: number): void => {
         if (!rowTimesAfter(history, others).some((time) => time <= timestamp)) {
           context.forward({ key, value: { ...row, value: null }, timestamp })
@@ -165,7 +165,7 @@ export function versionsByJoinKey(
       if (id === null) return
       const { before, after, others } = applyUpdate(histories.get(id) ?? [], row, key)
       histories.put(id, [...others, after])
-      if (!isSequential(after, others)) onProblem(AMBIGUOUS_ORDER)
+      if (!isSequential(after, others)) onProblem(AMBIGUOUS_ORDER_MESSAGE)
       if (before !== undefined && before.joinKey !== key) end(before, time)
       for (const other of others) {
         end(after, takeoverTime(after, other))

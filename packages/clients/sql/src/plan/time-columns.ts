@@ -5,7 +5,7 @@ import type { Expression } from '../language/syntax.ts'
 export type TimeKind = 'window' | 'record'
 
 /** Aggregates that return one of their inputs. */
-const SELECTORS = new Set(['min', 'max', 'earliest_by_offset', 'latest_by_offset'])
+const SELECTING_AGGREGATES = new Set(['min', 'max', 'earliest_by_offset', 'latest_by_offset'])
 
 /** Also accepts the names that derived sources use, such as `window_start` and the `O_ROWTIME` of a join. */
 export function timeKindOfName(name: string): TimeKind | null {
@@ -18,5 +18,5 @@ export function timeKindOf(expression: Expression): TimeKind | null {
   if (expression.type !== 'call' || expression.args.length !== 1) return null
   const inner = timeKindOf(expression.args[0]!)
   if (expression.name === 'from_unixtime') return inner
-  return inner !== null && SELECTORS.has(expression.name) ? 'record' : null
+  return inner !== null && SELECTING_AGGREGATES.has(expression.name) ? 'record' : null
 }

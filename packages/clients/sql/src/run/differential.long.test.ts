@@ -10,7 +10,7 @@ import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { Catalog, type PersistentQuery } from '../catalog/catalog.ts'
-import { type Change, commandOf } from '../catalog/commands.ts'
+import { type Change, prepareCommand } from '../catalog/commands.ts'
 import { parseScript } from '../language/statements.ts'
 import { recordsOf, Script } from '../script.test-support.ts'
 import {
@@ -105,7 +105,7 @@ async function createQueries(pairs: readonly QueryPair[], environment: Environme
     DECLARATIONS + pairs.map(({ kind, name, streaming }) => `create ${kind} ${name} as ${streaming};`).join('')
   let catalog = Catalog.EMPTY
   for (const statement of parseScript(script)) {
-    catalog = catalog.with((await commandOf(statement as Change, catalog, environment))!)
+    catalog = catalog.with((await prepareCommand(statement as Change, catalog, environment))!)
   }
   return [...catalog.queries.values()]
 }

@@ -6,7 +6,7 @@ import type { Mask, RegistryClient } from '@ottla/schema'
 import type { Catalog, PersistentQuery } from '../catalog/catalog.ts'
 import { type ProblemListener, SqlError } from '../errors.ts'
 import type { Start, Statement } from '../language/syntax.ts'
-import { boundsOf, historyOf } from './history.ts'
+import { fetchBounds, fetchHistoryRanges } from './history.ts'
 import type { SchemaAccess } from './schema-access.ts'
 
 /** A statement's execution context. It runs with the permissions of the `kafka` and `registry` clients. */
@@ -112,7 +112,7 @@ export async function commitStart(
   const distinct = sources.filter(({ topic }, index) => sources.findIndex((source) => source.topic === topic) === index)
   const history = await Promise.all(
     distinct.map(async (source, index) =>
-      historyOf(kafka, await boundsOf(kafka, source.topic), startOf(source, index, start)),
+      fetchHistoryRanges(kafka, await fetchBounds(kafka, source.topic), startOf(source, index, start)),
     ),
   )
   await groups.commit(

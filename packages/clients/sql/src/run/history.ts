@@ -8,7 +8,7 @@ export interface Bounds {
   readonly ends: readonly (PartitionOffset & { readonly leaderEpoch: number; readonly topicId: Uuid | undefined })[]
 }
 
-export async function boundsOf(kafka: Kafka, topic: string): Promise<Bounds> {
+export async function fetchBounds(kafka: Kafka, topic: string): Promise<Bounds> {
   const { offsets } = kafka.admin()
   const [starts, ends] = await Promise.all([
     offsets.list([topic], 'start'),
@@ -20,7 +20,11 @@ export async function boundsOf(kafka: Kafka, topic: string): Promise<Bounds> {
 }
 
 /** The existing records of a topic, beginning at `start`. */
-export async function historyOf(kafka: Kafka, { starts, ends }: Bounds, start: Start): Promise<PartitionRange[]> {
+export async function fetchHistoryRanges(
+  kafka: Kafka,
+  { starts, ends }: Bounds,
+  start: Start,
+): Promise<PartitionRange[]> {
   let first = start === 'now' ? ends : starts
   if (typeof start === 'object') {
     const time = kafka.engine.world.clock.now() - start.agoMs

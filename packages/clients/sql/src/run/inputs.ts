@@ -8,7 +8,7 @@ import { isObject } from '../plan/row.ts'
 import { refineType, TypeInference } from '../types/infer.ts'
 import { ANY, type SqlType } from '../types/type.ts'
 import type { Environment } from './environment.ts'
-import { type Bounds, boundsOf } from './history.ts'
+import { type Bounds, fetchBounds } from './history.ts'
 import type { RecordReader } from './records.ts'
 import { TimeSlice } from './time-slice.ts'
 
@@ -35,7 +35,7 @@ export async function resolveInputs(
   }
   const inputs: Inputs = { sources: [], bounds: [], reader: await readerFor(known.map(({ topic }) => topic)) }
   for (const [index, source] of known.entries()) {
-    const bounds = await boundsOf(environment.kafka, source.topic)
+    const bounds = await fetchBounds(environment.kafka, source.topic)
     // For a declared source, this only checks early for classified fields.
     const columns = await sampleColumns(environment, source, bounds, inputs.reader)
     const kind = names[index]!.isTable ? 'table' : source.kind

@@ -3,7 +3,7 @@ import { requireWritable } from '../catalog/commands.ts'
 import { keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { rowTime } from '../formats/reader.ts'
-import { type Writer, writerFor } from '../formats/writer.ts'
+import { createWriter, type Writer } from '../formats/writer.ts'
 import { chargeFor, withStepLimit } from '../functions/work.ts'
 import type { Statement, Value } from '../language/syntax.ts'
 import { compileExpression, type Resolver } from '../plan/evaluate.ts'
@@ -48,7 +48,7 @@ export async function insertValues(
     )
   }
   const row = await withQuota(cpu, () => withSourceLocation(text, () => withStepLimit(evaluate)))
-  const { topic, ...record } = await recordOf(row, sink, await writerFor(sink, registry))
+  const { topic, ...record } = await recordOf(row, sink, await createWriter(sink, registry))
   await using temporaryProducer = producer === undefined ? kafka.producer() : null
   await (producer ?? temporaryProducer!).send(topic, record)
 }
@@ -63,7 +63,7 @@ export async function rowEncoder(
   { kafka, registry }: Environment,
 ): Promise<(row: JsonObject) => Promise<SinkRecord>> {
   const sink = await resolveSink(targetName(target), catalog, { kafka })
-  const write = await writerFor(sink, registry)
+  const write = await createWriter(sink, registry)
   return async (row) => {
     const fields = Object.entries(row).map(([field, value]): [string, Value] => {
       const { name, type } = resolveColumn(sink, unquoted(field))

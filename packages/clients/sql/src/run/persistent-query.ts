@@ -11,7 +11,7 @@ import { RESULTS_STORE } from '../plan/context.ts'
 import type { Result, Row } from '../plan/row.ts'
 import { applicationIdOf, type Environment } from './environment.ts'
 import { defaultIdleTimeoutMs, describeLateRecord, usesEventTime, waitsForWatermark } from './event-time.ts'
-import { type QueryTopology, topologyOf } from './topology.ts'
+import { buildTopology, type QueryTopology } from './topology.ts'
 import { reportUnstableHistories, upstreamOf } from './upstream.ts'
 
 export type StreamsOptions = Omit<KafkaStreamsOptions, 'kafka' | 'applicationId' | 'watermarks'>
@@ -37,7 +37,7 @@ export class RunningQuery {
     if (catalog !== undefined && query.joinsCurrentRows !== true) {
       await reportUnstableHistories(query.sources, catalog, environment)
     }
-    return new RunningQuery(query, environment, await topologyOf(query, environment), options)
+    return new RunningQuery(query, environment, await buildTopology(query, environment), options)
   }
 
   private constructor(query: PersistentQuery, environment: Environment, parts: QueryTopology, options: StreamsOptions) {
@@ -165,7 +165,7 @@ export async function deleteTopic(source: Source, { kafka, registry }: Environme
 }
 
 /** The application ids of all queries that have written to a topic, also those of other catalogs. */
-export async function applicationsOf(kafka: Kafka, topic: string): Promise<string[]> {
+export async function findApplications(kafka: Kafka, topic: string): Promise<string[]> {
   const ids = (await kafka.admin().groups.list()).map(({ groupId }) => groupId)
   return ids.filter((id) => /-[\da-f]{8}$/.test(id) && id === applicationIdOf(topic, id.slice(-8)))
 }

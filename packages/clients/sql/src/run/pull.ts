@@ -28,7 +28,7 @@ const RECORD_PSEUDO_COLUMNS = 'ROWTIME ROWPARTITION ROWOFFSET _TIME _PARTITION _
  * `where` does not fix every key column with `=` or `in`, if the table has classified fields or rules, or if the
  * result is large. The caller checks read permission.
  */
-export async function pull(
+export async function runPullQuery(
   { select, text }: Extract<Statement, { type: 'select' }>,
   running: RunningQuery,
   environment: Environment,

@@ -19,7 +19,7 @@ import {
   isOnlyLookedUp,
   usesEventTime,
 } from './event-time.ts'
-import { historyOf } from './history.ts'
+import { fetchHistoryRanges } from './history.ts'
 import { type Inputs, resolveInputs } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
@@ -217,7 +217,7 @@ export class Query implements ResultMetadata {
     for (const [index, at] of streamedSources.entries()) this.#times?.addSource(at, histories[index]!)
     // Load the table sides first, or existing records would find no match.
     for (const at of lookupSources) {
-      const ranges = await historyOf(kafka, bounds[at]!, 'beginning')
+      const ranges = await fetchHistoryRanges(kafka, bounds[at]!, 'beginning')
       await this.#readHistory(ranges, [at], view, readOptions)
     }
     await this.#readHistory(distinct(histories.flat()), streamedSources, view, readOptions)
@@ -357,7 +357,7 @@ export class Query implements ResultMetadata {
     const { sources, bounds } = this.#inputs
     // A pull query ignores `auto.offset.reset`.
     const defaultStart = this.select.emit === null ? 'beginning' : startOf(sources[sourceIndex]!, 0, start)
-    return historyOf(kafka, bounds[sourceIndex]!, this.select.start ?? defaultStart)
+    return fetchHistoryRanges(kafka, bounds[sourceIndex]!, this.select.start ?? defaultStart)
   }
 
   /** For a table, the limit applies to its rows rather than its changes. */

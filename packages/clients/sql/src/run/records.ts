@@ -5,8 +5,7 @@ import {
   decodeValue,
   detectSchema,
   enabledRules,
-  type Framed,
-  framed,
+  type FramedValue,
   headerName,
   type KnownSchema,
   MASKED,
@@ -16,12 +15,13 @@ import {
   type RegistryClient,
   type RuleError,
   type SchemaPayload,
+  toFramedValue,
 } from '@ottla/schema'
 import type { Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import { typeOfSchema } from '../formats/schema-types.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
-import { valueOf } from '../functions/json.ts'
+import { parseJsonValue } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { mentionsColumn, type Select, type Value } from '../language/syntax.ts'
@@ -135,7 +135,7 @@ export class RecordReader {
     const known = await this.#decoder.lookup(payload)
     if (known instanceof Error) return ANY
     try {
-      const writerSchema = framed(payload, known)
+      const writerSchema = toFramedValue(payload, known)
       const schema = writerSchema.message ?? writerSchema.known
       if (!this.#types.has(schema)) this.#types.set(schema, typeOfSchema(writerSchema))
       return this.#types.get(schema)!
@@ -273,14 +273,14 @@ function usesSchemas(format: Format | undefined): boolean {
   return format !== undefined && format in SCHEMA_TYPES
 }
 
-function read(writer: Framed): unknown {
+function read(writer: FramedValue): unknown {
   return decodeValue(writer, (kind, nanos) => new Time(kind, nanos))
 }
 
 function plainValue(bytes: Buffer): Value {
   const text = stringOrBytes(bytes)
   try {
-    return typeof text === 'string' ? valueOf(text) : text
+    return typeof text === 'string' ? parseJsonValue(text) : text
   } catch (error) {
     if (error instanceof SyntaxError) return text
     throw new BadRecord((error as Error).message)

@@ -1,4 +1,4 @@
-import { order } from '../functions/comparisons.ts'
+import { compareValues } from '../functions/comparisons.ts'
 import type { Order, Select } from '../language/syntax.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
 import { sizeOf } from './size.ts'
@@ -91,7 +91,7 @@ function compare(orderBy: readonly Order[], first: Result, second: Result): numb
       if (left !== right) return left === null ? 1 : -1
       continue
     }
-    const found = order(left, right)
+    const found = compareValues(left, right)
     if (found !== 0) return isDescending ? -found : found
   }
   return 0

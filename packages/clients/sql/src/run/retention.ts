@@ -6,7 +6,7 @@ import type { Environment } from './environment.ts'
  * Results carry their event time, so a broker can delete those of old events as soon as they are written. Returns a
  * function that receives each result's timestamp, and reports the first that is affected.
  */
-export async function retentionCheck(
+export async function createRetentionCheck(
   topic: string,
   { kafka, onProblem }: Environment,
 ): Promise<(timestamp: number) => void> {

@@ -38,7 +38,7 @@ export async function authorizeSchema(name: SchemaName, registry: RegistryClient
     for (const subject of access.ownSubjects) {
       if (await registry.hasVersion(subject, name).catch(falseIfDenied)) return
     }
-    if (await access.mayReadAny(await subjectsOf(name, registry))) return
+    if (await access.mayReadAny(await fetchSubjects(name, registry))) return
   } catch (error) {
     if (isDenied(error)) throw error
     const message = `the permission to read it cannot be checked: ${(error as Error).message}`
@@ -47,12 +47,12 @@ export async function authorizeSchema(name: SchemaName, registry: RegistryClient
   throw new SchemaError('REGISTRY_FAILED', "the query's author is not authorized to read that schema", 403)
 }
 
-async function subjectsOf(name: SchemaName, registry: RegistryClient): Promise<string[]> {
+async function fetchSubjects(name: SchemaName, registry: RegistryClient): Promise<string[]> {
   if ('id' in name) return await registry.request('subjects', 'GET', `/schemas/ids/${name.id}/subjects?deleted=true`)
   const ids = await registry.request('contextIds', 'GET', `/schemas/guids/${name.guid}/ids`)
   // The same id names another schema in each context, and only the default context has the subjects of topics.
   const found = ids.find(({ context }) => context === DEFAULT_CONTEXT)
-  return found === undefined ? [] : await subjectsOf(found, registry)
+  return found === undefined ? [] : await fetchSubjects(found, registry)
 }
 
 function isDenied(error: unknown): boolean {

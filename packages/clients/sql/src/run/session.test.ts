@@ -3,12 +3,12 @@ import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, expect, it } from 'vitest'
 import { Catalog, type Command } from '../catalog/catalog.ts'
-import { type Change, commandOf } from '../catalog/commands.ts'
+import { type Change, prepareCommand } from '../catalog/commands.ts'
 import { jsonText } from '../functions/json.ts'
 import { parse, parseScript } from '../language/statements.ts'
 import { recordsOf, Script } from '../script.test-support.ts'
-import { pull } from './pull.ts'
-import { topologyOf } from './topology.ts'
+import { runPullQuery } from './pull.ts'
+import { buildTopology } from './topology.ts'
 
 let kafka: Kafka
 let registry: RegistryClient
@@ -122,7 +122,7 @@ it('deletes a row of a table only if it was there, and finds rows by their key i
     const running = [...script.running.values()].find(({ query }) =>
       text.includes(` ${query.sink.name.toLowerCase()} `),
     )!
-    const found = await pull(parse(text) as Parameters<typeof pull>[0], running, {
+    const found = await runPullQuery(parse(text) as Parameters<typeof runPullQuery>[0], running, {
       kafka,
       registry,
       onProblem: (problem: string) => expect.fail(problem),
@@ -197,12 +197,15 @@ it('gets the same catalog and topologies from stored commands, without the regis
     create table counts as select n, count(*) from same group by n;
     create table others as select n, count(*) from plain group by n`)
   for (const statement of statements) {
-    commands.push((await commandOf(statement as Change, Catalog.of(commands), environment))!)
+    commands.push((await prepareCommand(statement as Change, Catalog.of(commands), environment))!)
   }
   const [catalog, again] = [Catalog.of(commands), Catalog.of(JSON.parse(JSON.stringify(commands)) as Command[])]
   expect(again).toStrictEqual(catalog)
   for (const query of again.queries.values()) {
-    const { topology } = await topologyOf(query, { ...environment, registry: new RegistryClient('http://127.0.0.1:1') })
+    const { topology } = await buildTopology(query, {
+      ...environment,
+      registry: new RegistryClient('http://127.0.0.1:1'),
+    })
     expect(topology.describe()).toContain('stores: [results]')
   }
   expect(again.queries.size).toBe(2)

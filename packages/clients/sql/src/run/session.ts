@@ -1,11 +1,11 @@
 import { Catalog, type Command } from '../catalog/catalog.ts'
-import { type Change, commandOf } from '../catalog/commands.ts'
+import { type Change, prepareCommand } from '../catalog/commands.ts'
 import { type InspectionResult, inspectCatalog } from '../catalog/inspect.ts'
 import { SqlError } from '../errors.ts'
 import { type Drop, declaredName, type Statement } from '../language/syntax.ts'
 import { type Environment, withSetting } from './environment.ts'
 import { insertValues } from './insert.ts'
-import { applicationsOf, cleanUp, deleteTopic, RunningQuery, type StreamsOptions } from './persistent-query.ts'
+import { cleanUp, deleteTopic, findApplications, RunningQuery, type StreamsOptions } from './persistent-query.ts'
 import { type OpenOptions, Query } from './query.ts'
 import { queriesInDataFlowOrder } from './upstream.ts'
 
@@ -95,7 +95,7 @@ export class Session {
     if (statement.type === 'drop' && before.source(statement.name) === undefined) {
       return await this.#dropFromEarlierSession(statement)
     }
-    const command = await commandOf(statement, before, environment, (draft) => this.#refuseReplacement(draft))
+    const command = await prepareCommand(statement, before, environment, (draft) => this.#refuseReplacement(draft))
     if (command === null) return null
     this.#catalog = before.with(command)
     for (const [id, running] of this.#running) {
@@ -120,7 +120,7 @@ export class Session {
     if (command.type !== 'create' || !command.replaces || command.query === null) return
     const { id, applicationId, sink } = command.query
     const running = Array.from(this.#running.values(), ({ query }) => query.applicationId)
-    const earlier = (await applicationsOf(this.#environment.kafka, sink.topic)).filter((id) => !running.includes(id))
+    const earlier = (await findApplications(this.#environment.kafka, sink.topic)).filter((id) => !running.includes(id))
     if (!this.#running.has(id) && (earlier.length === 0 || earlier.includes(applicationId))) return
     throw new SqlError(
       `another query has written to ${sink.topic}, and only a SQL server can replace a query in place. To start over: drop ${sink.kind} ${sink.name}`,
@@ -131,7 +131,7 @@ export class Session {
   async #dropFromEarlierSession({ name, ifExists, deletesTopic }: Drop): Promise<null> {
     const { kafka } = this.#environment
     for (const topic of new Set([name.text, declaredName(name)])) {
-      const ids = await applicationsOf(kafka, topic)
+      const ids = await findApplications(kafka, topic)
       for (const id of ids) await cleanUp(kafka, id)
       if (ids.length > 0 && deletesTopic) await kafka.admin().topics.delete([topic])
       if (ids.length > 0) return null

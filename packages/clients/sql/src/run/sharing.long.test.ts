@@ -3,7 +3,7 @@ import { Kafka } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { type Change, commandOf } from '../catalog/commands.ts'
+import { type Change, prepareCommand } from '../catalog/commands.ts'
 import { parse } from '../language/statements.ts'
 import type { Statement } from '../language/syntax.ts'
 import { Script } from '../script.test-support.ts'
@@ -53,6 +53,6 @@ it('registers the schema of an insert as its author', async () => {
   const { script, environment } = await setUp(1)
   await environment.kafka.admin().topics.create({ name: 'd', partitions: 1 })
   await script.run("create stream d (n int) with (kafka_topic = 'd', value_format = 'avro')")
-  await commandOf(parse('insert into d select n from a') as Change, script.catalog, environment)
+  await prepareCommand(parse('insert into d select n from a') as Change, script.catalog, environment)
   expect(await environment.registry.latestVersion('d-value')).not.toBeNull()
 })

@@ -1,10 +1,10 @@
-const OBJECT_BYTES = 48
+const OBJECT_OVERHEAD_BYTES = 48
 
 /** An estimate in bytes of the memory that a value takes. */
 export function sizeOf(value: unknown): number {
-  if (typeof value === 'string') return OBJECT_BYTES + value.length
+  if (typeof value === 'string') return OBJECT_OVERHEAD_BYTES + value.length
   if (typeof value !== 'object' || value === null) return 8
-  let bytes = OBJECT_BYTES
+  let bytes = OBJECT_OVERHEAD_BYTES
   if (Array.isArray(value)) {
     for (const item of value) bytes += sizeOf(item)
   } else if (Buffer.isBuffer(value)) {

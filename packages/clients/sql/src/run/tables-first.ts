@@ -7,7 +7,7 @@ import {
   type TopicPartition,
 } from '@ottla/client'
 
-type Process = (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>
+type RecordsHandler = (records: readonly ConsumerRecord[]) => Promise<ConsumerRecord | null>
 
 const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}/${partition}`
 
@@ -18,9 +18,9 @@ const keyOf = ({ topic, partition }: TopicPartition): string => `${topic}/${part
 export function tablesFirst(
   kafka: Kafka,
   tables: readonly PartitionRange[],
-  process: Process,
+  process: RecordsHandler,
   options: ReadOptions,
-): Process {
+): RecordsHandler {
   const topics = [...new Set(tables.map(({ topic }) => topic))]
   if (topics.length === 0) return process
   const positions = new Map(tables.map((range) => [keyOf(range), range.from]))
@@ -30,7 +30,7 @@ export function tablesFirst(
   const readAhead = async (): Promise<void> => {
     const ends = await kafka.admin().offsets.list(topics, 'end', { isolation: 'committed' })
     const ranges = ends.map((end) => ({ ...end, from: positions.get(keyOf(end)) ?? 0, to: end.offset }))
-    const processAhead: Process = (records) => {
+    const processAhead: RecordsHandler = (records) => {
       readAheadTo.set(keyOf(records[0]!), records.at(-1)!.offset)
       return process(records)
     }

@@ -10,7 +10,7 @@ import { checkDialect } from '../catalog/dialect.ts'
 import { isTyped, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
 import { readRow, rowTime } from '../formats/reader.ts'
-import { type EncodedRecord, type Writer, windowSuffixBytes, writerFor } from '../formats/writer.ts'
+import { createWriter, type EncodedRecord, type Writer, windowSuffixBytes } from '../formats/writer.ts'
 import { parse } from '../language/statements.ts'
 import type { InsertSelect, Select } from '../language/syntax.ts'
 import { RESULTS_STORE } from '../plan/context.ts'
@@ -22,7 +22,7 @@ import { type Environment } from './environment.ts'
 import { firstVersionTimes, hasEventTime } from './event-time.ts'
 import { copyReader } from './masking.ts'
 import { RecordSteps } from './record-steps.ts'
-import { retentionCheck } from './retention.ts'
+import { createRetentionCheck } from './retention.ts'
 import { TimeSlice } from './time-slice.ts'
 
 export interface QueryTopology extends Pick<QueryPlan, 'stored'> {
@@ -34,7 +34,7 @@ export interface QueryTopology extends Pick<QueryPlan, 'stored'> {
 }
 
 /** For the `id` of a row. */
-const keyBytes: Serde<string> = {
+const keyBytesSerde: Serde<string> = {
   serialize: (id) => Buffer.from(id, 'latin1'),
   deserialize: (key) => key.toString('latin1'),
 }
@@ -43,7 +43,7 @@ const keyBytes: Serde<string> = {
  * Builds a query's topology deterministically. Tables are materialized in the `results` store. Unmasking was authorized
  * when the query was created.
  */
-export async function topologyOf(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
+export async function buildTopology(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
   checkDialect(query)
   const { statement, sources, sink, unmask } = query
   await refuseControlTopic(sink.topic, environment)
@@ -57,7 +57,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
     const source = sources[sourceIndex]!
     // A topic is read once, even if a query joins it with itself.
     if (!topics.has(source.topic)) {
-      topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytes, value: bytes() })))
+      topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytesSerde, value: bytes() })))
     }
     const decode: Processor<string, Buffer, string, Row> =
       (context) =>
@@ -98,7 +98,7 @@ export async function topologyOf(query: PersistentQuery, environment: Environmen
   const partitioner = (key: Buffer, _value: unknown, count: number): number =>
     partitionOfKey(key.subarray(0, -window), count)
   results
-    .process(sinkEncoder(query, environment, await retentionCheck(sink.topic, environment)), { name: 'write' })
+    .process(sinkEncoder(query, environment, await createRetentionCheck(sink.topic, environment)), { name: 'write' })
     .to(topic(sink.topic, { key: bytes(), value: bytes() }), window === 0 ? {} : { partitioner })
   const topology = builder.build()
   if (storePartitioner) {
@@ -120,7 +120,7 @@ function sinkEncoder(
   checkRetention: (timestamp: number) => void,
 ): Processor<string, Result, Buffer, Buffer> {
   let write: Writer = async (result, id) => {
-    write = await writerFor(sink, environment.registry, environment.autoRegister)
+    write = await createWriter(sink, environment.registry, environment.autoRegister)
     return await write(result, id)
   }
   const columns = valueColumns(sink)

@@ -46,7 +46,7 @@ export async function createInternalTopics(
   const infos = await kafka.engine.topics(external, { create: true })
   const counts = new Map(infos.map(({ name, partitions }) => [name, partitions.length]))
   const subTopologies = topology.subTopologies()
-  countRepartitions(topology, subTopologies, counts)
+  resolveRepartitionCounts(topology, subTopologies, counts)
   const required: NewTopic[] = Array.from(topology.internalTopics, (topic) => ({
     name: topicName(applicationId, topology, topic),
     partitions: counts.get(topic)!,
@@ -66,7 +66,7 @@ export async function createInternalTopics(
  * Computes partition counts of repartition topics by fixed-point iteration: each matches the largest input of the
  * sub-topology that writes to it, or its co-partitioned topics in a join.
  */
-function countRepartitions(
+function resolveRepartitionCounts(
   topology: Topology,
   subTopologies: readonly SubTopology[],
   counts: Map<string, number>,

@@ -1,6 +1,6 @@
 import { type RegistryConnection, randomUuid, sleep } from '@ottla/base'
 import type { StateDir } from '@ottla/streams-state'
-import { causeOf, isRegistryFailure, SchemaNotCachedError, StreamsError } from '../errors.ts'
+import { findCause, isRegistryFailure, SchemaNotCachedError, StreamsError } from '../errors.ts'
 import { type QueryHandler, queryHandler } from '../queries/handler.ts'
 import type { WindowRange } from '../queries/messages.ts'
 import { Queries, type StorePartitions } from '../queries/queries.ts'
@@ -320,7 +320,7 @@ export class KafkaStreams {
   async #recover(error: unknown): Promise<void> {
     // `close` ends the retries of requests to the registry.
     if (this.#isClosed && isRegistryFailure(error)) return
-    const notCached = causeOf(error, (cause) => cause instanceof SchemaNotCachedError) as
+    const notCached = findCause(error, (cause) => cause instanceof SchemaNotCachedError) as
       | SchemaNotCachedError
       | undefined
     if (notCached !== undefined) await notCached.loading

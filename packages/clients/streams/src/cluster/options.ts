@@ -108,7 +108,7 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly onStateChange?: ((bytes: number) => void) | undefined
 }
 
-const OPTIONS: OptionRules<KafkaStreamsOptions> = {
+const OPTION_RULES: OptionRules<KafkaStreamsOptions> = {
   kafka: option.knownAs(option.object, 'brokers', 'bootstrap.servers', 'security.protocol', 'tls', 'ssl*', 'sasl*'),
   applicationId: option.string,
   processingGuarantee: option.oneOf('at_least_once', 'exactly_once_v2'),
@@ -135,7 +135,7 @@ const OPTIONS: OptionRules<KafkaStreamsOptions> = {
 
 /** Throws an error that says what to change. */
 export function checkOptions(options: KafkaStreamsOptions): void {
-  const problem = optionsProblem('KafkaStreams', options, OPTIONS)
+  const problem = optionsProblem('KafkaStreams', options, OPTION_RULES)
   if (problem !== null) throw new StreamsError('INVALID_CONFIG', problem)
   checkCacheBytes(options.statestoreCacheMaxBytes ?? 0)
   const { kafka, applicationId, numStreamThreads = 1, threadModule } = options as Partial<KafkaStreamsOptions>

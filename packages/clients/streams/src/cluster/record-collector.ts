@@ -2,7 +2,7 @@ import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata, ty
 import type { OutputRecord } from '../record.ts'
 
 /** Backpressure: processing pauses above this many unacknowledged records. */
-const MAX_UNCONFIRMED = 50_000
+const MAX_UNACKED_RECORDS = 50_000
 /** Errors of a single record. The other records of its topic can be stored. */
 const RECORD_ERRORS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_TIMESTAMP', 'MESSAGE_TOO_LARGE'])
 
@@ -38,7 +38,7 @@ export class RecordCollector {
       for (const group of canSkip ? waiting.map((record) => [record]) : [waiting]) this.#send(transaction, topic, group)
     }
     this.#records.clear()
-    if (this.#unconfirmed > MAX_UNCONFIRMED) await this.#producer.flush()
+    if (this.#unconfirmed > MAX_UNACKED_RECORDS) await this.#producer.flush()
     this.#throwIfFailed()
   }
 

@@ -84,7 +84,7 @@ export async function restore(
 }
 
 /** Applies all new records of the changelogs until `signal`. Keeps `offsets` up to date. */
-export async function follow(
+export async function followChangelogs(
   task: RestoredTask,
   options: RestoreOptions,
   offsets: Map<string, ChangelogPosition>,

@@ -1,7 +1,7 @@
 import type { Timer } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { Task } from '../runtime/task.ts'
-import { follow, type RestoreOptions, restore } from './restore.ts'
+import { followChangelogs, type RestoreOptions, restore } from './restore.ts'
 import type { ChangelogPosition } from './saved-state.ts'
 
 /** How often standby tasks are reconciled with the assignment. */
@@ -45,7 +45,7 @@ class StandbyTask {
     const offsets = await restore(this.task, options)
     this.offsets = offsets
     for (const topic of offsets.keys()) this.#topicIds.set(topic, options.kafka.engine.metadata.topic(topic)?.id)
-    if (!this.#stop.signal.aborted) await follow(this.task, options, offsets, this.#stop.signal)
+    if (!this.#stop.signal.aborted) await followChangelogs(this.task, options, offsets, this.#stop.signal)
   }
 
   /** A standby may have been stopped before it noticed that a changelog was truncated or recreated. */

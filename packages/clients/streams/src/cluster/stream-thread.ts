@@ -26,7 +26,7 @@ import { type RestoreOptions, restore } from './restore.ts'
 import { isRebalancing } from './retriable-errors.ts'
 import { SavedState } from './saved-state.ts'
 import { Standbys } from './standbys.ts'
-import { endpointOf, subtopologiesOf } from './streams-group.ts'
+import { parseEndpoint, subtopologiesOf } from './streams-group.ts'
 import { TableBarrier } from './table-barrier.ts'
 import type { SubTopologyTasks } from './task-assignor.ts'
 import { progressOf } from './upstream-progress.ts'
@@ -121,7 +121,7 @@ export class StreamThread {
     }))
     this.#progress = options.watermarks && progressOf(kafka, options, options.watermarks.upstream)
     this.#tableBarrier = this.#progress && new TableBarrier(this.#progress, this.#stopped.signal)
-    this.#producer = producerOf(options)
+    this.#producer = createProducer(options)
     this.#savedState = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
     this.#restoreOptions = {
@@ -224,7 +224,7 @@ export class StreamThread {
       streamsGroup: {
         subtopologies: subtopologiesOf(applicationId, topology),
         processId: options.processId,
-        userEndpoint: endpointOf(options.applicationServer),
+        userEndpoint: parseEndpoint(options.applicationServer),
         onStandbyTasks: (tasks) =>
           this.#standbys.assign(tasks.map(({ subtopologyId, partition }) => taskId(subtopologyId, partition))),
       },
@@ -562,7 +562,7 @@ export class StreamThread {
   }
 }
 
-function producerOf({ kafka, transactionalId, transactionTimeoutMs }: ThreadOptions): Producer {
+function createProducer({ kafka, transactionalId, transactionTimeoutMs }: ThreadOptions): Producer {
   const timeout = transactionTimeoutMs !== undefined && { transactionTimeoutMs }
   return kafka.producer({ traced: 'adopted', ...(transactionalId !== null && { transactionalId, ...timeout }) })
 }

@@ -56,7 +56,7 @@ function topicInfo(name: string, partitions: number, configs: Readonly<Record<st
   return { name, partitions, replicationFactor: -1, topicConfigs, unknownTags: null }
 }
 
-export function endpointOf(applicationServer: string | undefined): { host: string; port: number } | null {
+export function parseEndpoint(applicationServer: string | undefined): { host: string; port: number } | null {
   if (applicationServer === undefined) return null
   const [, host, port] = /^(.+):(\d{1,5})$/.exec(applicationServer) ?? []
   if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) }

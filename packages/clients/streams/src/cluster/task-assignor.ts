@@ -11,7 +11,7 @@ import {
   type TaskPartitions,
   taskId,
 } from './member-info.ts'
-import { endpointOf } from './streams-group.ts'
+import { parseEndpoint } from './streams-group.ts'
 
 /** A sub-topology. It has a task for each partition number of its input. */
 export interface SubTopologyTasks {
@@ -93,13 +93,13 @@ function distributeTasks(tasks: readonly Task[], members: readonly Member[], rep
   const hostProcesses = new Map(tasks.map((task) => [task, new Set<string>()]))
   const distribute = (unassigned: readonly Task[], assign: (task: Task, member: Member) => void): void => {
     const items = unassigned.map((task) => {
-      const eligible = members.filter((member) => !hostProcesses.get(task)!.has(processOf(member)))
+      const eligible = members.filter((member) => !hostProcesses.get(task)!.has(processIdOf(member)))
       const best = eligible.find((member) => member === task.owner) ?? withNewestState(eligible, task)
       return { candidates: eligible.map((member) => members.indexOf(member)), owner: members.indexOf(best!) }
     })
     for (const [index, assignee] of assignBalanced(items, members.length).entries()) {
       if (assignee === -1) continue
-      hostProcesses.get(unassigned[index]!)!.add(processOf(members[assignee]!))
+      hostProcesses.get(unassigned[index]!)!.add(processIdOf(members[assignee]!))
       assign(unassigned[index]!, members[assignee]!)
     }
   }
@@ -113,7 +113,7 @@ function distributeTasks(tasks: readonly Task[], members: readonly Member[], rep
   }
 }
 
-function processOf({ info, memberId }: Member): string {
+function processIdOf({ info, memberId }: Member): string {
   return info?.processId ?? memberId
 }
 
@@ -130,7 +130,7 @@ function hostsOf(members: readonly Member[]): HostTasks[] {
   const servers = new Set(members.flatMap(({ info }) => info?.applicationServer || []))
   return Array.from(servers, (server) => {
     const threads = members.filter(({ info }) => info?.applicationServer === server)
-    const { host, port } = endpointOf(server)!
+    const { host, port } = parseEndpoint(server)!
     return {
       // Java omits the scheme of a URL, and the brackets of an IPv6 address.
       host: host.replaceAll(/^.*:\/\/|[[\]]/g, ''),

@@ -5,7 +5,7 @@ import { latenessClock } from '../watermarks/watermark.ts'
 import type { SessionWindows, Window } from '../windows.ts'
 import type { Aggregation } from './aggregate.ts'
 import type { Awaitable } from './stream-steps.ts'
-import { forwarder } from './table-steps.ts'
+import { createForwarder } from './table-steps.ts'
 
 export interface SessionAggregation<K, V, A> extends Aggregation<K, V, A> {
   /** Combines the results of two sessions that have become one. */
@@ -26,7 +26,7 @@ export function aggregateSessions<K, V, A>(
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<SessionStore<K, A>>(storeName)
-    const forward = forwarder(context, store)
+    const forward = createForwarder(context, store)
     const timeOf = latenessClock(context.watermarkOf(storeName))
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
@@ -40,20 +40,20 @@ export function aggregateSessions<K, V, A>(
           end: Math.max(timestamp, ...merged.map((session) => session.window.end)),
         }
         if (window.end < closeTime) return null
-        const result = combine(aggregation, key, value, merged)
+        const result = combineSessions(aggregation, key, value, merged)
         const update = (newValue: A | null): Update<A> => ({ window, merged, value: newValue })
         return result instanceof Promise ? result.then(update) : update(result)
       }
       return context.call(record, run, (update) => {
         if (update === null) context.dropLate(record, 'its session is closed')
-        else replace(forward, store, record as StreamRecord<K, V>, update)
+        else replaceSessions(forward, store, record as StreamRecord<K, V>, update)
       })
     }
   }
 }
 
 /** Merges the results of old sessions, and adds the value of the record. */
-function combine<K, V, A>(
+function combineSessions<K, V, A>(
   { initial, merge, next }: SessionAggregation<K, V, A>,
   key: K,
   value: V,
@@ -72,7 +72,7 @@ function combine<K, V, A>(
 }
 
 /** Deletes the old sessions, and stores the new one. */
-function replace<K, V, A>(
+function replaceSessions<K, V, A>(
   downstream: Step,
   store: SessionStore<K, A>,
   record: StreamRecord<K, V>,

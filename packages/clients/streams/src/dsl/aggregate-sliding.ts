@@ -6,7 +6,7 @@ import { latenessClock } from '../watermarks/watermark.ts'
 import type { SlidingWindows } from '../windows.ts'
 import type { Aggregation } from './aggregate.ts'
 import { type Awaitable, after, allOf } from './stream-steps.ts'
-import { forwarder } from './table-steps.ts'
+import { createForwarder } from './table-steps.ts'
 
 /** A window that the record changes or creates. */
 interface WindowChange<A> {
@@ -29,7 +29,7 @@ export function aggregateSliding<K, V, A>(
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
-    const forward = forwarder(context, store)
+    const forward = createForwarder(context, store)
     const timeOf = latenessClock(context.watermarkOf(storeName))
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>

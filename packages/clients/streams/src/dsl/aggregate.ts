@@ -10,7 +10,7 @@ import type { WindowStore } from '../state/window-store.ts'
 import { latenessClock } from '../watermarks/watermark.ts'
 import type { TimeWindows, Window } from '../windows.ts'
 import type { Awaitable } from './stream-steps.ts'
-import { forwarder } from './table-steps.ts'
+import { createForwarder } from './table-steps.ts'
 
 export interface Aggregation<K, V, A> {
   /** The initial aggregate of a new key. */
@@ -20,12 +20,12 @@ export interface Aggregation<K, V, A> {
   readonly miniBatch?: MiniBatchOptions | undefined
 }
 
-export const counting: Aggregation<unknown, unknown, number> = {
+export const countAggregation: Aggregation<unknown, unknown, number> = {
   initial: () => 0,
   next: (_key, _value, old) => old! + 1,
 }
 
-export function reducing<K, V>(reducer: (old: V, value: V) => Awaitable<V>): Aggregation<K, V, V> {
+export function reduceAggregation<K, V>(reducer: (old: V, value: V) => Awaitable<V>): Aggregation<K, V, V> {
   return { initial: () => null, next: (_key, value, old) => (old === null ? value : reducer(old, value)) }
 }
 
@@ -48,7 +48,7 @@ export function aggregate<K, V, A>(
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<KeyValueStore<K, A>>(storeName)
-    const forward = forwarder(context, store)
+    const forward = createForwarder(context, store)
     const state = batchedState<K, A>(context, store, miniBatch, {
       get: (key) => store.get(key),
       put: (key, _start, value, timestamp, cause) => void store.update(key, value, timestamp, cause),
@@ -82,7 +82,7 @@ export function aggregateWindows<K, V, A>(
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
-    const forward = forwarder(context, store)
+    const forward = createForwarder(context, store)
     const state = batchedState<K, A>(context, store, miniBatch, {
       get: store.fetch.bind(store),
       put: store.put.bind(store),

@@ -8,7 +8,7 @@ import type { Graph, GraphNode } from './graph.ts'
 import type { ProcessorOptions, StoreOptions } from './options.ts'
 import type { TableArguments } from './source-table.ts'
 import { type Awaitable, after } from './stream-steps.ts'
-import { bothOf, type Change, forwarder, type TableStep } from './table-steps.ts'
+import { bothOf, type Change, createForwarder, type TableStep } from './table-steps.ts'
 import { storeView, type TableView } from './table-view.ts'
 
 /** Returns the new value of a key. `record.value` is null if the key is deleted. */
@@ -65,7 +65,7 @@ function derivedStep<K, V, V2>(
   return (context) => {
     const derive = open(context)
     const store = storeName === undefined ? null : context.store<KeyValueStore<K, V2>>(storeName)
-    const forward = forwarder(context, store, state.oldValues)
+    const forward = createForwarder(context, store, state.oldValues)
     return (untyped) => {
       const record = untyped as StreamRecord<K, Change<V>>
       const { key, value: change, timestamp } = record

@@ -1,5 +1,5 @@
 import { StreamsError } from '../errors.ts'
-import { defaultKey, defaultValue, type KeyValueSerdes } from '../serdes.ts'
+import { defaultKeySerde, defaultValueSerde, type KeyValueSerdes } from '../serdes.ts'
 import type { ConsumedOptions, Topology } from '../topology/topology.ts'
 import type { KStream } from './stream.ts'
 
@@ -47,7 +47,7 @@ export class Graph {
 
   /** `newStream` is injected to avoid an import cycle between KTable and KStream. */
   constructor(defaults: Partial<KeyValueSerdes<unknown, unknown>>, newStream: NewStream) {
-    this.defaults = { key: defaults.key ?? defaultKey, value: defaults.value ?? defaultValue }
+    this.defaults = { key: defaults.key ?? defaultKeySerde, value: defaults.value ?? defaultValueSerde }
     this.#newStream = newStream
   }
 

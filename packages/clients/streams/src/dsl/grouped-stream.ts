@@ -1,7 +1,7 @@
 import type { KeyValueSerdes } from '../serdes.ts'
 import { tableStore } from '../state/table-store.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
-import { type Aggregation, aggregate, counting, reducing } from './aggregate.ts'
+import { type Aggregation, aggregate, countAggregation, reduceAggregation } from './aggregate.ts'
 import { Aggregates, type Grouping } from './aggregates.ts'
 import { CogroupedKStream } from './cogrouped-stream.ts'
 import type { Graph, GraphNode } from './graph.ts'
@@ -25,13 +25,13 @@ export class KGroupedStream<K, V> {
 
   /** Counts the records of each key. */
   count(options: StoreOptions<number> = {}): KTable<K, number> {
-    return this.#table('KSTREAM-AGGREGATE-', counting, this.#aggregates.forCount(options))
+    return this.#table('KSTREAM-AGGREGATE-', countAggregation, this.#aggregates.forCount(options))
   }
 
   /** Combines the values of each key. The first value of a key is its first result. */
   reduce(reducer: (aggregate: V, value: V) => Awaitable<V>, options: StoreOptions<V> = {}): KTable<K, V> {
     const value = options.value ?? this.#aggregates.serdes.value
-    return this.#table('KSTREAM-REDUCE-', reducing<K, V>(reducer), { ...options, value })
+    return this.#table('KSTREAM-REDUCE-', reduceAggregation<K, V>(reducer), { ...options, value })
   }
 
   /**

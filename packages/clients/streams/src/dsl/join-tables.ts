@@ -2,7 +2,7 @@ import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
-import { bothOf, type Change, forwarder, OUT_OF_ORDER_REASON } from './table-steps.ts'
+import { bothOf, type Change, createForwarder, OUT_OF_ORDER_REASON } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** The sides that must have a value: both for an inner join, neither for an outer join. */
@@ -51,7 +51,7 @@ export function mergeChanges<K, V>(storeName: string | undefined): ProcessorSupp
   return (context) => {
     if (storeName === undefined) return context.forward
     const store = context.store<KeyValueStore<K, V>>(storeName)
-    const forward = forwarder(context, store)
+    const forward = createForwarder(context, store)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, Change<V>>
       store.update(key, value.newValue, timestamp, record)

@@ -1,5 +1,5 @@
 import type { EmitStrategy, SessionWindows, Windowed } from '../windows.ts'
-import { counting, reducing } from './aggregate.ts'
+import { countAggregation, reduceAggregation } from './aggregate.ts'
 import type { SessionAggregation } from './aggregate-sessions.ts'
 import type { Aggregates } from './aggregates.ts'
 import { emitFinal } from './emit-final.ts'
@@ -35,7 +35,7 @@ export class SessionWindowedKStream<K, V> {
   /** Counts the records of each session. */
   count(options: WindowStoreOptions<number> = {}): KTable<Windowed<K>, number> {
     const merge = (_key: K, count: number | null, other: number): number => count! + other
-    return this.#table('KSTREAM-AGGREGATE-', { ...counting, merge }, this.#aggregates.forCount(options))
+    return this.#table('KSTREAM-AGGREGATE-', { ...countAggregation, merge }, this.#aggregates.forCount(options))
   }
 
   /** Combines the values of each session. */
@@ -44,7 +44,7 @@ export class SessionWindowedKStream<K, V> {
     options: WindowStoreOptions<V> = {},
   ): KTable<Windowed<K>, V> {
     const value = options.value ?? this.#aggregates.serdes.value
-    const reduction = reducing<K, V>(reducer)
+    const reduction = reduceAggregation<K, V>(reducer)
     const merge = (key: K, left: V | null, right: V): Awaitable<V | null> => reduction.next(key, right, left)
     return this.#table('KSTREAM-REDUCE-', { ...reduction, merge }, { ...options, value })
   }

@@ -4,7 +4,7 @@ import { identityOf } from '../runtime/ordered-calls.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
-import { bothOf, type Change, forwarder } from './table-steps.ts'
+import { bothOf, type Change, createForwarder } from './table-steps.ts'
 
 export interface ChangeAggregation<K, V, A> {
   /** The result before the first value. */
@@ -52,7 +52,7 @@ export function aggregateChanges<K, V, A>(
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<KeyValueStore<K, A>>(storeName)
-    const forward = forwarder(context, store)
+    const forward = createForwarder(context, store)
     return (record) => {
       const { key, value: change, timestamp } = record as StreamRecord<K, Change<V>>
       const run = () => {

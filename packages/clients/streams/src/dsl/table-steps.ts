@@ -29,7 +29,7 @@ export interface TableStep<K, V> {
  * Returns the function with which a step forwards the changes of its store. If the store has a cache, this function
  * does nothing, and the cache passes them on later.
  */
-export function forwarder<V>(context: ProcessorContext, store: CachingStore<V> | null, oldValues = true): Step {
+export function createForwarder<V>(context: ProcessorContext, store: CachingStore<V> | null, oldValues = true): Step {
   if (store === null || store.cache === null) return context.forward
   store.cache.listener = (bytes, { value, old, timestamp: time, headers }, origin) => {
     const { key, timestamp } = store.flushed(bytes, time)
@@ -44,7 +44,7 @@ export function forwarder<V>(context: ProcessorContext, store: CachingStore<V> |
 export function tableSource<K, V>(state: { store: string | null; oldValues: boolean }): ProcessorSupplier {
   return (context) => {
     const store = state.store === null ? null : context.store<KeyValueStore<K, V>>(state.store)
-    const forward = forwarder(context, store, state.oldValues)
+    const forward = createForwarder(context, store, state.oldValues)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined) return context.drop(record, 'its key is null')

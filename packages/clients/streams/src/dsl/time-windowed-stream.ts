@@ -6,7 +6,7 @@ import {
   UnlimitedWindows,
   type Windowed,
 } from '../windows.ts'
-import { type Aggregation, counting, reducing } from './aggregate.ts'
+import { type Aggregation, countAggregation, reduceAggregation } from './aggregate.ts'
 import type { Aggregates } from './aggregates.ts'
 import { emitFinal } from './emit-final.ts'
 import type { WindowStoreOptions } from './options.ts'
@@ -48,7 +48,7 @@ export class TimeWindowedKStream<K, V> {
 
   /** Counts the records of each key in each window. */
   count(options: WindowStoreOptions<number> = {}): KTable<Windowed<K>, number> {
-    return this.#table('KSTREAM-AGGREGATE-', counting, this.#aggregates.forCount(options))
+    return this.#table('KSTREAM-AGGREGATE-', countAggregation, this.#aggregates.forCount(options))
   }
 
   /** Combines the values of each key in each window. */
@@ -57,7 +57,7 @@ export class TimeWindowedKStream<K, V> {
     options: WindowStoreOptions<V> = {},
   ): KTable<Windowed<K>, V> {
     const value = options.value ?? this.#aggregates.serdes.value
-    return this.#table('KSTREAM-REDUCE-', reducing<K, V>(reducer), { ...options, value })
+    return this.#table('KSTREAM-REDUCE-', reduceAggregation<K, V>(reducer), { ...options, value })
   }
 
   /** Combines the values of each key in each window into a result of another type. */

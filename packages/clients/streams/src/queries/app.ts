@@ -63,7 +63,7 @@ async function queryPartition({ queries, path, query, limit, range }: QueryReque
   return response
 }
 
-function timeOf(query: URLSearchParams, name: string, byDefault: number): number {
+function parseTimeParameter(query: URLSearchParams, name: string, byDefault: number): number {
   const time = Number(query.get(name) ?? byDefault)
   if (Number.isNaN(time)) throw new HttpError(400, `\`${name}\` must be a time in ms since 1970`)
   return time
@@ -79,8 +79,8 @@ function parseRequest(queries: Queries, { req }: Context): QueryRequest {
   const limit = Number(query.get('limit') ?? DEFAULT_LIMIT)
   if (!(limit >= 0)) throw new HttpError(400, '`limit` must be a number')
   const range = {
-    fromMs: timeOf(query, 'fromMs', Number.NEGATIVE_INFINITY),
-    toMs: timeOf(query, 'toMs', Number.POSITIVE_INFINITY),
+    fromMs: parseTimeParameter(query, 'fromMs', Number.NEGATIVE_INFINITY),
+    toMs: parseTimeParameter(query, 'toMs', Number.POSITIVE_INFINITY),
   }
   return { queries, path, query, limit, range }
 }

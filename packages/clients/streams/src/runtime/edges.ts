@@ -22,7 +22,7 @@ export function originOf(input: InputRecord): Origin {
 }
 
 /** Returns the topic's record deserializer, which also applies the source's timestamp extractor. */
-export function reader(
+export function createRecordReader(
   node: SourceNode,
   { topic, registry, encryption }: TopicContext,
 ): (input: InputRecord, origin: Origin) => Awaitable<StreamRecord> {
@@ -62,7 +62,7 @@ export function sourceStep(
   context: ProcessorContext,
   advance: (time: number) => void,
 ): (record: InputRecord) => void {
-  const read = reader(node, topicContext)
+  const read = createRecordReader(node, topicContext)
   const use = (record: StreamRecord): void => {
     if (record.timestamp < 0 && node.timestampExtractor !== undefined) {
       context.drop(record, 'its timestamp is negative')

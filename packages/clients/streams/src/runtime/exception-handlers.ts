@@ -36,12 +36,12 @@ export interface ExceptionHandlers {
   readonly allowPlaintext?: readonly string[] | undefined
 }
 
-const HANDLER = option.anyOf(option.oneOf('fail', 'continue'), option.function)
+const HANDLER_RULE = option.anyOf(option.oneOf('fail', 'continue'), option.function)
 
 export const HANDLER_OPTIONS: OptionRules<ExceptionHandlers> = {
-  deserializationExceptionHandler: HANDLER,
-  processingExceptionHandler: HANDLER,
-  productionExceptionHandler: HANDLER,
+  deserializationExceptionHandler: HANDLER_RULE,
+  processingExceptionHandler: HANDLER_RULE,
+  productionExceptionHandler: HANDLER_RULE,
   errorsDeadLetterQueueTopicName: option.string,
   onLateRecord: option.function,
   allowPlaintext: option.arrayOf(option.string),

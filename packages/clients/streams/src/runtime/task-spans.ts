@@ -1,7 +1,7 @@
 import { adoptByHeaders, type OpenSpan, type Spans } from '@ottla/client/internal'
 import type { InputRecord, Origin, OutputRecord, RawRecord } from '../record.ts'
 
-interface Processing {
+interface ProcessingSpan {
   readonly span: OpenSpan
   /** The calls for this record that have not ended. The span ends with the last one. */
   pendingCalls: number
@@ -13,8 +13,8 @@ interface Processing {
  */
 export class TaskSpans {
   readonly #spans: Spans
-  readonly #byInput = new WeakMap<RawRecord, Processing>()
-  #current: Processing | undefined
+  readonly #byInput = new WeakMap<RawRecord, ProcessingSpan>()
+  #current: ProcessingSpan | undefined
 
   constructor(spans: Spans) {
     this.#spans = spans
@@ -53,7 +53,7 @@ export class TaskSpans {
     return output
   }
 
-  #enter<T>(processing: Processing | undefined, run: () => T): T {
+  #enter<T>(processing: ProcessingSpan | undefined, run: () => T): T {
     const before = this.#current
     this.#current = processing
     try {
@@ -64,6 +64,6 @@ export class TaskSpans {
   }
 }
 
-function release(processing: Processing): void {
+function release(processing: ProcessingSpan): void {
   if (--processing.pendingCalls === 0) processing.span.end()
 }

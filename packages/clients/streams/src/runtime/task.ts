@@ -19,7 +19,7 @@ import type { SubTopology } from '../topology/sub-topologies.ts'
 import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
 import { EVENT_TIME_HEADER, withTimeHeader } from '../watermarks/headers.ts'
 import { TaskWatermarks, type WatermarkSettings } from '../watermarks/task-watermarks.ts'
-import { originOf, reader, sinkStep, sourceStep, type TopicContext } from './edges.ts'
+import { createRecordReader, originOf, sinkStep, sourceStep, type TopicContext } from './edges.ts'
 import { canContinue, deadLetter, type ExceptionHandlers, withoutDetails } from './exception-handlers.ts'
 import { OffsetMetadata } from './offset-metadata.ts'
 import { type CallOwner, isPromise, OrderedCalls } from './ordered-calls.ts'
@@ -93,7 +93,7 @@ interface Source {
   readonly process: (record: InputRecord) => void
   readonly forward: Step
   /** Set if the source has a timestamp extractor. */
-  readonly read: ReturnType<typeof reader> | undefined
+  readonly read: ReturnType<typeof createRecordReader> | undefined
 }
 
 /** The guard of the task that fills each global store. */
@@ -347,7 +347,7 @@ export class Task {
 
   #addSource(node: SourceNode, topic: string, context: ProcessorContext): void {
     const step = sourceStep(node, this.#topicContextOf(topic), context, (time) => this.#advanceStreamTime(time))
-    const read = node.timestampExtractor && reader(node, this.#topicContextOf(topic))
+    const read = node.timestampExtractor && createRecordReader(node, this.#topicContextOf(topic))
     this.#sources.set(topic, {
       process: this.#withErrorHandler(node, step, originOf, this.#countsOf(node)),
       forward: context.forward,

@@ -3,7 +3,7 @@ import type { KeyValueSerdes } from '../serdes.ts'
 import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { afterPrefix, KEY_UPPER_BOUND, type Table } from './table.ts'
+import { KEY_UPPER_BOUND, prefixUpperBound, type Table } from './table.ts'
 
 /** The result of `put`. Only a versioned store has older values, and rejects those that are too old. */
 export type PutResult = 'newest' | 'older' | 'refused'
@@ -89,7 +89,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   keysWithPrefix(prefix: K, limit: number): K[] {
     const from = this.codec.idOf(prefix)
     const keys: K[] = []
-    for (const { id } of this.table.range(from, afterPrefix(from))) {
+    for (const { id } of this.table.range(from, prefixUpperBound(from))) {
       if (keys.push(this.codec.keyOf(id)) === limit) break
     }
     return keys

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { MemoryTable, sizedId, timeId } from './table.ts'
+import { encodeTimeKey, lengthPrefixedKey, MemoryTable } from './table.ts'
 import { TimedTable } from './timed-table.ts'
 
 it.each([-5, 0, 2 ** 31, 2 ** 32 - 1, 1_771_056_000_123])('keeps the persisted key layout at the time %d', (time) => {
@@ -7,7 +7,7 @@ it.each([-5, 0, 2 ** 31, 2 ** 32 - 1, 1_771_056_000_123])('keeps the persisted k
     const table = new MemoryTable()
     const rows = new TimedTable(table, { retentionMs: 1000 })
     rows.set(key, time, -time, Buffer.from('v'), 1)
-    const id = `${timeId(Math.floor(time / 1000))}k${sizedId(key)}${timeId(time)}${timeId(-time)}`
+    const id = `${encodeTimeKey(Math.floor(time / 1000))}k${lengthPrefixedKey(key)}${encodeTimeKey(time)}${encodeTimeKey(-time)}`
     expect(table.get(id)).not.toBeNull()
     expect(rows.ofKey(key, time, time)).toHaveLength(1)
     expect(rows.ofKey(key, time - 1, time - 1)).toEqual([])

@@ -4,7 +4,7 @@ import type { RawRecord, StreamRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { afterPrefix, sizedId, type Table } from './table.ts'
+import { lengthPrefixedKey, prefixUpperBound, type Table } from './table.ts'
 
 /** The rows that have subscribed to each foreign key. */
 export class SubscriptionStore<F, K> implements StateStore {
@@ -29,8 +29,11 @@ export class SubscriptionStore<F, K> implements StateStore {
 
   /** Returns the subscriptions to a key, in the order of the bytes of their primary keys. */
   fetch(foreignKey: F): Subscription<K>[] {
-    const prefix = sizedId(this.#codec.idOf(foreignKey))
-    return Array.from(this.#table.range(prefix, afterPrefix(prefix)), ({ value }) => this.#codec.decodeValue(value)!)
+    const prefix = lengthPrefixedKey(this.#codec.idOf(foreignKey))
+    return Array.from(
+      this.#table.range(prefix, prefixUpperBound(prefix)),
+      ({ value }) => this.#codec.decodeValue(value)!,
+    )
   }
 
   /** Stores a subscription, or deletes it if it ends. */
@@ -40,7 +43,7 @@ export class SubscriptionStore<F, K> implements StateStore {
     isUnsubscribe: boolean,
     { timestamp, headers }: StreamRecord,
   ): void {
-    const id = sizedId(this.#codec.idOf(foreignKey)) + this.#primaryKeyCodec.idOf(subscription.primaryKey)
+    const id = lengthPrefixedKey(this.#codec.idOf(foreignKey)) + this.#primaryKeyCodec.idOf(subscription.primaryKey)
     const key = Buffer.from(id, 'latin1')
     const value = isUnsubscribe ? null : this.#codec.encodeValue(subscription)
     this.#log(key, value, timestamp, headers)

@@ -4,14 +4,14 @@ import type { KeyValueSerdes } from '../serdes.ts'
 import { type BufferedValue, decodeBuffered, encodeBuffered, flattenHeaders } from './buffered-value.ts'
 import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
-import { afterPrefix, NO_BYTES, PersistentNumber, type Table, TIME_LENGTH, timeId } from './table.ts'
+import { encodeTimeKey, NO_BYTES, PersistentNumber, prefixUpperBound, type Table, TIME_LENGTH } from './table.ts'
 
 /** Java marks records in this format with a header. */
 const VERSION_HEADERS = { v: Buffer.from([3]) }
 
 /** The key prefixes of the table's two kinds of row: results by key, and an index by due time and key. */
-const RESULT = 'r'
-const DUE = 'd'
+const RESULT_PREFIX = 'r'
+const DUE_PREFIX = 'd'
 
 /** Buffers each key's latest result until it is due. Unlike Java's buffer, it is on disk if the other stores are. */
 export class SuppressBuffer<K, V> implements StateStore {
@@ -53,20 +53,20 @@ export class SuppressBuffer<K, V> implements StateStore {
     const position = { topic: origin.topic, partition: origin.partition, offset: origin.offset }
     const value = { time: waiting?.time ?? time, timestamp, headers, origin: position, prior, oldValue, newValue }
     this.#index(id, waiting, value)
-    this.#table.set(RESULT + id, encodeBuffered(value), 0)
+    this.#table.set(RESULT_PREFIX + id, encodeBuffered(value), 0)
     this.#dirtyKeys.add(id)
   }
 
   /** Removes results as long as `isDue` returns true for the time of the next one. The earliest comes first. */
   *takeWhile(isDue: (time: number) => boolean): Generator<StreamRecord<K, Change<V>>> {
     if (!isDue(this.#minTime)) return
-    for (const row of this.#table.range(DUE + timeId(this.#minTime), afterPrefix(DUE))) {
+    for (const row of this.#table.range(DUE_PREFIX + encodeTimeKey(this.#minTime), prefixUpperBound(DUE_PREFIX))) {
       this.#minTime = row.timestamp
       if (!isDue(row.timestamp)) return
-      const id = row.id.slice(DUE.length + TIME_LENGTH)
+      const id = row.id.slice(DUE_PREFIX.length + TIME_LENGTH)
       const value = this.#get(id)!
       this.#index(id, value, undefined)
-      this.#table.set(RESULT + id, null, 0)
+      this.#table.set(RESULT_PREFIX + id, null, 0)
       this.#dirtyKeys.add(id)
       const { timestamp, headers, origin } = value
       const change = {
@@ -81,7 +81,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   /** Results buffered and emitted between two commits never write their value to the changelog. */
   flush(): void {
     for (const id of this.#dirtyKeys) {
-      const bytes = this.#table.get(RESULT + id)?.value ?? null
+      const bytes = this.#table.get(RESULT_PREFIX + id)?.value ?? null
       this.#log(Buffer.from(id, 'latin1'), bytes, null, bytes === null ? undefined : VERSION_HEADERS)
     }
     this.#dirtyKeys.clear()
@@ -96,11 +96,11 @@ export class SuppressBuffer<K, V> implements StateStore {
     if (key === null) return
     const id = key.toString('latin1')
     this.#index(id, this.#get(id), value === null ? undefined : decodeBuffered(value))
-    this.#table.set(RESULT + id, value, 0)
+    this.#table.set(RESULT_PREFIX + id, value, 0)
   }
 
   #get(id: string): BufferedValue | undefined {
-    const stored = this.#table.get(RESULT + id)
+    const stored = this.#table.get(RESULT_PREFIX + id)
     return stored === null ? undefined : decodeBuffered(stored.value)
   }
 
@@ -109,9 +109,9 @@ export class SuppressBuffer<K, V> implements StateStore {
     this.#size.value += (value ? 1 : 0) - (old ? 1 : 0)
     this.#bytes.value += (value ? sizeOf(id, value) : 0) - (old ? sizeOf(id, old) : 0)
     if (old?.time === value?.time) return
-    if (old !== undefined) this.#table.set(DUE + timeId(old.time) + id, null, 0)
+    if (old !== undefined) this.#table.set(DUE_PREFIX + encodeTimeKey(old.time) + id, null, 0)
     if (value === undefined) return
-    this.#table.set(DUE + timeId(value.time) + id, NO_BYTES, value.time)
+    this.#table.set(DUE_PREFIX + encodeTimeKey(value.time) + id, NO_BYTES, value.time)
     this.#minTime = Math.min(this.#minTime, value.time)
   }
 }

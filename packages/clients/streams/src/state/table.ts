@@ -27,17 +27,17 @@ const MAX_TIME = 2 ** 53 - 1 - TIME_BIAS
 export const TIME_LENGTH = 7
 
 /** Encodes a timestamp as an order-preserving key component. */
-export function timeId(time: number): string {
-  const shifted = biased(time)
+export function encodeTimeKey(time: number): string {
+  const shifted = biasedTime(time)
   const high = Math.floor(shifted / 2 ** 32)
   const low = shifted % 2 ** 32
   const { fromCharCode: text } = String
   return text(high >>> 16, (high >>> 8) & 255, high & 255, low >>> 24, (low >>> 16) & 255, (low >>> 8) & 255, low & 255)
 }
 
-/** Writes the bytes of `timeId`. Returns the end position. */
+/** Writes the bytes of `encodeTimeKey`. Returns the end position. */
 export function writeTime(bytes: Buffer, position: number, time: number): number {
-  const shifted = biased(time)
+  const shifted = biasedTime(time)
   const high = Math.floor(shifted / 2 ** 32)
   bytes[position] = high >>> 16
   bytes[position + 1] = high >>> 8
@@ -45,7 +45,7 @@ export function writeTime(bytes: Buffer, position: number, time: number): number
   return bytes.writeInt32BE(shifted | 0, position + 3)
 }
 
-function biased(time: number): number {
+function biasedTime(time: number): number {
   return Math.min(Math.max(time, -TIME_BIAS), MAX_TIME) + TIME_BIAS
 }
 
@@ -58,13 +58,13 @@ export function readTime(id: string, position: number): number {
 export const SIZE_LENGTH = 4
 
 /** Length-prefixes a key, so that no key is a prefix of another. */
-export function sizedId(id: string): string {
+export function lengthPrefixedKey(id: string): string {
   const { length } = id
   return String.fromCharCode(length >>> 24, (length >>> 16) & 255, (length >>> 8) & 255, length & 255) + id
 }
 
 /** Returns the first key after all keys that begin with `prefix`. */
-export function afterPrefix(prefix: string): string {
+export function prefixUpperBound(prefix: string): string {
   let last = prefix.length - 1
   while (prefix.charCodeAt(last) === 255) last--
   return prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)

@@ -1,15 +1,15 @@
 import type { Watermark } from '../watermarks/watermark.ts'
 import type { Stored } from './store.ts'
 import {
-  afterPrefix,
+  encodeTimeKey,
+  lengthPrefixedKey,
   NO_BYTES,
   PersistentNumber,
+  prefixUpperBound,
   readTime,
   SIZE_LENGTH,
-  sizedId,
   type Table,
   TIME_LENGTH,
-  timeId,
   writeTime,
 } from './table.ts'
 
@@ -33,8 +33,8 @@ export interface TimedOptions {
 /** Changelogs keep their records for one more day than their stores, as Java's do. */
 export const DAY_MS: number = 24 * 60 * 60 * 1000
 const MIN_SEGMENT_MS = 1000
-const BY_KEY = 'k'
-const BY_TIME = 't'
+const BY_KEY_PREFIX = 'k'
+const BY_TIME_PREFIX = 't'
 const SEGMENT_PREFIX_LENGTH = TIME_LENGTH + 1
 
 /** A persisted table is reusable only if it was written with the same options. */
@@ -99,7 +99,11 @@ export class TimedTable {
     if (segment < this.#firstSegment) return
     this.#table.set(this.#idOf(key, time, extra), value, timestamp)
     if (this.#byTime) {
-      this.#table.set(timeId(segment) + BY_TIME + timeId(time) + timeId(extra) + key, value && NO_BYTES, 0)
+      this.#table.set(
+        encodeTimeKey(segment) + BY_TIME_PREFIX + encodeTimeKey(time) + encodeTimeKey(extra) + key,
+        value && NO_BYTES,
+        0,
+      )
     }
   }
 
@@ -128,11 +132,11 @@ export class TimedTable {
     const end = Math.min(to, this.#streamTime.value) + 1
     for (let time = from; time < end; ) {
       // Skip empty segments by seeking to the next row.
-      const [next] = this.#table.range(timeId(this.#segmentOf(time)), timeId(this.#segmentOf(end) + 1))
+      const [next] = this.#table.range(encodeTimeKey(this.#segmentOf(time)), encodeTimeKey(this.#segmentOf(end) + 1))
       if (next === undefined) break
       const segment = readTime(next.id, 0)
-      const prefix = timeId(segment) + BY_TIME
-      for (const { id } of this.#table.range(prefix + timeId(from), prefix + timeId(end))) {
+      const prefix = encodeTimeKey(segment) + BY_TIME_PREFIX
+      for (const { id } of this.#table.range(prefix + encodeTimeKey(from), prefix + encodeTimeKey(end))) {
         const key = id.slice(SEGMENT_PREFIX_LENGTH + 2 * TIME_LENGTH)
         const rowKey = {
           key,
@@ -151,8 +155,9 @@ export class TimedTable {
   *current(key: Buffer | null): Generator<TimedRow> {
     const newest = this.#streamTime.value
     for (let segment = this.#segmentOf(newest - this.#retentionMs); segment <= this.#segmentOf(newest); segment++) {
-      const prefix = key === null ? timeId(segment) + BY_KEY : this.#prefix(segment, key.toString('latin1'))
-      for (const { id, value, timestamp } of this.#table.range(prefix, afterPrefix(prefix))) {
+      const prefix =
+        key === null ? encodeTimeKey(segment) + BY_KEY_PREFIX : this.#prefix(segment, key.toString('latin1'))
+      for (const { id, value, timestamp } of this.#table.range(prefix, prefixUpperBound(prefix))) {
         const at = id.length - 2 * TIME_LENGTH
         const time = readTime(id, at)
         if (time <= newest - this.#retentionMs) continue
@@ -171,7 +176,7 @@ export class TimedTable {
     const first = this.#segmentOf(Math.min(this.#expiredUpTo, this.#keepFrom))
     if (first <= this.#firstSegment) return
     this.#firstSegment = first
-    this.#table.deleteBefore(timeId(first))
+    this.#table.deleteBefore(encodeTimeKey(first))
   }
 
   #idOf(key: string, time: number, extra: number): string {
@@ -187,7 +192,7 @@ export class TimedTable {
   }
 
   #prefix(segment: number, key: string): string {
-    return timeId(segment) + BY_KEY + sizedId(key)
+    return encodeTimeKey(segment) + BY_KEY_PREFIX + lengthPrefixedKey(key)
   }
 }
 
@@ -198,7 +203,7 @@ function rowId(segment: number, key: string, time: number, extra: number): strin
   const length = SEGMENT_PREFIX_LENGTH + SIZE_LENGTH + key.length + 2 * TIME_LENGTH
   const bytes = length <= scratch.length ? scratch : Buffer.allocUnsafe(length)
   let at = writeTime(bytes, 0, segment)
-  bytes[at++] = BY_KEY.charCodeAt(0)
+  bytes[at++] = BY_KEY_PREFIX.charCodeAt(0)
   at = bytes.writeInt32BE(key.length, at)
   for (let index = 0; index < key.length; index++) bytes[at++] = key.charCodeAt(index)
   at = writeTime(bytes, at, time)

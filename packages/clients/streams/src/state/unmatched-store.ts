@@ -5,7 +5,7 @@ import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { KEY_UPPER_BOUND, type Table } from './table.ts'
 
 /** A record of one side of a join that had no match yet. */
-export interface Unmatched<K> {
+export interface UnmatchedRecord<K> {
   readonly isLeft: boolean
   readonly key: K
   readonly value: unknown
@@ -52,7 +52,7 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   }
 
   /** `now` is the time of the record that is processed. */
-  add({ isLeft, key, value, timestamp }: Unmatched<K>, now: number): void {
+  add({ isLeft, key, value, timestamp }: UnmatchedRecord<K>, now: number): void {
     const id = this.#idOf(isLeft, key, timestamp)
     const bytes = isLeft ? this.#leftCodec.encodeValue(value as L) : this.#rightCodec.encodeValue(value as R)
     this.#minTimestamp = Math.min(this.#minTimestamp ?? timestamp, timestamp)
@@ -72,19 +72,19 @@ export class UnmatchedStore<K, L, R> implements StateStore {
    * Removes and returns the records that cannot find a match any more. `isLeft` is the side of the record that is
    * processed.
    */
-  takeClosed(isLeft: boolean, now: number): Unmatched<K>[] {
+  takeClosed(isLeft: boolean, now: number): UnmatchedRecord<K>[] {
     const ownWait = isLeft ? this.#waitMs.left : this.#waitMs.right
     if (this.#minTimestamp !== null && this.#minTimestamp + ownWait >= this.newestTime) return []
     return [...this.#takeClosedBefore(Infinity, now)].flat()
   }
 
   /** Like `takeClosed`, for an application with watermarks. */
-  takeClosedAt(watermark: number): Iterable<Unmatched<K>[]> {
+  takeClosedAt(watermark: number): Iterable<UnmatchedRecord<K>[]> {
     this.newestTime = watermark
     return this.#takeClosedBefore(watermark - Math.min(this.#waitMs.left, this.#waitMs.right), watermark)
   }
 
-  *#takeClosedBefore(limit: number, now: number): Iterable<Unmatched<K>[]> {
+  *#takeClosedBefore(limit: number, now: number): Iterable<UnmatchedRecord<K>[]> {
     this.#minTimestamp = null
     const open = { left: false, right: false }
     let firstKept: string | null = null

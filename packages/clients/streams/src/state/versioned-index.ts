@@ -1,6 +1,6 @@
 import type { Stored } from './store.ts'
-import { afterPrefix, sizedId, TIME_LENGTH } from './table.ts'
-import { storedIn, VersionedStore } from './versioned-store.ts'
+import { lengthPrefixedKey, prefixUpperBound, TIME_LENGTH } from './table.ts'
+import { decodeStored, VersionedStore } from './versioned-store.ts'
 
 export interface IndexOptions<V> {
   /** Its last occurrence in a key separates the indexed value from the primary key. Must be ASCII. */
@@ -43,7 +43,7 @@ export class VersionedIndex<K, V> extends VersionedStore<K, V> {
 
   protected override prefixOf(id: string): string {
     const split = id.lastIndexOf(this.#options.separator)
-    return sizedId(id.slice(0, split)) + sizedId(id.slice(split))
+    return lengthPrefixedKey(id.slice(0, split)) + lengthPrefixedKey(id.slice(split))
   }
 
   #compare(left: Stored, right: Stored): number {
@@ -52,14 +52,14 @@ export class VersionedIndex<K, V> extends VersionedStore<K, V> {
 
   /** Visits the rows that have had a value, and forgets those that lost it before the retained history. */
   *#rowPrefixes(id: string): Generator<string> {
-    const end = afterPrefix(sizedId(id))
+    const end = prefixUpperBound(lengthPrefixedKey(id))
     let visited = 0
-    for (let from = sizedId(id); ; ) {
+    for (let from = lengthPrefixedKey(id); ; ) {
       const [newest] = this.table.range(from, end)
       if (newest === undefined) return
       const prefix = newest.id.slice(0, -TIME_LENGTH)
-      from = afterPrefix(prefix)
-      if (storedIn(newest) === null && newest.timestamp < this.historyStart) {
+      from = prefixUpperBound(prefix)
+      if (decodeStored(newest) === null && newest.timestamp < this.historyStart) {
         for (const version of this.versions(prefix, Infinity)) this.table.set(version.id, null, 0)
       } else {
         this.#options.onVisit(++visited)

@@ -4,14 +4,14 @@ import { KeyValueStore, type PutResult } from './key-value-store.ts'
 import type { Changelog, Stored } from './store.ts'
 import type { CodecOf } from './store-codec.ts'
 import {
-  afterPrefix,
+  encodeTimeKey,
+  lengthPrefixedKey,
   PersistentNumber,
+  prefixUpperBound,
   type Row,
   SIZE_LENGTH,
-  sizedId,
   type Table,
   TIME_LENGTH,
-  timeId,
 } from './table.ts'
 
 /** The first byte of a row says whether the key has a value in this version. */
@@ -65,14 +65,14 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
 
   /** True if the key has a value or a tombstone at or before `asOf`. */
   hasVersion(key: K, asOf: number): boolean {
-    const [row] = this.versions(sizedId(this.codec.idOf(key)), asOf)
+    const [row] = this.versions(lengthPrefixedKey(this.codec.idOf(key)), asOf)
     return row !== undefined
   }
 
   override put(key: K, value: V | null, timestamp: number): PutResult {
     if (this.#winsTie !== undefined && value !== null) {
-      const row = this.table.get(this.prefixOf(this.codec.idOf(key)) + timeId(-timestamp))
-      const stored = row && storedIn(row)
+      const row = this.table.get(this.prefixOf(this.codec.idOf(key)) + encodeTimeKey(-timestamp))
+      const stored = row && decodeStored(row)
       // The loser stays out of the changelog too, where it would replace the winner during a restore.
       if (stored !== null && !this.#winsTie(value, this.decode(stored))) return 'older'
     }
@@ -80,19 +80,19 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
   }
 
   override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
-    return this.versionAt(sizedId(id), asOf)
+    return this.versionAt(lengthPrefixedKey(id), asOf)
   }
 
   /** The prefix that the rows of all versions of a key share. */
   protected prefixOf(id: string): string {
-    return sizedId(id)
+    return lengthPrefixedKey(id)
   }
 
   protected versionAt(prefix: string, asOf: number): Stored | null {
     // Beyond the history retention, only the latest value is reliable.
     const hasHistory = asOf >= this.historyStart
     const [row] = this.versions(prefix, hasHistory ? asOf : Number.POSITIVE_INFINITY)
-    return row === undefined || row.timestamp > asOf ? null : storedIn(row)
+    return row === undefined || row.timestamp > asOf ? null : decodeStored(row)
   }
 
   /** Shorter keys come first. */
@@ -100,7 +100,7 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
     let last: string | null = null
     for (const row of this.table.range('', '\xff')) {
       const id = row.id.slice(SIZE_LENGTH, -TIME_LENGTH)
-      const stored = id === last ? null : storedIn(row)
+      const stored = id === last ? null : decodeStored(row)
       last = id
       if (stored !== null) yield { key: Buffer.from(id, 'latin1'), ...stored }
     }
@@ -113,7 +113,11 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
     const prefix = this.prefixOf(key.toString('latin1'))
     if (this.#revokesTombstones && value !== null) this.#revokeTombstones(prefix, timestamp)
     const [newest] = this.versions(prefix, Number.POSITIVE_INFINITY)
-    this.table.set(prefix + timeId(-timestamp), value === null ? DELETED : Buffer.concat([PRESENT, value]), timestamp)
+    this.table.set(
+      prefix + encodeTimeKey(-timestamp),
+      value === null ? DELETED : Buffer.concat([PRESENT, value]),
+      timestamp,
+    )
     // Keep the newest of these versions, which is still valid at the start of the history retention.
     const [, ...expired] = this.versions(prefix, this.historyStart)
     for (const { id } of expired) this.table.set(id, null, 0)
@@ -129,10 +133,10 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
 
   /** Returns the versions of a key up to a time, the newest first. */
   protected versions(prefix: string, asOf: number): Iterable<Row> {
-    return this.table.range(prefix + timeId(-asOf), afterPrefix(prefix))
+    return this.table.range(prefix + encodeTimeKey(-asOf), prefixUpperBound(prefix))
   }
 }
 
-export function storedIn({ value, timestamp }: Stored): Stored | null {
+export function decodeStored({ value, timestamp }: Stored): Stored | null {
   return value.equals(DELETED) ? null : { value: value.subarray(1), timestamp }
 }

@@ -25,7 +25,7 @@ export interface TopologyTestDriverOptions extends ExceptionHandlers {
   readonly logger?: Logger
 }
 
-const OPTIONS: OptionRules<TopologyTestDriverOptions> = {
+const OPTION_RULES: OptionRules<TopologyTestDriverOptions> = {
   applicationId: option.string,
   startMs: option.number,
   statestoreCacheMaxBytes: option.number,
@@ -50,7 +50,7 @@ export class TopologyTestDriver {
   #now: number
 
   constructor(topology: Topology, options: TopologyTestDriverOptions = {}) {
-    assertOptions('TopologyTestDriver', options, OPTIONS)
+    assertOptions('TopologyTestDriver', options, OPTION_RULES)
     const { startMs = 0, ...runnerOptions } = options
     this.#now = startMs
     const output = (topic: string, record: RawRecord): void => {

@@ -12,10 +12,10 @@ interface NodeDescription {
 
 /** Reproduces Java's `Topology.describe()` exactly, including whitespace, because tools compare the text. */
 export function describe(topology: Topology): string {
-  return `Topologies:\n ${subTopologiesOf(topology).map(subTopology).join('')}`
+  return `Topologies:\n ${subTopologiesOf(topology).map(formatSubTopology).join('')}`
 }
 
-function subTopology({ id, nodes, isGlobal }: SubTopology): string {
+function formatSubTopology({ id, nodes, isGlobal }: SubTopology): string {
   const described = new Map<string, NodeDescription>()
   for (const name of hashOrder(nodes.map((node) => node.name))) {
     described.set(name, { node: nodes.find((node) => node.name === name)!, predecessors: [], successors: [], size: 1 })

@@ -10,13 +10,13 @@ export interface NodeEndpoint {
 }
 
 /** null if the broker is not alive or does not have the listener. */
-export function endpointOf(broker: Broker, nodeId: number, connection: ConnectionContext): NodeEndpoint | null {
+export function liveEndpointOf(broker: Broker, nodeId: number, connection: ConnectionContext): NodeEndpoint | null {
   const registration = broker.metadata.image.cluster.broker(nodeId)
   if (registration === undefined || registration.fenced) return null
   return addressOf(broker, registration, connection)
 }
 
-/** Like `endpointOf`, but also for a fenced broker. */
+/** Like `liveEndpointOf`, but also for a fenced broker. */
 export function addressOf(
   broker: Broker,
   registration: BrokerRegistration,

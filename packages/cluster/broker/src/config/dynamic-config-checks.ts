@@ -98,8 +98,8 @@ function checkCleaner(after: BrokerConfigValues): void {
 }
 
 function checkLogTimes(after: BrokerConfigValues): void {
-  requireConfig(atLeast(after, 'log.roll.ms', 1), 'log.roll.ms must be at least 1')
-  requireConfig(atLeast(after, 'log.roll.jitter.ms', 0), 'log.roll.jitter.ms must be at least 0')
+  requireConfig(isUnsetOrAtLeast(after, 'log.roll.ms', 1), 'log.roll.ms must be at least 1')
+  requireConfig(isUnsetOrAtLeast(after, 'log.roll.jitter.ms', 0), 'log.roll.jitter.ms must be at least 0')
   const retention = after.brokerValue('log.retention.ms')
   requireConfig(
     retention === null || Number(retention) !== 0,
@@ -192,7 +192,7 @@ function numericConfig(values: BrokerConfigValues, name: string): number {
 }
 
 /** Also true if the config is not set. */
-function atLeast(values: BrokerConfigValues, name: string, min: number): boolean {
+function isUnsetOrAtLeast(values: BrokerConfigValues, name: string, min: number): boolean {
   const text = values.brokerValue(name)
   return text === null || Number(text) >= min
 }

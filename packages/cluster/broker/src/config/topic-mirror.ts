@@ -1,5 +1,10 @@
 /** The restrictions on a current or former mirror topic. `@ottla/mirror` replicates the records. */
-import { MIRROR_TOPIC_PREFIX, PRODUCER_ID_FLOOR, parseMirrorTopicState, parseProducerIdFloor } from '@ottla/protocol'
+import {
+  MIRROR_TOPIC_PREFIX,
+  PRODUCER_ID_FLOOR_CONFIG,
+  parseMirrorTopicState,
+  parseProducerIdFloor,
+} from '@ottla/protocol'
 
 export type TopicMirror =
   /** `refusal` is the error message for clients. `restoreId` identifies a backup restore in progress. */
@@ -34,6 +39,6 @@ export function topicMirrorOf(
     return { isReadOnly: true, refusal: `Topic ${topic} is a read-only mirror of ${state.from}. ${remedy}` }
   }
   if (state.writableTopicId !== topicId) return null
-  const producerIdFloor = parseProducerIdFloor(defaults.get(PRODUCER_ID_FLOOR)) || Infinity
+  const producerIdFloor = parseProducerIdFloor(defaults.get(PRODUCER_ID_FLOOR_CONFIG)) || Infinity
   return { isReadOnly: false, stoppedAt: state.stoppedAt ?? [], producerIdFloor }
 }

@@ -16,14 +16,14 @@ export function javaHost(address: string): string {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(text)
   if (mapped !== null) return `/${mapped[1]}`
   const [head = '', tail] = text.split('::')
-  const before = groupsOf(head)
-  const after = groupsOf(tail ?? '')
+  const before = ipv6GroupsOf(head)
+  const after = ipv6GroupsOf(tail ?? '')
   const zeros: string[] =
     tail === undefined ? [] : Array<string>(Math.max(0, 8 - before.length - after.length)).fill('0')
   const groups = [...before, ...zeros, ...after].join(':')
   return zone === undefined ? `/${groups}` : `/${groups}%${zone}`
 }
 
-function groupsOf(part: string): string[] {
+function ipv6GroupsOf(part: string): string[] {
   return part === '' ? [] : part.split(':').map((group) => Number.parseInt(group, 16).toString(16))
 }

@@ -35,7 +35,7 @@ const LATEST = -1n
 const EARLIEST = -2n
 const PARTITION_MAX_BYTES = 1 << 20
 /** Parsing a record takes about this many times as long as decompressing it. */
-const APPLY_COST = 16
+const APPLY_COST_FACTOR = 16
 const RETRY_BACKOFF_MS = 50
 const MAX_RETRY_BACKOFF_MS = 200
 /** The number of consecutive failures that causes one warning. */
@@ -223,7 +223,7 @@ export class StateTopicReader {
       // After a leader change, two fetches can return the same records.
       if (this.#isClosed || record.offset < position.next) continue
       position.next = record.offset + 1
-      budget.spend(APPLY_COST * ((record.key?.length ?? 0) + (record.value?.length ?? 0)))
+      budget.spend(APPLY_COST_FACTOR * ((record.key?.length ?? 0) + (record.value?.length ?? 0)))
       try {
         budget.timed(() => apply(record))
       } catch (error) {

@@ -35,7 +35,7 @@ import {
   type FetchResponsePartitionData,
   FetchResponseType,
 } from '@ottla/protocol'
-import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
+import { liveEndpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
 import type { FetchContext } from '../fetch/context.ts'
 import { DelayedFetch, type FetchWork } from '../fetch/delayed-fetch.ts'
 import { preferredReplica, RACK_AWARE_SELECTOR } from '../fetch/preferred-replica.ts'
@@ -88,7 +88,7 @@ function fetch(request: FetchRequest, call: Call): HandlerResult<FetchResponse> 
       forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
         partitions.map((partition) => ({ topicId, topic, partition })),
       ),
-      assumptions: assumptionsOf(request, call),
+      assumptions: idleFetchDependencies(request, call),
       nameOf: (topicId) => broker.metadata.image.topics.topicById(topicId)?.name ?? null,
     },
     call.clock.monotonic(),
@@ -108,7 +108,7 @@ function fetch(request: FetchRequest, call: Call): HandlerResult<FetchResponse> 
 }
 
 /** Everything that can change the outcome for an idle partition, although the partition itself has not changed. */
-function assumptionsOf(request: FetchRequest, call: Call): unknown[] {
+function idleFetchDependencies(request: FetchRequest, call: Call): unknown[] {
   return [
     call.broker.metadata.generation,
     call.apiVersion,
@@ -389,7 +389,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
     const { leader: leaderId, leaderEpoch } = registration
     data.currentLeader = createFetchResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
     // Followers know the addresses of the other brokers.
-    const node = this.#replicaId >= 0 ? null : endpointOf(broker, leaderId, connection)
+    const node = this.#replicaId >= 0 ? null : liveEndpointOf(broker, leaderId, connection)
     if (node !== null) nodes.set(leaderId, node)
   }
 

@@ -76,7 +76,7 @@ function listOffsets(request: ListOffsetsRequest, call: Call): HandlerResult<Lis
   if (isolationLevel !== READ_UNCOMMITTED && isolationLevel !== READ_COMMITTED) return errorResponse(request)
   const topics: ListOffsetsResponseListOffsetsTopicResponse[] = []
   const searches: (() => Promise<void>)[] = []
-  const requestedTopics = byTopic(request)
+  const requestedTopics = groupByTopic(request)
   const allowed = call.authorize('DESCRIBE', 'TOPIC', [...requestedTopics.keys()])
   for (const [name, requested] of requestedTopics) {
     const topic = createListOffsetsResponseListOffsetsTopicResponse({ name })
@@ -88,7 +88,7 @@ function listOffsets(request: ListOffsetsRequest, call: Call): HandlerResult<Lis
         partitionResponse.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
         continue
       }
-      const search = lookUp(name, partitionRequest, partitionResponse, request, call)
+      const search = lookUpOffset(name, partitionRequest, partitionResponse, request, call)
       if (search !== null) searches.push(search)
     }
   }
@@ -113,7 +113,7 @@ function errorResponse({ topics }: ListOffsetsRequest): ListOffsetsResponse {
 }
 
 /** The response contains no topics without partitions. A partition is null if the request names it more than once. */
-function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, PartitionRequest | null>> {
+function groupByTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, PartitionRequest | null>> {
   const result = new Map<string, Map<number, PartitionRequest | null>>()
   for (const { name, partitions } of topics) {
     if (partitions.length === 0) continue
@@ -128,7 +128,7 @@ function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, Partit
 }
 
 /** Fills in the response, or returns a deferred search that does so if files must be read. */
-function lookUp(
+function lookUpOffset(
   topic: string,
   requested: PartitionRequest | null,
   partitionResponse: PartitionResponse,
@@ -162,7 +162,7 @@ function lookUp(
     : ErrorCode.NONE
   if (timestamp !== LATEST) {
     const searchInto = (into: PartitionResponse): Promise<void> =>
-      search(partition, requested, into, request, apiVersion, unavailableError)
+      searchByTimestamp(partition, requested, into, request, apiVersion, unavailableError)
     return log.isTiered
       ? withTimeout(searchInto, partitionResponse, request, call)
       : () => searchInto(partitionResponse)
@@ -204,7 +204,7 @@ function withTimeout(
   }
 }
 
-async function search(
+async function searchByTimestamp(
   partition: Partition,
   { timestamp, currentLeaderEpoch }: PartitionRequest,
   partitionResponse: PartitionResponse,

@@ -44,7 +44,7 @@ import {
   type MetadataResponseTopic,
   MetadataResponseType,
 } from '@ottla/protocol'
-import { endpointOf } from '../cluster/leader-endpoint.ts'
+import { liveEndpointOf } from '../cluster/leader-endpoint.ts'
 import { hasListener, missingTopicError, offlineReplicas } from '../cluster/topic-metadata.ts'
 import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
@@ -96,7 +96,7 @@ function buildResponse(request: MetadataRequest, call: Call): MetadataResponse {
   const refusal = requestError(requested, apiVersion)
   if (refusal !== ErrorCode.NONE) return errorResponse(requested, refusal)
   const brokers = image.cluster.aliveBrokers().flatMap(({ id }) => {
-    const endpoint = endpointOf(broker, id, connection)
+    const endpoint = liveEndpointOf(broker, id, connection)
     return endpoint === null ? [] : [createMetadataResponseBroker({ nodeId: id, ...endpoint })]
   })
   const response = createMetadataResponse({
@@ -208,10 +208,10 @@ function topicOperations(names: readonly string[], request: MetadataRequest, cal
 function describeTopics(topics: readonly TopicImage[], request: MetadataRequest, call: Call): MetadataResponseTopic[] {
   const names = topics.map(({ name }) => name)
   const operationsOn = topicOperations(names, request, call)
-  return topics.map((topic) => describe(call.broker.metadata.image, topic, call, operationsOn(topic.name)))
+  return topics.map((topic) => describeTopic(call.broker.metadata.image, topic, call, operationsOn(topic.name)))
 }
 
-function describe(image: MetadataImage, topic: TopicImage, call: Call, operations: number): MetadataResponseTopic {
+function describeTopic(image: MetadataImage, topic: TopicImage, call: Call, operations: number): MetadataResponseTopic {
   return createMetadataResponseTopic({
     name: topic.name,
     topicId: topic.id,

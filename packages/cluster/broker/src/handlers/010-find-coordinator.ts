@@ -28,15 +28,15 @@ import {
   type FindCoordinatorResponseCoordinator,
   FindCoordinatorResponseType,
 } from '@ottla/protocol'
-import { endpointOf } from '../cluster/leader-endpoint.ts'
+import { liveEndpointOf } from '../cluster/leader-endpoint.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
 const BATCHED_SINCE = 4
 const SHARE_SINCE = 6
 
-const GROUP = 0
-const TRANSACTION = 1
-const SHARE = 2
+const KEY_TYPE_GROUP = 0
+const KEY_TYPE_TRANSACTION = 1
+const KEY_TYPE_SHARE = 2
 
 /** How long a request waits in ms until the coordinator has loaded its groups. */
 const LOAD_TIMEOUT_MS = 3000
@@ -49,14 +49,14 @@ export const findCoordinatorHandler: AnyHandler = handler<FindCoordinatorRequest
 
 async function findCoordinator(request: FindCoordinatorRequest, call: Call): Promise<FindCoordinatorResponse> {
   const isBatched = call.apiVersion >= BATCHED_SINCE
-  await coordinatorsReady(request.keyType, isBatched ? request.coordinatorKeys : [request.key], call)
+  await awaitCoordinatorsReady(request.keyType, isBatched ? request.coordinatorKeys : [request.key], call)
   if (isBatched) {
     const coordinators = await LoopBudget.of(call.clock).map(request.coordinatorKeys, (key) =>
-      find(request.keyType, key, call),
+      findForKey(request.keyType, key, call),
     )
     return createFindCoordinatorResponse({ coordinators })
   }
-  const { nodeId, host, port, errorCode, errorMessage } = find(request.keyType, request.key, call)
+  const { nodeId, host, port, errorCode, errorMessage } = findForKey(request.keyType, request.key, call)
   const message = errorMessage === '' ? errorText(errorCode) : errorMessage
   return createFindCoordinatorResponse({ nodeId, host, port, errorCode, errorMessage: message })
 }
@@ -72,7 +72,7 @@ function coordinatorForKeyType(keyType: number, { broker }: Call) {
 }
 
 /** Waits until the coordinators are ready. If all keys are rejected, it neither waits nor creates the topic. */
-async function coordinatorsReady(keyType: number, keys: readonly string[], call: Call): Promise<void> {
+async function awaitCoordinatorsReady(keyType: number, keys: readonly string[], call: Call): Promise<void> {
   const kind = coordinatorForKeyType(keyType, call)
   const errors = await LoopBudget.of(call.clock).map(keys, (key) => keyError(keyType, key, call))
   const accepted = keys.filter((_, index) => errors[index] === ErrorCode.NONE)
@@ -83,7 +83,7 @@ async function coordinatorsReady(keyType: number, keys: readonly string[], call:
   await settledWithin(clock, LOAD_TIMEOUT_MS, Promise.all(new Set(accepted.map((key) => coordinator.whenLoaded(key)))))
 }
 
-function find(keyType: number, key: string, call: Call): FindCoordinatorResponseCoordinator {
+function findForKey(keyType: number, key: string, call: Call): FindCoordinatorResponseCoordinator {
   const kind = coordinatorForKeyType(keyType, call)
   if (kind === undefined) return errorResult(key, ErrorCode.INVALID_REQUEST, errorText(ErrorCode.INVALID_REQUEST))
   const refusal = keyError(keyType, key, call)
@@ -93,13 +93,13 @@ function find(keyType: number, key: string, call: Call): FindCoordinatorResponse
 
 function keyError(keyType: number, key: string, call: Call): number {
   switch (keyType) {
-    case GROUP:
+    case KEY_TYPE_GROUP:
       return isAllowed(call, 'DESCRIBE', 'GROUP', key) ? ErrorCode.NONE : ErrorCode.GROUP_AUTHORIZATION_FAILED
-    case TRANSACTION:
+    case KEY_TYPE_TRANSACTION:
       return isAllowed(call, 'DESCRIBE', 'TRANSACTIONAL_ID', key)
         ? ErrorCode.NONE
         : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-    case SHARE:
+    case KEY_TYPE_SHARE:
       if (call.apiVersion < SHARE_SINCE) return ErrorCode.INVALID_REQUEST
       if (!isAllowedOnCluster(call, 'CLUSTER_ACTION')) return ErrorCode.CLUSTER_AUTHORIZATION_FAILED
       return isShareCoordinatorKey(key) ? ErrorCode.NONE : ErrorCode.INVALID_REQUEST
@@ -115,7 +115,7 @@ function leaderOf(
   { broker, connection }: Call,
 ): FindCoordinatorResponseCoordinator {
   const partition = broker.metadata.image.topics.topic(topic)?.partitions.get(index)
-  const endpoint = partition === undefined ? null : endpointOf(broker, partition.leader, connection)
+  const endpoint = partition === undefined ? null : liveEndpointOf(broker, partition.leader, connection)
   if (endpoint === null) return errorResult(key, ErrorCode.COORDINATOR_NOT_AVAILABLE)
   const { host, port } = endpoint
   return createFindCoordinatorResponseCoordinator({ key, nodeId: partition!.leader, host, port })

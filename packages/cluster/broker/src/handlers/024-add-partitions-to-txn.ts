@@ -38,10 +38,12 @@ export const addPartitionsToTxnHandler: AnyHandler = handler<AddPartitionsToTxnR
   request: AddPartitionsToTxnRequestType,
   response: AddPartitionsToTxnResponseType,
   handle: async (request, call) =>
-    call.apiVersion < INTER_BROKER_SINCE ? await fromProducer(request, call) : await fromBroker(request, call),
+    call.apiVersion < INTER_BROKER_SINCE
+      ? await handleFromProducer(request, call)
+      : await handleFromBroker(request, call),
 })
 
-async function fromProducer(request: AddPartitionsToTxnRequest, call: Call): Promise<AddPartitionsToTxnResponse> {
+async function handleFromProducer(request: AddPartitionsToTxnRequest, call: Call): Promise<AddPartitionsToTxnResponse> {
   const transactionalId = request.v3AndBelowTransactionalId
   const topics = request.v3AndBelowTopics
   const buildResponse = (errorOf: (topic: string, index: number) => number): AddPartitionsToTxnResponse =>
@@ -72,7 +74,7 @@ async function fromProducer(request: AddPartitionsToTxnRequest, call: Call): Pro
   return buildResponse(() => fencedError(error, call.apiVersion >= PRODUCER_FENCED_SINCE))
 }
 
-async function fromBroker(request: AddPartitionsToTxnRequest, call: Call): Promise<AddPartitionsToTxnResponse> {
+async function handleFromBroker(request: AddPartitionsToTxnRequest, call: Call): Promise<AddPartitionsToTxnResponse> {
   if (!isAllowedOnCluster(call, 'CLUSTER_ACTION')) {
     return createAddPartitionsToTxnResponse({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED })
   }

@@ -54,11 +54,11 @@ async function describeLogDirs(request: DescribeLogDirsRequest, call: Call): Pro
   const { broker } = call
   if (request.topics === null) await broker.dataLosses.whenAssessed()
   const byDir = topicsByDir(broker, requestedPartitions(request), call.apiVersion)
-  const results = await Promise.all(broker.replicas.logs.dirs.map((dir) => describe(call, dir, byDir.get(dir))))
+  const results = await Promise.all(broker.replicas.logs.dirs.map((dir) => describeLogDir(call, dir, byDir.get(dir))))
   return createDescribeLogDirsResponse({ results })
 }
 
-async function describe(
+async function describeLogDir(
   { broker, apiVersion, clientId }: Call,
   dir: LogDir,
   topics: ReadonlyMap<string, DescribeLogDirsResponseDescribeLogDirsTopic> | undefined,

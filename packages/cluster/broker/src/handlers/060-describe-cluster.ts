@@ -64,7 +64,9 @@ function describeCluster(request: DescribeClusterRequest, call: Call): DescribeC
     clusterId: broker.clusterId,
     controllerId: randomLiveBrokerId(call),
     brokers,
-    clusterAuthorizedOperations: includeClusterAuthorizedOperations ? operationsOn(call) : OPERATIONS_NOT_REQUESTED,
+    clusterAuthorizedOperations: includeClusterAuthorizedOperations
+      ? clusterOperations(call)
+      : OPERATIONS_NOT_REQUESTED,
     unknownTags:
       request.unknownTags?.some(({ tag }) => tag === SECURITY_CONTEXT_TAG) === true
         ? [{ tag: SECURITY_CONTEXT_TAG, data: Buffer.from(JSON.stringify(securityContextOf(call))) }]
@@ -72,7 +74,7 @@ function describeCluster(request: DescribeClusterRequest, call: Call): DescribeC
   })
 }
 
-function operationsOn(call: Call): number {
+function clusterOperations(call: Call): number {
   return isAllowedOnCluster(call, 'DESCRIBE') ? allowedOperations(call, 'CLUSTER', [CLUSTER_NAME])(CLUSTER_NAME) : 0
 }
 

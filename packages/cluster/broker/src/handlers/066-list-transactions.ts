@@ -34,7 +34,7 @@ async function listTransactions(request: ListTransactionsRequest, call: Call): P
     const report = { ...(await call.broker.coordinators.transactions.report()), open: [...openTransactions(call)] }
     return createListTransactionsResponse({ unknownTags: [encodeTransactionReport(report)] })
   }
-  const matches = matcherOf(request.transactionalIdPattern)
+  const matches = compileMatcher(request.transactionalIdPattern)
   if (matches === null) return createListTransactionsResponse({ errorCode: ErrorCode.INVALID_REGULAR_EXPRESSION })
   const response = await call.broker.coordinators.transactions.list({ ...request, matches })
   const ids = response.transactionStates.map(({ transactionalId }) => transactionalId)
@@ -55,7 +55,7 @@ function* openTransactions({ broker }: Call): Generator<OpenTransaction> {
 }
 
 /** null if the pattern is not valid. */
-function matcherOf(pattern: string | null): ((transactionalId: string) => boolean) | null {
+function compileMatcher(pattern: string | null): ((transactionalId: string) => boolean) | null {
   if (pattern === null || pattern === '') return () => true
   try {
     const compiled = new Pattern(pattern)

@@ -20,7 +20,7 @@ import { describeAuthorizedGroups } from '../coordinators/described-groups.ts'
 import { type AnyHandler, handler } from '../handler.ts'
 import { hasStreamsGroups } from './088-streams-group-heartbeat.ts'
 
-const NO_DESCRIPTION = 1
+const NO_DESCRIPTION_STATUS = 1
 
 export const streamsGroupDescribeHandler: AnyHandler = handler<
   StreamsGroupDescribeRequest,
@@ -44,7 +44,7 @@ export const streamsGroupDescribeHandler: AnyHandler = handler<
     })
     for (const group of groups) {
       const isRequested = request.includeTopologyDescription && group.errorCode === ErrorCode.NONE
-      if (isRequested) group.topologyDescriptionStatus = NO_DESCRIPTION
+      if (isRequested) group.topologyDescriptionStatus = NO_DESCRIPTION_STATUS
     }
     return createStreamsGroupDescribeResponse({ groups })
   },

@@ -19,7 +19,7 @@ import {
   type ProduceResponseTopicProduceResponse,
   type RecordSummary,
 } from '@ottla/protocol'
-import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
+import { liveEndpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
 import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
 import type { HandlerResult } from '../handler.ts'
 import type { Refusal } from '../record-rules/batch-check.ts'
@@ -224,7 +224,7 @@ class BatchAppender {
     if (apiVersion < CURRENT_LEADER_SINCE || registration === undefined) return response
     const { leader: leaderId, leaderEpoch } = registration
     response.currentLeader = createProduceResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
-    const node = endpointOf(broker, leaderId, connection)
+    const node = liveEndpointOf(broker, leaderId, connection)
     if (node !== null) this.#leaders.set(leaderId, node)
     return response
   }

@@ -14,7 +14,7 @@ import {
 } from '@ottla/protocol'
 
 /** A batch that expands beyond these limits moves to a worker thread. */
-const LOOP_LIMITS: BatchLimits = { bytes: 256 * 1024, objects: 64 * 1024 }
+const EVENT_LOOP_LIMITS: BatchLimits = { bytes: 256 * 1024, objects: 64 * 1024 }
 /** The cost of re-encoding and compressing records, relative to reading them. */
 const RECOMPRESSION_COST = 8
 
@@ -30,12 +30,12 @@ export class BatchSummaries {
   /** Returns a promise if a worker thread reads the batch. It resolves to null if the worker fails. */
   summarize(batch: Buffer, rules: SummaryRules): RecordSummary | Promise<RecordSummary | null> {
     const cost = needsRecompression(batch, rules.compression) ? RECOMPRESSION_COST : 1
-    if (this.#threads.wants(batch) || !this.#budget.allows(cost * LOOP_LIMITS.bytes)) {
+    if (this.#threads.wants(batch) || !this.#budget.allows(cost * EVENT_LOOP_LIMITS.bytes)) {
       return this.#threads.summarize(batch, rules)
     }
-    const summary = summarizeRecords(batch, rules, LOOP_LIMITS)
+    const summary = summarizeRecords(batch, rules, EVENT_LOOP_LIMITS)
     // The expanded size of a corrupt batch is unknown, so charge the maximum.
-    this.#budget.spend(summary.fault === null ? cost * summary.work : LOOP_LIMITS.bytes)
+    this.#budget.spend(summary.fault === null ? cost * summary.work : EVENT_LOOP_LIMITS.bytes)
     return summary.fault?.errorCode === ErrorCode.MESSAGE_TOO_LARGE ? this.#threads.summarize(batch, rules) : summary
   }
 }

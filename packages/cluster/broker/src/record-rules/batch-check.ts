@@ -9,7 +9,7 @@ const MAX_ERRORS = 100
 /** Truncates error messages, which may quote the schema or the record. */
 const MAX_MESSAGE_LENGTH = 2000
 /** Checking a record takes as long as decompressing its size times this factor, plus `RECORD_WORK_BYTES`. */
-const CHECK_COST = 8
+const CHECK_COST_FACTOR = 8
 const RECORD_WORK_BYTES = 256
 
 export interface Refusal {
@@ -20,7 +20,7 @@ export interface Refusal {
 
 /** Limits how often a check may yield, because other batches queue behind it. The producer then splits the batch. */
 const MAX_YIELDS = 200
-const TOO_SLOW: Refusal = {
+const TOO_SLOW_REFUSAL: Refusal = {
   errorCode: ErrorCode.MESSAGE_TOO_LARGE,
   errorMessage: 'Schema validation of this batch exceeded the work limit. Send smaller batches',
   recordErrors: [],
@@ -44,14 +44,16 @@ export function* checkBatch(
   const errors: RecordError[] = []
   let yields = 0
   while (errors.length < MAX_ERRORS && cursor.next()) {
-    if (budget.isSpent && ++yields > MAX_YIELDS) return TOO_SLOW
+    if (budget.isSpent && ++yields > MAX_YIELDS) return TOO_SLOW_REFUSAL
     while (budget.isSpent) yield
     const batchIndex = cursor.recordsRead - 1
     const message = budget.timed(() =>
       check({ key: cursor.key, value: cursor.value, headers: readHeaders(cursor) }, batchIndex),
     )
     if (message !== null) errors.push({ batchIndex, message })
-    budget.spend(RECORD_WORK_BYTES * (1 + cursor.headerCount) + CHECK_COST * (cursor.recordEnd - cursor.recordStart))
+    budget.spend(
+      RECORD_WORK_BYTES * (1 + cursor.headerCount) + CHECK_COST_FACTOR * (cursor.recordEnd - cursor.recordStart),
+    )
   }
   // The topic's limit may be raised before the append, and the log would then store unvalidated records.
   if (cursor.tooLarge) return { errorCode: ErrorCode.MESSAGE_TOO_LARGE, errorMessage: cursor.error!, recordErrors: [] }
@@ -60,7 +62,7 @@ export function* checkBatch(
 
 /** `errors` is null if the check has taken too long. */
 export function refusalOf(errors: readonly RecordError[] | null): Refusal | null {
-  if (errors === null) return TOO_SLOW
+  if (errors === null) return TOO_SLOW_REFUSAL
   if (errors.length === 0) return null
   const recordErrors = errors.map((error) => ({
     ...error,

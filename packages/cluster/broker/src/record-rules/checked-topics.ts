@@ -5,7 +5,7 @@
 import { type Disk, drained, type Logger, Mutex, readWhole, replaceWhole } from '@ottla/base'
 import { decodeVersionedFile, encodeVersionedFile } from '@ottla/log'
 
-const FILE = '.ottla_checked_topics'
+const FILE_NAME = '.ottla_checked_topics'
 const FORMAT_VERSION = 1
 
 interface StoredTopics {
@@ -29,13 +29,16 @@ export class CheckedTopics {
 
   /** Throws DiskError and UnsupportedFormatError. */
   static async open(disk: Disk, dir: string, logger: Logger): Promise<CheckedTopics> {
-    const topics = new CheckedTopics(disk, `${dir}/${FILE}`, logger)
+    const topics = new CheckedTopics(disk, `${dir}/${FILE_NAME}`, logger)
     const bytes = await readWhole(disk, topics.#path)
     if (bytes === null) return topics
     topics.#storedText = bytes.toString()
     const stored = decodeVersionedFile<StoredTopics>(topics.#path, bytes, FORMAT_VERSION)
-    if (stored === null) logger.log('warn', 'ignoring a corrupt checkpoint of validated topics', { dir, name: FILE })
-    else topics.#sourceIds = new Map(stored.topics)
+    if (stored === null) {
+      logger.log('warn', 'ignoring a corrupt checkpoint of validated topics', { dir, name: FILE_NAME })
+    } else {
+      topics.#sourceIds = new Map(stored.topics)
+    }
     return topics
   }
 

@@ -15,7 +15,7 @@ interface ReplicaMetricsOptions {
 
 type Replica = Pick<Partition, 'topic' | 'index' | 'registration' | 'isLeader'>
 
-const managerId = (name: string): MetricId => ({ group: 'kafka.server', type: 'ReplicaManager', name })
+const managerMetricId = (name: string): MetricId => ({ group: 'kafka.server', type: 'ReplicaManager', name })
 
 export class ReplicaMetrics {
   readonly #options: ReplicaMetricsOptions
@@ -25,10 +25,10 @@ export class ReplicaMetrics {
   constructor(options: ReplicaMetricsOptions) {
     const { metrics, opened } = options
     this.#options = options
-    this.#shrinks = metrics.meter(managerId('IsrShrinksPerSec'))
-    this.#expansions = metrics.meter(managerId('IsrExpandsPerSec'))
+    this.#shrinks = metrics.meter(managerMetricId('IsrShrinksPerSec'))
+    this.#expansions = metrics.meter(managerMetricId('IsrExpandsPerSec'))
     const count = <T>(name: string, items: () => Iterable<T>, test: (item: T) => boolean): void =>
-      metrics.gauge(managerId(name), () => [...items()].filter(test).length)
+      metrics.gauge(managerMetricId(name), () => [...items()].filter(test).length)
     const all = (): Iterable<Replica> => this.#replicas()
     count('PartitionCount', all, () => true)
     count('LeaderCount', all, ({ isLeader }) => isLeader)

@@ -2,7 +2,7 @@
 
 import { isAllowed } from '@ottla/dispatch'
 import { ErrorCode } from '@ottla/protocol'
-import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
+import { liveEndpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
 import { ReadableTopics } from '../fetch/readable-topics.ts'
 import type { Call } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
@@ -61,7 +61,7 @@ export class CurrentLeaders {
         : undefined
     if (registration === undefined) return { leaderId: -1, leaderEpoch: -1 }
     const { leader: leaderId, leaderEpoch } = registration
-    const node = endpointOf(broker, leaderId, connection)
+    const node = liveEndpointOf(broker, leaderId, connection)
     if (node !== null) this.#nodes.set(leaderId, node)
     return { leaderId, leaderEpoch }
   }

@@ -9,7 +9,7 @@ import type { Deliveries } from './deliveries.ts'
 import { type Acknowledgement, type Change, SharePartitionState, type StateBatch } from './share-partition-state.ts'
 import type { ShareSettings } from './share-settings.ts'
 import type { ShareStatePersister } from './share-state-persister.ts'
-import { firstOffsetOf } from './start-offset.ts'
+import { resolveFirstOffset } from './start-offset.ts'
 import { StateStore } from './stored-state.ts'
 
 export interface SharePartitionOptions {
@@ -130,7 +130,7 @@ export class SharePartition {
     if (typeof stored === 'number') return this.end(stored)
     const isNew = stored.startOffset < 0
     const start = isNew
-      ? await firstOffsetOf(partition.log!, settings().autoOffsetReset, clock.now())
+      ? await resolveFirstOffset(partition.log!, settings().autoOffsetReset, clock.now())
       : stored.startOffset
     if (this.#errorCode !== ErrorCode.NONE) return
     this.#stateEpoch = stored.stateEpoch

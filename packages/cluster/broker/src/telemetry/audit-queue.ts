@@ -3,7 +3,7 @@ import { type AuditEvent, senderOf } from '@ottla/dispatch'
 
 const SENDER_QUOTA_BYTES = 8 * 1024 * 1024
 /** Above this total, each sender is limited to `REDUCED_QUOTA_BYTES`. */
-const QUEUE_BYTES = 32 * 1024 * 1024
+const QUEUE_SOFT_LIMIT_BYTES = 32 * 1024 * 1024
 const REDUCED_QUOTA_BYTES = 64 * 1024
 
 export interface QueuedEvent {
@@ -25,7 +25,7 @@ export class AuditQueue {
 
   add(event: AuditEvent): void {
     const sender = senderOf(event)
-    const limit = this.#totalBytes < QUEUE_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES
+    const limit = this.#totalBytes < QUEUE_SOFT_LIMIT_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES
     if ((this.#bytesBySender.get(sender) ?? 0) < limit) return this.#push(sender, event)
     const principal = sender === event.principal ? sender : ''
     const count = (this.#dropped.get(sender)?.count ?? 0) + event.count

@@ -53,13 +53,13 @@ export class TopicMetrics {
 
   constructor(metrics: Metrics) {
     metrics.source(() => [...this.#perTopic.samples()])
-    this.all = metersOf(metrics, null)
+    this.all = createMeters(metrics, null)
     this.replicationBytesOut = metrics.meter({ ...MBEAN, name: 'ReplicationBytesOutPerSec' })
   }
 
   of(topic: string): TopicMeters {
     let meters = this.#byTopic.get(topic)
-    if (meters === undefined) this.#byTopic.set(topic, (meters = metersOf(this.#perTopic, topic)))
+    if (meters === undefined) this.#byTopic.set(topic, (meters = createMeters(this.#perTopic, topic)))
     return meters
   }
 
@@ -74,7 +74,7 @@ export class TopicMetrics {
   }
 }
 
-function metersOf(metrics: Metrics, topic: string | null): TopicMeters {
+function createMeters(metrics: Metrics, topic: string | null): TopicMeters {
   const meter = (name: string): Meter =>
     metrics.meter({
       ...MBEAN,

@@ -101,7 +101,7 @@ export class MarkerSender {
     const { leaders, toRetry } = await this.#leadersOf(partitions)
     await Promise.all(
       Array.from(leaders, async ([leader, topics]) => {
-        for (const [topic, index] of await this.#sendToLeader(leader, end, topics)) add(toRetry, topic, index)
+        for (const [topic, index] of await this.#sendToLeader(leader, end, topics)) addPartition(toRetry, topic, index)
       }),
     )
     return toRetry
@@ -124,7 +124,7 @@ export class MarkerSender {
         if (leader === undefined) continue
         let topics = leader < 0 ? toRetry : leaders.get(leader)
         if (topics === undefined) leaders.set(leader, (topics = new Map<string, number[]>()))
-        add(topics, topic, index)
+        addPartition(topics, topic, index)
       }
     }
     return { leaders, toRetry }
@@ -191,7 +191,7 @@ export class MarkerSender {
   }
 }
 
-function add(partitions: Map<string, number[]>, topic: string, index: number): void {
+function addPartition(partitions: Map<string, number[]>, topic: string, index: number): void {
   const indexes = partitions.get(topic)
   if (indexes === undefined) partitions.set(topic, [index])
   else indexes.push(index)

@@ -13,13 +13,13 @@ interface Guard {
 }
 
 /** The maximum number of producers with a postponed batch, per partition. */
-const MAX_POSTPONED = 1000
+const MAX_POSTPONED_PRODUCERS = 1000
 
 export class VerificationGuards {
   readonly #activeGuards = new Set<Guard>()
   /** By producer id: the earliest batch that the producer has to send again. */
   readonly #postponed = new LruCache<number, { readonly producerEpoch: number; readonly sequence: number }>({
-    maxSize: MAX_POSTPONED,
+    maxSize: MAX_POSTPONED_PRODUCERS,
   })
 
   /** Call this when the first batch of a transaction gets a retriable error. */

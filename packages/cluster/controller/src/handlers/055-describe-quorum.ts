@@ -21,7 +21,7 @@ import {
 import type { ReplicaDescription } from '@ottla/raft'
 import { type ControllerCall, type ControllerServices, controllerHandler } from '../handler.ts'
 
-const TOPIC = '__cluster_metadata'
+const METADATA_TOPIC = '__cluster_metadata'
 
 export const describeQuorumHandler: AnyHandler<ControllerServices> = controllerHandler<
   DescribeQuorumRequest,
@@ -36,7 +36,7 @@ function describeQuorum({ topics }: DescribeQuorumRequest, call: ControllerCall)
   const [topic] = topics
   const isMetadataLog =
     topics.length === 1 &&
-    topic?.topicName === TOPIC &&
+    topic?.topicName === METADATA_TOPIC &&
     topic.partitions.length === 1 &&
     topic.partitions[0]?.partitionIndex === 0
   const refused = (errorCode: number): DescribeQuorumResponse => {
@@ -64,7 +64,7 @@ function describeQuorum({ topics }: DescribeQuorumRequest, call: ControllerCall)
     observers: observers.map((observer) => stateOf(observer, hasDirectories)),
   })
   return createDescribeQuorumResponse({
-    topics: [createDescribeQuorumResponseTopicData({ topicName: TOPIC, partitions: [partition] })],
+    topics: [createDescribeQuorumResponseTopicData({ topicName: METADATA_TOPIC, partitions: [partition] })],
     nodes: (hasDirectories ? voters : []).map(({ nodeId, endpoints }) =>
       createDescribeQuorumResponseNode({
         nodeId,

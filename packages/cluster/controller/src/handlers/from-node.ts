@@ -2,7 +2,7 @@ import type { AnyHandler, BaseCall } from '@ottla/dispatch'
 import type { ControllerCall, ControllerServices } from '../handler.ts'
 
 /** Wraps the handler of a node's own request, to associate the connection with that node. */
-export function fromNode<Q>(
+export function withNodeIdentity<Q>(
   untypedHandler: AnyHandler<ControllerServices>,
   senderOf: (request: Q) => number,
 ): AnyHandler<ControllerServices> {

@@ -42,7 +42,7 @@ import { addRaftVoterHandler } from './080-add-raft-voter.ts'
 import { removeRaftVoterHandler } from './081-remove-raft-voter.ts'
 import { updateRaftVoterHandler } from './082-update-raft-voter.ts'
 import { unregisterControllerHandler } from './094-unregister-controller.ts'
-import { fromNode } from './from-node.ts'
+import { withNodeIdentity } from './from-node.ts'
 
 const senderOf = ({ brokerId }: BrokerHeartbeatRequest | BrokerRegistrationRequest) => brokerId
 /** From version 15, the follower id is in `replicaState`. */
@@ -70,8 +70,8 @@ const ownHandlers: HandlerTable<ControllerServices> = new Map([
   [ApiKey.AlterPartition, alterPartitionHandler],
   [ApiKey.UpdateFeatures, updateFeaturesHandler],
   [ApiKey.DescribeCluster, describeClusterHandler],
-  [ApiKey.BrokerRegistration, fromNode(brokerRegistrationHandler, senderOf)],
-  [ApiKey.BrokerHeartbeat, fromNode(brokerHeartbeatHandler, senderOf)],
+  [ApiKey.BrokerRegistration, withNodeIdentity(brokerRegistrationHandler, senderOf)],
+  [ApiKey.BrokerHeartbeat, withNodeIdentity(brokerHeartbeatHandler, senderOf)],
   [ApiKey.UnregisterBroker, unregisterBrokerHandler],
   [ApiKey.AllocateProducerIds, allocateProducerIdsHandler],
   [ApiKey.ControllerRegistration, controllerRegistrationHandler],
@@ -84,7 +84,7 @@ const ownHandlers: HandlerTable<ControllerServices> = new Map([
 export const controllerHandlers: HandlerTable<ControllerServices> = new Map([
   ...commonHandlers,
   ...ownHandlers,
-  [ApiKey.Fetch, fromNode(fetchHandler, followerOf)],
+  [ApiKey.Fetch, withNodeIdentity(fetchHandler, followerOf)],
   [ApiKey.Vote, voteHandler],
   [ApiKey.BeginQuorumEpoch, beginQuorumEpochHandler],
   [ApiKey.EndQuorumEpoch, endQuorumEpochHandler],

@@ -8,7 +8,7 @@ import type { Logger } from '@ottla/base'
 import type { ShardTimers } from '@ottla/state-machine'
 import type { GroupRecord } from './records.ts'
 
-export const SESSION_EXPIRED = 'it sent no heartbeat within the session timeout'
+export const SESSION_EXPIRED_REASON = 'it sent no heartbeat within the session timeout'
 
 interface Scope {
   readonly timers: ShardTimers<GroupRecord>

@@ -81,7 +81,7 @@ export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target
 }
 
 /** A null value deletes the key. */
-export function put<V>(map: TimelineMap<string, V>, key: string, value: V | null): void {
+export function setOrDelete<V>(map: TimelineMap<string, V>, key: string, value: V | null): void {
   if (value === null) map.delete(key)
   else map.set(key, value)
 }

@@ -36,7 +36,7 @@ export interface Outcome {
 type ShardDecision<T> = Decision<ShareRecord, T>
 
 const SUCCESS: Outcome = { errorCode: ErrorCode.NONE, errorMessage: null }
-const COLD_TIMER = 'cold-snapshots'
+const COLD_SNAPSHOT_TIMER = 'cold-snapshots'
 const PRUNE_TIMER = 'prune'
 /** The record limit for one background write. Remaining records go into the next write. */
 const MAX_RECORDS_PER_WRITE = 500
@@ -80,12 +80,12 @@ export class ShareStateShard implements Shard<ShareRecord> {
 
   loaded(): void {
     const { coldSnapshotIntervalMs, pruneIntervalMs } = this.#options.config
-    this.#schedulePeriodic(COLD_TIMER, coldSnapshotIntervalMs, (now) => this.#coldSnapshots(now))
+    this.#schedulePeriodic(COLD_SNAPSHOT_TIMER, coldSnapshotIntervalMs, (now) => this.#coldSnapshots(now))
     this.#schedulePeriodic(PRUNE_TIMER, pruneIntervalMs, () => this.#prune())
   }
 
   unloaded(): void {
-    this.#options.timers.cancel(COLD_TIMER)
+    this.#options.timers.cancel(COLD_SNAPSHOT_TIMER)
     this.#options.timers.cancel(PRUNE_TIMER)
   }
 

@@ -12,7 +12,7 @@ import {
   encodeConsumerMessage,
   type JoinGroupResponse,
 } from '@ottla/protocol'
-import { assignmentFor, partitionsOf, readSubscription } from '../group/consumer/embedded-protocol.ts'
+import { encodeAssignment, partitionsOf, readSubscription } from '../group/consumer/embedded-protocol.ts'
 import type { ShardWorld } from './shard-world.ts'
 
 /** A classic protocol client of the group `g`, which assigns the partitions when it is the leader. */
@@ -151,7 +151,7 @@ export class ClassicMember {
     return members.map(({ memberId }, i) =>
       createSyncGroupRequestAssignment({
         memberId,
-        assignment: assignmentFor(shares[i]!.partitions, shares[i]!.metadata, topics),
+        assignment: encodeAssignment(shares[i]!.partitions, shares[i]!.metadata, topics),
       }),
     )
   }

@@ -8,7 +8,7 @@ import {
   type StreamsGroupHeartbeatRequestTopology,
 } from '@ottla/protocol'
 import type { StreamsReply } from '../group/streams/heartbeat.ts'
-import { bySubtopology, hasSameTasks, NO_TASKS, perKind, type Tasks, taskSet } from '../group/streams/tasks.ts'
+import { groupBySubtopology, hasSameTasks, NO_TASKS, perKind, type Tasks, taskSet } from '../group/streams/tasks.ts'
 import type { ShardWorld } from './shard-world.ts'
 
 /**
@@ -67,8 +67,8 @@ export class StreamsMember {
   beat(isLost = false): number {
     const { id: memberId, processId, owned } = this
     const tasks = {
-      activeTasks: bySubtopology(owned.active),
-      standbyTasks: bySubtopology(owned.standby),
+      activeTasks: groupBySubtopology(owned.active),
+      standbyTasks: groupBySubtopology(owned.standby),
       warmupTasks: [],
     }
     const { response, missingTopics } = beatStreams(this.#world, {

@@ -14,7 +14,7 @@ import { TransferAggregator } from './transfers.ts'
 const WINDOW_MS = 60_000
 const SENDER_QUOTA_BYTES = 256 * 1024
 /** Above this total per window, each sender gets only the reduced quota. */
-const WINDOW_BYTES = 16 * 1024 * 1024
+const WINDOW_SOFT_LIMIT_BYTES = 16 * 1024 * 1024
 const REDUCED_QUOTA_BYTES = 4096
 const MAX_NAME_LENGTH = 1000
 /** Beyond this many pairs of user and topic, the oldest is evicted, and its next access is logged again. */
@@ -210,7 +210,7 @@ export class AuditLog {
   }
 
   #isQuotaExhausted({ bytes }: SenderQuota): boolean {
-    return bytes >= (this.#windowBytes < WINDOW_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES)
+    return bytes >= (this.#windowBytes < WINDOW_SOFT_LIMIT_BYTES ? SENDER_QUOTA_BYTES : REDUCED_QUOTA_BYTES)
   }
 
   #charge(quota: SenderQuota, bytes: number): void {

@@ -32,16 +32,16 @@ const errorCodeOf = (result: Fields | undefined): number =>
   (result?.['errorCode'] as number | undefined) ?? ErrorCode.NONE
 const resourceOf = (type: string, name: unknown): AuditResource => ({ type, name: String(name) })
 
-const topicOf = (item: Fields, topicName: TopicNameLookup): AuditResource => {
+const topicResource = (item: Fields, topicName: TopicNameLookup): AuditResource => {
   const id = String(item['topicId'])
   const name = [item['name'], item['topicName'], item['topic']].find(
     (given) => typeof given === 'string' && given !== '',
   )
   return resourceOf('TOPIC', name ?? ('topicId' in item ? (topicName(id) ?? id) : ''))
 }
-const configOf = (item: Fields): AuditResource =>
+const configResource = (item: Fields): AuditResource =>
   resourceOf(CONFIG_TYPES[item['resourceType'] as number] ?? 'UNKNOWN', item['resourceName'])
-const quotaOf = (item: Fields): AuditResource => {
+const quotaResource = (item: Fields): AuditResource => {
   const parts = asList(item['entity']).map((part) => `${String(part['entityType'])}=${nameOrDefault(part)}`)
   return resourceOf('QUOTA', parts.sort().join())
 }
@@ -125,9 +125,9 @@ const deletedAcls: Splitter = (request, response) =>
     if (acls.length === 0) {
       return [{ resource, errorCode: errorCodeOf(result), details: { ...filter, matchingAcls: 0 } }]
     }
-    return acls.map((acl) => ({ resource: aclOf(acl), errorCode: errorCodeOf(acl), details: acl }))
+    return acls.map((acl) => ({ resource: aclResource(acl), errorCode: errorCodeOf(acl), details: acl }))
   })
-const aclOf = (acl: Fields): AuditResource => resourceOf('ACL', acl['resourceName'])
+const aclResource = (acl: Fields): AuditResource => resourceOf('ACL', acl['resourceName'])
 
 const ACL_CODES: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   resourceType: ResourceType,
@@ -151,7 +151,7 @@ function withAclNames(split: Splitter): Splitter {
 
 /** One change for each topic of the group. */
 function perGroupTopic(results: string): Splitter {
-  const split = pairByResource('topics', results, topicOf)
+  const split = pairByResource('topics', results, topicResource)
   return function* (request, response, topicName) {
     const resource = resourceOf('GROUP', request['groupId'])
     for (const { resource: topic, errorCode, details } of split(request, response, topicName)) {
@@ -171,7 +171,7 @@ function singleResource(type: string, name?: string): Splitter {
 /** The topic is already deleted, so only the response can map its id to a name. */
 const deletedTopics: Splitter = (request, response, topicName) => {
   const requested = (): Fields[] => [...wrapNames(request['topicNames'], 'name'), ...asList(request['topics'])]
-  return pairByResource('responses' in response ? () => [] : requested, 'responses', topicOf)(
+  return pairByResource('responses' in response ? () => [] : requested, 'responses', topicResource)(
     request,
     response,
     topicName,
@@ -186,7 +186,7 @@ const abortedTransactions: Splitter = (request, response, topicName) => {
     ...message,
     topics: asList(message['markers']).flatMap((marker) => asList(marker['topics'])),
   })
-  return pairByResource('topics', 'topics', topicOf)(topics(request), topics(response), topicName)
+  return pairByResource('topics', 'topics', topicResource)(topics(request), topics(response), topicName)
 }
 
 const wrapNames = (names: unknown, field: string): Fields[] => asList(names).map((name) => ({ [field]: name }))
@@ -198,20 +198,20 @@ const changedUsers = (request: Fields): Fields[] => [
 ]
 
 const SPLITTERS: ReadonlyMap<number, Splitter> = new Map([
-  [ApiKey.CreateTopics, pairByResource('topics', 'topics', topicOf)],
+  [ApiKey.CreateTopics, pairByResource('topics', 'topics', topicResource)],
   [ApiKey.DeleteTopics, deletedTopics],
-  [ApiKey.CreatePartitions, pairByResource('topics', 'results', topicOf)],
-  [ApiKey.DeleteRecords, pairByResource('topics', 'topics', topicOf)],
-  [ApiKey.CreateAcls, withAclNames(pairByIndex('creations', 'results', aclOf))],
+  [ApiKey.CreatePartitions, pairByResource('topics', 'results', topicResource)],
+  [ApiKey.DeleteRecords, pairByResource('topics', 'topics', topicResource)],
+  [ApiKey.CreateAcls, withAclNames(pairByIndex('creations', 'results', aclResource))],
   [ApiKey.DeleteAcls, withAclNames(deletedAcls)],
-  [ApiKey.AlterConfigs, pairByResource('resources', 'responses', configOf)],
-  [ApiKey.IncrementalAlterConfigs, pairByResource('resources', 'responses', configOf)],
-  [ApiKey.AlterReplicaLogDirs, pairByResource(movedReplicas, 'results', topicOf)],
+  [ApiKey.AlterConfigs, pairByResource('resources', 'responses', configResource)],
+  [ApiKey.IncrementalAlterConfigs, pairByResource('resources', 'responses', configResource)],
+  [ApiKey.AlterReplicaLogDirs, pairByResource(movedReplicas, 'results', topicResource)],
   [
     ApiKey.AlterUserScramCredentials,
     pairByResource(changedUsers, 'results', (it) => resourceOf('USER', it['name'] ?? it['user'])),
   ],
-  [ApiKey.AlterClientQuotas, pairByResource('entries', 'entries', quotaOf)],
+  [ApiKey.AlterClientQuotas, pairByResource('entries', 'entries', quotaResource)],
   [ApiKey.CreateDelegationToken, singleResource('DELEGATION_TOKEN', 'tokenId')],
   [ApiKey.RenewDelegationToken, singleResource('DELEGATION_TOKEN', 'tokenId')],
   [ApiKey.ExpireDelegationToken, singleResource('DELEGATION_TOKEN', 'tokenId')],
@@ -230,8 +230,8 @@ const SPLITTERS: ReadonlyMap<number, Splitter> = new Map([
   [ApiKey.DeleteShareGroupOffsets, perGroupTopic('responses')],
   [ApiKey.LeaveGroup, removedMembers],
   [ApiKey.WriteTxnMarkers, abortedTransactions],
-  [ApiKey.ElectLeaders, pairByResource('topicPartitions', 'replicaElectionResults', topicOf)],
-  [ApiKey.AlterPartitionReassignments, pairByResource('topics', 'responses', topicOf)],
+  [ApiKey.ElectLeaders, pairByResource('topicPartitions', 'replicaElectionResults', topicResource)],
+  [ApiKey.AlterPartitionReassignments, pairByResource('topics', 'responses', topicResource)],
   [ApiKey.UpdateFeatures, pairByResource('featureUpdates', 'results', (it) => resourceOf('FEATURE', it['feature']))],
   [ApiKey.UnregisterBroker, singleResource('BROKER', 'brokerId')],
   [ApiKey.UnregisterController, singleResource('CONTROLLER', 'controllerId')],

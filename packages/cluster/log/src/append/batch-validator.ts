@@ -37,9 +37,9 @@ import { writeSaturatedInt64 } from '../segment/int64.ts'
 import type { LogConfig, RecordError } from '../types.ts'
 
 const NO_RECORD_ERRORS: readonly RecordError[] = []
-const ATTRIBUTES_AT = 21
-const MAX_TIMESTAMP_AT = 35
-const CRC_AT = 17
+const ATTRIBUTES_OFFSET = 21
+const MAX_TIMESTAMP_OFFSET = 35
+const CRC_OFFSET = 17
 /** Attribute bits that Kafka knows; it drops the others whenever it rewrites the field. */
 const KNOWN_ATTRIBUTES = 0x7f
 
@@ -250,9 +250,9 @@ function compressionOf(config: LogConfig): Compression | null {
  */
 function setTimestamps(batch: Buffer, logAppendTime: boolean, maxTimestamp: number): void {
   if (isLogAppendTime(batch, 0) === logAppendTime && batchMaxTimestamp(batch, 0) === maxTimestamp) return
-  const flags = batch.readInt16BE(ATTRIBUTES_AT) & KNOWN_ATTRIBUTES & ~LOG_APPEND_TIME_FLAG
-  batch.writeInt16BE(flags | (logAppendTime ? LOG_APPEND_TIME_FLAG : 0), ATTRIBUTES_AT)
-  writeSaturatedInt64(batch, MAX_TIMESTAMP_AT, maxTimestamp)
+  const flags = batch.readInt16BE(ATTRIBUTES_OFFSET) & KNOWN_ATTRIBUTES & ~LOG_APPEND_TIME_FLAG
+  batch.writeInt16BE(flags | (logAppendTime ? LOG_APPEND_TIME_FLAG : 0), ATTRIBUTES_OFFSET)
+  writeSaturatedInt64(batch, MAX_TIMESTAMP_OFFSET, maxTimestamp)
   const end = batch.readInt32BE(8) + 12
-  batch.writeUInt32BE(crc32c(batch, CRC_START, end), CRC_AT)
+  batch.writeUInt32BE(crc32c(batch, CRC_START, end), CRC_OFFSET)
 }

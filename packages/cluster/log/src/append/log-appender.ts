@@ -25,7 +25,7 @@ import { encodeProducerSnapshot } from '../producer/producer-snapshot.ts'
 import type { ProducerRejection } from '../producer/producer-state.ts'
 import { applyBatch, summarize } from '../producer/replay.ts'
 import { MAX_LEADING_GAP } from '../recovery/gaps.ts'
-import { accepted, refused } from '../results.ts'
+import { acceptedAppend, refusedAppend } from '../results.ts'
 import { Segment } from '../segment/segment.ts'
 import type { AppendOptions, AppendResult, EndTxnMarkerAppend, RecordError, Retainer } from '../types.ts'
 import { BatchValidator } from './batch-validator.ts'
@@ -78,7 +78,7 @@ export class LogAppender {
     }
     setLeaderEpoch(bytes, 0, options.leaderEpoch)
     log.epochs.assign(options.leaderEpoch, baseOffset)
-    const retainer = validator.rebuilt ? ownBuffer(bytes) : (options.retainer ?? null)
+    const retainer = validator.rebuilt ? noopRetainer(bytes) : (options.retainer ?? null)
     this.#addToTail(bytes, size, baseOffset, lastOffset, maxTimestamp, retainer)
     log.chargeUnwritten(size)
     this.#writer.schedule()
@@ -226,11 +226,11 @@ export class LogAppender {
   }
 
   #accepted(baseOffset: number, lastOffset: number, logAppendTimeMs: number, duplicate = false): AppendResult {
-    return accepted(baseOffset, lastOffset, logAppendTimeMs, this.#log.offsets.logStartOffset, duplicate)
+    return acceptedAppend(baseOffset, lastOffset, logAppendTimeMs, this.#log.offsets.logStartOffset, duplicate)
   }
 
   #refused(errorCode: number, message: string | null, recordErrors?: readonly RecordError[]): AppendResult {
-    return refused(errorCode, message, this.#log.offsets.logStartOffset, recordErrors)
+    return refusedAppend(errorCode, message, this.#log.offsets.logStartOffset, recordErrors)
   }
 
   #refusedBy(problem: ProducerRejection): AppendResult {
@@ -246,6 +246,6 @@ export class LogAppender {
 }
 
 /** A no-op retainer for a buffer that the log owns, so that the tail need not copy it. */
-function ownBuffer(bytes: Buffer): Retainer {
+function noopRetainer(bytes: Buffer): Retainer {
   return { retain: noop, release: noop, retainedBytes: bytes.length }
 }

@@ -4,7 +4,7 @@
  * one response can contain many. A large batch stays in its original buffer.
  */
 import { batchBaseOffset, batchLastOffset, batchNextOffset, batchSizeInBytes } from '@ottla/protocol'
-import { found } from '../results.ts'
+import { successfulRead } from '../results.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { ReadResult, Retainer } from '../types.ts'
 import { DEFAULT_WAL_LIMITS } from '../wal/limits.ts'
@@ -189,7 +189,7 @@ export class Tail {
         break
       }
     }
-    return found(chunks, size, baseOffset, nextOffset, cut, retainers)
+    return successfulRead(chunks, size, baseOffset, nextOffset, cut, retainers)
   }
 
   /** Views of the bytes of the segment between two file positions. They must not be in the segment file yet. */

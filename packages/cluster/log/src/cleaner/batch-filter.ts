@@ -18,7 +18,7 @@ import { UncleanableError } from './batch-windows.ts'
 import type { CleanedTransactions } from './cleaned-transactions.ts'
 import type { OffsetMap } from './offset-map.ts'
 import { RecordRanges } from './record-ranges.ts'
-import { withHorizon, withoutRecords, withRecords } from './rewritten-batch.ts'
+import { withDeleteHorizon, withoutRecords, withRecords } from './rewritten-batch.ts'
 
 export interface BatchFilterOptions {
   readonly offsets: OffsetMap
@@ -83,7 +83,7 @@ export class BatchFilter {
   }
 
   #withHorizon(buffer: Buffer, position: number): Buffer {
-    return withHorizon(buffer, position, this.#retained, this.#options.nowMs + this.#options.deleteRetentionMs)
+    return withDeleteHorizon(buffer, position, this.#retained, this.#options.nowMs + this.#options.deleteRetentionMs)
   }
 
   #selectRetainedRecords(buffer: Buffer, position: number, keepsTombstones: boolean): void {

@@ -3,7 +3,7 @@ import { type LogCore, UNSET } from '../log-core.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { SegmentSnapshot } from '../state/segment-list.ts'
 
-export interface Cleanable {
+export interface CleanableRange {
   /** The segments that were examined. */
   readonly snapshot: SegmentSnapshot
   /** Records below it were compacted before. */
@@ -17,7 +17,7 @@ export interface Cleanable {
 }
 
 /** null if there is nothing to clean. */
-export async function findCleanable(log: LogCore): Promise<Cleanable | null> {
+export async function findCleanable(log: LogCore): Promise<CleanableRange | null> {
   if (!log.config.cleanupCompact || !log.readable || log.lease.holder === 'truncation') return null
   // Compaction would make lost records look like removed ones.
   if (log.damage !== null) return null

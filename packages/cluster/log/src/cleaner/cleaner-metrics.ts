@@ -3,7 +3,7 @@ import type { Metrics } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import type { LogWorld } from '../types.ts'
-import type { Cleanable } from './cleanable.ts'
+import type { CleanableRange } from './cleanable.ts'
 import type { CompactionResult } from './compaction.ts'
 
 export class CleanerMetrics {
@@ -36,7 +36,7 @@ export class CleanerMetrics {
   }
 
   /** Records the result of a scan for cleanable logs. */
-  recordScan(cleanables: readonly Cleanable[]): void {
+  recordScan(cleanables: readonly CleanableRange[]): void {
     this.#lastRunMs = this.#world.clock.monotonic()
     this.#dirtyPercent = Math.floor(100 * Math.max(0, ...cleanables.map(({ dirtyRatio }) => dirtyRatio)))
     this.#delaySeconds = Math.floor(Math.max(0, ...cleanables.map(({ overdueMs }) => overdueMs)) / 1000)

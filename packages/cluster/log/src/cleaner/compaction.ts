@@ -11,7 +11,7 @@ import type { Segment } from '../segment/segment.ts'
 import type { AbortedTransaction } from '../types.ts'
 import { BatchFilter } from './batch-filter.ts'
 import { BatchWindows, DamagedSegmentError, UncleanableError } from './batch-windows.ts'
-import type { Cleanable } from './cleanable.ts'
+import type { CleanableRange } from './cleanable.ts'
 import { CleanedSegment } from './cleaned-segment.ts'
 import { CleanedTransactions } from './cleaned-transactions.ts'
 import { OffsetMap } from './offset-map.ts'
@@ -48,7 +48,7 @@ const cursor = new RecordCursor()
 export class Compaction {
   readonly #log: LogCore
   readonly #writer: LogWriter
-  readonly #cleanable: Cleanable
+  readonly #cleanable: CleanableRange
   readonly #options: CompactionOptions
   readonly #isAborted: () => boolean
   readonly #budget: LoopBudget
@@ -56,7 +56,7 @@ export class Compaction {
   #bytesRead = 0
   #bytesWritten = 0
 
-  constructor(log: LogCore, writer: LogWriter, cleanable: Cleanable, options: CompactionOptions) {
+  constructor(log: LogCore, writer: LogWriter, cleanable: CleanableRange, options: CompactionOptions) {
     this.#log = log
     this.#writer = writer
     this.#cleanable = cleanable

@@ -7,7 +7,7 @@ import type { Scheduler } from '../manager/scheduler.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import type { LogWorld } from '../types.ts'
 import { UncleanableError } from './batch-windows.ts'
-import type { Cleanable } from './cleanable.ts'
+import type { CleanableRange } from './cleanable.ts'
 import { CleanerMetrics } from './cleaner-metrics.ts'
 import { Throttler } from './throttler.ts'
 
@@ -46,7 +46,7 @@ export interface LogCleanerOptions {
   readonly saveOffsets: (dir: LogDir) => Promise<void>
 }
 
-interface Candidate extends Cleanable {
+interface Candidate extends CleanableRange {
   readonly current: CurrentLog
 }
 

@@ -8,7 +8,7 @@ import { KeyHash } from './key-hash.ts'
 const WORDS_PER_SLOT = 4
 const BYTES_PER_SLOT = 16
 /** Offsets are stored as a distance from the first one. 0 marks a free slot. */
-const MAX_DISTANCE = 0xfffffffe
+const MAX_OFFSET_DELTA = 0xfffffffe
 /** The load factor when memory allows. A fuller map needs longer probe sequences. */
 const PREFERRED_LOAD_FACTOR = 0.7
 
@@ -48,7 +48,7 @@ export class OffsetMap {
   /** Stores `offset` as the key's latest offset. Returns false if the map is full. */
   put(bytes: Uint8Array, start: number, length: number, offset: number): boolean {
     const distance = offset - this.#baseOffset + 1
-    if (distance > MAX_DISTANCE) return false
+    if (distance > MAX_OFFSET_DELTA) return false
     const at = this.#find(bytes, start, length)
     const words = this.#words
     if (words[at + 3] === 0) {

@@ -52,7 +52,7 @@ export function withRecords(buffer: Buffer, position: number, bytes: Buffer, rec
  * Like `withRecords`, but also writes `horizonMs`: the time when later compactions may remove the tombstones and
  * markers. The batch stores it in place of the base timestamp. So the timestamps of the records must be written again.
  */
-export function withHorizon(buffer: Buffer, position: number, records: RecordRanges, horizonMs: number): Buffer {
+export function withDeleteHorizon(buffer: Buffer, position: number, records: RecordRanges, horizonMs: number): Buffer {
   // The timestamp of a record can become longer, and with it the length field.
   const bytes = Buffer.allocUnsafe(records.size + records.count * MAX_VARLONG_BYTES)
   let end = 0

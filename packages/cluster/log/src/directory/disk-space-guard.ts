@@ -5,7 +5,7 @@
 import { type Disk, DiskError } from '@ottla/base'
 
 /** A log on a full disk resumes once this many bytes are free, or `RESUME_FRACTION` of a small disk. */
-const RESUME_BYTES: number = 64 * 1024 * 1024
+const RESUME_FREE_BYTES: number = 64 * 1024 * 1024
 const RESUME_FRACTION = 0.02
 /** The maximum number of bytes to write before checking the disk again, because other programs also write there. */
 const MAX_ALLOWANCE_BYTES: number = 256 * 1024 * 1024
@@ -78,7 +78,7 @@ export class DiskSpaceGuard {
 }
 
 function resumeBytes(totalBytes: number): number {
-  return Math.min(RESUME_BYTES, totalBytes * RESUME_FRACTION)
+  return Math.min(RESUME_FREE_BYTES, totalBytes * RESUME_FRACTION)
 }
 
 /** Less than the resume threshold. Otherwise a resumed log would be full again immediately. */

@@ -18,7 +18,7 @@ const MAX_TAIL_DISK_SHARE = 0.01
 const TAIL_RETENTION_MS = 7 * 24 * 3600 * 1000
 /** A copy counts as at least this size, because its directory and file occupy blocks too. */
 const MIN_COPY_BYTES = 8192
-const TAIL_DIR = /\.tail[0-9a-f]+-stray$/
+const TAIL_DIR_PATTERN = /\.tail[0-9a-f]+-stray$/
 
 /** The end of one segment file. */
 export interface SegmentSuffix {
@@ -68,7 +68,7 @@ export class TruncatedRecords {
   async #evict(maxBytes: number): Promise<StrayDirectory[]> {
     const { disk, clock } = this.#world
     this.#tails ??= (await findStrayDirectories(disk, this.#logDir))
-      .filter(({ path }) => TAIL_DIR.test(path))
+      .filter(({ path }) => TAIL_DIR_PATTERN.test(path))
       .sort((a, b) => a.modifiedMs - b.modifiedMs)
     const tails = this.#tails
     let usedBytes = tails.reduce((sum, { bytes }) => sum + Math.max(bytes, MIN_COPY_BYTES), 0)

@@ -86,7 +86,7 @@ export class DataLosses {
   async assess(log: PartitionLog, isCompacted: boolean): Promise<Pick<LossEntry, 'ranges' | 'salvage'> | null> {
     const current = this.#logs.get(`${log.topic}-${log.partition}`)
     if (current?.log !== log) return null
-    const expected = { ...expectedOf(current), ...(isCompacted && { cleanedOffset: Number.MAX_SAFE_INTEGER }) }
+    const expected = { ...expectedLogOf(current), ...(isCompacted && { cleanedOffset: Number.MAX_SAFE_INTEGER }) }
     await log.writeBack()
     const assessment = await assessDamage(this.#world, log.dir, expected, { remoteEndOffset: () => remoteEndOf(log) })
     if (assessment.plan.segments.length === 0 && log.damage === null) return null
@@ -108,7 +108,7 @@ export function remoteEndOf({ isTiered, remote }: PartitionLog): number | null {
   throw new RemoteLogError(ErrorCode.REPLICA_NOT_AVAILABLE, 'the remote segments are not known yet')
 }
 
-function expectedOf({ log, loaded }: CurrentLog): ExpectedLog {
+function expectedLogOf({ log, loaded }: CurrentLog): ExpectedLog {
   if (log.state === 'corrupt') return expectedByCheckpoints(loaded)
   return {
     logStartOffset: log.logStartOffset,

@@ -21,7 +21,7 @@ import { DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, LOG_SUFFIX, STRAY_DIR_SUFFIX } fr
 import type { LogWorld } from '../types.ts'
 
 const MARKER_SUFFIX = '-moved'
-const MOVE_ENTRY = /^(.+)\.([0-9a-f]{32})(-[a-z]+)$/
+const MOVE_ENTRY_PATTERN = /^(.+)\.([0-9a-f]{32})(-[a-z]+)$/
 
 /** A marker or a future copy. */
 export interface MoveEntry {
@@ -196,7 +196,7 @@ function findEntries(listings: Listings, suffix: string): MoveEntry[] {
   const entries: MoveEntry[] = []
   for (const [dir, fileNames] of listings) {
     for (const fileName of fileNames) {
-      const match = MOVE_ENTRY.exec(fileName)
+      const match = MOVE_ENTRY_PATTERN.exec(fileName)
       if (match?.[3] === suffix) entries.push({ dir, name: match[1]!, id: match[2]! })
     }
   }

@@ -20,15 +20,15 @@ export interface ProducerSnapshotEntry {
 }
 
 const VERSION = 1
-const CRC_AT = 2
-const COUNT_AT = 6
+const CRC_OFFSET = 2
+const COUNT_OFFSET = 6
 const HEADER_SIZE = 10
 const ENTRY_SIZE = 46
 
 export function encodeProducerSnapshot(entries: readonly ProducerSnapshotEntry[]): Buffer {
   const bytes = Buffer.allocUnsafe(HEADER_SIZE + entries.length * ENTRY_SIZE)
   bytes.writeInt16BE(VERSION, 0)
-  bytes.writeInt32BE(entries.length, COUNT_AT)
+  bytes.writeInt32BE(entries.length, COUNT_OFFSET)
   let at = HEADER_SIZE
   for (const entry of entries) {
     writeInt64(bytes, at, entry.producerId)
@@ -41,15 +41,15 @@ export function encodeProducerSnapshot(entries: readonly ProducerSnapshotEntry[]
     writeInt64(bytes, at + 38, entry.currentTxnFirstOffset)
     at += ENTRY_SIZE
   }
-  bytes.writeUInt32BE(crc32c(bytes, COUNT_AT), CRC_AT)
+  bytes.writeUInt32BE(crc32c(bytes, COUNT_OFFSET), CRC_OFFSET)
   return bytes
 }
 
 /** null if the file is damaged or has another version. Then the state is rebuilt from batches. */
 export function decodeProducerSnapshot(bytes: Buffer): ProducerSnapshotEntry[] | null {
   if (bytes.length < HEADER_SIZE || bytes.readInt16BE(0) !== VERSION) return null
-  if (bytes.readUInt32BE(CRC_AT) !== crc32c(bytes, COUNT_AT)) return null
-  const count = bytes.readInt32BE(COUNT_AT)
+  if (bytes.readUInt32BE(CRC_OFFSET) !== crc32c(bytes, COUNT_OFFSET)) return null
+  const count = bytes.readInt32BE(COUNT_OFFSET)
   if (count < 0 || bytes.length !== HEADER_SIZE + count * ENTRY_SIZE) return null
   const entries: ProducerSnapshotEntry[] = []
   for (let at = HEADER_SIZE; at < bytes.length; at += ENTRY_SIZE) {

@@ -2,7 +2,7 @@
 import { DiskError } from '@ottla/base'
 import { BATCH_HEADER_SIZE, batchMagic, batchProducerId, batchSizeInBytes, ErrorCode } from '@ottla/protocol'
 import type { LogCore } from '../log-core.ts'
-import { emptyReadResult, found } from '../results.ts'
+import { emptyReadResult, successfulRead } from '../results.ts'
 import { validBatches } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import { isUnreadableSector } from '../segment/unreadable-sectors.ts'
@@ -92,9 +92,9 @@ export class FileReads {
       )
     }
     if (fault === null) {
-      return found([bytes], bytes.length, baseOffset, nextOffset, reachedMaxBytes, [lease])
+      return successfulRead([bytes], bytes.length, baseOffset, nextOffset, reachedMaxBytes, [lease])
     }
-    if (end > 0) return found([bytes.subarray(0, end)], end, baseOffset, lastOffset + 1, true, [lease])
+    if (end > 0) return successfulRead([bytes.subarray(0, end)], end, baseOffset, lastOffset + 1, true, [lease])
     lease.drop()
     return emptyReadResult(offset, this.#damageErrorCode(areFilesStable))
   }

@@ -7,7 +7,7 @@ import type { LogWorld } from '../types.ts'
 import { findJournaled, recoverWal, type WalRecoveryResult } from '../wal/recovery.ts'
 import type { ExpectedLog } from './salvage.ts'
 
-const RECOVERY_POINT = 'recovery-point-offset-checkpoint'
+const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint'
 
 export interface FoundLogs extends DirScan {
   readonly dir: LogDir
@@ -82,7 +82,7 @@ function locate(scans: ReadonlyMap<LogDir, DirScan>): LocatedPartition[] {
   return [...scans].flatMap(([dir, { partitions }]) =>
     partitions.map((found) => {
       const offsets =
-        RECOVERY_POINT in found.offsets ? found.offsets : { ...leftBehind.get(found.name), ...found.offsets }
+        RECOVERY_POINT_FILE in found.offsets ? found.offsets : { ...leftBehind.get(found.name), ...found.offsets }
       return { ...found, offsets, dir, origin: dir, path: `${dir.path}/${found.name}` }
     }),
   )
@@ -91,8 +91,8 @@ function locate(scans: ReadonlyMap<LogDir, DirScan>): LocatedPartition[] {
 /** An entry is journaled only when all earlier batches are flushed, so damage before it is not a torn write. */
 function afterReplay(found: FoundPartition, replay: WalRecoveryResult | null | undefined): FoundPartition {
   const replayedOffset = replay?.endOffsets.get(found.name) ?? 0
-  if (replayedOffset <= (found.offsets[RECOVERY_POINT] ?? 0)) return found
-  return { ...found, offsets: { ...found.offsets, [RECOVERY_POINT]: replayedOffset } }
+  if (replayedOffset <= (found.offsets[RECOVERY_POINT_FILE] ?? 0)) return found
+  return { ...found, offsets: { ...found.offsets, [RECOVERY_POINT_FILE]: replayedOffset } }
 }
 
 export function expectedByCheckpoints(offsets: LoadedOffsets): ExpectedLog {

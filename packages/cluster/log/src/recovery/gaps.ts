@@ -68,7 +68,7 @@ export function findUnconfirmedStart(
 }
 
 /** Puts an empty segment in the place of each listed one that has vanished together with its indexes. */
-export async function restoreListed(
+export async function restoreListedSegments(
   files: PartitionFiles,
   { inventory = [], logStartOffset = 0 }: OpenLogOptions,
   epochs: LeaderEpochs,
@@ -96,7 +96,7 @@ async function covers(files: PartitionFiles, baseOffset: number, offset: number)
   const segment = new Segment(baseOffset, 0)
   segment.size = (await files.disk.stat(segment.path(files.dir, LOG_SUFFIX)))?.size ?? 0
   segment.writtenSize = segment.size
-  return ((await endOf(files, segment)) ?? Infinity) > offset
+  return ((await readEndOffset(files, segment)) ?? Infinity) > offset
 }
 
 /**
@@ -114,7 +114,7 @@ export async function findGaps(
   const gaps: Anomaly[] = []
   for (const segment of segments.slice(0, -1)) {
     const { baseOffset, nextOffset } = segment
-    const end = nextOffset <= logStartOffset ? null : await endOf(files, segment)
+    const end = nextOffset <= logStartOffset ? null : await readEndOffset(files, segment)
     if (end === null || end >= nextOffset) continue
     const problem = `the records from offset ${end} to ${nextOffset} are missing after segment ${baseOffset}`
     if (await isGapIndexed(files, baseOffset, end, nextOffset)) {
@@ -143,7 +143,7 @@ export async function isGapIndexed(
 }
 
 /** The offset after the last batch. null if a batch is invalid, which recovery or the scrubber will report. */
-async function endOf(files: PartitionFiles, segment: Segment): Promise<number | null> {
+async function readEndOffset(files: PartitionFiles, segment: Segment): Promise<number | null> {
   const entry = await lastEntry(files, segment.baseOffset, INDEX_SUFFIX, OFFSET_INDEX_ENTRY_SIZE)
   const position = entry?.readInt32BE(4) ?? 0
   const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'read')

@@ -16,7 +16,7 @@ import { Segment } from '../segment/segment.ts'
 import type { OpenLogOptions } from '../types.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
 import { type FoundSegments, findSegments } from './find-segments.ts'
-import { type Anomaly, findGaps, findUnconfirmedStart, restoreListed, restoreStart } from './gaps.ts'
+import { type Anomaly, findGaps, findUnconfirmedStart, restoreListedSegments, restoreStart } from './gaps.ts'
 import { finishSwaps, removeLeftovers, removeOrphanedIndexes } from './interrupted-operations.ts'
 import { LastBatch } from './last-batch.ts'
 import { CorruptLogError, PartitionFiles } from './partition-files.ts'
@@ -116,7 +116,7 @@ async function restoreSegments(
   { epochs, logStartOffset }: EpochRecovery,
   isTiered: boolean,
 ): Promise<Anomaly[]> {
-  const listed = await restoreListed(files, options, epochs)
+  const listed = await restoreListedSegments(files, options, epochs)
   if (isTiered) return listed
   const start = (await restoreStart(files, epochs, logStartOffset)) ?? findUnconfirmedStart(files, options)
   return start === null ? listed : [...listed, start]

@@ -6,7 +6,7 @@
  */
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_SIZE } from './format.ts'
 
-const FIRST_CAPACITY = 16 * OFFSET_INDEX_ENTRY_SIZE
+const INITIAL_CAPACITY = 16 * OFFSET_INDEX_ENTRY_SIZE
 
 export class OffsetIndex {
   readonly baseOffset: number
@@ -17,7 +17,7 @@ export class OffsetIndex {
 
   constructor(baseOffset: number) {
     this.baseOffset = baseOffset
-    this.#bytes = Buffer.allocUnsafe(FIRST_CAPACITY)
+    this.#bytes = Buffer.allocUnsafe(INITIAL_CAPACITY)
   }
 
   /** Parses a file. null if it cannot be the index of a segment with `logSize` bytes that ends at `nextOffset`. */
@@ -61,7 +61,7 @@ export class OffsetIndex {
 
   append(offset: number, position: number): void {
     if (this.#length === this.#bytes.length) {
-      const larger = Buffer.allocUnsafe(Math.max(FIRST_CAPACITY, 2 * this.#bytes.length))
+      const larger = Buffer.allocUnsafe(Math.max(INITIAL_CAPACITY, 2 * this.#bytes.length))
       this.#bytes.copy(larger, 0, 0, this.#length)
       this.#bytes = larger
     }

@@ -7,7 +7,7 @@ import { readInt64 } from '@ottla/protocol'
 import { TIME_INDEX_ENTRY_SIZE } from './format.ts'
 import { writeSaturatedInt64 as writeInt64 } from './int64.ts'
 
-const FIRST_CAPACITY = 16 * TIME_INDEX_ENTRY_SIZE
+const INITIAL_CAPACITY = 16 * TIME_INDEX_ENTRY_SIZE
 
 export class TimeIndex {
   readonly baseOffset: number
@@ -18,7 +18,7 @@ export class TimeIndex {
 
   constructor(baseOffset: number) {
     this.baseOffset = baseOffset
-    this.#bytes = Buffer.allocUnsafe(FIRST_CAPACITY)
+    this.#bytes = Buffer.allocUnsafe(INITIAL_CAPACITY)
   }
 
   /** Parses a file. null if it cannot be the time index of a segment that ends at `nextOffset`. */
@@ -64,7 +64,7 @@ export class TimeIndex {
   maybeAppend(timestamp: number, offset: number): void {
     if (timestamp <= this.lastTimestamp || (this.#length > 0 && offset < this.lastOffset)) return
     if (this.#length === this.#bytes.length) {
-      const larger = Buffer.allocUnsafe(Math.max(FIRST_CAPACITY, 2 * this.#bytes.length))
+      const larger = Buffer.allocUnsafe(Math.max(INITIAL_CAPACITY, 2 * this.#bytes.length))
       this.#bytes.copy(larger, 0, 0, this.#length)
       this.#bytes = larger
     }

@@ -9,40 +9,40 @@ import {
   TOPIC_TABLE,
   USER_TABLE,
 } from './generated.ts'
-import { validatorOf } from './validators.ts'
+import { createValidator } from './validators.ts'
 
 /** All configs of one kind of resource, by name, sorted by name. */
 export type ConfigDefinitions = ReadonlyMap<string, ConfigDefinition>
 
-function definitionsOf(
+function parseDefinitions(
   rows: readonly (readonly string[])[],
   lastColumn: 'synonyms' | 'update' | 'none',
 ): ConfigDefinitions {
-  return new Map(rows.map((row) => [row[0]!, definitionOf(row, lastColumn)]))
+  return new Map(rows.map((row) => [row[0]!, parseDefinition(row, lastColumn)]))
 }
 
-function definitionOf(row: readonly string[], lastColumn: 'synonyms' | 'update' | 'none'): ConfigDefinition {
+function parseDefinition(row: readonly string[], lastColumn: 'synonyms' | 'update' | 'none'): ConfigDefinition {
   const [name, type, defaultText, valid, importance, internal, extra] = row
   return {
     name: name!,
     type: type as ConfigType,
-    defaultValue: defaultOf(defaultText!),
-    validate: validatorOf(valid!),
+    defaultValue: parseDefault(defaultText!),
+    validate: createValidator(valid!),
     importance: importance as ConfigDefinition['importance'],
     internal: internal === 'yes',
     update: lastColumn === 'update' ? (extra as UpdateMode) : 'read-only',
-    synonyms: lastColumn === 'synonyms' ? synonymsOf(extra!) : [],
+    synonyms: lastColumn === 'synonyms' ? parseSynonyms(extra!) : [],
   }
 }
 
-function defaultOf(text: string): string | null | undefined {
+function parseDefault(text: string): string | null | undefined {
   if (text === '(required)') return undefined
   if (text === 'null') return null
   return text === '(empty)' ? '' : text
 }
 
 /** Parses a string like `log.roll.ms, log.roll.hours (1 -> 3600000)`. */
-function synonymsOf(text: string): ConfigSynonym[] {
+function parseSynonyms(text: string): ConfigSynonym[] {
   if (text === '-') return []
   return text.split(', ').map((word) => {
     const [, name, factor] = /^(\S+)(?: \(1 -> (\d+)\))?$/.exec(word)!
@@ -50,26 +50,26 @@ function synonymsOf(text: string): ConfigSynonym[] {
   })
 }
 
-export const topicConfigs: ConfigDefinitions = definitionsOf(TOPIC_TABLE, 'synonyms')
-export const groupConfigs: ConfigDefinitions = definitionsOf(GROUP_TABLE, 'synonyms')
-export const clientMetricsConfigs: ConfigDefinitions = definitionsOf(CLIENT_METRICS_TABLE, 'none')
-export const ipQuotaConfigs: ConfigDefinitions = definitionsOf(QUOTA_IP_TABLE, 'none')
-export const clientQuotaConfigs: ConfigDefinitions = definitionsOf(QUOTA_USER_CLIENT_TABLE, 'none')
-export const userConfigs: ConfigDefinitions = definitionsOf(USER_TABLE, 'none')
+export const topicConfigs: ConfigDefinitions = parseDefinitions(TOPIC_TABLE, 'synonyms')
+export const groupConfigs: ConfigDefinitions = parseDefinitions(GROUP_TABLE, 'synonyms')
+export const clientMetricsConfigs: ConfigDefinitions = parseDefinitions(CLIENT_METRICS_TABLE, 'none')
+export const ipQuotaConfigs: ConfigDefinitions = parseDefinitions(QUOTA_IP_TABLE, 'none')
+export const clientQuotaConfigs: ConfigDefinitions = parseDefinitions(QUOTA_USER_CLIENT_TABLE, 'none')
+export const userConfigs: ConfigDefinitions = parseDefinitions(USER_TABLE, 'none')
 /** The configs that server.properties may contain. */
-export const brokerConfigs: ConfigDefinitions = definitionsOf(BROKER_TABLE, 'update')
+export const brokerConfigs: ConfigDefinitions = parseDefinitions(BROKER_TABLE, 'update')
 
 /** Replication quotas. They can only be set dynamically, so they are not in the table of broker configs. */
-const dynamicOnly: ConfigDefinitions = new Map(
+const dynamicOnlyConfigs: ConfigDefinitions = new Map(
   BROKER_DYNAMIC_TABLE.filter(([name]) => !brokerConfigs.has(name!)).map(([name, update]) => [
     name!,
-    definitionOf([name!, 'long', '9223372036854775807', '[0,...]', 'medium', 'no', update!], 'update'),
+    parseDefinition([name!, 'long', '9223372036854775807', '[0,...]', 'medium', 'no', update!], 'update'),
   ]),
 )
 
 /** The configs that can be changed on a broker while it runs. */
 export const dynamicBrokerConfigs: ConfigDefinitions = new Map(
-  BROKER_DYNAMIC_TABLE.map(([name]) => [name!, (brokerConfigs.get(name!) ?? dynamicOnly.get(name!))!]),
+  BROKER_DYNAMIC_TABLE.map(([name]) => [name!, (brokerConfigs.get(name!) ?? dynamicOnlyConfigs.get(name!))!]),
 )
 
 /**
@@ -84,7 +84,7 @@ const LISTENER_PREFIX = /^listener\.name\.[^.]*\.(.*)$/
  */
 export function brokerConfigOf(name: string): ConfigDefinition | undefined {
   const base = LISTENER_PREFIX.exec(name)?.[1]
-  if (base === undefined) return brokerConfigs.get(name) ?? dynamicOnly.get(name)
+  if (base === undefined) return brokerConfigs.get(name) ?? dynamicOnlyConfigs.get(name)
   return brokerConfigs.get(base) ?? brokerConfigs.get(base.slice(base.indexOf('.') + 1))
 }
 

@@ -74,7 +74,7 @@ export function parseProtocolMap(text: string): Map<string, string> {
 export function parseQuorumVoters(entries: readonly string[]): QuorumVoter[] {
   return entries.map((entry) => {
     const match = /^(\d+)@(.+)$/.exec(entry.trim())
-    const address = match === null ? null : hostPort(match[2]!)
+    const address = match === null ? null : parseHostPort(match[2]!)
     if (match === null || address === null) {
       throw ConfigError.invalid(
         'controller.quorum.voters',
@@ -89,7 +89,7 @@ export function parseQuorumVoters(entries: readonly string[]): QuorumVoter[] {
 /** Parses `controller.quorum.bootstrap.servers`: `host:port,...`. Throws ConfigError. */
 export function parseBootstrapServers(entries: readonly string[]): HostPort[] {
   return entries.map((entry) => {
-    const address = hostPort(entry.trim())
+    const address = parseHostPort(entry.trim())
     if (address === null) {
       throw ConfigError.invalid('controller.quorum.bootstrap.servers', entry, 'expected host:port')
     }
@@ -97,7 +97,7 @@ export function parseBootstrapServers(entries: readonly string[]): HostPort[] {
   })
 }
 
-function hostPort(text: string): HostPort | null {
+function parseHostPort(text: string): HostPort | null {
   const match = /^(\[[0-9a-fA-F:.%]+\]|[^:/[\]\s]+):(\d+)$/.exec(text)
   if (match === null) return null
   const port = Number(match[2])

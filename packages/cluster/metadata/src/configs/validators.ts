@@ -2,7 +2,7 @@ import { between, oneOf, type Validator } from '@ottla/base/config-def'
 import { ConfigError, type ConfigValidator, type ConfigValue } from './definition.ts'
 
 /** Builds a validator from a table's `valid` column. An unknown form throws when the module loads. */
-export function validatorOf(valid: string): ConfigValidator {
+export function createValidator(valid: string): ConfigValidator {
   const special = SPECIAL_VALIDATORS.get(valid)
   if (special !== undefined) return special
   const range = /^\[([-\d.]+),\.\.\.(?:,([-\d.]+))?\]$/.exec(valid)
@@ -55,7 +55,7 @@ function listItems(value: ConfigValue): readonly string[] {
 }
 
 /** `compression.gzip.level`. -1 is the default of the library. */
-const gzipLevel: ConfigValidator = (name, value) => {
+const validateGzipLevel: ConfigValidator = (name, value) => {
   const level = Number(value)
   if (value === null || (level !== -1 && (level < 1 || level > 9))) {
     throw ConfigError.invalid(name, value, 'Value must be between 1 and 9 or equal to -1')
@@ -66,7 +66,7 @@ const gzipLevel: ConfigValidator = (name, value) => {
  * `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas`: pairs of partition and broker,
  * or `*` for all.
  */
-const throttledReplicas: ConfigValidator = (name, value) => {
+const validateThrottledReplicas: ConfigValidator = (name, value) => {
   const items = listItems(value)
   if (items.every((item) => /^(\d+:\d+)?$/.test(item)) || (items.length === 1 && items[0] === '*')) return
   const form = '[partitionId]:[brokerId],[partitionId]:[brokerId],...'
@@ -78,7 +78,7 @@ const throttledReplicas: ConfigValidator = (name, value) => {
 }
 
 /** `share.auto.offset.reset` (KIP-932). */
-const shareOffsetReset: ConfigValidator = (name, value) => {
+const validateShareOffsetReset: ConfigValidator = (name, value) => {
   const text = String(value)
   if (text === 'latest' || text === 'earliest') return
   if (/^by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d{1,9})?S)?)?$/i.test(text)) return
@@ -100,9 +100,9 @@ const nonNullString: ConfigValidator = (name, value) => {
 
 const SPECIAL_VALIDATORS: ReadonlyMap<string, ConfigValidator> = new Map([
   ['-', acceptAny],
-  ['[1,...,9] or -1', gzipLevel],
-  ['[partitionId]:[brokerId],[partitionId]:[brokerId],...', throttledReplicas],
-  ['[latest, earliest, by_duration:PnDTnHnMn.nS]', shareOffsetReset],
+  ['[1,...,9] or -1', validateGzipLevel],
+  ['[partitionId]:[brokerId],[partitionId]:[brokerId],...', validateThrottledReplicas],
+  ['[latest, earliest, by_duration:PnDTnHnMn.nS]', validateShareOffsetReset],
   ['non-empty string', nonEmptyString],
   ['non-null string', nonNullString],
   // For the addresses of the quorum. Their parser checks the form, and an empty list is the default.

@@ -5,10 +5,10 @@
 import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import type { Acl, Admin } from '@ottla/client'
 import {
-  aclCoverage,
   aclKey,
   aclsByKey,
   aclText,
+  createAclMatcher,
   indexAcls,
   isGrant,
   isKnownAcl,
@@ -51,7 +51,7 @@ export class AclSync {
     const existing = aclsByKey(await pass.local.acls.list({}, pass.call))
     const localGrants = [...existing].flatMap(([key, acl]) => (isGrant(acl) && !this.#copied.has(key) ? acl : []))
     // A failback brings back the narrowed copies of this cluster's patterns, which would outlive a revoked pattern.
-    const isCovered = aclCoverage(localGrants, controlResources)
+    const isCovered = createAclMatcher(localGrants, controlResources)
     const isPresent = (key: string, acl: Acl): boolean => existing.has(key) || isCovered(acl)
     const createMissing = async (wanted: Map<string, Acl>, maxReportBytes: number): Promise<void> => {
       const missing = [...wanted].flatMap(([key, acl]) => (isPresent(key, acl) ? [] : acl))

@@ -7,8 +7,8 @@ import { chunksOf, type SyncPass } from './sync-pass.ts'
 
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
 const DESCRIBE_BATCH_SIZE = 200
-const CANNOT_LIST: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'])
-const REJECTED: ReadonlySet<string> = new Set(['INVALID_CONFIG', 'INVALID_REQUEST', 'POLICY_VIOLATION'])
+const CANNOT_LIST_ERRORS: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'CLUSTER_AUTHORIZATION_FAILED'])
+const REJECTED_CONFIG_ERRORS: ReadonlySet<string> = new Set(['INVALID_CONFIG', 'INVALID_REQUEST', 'POLICY_VIOLATION'])
 
 export class GroupConfigSync {
   /** Once refused, the request is not repeated, because each denial goes to the source's audit log. */
@@ -61,7 +61,7 @@ export class GroupConfigSync {
         if (type === 'group') names.add(name)
       }
     } catch (error) {
-      if (!(error instanceof KafkaError) || !CANNOT_LIST.has(error.code)) throw error
+      if (!(error instanceof KafkaError) || !CANNOT_LIST_ERRORS.has(error.code)) throw error
       this.#canListResources = false
     }
     const pattern = new Pattern(link.groups)
@@ -79,7 +79,7 @@ async function applyChange(
   try {
     await pass.local.configs.change({ type: 'group', name: group }, change, pass.call)
   } catch (error) {
-    if (!(error instanceof KafkaError) || !REJECTED.has(error.code)) throw error
+    if (!(error instanceof KafkaError) || !REJECTED_CONFIG_ERRORS.has(error.code)) throw error
     const names = [...change.reset, ...Object.keys(change.set)]
     if (names.length === 1) {
       leftBehind.push(`${names[0]} of group ${group}, which this cluster rejects: ${error.message}`)

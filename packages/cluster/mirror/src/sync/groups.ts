@@ -6,7 +6,7 @@
  */
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
-import { shareOffsets } from '@ottla/client/internal'
+import { fetchShareOffsets } from '@ottla/client/internal'
 import { groupReportKey } from '@ottla/platform'
 import type { MirrorLink } from '@ottla/protocol'
 import type { StatusTopic } from '../status-topic.ts'
@@ -71,7 +71,7 @@ export class GroupSync {
       .keys()
       .filter((key) => key.startsWith(prefix) && !names.has(key.slice(prefix.length)))
     await Promise.all(obsoleteKeys.map((key) => this.#status.write(key, null)))
-    const ranges = groups.length === 0 ? new Map() : await rangesOf(pass, healthy)
+    const ranges = groups.length === 0 ? new Map() : await fetchOffsetRanges(pass, healthy)
     const topics = new Set(pass.topics().map(({ topic }) => topic.name))
     const risks = new Map<string, string | null>()
     const copy = async (group: ListedGroup): Promise<void> => {
@@ -168,7 +168,7 @@ async function shareStartOffsets(
   leftBehind: string[],
 ): Promise<CommittedOffset[]> {
   let repeated = 0
-  const offsets = (await shareOffsets(source.engine, groupId, pass.call)).map(({ unfinished, ...entry }) => {
+  const offsets = (await fetchShareOffsets(source.engine, groupId, pass.call)).map(({ unfinished, ...entry }) => {
     const end = ranges.get(nameOf(entry))?.end
     if (end === undefined || unfinished === null) return entry
     // Apache Kafka reports a stale start offset. `end` was read before the lag, so every record below it is finished.
@@ -198,7 +198,7 @@ function byName(offsets: readonly CommittedOffset[]): Record<string, number> {
   return Object.fromEntries(offsets.map((entry) => [nameOf(entry), entry.offset]))
 }
 
-async function rangesOf(pass: SyncPass, healthy: ReadonlySet<string>): Promise<OffsetRanges> {
+async function fetchOffsetRanges(pass: SyncPass, healthy: ReadonlySet<string>): Promise<OffsetRanges> {
   const partitions = pass.partitions().filter((entry) => healthy.has(nameOf(entry)))
   if (partitions.length === 0) return new Map()
   const list = (position: 'start' | 'end') => partial(pass.local.offsets.list(partitions, position, pass.call))

@@ -1,8 +1,8 @@
 import type { Acl, Admin } from '@ottla/client'
 import {
-  aclCoverage,
   aclsByKey,
   aclText,
+  createAclMatcher,
   describeAclConflict,
   findRevocations,
   isGrant,
@@ -34,9 +34,9 @@ export async function syncRevocations(
   } = pass
   const active = await source.acls.list({}, call)
   const standby = await local.acls.list({}, call)
-  const isInActive = aclCoverage(active, controlResources)
+  const isInActive = createAclMatcher(active, controlResources)
   let report = status.reports.sharedGrants(link.id)
-  let shared = report.flatMap(parseAclReportEntry).filter(aclCoverage(standby, controlResources))
+  let shared = report.flatMap(parseAclReportEntry).filter(createAclMatcher(standby, controlResources))
   const { revoked, conflicts } = findRevocations(shared, { active, standby }, controlResources)
   for (const acl of revoked) await local.acls.delete(acl, call)
 

@@ -7,7 +7,7 @@ import type { SyncPass } from './sync-pass.ts'
 const LOCAL_CONFIGS =
   /^(min\.insync\.replicas|unclean\.|flush\.|remote\.|local\.retention\.|(leader|follower)\.replication\.)/
 /** Copied even if they are defaults. With other defaults, the target would delete records that the source keeps. */
-const ALWAYS_COPIED: ReadonlySet<string> = new Set(['cleanup.policy', 'retention.ms', 'retention.bytes'])
+const ALWAYS_COPIED_CONFIGS: ReadonlySet<string> = new Set(['cleanup.policy', 'retention.ms', 'retention.bytes'])
 /** If the configs cannot be read, the mirror deletes only what the source has deleted. */
 export const UNLIMITED_RETENTION_CONFIGS: ReadonlyMap<string, string> = new Map([
   ['cleanup.policy', 'delete'],
@@ -20,7 +20,7 @@ export function isCopied(name: string): boolean {
 }
 
 /** Resolves to the configs by topic name, omitting topics whose configs cannot be described. */
-export async function sourceConfigs(
+export async function fetchSourceConfigs(
   pass: SyncPass,
   source: Admin,
   topics: readonly string[],
@@ -39,7 +39,7 @@ export async function sourceConfigs(
 function selectCopiedConfigs(pass: SyncPass, topic: string, entries: readonly ConfigEntry[]): Map<string, string> {
   const configs = new Map<string, string>()
   for (const { name, value, source } of entries) {
-    if (value === null || !isCopied(name) || (source === 'default' && !ALWAYS_COPIED.has(name))) continue
+    if (value === null || !isCopied(name) || (source === 'default' && !ALWAYS_COPIED_CONFIGS.has(name))) continue
     try {
       validateTopicConfigs(new Map([...configs, [name, value]]))
       configs.set(name, value)

@@ -16,7 +16,7 @@ import {
 } from '@ottla/protocol'
 import { configsOf } from '../world.ts'
 import { chunksOf, type SyncPass } from './sync-pass.ts'
-import { isCopied, sourceConfigs, UNLIMITED_RETENTION_CONFIGS } from './topic-configs.ts'
+import { fetchSourceConfigs, isCopied, UNLIMITED_RETENTION_CONFIGS } from './topic-configs.ts'
 
 const TOPIC_BATCH_SIZE = 50
 
@@ -34,7 +34,7 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
   if (listed.length === 0) {
     pass.warnings.push(`no source topic matches ${pass.link.topics}, or the mirror is not authorized to describe it`)
   }
-  const configs = await sourceConfigs(
+  const configs = await fetchSourceConfigs(
     pass,
     source.admin(),
     listed.map(({ name }) => name),

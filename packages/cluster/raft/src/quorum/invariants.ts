@@ -227,7 +227,7 @@ export class Invariants {
   checkDisks(): void {
     const newest = this.#lastCommittedBatch
     if (newest === null) return
-    const holders = holdersOf(newest, this.#voters, [...this.#options.replicas()])
+    const holders = countHolders(newest, this.#voters, [...this.#options.replicas()])
     const needed = Math.max(1, Math.floor(this.#voters.length / 2) + 1 - this.#lostDiskCount)
     this.#assertRule(
       'R6',
@@ -307,8 +307,8 @@ export class Invariants {
       `${keyOf(key)} committed ${batch.baseOffset} behind ${this.committedOffset}`,
     )
     // A voter can lose its disk while its report of the flushed batch is on the way to the leader.
-    const lost = holdersOf(batch, state.voters, this.#lostReplicas)
-    const holders = holdersOf(batch, state.voters, [...this.#options.replicas()]) + lost
+    const lost = countHolders(batch, state.voters, this.#lostReplicas)
+    const holders = countHolders(batch, state.voters, [...this.#options.replicas()]) + lost
     const needed = Math.floor(state.voters.length / 2) + 1
     const text = `${keyOf(key)} committed offset ${batch.baseOffset}, which ${holders} of ${state.voters.length} voters have flushed`
     this.#assertRule('R5', holders >= needed, text)
@@ -351,7 +351,7 @@ interface Holder {
 }
 
 /** The number of voters that have flushed the batch. */
-function holdersOf(batch: StoredBatch, voters: VoterSet, replicas: readonly Holder[]): number {
+function countHolders(batch: StoredBatch, voters: VoterSet, replicas: readonly Holder[]): number {
   const hasFlushed = (voter: Voter): boolean =>
     replicas.some(
       ({ key, disk }) => isSameVoter(voter, key) && disk.flushedOffset >= batch.endOffset && holds(disk, batch),

@@ -15,7 +15,7 @@ export interface MetricsPortSettings {
 }
 
 /** Parses the `host:port` in `key`. The host may be empty. Returns null if the key is not set. Throws ConfigError. */
-export function bindAddressOf(config: BrokerConfig, key: string): Address | null {
+export function parseBindAddress(config: BrokerConfig, key: string): Address | null {
   const text = config.properties.get(key)?.trim()
   if (text === undefined || text === '') return null
   const match = /^(\[[0-9a-fA-F:]+\]|[^:]*):(\d{1,5})$/.exec(text)
@@ -38,6 +38,6 @@ export function metricsPortOf(config: BrokerConfig): MetricsPortSettings | null 
       'expected the name of an SSL or SASL_SSL listener on this node',
     )
   }
-  const { host, port } = bindAddressOf(config, ADDRESS_KEY)!
+  const { host, port } = parseBindAddress(config, ADDRESS_KEY)!
   return { address: { host: host || '127.0.0.1', port }, listener: listener.name, tokenFile: text(TOKEN_FILE_KEY) }
 }

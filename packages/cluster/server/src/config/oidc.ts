@@ -12,7 +12,7 @@ import { OIDC_PREFIX } from './settings.ts'
 
 const REQUIRED_NAMES = ['issuer', 'client.id', 'public.url']
 /** No key holds the secret itself, because configs are visible in process arguments and through DescribeConfigs. */
-const NAMES = [...REQUIRED_NAMES, 'client.secret.file', 'scope', 'audience', 'resource']
+const SETTING_NAMES = [...REQUIRED_NAMES, 'client.secret.file', 'scope', 'audience', 'resource']
 
 export interface OidcSettings {
   readonly issuer: string
@@ -37,16 +37,16 @@ export function oidcSettingsOf(
 ): OidcSettings | null {
   const given = [...properties.keys()].filter((key) => key.startsWith(prefix))
   if (given.length === 0) return null
-  const known = [...NAMES, ...extraNames].map((name) => prefix + name)
+  const known = [...SETTING_NAMES, ...extraNames].map((name) => prefix + name)
   const unknown = given.find((key) => !known.includes(key))
   if (unknown !== undefined) throw new ConfigError(`${unknown} is not a known setting: use one of ${known.join(', ')}`)
   const text = (name: string): string | null => properties.get(prefix + name)?.trim() || null
   const missing = REQUIRED_NAMES.filter((name) => text(name) === null).map((name) => prefix + name)
   if (missing.length > 0) throw new ConfigError(`single sign-on also requires ${missing.join(' and ')}`)
-  const issuer = secureUrl(`${prefix}issuer`, text('issuer')!)
+  const issuer = parseSecureUrl(`${prefix}issuer`, text('issuer')!)
   // Given the discovery document's URL, openid-client would not compare the issuer in it.
   if (issuer.pathname.includes('/.well-known/')) throw new ConfigError(`${prefix}issuer must end before /.well-known/`)
-  const publicUrl = secureUrl(`${prefix}public.url`, text('public.url')!)
+  const publicUrl = parseSecureUrl(`${prefix}public.url`, text('public.url')!)
   if (publicUrl.pathname !== '/') {
     throw new ConfigError(`${prefix}public.url must not contain a path: give the console its own host name`)
   }
@@ -83,7 +83,7 @@ export function nodeOidcSettingsOf(config: BrokerConfig): OidcSettings | null {
   return settings
 }
 
-function secureUrl(key: string, text: string): URL {
+function parseSecureUrl(key: string, text: string): URL {
   const url = URL.parse(text)
   if (url !== null && isSecureUrl(url) && url.href === url.origin + url.pathname) return url
   throw new ConfigError(`${key} must be an https URL without credentials or a query. Only loopback hosts may use http`)

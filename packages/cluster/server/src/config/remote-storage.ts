@@ -6,8 +6,8 @@ import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import type { ObjectStoreOptions } from '@ottla/object-store'
 import type { TieringSettings } from '@ottla/tiering'
 
-export const REMOTE_STORAGE = 'ottla.remote.storage'
-export const REMOTE_CACHE = 'ottla.remote.cache.bytes'
+export const REMOTE_STORAGE_KEY = 'ottla.remote.storage'
+export const REMOTE_CACHE_KEY = 'ottla.remote.cache.bytes'
 const SYSTEM_ENABLE_KEY = 'remote.log.storage.system.enable'
 const MIB = 1024 * 1024
 
@@ -32,10 +32,10 @@ export interface RemoteStorage {
 
 /** null if tiered storage is off. Throws ConfigError. */
 export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
-  const own = config.properties.get(REMOTE_STORAGE)?.trim()
+  const own = config.properties.get(REMOTE_STORAGE_KEY)?.trim()
   if (own === undefined && !config.boolean(SYSTEM_ENABLE_KEY)) return null
   if (config.properties.has(SYSTEM_ENABLE_KEY) && !config.boolean(SYSTEM_ENABLE_KEY)) {
-    throw new ConfigError(`${REMOTE_STORAGE} names a store, but ${SYSTEM_ENABLE_KEY} is false: remove one of them`)
+    throw new ConfigError(`${REMOTE_STORAGE_KEY} names a store, but ${SYSTEM_ENABLE_KEY} is false: remove one of them`)
   }
   for (const [key, supported] of Object.entries(SUPPORTED_CLASSES)) {
     const name = config.text(key)?.trim() ?? supported
@@ -49,7 +49,7 @@ export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
   const settings: TieringSettings = {
     keyPrefix,
     chunkBytes: plugin.number('chunk.size', 1) ?? 4 * MIB,
-    cacheBytes: new PrefixedProperties(config, '').number(REMOTE_CACHE, 16 * MIB) ?? 256 * MIB,
+    cacheBytes: new PrefixedProperties(config, '').number(REMOTE_CACHE_KEY, 16 * MIB) ?? 256 * MIB,
     uploadBytesPerSecond: plugin.number('upload.rate.limit.bytes.per.second', 1) ?? Infinity,
     metadataTopic: parseMetadataTopicSettings(config),
   }
@@ -70,7 +70,9 @@ function storeOf(
 ): Omit<RemoteStorage, 'settings'> & { keyPrefix: string } {
   const backend = plugin.text('storage.backend.class')
   if (own !== undefined && backend !== undefined) {
-    throw new ConfigError(`${REMOTE_STORAGE} and ${plugin.prefix}storage.backend.class both name a store: remove one`)
+    throw new ConfigError(
+      `${REMOTE_STORAGE_KEY} and ${plugin.prefix}storage.backend.class both name a store: remove one`,
+    )
   }
   if (backend !== undefined && backend !== S3_BACKEND && backend !== FILE_SYSTEM_BACKEND) {
     throw ConfigError.invalid(

@@ -9,12 +9,17 @@ import {
   MetadataImage,
   parseConnectionOverrides,
 } from '@ottla/metadata'
-import { authorizerOf, CONTROL_GROUPS_KEY, CONTROL_TOPICS_KEY, PROTECT_CONTROL_KEY } from '../security/authorizer.ts'
+import {
+  CONTROL_GROUPS_KEY,
+  CONTROL_TOPICS_KEY,
+  createAuthorizer,
+  PROTECT_CONTROL_KEY,
+} from '../security/authorizer.ts'
 import { requiresAuthentication } from '../security/listener-security.ts'
 import { DENIED_TOKEN_PRINCIPALS_KEY, DENY_LOCAL_USERS_KEY } from '../security/token-settings.ts'
-import { flagOf } from './flag.ts'
+import { readFlag } from './flag.ts'
 import { METRICS_PORT_KEYS } from './http-ports.ts'
-import { REMOTE_CACHE, REMOTE_STORAGE, remoteStorageOf } from './remote-storage.ts'
+import { REMOTE_CACHE_KEY, REMOTE_STORAGE_KEY, remoteStorageOf } from './remote-storage.ts'
 
 export interface NodeSettings {
   /** `ottla.durability`: which failures an acknowledged record survives. */
@@ -80,8 +85,8 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   MAX_BROKER_PARTITIONS_KEY,
   SCRUB_LIMIT_KEY,
   SEARCH_LIMIT_KEY,
-  REMOTE_STORAGE,
-  REMOTE_CACHE,
+  REMOTE_STORAGE_KEY,
+  REMOTE_CACHE_KEY,
 ])
 
 /**
@@ -98,16 +103,16 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   if (!DURABILITIES.includes(durability as Durability)) {
     throw ConfigError.invalid('ottla.durability', durability, `choose one of ${DURABILITIES.join(', ')}`)
   }
-  const searchBytesPerSecond = searchLimitOf(SEARCH_LIMIT_KEY, config.properties.get(SEARCH_LIMIT_KEY))
+  const searchBytesPerSecond = parseSearchLimit(SEARCH_LIMIT_KEY, config.properties.get(SEARCH_LIMIT_KEY))
   return {
     durability: durability as Durability,
-    allowRemotePlaintext: flagOf(config, 'ottla.allow.remote.plaintext'),
-    allowPlaintextPasswords: flagOf(config, 'ottla.http.allow.plaintext.passwords'),
-    ignoresStoredSecurityConfigs: flagOf(config, IGNORE_STORED_SECURITY),
-    auditsFirstAccess: flagOf(config, 'ottla.audit.first.access'),
+    allowRemotePlaintext: readFlag(config, 'ottla.allow.remote.plaintext'),
+    allowPlaintextPasswords: readFlag(config, 'ottla.http.allow.plaintext.passwords'),
+    ignoresStoredSecurityConfigs: readFlag(config, IGNORE_STORED_SECURITY),
+    auditsFirstAccess: readFlag(config, 'ottla.audit.first.access'),
     auditIntervalMs: auditIntervalOf(config),
     searchBytesPerSecond,
-    trustedProxies: networksOf(TRUSTED_PROXIES_KEY, config.properties.get(TRUSTED_PROXIES_KEY)),
+    trustedProxies: parseNetworks(TRUSTED_PROXIES_KEY, config.properties.get(TRUSTED_PROXIES_KEY)),
     diskTimeoutMs: diskTimeoutOf(config),
     slowDiskMs: slowDiskThresholdOf(config),
     safeShutdownTimeoutMs: safeShutdownTimeoutOf(config),
@@ -117,7 +122,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
 }
 
 /** Parses a comma-separated list of addresses and networks. Throws a ConfigError for `name`. */
-export function networksOf(name: string, value = ''): IpNetwork[] {
+export function parseNetworks(name: string, value = ''): IpNetwork[] {
   if (value.trim() === '') return []
   return value.split(',').map((text) => {
     const network = parseIpNetwork(text.trim())
@@ -163,7 +168,7 @@ function diskTimeoutOf({ properties }: BrokerConfig): number {
 }
 
 /** Parses the console's limit for searches, in bytes per second. Throws a ConfigError about `name`. */
-export function searchLimitOf(name: string, value = '50000000'): number {
+export function parseSearchLimit(name: string, value = '50000000'): number {
   const trimmed = value.trim()
   if (trimmed === 'unlimited') return Infinity
   if (/^[1-9]\d{0,14}$/.test(trimmed)) return Number(trimmed)
@@ -173,7 +178,7 @@ export function searchLimitOf(name: string, value = '50000000'): number {
 /** Throws ConfigError if the configuration is not supported. */
 export function checkSupported(config: BrokerConfig, settings: NodeSettings): void {
   if (config.isBroker) remoteStorageOf(config)
-  authorizerOf(config, () => MetadataImage.EMPTY)
+  createAuthorizer(config, () => MetadataImage.EMPTY)
   parseConnectionOverrides(config.text('max.connections.per.ip.overrides') ?? '')
   for (const listener of config.listeners) checkListener(listener, config, settings)
 }

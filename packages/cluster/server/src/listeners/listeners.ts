@@ -24,8 +24,8 @@ import {
 } from '@ottla/net'
 import { bindHostOf, isWildcardAddress, nodeSettingsOf } from '../config/settings.ts'
 import type { Intercept, NodeWorld } from '../node-options.ts'
-import { authorizerOf } from '../security/authorizer.ts'
-import { authenticationOf, identifiesClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
+import { createAuthorizer } from '../security/authorizer.ts'
+import { createAuthentication, identifiesClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
 import { defaultMaxConnections } from '../storage/open-files.ts'
 import { BoundPort } from './bound-port.ts'
 import { connectionQuota, type OtherConnections, staticConfigs } from './connection-quota.ts'
@@ -92,7 +92,7 @@ export class NodeListeners {
         if (kind === 'controller' && !withControllers) continue
         const host = bindHostOf(listener, config)
         const network = networkOf(world, config, listener.name)
-        const authentication = authenticationOf(config, listener, world, () => metadata.image())
+        const authentication = createAuthentication(config, listener, world, () => metadata.image())
         const port = await BoundPort.bind(network, listener.name, { host, port: listener.port })
         bound.push({ config: listener, kind, port, authentication, listener: null })
       }
@@ -249,7 +249,7 @@ function createDispatcher(
 ): ConnectionHandler<ConnectionContext> {
   const logger = world.logger.child('requests')
   const { clock } = world
-  const authorizer = authorizerOf(config, image, logger)
+  const authorizer = createAuthorizer(config, image, logger)
   const common = {
     audit,
     node,

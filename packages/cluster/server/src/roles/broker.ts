@@ -21,7 +21,7 @@ import { nodeSettingsOf } from '../config/settings.ts'
 import { logWorldOf, type NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import { authorizerSettings, controlResourcesOf } from '../security/authorizer.ts'
-import { tokenHmacOf } from '../security/delegation-tokens.ts'
+import { createTokenHmac } from '../security/delegation-tokens.ts'
 import { plainUsersOf } from '../security/sasl-settings.ts'
 import { DirectoryGenerations } from '../storage/directory-generations.ts'
 import { startMetadataCopy } from '../storage/metadata-copies.ts'
@@ -108,7 +108,7 @@ export class NodeBroker {
         superUsers: config.hasAuthorizer ? [...authorizerSettings(config).superUsers] : [],
         plainUsers: plainUsersOf(config),
       },
-      tokenHmac: tokenHmacOf(config, world),
+      tokenHmac: createTokenHmac(config, world),
       checkSecurityConfigs: world.security?.checkConfigs,
       recordRules: context.options.recordRules,
       checkedTopics,

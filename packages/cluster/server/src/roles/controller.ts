@@ -8,8 +8,8 @@ import type { MetadataRecord } from '@ottla/protocol'
 import { DamagedMetadataError, readBootstrapRecords } from '@ottla/raft'
 import { nodeSettingsOf } from '../config/settings.ts'
 import type { NodeContext } from '../lifecycle/context.ts'
-import { authorizerOf } from '../security/authorizer.ts'
-import { tokenHmacOf } from '../security/delegation-tokens.ts'
+import { createAuthorizer } from '../security/authorizer.ts'
+import { createTokenHmac } from '../security/delegation-tokens.ts'
 import { createBootstrapRecords, hasOtherControllers, type Storage } from '../storage/storage.ts'
 import type { NodeMetadata } from './metadata.ts'
 
@@ -38,7 +38,7 @@ export async function openController(
       cryptography: world.security?.cryptography,
       hasCaseInsensitiveDisk: logDirs.some((dir) => dir.isCaseInsensitive),
       maxBrokerPartitions: nodeSettingsOf(config).maxBrokerPartitions,
-      tokenHmac: tokenHmacOf(config, world),
+      tokenHmac: createTokenHmac(config, world),
     }),
     clock: world.clock,
     random: world.random.fork('controller'),
@@ -79,7 +79,7 @@ export async function openController(
   const services: ControllerServices = {
     nodeId: config.nodeId,
     clusterId,
-    authorizer: authorizerOf(config, () => loader.image),
+    authorizer: createAuthorizer(config, () => loader.image),
     hasAuthorizer: config.hasAuthorizer,
     activeController: () => terms.active,
     quorum,

@@ -2,7 +2,7 @@
 import { type Clock, formatAddress, type Logger, parseProperties, silentLogger } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import { Kafka, type KafkaOptions } from '@ottla/client'
-import { kafkaOptionsOf, type LoginContext, namesBrokers } from '@ottla/client/internal'
+import { kafkaOptionsOf, type LoginContext, matchesBrokers } from '@ottla/client/internal'
 import { NodeNetwork, nodeCryptography } from '@ottla/io-node'
 import { readConfigFile, redactResolvedValues, resolveUntrustedReferences } from '@ottla/io-node/config-providers'
 import type { BrokerConfig } from '@ottla/metadata'
@@ -77,7 +77,7 @@ async function sourceOptions(
   // A client can put arbitrary lines into a log segment by producing them.
   if (content.includes('\0')) throw new Error(`${configFile} is not a text file`)
   const properties = parseProperties(content)
-  if (!namesBrokers(properties, brokers)) {
+  if (!matchesBrokers(properties, brokers)) {
     throw new Error(
       `${configFile} must have the line bootstrap.servers=${from}, so that its credentials are sent only to that cluster`,
     )

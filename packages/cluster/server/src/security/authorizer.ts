@@ -3,7 +3,7 @@ import { StandardAuthorizer } from '@ottla/controller'
 import { type Authorizer, allowEverything } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
 import type { AuthorizerSettings, ControlResources } from '@ottla/protocol'
-import { flagOf } from '../config/flag.ts'
+import { readFlag } from '../config/flag.ts'
 
 export const PROTECT_CONTROL_KEY = 'ottla.control.require.literal.acls'
 export const CONTROL_TOPICS_KEY = 'ottla.control.topics'
@@ -21,7 +21,7 @@ export function authorizerSettings({ properties }: BrokerConfig): AuthorizerSett
     if (!user.includes(':')) throw ConfigError.invalid('super.users', user, 'expected User:NAME;User:NAME')
   }
   const allows = (properties.get('allow.everyone.if.no.acl.found') ?? '').trim().toLowerCase() === 'true'
-  const controlResources = flagOf({ properties }, PROTECT_CONTROL_KEY, true) ? controlResourcesOf(properties) : null
+  const controlResources = readFlag({ properties }, PROTECT_CONTROL_KEY, true) ? controlResourcesOf(properties) : null
   return { superUsers: new Set(superUsers), allowsWithoutAcl: allows, controlResources }
 }
 
@@ -40,7 +40,7 @@ export function controlResourcesOf(properties: BrokerConfig['properties']): Cont
 }
 
 /** Creates the authorizer that `authorizer.class.name` selects. Throws ConfigError. */
-export function authorizerOf(config: BrokerConfig, image: () => MetadataImage, logger?: Logger): Authorizer {
+export function createAuthorizer(config: BrokerConfig, image: () => MetadataImage, logger?: Logger): Authorizer {
   if (!config.hasAuthorizer) return allowEverything
   const warned = new Set<string>()
   return new StandardAuthorizer({

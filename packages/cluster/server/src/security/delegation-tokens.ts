@@ -6,20 +6,20 @@ import type { NodeWorld } from '../node-options.ts'
 const ITERATIONS = 4096
 
 /** Returns the function that computes the secret of a token, or null without `delegation.token.secret.key`. */
-export function tokenHmacOf(config: BrokerConfig, { security }: NodeWorld): ((tokenId: string) => Buffer) | null {
+export function createTokenHmac(config: BrokerConfig, { security }: NodeWorld): ((tokenId: string) => Buffer) | null {
   const key = config.text('delegation.token.secret.key')
   if (key === null || security === undefined) return null
   return (tokenId) => security.cryptography.hmac('sha512', Buffer.from(key), Buffer.from(tokenId))
 }
 
 /** Returns the token lookup for SCRAM. Expired tokens are treated as unknown. */
-export function tokenLogins(
+export function createTokenLookup(
   config: BrokerConfig,
   world: NodeWorld,
   algorithm: 'sha256' | 'sha512',
   image: () => MetadataImage,
 ): ScramOptions['token'] {
-  const hmacOf = tokenHmacOf(config, world)
+  const hmacOf = createTokenHmac(config, world)
   const { cryptography } = world.security!
   return async (id) => {
     const token = image().delegationTokens.tokens.get(id)

@@ -40,8 +40,8 @@ const STRAY_KEYS: readonly RegExp[] = [
   /^(ssl|sasl)\.(port|service)\b/,
 ]
 
-const PER_LISTENER = /^(ssl\.|sasl\.(?!mechanism\.)|principal\.|security\.providers$|connections\.)/
-const PER_MECHANISM = /^(sasl\.(?!mechanism\.|enabled\.)|connections\.)/
+const PER_LISTENER_KEY_PATTERN = /^(ssl\.|sasl\.(?!mechanism\.)|principal\.|security\.providers$|connections\.)/
+const PER_MECHANISM_KEY_PATTERN = /^(sasl\.(?!mechanism\.|enabled\.)|connections\.)/
 
 const kafkaClasses = (...names: string[]): string[] => names.map((name) => `org.apache.kafka.common.security.${name}`)
 
@@ -141,11 +141,11 @@ function prefixProblem(config: BrokerConfig, { listener, mechanism, name, value 
     if (mechanism === undefined || name === 'sasl.jaas.config') return null
     return 'would be ignored: add the prefix listener.name.LISTENER.'
   }
-  if (!PER_LISTENER.test(name)) {
+  if (!PER_LISTENER_KEY_PATTERN.test(name)) {
     const repeatsNodeValue = config.properties.get(name)?.trim() === value
     return repeatsNodeValue ? null : `would be ignored: set ${name} for the whole node.`
   }
-  if (mechanism === undefined || PER_MECHANISM.test(name)) return null
+  if (mechanism === undefined || PER_MECHANISM_KEY_PATTERN.test(name)) return null
   return `would be ignored: set listener.name.${listener}.${name} for the whole listener.`
 }
 

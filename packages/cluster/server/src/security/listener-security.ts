@@ -11,7 +11,7 @@ import {
 } from '@ottla/metadata'
 import { type Authenticate } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
-import { peerAuthenticator, saslServerOf } from './sasl-settings.ts'
+import { createListenerSaslServer, peerAuthenticator } from './sasl-settings.ts'
 import { acceptsUnsignedTokens } from './token-settings.ts'
 
 /** How to connect and authenticate to a listener of other nodes. */
@@ -71,13 +71,13 @@ export function identifiesClients({
 }
 
 /** Throws ConfigError. `image` is called for each login with SCRAM. */
-export function authenticationOf(
+export function createAuthentication(
   config: BrokerConfig,
   { name, securityProtocol }: ListenerConfig,
   world: NodeWorld,
   image: () => MetadataImage,
 ): Authentication {
-  if (usesSasl(config, name)) return { ...noAuthentication, sasl: saslServerOf(config, name, world, image) }
+  if (usesSasl(config, name)) return { ...noAuthentication, sasl: createListenerSaslServer(config, name, world, image) }
   if (securityProtocol !== 'SSL') return noAuthentication
   const text = String(config.ofListener(name, 'ssl.principal.mapping.rules'))
   const rules = parsePrincipalRules(text)

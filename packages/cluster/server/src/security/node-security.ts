@@ -6,7 +6,7 @@ import type { NodeSecurity } from '../node-options.ts'
 import { watchExpiry } from '../tls/certificate-expiry.ts'
 import { ListenerCertificates } from '../tls/listener-certificates.ts'
 import { usesSasl } from './listener-security.ts'
-import { signedTokens } from './signed-tokens.ts'
+import { createSignedTokenCheck } from './signed-tokens.ts'
 
 /** Each listener logs at most one failed handshake per interval. */
 const HANDSHAKE_LOG_INTERVAL_MS = 10_000
@@ -46,7 +46,7 @@ export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger)
       return watchExpiry(names, (listener) => contextOf(listener)(), { clock, logger, metrics })
     },
     cryptography: nodeCryptography,
-    signedTokens: (rules) => signedTokens(rules, clock, logger),
+    signedTokens: (rules) => createSignedTokenCheck(rules, clock, logger),
   }
 }
 

@@ -10,11 +10,11 @@ import {
   scramMechanism,
 } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
-import { type Authenticate, authenticatorOf, delegationTokenOption, parseJaas } from '@ottla/net'
+import { type Authenticate, createAuthenticator, delegationTokenOption, parseJaas } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
 import { authorizerSettings } from './authorizer.ts'
-import { tokenLogins } from './delegation-tokens.ts'
-import { tokenCheckOf } from './token-settings.ts'
+import { createTokenLookup } from './delegation-tokens.ts'
+import { createTokenCheck } from './token-settings.ts'
 
 /** The codes of SCRAM mechanisms in the metadata log. */
 const SCRAM_CODES = new Map([
@@ -26,7 +26,7 @@ const INTER_NODE_MECHANISMS = ['PLAIN', ...SCRAM_CODES.keys()]
 const MECHANISMS = [...INTER_NODE_MECHANISMS, 'OAUTHBEARER']
 
 /** Throws ConfigError. `image` has the credentials for SCRAM. */
-export function saslServerOf(
+export function createListenerSaslServer(
   config: BrokerConfig,
   listener: string,
   world: NodeWorld,
@@ -40,7 +40,10 @@ export function saslServerOf(
     } else if (name === 'SCRAM-SHA-256' || name === 'SCRAM-SHA-512') {
       mechanisms.set(name, createScramMechanism(name, config, world, image))
     } else if (name === 'OAUTHBEARER') {
-      mechanisms.set(name, oauthBearerMechanism(tokenCheckOf(config, listener, world, localUserCheck(config, image))))
+      mechanisms.set(
+        name,
+        oauthBearerMechanism(createTokenCheck(config, listener, world, localUserCheck(config, image))),
+      )
     } else {
       throw unsupportedMechanismError(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
     }
@@ -56,7 +59,7 @@ export function saslServerOf(
 }
 
 /** A SASL server for all SCRAM users in the metadata log, for nodes without a SCRAM listener. */
-export function scramUsers(config: BrokerConfig, world: NodeWorld, image: () => MetadataImage): SaslServer {
+export function createScramServer(config: BrokerConfig, world: NodeWorld, image: () => MetadataImage): SaslServer {
   return saslServer(
     config,
     world,
@@ -80,7 +83,7 @@ function createScramMechanism(
     name,
     cryptography: world.security!.cryptography,
     random: world.random.fork(name),
-    token: tokenLogins(config, world, name === 'SCRAM-SHA-256' ? 'sha256' : 'sha512', image),
+    token: createTokenLookup(config, world, name === 'SCRAM-SHA-256' ? 'sha256' : 'sha512', image),
     credential: (user) => image().scram.credential(code, user),
     example: () => image().scram.mechanisms.get(code)?.values().next().value,
   })
@@ -105,7 +108,7 @@ export function peerAuthenticator(
   }
   const mechanism = name.toLowerCase() as 'plain' | 'scram-sha-256' | 'scram-sha-512'
   const login: SaslOptions = { mechanism, username, password, ...delegationTokenOption(options) }
-  return authenticatorOf(login, { cryptography: security!.cryptography, random })
+  return createAuthenticator(login, { cryptography: security!.cryptography, random })
 }
 
 /** Local users are those that the cluster itself defines: super users, and users with a PLAIN or SCRAM password. */

@@ -9,10 +9,10 @@ import type { TokenRules } from '../node-options.ts'
 
 const MAX_KEY_SET_BYTES = 1024 * 1024
 
-export function signedTokens(rules: TokenRules, clock: Clock, logger: Logger): TokenCheck {
+export function createSignedTokenCheck(rules: TokenRules, clock: Clock, logger: Logger): TokenCheck {
   const { issuer, audience, userClaim } = rules
   // Most nodes never need this package.
-  const loading = import('jose').then((jose) => ({ verify: jose.jwtVerify, keys: keysOf(rules, jose) }))
+  const loading = import('jose').then((jose) => ({ verify: jose.jwtVerify, keys: createKeyResolver(rules, jose) }))
   return async (token) => {
     const { verify, keys } = await loading
     try {
@@ -36,7 +36,7 @@ export function signedTokens(rules: TokenRules, clock: Clock, logger: Logger): T
   }
 }
 
-function keysOf({ keysUrl, keysRefreshMs }: TokenRules, jose: typeof Jose): Jose.JWTVerifyGetKey {
+function createKeyResolver({ keysUrl, keysRefreshMs }: TokenRules, jose: typeof Jose): Jose.JWTVerifyGetKey {
   if (keysUrl.protocol !== 'file:') {
     return jose.createRemoteJWKSet(keysUrl, {
       cacheMaxAge: keysRefreshMs,

@@ -1,9 +1,9 @@
 /** The OAUTHBEARER settings in server.properties, which define the tokens that a listener accepts. */
 import type { TokenCheck } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
-import { flagOf } from '../config/flag.ts'
+import { readFlag } from '../config/flag.ts'
 import type { NodeWorld } from '../node-options.ts'
-import { unsignedTokens } from './unsigned-tokens.ts'
+import { createUnsignedTokenCheck } from './unsigned-tokens.ts'
 
 export const DENIED_TOKEN_PRINCIPALS_KEY = 'ottla.oauthbearer.denied.principals'
 export const DENY_LOCAL_USERS_KEY = 'ottla.oauthbearer.deny.local.users'
@@ -14,15 +14,15 @@ const SIGNED_HANDLER = 'OAuthBearerValidatorCallbackHandler'
 const UNSIGNED_HANDLER = 'OAuthBearerUnsecuredValidatorCallbackHandler'
 
 /** Throws ConfigError. */
-export function tokenCheckOf(
+export function createTokenCheck(
   config: BrokerConfig,
   listener: string,
   world: NodeWorld,
   isLocalUser: (name: string) => boolean,
 ): TokenCheck {
-  const validate = validatorOf(config, listener, world)
+  const validate = createValidator(config, listener, world)
   const denied = deniedPrincipalsOf(config)
-  const deniesLocalUsers = flagOf(config, DENY_LOCAL_USERS_KEY, false)
+  const deniesLocalUsers = readFlag(config, DENY_LOCAL_USERS_KEY, false)
   const reasonToDeny = (name: string): string | null => {
     if (denied.has(`User:${name}`)) return `User:${name} is in ${DENIED_TOKEN_PRINCIPALS_KEY}`
     if (deniesLocalUsers && isLocalUser(name)) {
@@ -65,18 +65,18 @@ function deniedPrincipalsOf({ properties }: BrokerConfig): Set<string> {
   return new Set(principals)
 }
 
-function validatorOf(config: BrokerConfig, listener: string, { clock, logger, security }: NodeWorld): TokenCheck {
+function createValidator(config: BrokerConfig, listener: string, { clock, logger, security }: NodeWorld): TokenCheck {
   const textOf = (key: string): string | null => {
     const value = config.ofMechanism(listener, 'OAUTHBEARER', key)
     return value === null || value === '' ? null : String(value)
   }
-  const handler = classOf(textOf(HANDLER_KEY))
+  const handler = simpleClassName(textOf(HANDLER_KEY))
   if (handler === UNSIGNED_HANDLER) {
     logger.log('warn', 'unsigned tokens are accepted, so anyone can authenticate as any user', {
       listener,
       [HANDLER_KEY]: UNSIGNED_HANDLER,
     })
-    return unsignedTokens(clock)
+    return createUnsignedTokenCheck(clock)
   }
   if (handler !== null && handler !== SIGNED_HANDLER) throw unsupportedClassError(HANDLER_KEY, handler, SIGNED_HANDLER)
   const url = textOf(URL_KEY)
@@ -117,11 +117,11 @@ function validatorOf(config: BrokerConfig, listener: string, { clock, logger, se
 export function acceptsUnsignedTokens(config: BrokerConfig, listener: string): boolean {
   const mechanisms = config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]
   const handler = config.ofMechanism(listener, 'OAUTHBEARER', HANDLER_KEY)
-  return mechanisms.includes('OAUTHBEARER') && classOf(String(handler)) === UNSIGNED_HANDLER
+  return mechanisms.includes('OAUTHBEARER') && simpleClassName(String(handler)) === UNSIGNED_HANDLER
 }
 
 /** The name of a Java class without its package. */
-function classOf(name: string | null): string | null {
+function simpleClassName(name: string | null): string | null {
   return name?.split('.').at(-1) ?? null
 }
 

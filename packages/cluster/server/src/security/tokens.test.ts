@@ -13,7 +13,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
 import { localUserCheck } from './sasl-settings.ts'
 import { addressOf, loginAs, startSecured, WITH_USERS } from './secured.test-support.ts'
-import { signedTokens } from './signed-tokens.ts'
+import { createSignedTokenCheck } from './signed-tokens.ts'
 
 const { publicKey, privateKey } = await generateKeyPair('ES256')
 let issuer: Server
@@ -150,7 +150,7 @@ function checkWith(keysUrl: string, aheadMs = 0): TokenCheck {
     userClaim: 'name',
     clockSkewSeconds: 30,
   }
-  return signedTokens(
+  return createSignedTokenCheck(
     { ...rules, keysUrl: new URL(keysUrl) },
     { now: () => Date.now() + aheadMs } as Clock,
     silentLogger,

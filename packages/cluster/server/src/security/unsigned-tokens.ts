@@ -2,7 +2,7 @@ import type { Clock } from '@ottla/base'
 import type { TokenCheck } from '@ottla/dispatch'
 
 /** Accepts tokens without a signature, as Apache Kafka does for tests. */
-export function unsignedTokens(clock: Clock): TokenCheck {
+export function createUnsignedTokenCheck(clock: Clock): TokenCheck {
   return (token) => {
     const claims = claimsOf(token)
     const { sub, exp, iat } = claims ?? {}

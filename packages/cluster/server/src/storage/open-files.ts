@@ -3,17 +3,17 @@ import { BoundedDisk } from '@ottla/base'
 import type { NodeWorld } from '../node-options.ts'
 
 /** The fraction of the descriptor limit for files. The rest is for connections. */
-const FILES_FRACTION = 0.5
+const FILE_DESCRIPTOR_SHARE = 0.5
 /** The minimum open file budget, however low the descriptor limit is. */
 const MIN_FILES = 16
 /** The remainder is for outgoing connections, other nodes and the runtime. */
-const CLIENTS_FRACTION = 0.4
+const CLIENT_DESCRIPTOR_SHARE = 0.4
 const MIN_CONNECTIONS = 100
 const MAX_CONNECTIONS = 20_000
 
 /** The limit of each listener unless `max.connections` is set. Separate limits keep one flood from closing them all. */
 export function defaultMaxConnections(descriptorLimit: number | undefined, clientListeners: number): number {
-  const share = Math.floor(((descriptorLimit ?? Infinity) * CLIENTS_FRACTION) / Math.max(1, clientListeners))
+  const share = Math.floor(((descriptorLimit ?? Infinity) * CLIENT_DESCRIPTOR_SHARE) / Math.max(1, clientListeners))
   return Math.min(MAX_CONNECTIONS, Math.max(MIN_CONNECTIONS, share))
 }
 
@@ -22,6 +22,6 @@ export function withDescriptorLimit(world: NodeWorld): NodeWorld {
   const { disk, clock, logger } = world
   const limit = disk.maxOpenFiles ?? Infinity
   if (limit === Infinity) return world
-  const maxOpenFiles = Math.max(MIN_FILES, Math.floor(limit * FILES_FRACTION))
+  const maxOpenFiles = Math.max(MIN_FILES, Math.floor(limit * FILE_DESCRIPTOR_SHARE))
   return { ...world, disk: new BoundedDisk({ disk, clock, logger: logger.child('disk'), maxOpenFiles }) }
 }

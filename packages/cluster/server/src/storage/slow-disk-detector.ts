@@ -5,7 +5,7 @@ import type { DiskSpeed } from '@ottla/protocol'
 export const WINDOW_MS = 5000
 const MAX_FLUSHES_PER_WINDOW = 1000
 /** A disk becomes slow when this many of its recent samples reach the threshold. */
-const SLOW_SAMPLES = 5
+const SLOW_SAMPLE_THRESHOLD = 5
 const RECENT_SAMPLES = 6
 /** The fast samples that a recovery takes. A disk may be slow only under load, so each relapse doubles the number. */
 const MIN_RECOVERY_SAMPLES = 60_000 / WINDOW_MS
@@ -55,7 +55,7 @@ export class SlowDiskDetector {
       const recoveryThresholdMs = this.#thresholdMs / 2
       if (latencyMs < recoveryThresholdMs) this.#samplesUntilRecovery--
       else if (this.#countSamplesFrom(recoveryThresholdMs) > 1) this.#samplesUntilRecovery = this.#recoverySamples
-    } else if (this.#countSamplesFrom(this.#thresholdMs) >= SLOW_SAMPLES) {
+    } else if (this.#countSamplesFrom(this.#thresholdMs) >= SLOW_SAMPLE_THRESHOLD) {
       const isRelapse = this.#window - this.#lastSlowWindow < RELAPSE_WINDOWS
       this.#recoverySamples = isRelapse
         ? Math.min(2 * this.#recoverySamples, MAX_RECOVERY_SAMPLES)

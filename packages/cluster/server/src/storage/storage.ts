@@ -66,8 +66,8 @@ export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean>
   const { config, world, clusterId, hostname } = options
   const { disk, clock, random } = world
   // The other directories may be on failed disks.
-  if ((await stateOf(disk, config.metadataLogDir)) !== 'empty') return false
-  const states = await Promise.all(directoriesOf(config).map(async (dir) => await stateOf(disk, dir)))
+  if ((await readDirectoryState(disk, config.metadataLogDir)) !== 'empty') return false
+  const states = await Promise.all(directoriesOf(config).map(async (dir) => await readDirectoryState(disk, dir)))
   if (states.some((state) => state === 'formatted') || states.some((state) => state === 'foreign')) return false
   const endpoints = controllerEndpoints(config, hostname)
   const isKnownBroker = !config.isController && clusterId !== undefined
@@ -115,7 +115,7 @@ function formatCommand(config: BrokerConfig, clusterId = 'CLUSTER_ID'): string {
   return `${command(' --no-initial-controllers')} if the cluster exists. Only for a new cluster, give all controllers the same --initial-controllers instead`
 }
 
-async function stateOf(disk: Disk, dir: string): Promise<'empty' | 'formatted' | 'foreign'> {
+async function readDirectoryState(disk: Disk, dir: string): Promise<'empty' | 'formatted' | 'foreign'> {
   if ((await findIdentityMismatch(disk, dir)) !== null || (await readMeta(disk, dir)) !== null) return 'formatted'
   try {
     for (const { name } of await disk.list(dir)) {
@@ -231,7 +231,7 @@ async function assignDirectoryId(dir: LogDir, { disk, random, clock }: LogWorld)
 
 /** Returns the reason why a directory without meta.properties is rejected, with advice for the user. */
 async function unformattedText(config: BrokerConfig, disk: Disk, dir: string): Promise<string> {
-  if ((await stateOf(disk, dir)) === 'foreign') {
+  if ((await readDirectoryState(disk, dir)) === 'foreign') {
     return `${dir} has files but no meta.properties, so it may belong to another node: restore that file, or choose an empty directory`
   }
   const others = await Promise.all(directoriesOf(config).map(async (other) => await readMeta(disk, other)))

@@ -14,7 +14,7 @@ import {
   errorInfo,
 } from '@ottla/protocol'
 import type { TieringSettings } from '../context.ts'
-import { metadataPartitionOf, recordOf } from './records.ts'
+import { encodeSegmentRecord, metadataPartitionOf } from './records.ts'
 import { type PartitionId, type RemoteSegment, RemoteSegments, SegmentState } from './remote-segments.ts'
 
 /** Covers both writing a record and reading it back. */
@@ -121,7 +121,9 @@ export class MetadataTopic {
     const { id, clock, metadata, replicas } = this.#broker
     const { partition } = segments[0]!
     const builder = new BatchBuilder()
-    for (const segment of segments) builder.append(clock.now(), null, recordOf(segment, state, id, clock.now()))
+    for (const segment of segments) {
+      builder.append(clock.now(), null, encodeSegmentRecord(segment, state, id, clock.now()))
+    }
     const writer = { id, clock, metadata, replicas, peers: this.#peers, logger: this.#logger }
     await writeToTopic(writer, METADATA_TOPIC, this.partitionOf(partition), builder.build())
     const replayed = this.segments.of(partition)

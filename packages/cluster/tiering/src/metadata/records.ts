@@ -19,7 +19,7 @@ export function metadataPartitionOf({ topicId, index }: PartitionId, partitionCo
 }
 
 /** Encodes the segment's transition to `state`. */
-export function recordOf(segment: RemoteSegment, state: number, brokerId: number, nowMs: number): Buffer {
+export function encodeSegmentRecord(segment: RemoteSegment, state: number, brokerId: number, nowMs: number): Buffer {
   const { topic: name, topicId: id, index: partition } = segment.partition
   const common = {
     remoteLogSegmentId: {

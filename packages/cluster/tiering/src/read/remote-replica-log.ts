@@ -22,7 +22,7 @@ import { CopyVerifier } from './copy-verifier.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
 import { CHUNK_BYTES, type ReaderContext, type ReadRequest, SegmentReader } from './segment-reader.ts'
 
-const CHUNKS_AHEAD = 4
+const PREFETCH_CHUNKS = 4
 const RECHECK_INTERVAL_MS = 60_000
 /** The minimum interval between log messages for one partition. */
 const LOG_INTERVAL_MS = 60_000
@@ -238,7 +238,7 @@ export class RemoteReplicaLog implements RemoteLog {
 
   #readAhead({ segment, to }: Span, position: number, client: string): void {
     const next = to < this.#log.localStartOffset ? spanFrom(this.#log, this.#segments, to)?.segment : undefined
-    for (let at = position; at <= position + CHUNKS_AHEAD * CHUNK_BYTES; at += CHUNK_BYTES) {
+    for (let at = position; at <= position + PREFETCH_CHUNKS * CHUNK_BYTES; at += CHUNK_BYTES) {
       const [target, targetPosition] = at < segment.size ? [segment, at] : [next, at - segment.size]
       if (target === undefined || targetPosition >= target.size) return
       if (target === next) this.#cache.readAhead(this.#reader(target).offsetIndex(), client)

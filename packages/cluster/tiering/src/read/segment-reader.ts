@@ -4,12 +4,12 @@ import {
   decodeAborted,
   decodeProducerSnapshot,
   emptyReadResult,
-  found,
   isBatchOfEntry,
   OffsetIndex,
   parseEpochCheckpoint,
   type ReadResult,
   type RemoteHistory,
+  successfulRead,
   TimeIndex,
   validBatches,
 } from '@ottla/log'
@@ -84,7 +84,10 @@ export class SegmentReader {
       position += to
       if (to > from) {
         const records = bytes.subarray(from, to)
-        return { records: found([records], to - from, batchBaseOffset(records, 0), expectedOffset, true), position }
+        return {
+          records: successfulRead([records], to - from, batchBaseOffset(records, 0), expectedOffset, true),
+          position,
+        }
       }
       if (to < bytes.length) {
         return {

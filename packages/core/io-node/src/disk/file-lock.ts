@@ -22,18 +22,18 @@ class FileLockUnavailableError extends Error {
   }
 }
 
-let loaded: Promise<FileLocking> | undefined
+let loadedLocking: Promise<FileLocking> | undefined
 
 /** Rejects with `FileLockUnavailableError` if the add-on cannot be loaded. There is no fallback without a lock. */
 export function loadFileLocking(): Promise<FileLocking> {
-  loaded ??= import('fs-native-extensions').catch((cause: unknown) => {
+  loadedLocking ??= import('fs-native-extensions').catch((cause: unknown) => {
     try {
       return loadPrebuiltBinary()
     } catch {
       throw new FileLockUnavailableError(cause)
     }
   })
-  return loaded
+  return loadedLocking
 }
 
 interface Binding {

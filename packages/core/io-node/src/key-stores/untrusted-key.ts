@@ -17,7 +17,7 @@ const MAX_CPU_PER_USE_MS = 250
 /** A listener rarely loads its key, so it can afford the iteration counts that OWASP recommends. */
 const MAX_ADMINISTRATOR_CPU_MS = 2000
 const MAX_RESULT_BYTES = 64 * 1024
-const TOO_EXPENSIVE = 'the key takes too long to load: use a PEM key of ordinary size, with fewer iterations'
+const TOO_EXPENSIVE_MESSAGE = 'the key takes too long to load: use a PEM key of ordinary size, with fewer iterations'
 
 /** Source text instead of a file, so that it survives bundling. A handshake makes the key sign something. */
 const TRIAL_SCRIPT = `
@@ -48,8 +48,8 @@ try {
 }`
 
 /** The output of successful trials, by the digest of their input. */
-const outputs = new LruCache<string, string>({ maxSize: 100 })
-const trials = new Mutex()
+const trialOutputs = new LruCache<string, string>({ maxSize: 100 })
+const trialMutex = new Mutex()
 
 /**
  * Returns the options with a decrypted PEM `key`, or with a `pfx` that is cheap to use. `key` may also be PKCS #8 DER.
@@ -65,7 +65,7 @@ export async function loadUntrustedKey<T extends KeyMaterial>(material: T): Prom
       // The callback reports a child that has ended early.
       child.stdin?.on('error', () => {}).end(input)
     })
-  return applyResult(material, input, outputs.get(digestOf(input)) ?? (await trials.runExclusive(runTrial)))
+  return applyResult(material, input, trialOutputs.get(digestOf(input)) ?? (await trialMutex.runExclusive(runTrial)))
 }
 
 /** Like `loadUntrustedKey`, but can block for 5 s. Only for keys from cluster administrators. */
@@ -75,7 +75,7 @@ export function loadUntrustedKeySync<T extends KeyMaterial>(material: T): T {
     const { status, signal, stdout } = spawnSync(process.execPath, ['-e', TRIAL_SCRIPT], { ...childOptions(), input })
     return status === 0 ? stdout : failureOf(signal !== null)
   }
-  return applyResult(material, input, outputs.get(digestOf(input)) ?? runTrial(), MAX_ADMINISTRATOR_CPU_MS)
+  return applyResult(material, input, trialOutputs.get(digestOf(input)) ?? runTrial(), MAX_ADMINISTRATOR_CPU_MS)
 }
 
 function inputOf(material: KeyMaterial): string {
@@ -103,14 +103,14 @@ function childOptions() {
 }
 
 function failureOf(wasKilled: boolean): string {
-  return JSON.stringify({ error: wasKilled ? TOO_EXPENSIVE : 'the child process that checks keys failed' })
+  return JSON.stringify({ error: wasKilled ? TOO_EXPENSIVE_MESSAGE : 'the child process that checks keys failed' })
 }
 
 function applyResult<T>(material: T, input: string, output: string, maxCpuMs = MAX_CPU_PER_USE_MS): T {
   const { error, key, cpuMs } = JSON.parse(output) as { error?: string; key?: string; cpuMs: number }
   if (error !== undefined) throw new Error(error)
-  if (cpuMs > maxCpuMs) throw new Error(TOO_EXPENSIVE)
-  outputs.set(digestOf(input), output)
+  if (cpuMs > maxCpuMs) throw new Error(TOO_EXPENSIVE_MESSAGE)
+  trialOutputs.set(digestOf(input), output)
   return key === undefined ? material : { ...material, key }
 }
 

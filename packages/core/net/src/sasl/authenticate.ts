@@ -21,7 +21,7 @@ interface SaslWorld {
  * Returns the function that authenticates a connection. A channel calls it for each connection, and again before the
  * session ends. It resolves to the length of the session in ms, or rejects with an AuthenticationError.
  */
-export function authenticatorOf(options: SaslOptions, world: SaslWorld): Authenticate {
+export function createAuthenticator(options: SaslOptions, world: SaslWorld): Authenticate {
   const name = options.mechanism === 'custom' ? options.name : options.mechanism.toUpperCase()
   return async (connection) => {
     const address = formatAddress(connection.address)

@@ -25,7 +25,7 @@ interface Decoders {
   snappy(position: number, end: number, outputStart: number, limit: number): number
 }
 
-let code: object | null = null
+let wasmModule: object | null = null
 let decoders: Decoders | null = null
 let bytes = Buffer.alloc(0)
 
@@ -52,8 +52,8 @@ export function decodeBlock(
 
 function ensureDecoderMemory(size: number): Decoders {
   if (decoders === null) {
-    code ??= new Module(Buffer.from(blockDecoders, 'base64'))
-    decoders = new Instance(code).exports as Decoders
+    wasmModule ??= new Module(Buffer.from(blockDecoders, 'base64'))
+    decoders = new Instance(wasmModule).exports as Decoders
     bytes = Buffer.from(decoders.memory.buffer)
   }
   if (size > bytes.length) {

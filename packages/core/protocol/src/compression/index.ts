@@ -37,7 +37,7 @@ export function registerCodec(id: CompressionCodec, codec: Codec): void {
 
 /** @throws CompressionError for an unknown id */
 export function compress(id: number, bytes: Buffer, level?: number, magic = 2): Buffer {
-  return codecOf(id).compress(bytes, level, magic)
+  return requireCodec(id).compress(bytes, level, magic)
 }
 
 /**
@@ -51,11 +51,11 @@ export function decompress(
   magic = 2,
   borrows = false,
 ): Buffer {
-  return codecOf(id).decompress(bytes, maxOutput, magic, borrows)
+  return requireCodec(id).decompress(bytes, maxOutput, magic, borrows)
 }
 
 /** @throws CompressionError for an unknown id */
-export function codecOf(id: number): Codec {
+export function requireCodec(id: number): Codec {
   const codec = codecs.get(id)
   if (codec === undefined) throw new CompressionError(`Unknown compression type id: ${id} (${CODEC_NAMES.join(', ')})`)
   return codec

@@ -7,7 +7,7 @@ import { CONCURRENCY } from '../work.ts'
 import type { Availability } from './availability.ts'
 
 /** Matches the keys with which the topic of a Schema Registry begins. */
-const REGISTRY_KEY = /"keytype"\s*:\s*"(SCHEMA|CONFIG|MODE|NOOP)"/
+const REGISTRY_KEY_PATTERN = /"keytype"\s*:\s*"(SCHEMA|CONFIG|MODE|NOOP)"/
 
 /** Groups the partitions in the order in which a cut must read their end offsets. */
 export async function cutOrder(
@@ -36,7 +36,7 @@ async function isCustomSchemaTopic(kafka: Kafka, { name, configs, partitions }: 
   }
   const [range] = await kafka.admin().offsets.ranges(name)
   for await (const records of readCommitted(kafka, range!, { skipsOversized: true })) {
-    if (records.length > 0) return records.some(({ key }) => REGISTRY_KEY.test(String(key)))
+    if (records.length > 0) return records.some(({ key }) => REGISTRY_KEY_PATTERN.test(String(key)))
   }
   return false
 }

@@ -8,8 +8,8 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { partial, type TopicPartition } from '@ottla/client'
 import type { Run, SavedGroup, SavedPartition, SavedTopic } from '../format.ts'
 import { isRecreated } from '../history.ts'
-import { deletedTopicIds, isCompacted, LogTruncatedError, type SourceTopic, sourceTopics } from '../source.ts'
-import { CONCURRENCY, type Observer, partitionName, startStep, sum } from '../work.ts'
+import { deletedTopicIds, isCompacted, LogTruncatedError, listSourceTopics, type SourceTopic } from '../source.ts'
+import { CONCURRENCY, type ProgressObserver, partitionName, startStep, sum } from '../work.ts'
 import { Availability } from './availability.ts'
 import { cutOrder } from './cut-order.ts'
 import { type Attempt, PartitionBackup } from './partition-backup.ts'
@@ -33,7 +33,7 @@ export class RecordsBackup {
   readonly #attempt: Attempt
   readonly #previous: Run | null
   readonly #isIncluded: (name: string, isInternal: boolean) => boolean
-  readonly #observer: Observer
+  readonly #observer: ProgressObserver
   readonly #availability: Availability
   readonly #previousTopics: ReadonlyMap<string, SavedTopic>
   /** Keyed by topic id and partition name. */
@@ -43,7 +43,7 @@ export class RecordsBackup {
     attempt: Attempt,
     previous: Run | null,
     isIncluded: (name: string, isInternal: boolean) => boolean,
-    observer: Observer,
+    observer: ProgressObserver,
   ) {
     this.#attempt = attempt
     this.#previous = previous
@@ -128,7 +128,7 @@ export class RecordsBackup {
 
   /** Lists the topics, and prepares the copy of new partitions. */
   async #prepareTopics(): Promise<SourceTopic[]> {
-    const topics = await sourceTopics(this.#attempt.kafka, this.#isIncluded)
+    const topics = await listSourceTopics(this.#attempt.kafka, this.#isIncluded)
     const added = topics.flatMap((topic) =>
       topic.partitions.flatMap((partition) =>
         this.#copies.has(topic.id + partitionName(partition)) ? [] : { topic, at: partition },

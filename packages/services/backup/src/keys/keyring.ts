@@ -25,7 +25,7 @@ const MUTABLE_PROPERTIES: ReadonlySet<string> = new Set(['deleted', 'ts', 'offse
 const MAX_BRACKETS = 500
 
 /** Parses the key or value of a record. Anything but a JSON object has no properties. */
-export function propertiesOf(latin1: string): Readonly<Record<string, unknown>> {
+export function parseProperties(latin1: string): Readonly<Record<string, unknown>> {
   if (latin1.split(/[[{]/, MAX_BRACKETS).length === MAX_BRACKETS) return {}
   try {
     const parsed: unknown = JSON.parse(Buffer.from(latin1, 'latin1').toString())
@@ -40,7 +40,7 @@ const slotOf = (record: KeyRecord): string => `${partitionName(record)} ${record
 
 /** Two records are the same key if they have the same slot and material. Offsets are reused, so play no part. */
 export function identityOf(record: KeyRecord): string {
-  const material = Object.entries(propertiesOf(record.value)).filter(([name]) => !MUTABLE_PROPERTIES.has(name))
+  const material = Object.entries(parseProperties(record.value)).filter(([name]) => !MUTABLE_PROPERTIES.has(name))
   return JSON.stringify([slotOf(record), material.length === 0 ? record.value : material])
 }
 
@@ -130,7 +130,7 @@ export function withoutKeys(
   cryptography: Cryptography,
 ): Keyring {
   // A KEK record only points into a KMS. Registering it again gives an identical record, which new DEKs depend on.
-  const banned = keyring.keys.filter((saved) => matches(saved) && propertiesOf(saved.key)['type'] !== 'KEK')
+  const banned = keyring.keys.filter((saved) => matches(saved) && parseProperties(saved.key)['type'] !== 'KEK')
   return {
     ...keyring,
     generation: keyring.generation + 1,

@@ -7,7 +7,14 @@ import { Archive } from '../archive.ts'
 import { BackupError, type Keyring, type SavedKey } from '../format.ts'
 import { isClusterRestore } from '../restore/marks.ts'
 import type { BackupWorld } from '../world.ts'
-import { fingerprintOf, keyringWarnings, liveRecords, propertiesOf, withClusterKeys, withoutKeys } from './keyring.ts'
+import {
+  fingerprintOf,
+  keyringWarnings,
+  liveRecords,
+  parseProperties,
+  withClusterKeys,
+  withoutKeys,
+} from './keyring.ts'
 import { type ExpectedKeyring, openKeyring, updateKeyring } from './storage.ts'
 import type { ClusterKeys } from './topics.ts'
 
@@ -62,7 +69,7 @@ export async function listBackupKeys(store: ObjectStore, { clock, cryptography }
   return keys.map((saved) => ({
     fingerprint: fingerprintOf(saved, cryptography),
     topic: saved.topic,
-    name: propertiesOf(saved.key),
+    name: parseProperties(saved.key),
     state: saved.state,
     generation: saved.spans.at(-1)!.last,
   }))
@@ -110,7 +117,7 @@ export async function erasePersonFromBackup(
       `cannot erase the keys: ${archive.url} is a backup of the cluster ${keyring.clusterId}. Connect to that cluster, or use: ottla backup erase-key`,
     )
   }
-  const matches = (saved: SavedKey): boolean => saved.topic === topic && propertiesOf(saved.key)['person'] === person
+  const matches = (saved: SavedKey): boolean => saved.topic === topic && parseProperties(saved.key)['person'] === person
   await erase(archive, keyring, matches, cryptography)
   return keyring.keys.filter(matches).length
 }

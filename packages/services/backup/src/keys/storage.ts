@@ -5,7 +5,7 @@ import { keysSchema, savedKeySchema } from '../schemas.ts'
 import { emptyKeyring } from './keyring.ts'
 
 const MAX_ATTEMPTS = 10
-const pathOf = (generation: number): string => `keys/${zeroPad(generation)}`
+const keyringPath = (generation: number): string => `keys/${zeroPad(generation)}`
 
 /** The cluster that the keyring must belong to, and its minimum generation. With 0, it need not exist yet. */
 export type ExpectedKeyring = Pick<Run, 'clusterId' | 'keys'>
@@ -39,11 +39,11 @@ export async function updateKeyring(
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const { generation, keys, ...header } = await next(await readKeyring(archive, expected))
     const lines = keys.map((key) => Buffer.from(`${JSON.stringify(key)}\n`))
-    if (!(await archive.putIfAbsent(pathOf(generation), serializeObject(header, lines)))) continue
+    if (!(await archive.putIfAbsent(keyringPath(generation), serializeObject(header, lines)))) continue
     // The older generations are the only other copy, so they stay until a newer one has been read back.
     const newest = await readKeyring(archive, { clusterId: expected.clusterId, keys: generation })
     for (const old of await archive.numbers('keys')) {
-      if (old < newest.generation) await archive.delete(pathOf(old))
+      if (old < newest.generation) await archive.delete(keyringPath(old))
     }
     // Otherwise the number may have been free only because faster writers had already used and deleted it.
     if (newest.generation === generation) return newest
@@ -68,7 +68,7 @@ async function findKeyring(archive: Archive, minGeneration: number): Promise<Key
 }
 
 async function readGeneration(archive: Archive, generation: number): Promise<Keyring> {
-  const path = pathOf(generation)
+  const path = keyringPath(generation)
   const { value: header, rest } = await archive.read(path, keysSchema)
   const keys: SavedKey[] = []
   for (let position = 0; position < rest.length; ) {

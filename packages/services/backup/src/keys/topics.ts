@@ -3,7 +3,7 @@
 import { DATA_KEY_TOPIC, isKeyTopic, PERSON_KEY_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicPartition } from '@ottla/client'
 import type { BatchRecord } from '@ottla/protocol'
-import { listOffsets, readCommitted, sourceTopics } from '../source.ts'
+import { listOffsets, listSourceTopics, readCommitted } from '../source.ts'
 import { partitionName } from '../work.ts'
 import type { KeyPartition, KeyTopic } from './keyring.ts'
 
@@ -18,7 +18,7 @@ export interface ClusterKeys {
 
 export async function readClusterKeys(kafka: Kafka): Promise<ClusterKeys> {
   const topics: KeyTopic[] = []
-  for (const topic of await sourceTopics(kafka, isKeyTopic)) {
+  for (const topic of await listSourceTopics(kafka, isKeyTopic)) {
     const starts = await listOffsets(kafka, topic.partitions, 'start')
     const ends = await listOffsets(kafka, topic.partitions, 'end')
     const partitions = []

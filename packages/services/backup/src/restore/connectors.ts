@@ -13,7 +13,8 @@ import { PartitionRestore } from './partition-restore.ts'
 import type { RestorePlan } from './plan.ts'
 
 /** A config topic can have any name, so it is recognized by the keys of its first records. */
-const CONFIG_KEY = /^(session-key$|(connector|task|commit|target-state|restart-connector|logger-cluster|ottla)-)/
+const CONFIG_KEY_PATTERN =
+  /^(session-key$|(connector|task|commit|target-state|restart-connector|logger-cluster|ottla)-)/
 const connectorSchema = v.pipe(
   v.string(),
   v.parseJson(),
@@ -57,7 +58,7 @@ async function runningSinks(kafka: Kafka, range: OffsetRange): Promise<string[]>
   const suspended = new Set<string>()
   let isConfigTopic = range.topic === CONNECT_CONFIG_TOPIC
   for await (const records of readCommitted(kafka, range, { skipsOversized: true })) {
-    isConfigTopic ||= records.some(({ key }) => CONFIG_KEY.test(String(key)))
+    isConfigTopic ||= records.some(({ key }) => CONFIG_KEY_PATTERN.test(String(key)))
     if (!isConfigTopic && records.length > 0) break
     for (const { key, value } of records) {
       const [, type, name = ''] = /^(connector|target-state)-(.*)$/s.exec(String(key)) ?? []

@@ -18,7 +18,7 @@ import { GroupOffsets } from './group-offsets.ts'
 import type { SavedLog } from './logs.ts'
 
 /** Markers written this long after the restore point cannot affect it. */
-const HORIZON_MS = 60_000
+const MARKER_HORIZON_MS = 60_000
 /** Before Kafka 4.0, transactions have no epoch of their own. Markers within this time count as one transaction. */
 const MARKER_MATCH_WINDOW_MS = 50
 
@@ -113,7 +113,7 @@ export class CutFinder {
         }
       }
       const isPast =
-        chunk.to >= cut.offset && chunk.markers.some(({ atMs }) => atMs > this.#restorePointMs + HORIZON_MS)
+        chunk.to >= cut.offset && chunk.markers.some(({ atMs }) => atMs > this.#restorePointMs + MARKER_HORIZON_MS)
       if (isPast && log.minCut < log.maxCut) break
     }
     openAtCut()

@@ -4,7 +4,7 @@ import { DATA_KEY_TOPIC, PERSON_KEY_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { BatchBuilder } from '@ottla/protocol'
 import { BackupError, type KeyRecord, type Keyring, type SavedKey, type TopicSettings } from '../format.ts'
-import { describeKeys, identityOf, propertiesOf, selectKeys, wasCurrentAt } from '../keys/keyring.ts'
+import { describeKeys, identityOf, parseProperties, selectKeys, wasCurrentAt } from '../keys/keyring.ts'
 import { readClusterKeys } from '../keys/topics.ts'
 import { PartitionRestore } from './partition-restore.ts'
 import { formatNames } from './target.ts'
@@ -65,13 +65,13 @@ export function planKeys(
  */
 function withoutOrphans(selected: readonly SavedKey[], keyring: Keyring, generation: number): SavedKey[] {
   const scopeOf = ({ topic, key }: SavedKey): string => {
-    const { kekName, subject } = propertiesOf(key)
+    const { kekName, subject } = parseProperties(key)
     return JSON.stringify([topic.replace(PERSON_KEY_TOPIC, DATA_KEY_TOPIC), kekName, subject])
   }
   const restored = new Set(selected)
   // Version 1 of a subject's data key wraps its person keys.
   const wrappingKeys = Map.groupBy(
-    keyring.keys.filter(({ topic, key }) => topic.startsWith(DATA_KEY_TOPIC) && propertiesOf(key)['version'] === 1),
+    keyring.keys.filter(({ topic, key }) => topic.startsWith(DATA_KEY_TOPIC) && parseProperties(key)['version'] === 1),
     scopeOf,
   )
   return selected.filter((key) => {

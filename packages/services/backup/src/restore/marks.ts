@@ -10,7 +10,7 @@ import {
   MAX_PRODUCER_ID_FLOOR,
   MIRROR_TOPIC_PREFIX,
   type MirrorTopicState,
-  PRODUCER_ID_FLOOR,
+  PRODUCER_ID_FLOOR_CONFIG,
   parseProducerIdFloor,
 } from '@ottla/protocol'
 import { BackupError } from '../format.ts'
@@ -52,7 +52,7 @@ export async function writeRestoreStates(
       .map(([topic, mark]) => [MIRROR_TOPIC_PREFIX + topic, mark === null ? undefined : JSON.stringify(mark)] as const)
     const set = Object.fromEntries(batch.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])))
     const reset = batch.flatMap(([key, value]) => (value === undefined ? key : []))
-    if (at === 0 && producerIdFloor !== undefined) set[PRODUCER_ID_FLOOR] = String(producerIdFloor)
+    if (at === 0 && producerIdFloor !== undefined) set[PRODUCER_ID_FLOOR_CONFIG] = String(producerIdFloor)
     await configs.change(ALL_BROKERS, { set, reset })
     if (await awaitPropagation(kafka, ...batch.at(-1)!)) continue
     await configs.change(ALL_BROKERS, { reset: Object.keys(set) })
@@ -69,7 +69,7 @@ export async function writeRestoreStates(
 export async function nextProducerIdFloor(kafka: Kafka, random: Random): Promise<number> {
   const [defaults] = await kafka.admin().configs.describe(ALL_BROKERS)
   const floor = parseProducerIdFloor(
-    defaults!.entries.find(({ name }) => name === PRODUCER_ID_FLOOR)?.value ?? undefined,
+    defaults!.entries.find(({ name }) => name === PRODUCER_ID_FLOOR_CONFIG)?.value ?? undefined,
   )
   return floor === 0 ? randomProducerIdFloor(random) : Math.min(floor + PRODUCER_ID_FLOOR_STEP, MAX_PRODUCER_ID_FLOOR)
 }

@@ -17,7 +17,7 @@ import type { Archive } from '../archive.ts'
 import type { Chunk } from '../format.ts'
 import { type Cut, outcomesAtCut } from './cut.ts'
 
-const REQUEST_BYTES = 4 << 20
+const MAX_REQUEST_BYTES = 4 << 20
 const PRODUCE_TIMEOUT_MS = 20_000
 /** The last version of Produce that has topic names. */
 const MAX_PRODUCE_VERSION = 12
@@ -77,7 +77,7 @@ export class PartitionRestore {
     let size = 0
     for (const batch of batches.filter((batch) => batchNextOffset(batch, 0) > this.#logEndOffset)) {
       pending.push(batch)
-      if ((size += batch.length) < REQUEST_BYTES) continue
+      if ((size += batch.length) < MAX_REQUEST_BYTES) continue
       await this.#produce(pending)
       pending = []
       size = 0

@@ -4,7 +4,7 @@ import type { Archive } from '../archive.ts'
 import { BackupError, type Run, type SavedGroup } from '../format.ts'
 import { describeUnavailable } from '../history.ts'
 import type { Report } from '../report.ts'
-import { formatTime, type Observer, partitionName, startStep } from '../work.ts'
+import { formatTime, type ProgressObserver, partitionName, startStep } from '../work.ts'
 import { type Cut, CutFinder } from './cut.ts'
 import { logsAt, type TopicLogs } from './logs.ts'
 import { chunksBelow } from './partition-restore.ts'
@@ -53,7 +53,7 @@ export function resolveRestorePoint(
 export async function planRestore(
   archive: Archive,
   { runs, atMs }: RestorePoint,
-  options: Observer & { readonly topic?: string },
+  options: ProgressObserver & { readonly topic?: string },
   report: Report,
 ): Promise<RestorePlan> {
   const last = runs.at(-1)!

@@ -2,7 +2,7 @@
 
 import type { ObjectStore } from '@ottla/base'
 import type { Acl, Kafka } from '@ottla/client'
-import { auditTopicOf } from '@ottla/platform'
+import { findAuditTopic } from '@ottla/platform'
 import type { MirrorTopicState } from '@ottla/protocol'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError } from '../format.ts'
@@ -16,7 +16,7 @@ import { isClusterRestore, makeWritable, readRestoreMarks } from './marks.ts'
 import { planRestore, type RestorePlan, type RestorePoint, resolveRestorePoint } from './plan.ts'
 import { type CommonRestoreOptions, type RestoreResult, restoreGroups, restoreTopics, resultOf } from './steps.ts'
 import { appendSwitchRecords } from './switch-records.ts'
-import { checkIdle, formatNames, usedTopics } from './target.ts'
+import { checkIdle, formatNames, listUsedTopics } from './target.ts'
 
 export interface RestoreOptions extends CommonRestoreOptions {
   /**
@@ -55,8 +55,8 @@ export async function restoreBackup(
   if ([...ownMarks.values()].some(({ writableTopicId }) => writableTopicId !== undefined)) {
     return await finishRestore(kafka, archive, point, ownMarks, options)
   }
-  const auditTopic = await auditTopicOf(kafka)
-  const used = await usedTopics(kafka, (name) => ownMarks.has(name) || name === auditTopic)
+  const auditTopic = await findAuditTopic(kafka)
+  const used = await listUsedTopics(kafka, (name) => ownMarks.has(name) || name === auditTopic)
   if (used.length > 0) throw notEmptyError(used)
   await checkIdle(kafka)
   const report = new Report(options)

@@ -10,7 +10,7 @@ import { BackupError } from '../format.ts'
 import type { Report } from '../report.ts'
 import { readCommitted } from '../source.ts'
 import { recordsOf } from '../transactions.ts'
-import { CONCURRENCY, type Observer, startStep, sum } from '../work.ts'
+import { CONCURRENCY, type ProgressObserver, startStep, sum } from '../work.ts'
 import type { Cut } from './cut.ts'
 import { chunksBelow } from './partition-restore.ts'
 import { formatNames } from './target.ts'
@@ -45,7 +45,7 @@ export async function checkSchemaIds(
   archive: Archive,
   { schemasTopic, schemasCut, cuts }: SchemaCheck,
   report: Report,
-  observer: Observer,
+  observer: ProgressObserver,
 ): Promise<void> {
   const saved = schemasCut === undefined ? [] : await readSavedSchemas(archive, schemasCut)
   const mismatched = mismatchedIds(saved, await readCurrentSchemas(kafka, schemasTopic))
@@ -121,7 +121,7 @@ async function scanRecords(
   archive: Archive,
   cuts: readonly Cut[],
   knownIds: ReadonlySet<number>,
-  observer: Observer,
+  observer: ProgressObserver,
 ): Promise<{ used: Set<number>; hasUnknownId: boolean; hasGuid: boolean }> {
   const found = { used: new Set<number>(), hasUnknownId: false, hasGuid: false }
   const scanBatch = (batch: Buffer, cut: Cut): void => {

@@ -14,7 +14,7 @@ import type { TopicLogs } from './logs.ts'
 import { nextProducerIdFloor, writeRestoreStates } from './marks.ts'
 import { chunksBelow, PartitionRestore } from './partition-restore.ts'
 import { expiredTopics, type RestorePlan, type RestorePoint } from './plan.ts'
-import { adaptTopics, createTopics, formatNames, usedTopics } from './target.ts'
+import { adaptTopics, createTopics, formatNames, listUsedTopics } from './target.ts'
 
 const GROUP_IN_USE_CODES = ['UNKNOWN_MEMBER_ID', 'NON_EMPTY_GROUP', 'GROUP_ID_NOT_FOUND', 'REBALANCE_IN_PROGRESS']
 
@@ -102,7 +102,7 @@ export async function restoreTopics(
   )
   const added = [...all].filter(([name]) => !ownMarks.has(name))
   if (added.length > 0) await writeRestoreStates(kafka, added, await nextProducerIdFloor(kafka, world.random))
-  const written = await usedTopics(kafka, (name) => ownMarks.has(name) || !all.has(name))
+  const written = await listUsedTopics(kafka, (name) => ownMarks.has(name) || !all.has(name))
   if (written.length > 0) {
     await writeRestoreStates(
       kafka,

@@ -13,7 +13,7 @@ export async function appendSwitchRecords(
   marks: ReadonlyMap<string, MirrorTopicState>,
 ): Promise<void> {
   for (const [topic, { linkId }] of marks) {
-    const record = await recordFor(kafka, topic, marks)
+    const record = await buildSwitchRecord(kafka, topic, marks)
     if (record === null) continue
     const [end] = await kafka.admin().offsets.list({ topic, partition: 0 }, 'end')
     const builder = new BatchBuilder({ baseOffset: end!.offset })
@@ -22,7 +22,7 @@ export async function appendSwitchRecords(
   }
 }
 
-async function recordFor(
+async function buildSwitchRecord(
   kafka: Kafka,
   topic: string,
   marks: ReadonlyMap<string, MirrorTopicState>,

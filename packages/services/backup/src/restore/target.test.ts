@@ -2,7 +2,7 @@ import type { Kafka } from '@ottla/client'
 import { MIRROR_LINK_PREFIX } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { startSource } from '../source.test-support.ts'
-import { adaptTopics, checkIdle, createTopics, usedTopics } from './target.ts'
+import { adaptTopics, checkIdle, createTopics, listUsedTopics } from './target.ts'
 
 const LINK = JSON.stringify({
   id: '1',
@@ -34,7 +34,7 @@ it('finds the topics that a restore must not overwrite', async () => {
   const kafka = await startSource(['empty', 'used', 'restored'])
   for (const topic of ['used', 'restored']) await kafka.producer().send(topic, { value: 'a' })
   await kafka.admin().groups.commit('billing', [{ topic: 'used', partition: 0, offset: 1 }])
-  expect(await usedTopics(kafka, (name) => name === 'restored')).toEqual(['used'])
+  expect(await listUsedTopics(kafka, (name) => name === 'restored')).toEqual(['used'])
 })
 
 it('warns about each setting that the target cannot honour', async () => {

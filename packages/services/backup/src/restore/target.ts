@@ -18,7 +18,7 @@ export const formatNames = (names: readonly string[]): string =>
   (names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : '')
 
 /** The topics that have ever held records, except those matching `isKnown`. */
-export async function usedTopics(kafka: Kafka, isKnown: (name: string) => boolean): Promise<string[]> {
+export async function listUsedTopics(kafka: Kafka, isKnown: (name: string) => boolean): Promise<string[]> {
   const topics = (await kafka.admin().topics.list()).filter(
     ({ name }) => topicPolicy(name).backup !== 'never' && !isKnown(name),
   )

@@ -6,7 +6,7 @@ import type { Kafka } from '@ottla/client'
 import { Mirrors } from '@ottla/platform'
 import { Archive } from '../archive.ts'
 import { BackupError, type Keyring } from '../format.ts'
-import { identityOf, liveRecords, propertiesOf } from '../keys/keyring.ts'
+import { identityOf, liveRecords, parseProperties } from '../keys/keyring.ts'
 import { readKeyring } from '../keys/storage.ts'
 import { readClusterKeys } from '../keys/topics.ts'
 import { Report } from '../report.ts'
@@ -106,7 +106,7 @@ async function checkDataKeys(
 ): Promise<void> {
   const subjects: unknown[] = [`${topic}-key`, `${topic}-value`]
   const needed = keyring.keys.filter(
-    (saved) => saved.topic.startsWith(DATA_KEY_TOPIC) && subjects.includes(propertiesOf(saved.key)['subject']),
+    (saved) => saved.topic.startsWith(DATA_KEY_TOPIC) && subjects.includes(parseProperties(saved.key)['subject']),
   )
   if (needed.length === 0) return
   if (name !== topic) {

@@ -9,9 +9,9 @@ const BLOCK_BYTES = 64 * 1024
 const SYNC_MARKER_BYTES = 16
 /** The limit on the total decompressed size of a file's blocks. */
 const MAX_READ_BYTES = 256 * 1024 * 1024
-const LONG = parseAvro('"long"')
-const BYTES = parseAvro('"bytes"')
-const HEADER = parseAvro('{"type":"map","values":"bytes"}')
+const LONG_SCHEMA = parseAvro('"long"')
+const BYTES_SCHEMA = parseAvro('"bytes"')
+const HEADER_SCHEMA = parseAvro('{"type":"map","values":"bytes"}')
 
 /** `records` are already encoded. `codec` is `null` or `deflate`. The output is deterministic. */
 export async function writeContainer(
@@ -23,13 +23,13 @@ export async function writeContainer(
   const syncMarker = createHash('md5').update(schema).digest()
   const meta = Object.entries({ 'avro.schema': schema, 'avro.codec': codec, ...metadata })
   const header = Object.fromEntries(meta.map(([key, text]) => [key, Buffer.from(text)]))
-  const parts = [MAGIC, encodeAvro(HEADER, header), syncMarker]
+  const parts = [MAGIC, encodeAvro(HEADER_SCHEMA, header), syncMarker]
   for (let end = 0; end < records.length; ) {
     const start = end
     for (let size = 0; end < records.length && size < BLOCK_BYTES; end++) size += records[end]!.length
     const data = Buffer.concat(records.slice(start, end))
     const compressed = codec === 'deflate' ? await promisify(deflateRaw)(data) : data
-    parts.push(encodeAvro(LONG, end - start), encodeAvro(BYTES, compressed), syncMarker)
+    parts.push(encodeAvro(LONG_SCHEMA, end - start), encodeAvro(BYTES_SCHEMA, compressed), syncMarker)
   }
   return Buffer.concat(parts)
 }
@@ -37,7 +37,7 @@ export async function writeContainer(
 /** Throws if the file is damaged, too large, or has another codec than `null`, `deflate` or `zstandard`. */
 export async function readContainer(file: Buffer): Promise<{ schema: string; records: unknown[] }> {
   if (!file.subarray(0, MAGIC.length).equals(MAGIC)) throw new RangeError('it is not an Avro file')
-  const header = decodeAvro(file.subarray(MAGIC.length), HEADER) as Readonly<Record<string, Buffer>>
+  const header = decodeAvro(file.subarray(MAGIC.length), HEADER_SCHEMA) as Readonly<Record<string, Buffer>>
   const schema = String(header['avro.schema'])
   const codec = String(header['avro.codec'] ?? 'null')
   const type = parseAvro(schema)
@@ -46,14 +46,14 @@ export async function readContainer(file: Buffer): Promise<{ schema: string; rec
   const syncMarker = file.subarray(-SYNC_MARKER_BYTES)
   const headerEnd = file.indexOf(syncMarker)
   // Other writers may include block sizes in the header map, which adds a few bytes.
-  if (Math.abs(headerEnd - MAGIC.length - encodeAvro(HEADER, header).length) > SYNC_MARKER_BYTES) {
+  if (Math.abs(headerEnd - MAGIC.length - encodeAvro(HEADER_SCHEMA, header).length) > SYNC_MARKER_BYTES) {
     throw new RangeError('it is truncated')
   }
   let bytesLeft = MAX_READ_BYTES
   for (let at = headerEnd + SYNC_MARKER_BYTES; at < file.length; at += SYNC_MARKER_BYTES) {
-    const count = encodeAvro(LONG, decodeAvro(file.subarray(at), LONG))
-    const compressed = decodeAvro(file.subarray(at + count.length), BYTES) as Buffer
-    at += count.length + encodeAvro(LONG, compressed.length).length + compressed.length
+    const count = encodeAvro(LONG_SCHEMA, decodeAvro(file.subarray(at), LONG_SCHEMA))
+    const compressed = decodeAvro(file.subarray(at + count.length), BYTES_SCHEMA) as Buffer
+    at += count.length + encodeAvro(LONG_SCHEMA, compressed.length).length + compressed.length
     if (!file.subarray(at, at + SYNC_MARKER_BYTES).equals(syncMarker)) throw new RangeError('a block is damaged')
     const data = await decompress(compressed, codec, Math.max(bytesLeft, 1))
     bytesLeft -= data.length

@@ -2,19 +2,20 @@ import { hasTextKeys, UNION } from '@ottla/schema/connect-schema'
 import { toAvroSchema } from '@ottla/schema/type-mapping'
 import { decimalToBytes, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema } from '../data/schema.ts'
-import { entriesOf, type Fields, fieldsOf, itemsOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
+import { entriesOf, type Fields, itemsOf, MS_PER_DAY, requireFields, toEpochMs, valueOf } from '../data/values.ts'
 import { withDataErrors } from '../errors.ts'
 
 /** Whether a bare value of this union branch could be mistaken for another branch. */
-function needsName({ fields }: Schema, index: number): boolean {
+function needsBranchName({ fields }: Schema, index: number): boolean {
   const { schema: own } = fields![index]!
   // A decimal is written as bytes here, but its branch would also take a number.
   const takes = (other: Schema): boolean =>
-    formOf(other) === formOf(own) || (formOf(own) === 'number' && other.name === LogicalType.decimal)
+    jsRepresentationOf(other) === jsRepresentationOf(own) ||
+    (jsRepresentationOf(own) === 'number' && other.name === LogicalType.decimal)
   return fields!.some(({ schema }, other) => other !== index && takes(schema))
 }
 
-function formOf({ type }: Schema): string {
+function jsRepresentationOf({ type }: Schema): string {
   return /^(?:int|float|double)/.test(type) ? 'number' : type === 'map' ? 'struct' : type
 }
 
@@ -27,13 +28,13 @@ export function toAvro(schema: Schema, given: unknown, keepsNull = false): unkno
   if (value === null) return null
   const { name } = schema
   if (name === LogicalType.decimal) return decimalToBytes(value as string, scaleOf(schema))
-  if (name === LogicalType.date) return Math.floor(msOf(name, value) / MS_PER_DAY)
-  if (name === LogicalType.time || name === LogicalType.timestamp) return msOf(name, value)
+  if (name === LogicalType.date) return Math.floor(toEpochMs(name, value) / MS_PER_DAY)
+  if (name === LogicalType.time || name === LogicalType.timestamp) return toEpochMs(name, value)
   // Numbers, strings and booleans need no conversion.
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct': {
-      const fields = fieldsOf(value, 'a struct')
+      const fields = requireFields(value, 'a struct')
       const entries = schema.fields!.map(
         (field) =>
           [field.name, toAvro(field.schema, valueOf(fields, field.name, undefined, false), keepsNull)] as const,
@@ -41,7 +42,7 @@ export function toAvro(schema: Schema, given: unknown, keepsNull = false): unkno
       if (name !== UNION) return Object.fromEntries(entries)
       const index = entries.findIndex(([, item]) => item !== null)
       if (index < 0) return null
-      return needsName(schema, index) ? Object.fromEntries([entries[index]!]) : entries[index]![1]
+      return needsBranchName(schema, index) ? Object.fromEntries([entries[index]!]) : entries[index]![1]
     }
     case 'array':
       return itemsOf(value).map((item) => toAvro(schema.items!, item, keepsNull))

@@ -30,7 +30,7 @@ interface Define<T> {
   (doc: string, options: KeyOptions & { readonly default: null }): ConfigKey<T | null>
 }
 
-function define<T>(type: ConfigType, convert = (value: ParsedValue) => value as T): Define<T> {
+function createKeyFactory<T>(type: ConfigType, convert = (value: ParsedValue) => value as T): Define<T> {
   return (doc: string, options: KeyOptions & { readonly default?: T | null } = {}): ConfigKey<T> => ({
     type,
     doc,
@@ -53,19 +53,19 @@ function define<T>(type: ConfigType, convert = (value: ParsedValue) => value as 
 
 const invalid = (reason: string): ConfigError => new ConfigError(reason)
 
-export const string: Define<string> = define('STRING')
+export const string: Define<string> = createKeyFactory('STRING')
 /** A secret string, which is never shown or logged. */
-export const password: Define<string> = define('PASSWORD')
+export const password: Define<string> = createKeyFactory('PASSWORD')
 /** The name of a plugin. */
-export const className: Define<string> = define('CLASS')
-export const int: Define<number> = define('INT', Number)
+export const className: Define<string> = createKeyFactory('CLASS')
+export const int: Define<number> = createKeyFactory('INT', Number)
 /** Accepts every 64-bit integer. Values beyond the safe integers, which usually mean "unlimited", saturate. */
-export const long: Define<number> = define('LONG', (value) =>
+export const long: Define<number> = createKeyFactory('LONG', (value) =>
   Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number(value), Number.MAX_SAFE_INTEGER)),
 )
 /** For identifiers, where every digit matters. */
-export const exactLong: Define<bigint> = define('LONG')
-export const double: Define<number> = define('DOUBLE')
-export const boolean: Define<boolean> = define('BOOLEAN')
+export const exactLong: Define<bigint> = createKeyFactory('LONG')
+export const double: Define<number> = createKeyFactory('DOUBLE')
+export const boolean: Define<boolean> = createKeyFactory('BOOLEAN')
 /** Comma-separated values. */
-export const list: Define<readonly string[]> = define('LIST')
+export const list: Define<readonly string[]> = createKeyFactory('LIST')

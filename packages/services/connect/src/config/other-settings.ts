@@ -60,7 +60,7 @@ export function checkOtherSettings(def: ConfigDef, others: readonly OtherSetting
     if (Object.hasOwn(def, name)) continue
     const entry = exact.get(name) ?? patterns.find(([pattern]) => matches(pattern, name))?.[1]
     if (entry === undefined) {
-      warnings.set(name, unknownSetting(name, warnings.size < MAX_SUGGESTIONS ? known : []))
+      warnings.set(name, unknownSettingMessage(name, warnings.size < MAX_SUGGESTIONS ? known : []))
     } else if (entry.use === 'refused' && !isAccepted(entry, value)) {
       const only = entry.accepted.length === 0 ? '' : ` with a value other than ${entry.accepted.join(' or ')}`
       errors.set(name, `Ottla does not support ${name}${only}. ${entry.reason}`)
@@ -82,10 +82,10 @@ function isAccepted({ accepted }: OtherSettings, value: string | null): boolean 
 /** Computing the edit distance takes quadratic time. */
 const MAX_NAME_LENGTH = 200
 /** Long names share long prefixes, which do not make them similar. */
-const MAX_DISTANCE = 4
+const MAX_EDIT_DISTANCE = 4
 
-function unknownSetting(name: string, known: readonly string[]): string {
+function unknownSettingMessage(name: string, known: readonly string[]): string {
   const nearest = name.length > MAX_NAME_LENGTH || known.length === 0 ? null : closest(name, known)
-  const isNear = nearest !== null && distance(name, nearest) <= Math.min(name.length / 3, MAX_DISTANCE)
+  const isNear = nearest !== null && distance(name, nearest) <= Math.min(name.length / 3, MAX_EDIT_DISTANCE)
   return `The setting ${name} is unknown, and has no effect.${isNear ? ` Did you mean ${nearest}?` : ''}`
 }

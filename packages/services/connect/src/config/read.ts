@@ -19,7 +19,7 @@ export interface CheckedValue {
 }
 
 /** Reads one setting. */
-export function check(name: string, key: ConfigKey<unknown>, props: Props): CheckedValue {
+export function checkSetting(name: string, key: ConfigKey<unknown>, props: Props): CheckedValue {
   const text = props[name]
   if (text === undefined) {
     if (key.default !== undefined) return { value: key.default, error: null }
@@ -38,7 +38,7 @@ export function check(name: string, key: ConfigKey<unknown>, props: Props): Chec
 export function readConfig<D extends ConfigDef>(def: D, props: Props): Config<D> {
   const values: Record<string, unknown> = {}
   for (const [name, key] of Object.entries(def)) {
-    const { value, error } = check(name, key, props)
+    const { value, error } = checkSetting(name, key, props)
     if (error !== null) throw new ConfigError(error)
     values[name] = value
   }

@@ -8,18 +8,18 @@ import type { Props } from './read.ts'
 export async function resolveConnectorProps(worker: Props, props: Props): Promise<Props> {
   return await mergeResolved(
     props,
-    resolveUntrustedReferences(mapOf(props), mapOf(worker), 'the settings of the worker'),
+    resolveUntrustedReferences(propsToMap(props), propsToMap(worker), 'the settings of the worker'),
   )
 }
 
 /** Resolves the references of a file that declares its own providers. Rejects with a ConfigError. */
 export async function resolveFileProps(props: Props): Promise<Props> {
-  return await mergeResolved(props, resolveOwnReferences(mapOf(props)))
+  return await mergeResolved(props, resolveOwnReferences(propsToMap(props)))
 }
 
 /** Wraps a logger so that messages, string fields and errors show references instead of their resolved values. */
 export function redactingLogger(logger: Logger, written: Props, resolved: Props): Logger {
-  const redact = (text: string): string => redactResolvedValues(text, mapOf(written), mapOf(resolved))
+  const redact = (text: string): string => redactResolvedValues(text, propsToMap(written), propsToMap(resolved))
   const redactField = (value: unknown): unknown =>
     typeof value === 'string' || value instanceof Error ? redact(String(value)) : value
   return {
@@ -33,7 +33,7 @@ export function redactingLogger(logger: Logger, written: Props, resolved: Props)
 }
 
 /** Skips null values, which an Apache Kafka worker can store. */
-function mapOf(props: Props): Map<string, string> {
+function propsToMap(props: Props): Map<string, string> {
   return new Map(Object.entries(props).filter(([, value]) => typeof value === 'string'))
 }
 

@@ -10,14 +10,14 @@ import { ConfigError } from '../errors.ts'
 import { pause } from '../timers.ts'
 import { allowedPath, validatePath } from '../worker/allowlist.ts'
 
-const PACKAGE = 'org.apache.kafka.connect.file'
+const JAVA_PACKAGE = 'org.apache.kafka.connect.file'
 const POLL_INTERVAL_MS = 1000
 const CHUNK_BYTES = 64 * 1024
 const NEW_LINE = 10
 const CARRIAGE_RETURN = 13
 
 export const fileSource: Connector = sourceConnector({
-  class: `${PACKAGE}.FileStreamSourceConnector`,
+  class: `${JAVA_PACKAGE}.FileStreamSourceConnector`,
   version: '1.0.0',
   config: {
     file: string('The file to read, including lines that are appended later.'),
@@ -84,7 +84,7 @@ async function waitForFile(file: string, signal: AbortSignal): Promise<FileHandl
 }
 
 export const fileSink: Connector = sinkConnector({
-  class: `${PACKAGE}.FileStreamSinkConnector`,
+  class: `${JAVA_PACKAGE}.FileStreamSinkConnector`,
   version: '1.0.0',
   config: { file: string('The file to append record values to.') },
   validate: ({ file }) => validatePath('file', file),

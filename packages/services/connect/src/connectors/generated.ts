@@ -3,50 +3,61 @@
 import { int, long, string } from '../config/key.ts'
 import { refused } from '../config/other-settings.ts'
 import { type Connector, sourceConnector } from '../connector.ts'
-import { fieldOf, type Schema, struct } from '../data/schema.ts'
+import { findField, type Schema, struct } from '../data/schema.ts'
 import { pause } from '../timers.ts'
 
-interface Kind {
+interface Dataset {
   readonly key: string
   readonly schema: Schema
   readonly make: (n: number) => Readonly<Record<string, unknown>>
 }
 
-const STRING: Schema = { type: 'string' }
-const INT: Schema = { type: 'int32' }
-const LONG: Schema = { type: 'int64' }
+const STRING_SCHEMA: Schema = { type: 'string' }
+const INT_SCHEMA: Schema = { type: 'int32' }
+const LONG_SCHEMA: Schema = { type: 'int64' }
 const REGIONS = ['north', 'east', 'south', 'west']
 
 const pick = <T>(choices: readonly T[]): T => choices[Math.floor(Math.random() * choices.length)]!
-const upTo = (limit: number): number => 1 + Math.floor(Math.random() * limit)
+const randomUpTo = (limit: number): number => 1 + Math.floor(Math.random() * limit)
 
-const KINDS: Readonly<Record<string, Kind>> = {
+const DATASETS: Readonly<Record<string, Dataset>> = {
   users: {
     key: 'userid',
-    schema: struct({ registertime: LONG, userid: STRING, regionid: STRING, gender: STRING }, { name: 'ksql.users' }),
+    schema: struct(
+      { registertime: LONG_SCHEMA, userid: STRING_SCHEMA, regionid: STRING_SCHEMA, gender: STRING_SCHEMA },
+      { name: 'ksql.users' },
+    ),
     make: () => ({
       registertime: Date.now(),
-      userid: `User_${upTo(9)}`,
-      regionid: `Region_${upTo(9)}`,
+      userid: `User_${randomUpTo(9)}`,
+      regionid: `Region_${randomUpTo(9)}`,
       gender: pick(['MALE', 'FEMALE', 'OTHER']),
     }),
   },
   pageviews: {
     key: 'viewtime',
-    schema: struct({ viewtime: LONG, userid: STRING, pageid: STRING }, { name: 'ksql.pageviews' }),
-    make: () => ({ viewtime: Date.now(), userid: `User_${upTo(9)}`, pageid: `Page_${upTo(99)}` }),
+    schema: struct({ viewtime: LONG_SCHEMA, userid: STRING_SCHEMA, pageid: STRING_SCHEMA }, { name: 'ksql.pageviews' }),
+    make: () => ({ viewtime: Date.now(), userid: `User_${randomUpTo(9)}`, pageid: `Page_${randomUpTo(99)}` }),
   },
   ratings: {
     key: 'rating_id',
     schema: struct(
-      { rating_id: LONG, user_id: INT, stars: INT, route_id: INT, rating_time: LONG, channel: STRING, message: STRING },
+      {
+        rating_id: LONG_SCHEMA,
+        user_id: INT_SCHEMA,
+        stars: INT_SCHEMA,
+        route_id: INT_SCHEMA,
+        rating_time: LONG_SCHEMA,
+        channel: STRING_SCHEMA,
+        message: STRING_SCHEMA,
+      },
       { name: 'ksql.ratings' },
     ),
     make: (n) => ({
       rating_id: n + 1,
-      user_id: upTo(20),
-      stars: upTo(5),
-      route_id: upTo(9999),
+      user_id: randomUpTo(20),
+      stars: randomUpTo(5),
+      route_id: randomUpTo(9999),
       rating_time: Date.now(),
       channel: pick(['ios', 'android', 'web']),
       message: pick(['on time', 'too late', 'friendly crew', 'never again']),
@@ -55,25 +66,31 @@ const KINDS: Readonly<Record<string, Kind>> = {
   orders: {
     key: 'orderid',
     schema: struct(
-      { ordertime: LONG, orderid: INT, itemid: STRING, orderunits: { type: 'double' }, region: STRING },
+      {
+        ordertime: LONG_SCHEMA,
+        orderid: INT_SCHEMA,
+        itemid: STRING_SCHEMA,
+        orderunits: { type: 'double' },
+        region: STRING_SCHEMA,
+      },
       { name: 'ksql.orders' },
     ),
     make: (orderid) => ({
       ordertime: Date.now(),
       orderid,
-      itemid: `Item_${upTo(999)}`,
-      orderunits: upTo(1000) / 100,
+      itemid: `Item_${randomUpTo(999)}`,
+      orderunits: randomUpTo(1000) / 100,
       region: pick(REGIONS),
     }),
   },
 }
 
-export const generated: Connector = sourceConnector({
+export const datagenSource: Connector = sourceConnector({
   class: 'io.confluent.kafka.connect.datagen.DatagenConnector',
   version: '1.0.0',
   config: {
     'kafka.topic': string('The topic to write records to.'),
-    quickstart: string('The kind of sample data to generate.', { oneOf: Object.keys(KINDS) }),
+    quickstart: string('The kind of sample data to generate.', { oneOf: Object.keys(DATASETS) }),
     'schema.keyfield': string("The field to use as the record key. Default: the quickstart's key field.", {
       default: '',
     }),
@@ -85,14 +102,14 @@ export const generated: Connector = sourceConnector({
     refused('The records are different in each run.', ['random.seed']),
   ],
   validate: ({ quickstart, 'schema.keyfield': key }) =>
-    key === '' || fieldOf(KINDS[quickstart]!.schema, key) !== undefined
+    key === '' || findField(DATASETS[quickstart]!.schema, key) !== undefined
       ? {}
       : { 'schema.keyfield': 'The records of this quickstart have no such field' },
   async *read({ config, offsetOf, signal }) {
-    const { key: usual, schema, make } = KINDS[config.quickstart]!
+    const { key: usual, schema, make } = DATASETS[config.quickstart]!
     const key = config['schema.keyfield'] || usual
     const source = { quickstart: config.quickstart }
-    const keySchema = fieldOf(schema, key)!.schema
+    const keySchema = findField(schema, key)!.schema
     const first = Number(offsetOf(source)?.['count'] ?? 0)
     for (let n = first; !signal.aborted && (config.iterations < 0 || n < config.iterations); n++) {
       const value = make(n)

@@ -1,9 +1,9 @@
 import type { Connector } from '../connector.ts'
-import { mariaDbChanges, mySqlChanges } from './debezium/mysql/connector.ts'
-import { postgresChanges } from './debezium/postgres/connector.ts'
+import { mariaDbCdcSource, mySqlCdcSource } from './debezium/mysql/connector.ts'
+import { postgresCdcSource } from './debezium/postgres/connector.ts'
 import { elasticsearchSink } from './elasticsearch/sink.ts'
 import { fileSink, fileSource } from './file.ts'
-import { generated } from './generated.ts'
+import { datagenSource } from './generated.ts'
 import { httpSink } from './http/sink.ts'
 import { httpSource } from './http/source.ts'
 import { icebergSink } from './iceberg/sink.ts'
@@ -26,7 +26,7 @@ export const connectors: readonly Connector[] = [
   elasticsearchSink,
   fileSource,
   fileSink,
-  generated,
+  datagenSource,
   httpSink,
   httpSource,
   icebergSink,
@@ -34,9 +34,9 @@ export const connectors: readonly Connector[] = [
   // Order matters: the short name JdbcSink resolves to the first of the two JDBC sinks.
   debeziumJdbcSink,
   jdbcSource,
-  mariaDbChanges,
-  mySqlChanges,
-  postgresChanges,
+  mariaDbCdcSource,
+  mySqlCdcSource,
+  postgresCdcSource,
   mirrorSource,
   mirrorCheckpoint,
   mirrorHeartbeat,

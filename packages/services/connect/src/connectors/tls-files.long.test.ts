@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import type { PostgresConfig } from './debezium/postgres/config.ts'
 import { PostgresConnection } from './debezium/postgres/connection.ts'
 import { type ConnectionConfig, openDatabase } from './jdbc/database.ts'
-import { connectionOf } from './mirror/clusters.ts'
+import { loadConnectionOptions } from './mirror/clusters.ts'
 import { createClient, loadDriver } from './mongodb/connection.ts'
 
 const testFile = (name: string): string => join(import.meta.dirname, '../../../../cluster/server/testdata/tls', name)
@@ -46,7 +46,7 @@ it("a mirror's key is not decrypted again for each connection", async () => {
     cipher: 'aes-256-cbc',
     passphrase: 'secret',
   })
-  const { tls } = await connectionOf({
+  const { tls } = await loadConnectionOptions({
     'bootstrap.servers': 'broker:9093',
     'security.protocol': 'SSL',
     'ssl.keystore.certificate.chain': pem,

@@ -7,7 +7,7 @@ import {
   type Data,
   dateSchema,
   LogicalType,
-  NOTHING,
+  NULL_DATA,
   type Schema,
   timeSchema,
   timestampSchema,
@@ -15,7 +15,7 @@ import {
 import type { Converter } from './converter.ts'
 import { textOf } from './simple.ts'
 
-const INTEGERS: readonly (readonly [bits: number, Schema])[] = [
+const INTEGER_SCHEMAS: readonly (readonly [bits: number, Schema])[] = [
   [8, { type: 'int8' }],
   [16, { type: 'int16' }],
   [32, { type: 'int32' }],
@@ -24,7 +24,7 @@ const INTEGERS: readonly (readonly [bits: number, Schema])[] = [
 
 export const headerConverter: Converter = {
   toBytes: (_topic, { schema, value }) => ((value ?? null) === null ? null : Buffer.from(stringOf(schema, value))),
-  fromBytes: (_topic, bytes) => (bytes === null ? NOTHING : inferValue(bytes.toString())),
+  fromBytes: (_topic, bytes) => (bytes === null ? NULL_DATA : inferValue(bytes.toString())),
 }
 
 /** The schema determines a time's format. Apache Kafka uses the value, so times before 1970 lose their date. */
@@ -35,7 +35,7 @@ function stringOf(schema: Schema | null, value: unknown): string {
 }
 
 export function inferValue(text: string): Data {
-  if (text === 'null') return NOTHING
+  if (text === 'null') return NULL_DATA
   if (text === 'true' || text === 'false') return { schema: { type: 'boolean' }, value: text === 'true' }
   if (/^-?\d{1,19}$/.test(text)) return parseInteger(text)
   if (/^-?\d+\.\d+(?:[eE][+-]?\d+)?$/.test(text)) return { schema: { type: 'double' }, value: Number(text) }
@@ -49,19 +49,19 @@ export function inferValue(text: string): Data {
       // Not valid JSON, so treat it as a string.
     }
   }
-  return string(text)
+  return stringData(text)
 }
 
-const string = (text: string): Data => ({ schema: { type: 'string' }, value: text })
+const stringData = (text: string): Data => ({ schema: { type: 'string' }, value: text })
 
 function parseInteger(text: string): Data {
   const value = BigInt(text)
-  const found = INTEGERS.find(([bits]) => BigInt.asIntN(bits, value) === value)
-  if (found === undefined || String(value) !== text) return string(text)
+  const found = INTEGER_SCHEMAS.find(([bits]) => BigInt.asIntN(bits, value) === value)
+  if (found === undefined || String(value) !== text) return stringData(text)
   return { schema: found[1], value: parseJson(text) }
 }
 
 function parseTime(schema: Schema, iso: string, text: string): Data {
   const value = new Date(iso)
-  return Number.isNaN(value.getTime()) ? string(text) : { schema, value }
+  return Number.isNaN(value.getTime()) ? stringData(text) : { schema, value }
 }

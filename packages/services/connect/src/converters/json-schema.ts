@@ -4,7 +4,7 @@ import { type Fields, isFields } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import { fromJson, toJson } from './json-value.ts'
 
-const TYPES: ReadonlySet<unknown> = new Set<SchemaType>([
+const SCHEMA_TYPES: ReadonlySet<unknown> = new Set<SchemaType>([
   'int8',
   'int16',
   'int32',
@@ -39,7 +39,7 @@ export function schemaToJson(schema: Schema): Record<string, unknown> {
 }
 
 export function schemaFromJson(json: unknown): Schema {
-  if (!isFields(json) || !TYPES.has(json['type'])) {
+  if (!isFields(json) || !SCHEMA_TYPES.has(json['type'])) {
     throw new DataError(
       `a schema requires a known \`type\`, not ${JSON.stringify(isFields(json) ? json['type'] : json)}`,
     )

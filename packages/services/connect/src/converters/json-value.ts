@@ -2,7 +2,16 @@
 import { Decimal, jsonNumber } from '@ottla/base'
 import { decimalToBytes, decimalToText, plainDecimal, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema } from '../data/schema.ts'
-import { entriesOf, type Fields, fieldsOf, isFields, kindOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
+import {
+  entriesOf,
+  type Fields,
+  isFields,
+  kindOf,
+  MS_PER_DAY,
+  requireFields,
+  toEpochMs,
+  valueOf,
+} from '../data/values.ts'
 import { DataError } from '../errors.ts'
 
 export interface JsonOptions {
@@ -24,7 +33,7 @@ export function toJson(schema: Schema | null, value: unknown, options: JsonOptio
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct': {
-      const fields = fieldsOf(value, 'a struct')
+      const fields = requireFields(value, 'a struct')
       return Object.fromEntries(
         schema.fields!.map((field) => [
           field.name,
@@ -41,7 +50,7 @@ export function toJson(schema: Schema | null, value: unknown, options: JsonOptio
       if (!(value instanceof Uint8Array)) throw new DataError(`the schema requires bytes, not ${kindOf(value)}`)
       return plainToJson(value)
     default:
-      return scalar(schema, value, plainToJson)
+      return checkScalar(schema, value, plainToJson)
   }
 }
 
@@ -75,7 +84,7 @@ function logicalToJson({ name, ...schema }: Schema, value: unknown, { decimals }
     return jsonNumber(decimalToText(bytes, scaleOf(schema)))
   }
   if (name !== LogicalType.date && name !== LogicalType.time && name !== LogicalType.timestamp) return undefined
-  const ms = msOf(name, value)
+  const ms = toEpochMs(name, value)
   return name === LogicalType.date ? Math.floor(ms / MS_PER_DAY) : ms
 }
 
@@ -117,9 +126,9 @@ export function fromJson(schema: Schema | null, json: unknown, keepsNull = false
       return Buffer.from(json, 'base64')
     case 'float':
     case 'double':
-      return NOT_FINITE.has(json) || json instanceof Decimal ? Number(json) : scalar(schema, json, Number)
+      return NON_FINITE_VALUES.has(json) || json instanceof Decimal ? Number(json) : checkScalar(schema, json, Number)
     default:
-      return scalar(schema, json, (value) => value)
+      return checkScalar(schema, json, (value) => value)
   }
 }
 
@@ -165,12 +174,15 @@ function mapFromJson(schema: Schema, json: unknown, keepsNull: boolean): unknown
   )
 }
 
-const NOT_FINITE: ReadonlySet<unknown> = new Set(['NaN', 'Infinity', '-Infinity'])
-const KINDS: Readonly<Record<string, readonly string[]>> = { string: ['string'], boolean: ['boolean'] }
+const NON_FINITE_VALUES: ReadonlySet<unknown> = new Set(['NaN', 'Infinity', '-Infinity'])
+const JS_TYPES_BY_SCHEMA_TYPE: Readonly<Record<string, readonly string[]>> = {
+  string: ['string'],
+  boolean: ['boolean'],
+}
 
 /** Checks a number, text or boolean. */
-function scalar(schema: Schema, value: unknown, convert: (value: unknown) => unknown): unknown {
-  const kinds = KINDS[schema.type] ?? ['number', 'bigint']
+function checkScalar(schema: Schema, value: unknown, convert: (value: unknown) => unknown): unknown {
+  const kinds = JS_TYPES_BY_SCHEMA_TYPE[schema.type] ?? ['number', 'bigint']
   if (!kinds.includes(typeof value)) throw new DataError(`the schema requires ${schema.type}, not ${kindOf(value)}`)
   return convert(value)
 }

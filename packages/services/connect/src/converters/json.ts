@@ -1,6 +1,6 @@
 /** `org.apache.kafka.connect.json.JsonConverter`: JSON with its schema, or without. */
 import { LruCache, parseJson } from '@ottla/base'
-import { type Data, NOTHING, type Schema } from '../data/schema.ts'
+import { type Data, NULL_DATA, type Schema } from '../data/schema.ts'
 import { isFields } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import type { Converter } from './converter.ts'
@@ -15,12 +15,12 @@ export interface JsonConverterOptions extends JsonOptions {
 }
 
 /** Guards against producers that generate a new schema for every record. */
-const MAX_SCHEMAS = 1000
+const MAX_CACHED_SCHEMAS = 1000
 
 export class JsonConverter implements Converter {
   readonly #options: JsonConverterOptions
   readonly #texts = new WeakMap<Schema, string>()
-  readonly #schemas = new LruCache<string, Schema>({ maxSize: MAX_SCHEMAS })
+  readonly #schemas = new LruCache<string, Schema>({ maxSize: MAX_CACHED_SCHEMAS })
 
   constructor(options: JsonConverterOptions) {
     this.#options = options
@@ -34,7 +34,7 @@ export class JsonConverter implements Converter {
   }
 
   fromBytes(_topic: string, bytes: Buffer | null): Data {
-    if (bytes === null) return NOTHING
+    if (bytes === null) return NULL_DATA
     const json = parseRecord(bytes)
     if (!this.#options.schemas) return { schema: null, value: json }
     const { fixedSchema = null, useDefaults = true } = this.#options

@@ -6,9 +6,9 @@ import { DataError } from '../errors.ts'
 import type { Converter } from './converter.ts'
 import { type JsonOptions, toJson } from './json-value.ts'
 
-const optionalOf = (type: SchemaType): Schema => ({ type, optional: true })
-const TEXT = optionalOf('string')
-const BYTES = optionalOf('bytes')
+const optionalSchema = (type: SchemaType): Schema => ({ type, optional: true })
+const TEXT = optionalSchema('string')
+const BYTES = optionalSchema('bytes')
 
 /** `org.apache.kafka.connect.storage.StringConverter` */
 export const stringConverter: Converter = {
@@ -41,7 +41,7 @@ export function numberConverter(
   write: (to: Buffer, value: never) => void,
   read: (from: Buffer) => unknown,
 ): Converter {
-  const schema = optionalOf(type)
+  const schema = optionalSchema(type)
   return {
     toBytes: (_topic, { value: given }) => {
       if ((given ?? null) === null) return null

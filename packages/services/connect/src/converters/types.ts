@@ -32,16 +32,16 @@ const jsonConfig = {
   'replace.null.with.default': boolean("Whether to replace null with the schema's default value.", { default: true }),
 }
 
-const TYPE = noEffect("The worker determines each converter's role.", ['converter.type'])
+const CONVERTER_TYPE_SETTING = noEffect("The worker determines each converter's role.", ['converter.type'])
 
-const simple = (name: string, converter: Converter): ConverterType => ({
+const simpleConverterType = (name: string, converter: Converter): ConverterType => ({
   class: `org.apache.kafka.connect.${name}`,
   config: {},
-  otherSettings: [TYPE, JSON_ONLY_SETTINGS],
+  otherSettings: [CONVERTER_TYPE_SETTING, JSON_ONLY_SETTINGS],
   create: () => converter,
 })
 
-const int64 = numberConverter(
+const int64Converter = numberConverter(
   'int64',
   8,
   (to, value: number | bigint) => to.writeBigInt64BE(BigInt(value)),
@@ -52,14 +52,14 @@ export const converters: readonly ConverterType[] = [
   {
     class: 'org.apache.kafka.connect.json.JsonConverter',
     config: jsonConfig,
-    otherSettings: [TYPE, noEffect('The cache has a fixed size.', ['schemas.cache.size'])],
+    otherSettings: [CONVERTER_TYPE_SETTING, noEffect('The cache has a fixed size.', ['schemas.cache.size'])],
     create: (props) => {
       const config = readConfig(jsonConfig, props)
       return new JsonConverter({
         schemas: config['schemas.enable'],
         decimals: config['decimal.format'].toUpperCase() as 'BASE64' | 'NUMERIC',
         useDefaults: config['replace.null.with.default'],
-        fixedSchema: fixedSchemaOf(config['schema.content'] ?? ''),
+        fixedSchema: parseFixedSchema(config['schema.content'] ?? ''),
       })
     },
   },
@@ -68,21 +68,24 @@ export const converters: readonly ConverterType[] = [
     restrictedTo: 'records' as const,
   })),
   {
-    ...simple('storage.StringConverter', stringConverter),
+    ...simpleConverterType('storage.StringConverter', stringConverter),
     otherSettings: [
-      TYPE,
+      CONVERTER_TYPE_SETTING,
       JSON_ONLY_SETTINGS,
       refused('Strings are in UTF-8. Use ByteArrayConverter for other encodings.', ['*.encoding'], ['UTF-8', 'UTF8']),
     ],
   },
-  { ...simple('storage.SimpleHeaderConverter', headerConverter), restrictedTo: 'headers' },
-  simple('converters.ByteArrayConverter', bytesConverter),
-  simple('converters.LongConverter', int64),
-  simple('converters.IntegerConverter', number('int32', 4, 'writeInt32BE', 'readInt32BE')),
-  simple('converters.ShortConverter', number('int16', 2, 'writeInt16BE', 'readInt16BE')),
-  simple('converters.FloatConverter', number('float', 4, 'writeFloatBE', 'readFloatBE')),
-  simple('converters.DoubleConverter', number('double', 8, 'writeDoubleBE', 'readDoubleBE')),
-  simple(
+  { ...simpleConverterType('storage.SimpleHeaderConverter', headerConverter), restrictedTo: 'headers' },
+  simpleConverterType('converters.ByteArrayConverter', bytesConverter),
+  simpleConverterType('converters.LongConverter', int64Converter),
+  simpleConverterType('converters.IntegerConverter', bufferNumberConverter('int32', 4, 'writeInt32BE', 'readInt32BE')),
+  simpleConverterType('converters.ShortConverter', bufferNumberConverter('int16', 2, 'writeInt16BE', 'readInt16BE')),
+  simpleConverterType('converters.FloatConverter', bufferNumberConverter('float', 4, 'writeFloatBE', 'readFloatBE')),
+  simpleConverterType(
+    'converters.DoubleConverter',
+    bufferNumberConverter('double', 8, 'writeDoubleBE', 'readDoubleBE'),
+  ),
+  simpleConverterType(
     'converters.BooleanConverter',
     numberConverter(
       'boolean',
@@ -93,7 +96,7 @@ export const converters: readonly ConverterType[] = [
   ),
 ]
 
-function fixedSchemaOf(text: string): Schema | null {
+function parseFixedSchema(text: string): Schema | null {
   try {
     return text.trim() === '' ? null : schemaFromJson(parseJson(text))
   } catch (error) {
@@ -101,10 +104,15 @@ function fixedSchemaOf(text: string): Schema | null {
   }
 }
 
-type Write = 'writeInt32BE' | 'writeInt16BE' | 'writeFloatBE' | 'writeDoubleBE'
-type Read = 'readInt32BE' | 'readInt16BE' | 'readFloatBE' | 'readDoubleBE'
+type BufferWriteMethod = 'writeInt32BE' | 'writeInt16BE' | 'writeFloatBE' | 'writeDoubleBE'
+type BufferReadMethod = 'readInt32BE' | 'readInt16BE' | 'readFloatBE' | 'readDoubleBE'
 
-function number(type: 'int32' | 'int16' | 'float' | 'double', size: number, write: Write, read: Read): Converter {
+function bufferNumberConverter(
+  type: 'int32' | 'int16' | 'float' | 'double',
+  size: number,
+  write: BufferWriteMethod,
+  read: BufferReadMethod,
+): Converter {
   return numberConverter(
     type,
     size,

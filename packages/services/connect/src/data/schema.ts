@@ -11,7 +11,7 @@ export interface Data {
   readonly value: unknown
 }
 
-export const NOTHING: Data = { schema: null, value: null }
+export const NULL_DATA: Data = { schema: null, value: null }
 
 export const struct = (
   fields: Readonly<Record<string, Schema>>,
@@ -33,7 +33,7 @@ export function decimalSchema(scale: number): Schema {
   return { type: 'bytes', name: LogicalType.decimal, version: 1, parameters: { scale: String(scale) } }
 }
 
-export function fieldOf(schema: Schema, name: string): Field | undefined {
+export function findField(schema: Schema, name: string): Field | undefined {
   return schema.fields?.find((field) => field.name === name)
 }
 

@@ -13,7 +13,7 @@ export function isFields(value: unknown): value is Fields {
 }
 
 /** Throws unless `value` is an object. `purpose` names the operation in the error. */
-export function fieldsOf(value: unknown, purpose: string): Fields {
+export function requireFields(value: unknown, purpose: string): Fields {
   if (!isFields(value)) throw new DataError(`${purpose} requires a struct or a map, not ${kindOf(value)}`)
   return value
 }
@@ -24,7 +24,7 @@ export function itemsOf(value: unknown): readonly unknown[] {
 }
 
 export function entriesOf(value: unknown): (readonly [key: unknown, value: unknown])[] {
-  return value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, 'a map'))
+  return value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(requireFields(value, 'a map'))
 }
 
 /** A map is an object if its keys are strings. */
@@ -39,7 +39,7 @@ export function valueOf(fields: Fields, name: string, schema: Schema | undefined
 }
 
 /** Converts a value of the logical type `name` to epoch milliseconds. Throws for times such as `infinity`. */
-export function msOf(name: string, value: unknown): number {
+export function toEpochMs(name: string, value: unknown): number {
   if (!(value instanceof Date)) throw new DataError(`${name} requires a time, not ${kindOf(value)}`)
   const ms = value.getTime()
   if (Number.isNaN(ms)) throw new DataError(`the source contains a time that is out of range for ${name}`)

@@ -5,13 +5,13 @@ import { inspectServer } from '../connectors/debezium/mysql/server.ts'
 import type { Database } from '../connectors/jdbc/database.ts'
 import { ConfigError } from '../errors.ts'
 import type { DatabaseAddress } from './database-address.ts'
-import { PLAIN_JSON, type Plan, safeName } from './plan.ts'
+import { PLAIN_JSON_PROPS, type Plan, safeName } from './plan.ts'
 import type { Table } from './tables.ts'
 
 const MAX_SLOT_NAME = 63
 
 /** Throws a ConfigError if the database is not set up for change data capture. */
-export async function checkLog(database: Database, { kind, connection }: DatabaseAddress): Promise<void> {
+export async function checkChangeLog(database: Database, { kind, connection }: DatabaseAddress): Promise<void> {
   if (kind === 'sqlite') throw new ConfigError('--changes supports only PostgreSQL, MySQL and MariaDB')
   if (kind === 'mysql') {
     await inspectServer(database)
@@ -87,7 +87,7 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
       'transforms.row.delete.tombstone.handling.mode': 'delete-to-tombstone',
       'key.converter': 'org.apache.kafka.connect.json.JsonConverter',
       'key.converter.schemas.enable': 'false',
-      ...PLAIN_JSON,
+      ...PLAIN_JSON_PROPS,
     },
   }
 }

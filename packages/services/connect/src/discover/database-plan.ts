@@ -1,8 +1,8 @@
 /** Inspects a database's tables, and plans connectors for them. */
 import { ConfigError } from '../errors.ts'
-import { checkLog, planForChanges } from './changes-plan.ts'
+import { checkChangeLog, planForChanges } from './changes-plan.ts'
 import { type DatabaseAddress, parseDatabaseAddress, withDatabase } from './database-address.ts'
-import { PLAIN_JSON, type Plan, type PlanOptions, safeName } from './plan.ts'
+import { PLAIN_JSON_PROPS, type Plan, type PlanOptions, safeName } from './plan.ts'
 import { chooseReadStrategy } from './read-strategy.ts'
 import { selectTables } from './select-tables.ts'
 import { listTables, type Table } from './tables.ts'
@@ -15,7 +15,7 @@ export async function planForDatabase(address: string, options: PlanOptions): Pr
     if (options.topics.length > 0) return planForTopics(location, all, options)
     const tables = selectTables(all, options.tables, location.name)
     if (!options.changes) return planForRows(location, tables)
-    await checkLog(database, location)
+    await checkChangeLog(database, location)
     return [planForChanges(location, tables)]
   })
 }
@@ -46,7 +46,7 @@ function planForRows(location: DatabaseAddress, tables: readonly Table[]): reado
         'table.whitelist': group.map(({ name }) => name).join(','),
         'topic.prefix': prefix,
         ...reading.settings,
-        ...PLAIN_JSON,
+        ...PLAIN_JSON_PROPS,
       },
     }
   })

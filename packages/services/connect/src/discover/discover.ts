@@ -5,7 +5,7 @@ import { ConfigError } from '../errors.ts'
 import { planForDatabase } from './database-plan.ts'
 import { planForIceberg } from './iceberg-plan.ts'
 import { planForMongoDb } from './mongodb-plan.ts'
-import { asText, type Plan, type PlanOptions, safeName, sharedFormat } from './plan.ts'
+import { type Plan, type PlanOptions, safeName, sharedFormat, textConverterProps } from './plan.ts'
 import { planForWeb } from './web-plan.ts'
 
 const SQLITE_MAGIC = 'SQLite format 3\0'
@@ -39,7 +39,7 @@ export async function plansFor(address: string, options: PlanOptions): Promise<r
 async function planForFile(file: string, options: PlanOptions): Promise<Plan> {
   const { topics } = options
   const name = safeName(basename(file).replace(/(?<=.)\.\w+$/, ''))
-  const common = { file, ...asText(sharedFormat(options)) }
+  const common = { file, ...textConverterProps(sharedFormat(options)) }
   if (topics.length > 0) {
     return {
       name: `${safeName(topics[0]!)}-to-${name}`,

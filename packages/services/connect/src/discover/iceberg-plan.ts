@@ -2,7 +2,7 @@
 
 import { HttpClient, type HttpClientError } from '@ottla/http-client'
 import { ConfigError } from '../errors.ts'
-import { hasSchemas, PLAIN_JSON, type Plan, type PlanOptions, STRING_CONVERTER, safeName } from './plan.ts'
+import { hasSchemas, PLAIN_JSON_PROPS, type Plan, type PlanOptions, STRING_CONVERTER, safeName } from './plan.ts'
 
 const PROBE_TIMEOUT_MS = 3000
 
@@ -48,7 +48,7 @@ export async function planForIceberg(
         'iceberg.catalog.uri': uri,
         ...Object.fromEntries(catalog),
         'key.converter': STRING_CONVERTER,
-        ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON),
+        ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON_PROPS),
       },
     }
   })

@@ -1,11 +1,11 @@
 /** Plans MongoDB connectors, treating collections as tables. */
 import { createClient, loadDriver, parseUri } from '../connectors/mongodb/connection.ts'
-import { collectionsOf, NO_REPLICA_SET } from '../connectors/mongodb/source.ts'
+import { listCollections, NO_REPLICA_SET_CODE } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'
-import { asText, type Plan, type PlanOptions, safeName } from './plan.ts'
+import { type Plan, type PlanOptions, safeName, textConverterProps } from './plan.ts'
 import { selectTables } from './select-tables.ts'
 
-const CONNECTOR = 'com.mongodb.kafka.connect'
+const CONNECTOR_PACKAGE = 'com.mongodb.kafka.connect'
 
 export async function planForMongoDb(uri: string, { topics, tables, formats }: PlanOptions): Promise<readonly Plan[]> {
   const { database } = parseUri(uri)
@@ -23,17 +23,17 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: P
         `topic ${topic} → collection ${tables[index] ?? topic}   a document for each record. A record with an _id replaces its document`,
       ],
       config: {
-        'connector.class': `${CONNECTOR}.MongoSinkConnector`,
+        'connector.class': `${CONNECTOR_PACKAGE}.MongoSinkConnector`,
         ...common,
-        ...asText(formats?.get(topic)),
+        ...textConverterProps(formats?.get(topic)),
         collection: tables[index] ?? topic,
         topics: topic,
         // A record that is written again after a crash gets the same id.
-        'document.id.strategy': `${CONNECTOR}.sink.processor.id.strategy.KafkaMetaDataStrategy`,
+        'document.id.strategy': `${CONNECTOR_PACKAGE}.sink.processor.id.strategy.KafkaMetaDataStrategy`,
       },
     }))
   }
-  if (!isReplicaSet) throw new ConfigError(NO_REPLICA_SET)
+  if (!isReplicaSet) throw new ConfigError(NO_REPLICA_SET_CODE)
   return selectTables(
     collections.map((name) => ({ name, isReadable: true })),
     tables,
@@ -47,15 +47,15 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: P
         `collection ${name} → topic ${topic}   all documents, and then every change. A deleted document is a record without a value`,
       ],
       config: {
-        'connector.class': `${CONNECTOR}.MongoSourceConnector`,
+        'connector.class': `${CONNECTOR_PACKAGE}.MongoSourceConnector`,
         ...common,
-        ...asText(undefined),
+        ...textConverterProps(undefined),
         collection: name,
         ...(topic === `${database}.${name}` ? {} : { 'topic.namespace.map': JSON.stringify({ '*': topic }) }),
         'startup.mode': 'copy_existing',
         'publish.full.document.only': 'true',
         'publish.full.document.only.tombstone.on.delete': 'true',
-        'output.json.formatter': `${CONNECTOR}.source.json.formatter.SimplifiedJson`,
+        'output.json.formatter': `${CONNECTOR_PACKAGE}.source.json.formatter.SimplifiedJson`,
       },
     }
   })
@@ -70,7 +70,7 @@ async function inspectDatabase(
     const client = await createClient(driver, uri)
     try {
       const hello = await client.db('admin').command({ hello: 1 })
-      return { collections: await collectionsOf(client, database), isReplicaSet: 'operationTime' in hello }
+      return { collections: await listCollections(client, database), isReplicaSet: 'operationTime' in hello }
     } finally {
       await client.close()
     }

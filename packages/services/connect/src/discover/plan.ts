@@ -38,13 +38,13 @@ export interface TopicFormat {
 /** The format of all topics of one sink. Throws a ConfigError if they differ. */
 export function sharedFormat({ topics, formats }: PlanOptions): TopicFormat | undefined {
   const known = topics.flatMap((topic) => formats?.get(topic) ?? [])
-  const kinds = new Set(known.map((format) => JSON.stringify(asText(format))))
+  const kinds = new Set(known.map((format) => JSON.stringify(textConverterProps(format))))
   if (kinds.size <= 1) return known[0]
   throw new ConfigError(`the topics ${topics.join(', ')} have different formats. Create a connector for each of them`)
 }
 
 /** The converters for a sink that takes strings and structs. Strings and plain JSON stay as they are. */
-export function asText(format: TopicFormat | undefined): Props {
+export function textConverterProps(format: TopicFormat | undefined): Props {
   return {
     'key.converter': STRING_CONVERTER,
     ...(hasSchemas(format?.value) ? format!.value : { 'value.converter': STRING_CONVERTER }),
@@ -66,7 +66,7 @@ export function safeName(text: string): string {
 export const STRING_CONVERTER = 'org.apache.kafka.connect.storage.StringConverter'
 
 /** Values are plain JSON, with decimals as numbers. */
-export const PLAIN_JSON: Props = {
+export const PLAIN_JSON_PROPS: Props = {
   'value.converter': 'org.apache.kafka.connect.json.JsonConverter',
   'value.converter.schemas.enable': 'false',
   'value.converter.decimal.format': 'NUMERIC',

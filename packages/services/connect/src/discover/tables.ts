@@ -18,7 +18,7 @@ export interface Table {
   readonly isReadable: boolean
 }
 
-const POSTGRES_TABLES = `
+const POSTGRES_TABLES_QUERY = `
   SELECT CASE WHEN pg_table_is_visible(c.oid) THEN c.relname ELSE n.nspname || '.' || c.relname END AS table,
     has_table_privilege(c.oid, 'SELECT') AS readable, a.attname AS name, format_type(a.atttypid, NULL) AS type,
     a.attnotnull AS required, COALESCE(a.attnum = ANY (i.indkey), false) AS key
@@ -30,27 +30,27 @@ const POSTGRES_TABLES = `
     AND n.nspname NOT IN ('pg_catalog', 'information_schema')
   ORDER BY 1, a.attnum`
 
-const SQLITE_TABLES = `
+const SQLITE_TABLES_QUERY = `
   SELECT t.name AS "table", 1 AS readable, c.name, c.type, c."notnull" OR c.pk AS required, c.pk AS key
   FROM sqlite_schema t, pragma_table_info(t.name) c
   WHERE t.type IN ('table', 'view') AND t.name NOT LIKE 'sqlite_%'
   ORDER BY t.name, c.cid`
 
 /** MySQL lists only the tables that the user may read. */
-const MYSQL_TABLES = `
+const MYSQL_TABLES_QUERY = `
   SELECT table_name AS "table", 1 AS readable, column_name AS name, data_type AS type,
     is_nullable = 'NO' AS required, column_key = 'PRI' AS "key"
   FROM information_schema.columns
   WHERE table_schema = DATABASE()
   ORDER BY table_name, ordinal_position`
 
-const TABLES = { postgres: POSTGRES_TABLES, mysql: MYSQL_TABLES, sqlite: SQLITE_TABLES }
+const TABLE_QUERIES = { postgres: POSTGRES_TABLES_QUERY, mysql: MYSQL_TABLES_QUERY, sqlite: SQLITE_TABLES_QUERY }
 
 /**
  * Connectors read times as UTC. In another time zone, a time without a zone would seem to be in the past or in the
  * future.
  */
-const TIME_ZONES = {
+const TIME_ZONE_QUERIES = {
   postgres: `SELECT reset_val AS zone FROM pg_settings WHERE name = 'TimeZone'`,
   mysql: `SELECT IF(@@global.time_zone = 'SYSTEM', @@system_time_zone, @@global.time_zone) AS zone`,
   // SQLite has no temporal types.
@@ -59,8 +59,8 @@ const TIME_ZONES = {
 
 /** Sorted by name. */
 export async function listTables(database: Database, kind: DatabaseAddress['kind']): Promise<readonly Table[]> {
-  const rows = await database.query(TABLES[kind])
-  const [setting] = await database.query(TIME_ZONES[kind])
+  const rows = await database.query(TABLE_QUERIES[kind])
+  const [setting] = await database.query(TIME_ZONE_QUERIES[kind])
   const hasUtc = /^(Etc\/)?(UTC|GMT|UCT|Zulu|Universal|\+00:00)$/i.test(String(setting?.['zone']))
   const tables = new Map<string, { name: string; columns: TableColumn[]; isReadable: boolean }>()
   for (const row of rows) {

@@ -25,17 +25,17 @@ export interface Sources {
   readonly connectors: readonly Props[]
 }
 
-const SAMPLES = 20
+const SAMPLE_SIZE = 20
 const READ_TIMEOUT_MS = 10_000
 const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
-const BY_SCHEMA_TYPE: Readonly<Record<string, string>> = {
+const CONVERTERS_BY_SCHEMA_TYPE: Readonly<Record<string, string>> = {
   AVRO: 'io.confluent.connect.avro.AvroConverter',
   JSON: 'io.confluent.connect.json.JsonSchemaConverter',
   PROTOBUF: 'io.confluent.connect.protobuf.ProtobufConverter',
 }
 
 /** Resolves to null if the format cannot be detected. Throws a ConfigError if no converter supports the values. */
-export async function formatOf(topic: string, sources: Sources): Promise<TopicFormat | null> {
+export async function detectFormat(topic: string, sources: Sources): Promise<TopicFormat | null> {
   const { kafka, connectors } = sources
   const records = kafka === null ? [] : await lastRecords(kafka, topic)
   if (records.length > 0) return await formatFromRecords(records, sources)
@@ -50,10 +50,10 @@ async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[
     const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
     const ranges = ends.map(({ partition, offset: to }) => {
       const start = starts.find((candidate) => candidate.partition === partition)!.offset
-      return { topic, partition, from: Math.max(start, to - SAMPLES), to }
+      return { topic, partition, from: Math.max(start, to - SAMPLE_SIZE), to }
     })
     const keep = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> =>
-      found.push(...records.filter(({ value }) => value !== null)) < SAMPLES ? null : records.at(-1)!
+      found.push(...records.filter(({ value }) => value !== null)) < SAMPLE_SIZE ? null : records.at(-1)!
     await readRanges(kafka, ranges, keep, { signal: AbortSignal.timeout(READ_TIMEOUT_MS) })
   } catch (error) {
     // The user need not be able to read the topic; only the worker does.
@@ -64,13 +64,13 @@ async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[
 
 async function formatFromRecords(records: readonly ConsumerRecord[], sources: Sources): Promise<TopicFormat> {
   const { topic } = records[0]!
-  const value = await converterFor('value', records, sources)
+  const value = await detectConverter('value', records, sources)
   if (value === null) {
     throw new ConfigError(
       `cannot choose a converter: the values of ${topic} are not strings, and the registry does not have their schema. Specify the registry with --registry URL, or add value.converter=CLASS`,
     )
   }
-  const key = (await converterFor('key', records, sources)) ?? { 'key.converter': STRING_CONVERTER }
+  const key = (await detectConverter('key', records, sources)) ?? { 'key.converter': STRING_CONVERTER }
   const read = async (part: Part, settings: Props): Promise<Data[]> => {
     const converter = converterOf(settings[`${part}.converter`]!, `${part}.converter`, settings)
     return await Promise.all(
@@ -83,7 +83,11 @@ async function formatFromRecords(records: readonly ConsumerRecord[], sources: So
 }
 
 /** null if the bytes are not strings, and have no known schema. */
-async function converterFor(part: Part, records: readonly ConsumerRecord[], sources: Sources): Promise<Props | null> {
+async function detectConverter(
+  part: Part,
+  records: readonly ConsumerRecord[],
+  sources: Sources,
+): Promise<Props | null> {
   const present = records.filter((record) => record[part] !== null)
   const last = present.at(-1)
   if (last === undefined) return { [`${part}.converter`]: STRING_CONVERTER }
@@ -99,7 +103,9 @@ async function converterFor(part: Part, records: readonly ConsumerRecord[], sour
       keepsCiphertext: true,
       read: decodeValue,
     })
-    return known instanceof Error || kind === 'plain' ? null : withRegistry(part, known.schemaType, sources.registryUrl)
+    return known instanceof Error || kind === 'plain'
+      ? null
+      : registryConverterProps(part, known.schemaType, sources.registryUrl)
   }
   if (!present.every((record) => isUtf8(record[part]!))) return null
   const objects = present.map((record) => parseObject(record[part]!.toString()))
@@ -118,8 +124,11 @@ function parseObject(text: string): object | null {
   }
 }
 
-function withRegistry(part: Part, schemaType: string, url: string): Props {
-  return { [`${part}.converter`]: BY_SCHEMA_TYPE[schemaType]!, [`${part}.converter.schema.registry.url`]: url }
+function registryConverterProps(part: Part, schemaType: string, url: string): Props {
+  return {
+    [`${part}.converter`]: CONVERTERS_BY_SCHEMA_TYPE[schemaType]!,
+    [`${part}.converter.schema.registry.url`]: url,
+  }
 }
 
 function keyFieldsOf(
@@ -153,7 +162,7 @@ async function formatFromSubject(topic: string, sources: Sources): Promise<Topic
     const known = await new RegistryClient(sources.registry ?? sources.registryUrl)
       .byVersion(`${topic}-${part}`, 'latest')
       .catch(() => null)
-    return known && withRegistry(part, known.schemaType, sources.registryUrl)
+    return known && registryConverterProps(part, known.schemaType, sources.registryUrl)
   }
   const value = await converter('value')
   if (value === null) return null

@@ -4,14 +4,14 @@ import type { Props } from '../config/read.ts'
 import { ServerInfo } from '../connectors/elasticsearch/client.ts'
 import { ConfigError } from '../errors.ts'
 import {
-  asText,
   hasSchemas,
-  PLAIN_JSON,
+  PLAIN_JSON_PROPS,
   type Plan,
   type PlanOptions,
   STRING_CONVERTER,
   safeName,
   sharedFormat,
+  textConverterProps,
 } from './plan.ts'
 
 const http = new HttpClient({ timeoutMs: 30_000, redirect: 'manual' })
@@ -46,7 +46,7 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
           'schema.ignore': 'true',
           // The id of a document cannot be a struct.
           ...(hasSchemas(format?.key) && format!.isKeyPrimitive ? format!.key : { 'key.converter': STRING_CONVERTER }),
-          ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON),
+          ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON_PROPS),
         }
       : {
           'connector.class': 'io.aiven.kafka.connect.http.HttpSinkConnector',
@@ -55,7 +55,7 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
           topics: topics.join(','),
           'max.retries': '10',
           'decimal.format': 'NUMERIC',
-          ...asText(format),
+          ...textConverterProps(format),
         },
   }
 }

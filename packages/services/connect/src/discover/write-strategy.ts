@@ -1,13 +1,13 @@
 /** Chooses how a sink writes the records of a topic into a table. */
 import type { Props } from '../config/read.ts'
-import { hasSchemas, PLAIN_JSON, STRING_CONVERTER, type TopicFormat } from './plan.ts'
+import { hasSchemas, PLAIN_JSON_PROPS, STRING_CONVERTER, type TopicFormat } from './plan.ts'
 
-const TRANSFORMS = 'org.apache.kafka.connect.transforms'
+const TRANSFORMS_PACKAGE = 'org.apache.kafka.connect.transforms'
 const TOMBSTONE_PREDICATE = {
   predicates: 'empty',
-  'predicates.empty.type': `${TRANSFORMS}.predicates.RecordIsTombstone`,
+  'predicates.empty.type': `${TRANSFORMS_PACKAGE}.predicates.RecordIsTombstone`,
 }
-const UNWRAP = {
+const UNWRAP_TRANSFORM = {
   type: 'io.debezium.transforms.ExtractNewRecordState',
   'delete.tombstone.handling.mode': 'delete-to-tombstone',
 }
@@ -20,21 +20,21 @@ export function chooseWriteStrategy(
   const { keyFields = [], isKeyPrimitive = true, hasChanges = false } = format ?? {}
   const isInKey = keyFields === 'primary key' || keys.every((name) => keyFields.includes(name))
   const deletes = isInKey && (isKeyPrimitive ? keys.length === 1 : keys.length > 0)
-  const steps: Record<string, Props> = hasChanges ? { row: UNWRAP } : {}
+  const steps: Record<string, Props> = hasChanges ? { row: UNWRAP_TRANSFORM } : {}
   if (!deletes) {
-    steps['rows'] = { type: `${TRANSFORMS}.Filter`, predicate: 'empty' }
+    steps['rows'] = { type: `${TRANSFORMS_PACKAGE}.Filter`, predicate: 'empty' }
   }
   // The sampled keys may match this field by coincidence, so only tombstones rely on the record key.
   else if (isKeyPrimitive) {
-    steps['key'] = { type: `${TRANSFORMS}.ValueToKey`, fields: keys[0]!, predicate: 'empty', negate: 'true' }
+    steps['key'] = { type: `${TRANSFORMS_PACKAGE}.ValueToKey`, fields: keys[0]!, predicate: 'empty', negate: 'true' }
   }
   const mode = deletes ? { 'pk.mode': 'record_key', 'delete.enabled': 'true' } : { 'pk.mode': 'record_value' }
   const settings = {
     ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),
-    ...chainOf(steps),
+    ...transformChainProps(steps),
     ...(deletes && !isKeyPrimitive ? {} : TOMBSTONE_PREDICATE),
     ...(deletes ? format!.key : { 'key.converter': STRING_CONVERTER }),
-    ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON),
+    ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON_PROPS),
   }
   return { summary: summarize(keys, deletes), settings }
 }
@@ -48,7 +48,7 @@ function summarize(keys: readonly string[], deletes: boolean): string {
   return `a record replaces the row with the same ${names}. ${tombstones}`
 }
 
-function chainOf(steps: Readonly<Record<string, Props>>): Props {
+function transformChainProps(steps: Readonly<Record<string, Props>>): Props {
   const settings = Object.entries(steps).flatMap(([step, own]) =>
     Object.entries(own).map(([name, value]) => [`transforms.${step}.${name}`, value] as const),
   )

@@ -78,7 +78,7 @@ export class WorkerGroup implements RebalanceHandler {
   }
 
   async assign({ leader, members }: JoinGroupResponse): ReturnType<RebalanceHandler['assign']> {
-    const states = new Map(members.flatMap(({ memberId, metadata }) => stateOf(memberId, metadata as Buffer)))
+    const states = new Map(members.flatMap(({ memberId, metadata }) => decodeMemberState(memberId, metadata as Buffer)))
     if (!states.has(leader)) throw new Error('cannot assign tasks: another client used the member id of this worker')
     const all = await this.#options.allUnits()
     const changes = assignWork(all, new Map([...states].map(([member, { units }]) => [member, units])))
@@ -116,7 +116,7 @@ export class WorkerGroup implements RebalanceHandler {
 }
 
 /** Empty for malformed metadata, so that one bad member cannot block the group. */
-function stateOf(memberId: string, metadata: Buffer): [string, WorkerState][] {
+function decodeMemberState(memberId: string, metadata: Buffer): [string, WorkerState][] {
   try {
     return [[memberId, decodeState(metadata)]]
   } catch {

@@ -10,16 +10,16 @@ import {
 } from '@ottla/http'
 import type { Worker } from '../worker/worker.ts'
 import { Connectors, failureOf } from './connectors.ts'
-import { json, routes } from './routes.ts'
+import { jsonResponse, routes } from './routes.ts'
 
 export function connectApp(worker: Worker): App {
   const connectors = new Connectors(worker)
   const app = createApi({ onError })
-  app.get('/openapi.json', async () => json(200, await openApiDocument(routes, { title: 'Ottla Connect' })))
+  app.get('/openapi.json', async () => jsonResponse(200, await openApiDocument(routes, { title: 'Ottla Connect' })))
   for (const { method, path, run } of routes) {
     app.on(method, path, async (c) => {
       const { req } = c
-      const body = method === 'GET' ? undefined : await bodyOf(c)
+      const body = method === 'GET' ? undefined : await readJsonBody(c)
       if (method !== 'GET' && !path.endsWith('/validate')) {
         const name = req.param('connector') ?? (body as { readonly name?: unknown } | null | undefined)?.name
         c.env.onChange?.(`${method} ${path}`, 'CONNECTOR', typeof name === 'string' ? name : undefined)
@@ -31,7 +31,7 @@ export function connectApp(worker: Worker): App {
         query: new URL(req.url).searchParams,
         body,
       })
-      return result instanceof Response ? result : json(200, result)
+      return result instanceof Response ? result : jsonResponse(200, result)
     })
   }
   return app
@@ -39,10 +39,10 @@ export function connectApp(worker: Worker): App {
 
 function onError(error: Error): Response {
   const { status, message } = failureOf(error)
-  return json(status, { error_code: status, message })
+  return jsonResponse(status, { error_code: status, message })
 }
 
-async function bodyOf(c: Context): Promise<unknown> {
+async function readJsonBody(c: Context): Promise<unknown> {
   const bytes = await readBody(c.env)
   if (bytes.length === 0) return undefined
   requireJsonType(c.env)

@@ -9,13 +9,13 @@ import { ConfigError } from '../errors.ts'
 import type { ConfigRecord, TargetState } from '../worker/config-records.ts'
 import type { StoredConnector } from '../worker/config-store.ts'
 import type { RunState, TaskNumber } from '../worker/status-store.ts'
-import { groupOf } from '../worker/task-clients.ts'
+import { sinkGroupId } from '../worker/task-clients.ts'
 import type { Worker } from '../worker/worker.ts'
-import { type ConnectorOffset, Offsets, SinkPartition, TaskConfigs } from './requests.ts'
+import { type ConnectorOffset, OffsetsBody, SinkPartition, TaskConfigs } from './requests.ts'
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
 import { type Validation, validateConnector } from './validate.ts'
 
-const peers = new HttpClient({ timeoutMs: 60_000, isPeer: true })
+const peerClient = new HttpClient({ timeoutMs: 60_000, isPeer: true })
 
 interface ConnectorInfo {
   readonly name: string
@@ -147,7 +147,7 @@ export class Connectors {
       throw new HttpError(409, `Cannot restart the task here: worker ${owner} runs it. Send the request to that worker`)
     }
     const target = new URL(`/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`, `http://${owner}`)
-    const { status } = await peers.send({ url: target.href, method: 'POST' })
+    const { status } = await peerClient.send({ url: target.href, method: 'POST' })
     if (status !== 204) {
       throw new HttpError(500, `The worker ${owner} responded with ${status}. Send the request to it directly`)
     }
@@ -160,7 +160,7 @@ export class Connectors {
       const stored = await host.offsets.using(host, config, (store) => store.offsetsOf(name))
       return stored.map(({ partition, offset }) => ({ partition, offset }))
     }
-    const committed = await host.kafka.admin().groups.committed(groupOf(host, config))
+    const committed = await host.kafka.admin().groups.committed(sinkGroupId(host, config))
     return committed.map(({ topic, partition, offset }) => ({
       partition: { kafka_topic: topic, kafka_partition: partition },
       offset: { kafka_offset: offset },
@@ -170,7 +170,7 @@ export class Connectors {
   /** A null offset resets its partition. */
   async alterOffsets(name: string, given: unknown): Promise<void> {
     this.#checkStopped(name)
-    const { offsets } = validateInput(Offsets, given)
+    const { offsets } = validateInput(OffsetsBody, given)
     const { host } = this.#worker
     const config = await this.#resolveOffsetSettings(name)
     if (this.#typeOf(config) === 'source') {
@@ -184,8 +184,8 @@ export class Connectors {
     const removed = offsets.flatMap(({ partition, offset }) =>
       offset === null ? [validateInput(SinkPartition, partition)] : [],
     )
-    if (set.length > 0) await groups.commit(groupOf(host, config), set)
-    if (removed.length > 0) await groups.deleteOffsets(groupOf(host, config), removed)
+    if (set.length > 0) await groups.commit(sinkGroupId(host, config), set)
+    if (removed.length > 0) await groups.deleteOffsets(sinkGroupId(host, config), removed)
   }
 
   async resetOffsets(name: string): Promise<void> {

@@ -4,8 +4,8 @@ import { HttpError, jsonObject, validateInput, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import type { Call, Route } from './routes.ts'
 
-const NO_LEVEL = "Desired 'level' parameter was not specified in request."
-const NewLevel = jsonObject({ level: v.optional(v.string(verbatim(NO_LEVEL))) })
+const NO_LEVEL_MESSAGE = "Desired 'level' parameter was not specified in request."
+const NewLevel = jsonObject({ level: v.optional(v.string(verbatim(NO_LEVEL_MESSAGE))) })
 
 function describeLogger({ worker }: Call, name: string): object {
   const { level, changedAt } = worker.loggers.get(name) ?? {}
@@ -26,7 +26,7 @@ export const loggerRoutes: readonly Route[] = [
     body: NewLevel,
     run: async ({ worker, path, query, body }) => {
       const level = validateInput(NewLevel, body ?? {}).level?.toUpperCase()
-      if (level === undefined) throw new HttpError(400, NO_LEVEL)
+      if (level === undefined) throw new HttpError(400, NO_LEVEL_MESSAGE)
       if (!LogLevels.isLevel(level)) throw new HttpError(404, `invalid log level '${level}'.`)
       const logger = path['logger']!
       const changed = worker.loggers.set(logger, level)

@@ -7,7 +7,7 @@ import { predicates } from '../transforms/predicates.ts'
 import type { Worker } from '../worker/worker.ts'
 import type { Connectors } from './connectors.ts'
 import { loggerRoutes } from './loggers.ts'
-import { Config, NewConnector, Offsets, TaskConfigs } from './requests.ts'
+import { ConfigBody, NewConnector, OffsetsBody, TaskConfigs } from './requests.ts'
 import { definitionOf, describedKeys } from './validate.ts'
 
 /** The Apache Kafka version whose REST API this implements. Some tools check it. */
@@ -21,70 +21,78 @@ export interface Call {
   readonly body: unknown
 }
 
-export function json(status: number, body: unknown, headers: Readonly<Record<string, string>> = {}): Response {
+export function jsonResponse(status: number, body: unknown, headers: Readonly<Record<string, string>> = {}): Response {
   const text = JSON.stringify(body, (_key, value: unknown) =>
     typeof value === 'bigint' ? jsonNumber(String(value)) : value,
   )
   return respond(status, 'application/json', text, headers)
 }
 
-const empty = (status: number): Response => new Response(null, { status })
+const emptyResponse = (status: number): Response => new Response(null, { status })
 
 export interface Route extends RouteSpec {
   /** Returns a `Response`, or a value to send as JSON with status 200. */
   readonly run: (call: Call) => unknown
 }
 
-const name = ({ path }: Call): string => path['connector']!
-const task = ({ path }: Call): number => Number(path['task'])
+const connectorName = ({ path }: Call): string => path['connector']!
+const taskId = ({ path }: Call): number => Number(path['task'])
 const isSet = ({ query }: Call, flag: string): boolean => query.get(flag) === 'true'
-const created = (call: Call, connector: string, isNew: boolean): Response => {
+const createdResponse = (call: Call, connector: string, isNew: boolean): Response => {
   const location = `/connectors/${encodeURIComponent(connector)}`
-  return json(isNew ? 201 : 200, call.connectors.info(connector), isNew ? { location } : {})
+  return jsonResponse(isNew ? 201 : 200, call.connectors.info(connector), isNew ? { location } : {})
 }
 /** Runs an operation whose response has no body. */
 const withEmptyResponse =
   (status: number, work: (call: Call) => Promise<void>): Route['run'] =>
   async (call) => {
     await work(call)
-    return empty(status)
+    return emptyResponse(status)
   }
 
 const connectorRoutes: readonly Route[] = [
-  { method: 'GET', path: '/connectors', run: list },
+  { method: 'GET', path: '/connectors', run: listConnectors },
   {
     method: 'POST',
     path: '/connectors',
     body: NewConnector,
     run: async (call) => {
       const { name: connector, config, initial_state: state = null } = validateInput(NewConnector, call.body)
-      return created(call, connector, await call.connectors.put(connector, config, state, false))
+      return createdResponse(call, connector, await call.connectors.put(connector, config, state, false))
     },
   },
-  { method: 'GET', path: '/connectors/:connector', run: (call) => call.connectors.info(name(call)) },
+  { method: 'GET', path: '/connectors/:connector', run: (call) => call.connectors.info(connectorName(call)) },
   {
     method: 'DELETE',
     path: '/connectors/:connector',
-    run: withEmptyResponse(204, (call) => call.connectors.delete(name(call))),
+    run: withEmptyResponse(204, (call) => call.connectors.delete(connectorName(call))),
   },
-  { method: 'GET', path: '/connectors/:connector/config', run: (call) => call.connectors.info(name(call)).config },
+  {
+    method: 'GET',
+    path: '/connectors/:connector/config',
+    run: (call) => call.connectors.info(connectorName(call)).config,
+  },
   {
     method: 'PUT',
     path: '/connectors/:connector/config',
-    body: Config,
+    body: ConfigBody,
     run: async (call) =>
-      created(call, name(call), await call.connectors.put(name(call), validateInput(Config, call.body), null, true)),
+      createdResponse(
+        call,
+        connectorName(call),
+        await call.connectors.put(connectorName(call), validateInput(ConfigBody, call.body), null, true),
+      ),
   },
   {
     method: 'PATCH',
     path: '/connectors/:connector/config',
-    body: Config,
+    body: ConfigBody,
     run: async (call) => {
-      await call.connectors.patch(name(call), call.body)
-      return call.connectors.info(name(call))
+      await call.connectors.patch(connectorName(call), call.body)
+      return call.connectors.info(connectorName(call))
     },
   },
-  { method: 'GET', path: '/connectors/:connector/status', run: (call) => call.connectors.status(name(call)) },
+  { method: 'GET', path: '/connectors/:connector/status', run: (call) => call.connectors.status(connectorName(call)) },
   {
     method: 'POST',
     path: '/connectors/:connector/restart',
@@ -92,42 +100,46 @@ const connectorRoutes: readonly Route[] = [
       const includeTasks = isSet(call, 'includeTasks')
       const onlyFailed = isSet(call, 'onlyFailed')
       // Read the status first, because failed instances may be running again after the restart.
-      const planned = call.connectors.status(name(call), { includeTasks, onlyFailed })
-      await call.connectors.restart(name(call), includeTasks, onlyFailed)
-      return includeTasks || onlyFailed ? json(202, planned) : empty(204)
+      const planned = call.connectors.status(connectorName(call), { includeTasks, onlyFailed })
+      await call.connectors.restart(connectorName(call), includeTasks, onlyFailed)
+      return includeTasks || onlyFailed ? jsonResponse(202, planned) : emptyResponse(204)
     },
   },
-  { method: 'PUT', path: '/connectors/:connector/stop', run: stateChange(204, 'STOPPED') },
-  { method: 'PUT', path: '/connectors/:connector/pause', run: stateChange(202, 'PAUSED') },
-  { method: 'PUT', path: '/connectors/:connector/resume', run: stateChange(202, 'STARTED') },
-  { method: 'GET', path: '/connectors/:connector/tasks', run: (call) => call.connectors.taskConfigs(name(call)) },
+  { method: 'PUT', path: '/connectors/:connector/stop', run: stateChangeHandler(204, 'STOPPED') },
+  { method: 'PUT', path: '/connectors/:connector/pause', run: stateChangeHandler(202, 'PAUSED') },
+  { method: 'PUT', path: '/connectors/:connector/resume', run: stateChangeHandler(202, 'STARTED') },
+  {
+    method: 'GET',
+    path: '/connectors/:connector/tasks',
+    run: (call) => call.connectors.taskConfigs(connectorName(call)),
+  },
   {
     method: 'POST',
     path: '/connectors/:connector/tasks',
     body: TaskConfigs,
-    run: withEmptyResponse(204, (call) => call.connectors.putTasks(name(call), call.body)),
+    run: withEmptyResponse(204, (call) => call.connectors.putTasks(connectorName(call), call.body)),
   },
   {
     method: 'GET',
     path: '/connectors/:connector/tasks/:task/status',
-    run: (call) => call.connectors.taskStatus(name(call), task(call)),
+    run: (call) => call.connectors.taskStatus(connectorName(call), taskId(call)),
   },
   {
     method: 'POST',
     path: '/connectors/:connector/tasks/:task/restart',
-    run: withEmptyResponse(204, (call) => call.connectors.restartTask(name(call), task(call))),
+    run: withEmptyResponse(204, (call) => call.connectors.restartTask(connectorName(call), taskId(call))),
   },
   {
     method: 'GET',
     path: '/connectors/:connector/offsets',
-    run: async (call) => ({ offsets: await call.connectors.offsets(name(call)) }),
+    run: async (call) => ({ offsets: await call.connectors.offsets(connectorName(call)) }),
   },
   {
     method: 'PATCH',
     path: '/connectors/:connector/offsets',
-    body: Offsets,
+    body: OffsetsBody,
     run: async (call) => {
-      await call.connectors.alterOffsets(name(call), call.body)
+      await call.connectors.alterOffsets(connectorName(call), call.body)
       return { message: 'The offsets for this connector have been altered successfully' }
     },
   },
@@ -135,23 +147,23 @@ const connectorRoutes: readonly Route[] = [
     method: 'DELETE',
     path: '/connectors/:connector/offsets',
     run: async (call) => {
-      await call.connectors.resetOffsets(name(call))
+      await call.connectors.resetOffsets(connectorName(call))
       return { message: 'The offsets for this connector have been reset successfully' }
     },
   },
-  { method: 'GET', path: '/connectors/:connector/topics', run: (call) => call.connectors.topics(name(call)) },
+  { method: 'GET', path: '/connectors/:connector/topics', run: (call) => call.connectors.topics(connectorName(call)) },
   {
     method: 'PUT',
     path: '/connectors/:connector/topics/reset',
-    run: withEmptyResponse(202, (call) => call.connectors.resetTopics(name(call))),
+    run: withEmptyResponse(202, (call) => call.connectors.resetTopics(connectorName(call))),
   },
 ]
 
-function stateChange(status: number, state: 'STARTED' | 'PAUSED' | 'STOPPED'): Route['run'] {
-  return withEmptyResponse(status, (call) => call.connectors.setState(name(call), state))
+function stateChangeHandler(status: number, state: 'STARTED' | 'PAUSED' | 'STOPPED'): Route['run'] {
+  return withEmptyResponse(status, (call) => call.connectors.setState(connectorName(call), state))
 }
 
-function list({ connectors, query }: Call): unknown {
+function listConnectors({ connectors, query }: Call): unknown {
   const expansions = query.getAll('expand')
   if (expansions.length === 0) return connectors.names
   const expanded = (connector: string): object => ({
@@ -205,9 +217,9 @@ const pluginRoutes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/connector-plugins/:plugin/config/validate',
-    body: Config,
+    body: ConfigBody,
     run: async ({ worker, connectors, path, body }) => {
-      const props = validateInput(Config, body ?? {})
+      const props = validateInput(ConfigBody, body ?? {})
       const requested = worker.plugins.connector(path['plugin']!)
       const named = props['connector.class']
       if (named !== undefined && worker.plugins.connector(named) !== requested) {
@@ -232,7 +244,7 @@ export const routes: readonly Route[] = [
     path: '/health',
     run: ({ worker }) => {
       const message = worker.notReady()
-      if (message !== null) return json(503, { status: 'unhealthy', message })
+      if (message !== null) return jsonResponse(503, { status: 'unhealthy', message })
       return { status: 'healthy', message: 'Worker has completed startup and is ready to handle requests.' }
     },
   },

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN, hidePasswords } from '@ottla/base'
 import { type ConfigKey, string } from '../config/key.ts'
-import { check, type Props } from '../config/read.ts'
+import { checkSetting, type Props } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { ConfigError } from '../errors.ts'
 import { type ConfigErrors, collectConfigErrors } from '../worker/config-errors.ts'
@@ -35,10 +35,10 @@ const HIDDEN_REASON = 'the reason is hidden, because it could reveal a value fro
  * The group of unknown settings. The warning is their documentation. Kafka's format has no field for warnings, and
  * strict clients refuse a response with a new field.
  */
-const WARNINGS = 'Warnings'
+const WARNINGS_GROUP = 'Warnings'
 
 /** Kafka's groups of the common settings. */
-const GROUPS: readonly (readonly [RegExp, string])[] = [
+const CONFIG_GROUPS: readonly (readonly [RegExp, string])[] = [
   [/^transforms$/, 'Transforms'],
   [/^predicates$/, 'Predicates'],
   [/^errors\./, 'Error Handling'],
@@ -72,7 +72,11 @@ export async function validateConnector(
   const configs = [...known, ...others].map((described, index) => {
     const [name, key] = described
     // A setting without a definition may be a password.
-    const value = !names.has(name) ? null : props[name] === given[name] ? check(name, key, given).value : given[name]
+    const value = !names.has(name)
+      ? null
+      : props[name] === given[name]
+        ? checkSetting(name, key, given).value
+        : given[name]
     // A parsed long may have saturated.
     const text =
       (key.type === 'STRING' || key.type === 'LONG') && value != null
@@ -98,7 +102,11 @@ export function describedKeys(connector: Connector | null, props: Props): KeyDes
   const all = sectionsOf(connector, props).flatMap(({ group, config }) =>
     Object.entries(config).map(([name, key]): KeyDescription => {
       const isOwn = connector !== null && Object.hasOwn(connector.config, name)
-      return [name, key, isOwn ? null : (group ?? GROUPS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Common')]
+      return [
+        name,
+        key,
+        isOwn ? null : (group ?? CONFIG_GROUPS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Common'),
+      ]
     }),
   )
   return [...new Map(all.map((entry) => [entry[0], entry])).values()]
@@ -111,7 +119,7 @@ function warningsOf(connector: Connector | null, given: Props, resolved: Props):
   const real = warningsFor(resolved)
   return [...(isDeepStrictEqual(given, resolved) ? real : warningsFor(given))]
     .filter(([name]) => real.has(name))
-    .map(([name, text]) => [name, string(text, { default: null, importance: 'LOW' }), WARNINGS])
+    .map(([name, text]) => [name, string(text, { default: null, importance: 'LOW' }), WARNINGS_GROUP])
 }
 
 /**

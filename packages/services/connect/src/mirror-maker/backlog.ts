@@ -5,9 +5,9 @@ import { type LogDirectory, partial, readRanges, type TopicPartition } from '@ot
 import { type ServiceContext, serviceContext } from '@ottla/service-kit'
 import { readConfig } from '../config/read.ts'
 import { Clusters, type Side } from '../connectors/mirror/clusters.ts'
-import { copiedTopics, offsetSyncsTopic } from '../connectors/mirror/names.ts'
+import { createTopicFilter, offsetSyncsTopic } from '../connectors/mirror/names.ts'
 import { keyOf, OffsetSyncs } from '../connectors/mirror/offset-syncs.ts'
-import { findResumption, logOf } from '../connectors/mirror/resume.ts'
+import { findResumption, logIdentityOf } from '../connectors/mirror/resume.ts'
 import { copyConfig } from '../connectors/mirror/settings.ts'
 import { cappedTimeout } from '../timers.ts'
 import { withLoginGrants } from '../worker/login-policy.ts'
@@ -52,7 +52,7 @@ interface Partition extends TopicPartition {
   readonly rate: number
 }
 
-export function backlogOf(flow: Flow, logger: Logger, signal: AbortSignal): Promise<Backlog> {
+export function fetchBacklog(flow: Flow, logger: Logger, signal: AbortSignal): Promise<Backlog> {
   return withLoginGrants('trusted', () => measureBacklog(flow, logger, signal))
 }
 
@@ -63,14 +63,14 @@ async function measureBacklog(flow: Flow, logger: Logger, signal: AbortSignal): 
   const { call } = clusters
   const source = serviceContext(await clusters.kafka('source', 'consumer'))
   const admin = await clusters.admin('source')
-  const topics = (await admin.topics.list(call)).map(({ name }) => name).filter(copiedTopics(config))
+  const topics = (await admin.topics.list(call)).map(({ name }) => name).filter(createTopicFilter(config))
   const side = config['offset-syncs.topic.location'] as Side
   const syncsTopic = offsetSyncsTopic(config)
   const syncs = new OffsetSyncs()
   if ((await (await clusters.admin(side)).topics.list(call)).some(({ name }) => name === syncsTopic)) {
     await syncs.catchUp(await clusters.kafka(side, 'consumer'), syncsTopic, signal)
   }
-  const partitions = await partitionsOf(source, topics, syncs, call)
+  const partitions = await fetchPartitions(source, topics, syncs, call)
   // The sizes need DESCRIBE on the cluster, which MirrorMaker may not have.
   const directories = await admin.cluster.logDirectories(undefined, call).catch((): LogDirectory[] => [])
   const sizes = new Map(
@@ -83,8 +83,8 @@ async function measureBacklog(flow: Flow, logger: Logger, signal: AbortSignal): 
     ({ usableBytes, replicas }) =>
       (usableBytes ?? Infinity) / sum(replicas.map((replica) => growth.get(keyOf(replica)) ?? 0)),
   )
-  const limits = await retentionOf(clusters, topics)
-  const ages = await agesOf(source, partitions, call)
+  const limits = await fetchRetention(clusters, topics)
+  const ages = await fetchBacklogAges(source, partitions, call)
   const retentions = partitions.flatMap((partition) => {
     const { ms, bytes } = limits.get(partition.topic) ?? { ms: Infinity, bytes: Infinity }
     return [
@@ -118,7 +118,7 @@ function earliest(times: readonly number[]): number | null {
   return finite.length === 0 ? null : Math.max(Math.round(finite.reduce((a, b) => Math.min(a, b))), 0)
 }
 
-async function partitionsOf(
+async function fetchPartitions(
   { kafka: source, clock }: ServiceContext,
   topics: readonly string[],
   syncs: OffsetSyncs,
@@ -143,7 +143,7 @@ async function partitionsOf(
   await source.engine.refresh(topics)
   await forEachConcurrently(partitions, CONCURRENT_LOG_CHECKS, async (partition) => {
     const stored = syncs.positionOf(partition)
-    const log = logOf(source, partition)
+    const log = logIdentityOf(source, partition)
     if (stored !== null && log !== null) {
       const { position } = await findResumption(source, stored, { ...partition, log }, call.signal)
       partition.copied = Math.min(partition.copied, position.offset)
@@ -155,7 +155,7 @@ async function partitionsOf(
 }
 
 /** Infinity: no limit. */
-async function retentionOf(
+async function fetchRetention(
   clusters: Clusters,
   topics: readonly string[],
 ): Promise<Map<string, { ms: number; bytes: number }>> {
@@ -178,7 +178,7 @@ async function retentionOf(
 }
 
 /** The age of the oldest waiting record of each partition, in ms. */
-async function agesOf(
+async function fetchBacklogAges(
   { kafka: source, clock }: ServiceContext,
   partitions: readonly Partition[],
   call: Clusters['call'],

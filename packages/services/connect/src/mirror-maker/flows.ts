@@ -60,7 +60,7 @@ export function parseFlows(file: Props, targets: readonly string[] = []): Flow[]
   const flows = clusters.flatMap((source) =>
     clusters
       .filter((target) => target !== source && (targets.length === 0 || targets.includes(target)))
-      .map((target) => flowOf(file, source, target)),
+      .map((target) => buildFlow(file, source, target)),
   )
   const running = flows.filter(
     ({ isEnabled, connectors }) => isEnabled || isTrue(connectors, 'emit.heartbeats.enabled', true),
@@ -98,7 +98,7 @@ function isTrue(props: Props, name: string, defaultValue: boolean): boolean {
   return readConfig({ [name]: boolean('', { default: defaultValue }) }, props)[name]!
 }
 
-function flowOf(file: Props, source: string, target: string): Flow {
+function buildFlow(file: Props, source: string, target: string): Flow {
   const name = `${source}->${target}`
   const clusterOf = (alias: string): Props => {
     const props = { ...filterProps(file, (key) => CONNECTION_SETTINGS.test(key)), ...withPrefix(file, `${alias}.`) }
@@ -147,7 +147,7 @@ export function propsOf(flow: Flow, connector: Connector): Props {
 }
 
 const isSecret = (name: string): boolean => /(^|\.)(sasl|ssl)\./.test(name) || isSecretName(name)
-const ADDRESS = /(^|\.)(bootstrap\.servers|security\.protocol)$/
+const ADDRESS_SETTING_PATTERN = /(^|\.)(bootstrap\.servers|security\.protocol)$/
 
 /** The settings to store in the config topic. */
 export function withoutSecrets(props: Props): Props {
@@ -162,6 +162,6 @@ export function withSecrets(flow: Flow, stored: Props): Props {
   if (!CONNECTORS.some((connector) => connector.class === stored['connector.class'])) {
     throw new ConfigError('MirrorMaker runs only its own three connectors')
   }
-  const isLocal = (name: string): boolean => isSecret(name) || ADDRESS.test(name)
+  const isLocal = (name: string): boolean => isSecret(name) || ADDRESS_SETTING_PATTERN.test(name)
   return { ...filterProps(stored, (name) => !isLocal(name)), ...filterProps(flow.connectors, isLocal) }
 }

@@ -4,13 +4,13 @@ import { Kafka, type KafkaOptions } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
 import { readConfig } from '../config/read.ts'
 import { resolveFileProps } from '../config/references.ts'
-import { connectionOf } from '../connectors/mirror/clusters.ts'
+import { loadConnectionOptions } from '../connectors/mirror/clusters.ts'
 import { ConfigError } from '../errors.ts'
 import { checkConnectorConfig, checkWorkerConfig } from '../worker/check-config.ts'
 import { withLoginGrants } from '../worker/login-policy.ts'
 import { workerConfig } from '../worker/settings.ts'
-import { taskConfigsOf } from '../worker/task-configs.ts'
-import { type Backlog, backlogOf } from './backlog.ts'
+import { generateTaskConfigs } from '../worker/task-configs.ts'
+import { type Backlog, fetchBacklog } from './backlog.ts'
 import { CONNECTORS, type Flow, parseFlows, propsOf, unusedSettings } from './flows.ts'
 import { RunningFlow } from './running-flow.ts'
 
@@ -75,20 +75,20 @@ export async function mirrorMakerStatus(
 ): Promise<Backlog[]> {
   const { logger } = nodeWorld({ logger: options.logger ?? 'warn' })
   const flows = parseFlows(await resolveFileProps(properties), options.clusters).filter(({ isEnabled }) => isEnabled)
-  return await Promise.all(flows.map((flow) => backlogOf(flow, logger, new AbortController().signal)))
+  return await Promise.all(flows.map((flow) => fetchBacklog(flow, logger, new AbortController().signal)))
 }
 
 /** Validates the settings up front, as the target may be unreachable for days. Resolves to its client options. */
 async function validateFlow(flow: Flow): Promise<KafkaOptions> {
   try {
-    const target = await connectionOf(flow.worker)
+    const target = await loadConnectionOptions(flow.worker)
     await using kafka = new Kafka(target)
     const cluster = { kafka, worker: readConfig(workerConfig, flow.worker), workerProps: flow.worker }
     checkWorkerConfig(cluster)
     for (const connector of CONNECTORS) {
       const props = propsOf(flow, connector)
       checkConnectorConfig(cluster, connector, props)
-      await taskConfigsOf(connector, props, props)
+      await generateTaskConfigs(connector, props, props)
     }
     return target
   } catch (error) {
@@ -99,7 +99,7 @@ async function validateFlow(flow: Flow): Promise<KafkaOptions> {
 async function logBacklog(flow: Flow, logger: Logger, signal: AbortSignal): Promise<void> {
   const hours = (ms: number | null): number | string => (ms === null ? 'unlimited' : Math.floor(ms / 360_000) / 10)
   try {
-    const { records, diskLastsMs, retentionLastsMs, lost } = await backlogOf(flow, logger, signal)
+    const { records, diskLastsMs, retentionLastsMs, lost } = await fetchBacklog(flow, logger, signal)
     const lasts = { diskLastsHours: hours(diskLastsMs), retentionLastsHours: hours(retentionLastsMs) }
     logger.log('warn', 'source records are waiting to be mirrored', { flow: flow.name, records, ...lasts })
     for (const range of lost) {

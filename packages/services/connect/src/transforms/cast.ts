@@ -5,15 +5,15 @@ import { exactNumber, textOf } from '../converters/simple.ts'
 import { LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
 import { type Fields, isFields, kindOf, MS_PER_DAY } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
-import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
+import { changeFields, USE_DEFAULTS_CONFIG, useDefaultsSetting } from './fields.ts'
 import { keyValueTransformations, oncePerSchema, type TransformationType } from './transformation.ts'
 
 const config = {
   spec: list('The casts to apply, as `field:type,other:type`, or a single type for the entire key or value.'),
-  ...useDefaults,
+  ...useDefaultsSetting,
 } satisfies ConfigDef
 
-const TYPES: Readonly<Record<string, SchemaType>> = {
+const CAST_TYPES: Readonly<Record<string, SchemaType>> = {
   int8: 'int8',
   int16: 'int16',
   int32: 'int32',
@@ -23,19 +23,19 @@ const TYPES: Readonly<Record<string, SchemaType>> = {
   boolean: 'boolean',
   string: 'string',
 }
-const BITS: Readonly<Partial<Record<SchemaType, number>>> = { int8: 8, int16: 16, int32: 32, int64: 64 }
+const INTEGER_BITS: Readonly<Partial<Record<SchemaType, number>>> = { int8: 8, int16: 16, int32: 32, int64: 64 }
 
 /** Changes the types of values. */
 export const cast: readonly TransformationType[] = keyValueTransformations(
   'Cast',
   config,
-  ({ spec, [USE_DEFAULTS]: defaults }) => {
-    const { whole, fields: casts } = castsOf(spec)
+  ({ spec, [USE_DEFAULTS_CONFIG]: defaults }) => {
+    const { whole, fields: casts } = parseCasts(spec)
     if (whole !== null) {
-      const changed = oncePerSchema((schema) => schemaAs(schema, whole))
+      const changed = oncePerSchema((schema) => castSchema(schema, whole))
       return ({ schema, value }) => ({
         schema: schema === null ? null : changed(schema),
-        value: valueAs(value ?? null, whole, schema),
+        value: castValue(value ?? null, whole, schema),
       })
     }
     return changeFields({
@@ -45,14 +45,14 @@ export const cast: readonly TransformationType[] = keyValueTransformations(
         ...schema,
         fields: fields.map((field) => {
           const type = casts.get(field.name)
-          return type === undefined ? field : { name: field.name, schema: schemaAs(field.schema, type) }
+          return type === undefined ? field : { name: field.name, schema: castSchema(field.schema, type) }
         }),
       }),
       value: (fields, schema) => {
         const changed = [...casts].flatMap(([name, type]) => {
           const field = schema?.fields?.find((candidate) => candidate.name === name)
           if (schema !== null && field === undefined) return []
-          return [[name, valueAs(fields[name] ?? null, type, field?.schema ?? null)]]
+          return [[name, castValue(fields[name] ?? null, type, field?.schema ?? null)]]
         })
         return { ...fields, ...(Object.fromEntries(changed) as Fields) }
       },
@@ -60,12 +60,12 @@ export const cast: readonly TransformationType[] = keyValueTransformations(
   },
 )
 
-function castsOf(spec: readonly string[]): { whole: SchemaType | null; fields: ReadonlyMap<string, SchemaType> } {
+function parseCasts(spec: readonly string[]): { whole: SchemaType | null; fields: ReadonlyMap<string, SchemaType> } {
   const fields = new Map<string, SchemaType>()
   let whole: SchemaType | null = null
   for (const mapping of spec) {
     const parts = mapping.split(':')
-    const type = TYPES[parts.at(-1)!.trim().toLowerCase()]
+    const type = CAST_TYPES[parts.at(-1)!.trim().toLowerCase()]
     if (parts.length > 2 || type === undefined) throw new ConfigError(`Invalid type found in casting spec: ${mapping}`)
     if (parts.length === 1) whole = type
     else fields.set(parts[0]!.trim(), type)
@@ -79,18 +79,18 @@ function castsOf(spec: readonly string[]): { whole: SchemaType | null; fields: R
   return { whole, fields }
 }
 
-function schemaAs(schema: Schema, type: SchemaType): Schema {
+function castSchema(schema: Schema, type: SchemaType): Schema {
   return {
     type,
     ...(schema.optional === true ? { optional: true } : {}),
-    ...(schema.default === undefined ? {} : { default: valueAs(schema.default, type, schema) }),
+    ...(schema.default === undefined ? {} : { default: castValue(schema.default, type, schema) }),
   }
 }
 
-function valueAs(value: unknown, type: SchemaType, schema: Schema | null): unknown {
+function castValue(value: unknown, type: SchemaType, schema: Schema | null): unknown {
   if (value === null) return null
-  if (type === 'string') return stringOf(value, schema)
-  const plain = value instanceof Date ? timeOf(value, schema) : value instanceof Decimal ? Number(value) : value
+  if (type === 'string') return castToString(value, schema)
+  const plain = value instanceof Date ? dateToNumber(value, schema) : value instanceof Decimal ? Number(value) : value
   if (
     typeof plain !== 'number' &&
     typeof plain !== 'bigint' &&
@@ -102,16 +102,16 @@ function valueAs(value: unknown, type: SchemaType, schema: Schema | null): unkno
   if (type === 'boolean') {
     return typeof plain === 'string' ? plain.toLowerCase() === 'true' : Boolean(Math.trunc(Number(plain)))
   }
-  const bits = BITS[type]
-  return bits === undefined ? floatOf(plain, type) : integerOf(plain, type, bits)
+  const bits = INTEGER_BITS[type]
+  return bits === undefined ? castToFloat(plain, type) : castToInteger(plain, type, bits)
 }
 
 /** Days for a date, otherwise milliseconds. */
-function timeOf(date: Date, schema: Schema | null): number {
+function dateToNumber(date: Date, schema: Schema | null): number {
   return schema?.name === LogicalType.date ? Math.floor(date.getTime() / MS_PER_DAY) : date.getTime()
 }
 
-function stringOf(value: unknown, schema: Schema | null): string {
+function castToString(value: unknown, schema: Schema | null): string {
   if (isFields(value) || Array.isArray(value)) throw new DataError(`Cast cannot convert ${kindOf(value)} to a string`)
   if (!(value instanceof Date)) return textOf(null, value)
   const iso = value.toISOString()
@@ -119,14 +119,14 @@ function stringOf(value: unknown, schema: Schema | null): string {
   return schema?.name === LogicalType.time ? iso.slice(11) : iso
 }
 
-function floatOf(value: number | bigint | boolean | string, type: SchemaType): number {
+function castToFloat(value: number | bigint | boolean | string, type: SchemaType): number {
   const number = Number(value)
   if (Number.isNaN(number) || value === '') throw outOfRange(value, type)
   return type === 'float' ? Math.fround(number) : number
 }
 
 /** Numbers overflow as in Java. Strings must be in range. */
-function integerOf(value: number | bigint | boolean | string, type: SchemaType, bits: number): number | bigint {
+function castToInteger(value: number | bigint | boolean | string, type: SchemaType, bits: number): number | bigint {
   if (typeof value !== 'string') {
     const whole = typeof value === 'bigint' ? value : BigInt(Math.trunc(Number(value)))
     return exactNumber(BigInt.asIntN(bits, whole))

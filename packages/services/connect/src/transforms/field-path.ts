@@ -1,11 +1,11 @@
 /** Paths to nested fields (KIP-821): `address.city`. A name that contains a dot is quoted with backticks. */
 import { type ConfigKey, string } from '../config/key.ts'
 import type { Field, Schema } from '../data/schema.ts'
-import { fieldOf } from '../data/schema.ts'
-import { fieldsOf, valueOf } from '../data/values.ts'
+import { findField } from '../data/schema.ts'
+import { requireFields, valueOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 
-export const syntaxVersion: ConfigKey<string> = string(
+export const syntaxVersionSetting: ConfigKey<string> = string(
   'The field syntax: V1 for a plain name, or V2 for a path such as `address.city`.',
   {
     default: 'V1',
@@ -13,14 +13,14 @@ export const syntaxVersion: ConfigKey<string> = string(
   },
 )
 
-const STEP = /`((?:[^`\\]|\\`|\\|`(?!\.|$))*)`(\.|$)|([^.]*)(\.|$)/y
+const PATH_STEP_PATTERN = /`((?:[^`\\]|\\`|\\|`(?!\.|$))*)`(\.|$)|([^.]*)(\.|$)/y
 
-export function stepsOf(path: string, syntax: string): readonly string[] {
+export function parseFieldPath(path: string, syntax: string): readonly string[] {
   if (syntax === 'V1') return [path]
   const steps: string[] = []
-  STEP.lastIndex = 0
+  PATH_STEP_PATTERN.lastIndex = 0
   for (let hasMore = true; hasMore; ) {
-    const match = STEP.exec(path)!
+    const match = PATH_STEP_PATTERN.exec(path)!
     const [, quoted, afterQuoted, plain, afterPlain] = match
     if (plain?.startsWith('`') === true) throw new ConfigError(`Incomplete backtick pair in path: [${path}]`)
     steps.push(quoted?.replaceAll('\\`', '`') ?? plain!)
@@ -33,7 +33,7 @@ export function stepsOf(path: string, syntax: string): readonly string[] {
 export function fieldAt(schema: Schema, steps: readonly string[]): Field | undefined {
   let field: Field | undefined
   for (const step of steps) {
-    field = fieldOf(field?.schema ?? schema, step)
+    field = findField(field?.schema ?? schema, step)
     if (field === undefined) return undefined
   }
   return field
@@ -45,8 +45,8 @@ export function valueAt(value: unknown, schema: Schema | null, steps: readonly s
   let at = schema
   for (const step of steps) {
     if ((found ?? null) === null) return null
-    const next = at === null ? undefined : fieldOf(at, step)?.schema
-    found = valueOf(fieldsOf(found, 'a nested field'), step, next, useDefault)
+    const next = at === null ? undefined : findField(at, step)?.schema
+    found = valueOf(requireFields(found, 'a nested field'), step, next, useDefault)
     at = next ?? null
   }
   return found ?? null

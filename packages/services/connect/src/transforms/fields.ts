@@ -1,13 +1,13 @@
 /** Helpers for transformations that modify fields. */
 import { boolean, type ConfigKey } from '../config/key.ts'
 import type { Data, Schema } from '../data/schema.ts'
-import { type Fields, fieldsOf, valueOf } from '../data/values.ts'
+import { type Fields, requireFields, valueOf } from '../data/values.ts'
 import type { ConnectRecord } from '../record.ts'
 import { oncePerSchema } from './transformation.ts'
 
-export const USE_DEFAULTS = 'replace.null.with.default'
+export const USE_DEFAULTS_CONFIG = 'replace.null.with.default'
 
-export const useDefaults: { readonly 'replace.null.with.default': ConfigKey<boolean> } = {
+export const useDefaultsSetting: { readonly 'replace.null.with.default': ConfigKey<boolean> } = {
   'replace.null.with.default': boolean("Whether to replace null with the schema's default value.", { default: true }),
 } as const
 
@@ -30,14 +30,14 @@ export function changeFields({
   return (part, record) => {
     const { schema, value } = part
     if ((value ?? null) === null) return part
-    const fields = schema === null ? fieldsOf(value, name) : structFields(schema, value, name, change.useDefaults)
+    const fields = schema === null ? requireFields(value, name) : structFields(schema, value, name, change.useDefaults)
     return { schema: schema === null ? null : changed(schema), value: change.value(fields, schema, record) }
   }
 }
 
 /** Returns a value for every field in the schema, with null or the default for missing ones. */
 export function structFields(schema: Schema, value: unknown, purpose: string, withDefaults: boolean): Fields {
-  const fields = fieldsOf(value, purpose)
+  const fields = requireFields(value, purpose)
   const known = schema.fields ?? []
   return Object.fromEntries(known.map((field) => [field.name, valueOf(fields, field.name, field.schema, withDefaults)]))
 }

@@ -2,11 +2,11 @@
 import { list, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { inferValue } from '../converters/header.ts'
-import { fieldOf } from '../data/schema.ts'
-import { fieldsOf } from '../data/values.ts'
+import { findField } from '../data/schema.ts'
+import { requireFields } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
-import { structFields, USE_DEFAULTS, useDefaults } from './fields.ts'
+import { structFields, USE_DEFAULTS_CONFIG, useDefaultsSetting } from './fields.ts'
 import { oncePerSchema, recordTransformation, type Transform, type TransformationType } from './transformation.ts'
 
 const insertConfig = {
@@ -30,11 +30,11 @@ export const dropHeaders: TransformationType = recordTransformation(
     (record) => ({ ...record, headers: record.headers.filter(({ key }) => !names.includes(key)) }),
 )
 
-const fromConfig = {
+const headerFromConfig = {
   fields: list('Fields whose values become headers.'),
   headers: list('The names of the headers, in the same order.'),
   operation: string('`move` removes the fields, `copy` keeps them.', { oneOf: ['move', 'copy'] }),
-  ...useDefaults,
+  ...useDefaultsSetting,
 } satisfies ConfigDef
 
 export const headerFrom: readonly TransformationType[] = [
@@ -43,8 +43,8 @@ export const headerFrom: readonly TransformationType[] = [
 ]
 
 function headerFromPart(variant: string, part: 'key' | 'value'): TransformationType {
-  return recordTransformation(`HeaderFrom$${variant}`, fromConfig, (values): Transform => {
-    const { fields: names, headers, operation, [USE_DEFAULTS]: defaults } = values
+  return recordTransformation(`HeaderFrom$${variant}`, headerFromConfig, (values): Transform => {
+    const { fields: names, headers, operation, [USE_DEFAULTS_CONFIG]: defaults } = values
     if (names.length !== headers.length) {
       throw new ConfigError('`fields` and `headers` of HeaderFrom must have the same number of names')
     }
@@ -56,9 +56,9 @@ function headerFromPart(variant: string, part: 'key' | 'value'): TransformationT
     return (record) => {
       const { schema, value } = (record as ConnectRecord)[part]
       const fields =
-        schema === null ? fieldsOf(value, 'HeaderFrom') : structFields(schema, value, 'HeaderFrom', defaults)
+        schema === null ? requireFields(value, 'HeaderFrom') : structFields(schema, value, 'HeaderFrom', defaults)
       const added = names.map((name, index) => {
-        const field = schema === null ? null : fieldOf(schema, name)
+        const field = schema === null ? null : findField(schema, name)
         if (field === undefined) throw new DataError(`Field does not exist: ${name}`)
         return { key: headers[index]!, data: { schema: field?.schema ?? null, value: fields[name] ?? null } }
       })

@@ -4,20 +4,20 @@ import { type Field, optional, type Schema, timestampSchema } from '../data/sche
 import type { Fields } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
-import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
+import { changeFields, USE_DEFAULTS_CONFIG, useDefaultsSetting } from './fields.ts'
 import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const SUFFIX_DOC = 'Append `!` to make the field required, or `?` to make it optional (the default).'
-const field = (what: string) => string(`The field for ${what}. ${SUFFIX_DOC}`, { default: null })
+const fieldSetting = (what: string) => string(`The field for ${what}. ${SUFFIX_DOC}`, { default: null })
 
 const config = {
-  'topic.field': field('the topic'),
-  'partition.field': field('the partition'),
-  'offset.field': field('the offset. Only for sinks'),
-  'timestamp.field': field('the record timestamp'),
-  'static.field': field('a fixed string'),
+  'topic.field': fieldSetting('the topic'),
+  'partition.field': fieldSetting('the partition'),
+  'offset.field': fieldSetting('the offset. Only for sinks'),
+  'timestamp.field': fieldSetting('the record timestamp'),
+  'static.field': fieldSetting('a fixed string'),
   'static.value': string('The value of the static field.', { default: null }),
-  ...useDefaults,
+  ...useDefaultsSetting,
 } satisfies ConfigDef
 
 type Source = 'topic' | 'partition' | 'offset' | 'timestamp' | 'static'
@@ -36,11 +36,11 @@ interface Insertion {
 }
 
 export const insertField: readonly TransformationType[] = keyValueTransformations('InsertField', config, (values) => {
-  const insertions = insertionsOf(values)
+  const insertions = parseInsertions(values)
   const added = insertions.map((insertion) => insertion.field)
   return changeFields({
     name: 'InsertField',
-    useDefaults: values[USE_DEFAULTS],
+    useDefaults: values[USE_DEFAULTS_CONFIG],
     schema: (schema) => ({ ...schema, fields: [...(schema.fields ?? []), ...added] }),
     value: (fields, schema, record) => {
       const inserted = insertions.flatMap(({ source, field: { name } }) => {
@@ -52,7 +52,7 @@ export const insertField: readonly TransformationType[] = keyValueTransformation
   })
 })
 
-function insertionsOf(values: Config<typeof config>): Insertion[] {
+function parseInsertions(values: Config<typeof config>): Insertion[] {
   const sources = (Object.keys(SCHEMAS) as Source[]).filter((source) => values[`${source}.field`] !== null)
   if (sources.length === 0) {
     throw new ConfigError('InsertField has no field to insert. Set one, such as `timestamp.field`')

@@ -3,20 +3,20 @@ import { list, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { kindOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
-import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
+import { changeFields, USE_DEFAULTS_CONFIG, useDefaultsSetting } from './fields.ts'
 import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
   fields: list('Fields to mask.'),
   replacement: string('The replacement value. Default: 0, an empty string, or an empty list.', { default: null }),
-  ...useDefaults,
+  ...useDefaultsSetting,
 } satisfies ConfigDef
 
 /** Hides the values of fields. */
 export const maskField: readonly TransformationType[] = keyValueTransformations(
   'MaskField',
   config,
-  ({ fields: names, replacement, [USE_DEFAULTS]: defaults }) =>
+  ({ fields: names, replacement, [USE_DEFAULTS_CONFIG]: defaults }) =>
     changeFields({
       name: 'MaskField',
       useDefaults: defaults,

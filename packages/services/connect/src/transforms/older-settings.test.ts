@@ -3,11 +3,11 @@ import { silentLogger } from '@ottla/base'
 import { expect, it } from 'vitest'
 import { findPlugin } from '../config/plugin.ts'
 import type { Props } from '../config/read.ts'
-import { type Data, NOTHING, optional, struct } from '../data/schema.ts'
+import { type Data, NULL_DATA, optional, struct } from '../data/schema.ts'
 import { transformations } from './index.ts'
 
 function changed(name: string, props: Props, value: Data): unknown {
-  const record = { topic: 'a', partition: null, timestamp: null, headers: [], key: NOTHING, value }
+  const record = { topic: 'a', partition: null, timestamp: null, headers: [], key: NULL_DATA, value }
   const result = findPlugin(transformations, name)!.create(props, silentLogger)(record)
   return result === null ? 'dropped' : result.value.value
 }
@@ -28,5 +28,5 @@ it.each([
   const schema = struct({ before: row, after: row, op: { type: 'string' } }, { name: 'a.Envelope' })
   const value = { before: { id: 1 }, after: null, op: 'd' }
   expect(changed('ExtractNewRecordState', props, { schema, value })).toEqual(deletion)
-  expect(changed('ExtractNewRecordState', props, NOTHING)).toEqual(tombstone)
+  expect(changed('ExtractNewRecordState', props, NULL_DATA)).toEqual(tombstone)
 })

@@ -12,7 +12,7 @@ export interface PredicateType extends Plugin {
   readonly create: (props: Props) => Predicate
 }
 
-function predicate<D extends ConfigDef>(
+function definePredicate<D extends ConfigDef>(
   name: string,
   config: D,
   make: (config: Config<D>) => Predicate,
@@ -22,7 +22,7 @@ function predicate<D extends ConfigDef>(
 }
 
 export const predicates: readonly PredicateType[] = [
-  predicate(
+  definePredicate(
     'TopicNameMatches',
     { pattern: string('A regular expression that must match the entire topic name.') },
     ({ pattern }) => {
@@ -34,10 +34,10 @@ export const predicates: readonly PredicateType[] = [
       }
     },
   ),
-  predicate('HasHeaderKey', { name: string('The name of the header.') }, ({ name }) => {
+  definePredicate('HasHeaderKey', { name: string('The name of the header.') }, ({ name }) => {
     return ({ headers }) => headers.some(({ key }) => key === name)
   }),
-  predicate(
+  definePredicate(
     'RecordIsTombstone',
     {},
     () =>

@@ -1,7 +1,7 @@
 import { list } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
-import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
+import { changeFields, USE_DEFAULTS_CONFIG, useDefaultsSetting } from './fields.ts'
 import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
@@ -10,7 +10,7 @@ const config = {
   blacklist: list('The legacy name of `exclude`.', { default: [], importance: 'LOW' }),
   whitelist: list('The legacy name of `include`.', { default: [], importance: 'LOW' }),
   renames: list('Fields to rename, such as `old:new,other:another`.', { default: [] }),
-  ...useDefaults,
+  ...useDefaultsSetting,
 } satisfies ConfigDef
 
 /** Removes and renames fields. */
@@ -18,12 +18,12 @@ export const replaceField: readonly TransformationType[] = keyValueTransformatio
   // Apache Kafka 4 ignores the legacy names, which would leak fields that the user meant to remove.
   const exclude = [...values.exclude, ...values.blacklist]
   const include = values.include.length > 0 ? values.include : values.whitelist
-  const renames = renamesOf(values.renames)
+  const renames = parseRenames(values.renames)
   const isKept = (name: string): boolean => !exclude.includes(name) && (include.length === 0 || include.includes(name))
   const renamed = (name: string): string => renames.get(name) ?? name
   return changeFields({
     name: 'ReplaceField',
-    useDefaults: values[USE_DEFAULTS],
+    useDefaults: values[USE_DEFAULTS_CONFIG],
     schema: ({ fields = [], ...schema }) => ({
       ...schema,
       fields: fields.filter(({ name }) => isKept(name)).map((field) => ({ ...field, name: renamed(field.name) })),
@@ -35,7 +35,7 @@ export const replaceField: readonly TransformationType[] = keyValueTransformatio
   })
 })
 
-function renamesOf(mappings: readonly string[]): ReadonlyMap<string, string> {
+function parseRenames(mappings: readonly string[]): ReadonlyMap<string, string> {
   return new Map(
     mappings.map((mapping) => {
       const parts = mapping.split(':')

@@ -16,7 +16,7 @@ export const regexRouter: TransformationType = recordTransformation(
   'RegexRouter',
   regexConfig,
   ({ regex, replacement }) => {
-    const topicOf = replacer(regex, replacement)
+    const topicOf = createReplacer(regex, replacement)
     return (record) => ({ ...record, topic: topicOf(record.topic) ?? record.topic })
   },
 )
@@ -27,8 +27,8 @@ const MAX_CACHED_NAMES = 1000
 /**
  * The returned function yields null unless the whole name matches. `$1` and `${name}` are groups. Throws a ConfigError.
  */
-export function replacer(regex: string, replacement: string): (name: string) => string | null {
-  const pattern = patternOf(regex)
+export function createReplacer(regex: string, replacement: string): (name: string) => string | null {
+  const pattern = compilePattern(regex)
   const replaced = (name: string): string => {
     try {
       return pattern.replaceAll(name, replacement)
@@ -40,7 +40,7 @@ export function replacer(regex: string, replacement: string): (name: string) => 
   return (name) => known.getOrCompute(name, () => (pattern.matches(name) ? replaced(name) : null))
 }
 
-function patternOf(regex: string): Pattern {
+function compilePattern(regex: string): Pattern {
   try {
     // The first call refuses a pattern such as `a)(b`, which the brackets would make valid.
     return new Pattern(`^(?:${Pattern.ofConfig(regex).source})$`)

@@ -1,19 +1,19 @@
 import { int, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { ConfigError, DataError } from '../errors.ts'
-import { structFields, USE_DEFAULTS, useDefaults } from './fields.ts'
+import { structFields, USE_DEFAULTS_CONFIG, useDefaultsSetting } from './fields.ts'
 import { keyValueTransformations, oncePerSchema, type TransformationType } from './transformation.ts'
 
 const config = {
   'schema.name': string('The new name of the schema.', { default: null }),
   'schema.version': int('The new version of the schema.', { default: null }),
-  ...useDefaults,
+  ...useDefaultsSetting,
 } satisfies ConfigDef
 
 export const setSchemaMetadata: readonly TransformationType[] = keyValueTransformations(
   'SetSchemaMetadata',
   config,
-  ({ 'schema.name': name, 'schema.version': version, [USE_DEFAULTS]: defaults }) => {
+  ({ 'schema.name': name, 'schema.version': version, [USE_DEFAULTS_CONFIG]: defaults }) => {
     if (name === null && version === null) {
       throw new ConfigError('SetSchemaMetadata requires `schema.name` or `schema.version`')
     }

@@ -13,7 +13,7 @@ import {
 import { kindOf, MS_PER_DAY } from '../data/values.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { type DateFormat, dateFormat } from './date-format.ts'
-import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
+import { changeFields, USE_DEFAULTS_CONFIG, useDefaultsSetting } from './fields.ts'
 import { keyValueTransformations, type TransformationType } from './transformation.ts'
 
 const config = {
@@ -26,24 +26,28 @@ const config = {
     default: 'milliseconds',
     oneOf: ['nanoseconds', 'microseconds', 'milliseconds', 'seconds'],
   }),
-  ...useDefaults,
+  ...useDefaultsSetting,
 } satisfies ConfigDef
 
 const NANOS_PER_MS = 1_000_000n
-const NANOS: Readonly<Record<string, bigint>> = {
+const NANOS_PER_UNIT: Readonly<Record<string, bigint>> = {
   nanoseconds: 1n,
   microseconds: 1000n,
   milliseconds: NANOS_PER_MS,
   seconds: 1_000_000_000n,
 }
-const SCHEMAS: Readonly<Record<string, Schema>> = {
+const TARGET_SCHEMAS: Readonly<Record<string, Schema>> = {
   string: { type: 'string' },
   unix: { type: 'int64' },
   Date: dateSchema,
   Time: timeSchema,
   Timestamp: timestampSchema,
 }
-const TIMES: ReadonlySet<string | undefined> = new Set([LogicalType.date, LogicalType.time, LogicalType.timestamp])
+const TEMPORAL_TYPES: ReadonlySet<string | undefined> = new Set([
+  LogicalType.date,
+  LogicalType.time,
+  LogicalType.timestamp,
+])
 
 /** Changes the type or the form of a time. */
 export const timestampConverter: readonly TransformationType[] = keyValueTransformations(
@@ -51,12 +55,12 @@ export const timestampConverter: readonly TransformationType[] = keyValueTransfo
   config,
   (values) => {
     const { field } = values
-    const target = targetOf(values)
+    const target = createTargetConverter(values)
     const schemaOf = (schema: Schema): Schema => {
-      if (!TIMES.has(schema.name) && schema.type !== 'string' && schema.type !== 'int64') {
+      if (!TEMPORAL_TYPES.has(schema.name) && schema.type !== 'string' && schema.type !== 'int64') {
         throw new DataError(`TimestampConverter requires a time, a string or an int64, not ${schema.type}`)
       }
-      const changed = SCHEMAS[values['target.type']]!
+      const changed = TARGET_SCHEMAS[values['target.type']]!
       return schema.optional === true ? optional(changed) : changed
     }
     if (field === '') {
@@ -67,7 +71,7 @@ export const timestampConverter: readonly TransformationType[] = keyValueTransfo
     }
     return changeFields({
       name: 'TimestampConverter',
-      useDefaults: values[USE_DEFAULTS],
+      useDefaults: values[USE_DEFAULTS_CONFIG],
       schema: ({ fields = [], ...schema }) => ({
         ...schema,
         fields: fields.map((candidate) =>
@@ -82,13 +86,13 @@ export const timestampConverter: readonly TransformationType[] = keyValueTransfo
   },
 )
 
-function targetOf(values: Config<typeof config>): (value: unknown) => unknown {
+function createTargetConverter(values: Config<typeof config>): (value: unknown) => unknown {
   const { format, 'target.type': type } = values
   if (type === 'string' && format.trim() === '') {
     throw new ConfigError('TimestampConverter requires `format` for strings')
   }
   const formatter = format.trim() === '' ? null : dateFormat(format)
-  const unit = NANOS[values['unix.precision']]!
+  const unit = NANOS_PER_UNIT[values['unix.precision']]!
   return (value) => (value === null ? null : convertDate(type, dateOf(value, formatter, unit), formatter, unit))
 }
 

@@ -12,14 +12,14 @@ export interface TransformationType extends Plugin {
   readonly create: (props: Props, logger: Logger) => Transform
 }
 
-const PACKAGE = 'org.apache.kafka.connect.transforms'
+const JAVA_PACKAGE = 'org.apache.kafka.connect.transforms'
 
 export function recordTransformation<D extends ConfigDef>(
   name: string,
   config: D,
   make: (config: Config<D>) => Transform,
 ): TransformationType {
-  return { class: `${PACKAGE}.${name}`, config, create: (props) => make(readConfig(config, props)) }
+  return { class: `${JAVA_PACKAGE}.${name}`, config, create: (props) => make(readConfig(config, props)) }
 }
 
 /** Two types: `$Key` changes the keys of records, and `$Value` their values. */

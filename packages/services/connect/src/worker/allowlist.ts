@@ -19,7 +19,7 @@ import type { WorkerConfig } from './settings.ts'
 const PATHS_CONFIG = 'ottla.connector.allowed.paths'
 const ADDRESSES_CONFIG = 'ottla.connector.allowed.addresses'
 /** `host`, `*.domain` or `[IPv6]`, each with an optional port. */
-const ADDRESS = /^(\*|(?:\*\.)?[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?$/
+const ADDRESS_PATTERN = /^(\*|(?:\*\.)?[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?$/
 
 interface Scope {
   /** null means unrestricted. */
@@ -45,7 +45,7 @@ export class Allowlist {
     this.#limits = { paths: config[PATHS_CONFIG] ?? defaultValue, addresses }
     if (addresses === null) return
     guardSockets()
-    exempt(brokers)
+    exemptNetwork(brokers)
   }
 
   /**
@@ -112,7 +112,7 @@ function resolveRealPath(given: string): string | null {
 }
 
 function parseAddress(entry: string): NonNullable<Scope['addresses']>[number] {
-  const [, host, port] = ADDRESS.exec(entry.toLowerCase()) ?? []
+  const [, host, port] = ADDRESS_PATTERN.exec(entry.toLowerCase()) ?? []
   if (host === undefined) {
     throw new ConfigError(
       `${ADDRESSES_CONFIG} contains the invalid entry "${entry}". Expected HOST, HOST:PORT, *.DOMAIN or *`,
@@ -180,7 +180,7 @@ function guardSockets(): void {
 }
 
 /** The worker's client connects lazily, possibly from within a task's scope. */
-function exempt(network: Network): void {
+function exemptNetwork(network: Network): void {
   const connect = network.connect.bind(network)
   network.connect = (address, signal) => {
     isExempt = true

@@ -11,7 +11,7 @@ import { parseAliases } from './config-sections.ts'
 import { commonConfig } from './connector-config.ts'
 import { StageError } from './tolerance.ts'
 
-interface Type<T> extends Plugin {
+interface PluginType<T> extends Plugin {
   readonly create: (props: Props, logger: Logger) => T
 }
 
@@ -19,7 +19,7 @@ interface Type<T> extends Plugin {
 export function createChain(props: Props, logger: Logger): Transform {
   const steps = readConfig(commonConfig, props).transforms.map((name) => ({
     transform: createTransform(props, name, logger),
-    class: typeOf(transformations, props, `transforms.${name}.`).class,
+    class: requirePluginType(transformations, props, `transforms.${name}.`).class,
   }))
   return <R extends ConnectRecord>(record: R) => {
     let changed: R | null = record
@@ -59,8 +59,8 @@ export function createPredicate(props: Props, name: string): Predicate {
 }
 
 /** Instantiates the class in a setting such as `transforms.mask.type`, with the other settings under its prefix. */
-function instantiate<T>(types: readonly Type<T>[], props: Props, prefix: string, logger: Logger): T {
-  const type = typeOf(types, props, prefix)
+function instantiate<T>(types: readonly PluginType<T>[], props: Props, prefix: string, logger: Logger): T {
+  const type = requirePluginType(types, props, prefix)
   try {
     return type.create(withPrefix(props, prefix), logger)
   } catch (error) {
@@ -69,7 +69,7 @@ function instantiate<T>(types: readonly Type<T>[], props: Props, prefix: string,
   }
 }
 
-function typeOf<T>(types: readonly Type<T>[], props: Props, prefix: string): Type<T> {
+function requirePluginType<T>(types: readonly PluginType<T>[], props: Props, prefix: string): PluginType<T> {
   const name = props[`${prefix}type`]
   if (name === undefined) {
     throw new ConfigError(`Missing required configuration "${prefix}type" which has no default value.`)

@@ -3,8 +3,8 @@ import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { misspelledSecuritySettings } from '../config/security-names.ts'
 import type { Connector } from '../connector.ts'
 import { ConfigError } from '../errors.ts'
-import { clients, ROLES } from './client-settings.ts'
-import { CONVERTERS, checkSections, clientSections, converterSections, sectionsOf } from './config-sections.ts'
+import { clientPlugins, ROLES } from './client-settings.ts'
+import { CONVERTER_SETTINGS, checkSections, clientSections, converterSections, sectionsOf } from './config-sections.ts'
 import { type Problem, validateSinkTopics } from './connector-config.ts'
 import { otherWorkerSettings, workerConfig } from './settings.ts'
 import type { WorkerContext } from './task.ts'
@@ -12,7 +12,7 @@ import { validateClientSettings, validateOverrides, workerSettingsOf } from './t
 
 const KAFKA_CLIENT_PREFIX = /^(producer|consumer|admin|source|target)\./
 
-interface Findings {
+interface ConfigFindings {
   readonly problems: readonly Problem[]
   readonly warnings: readonly string[]
 }
@@ -25,12 +25,12 @@ export function checkWorkerConfig(host: WorkerContext): readonly string[] {
     workerProps[/^(?:producer|consumer|admin)\.((?:ssl|sasl)\..*)$/.exec(name)?.[1] ?? ''] === value
   const props: Props = {
     ...Object.fromEntries(Object.entries(workerProps).filter((entry) => !isCopy(entry))),
-    ...Object.fromEntries(CONVERTERS.map((name) => [name, worker[name]])),
+    ...Object.fromEntries(CONVERTER_SETTINGS.map((name) => [name, worker[name]])),
   }
   const own = { group: null, config: workerConfig, otherSettings: otherWorkerSettings }
   const { errors, warnings } = checkSections([own, ...converterSections(props), ...clientSections('', props)], props)
   const clientProblems = ROLES.flatMap((role) => {
-    readConfig(clients[role].config, withPrefix(props, `${role}.`))
+    readConfig(clientPlugins[role].config, withPrefix(props, `${role}.`))
     const problems = validateClientSettings(host, workerSettingsOf(workerProps, role))
     return problems.map(([name, message]): Problem => [`${role}.${name}`, message])
   })
@@ -46,7 +46,7 @@ export function checkConnectorConfig(host: WorkerContext, connector: Connector, 
 }
 
 /** Finds unsupported and unknown settings, and conflicts between settings or with the worker. */
-export function inspectConfig(host: WorkerContext, connector: Connector, props: Props): Findings {
+export function inspectConfig(host: WorkerContext, connector: Connector, props: Props): ConfigFindings {
   const { errors, warnings } = checkSections(sectionsOf(connector, props), props)
   const typeProblems = connector.type === 'sink' ? validateSinkTopics(props) : validateSource(host, props)
   // Other names belong to the connector, which may define similar ones of its own.
@@ -69,7 +69,7 @@ function validateSource({ worker }: WorkerContext, props: Props): Problem[] {
   return problems
 }
 
-function throwIfInvalid({ problems, warnings }: Findings): readonly string[] {
+function throwIfInvalid({ problems, warnings }: ConfigFindings): readonly string[] {
   if (problems.length === 0) return warnings
   const messages = problems.map(([name, message]) => (message.includes(name) ? message : `${name}: ${message}`))
   throw new ConfigError([...new Set(messages)].join('\n'))

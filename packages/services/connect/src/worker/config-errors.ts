@@ -1,12 +1,12 @@
 /** Collects all validation errors of a connector config. */
-import { check, type Props, readConfig } from '../config/read.ts'
+import { checkSetting, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { converterOf } from '../converters/types.ts'
 import { ConfigError } from '../errors.ts'
 import { createPredicate, createTransform } from './chain.ts'
 import { inspectConfig } from './check-config.ts'
-import { CONVERTERS, parseAliases, sectionsOf } from './config-sections.ts'
-import { configOf } from './connector-config.ts'
+import { CONVERTER_SETTINGS, parseAliases, sectionsOf } from './config-sections.ts'
+import { configDefOf } from './connector-config.ts'
 import type { Plugins } from './plugins.ts'
 import type { WorkerContext } from './task.ts'
 
@@ -25,13 +25,13 @@ export async function collectConfigErrors(
     if (message !== null) errors.set(name, [...new Set([...(errors.get(name) ?? []), message])])
   }
   for (const { config } of sectionsOf(connector, props)) {
-    for (const [name, key] of Object.entries(config)) add(name, check(name, key, props).error)
+    for (const [name, key] of Object.entries(config)) add(name, checkSetting(name, key, props).error)
   }
   /** Creates a plugin, unless one of its settings is known to be wrong. */
   const attempt = (name: string, prefix: string, make: () => unknown): void => {
-    if (![...errors.keys()].some((wrong) => wrong.startsWith(prefix))) add(name, messageOf(make))
+    if (![...errors.keys()].some((wrong) => wrong.startsWith(prefix))) add(name, captureErrorMessage(make))
   }
-  for (const name of CONVERTERS) {
+  for (const name of CONVERTER_SETTINGS) {
     if (props[name] !== undefined) attempt(name, name, () => converterOf(props[name]!, name, props))
   }
   for (const [setting, make] of [
@@ -47,13 +47,13 @@ export async function collectConfigErrors(
     return errors
   }
   for (const [name, message] of inspectConfig(host, connector, props).problems) add(name, message)
-  if (messageOf(() => readConfig(configOf(connector), props)) !== null) return errors
+  if (captureErrorMessage(() => readConfig(configDefOf(connector), props)) !== null) return errors
   const own = await connector.validate?.(readConfig(connector.config, props), props)
   for (const [name, message] of Object.entries(own ?? {})) add(name, message)
   return errors
 }
 
-function messageOf(work: () => unknown): string | null {
+function captureErrorMessage(work: () => unknown): string | null {
   try {
     work()
     return null

@@ -11,9 +11,9 @@ import { converters } from '../converters/types.ts'
 import { ConfigError } from '../errors.ts'
 import { transformations } from '../transforms/index.ts'
 import { predicates } from '../transforms/predicates.ts'
-import { clients, ROLES } from './client-settings.ts'
+import { clientPlugins, ROLES } from './client-settings.ts'
 import { commonConfig, otherCommonSettings, otherSourceSettings, sinkConfig, sourceConfig } from './connector-config.ts'
-import { defaultGroup, topicGroup } from './topic-creation.ts'
+import { defaultGroupSettings, topicGroupSettings } from './topic-creation.ts'
 
 /** The names in `config` and `otherSettings` are fully qualified, as in `transforms.mask.fields`. */
 export interface Section extends Required<Omit<Plugin, 'class'>> {
@@ -21,7 +21,7 @@ export interface Section extends Required<Omit<Plugin, 'class'>> {
   readonly group: string | null
 }
 
-export const CONVERTERS = ['key.converter', 'value.converter', 'header.converter'] as const
+export const CONVERTER_SETTINGS = ['key.converter', 'value.converter', 'header.converter'] as const
 
 const ALIAS_LIST = list('Names with commas between them.')
 
@@ -62,15 +62,15 @@ function sourceSections(props: Props): Section[] {
   const groups = parseAliases(props, 'topic.creation.groups').filter((name) => name !== 'default')
   return [
     { group: null, config: {}, otherSettings: otherSourceSettings },
-    section('Topic Creation', 'topic.creation.default.', defaultGroup),
-    ...groups.map((name) => section(`Topic Creation: ${name}`, `topic.creation.${name}.`, topicGroup)),
+    section('Topic Creation', 'topic.creation.default.', defaultGroupSettings),
+    ...groups.map((name) => section(`Topic Creation: ${name}`, `topic.creation.${name}.`, topicGroupSettings)),
   ]
 }
 
 /** Client settings are numerous, so forms show only those that are set. `infix` separates the role and the name. */
 export function clientSections(infix: string, props: Props): Section[] {
   return ROLES.map((role) => {
-    const { group, config, otherSettings } = section(role, `${role}.${infix}`, clients[role])
+    const { group, config, otherSettings } = section(role, `${role}.${infix}`, clientPlugins[role])
     return {
       group,
       config: Object.fromEntries(Object.entries(config).filter(([name]) => Object.hasOwn(props, name))),
@@ -81,19 +81,19 @@ export function clientSections(infix: string, props: Props): Section[] {
 
 /** Also used for worker configs. */
 export function converterSections(props: Props): Section[] {
-  return CONVERTERS.filter((name) => props[name] !== undefined).map((name) =>
+  return CONVERTER_SETTINGS.filter((name) => props[name] !== undefined).map((name) =>
     section(name, `${name}.`, findPlugin(converters, props[name])),
   )
 }
 
 /** Each name is repeated in all settings of its section, so these limit the work and the size of a response. */
-const MAX_NAMES = 200
+const MAX_ALIASES = 200
 const MAX_NAME_LENGTH = 200
 
 /** The items of a list such as `transforms`. Throws a ConfigError. */
 export function parseAliases(props: Props, setting: string): readonly string[] {
   const names = ALIAS_LIST.read(props[setting] ?? '')
-  if (names.length > MAX_NAMES) throw new ConfigError(`${setting} must not list more than ${MAX_NAMES} names`)
+  if (names.length > MAX_ALIASES) throw new ConfigError(`${setting} must not list more than ${MAX_ALIASES} names`)
   if (names.some((name) => name.length > MAX_NAME_LENGTH)) {
     throw new ConfigError(`names in ${setting} must not exceed ${MAX_NAME_LENGTH} characters`)
   }
@@ -124,7 +124,9 @@ export function checkSections(sections: readonly Section[], props: Props): Setti
 
 /** The warning for a setting of a section that does not exist. */
 function unusedSettingWarning(name: string, props: Props): string | null {
-  const converter = CONVERTERS.find((candidate) => name.startsWith(`${candidate}.`) && props[candidate] === undefined)
+  const converter = CONVERTER_SETTINGS.find(
+    (candidate) => name.startsWith(`${candidate}.`) && props[candidate] === undefined,
+  )
   if (converter !== undefined) {
     return `The setting ${name} has no effect, because ${converter} is not set in the same configuration.`
   }

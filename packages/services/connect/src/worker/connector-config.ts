@@ -11,10 +11,10 @@ import { converterOf, converters } from '../converters/types.ts'
 import type { WorkerConfig } from './settings.ts'
 import type { Stage } from './tolerance.ts'
 
-const converter = (what: string): ConfigKey<string | null> =>
+const converterSetting = (what: string): ConfigKey<string | null> =>
   className(`The converter for record ${what}. Default: the worker's converter.`, { default: null })
 
-const aliases = (doc: string): ConfigKey<readonly string[]> =>
+const aliasesSetting = (doc: string): ConfigKey<readonly string[]> =>
   list(doc, {
     default: [],
     check: (names: readonly string[]) => (new Set(names).size < names.length ? 'Duplicate alias provided.' : null),
@@ -48,11 +48,11 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
     default: 1,
     check: atLeast(1),
   }),
-  'key.converter': converter('keys'),
-  'value.converter': converter('values'),
-  'header.converter': converter('headers'),
-  transforms: aliases('The names of the transformations to apply to each record, in order.'),
-  predicates: aliases('Names of predicates for transformations.'),
+  'key.converter': converterSetting('keys'),
+  'value.converter': converterSetting('values'),
+  'header.converter': converterSetting('headers'),
+  transforms: aliasesSetting('The names of the transformations to apply to each record, in order.'),
+  predicates: aliasesSetting('Names of predicates for transformations.'),
   'errors.tolerance': string('`all`: the connector continues if a record cannot be converted or transformed.', {
     default: 'none',
     oneOf: ['none', 'all'],
@@ -142,7 +142,9 @@ export const otherSourceSettings: readonly OtherSettings[] = [
 
 export const sourceConfig: ConfigDefOf<SourceConfig> = {
   ...commonConfig,
-  'topic.creation.groups': aliases('The names of topic creation groups, each with its own settings for new topics.'),
+  'topic.creation.groups': aliasesSetting(
+    'The names of topic creation groups, each with its own settings for new topics.',
+  ),
   'exactly.once.support': string(
     'With `required`, the connector is rejected unless the worker supports exactly-once delivery.',
     {
@@ -165,7 +167,7 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
 }
 
 /** All settings of a connector: the common ones, and its own. */
-export function configOf(connector: Connector): ConfigDef {
+export function configDefOf(connector: Connector): ConfigDef {
   return { ...(connector.type === 'sink' ? sinkConfig : sourceConfig), ...connector.config }
 }
 

@@ -10,7 +10,7 @@ import { TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
 const HEADER_PREFIX = '__connect.errors.'
 
 /** The plugin class of each processing stage. */
-type Classes = Readonly<Partial<Record<Stage, string>>>
+type StageClasses = Readonly<Partial<Record<Stage, string>>>
 
 /** Lets the converters execute the action DLQ of a data contract. */
 export function sendRuleDeadLetters({ key, value }: Converters, clients: TaskClients): void {
@@ -28,13 +28,13 @@ export function sendRuleDeadLetters({ key, value }: Converters, clients: TaskCli
 
 export class DeadLetterQueue {
   readonly #clients: TaskClients
-  readonly #classes: Classes
+  readonly #classes: StageClasses
   readonly #config: SinkConfig
   readonly #task: number
   readonly #producer: Producer
   #topicCreated: Promise<void> | null = null
 
-  private constructor(clients: TaskClients, config: SinkConfig, task: number, classes: Classes) {
+  private constructor(clients: TaskClients, config: SinkConfig, task: number, classes: StageClasses) {
     this.#clients = clients
     this.#classes = classes
     this.#config = config
@@ -43,7 +43,7 @@ export class DeadLetterQueue {
   }
 
   /** null if the connector has no dead letter queue. */
-  static of(clients: TaskClients, config: SinkConfig, task: number, classes: Classes): DeadLetterQueue | null {
+  static of(clients: TaskClients, config: SinkConfig, task: number, classes: StageClasses): DeadLetterQueue | null {
     return config['errors.deadletterqueue.topic.name'] === ''
       ? null
       : new DeadLetterQueue(clients, config, task, classes)

@@ -3,7 +3,7 @@ import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
-import { generated } from '../connectors/generated.ts'
+import { datagenSource } from '../connectors/generated.ts'
 import { Plugins } from './plugins.ts'
 import { Worker } from './worker.ts'
 
@@ -95,5 +95,5 @@ it('waits for an unavailable schema registry and reports it, even if errors are 
     'value.converter': 'io.confluent.connect.avro.AvroConverter',
     'value.converter.schema.registry.url': 'http://127.0.0.1:2',
   }
-  expect(await failureOf(generated, settings, 'RUNNING')).toMatch(/^retries: the request to the schema registry/)
+  expect(await failureOf(datagenSource, settings, 'RUNNING')).toMatch(/^retries: the request to the schema registry/)
 })

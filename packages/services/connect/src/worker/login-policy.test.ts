@@ -5,7 +5,7 @@ import type { OauthBearerOptions } from '@ottla/client'
 import { NodeNetwork } from '@ottla/io-node'
 import { expect, it } from 'vitest'
 import { type Props, readConfig } from '../config/read.ts'
-import { connectionOf } from '../connectors/mirror/clusters.ts'
+import { loadConnectionOptions } from '../connectors/mirror/clusters.ts'
 import { Allowlist } from './allowlist.ts'
 import { workerConfig } from './settings.ts'
 
@@ -29,11 +29,13 @@ const IAM_OVER_OAUTH = {
 }
 
 function connect(worker: Props, settings: Props): Promise<unknown> {
-  return new Allowlist(readConfig(workerConfig, worker), false, new NodeNetwork({})).run(() => connectionOf(settings))
+  return new Allowlist(readConfig(workerConfig, worker), false, new NodeNetwork({})).run(() =>
+    loadConnectionOptions(settings),
+  )
 }
 
 it.each([oauth(TOKEN_URL), IAM, IAM_OVER_OAUTH])('a token login needs a grant from the worker: %#', async (login) => {
-  await expect(connectionOf(login)).rejects.toThrow('connectors may not')
+  await expect(loadConnectionOptions(login)).rejects.toThrow('connectors may not')
   await expect(connect({}, login)).rejects.toThrow('connectors may not')
   expect(await connect(GRANTS, login)).toHaveProperty('sasl.mechanism', 'oauthbearer')
 })
@@ -60,7 +62,9 @@ it('a granted token endpoint is reachable for logins, but not for connector code
   const url = `http://127.0.0.1:${(issuer.address() as AddressInfo).port}`
   const config = readConfig(workerConfig, { 'ottla.connector.allowed.token.urls': url })
   const allowlist = new Allowlist(config, true, new NodeNetwork({}))
-  const token = await allowlist.run(async () => ((await connectionOf(oauth(url))).sasl as OauthBearerOptions).token())
+  const token = await allowlist.run(async () =>
+    ((await loadConnectionOptions(oauth(url))).sasl as OauthBearerOptions).token(),
+  )
   expect(token.value).toBe('token')
   await expect(allowlist.run(() => fetch(url))).rejects.toThrow('may not reach')
 })

@@ -8,12 +8,12 @@ import {
 import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
 import { implemented, noEffect, type OtherSettings, refused } from '../config/other-settings.ts'
 import { type ConfigDefOf, type Props, withPrefix } from '../config/read.ts'
-import { TUNING } from './client-settings.ts'
+import { TUNING_SETTINGS } from './client-settings.ts'
 
-const replicas = (topic: string): ConfigKey<number> =>
+const replicationFactorSetting = (topic: string): ConfigKey<number> =>
   int(`The replication factor of ${topic}. -1: the cluster default.`, { default: -1, importance: 'LOW' })
 
-const POLICY =
+const OVERRIDE_POLICY_PATTERN =
   /^(org\.apache\.kafka\.connect\.connector\.policy\.)?(All|None|Principal|Allowlist)(ConnectorClientConfigOverridePolicy)?$/
 
 export interface WorkerConfig {
@@ -56,17 +56,17 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
   'config.storage.topic': string('The topic that stores connector configurations.', {
     default: CONNECT_CONFIG_TOPIC,
   }),
-  'config.storage.replication.factor': replicas('the config topic'),
+  'config.storage.replication.factor': replicationFactorSetting('the config topic'),
   'offset.storage.topic': string('The topic that stores source offsets.', {
     default: CONNECT_OFFSETS_TOPIC,
   }),
   'offset.storage.partitions': int('The partition count of the offsets topic.', { default: 25, importance: 'LOW' }),
-  'offset.storage.replication.factor': replicas('the offsets topic'),
+  'offset.storage.replication.factor': replicationFactorSetting('the offsets topic'),
   'status.storage.topic': string('The topic that stores connector and task statuses.', {
     default: CONNECT_STATUS_TOPIC,
   }),
   'status.storage.partitions': int('The partition count of the status topic.', { default: 5, importance: 'LOW' }),
-  'status.storage.replication.factor': replicas('the status topic'),
+  'status.storage.replication.factor': replicationFactorSetting('the status topic'),
   'key.converter': className('The default converter for keys.', {
     default: 'org.apache.kafka.connect.json.JsonConverter',
   }),
@@ -88,7 +88,8 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
     'Which client settings connectors may override: `All`, `None`, only credentials (`Principal`), or an `Allowlist`.',
     {
       default: 'All',
-      check: (name: string) => (POLICY.test(name) ? null : 'The policies are All, None, Principal and Allowlist'),
+      check: (name: string) =>
+        OVERRIDE_POLICY_PATTERN.test(name) ? null : 'The policies are All, None, Principal and Allowlist',
     },
   ),
   'connector.client.config.override.allowlist': list(
@@ -148,7 +149,7 @@ export const otherWorkerSettings: readonly OtherSettings[] = [
     'offset.storage.*',
     'status.storage.*',
   ]),
-  TUNING,
+  TUNING_SETTINGS,
   refused('The worker cannot run Java classes.', ['security.providers']),
   noEffect('The worker runs no Java classes. `--connector` loads custom connectors.', [
     'plugin.path',

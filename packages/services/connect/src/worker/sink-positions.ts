@@ -18,7 +18,7 @@ export class SinkPositions {
   /** False if the batch may reuse offsets that the sink has already seen. */
   isContinuedBy(batch: RecordBatch): boolean {
     const delivered = this.#delivered.get(keyOf(batch))
-    return delivered === undefined || continues(delivered, { ...batch.log, offset: batch.records[0]!.offset })
+    return delivered === undefined || isContinuation(delivered, { ...batch.log, offset: batch.records[0]!.offset })
   }
 
   markDelivered(batch: RecordBatch, last: ConsumerRecord = batch.records.at(-1)!): void {
@@ -49,7 +49,7 @@ export class SinkPositions {
       const delivered = this.#delivered.get(keyOf(offset))
       const current = consumer.logPosition(offset)
       if (delivered === undefined || current === null) return []
-      if (!continues({ ...delivered, offset: offset.offset }, current)) return []
+      if (!isContinuation({ ...delivered, offset: offset.offset }, current)) return []
       return { ...offset, leaderEpoch: offset.offset === delivered.offset ? delivered.leaderEpoch! : -1 }
     })
   }
@@ -64,7 +64,7 @@ export class SinkPositions {
   }
 }
 
-function continues(before: LogPosition, after: LogPosition): boolean {
+function isContinuation(before: LogPosition, after: LogPosition): boolean {
   const relation = compareLogs(before, after)
   return (relation === 'same' || relation === 'unknown') && after.offset >= before.offset
 }

@@ -31,13 +31,13 @@ import { InternalSinkRecord } from './internal-sink-record.ts'
 import { SinkPositions } from './sink-positions.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { runStage, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
+import { ErrorTolerance, runStage, StageError, withoutSecrets } from './tolerance.ts'
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 10_000
 
 /** null if a transformation dropped the record. A promise if a converter is asynchronous, or if a stage failed. */
-type Converted = SinkRecord | null | Promise<SinkRecord | null>
+type ConvertedRecord = SinkRecord | null | Promise<SinkRecord | null>
 
 /** Resolves when `signal` aborts. Rejects if the task has failed. */
 export async function runSink(host: TaskHost, connector: SinkConnector, task: Task): Promise<void> {
@@ -58,7 +58,7 @@ class WorkerSinkTask {
   readonly #config: SinkConfig
   readonly #transform: Transform
   readonly #converters: Converters
-  readonly #tolerance: Tolerance
+  readonly #tolerance: ErrorTolerance
   readonly #deadLetters: DeadLetterQueue | null
   readonly #kafka: Kafka
   readonly #consumer: Consumer
@@ -84,7 +84,7 @@ class WorkerSinkTask {
         converter.sampleTopic = (topic) => sampleTopic(clients.kafka('consumer').engine, topic)
       }
     }
-    this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
+    this.#tolerance = new ErrorTolerance(host, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetterQueue.of(clients, this.#config, task.task, {
       ...this.#converters.classes,
       TASK_PUT: task.props['task.class'] ?? this.#config['connector.class'],
@@ -225,7 +225,11 @@ class WorkerSinkTask {
   }
 
   /** `first` is the result of the first attempt. */
-  async #convertWithRetries(original: ConsumerRecord, log: LogIdentity, first: Converted): Promise<SinkRecord | null> {
+  async #convertWithRetries(
+    original: ConsumerRecord,
+    log: LogIdentity,
+    first: ConvertedRecord,
+  ): Promise<SinkRecord | null> {
     const { topic, partition, offset } = original
     const where = { topic, partition, offset }
     let attempts = 0
@@ -273,7 +277,7 @@ class WorkerSinkTask {
     }
   }
 
-  #convert(original: ConsumerRecord, log: LogIdentity): Converted {
+  #convert(original: ConsumerRecord, log: LogIdentity): ConvertedRecord {
     const { topic } = original
     const { key, value, header } = this.#converters
     const parts = [
@@ -303,7 +307,7 @@ class WorkerSinkTask {
     log: LogIdentity,
     parts: readonly Data[],
     names: readonly string[],
-  ): Converted {
+  ): ConvertedRecord {
     const { topic, partition, offset, timestamp } = original
     const headers = names.map((key, index) => ({ key, data: parts[2 + index]! }))
     const read: ConnectRecord = { topic, partition, offset, timestamp, headers, key: parts[0]!, value: parts[1]! }

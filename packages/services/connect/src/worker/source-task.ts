@@ -18,7 +18,7 @@ import { SourceOffsetCommitter } from './source-offset-committer.ts'
 import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { runStage, StageError, Tolerance, withoutSecrets } from './tolerance.ts'
+import { ErrorTolerance, runStage, StageError, withoutSecrets } from './tolerance.ts'
 import { newTopicOf, TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
 
 /** The source is paused while more records than this are unacknowledged. */
@@ -26,7 +26,7 @@ const MAX_IN_FLIGHT = 5000
 
 /** Raw records count towards the limit by size, at this many bytes per record. */
 const BYTES_PER_RECORD = 2048
-const BYTES: Schema = { type: 'bytes', optional: true }
+const BYTES_SCHEMA: Schema = { type: 'bytes', optional: true }
 const RECORD_ERROR_CODES = new Set([
   'MESSAGE_TOO_LARGE',
   'RECORD_LIST_TOO_LARGE',
@@ -61,7 +61,7 @@ class WorkerSourceTask {
   readonly #config: SourceConfig
   readonly #transform: Transform
   readonly #converters: Converters
-  readonly #tolerance: Tolerance
+  readonly #tolerance: ErrorTolerance
   readonly #producer: Producer
   readonly #isExactlyOnce: boolean
   /** True if the transformations and converters pass bytes through unchanged. */
@@ -78,7 +78,7 @@ class WorkerSourceTask {
     this.#transform = createChain(task.props, host.logger)
     this.#converters = createConverters(task.props, worker, host.workerProps)
     sendRuleDeadLetters(this.#converters, clients)
-    this.#tolerance = new Tolerance(host, this.#config, task.reportRetry)
+    this.#tolerance = new ErrorTolerance(host, this.#config, task.reportRetry)
     const { key, value, header } = this.#converters
     this.#isPassThrough =
       this.#config.transforms.length === 0 && [key, value, header].every((converter) => converter === bytesConverter)
@@ -267,7 +267,7 @@ class WorkerSourceTask {
 }
 
 function recordOfRaw(topic: string, { partition, timestamp, key, value, headers }: RawRecord): ConnectRecord {
-  const data = (bytes: Buffer | null): Data => ({ schema: BYTES, value: bytes })
+  const data = (bytes: Buffer | null): Data => ({ schema: BYTES_SCHEMA, value: bytes })
   const all = Object.entries(headers).flatMap(([name, values]) =>
     [values].flat().map((headerValue) => ({ key: name, data: data(headerValue) })),
   )

@@ -18,7 +18,7 @@ export interface Status {
 /** The number of a task, or null for the connector itself. */
 export type TaskNumber = number | null
 
-const TOPIC_KEY = /^status-topic-(.*):connector-(.*)$/s
+const TOPIC_KEY_PATTERN = /^status-topic-(.*):connector-(.*)$/s
 
 export class StatusStore {
   readonly #statuses = new Map<string, Status>()
@@ -95,7 +95,7 @@ export class StatusStore {
   }
 
   #apply(key: string, value: string | null): void {
-    const [, topic, connector] = TOPIC_KEY.exec(key) ?? []
+    const [, topic, connector] = TOPIC_KEY_PATTERN.exec(key) ?? []
     if (topic !== undefined) {
       if (value === null) this.#topicsOf(connector!).delete(topic)
       else this.#topicsOf(connector!).add(topic)

@@ -40,7 +40,7 @@ export class TaskClients {
 
   get consumerOptions(): ConsumerOptions<never> & { readonly groupId: string } {
     const given = optionsOf(consumerConfig, this.#settings('consumer'))
-    const groupId = groupOf(this.#host, this.#props)
+    const groupId = sinkGroupId(this.#host, this.#props)
     return { autoOffsetReset: 'earliest', isolationLevel: 'read_committed', ...given, groupId, isTraced: false }
   }
 
@@ -81,7 +81,7 @@ export class TaskClients {
 }
 
 /** The consumer group of a sink. */
-export function groupOf(host: WorkerContext, props: Props): string {
+export function sinkGroupId(host: WorkerContext, props: Props): string {
   return settingsOf(host, props, 'consumer')['group.id']?.trim() || `connect-${props['name']}`
 }
 

@@ -4,7 +4,11 @@ import type { Connector } from '../connector.ts'
 import { commonConfig } from './connector-config.ts'
 
 /** Returns the task configs. They are persisted, so they keep references unresolved. Throws a ConfigError. */
-export async function taskConfigsOf(connector: Connector, props: Props, resolved: Props): Promise<readonly Props[]> {
+export async function generateTaskConfigs(
+  connector: Connector,
+  props: Props,
+  resolved: Props,
+): Promise<readonly Props[]> {
   const maxTasks = readConfig(commonConfig, resolved)['tasks.max']
   const config = readConfig(connector.config, resolved)
   const problems = Object.entries((await connector.validate?.(config, resolved)) ?? {})

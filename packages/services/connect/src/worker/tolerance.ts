@@ -51,7 +51,7 @@ export function withoutSecrets(error: StageError): StageError {
   return new StageError(stage, hidden, transformation)
 }
 
-export class Tolerance {
+export class ErrorTolerance {
   readonly #host: TaskHost
   readonly #connector: string
   readonly #config: CommonConfig

@@ -13,13 +13,14 @@ export const TOPIC_MAY_EXIST_ERRORS: ReadonlySet<string> = new Set([
   'CLUSTER_AUTHORIZATION_FAILED',
 ])
 
-const count = (what: string): ConfigKey<number | null> =>
+const countSetting = (what: string): ConfigKey<number | null> =>
   int(`The ${what} of new topics. -1: the cluster default.`, {
     default: null,
     check: (value: number) => (value > 0 || value === -1 ? null : 'Value must be positive, or -1'),
   })
 
-const patterns = (doc: string): ConfigKey<readonly string[]> => list(doc, { default: [], check: validatePatterns })
+const patternsSetting = (doc: string): ConfigKey<readonly string[]> =>
+  list(doc, { default: [], check: validatePatterns })
 
 export function validatePatterns(sources: readonly string[]): string | null {
   try {
@@ -30,17 +31,20 @@ export function validatePatterns(sources: readonly string[]): string | null {
   }
 }
 
-const sizes = { partitions: count('number of partitions'), 'replication.factor': count('replication factor') }
+const sizeSettings = {
+  partitions: countSetting('number of partitions'),
+  'replication.factor': countSetting('replication factor'),
+}
 const groupConfig = {
-  include: patterns('Patterns for the topics of this group. The first matching group wins.'),
-  exclude: patterns('Patterns for topics that are not in this group.'),
-  ...sizes,
+  include: patternsSetting('Patterns for the topics of this group. The first matching group wins.'),
+  exclude: patternsSetting('Patterns for topics that are not in this group.'),
+  ...sizeSettings,
 }
 
 /** The settings under the prefix `topic.creation.default.` */
-export const defaultGroup: Plugin = {
+export const defaultGroupSettings: Plugin = {
   class: 'topic.creation.default',
-  config: sizes,
+  config: sizeSettings,
   otherSettings: [
     noEffect('The default group contains all topics that match no other group.', ['include', 'exclude']),
     implemented('The configs of new topics, such as `retention.ms`.', ['*']),
@@ -48,7 +52,7 @@ export const defaultGroup: Plugin = {
 }
 
 /** The settings under the prefix `topic.creation.GROUP.` */
-export const topicGroup: Plugin = {
+export const topicGroupSettings: Plugin = {
   class: 'topic.creation.GROUP',
   config: groupConfig,
   otherSettings: [
@@ -69,7 +73,7 @@ export function newTopicOf(name: string, groups: readonly string[], props: Props
     return candidate !== 'default' && matches(include) && !matches(exclude)
   })
   const own = settingsOf(group ?? 'default')
-  const size = readConfig(sizes, { ...settingsOf('default'), ...own })
+  const size = readConfig(sizeSettings, { ...settingsOf('default'), ...own })
   return {
     name,
     partitions: size.partitions ?? -1,

@@ -22,7 +22,7 @@ import { runSource } from './source-task.ts'
 import { type RunState, StatusStore, type TaskNumber } from './status-store.ts'
 import { storeTasks } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
-import { taskConfigsOf } from './task-configs.ts'
+import { generateTaskConfigs } from './task-configs.ts'
 
 export interface WorkerOptions extends ServiceContext {
   readonly props: Props
@@ -246,7 +246,9 @@ export class Worker {
         }
       }
       const taskConfigs =
-        targetState === 'STOPPED' ? [] : await this.allowlist.run(() => taskConfigsOf(connector, config, resolved))
+        targetState === 'STOPPED'
+          ? []
+          : await this.allowlist.run(() => generateTaskConfigs(connector, config, resolved))
       await this.#reportStatus(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
       const about = { name, connector, resolved }
       if (planOf(connector) === undefined || targetState === 'STOPPED') {

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
-import { count } from '../format.ts'
-import { query, withQuery } from '../state/route.ts'
+import { formatCount } from '../format.ts'
+import { queryParam, withQuery } from '../state/route.ts'
 
 interface ChoiceProps {
   readonly label: string
@@ -11,13 +11,13 @@ interface ChoiceProps {
 }
 
 /** A row of links that selects one option. */
-export function Choice({ label, name, options }: ChoiceProps): VNode {
-  const chosen = options.some(({ id }) => id === query(name)) ? query(name) : ''
+export function ChoiceLinks({ label, name, options }: ChoiceProps): VNode {
+  const chosen = options.some(({ id }) => id === queryParam(name)) ? queryParam(name) : ''
   return (
     <nav class="choice" aria-label={label}>
       {options.map(({ id, label: words, amount }) => (
         <a key={id} href={withQuery({ [name]: id })} aria-current={id === chosen ? 'true' : undefined}>
-          {words} {amount !== undefined && <span>{count(amount)}</span>}
+          {words} {amount !== undefined && <span>{formatCount(amount)}</span>}
         </a>
       ))}
     </nav>

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import { overview } from '../state/overview.ts'
-import { Command } from './command.tsx'
+import { CopyableCommand } from './command.tsx'
 
 /** The command that does the same as the page. `args` must already be quoted for a shell. */
 export function CliEquivalent({ args }: { readonly args: string }): VNode {
@@ -9,7 +9,7 @@ export function CliEquivalent({ args }: { readonly args: string }): VNode {
   return (
     <>
       <p class="soft">From the command line:</p>
-      <Command text={`${command} ${args} -b ${bootstrap}${login}`} />
+      <CopyableCommand text={`${command} ${args} -b ${bootstrap}${login}`} />
     </>
   )
 }

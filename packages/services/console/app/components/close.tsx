@@ -3,7 +3,7 @@ import { useLayoutEffect } from 'preact/hooks'
 import { navigate, withQuery } from '../state/route.ts'
 
 /** Closes a panel by removing its query parameter, on click or on Escape. */
-export function Close({ parameter }: { readonly parameter: string }): VNode {
+export function CloseButton({ parameter }: { readonly parameter: string }): VNode {
   useLayoutEffect(() => {
     const onKey = ({ key, target }: KeyboardEvent): void => {
       if (key === 'Escape' && (target as Element).closest('dialog, input') === null) {

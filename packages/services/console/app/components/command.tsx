@@ -1,12 +1,12 @@
 import type { VNode } from 'preact'
-import { Copy } from './copy.tsx'
+import { CopyButton } from './copy.tsx'
 
 /** Text that the user can copy into a terminal or an application. */
-export function Command({ text }: { readonly text: string }): VNode {
+export function CopyableCommand({ text }: { readonly text: string }): VNode {
   return (
     <div class="command">
       <code tabIndex={0}>{text}</code>
-      <Copy label="Copy" kind="small" text={() => text} />
+      <CopyButton label="Copy" kind="small" text={() => text} />
     </div>
   )
 }

@@ -9,11 +9,11 @@ interface CopyProps {
   readonly kind?: string
 }
 
-export function Copy({ label, text, kind = '' }: CopyProps): VNode {
+export function CopyButton({ label, text, kind = '' }: CopyProps): VNode {
   const result = useSignal<string | null>(null)
   const copy = async (): Promise<void> => {
     try {
-      await write(text())
+      await writeClipboard(text())
       result.value = 'Copied'
     } catch {
       result.value = 'Not copied'
@@ -30,7 +30,7 @@ export function Copy({ label, text, kind = '' }: CopyProps): VNode {
 }
 
 /** Safari allows a write only during the click. So the clipboard gets the promise, and waits for the text itself. */
-async function write(text: string | Promise<string>): Promise<void> {
+async function writeClipboard(text: string | Promise<string>): Promise<void> {
   if (typeof text === 'string') return await navigator.clipboard.writeText(text)
   const blob = text.then((all) => new Blob([all], { type: 'text/plain' }))
   await navigator.clipboard.write([new ClipboardItem({ 'text/plain': blob })])

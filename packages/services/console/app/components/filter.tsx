@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
-import { navigate, query, withQuery } from '../state/route.ts'
+import { navigate, queryParam, withQuery } from '../state/route.ts'
 
 /** The filter input, focused by `/`. Its value is stored in the URL. */
-export function Filter({ placeholder }: { readonly placeholder: string }): VNode {
+export function FilterInput({ placeholder }: { readonly placeholder: string }): VNode {
   return (
     <input
       class="field filter"
@@ -10,7 +10,7 @@ export function Filter({ placeholder }: { readonly placeholder: string }): VNode
       aria-label={placeholder}
       placeholder={placeholder}
       spellcheck={false}
-      value={query('filter')}
+      value={queryParam('filter')}
       onInput={({ currentTarget }) => navigate(withQuery({ filter: currentTarget.value }), true)}
     />
   )
@@ -18,7 +18,7 @@ export function Filter({ placeholder }: { readonly placeholder: string }): VNode
 
 /** Returns a predicate: every word of the page's filter must occur in one of the texts. */
 export function pageFilter(): (...texts: readonly string[]) => boolean {
-  const words = query('filter').toLowerCase().split(/\s+/).filter(Boolean)
+  const words = queryParam('filter').toLowerCase().split(/\s+/).filter(Boolean)
   if (words.length === 0) return () => true
   // Words contain no spaces, so a match cannot span two texts.
   return (...texts) => {

@@ -3,7 +3,7 @@ import { useMemo } from 'preact/hooks'
 import { detectLanguage, type Language, tokenize } from '../tokens.ts'
 
 /** Syntax-highlights a schema or JSON. For a fragment, pass the `language` of the whole text. */
-export function Highlighted({ text, language }: { readonly text: string; readonly language?: Language }): VNode {
+export function HighlightedCode({ text, language }: { readonly text: string; readonly language?: Language }): VNode {
   return useMemo(
     () => (
       <>

@@ -1,10 +1,10 @@
 /** Draws consumer lag as a bar that ends at "now", on a logarithmic time scale. */
 import type { VNode } from 'preact'
-import { duration, exactDuration } from '../format.ts'
+import { formatDuration, formatExactDuration } from '../format.ts'
 
 const SCALE_MAX_SECONDS = 400
 /** The default time lag at which a group counts as late. */
-const LATE_MS = 15_000
+const DEFAULT_LAG_THRESHOLD_MS = 15_000
 
 interface LagProps {
   readonly ms: number | null
@@ -16,7 +16,7 @@ function percent(ms: number): string {
   return `${Math.min(100, share * 100).toFixed(1)}%`
 }
 
-export function LagBar({ ms, lateMs = LATE_MS }: LagProps): VNode | null {
+export function LagBar({ ms, lateMs = DEFAULT_LAG_THRESHOLD_MS }: LagProps): VNode | null {
   return ms === null ? null : <i class={ms >= lateMs ? 'late' : ''} style={{ '--at': percent(ms) }} />
 }
 
@@ -26,7 +26,7 @@ export function Axis({ marks }: { readonly marks: readonly number[] }): VNode {
     <>
       {marks.map((mark) => (
         <span key={mark} style={{ '--at': percent(mark) }}>
-          {duration(mark)}
+          {formatDuration(mark)}
         </span>
       ))}
       <span style={{ '--at': '0%' }}>now</span>
@@ -34,10 +34,10 @@ export function Axis({ marks }: { readonly marks: readonly number[] }): VNode {
   )
 }
 
-export function TimeLag({ ms, lateMs = LATE_MS }: LagProps): VNode {
+export function TimeLag({ ms, lateMs = DEFAULT_LAG_THRESHOLD_MS }: LagProps): VNode {
   return (
-    <span class={ms !== null && ms >= lateMs ? 'warn-text' : ''} title={exactDuration(ms)}>
-      {duration(ms)}
+    <span class={ms !== null && ms >= lateMs ? 'warn-text' : ''} title={formatExactDuration(ms)}>
+      {formatDuration(ms)}
     </span>
   )
 }

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals'
 import type { ComponentType, VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
-import { Failure } from './notice.tsx'
+import { FailureNotice } from './notice.tsx'
 
 type Page = ComponentType<{ readonly name: string }>
 
@@ -14,7 +14,7 @@ export function lazy(load: () => Promise<Page>): Page {
   return function Lazy({ name }): VNode | null {
     useEffect(() => void start(), [])
     const Shown = loaded.value
-    if (Shown === 'failed') return <Failure text="This page failed to load. Reload to try again." />
+    if (Shown === 'failed') return <FailureNotice text="This page failed to load. Reload to try again." />
     return Shown === null ? null : <Shown name={name} />
   }
 }

@@ -1,14 +1,14 @@
 import type { VNode } from 'preact'
-import { query, withQuery } from '../state/route.ts'
+import { queryParam, withQuery } from '../state/route.ts'
 
 /** Returns `separator` and the API's `unmask` parameter, if the user requested unmasking. */
 export function unmaskParameter(separator: '?' | '&'): string {
-  return query('unmask') === '' ? '' : `${separator}unmask=1`
+  return queryParam('unmask') === '' ? '' : `${separator}unmask=1`
 }
 
 /** Shows whether classified fields are masked, with a toggle. */
 export function MaskNotice({ isMasked, text }: { readonly isMasked: boolean; readonly text: string }): VNode | null {
-  const isUnmasked = query('unmask') !== ''
+  const isUnmasked = queryParam('unmask') !== ''
   if (!isMasked && !isUnmasked) return null
   return (
     <p class="bar gap" role="status">

@@ -1,7 +1,13 @@
 import type { ComponentChildren, VNode } from 'preact'
 
 /** An inline error message. */
-export function Failure({ text, children }: { readonly text: string; readonly children?: ComponentChildren }): VNode {
+export function FailureNotice({
+  text,
+  children,
+}: {
+  readonly text: string
+  readonly children?: ComponentChildren
+}): VNode {
   return (
     <div class="notice" role="status">
       <span class="is bad">Failed</span>

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { TopicReaders } from '../../src/record-types.ts'
-import { call } from '../state/api.ts'
+import { callApi } from '../state/api.ts'
 
 const DEBOUNCE_MS = 200
 
@@ -13,7 +13,7 @@ export function ReadersWarning({ topic }: { readonly topic: string }): VNode {
     const stop = new AbortController()
     const { signal } = stop
     const load = async (): Promise<void> => {
-      const text = await call<TopicReaders>(`/api/topics/${encodeURIComponent(topic)}/readers`, { signal }).then(
+      const text = await callApi<TopicReaders>(`/api/topics/${encodeURIComponent(topic)}/readers`, { signal }).then(
         ({ groups }) => groups.join(', ') || 'none visible to you',
         ({ message }: Error) => `unknown. ${message}`,
       )

@@ -1,7 +1,7 @@
 /** Charts of the last ten minutes, one below the other. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { TimeSeries } from '../../src/api-types.ts'
-import { rate, timeOfDay } from '../format.ts'
+import { formatRate, timeOfDay } from '../format.ts'
 import { TimeAxis } from './chart/axes.tsx'
 import { evenPositions, useChartCursor } from './chart/cursor.ts'
 import { Plot } from './chart/plot.tsx'
@@ -33,7 +33,9 @@ export function RecentCharts({ time, written, read, height, above }: RecentChart
   const last = written.length - 1
   // The newest bucket may still be empty.
   const valueOf = (values: TimeSeries): string =>
-    rate((highlightedIndex === null ? values.findLast((value) => value !== null) : values[highlightedIndex]) ?? null)
+    formatRate(
+      (highlightedIndex === null ? values.findLast((value) => value !== null) : values[highlightedIndex]) ?? null,
+    )
   const timeLabel =
     highlightedIndex === null ? 'now' : `at ${timeOfDay(time - (1 - highlightedIndex / last) * SPAN_MS, true)}`
   return (
@@ -63,7 +65,7 @@ export function RecentCharts({ time, written, read, height, above }: RecentChart
             { kind: 'read', values: read },
           ]}
           height={height}
-          format={rate}
+          format={formatRate}
           highlightedIndex={highlightedIndex}
         />
         <TimeAxis now={time} />

@@ -3,18 +3,18 @@ import type { VNode } from 'preact'
 import { persistedClusterSignal } from '../state/saved.ts'
 
 /** Space-separated topic names. */
-const starred = persistedClusterSignal('starred')
-const names = computed(() => new Set(starred.value.split(' ')))
+const starredTopics = persistedClusterSignal('starred')
+const starredNames = computed(() => new Set(starredTopics.value.split(' ')))
 
 export function isStarred(name: string): boolean {
-  return names.value.has(name)
+  return starredNames.value.has(name)
 }
 
-export function Star({ name }: { readonly name: string }): VNode {
+export function StarButton({ name }: { readonly name: string }): VNode {
   const isOn = isStarred(name)
   const change = (): void => {
-    const others = starred.value.split(' ').filter((starredName) => starredName !== name && starredName !== '')
-    starred.value = (isOn ? others : [...others, name]).join(' ')
+    const others = starredTopics.value.split(' ').filter((starredName) => starredName !== name && starredName !== '')
+    starredTopics.value = (isOn ? others : [...others, name]).join(' ')
   }
   return (
     <button class="star" type="button" aria-pressed={isOn} aria-label={`Star ${name}`} onClick={change}>

@@ -1,7 +1,7 @@
 /** A virtualized table. Its sort order is stored in the URL. */
 import type { ComponentChildren, VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { query, withQuery } from '../state/route.ts'
+import { queryParam, withQuery } from '../state/route.ts'
 
 export interface Column<T> {
   readonly id: string
@@ -33,9 +33,9 @@ interface TableProps<T> {
 const LOADING_ROWS = 8
 
 export function Table<T>(props: TableProps<T>): VNode {
-  const { label, kind, columns, rows, keyOf, reusesRows = false, current, rowPx = ROW_PX } = props
+  const { label, kind, columns, rows, keyOf, reusesRows = false, current, rowPx = ROW_HEIGHT_PX } = props
   const table = useRef<HTMLTableElement>(null)
-  const sorted = rows === null ? [] : sortRows(rows, columns, query('sort'))
+  const sorted = rows === null ? [] : sortRows(rows, columns, queryParam('sort'))
   const { from, to, isLong, slotOf } = useVisibleRange(table, sorted.length, rowPx)
   return (
     <table ref={table} class={kind} aria-label={label} aria-rowcount={sorted.length + 1} aria-busy={rows === null}>
@@ -82,7 +82,7 @@ function HeaderCell<T>({ column: { id, head, kind = '', chars, sortKey } }: { re
       </th>
     )
   }
-  const currentSort = query('sort')
+  const currentSort = queryParam('sort')
   const direction = currentSort === id ? { 'aria-sort': 'ascending' as const } : { 'aria-sort': 'descending' as const }
   return (
     <th class={classes} style={style} {...(currentSort.replace('-', '') === id ? direction : {})}>
@@ -138,8 +138,8 @@ function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: st
 /** Shorter tables are rendered in full, so that the browser's search finds every row. */
 const VIRTUALIZE_THRESHOLD = 200
 const OVERSCAN_ROWS = 5
-const ROW_PX = 34
-const HEAD_PX = 32
+const ROW_HEIGHT_PX = 34
+const HEADER_HEIGHT_PX = 32
 /** Overscan resumes this long after the last jump. */
 const SETTLE_MS = 150
 
@@ -167,7 +167,7 @@ function useVisibleRange(table: { readonly current: HTMLElement | null }, count:
     let last = 0
     let timer = 0
     const update = (): void => {
-      const top = Math.floor(-((table.current?.getBoundingClientRect().top ?? 0) + HEAD_PX) / rowPx)
+      const top = Math.floor(-((table.current?.getBoundingClientRect().top ?? 0) + HEADER_HEIGHT_PX) / rowPx)
       const isJump = Math.abs(top - last) > rowsInWindow()
       last = top
       window.clearTimeout(timer)

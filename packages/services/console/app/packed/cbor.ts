@@ -1,6 +1,6 @@
 import { Tokenizer, Type } from 'cborg'
 import type { Json } from '../json.ts'
-import { checkCount, checkDepth, leafOf, nameOf } from './values.ts'
+import { checkCount, checkDepth, formatMapKey, leafOf } from './values.ts'
 
 /** Throws if the bytes are not exactly one value. */
 export function readCbor(bytes: Uint8Array): Json {
@@ -21,7 +21,9 @@ export function readCbor(bytes: Uint8Array): Json {
       const first = next(depth + 1)
       if (first === null && value === Infinity) break
       const item = requireValue(first)
-      entries.push(type === Type.array ? [String(entries.length), item] : [nameOf(item), requireValue(next(depth + 1))])
+      entries.push(
+        type === Type.array ? [String(entries.length), item] : [formatMapKey(item), requireValue(next(depth + 1))],
+      )
     }
     return { kind: type === Type.array ? 'array' : 'object', entries }
   }

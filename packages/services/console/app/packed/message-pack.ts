@@ -1,7 +1,7 @@
 import { Decoder, decodeTimestampToTimeSpec, EXT_TIMESTAMP, ExtData } from '@msgpack/msgpack'
 import { hexOf } from '../bytes.ts'
 import type { Json } from '../json.ts'
-import { checkCount, checkDepth, leafOf, nameOf } from './values.ts'
+import { checkCount, checkDepth, formatMapKey, leafOf } from './values.ts'
 
 /** Throws if the bytes are not exactly one value. */
 export function readMessagePack(bytes: Uint8Array): Json {
@@ -15,12 +15,15 @@ export function readMessagePack(bytes: Uint8Array): Json {
   limitSizes(decoder, bytes.length)
   const jsonOf = (value: unknown, depth: number): Json => {
     checkDepth(depth)
-    if (value instanceof ExtData) return { kind: 'word', text: extensionOf(value.type, value.data as Uint8Array) }
+    if (value instanceof ExtData) return { kind: 'word', text: formatExtension(value.type, value.data as Uint8Array) }
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return leafOf(value)
     const isList = Array.isArray(value)
     const entries = Object.entries(value).map(
       ([name, child]) =>
-        [isList ? name : nameOf(jsonOf(keys[Number(name.slice(1))], depth + 1)), jsonOf(child, depth + 1)] as const,
+        [
+          isList ? name : formatMapKey(jsonOf(keys[Number(name.slice(1))], depth + 1)),
+          jsonOf(child, depth + 1),
+        ] as const,
     )
     return { kind: isList ? 'array' : 'object', entries }
   }
@@ -59,7 +62,7 @@ function limitSizes(decoder: Decoder, bytes: number): void {
   }
 }
 
-function extensionOf(type: number, data: Uint8Array): string {
+function formatExtension(type: number, data: Uint8Array): string {
   if (type !== EXT_TIMESTAMP) return `extension ${type}: 0x${hexOf(data)}`
   const { sec, nsec } = decodeTimestampToTimeSpec(data)
   return new Date(sec * 1000).toISOString().replace('.000Z', nsec === 0 ? 'Z' : `.${String(nsec).padStart(9, '0')}Z`)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { parseJson } from '../json.ts'
 import { type Unpacked, unpack } from './unpack.ts'
-import { nameOf } from './values.ts'
+import { formatMapKey } from './values.ts'
 
 const from = (hex: string): Unpacked => unpack(Uint8Array.from(hex.match(/\w\w/g)!, (one) => Number.parseInt(one, 16)))
 
@@ -22,7 +22,7 @@ it.each([
   ],
   ['CBOR', 'bf 02 4200ff 01 9f c101 f93e00 f7 ff ff', '{2: 0x00ff, 1: [{tag 1: 1}, 1.5, undefined]}'],
 ])('decodes types that JSON lacks: %s %s', (format, hex, text) => {
-  expect(nameOf(from(hex).values[format]!)).toBe(text)
+  expect(formatMapKey(from(hex).values[format]!)).toBe(text)
 })
 
 it('does not guess the format of a scalar, or if both formats decode', () => {

@@ -20,8 +20,10 @@ export function leafOf(value: unknown): Json {
 }
 
 /** Both formats allow any value as a map key. */
-export function nameOf(key: Json): string {
+export function formatMapKey(key: Json): string {
   if ('text' in key) return key.text
-  const parts = key.entries.map(([name, value]) => (key.kind === 'array' ? nameOf(value) : `${name}: ${nameOf(value)}`))
+  const parts = key.entries.map(([name, value]) =>
+    key.kind === 'array' ? formatMapKey(value) : `${name}: ${formatMapKey(value)}`,
+  )
   return key.kind === 'array' ? `[${parts.join(', ')}]` : `{${parts.join(', ')}}`
 }

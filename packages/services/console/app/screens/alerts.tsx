@@ -2,16 +2,16 @@
 
 import type { VNode } from 'preact'
 import type { AlertKind, AlertList, AlertRow, AlertRule } from '../../src/operation-types.ts'
-import { Choice } from '../components/choice.tsx'
-import { Command } from '../components/command.tsx'
+import { ChoiceLinks } from '../components/choice.tsx'
+import { CopyableCommand } from '../components/command.tsx'
 import { Duration } from '../components/duration.tsx'
-import { Failure } from '../components/notice.tsx'
+import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { count, day, duration, plural, timeOfDay } from '../format.ts'
+import { formatCount, formatDay, formatDuration, plural, timeOfDay } from '../format.ts'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
-import { query } from '../state/route.ts'
-import { KINDS, problemHref } from './problem-kinds.ts'
+import { queryParam } from '../state/route.ts'
+import { PROBLEM_KINDS, problemHref } from './problem-kinds.ts'
 
 /** Each id is a value for `ottla watch --after`. */
 const ALERT_DELAYS = [
@@ -26,7 +26,7 @@ function severityClass(kind: AlertKind): string {
 }
 
 function formatTime(time: number, now: number): string {
-  return day(time) === day(now) ? timeOfDay(time, true) : `${day(time)} ${timeOfDay(time)}`
+  return formatDay(time) === formatDay(now) ? timeOfDay(time, true) : `${formatDay(time)} ${timeOfDay(time)}`
 }
 
 const columnsAt = (now: number): readonly Column<AlertRow>[] => [
@@ -70,23 +70,28 @@ const ruleColumns: readonly Column<AlertRule>[] = [
     kind: 'state',
     cell: ({ kind, active }) =>
       active > 0 ? (
-        <span class={`is ${severityClass(kind)}`}>{count(active)} active</span>
+        <span class={`is ${severityClass(kind)}`}>{formatCount(active)} active</span>
       ) : (
         <span class="is ok">OK</span>
       ),
   },
-  { id: 'rule', head: 'Rule', kind: 'rule wide', cell: ({ kind }) => <span class="name">{KINDS[kind][0]}</span> },
+  {
+    id: 'rule',
+    head: 'Rule',
+    kind: 'rule wide',
+    cell: ({ kind }) => <span class="name">{PROBLEM_KINDS[kind][0]}</span>,
+  },
   { id: 'condition', head: 'Condition', kind: 'text soft', cell: ({ condition }) => condition },
   {
     id: 'fired',
     head: 'Alerts',
     kind: 'n',
-    cell: ({ fired }) => (fired === 0 ? <span class="dim">none</span> : count(fired)),
+    cell: ({ fired }) => (fired === 0 ? <span class="dim">none</span> : formatCount(fired)),
   },
 ]
 
 export function Alerts(): VNode {
-  const wait = ALERT_DELAYS.find(({ id }) => id === query('after')) ?? ALERT_DELAYS[0]!
+  const wait = ALERT_DELAYS.find(({ id }) => id === queryParam('after')) ?? ALERT_DELAYS[0]!
   const { data, error } = useLive<AlertList>(`/api/alerts?after=${wait.ms}`).value
   return (
     <>
@@ -96,14 +101,16 @@ export function Alerts(): VNode {
       <Summary data={data} />
       <div class="bar tools">
         <span class="soft">Alert</span>
-        <Choice label="When a problem becomes an alert" name="after" options={ALERT_DELAYS} />
+        <ChoiceLinks label="When a problem becomes an alert" name="after" options={ALERT_DELAYS} />
       </div>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {data?.alerts.length === 0 ? (
         <section class="empty">
           <h2>No alerts</h2>
           <p>
-            {data.afterMs === 0 ? 'No rule has found a problem' : `No problem has lasted ${duration(data.afterMs)}`}{' '}
+            {data.afterMs === 0
+              ? 'No rule has found a problem'
+              : `No problem has lasted ${formatDuration(data.afterMs)}`}{' '}
             since {formatTime(data.since, data.time)}.
           </p>
         </section>
@@ -139,7 +146,7 @@ function WebhookHelp({ after }: { readonly after: string }): VNode {
         This page does not send notifications. Run this command as a separate service, so that it can alert you even
         when all brokers are down. It supports Slack, Mattermost and Google Chat.
       </p>
-      <Command text={`${command} watch -b ${bootstrap}${login} --after ${after} --webhook URL`} />
+      <CopyableCommand text={`${command} watch -b ${bootstrap}${login} --after ${after} --webhook URL`} />
     </section>
   )
 }

@@ -1,14 +1,14 @@
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow } from '../../src/api-types.ts'
-import { Ago } from '../components/duration.tsx'
-import { Filter, pageFilter } from '../components/filter.tsx'
-import { Failure } from '../components/notice.tsx'
+import { TimeAgo } from '../components/duration.tsx'
+import { FilterInput, pageFilter } from '../components/filter.tsx'
+import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { plural, rate, UNKNOWN } from '../format.ts'
+import { formatRate, plural, UNKNOWN } from '../format.ts'
 import { UnresponsiveBrokers } from '../parts/unresponsive-brokers.tsx'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
-import { query, withQuery } from '../state/route.ts'
+import { queryParam, withQuery } from '../state/route.ts'
 import { summarizeTopics } from './overview.tsx'
 
 /** Records per second, to one topic or to all. */
@@ -40,7 +40,7 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
     head: 'Records/s',
     kind: 'n',
     sortKey: (client) => writeRate(client, topic),
-    cell: (client) => (client.writes.length === 0 ? UNKNOWN : rate(writeRate(client, topic))),
+    cell: (client) => (client.writes.length === 0 ? UNKNOWN : formatRate(writeRate(client, topic))),
   },
   {
     id: 'connections',
@@ -55,7 +55,7 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
     head: 'Connected',
     kind: 'n soft wide',
     sortKey: ({ since }) => since,
-    cell: ({ since }) => <Ago time={since} now={now} />,
+    cell: ({ since }) => <TimeAgo time={since} now={now} />,
   },
 ]
 
@@ -67,7 +67,7 @@ function isNode({ id }: ClientRow): boolean {
 export function Clients(): VNode {
   const { data, error } = useLive<ClientList>('/api/clients').value
   const clients = data?.clients ?? null
-  const areNodesShown = query('nodes') !== ''
+  const areNodesShown = queryParam('nodes') !== ''
   const listedClients = clients?.filter((client) => areNodesShown || !isNode(client)) ?? null
   const isSelected = pageFilter()
   const shown = listedClients?.filter(({ id, software, host }) => isSelected(id, software, host)) ?? null
@@ -80,13 +80,13 @@ export function Clients(): VNode {
         {listedClients !== null && <span>{plural(listedClients.length, 'client')}</span>}
         <UnresponsiveBrokers brokers={data?.silent ?? []} />
       </p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {data !== null && clients === null ? (
         <UnknownClients />
       ) : (
         <>
           <div class="bar tools">
-            <Filter placeholder="Filter by name, library or address" />
+            <FilterInput placeholder="Filter by name, library or address" />
             {clients?.some(isNode) === true && (
               <a class="check end" href={withQuery({ nodes: areNodesShown ? '' : '1' })}>
                 {areNodesShown ? 'Hide brokers' : 'Show brokers'}

@@ -2,9 +2,9 @@ import type { VNode } from 'preact'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumNode, QuorumState } from '../../src/api-types.ts'
 import { Count, Size } from '../components/amount.tsx'
 import { Duration } from '../components/duration.tsx'
-import { Failure } from '../components/notice.tsx'
+import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { count, UNKNOWN } from '../format.ts'
+import { formatCount, UNKNOWN } from '../format.ts'
 import { useLive } from '../state/live.ts'
 import { Reassignments } from './moves/progress.tsx'
 import { describeFaultTolerance } from './quorum.ts'
@@ -40,13 +40,19 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
   },
   { id: 'address', head: 'Address', kind: 'data wide', cell: ({ address }) => address },
   { id: 'rack', head: 'Rack', kind: 'soft wide', cell: ({ rack }) => rack ?? UNKNOWN },
-  { id: 'leads', head: 'Leaders', kind: 'n wide', sortKey: ({ leads }) => leads, cell: ({ leads }) => count(leads) },
+  {
+    id: 'leads',
+    head: 'Leaders',
+    kind: 'n wide',
+    sortKey: ({ leads }) => leads,
+    cell: ({ leads }) => formatCount(leads),
+  },
   {
     id: 'replicas',
     head: 'Replicas',
     kind: 'n wide',
     sortKey: ({ replicas }) => replicas,
-    cell: ({ replicas }) => count(replicas),
+    cell: ({ replicas }) => formatCount(replicas),
   },
   {
     id: 'size',
@@ -103,7 +109,7 @@ export function Cluster(): VNode {
           </span>
         )}
       </p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       <Reassignments />
       <section aria-labelledby="brokers">
         <h2 id="brokers">Brokers</h2>
@@ -119,7 +125,7 @@ export function Cluster(): VNode {
       {data?.quorumFailure != null && (
         <section aria-labelledby="quorum">
           <h2 id="quorum">Controllers</h2>
-          <Failure text={`The controllers are not responding: ${data.quorumFailure}`} />
+          <FailureNotice text={`The controllers are not responding: ${data.quorumFailure}`} />
         </section>
       )}
       {data?.quorum != null && <Quorum quorum={data.quorum} />}
@@ -146,7 +152,12 @@ const directoryColumns: readonly Column<DirectoryRow>[] = [
       </>
     ),
   },
-  { id: 'replicas', head: 'Replicas', kind: 'n wide', cell: (dir) => count(dir.error === null ? dir.replicas : null) },
+  {
+    id: 'replicas',
+    head: 'Replicas',
+    kind: 'n wide',
+    cell: (dir) => formatCount(dir.error === null ? dir.replicas : null),
+  },
   { id: 'stored', head: 'Size', kind: 'n', cell: (dir) => <Size of={dir.error === null ? dir.bytes : null} /> },
   { id: 'free', head: 'Disk free', kind: 'n wide', cell: ({ freeBytes }) => <Size of={freeBytes} /> },
   { id: 'used', head: 'Disk used', kind: 'n wide', cell: ({ disk }) => percent(disk) },

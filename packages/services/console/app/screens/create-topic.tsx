@@ -3,9 +3,9 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { CliEquivalent } from '../components/cli-equivalent.tsx'
 import { shellQuote } from '../components/command.tsx'
-import { Failure } from '../components/notice.tsx'
-import { call } from '../state/api.ts'
-import { navigate, query, withQuery } from '../state/route.ts'
+import { FailureNotice } from '../components/notice.tsx'
+import { callApi } from '../state/api.ts'
+import { navigate, queryParam, withQuery } from '../state/route.ts'
 import { parseSettings } from './settings/units.ts'
 
 interface Preset {
@@ -47,7 +47,7 @@ const presets: readonly Preset[] = [
 /** Explicit settings override those of the preset. */
 function chosenSettings({ settings }: Preset): { settings: Preset['settings']; problem: string | null } {
   try {
-    return { settings: { ...settings, ...parseSettings(query('settings')) }, problem: null }
+    return { settings: { ...settings, ...parseSettings(queryParam('settings')) }, problem: null }
   } catch (failure) {
     return { settings, problem: (failure as Error).message }
   }
@@ -60,17 +60,17 @@ function fieldSetter(field: string): (event: { currentTarget: HTMLInputElement |
 
 export function CreateTopic(): VNode {
   const error = useSignal<string | null>(null)
-  const preset = presets.find(({ id }) => id === query('for')) ?? presets[0]!
-  const name = query('name')
-  const partitions = query('partitions') || '6'
-  const replicas = query('replicas')
+  const preset = presets.find(({ id }) => id === queryParam('for')) ?? presets[0]!
+  const name = queryParam('name')
+  const partitions = queryParam('partitions') || '6'
+  const replicas = queryParam('replicas')
   const { settings, problem } = chosenSettings(preset)
   const create = async (event: Event): Promise<void> => {
     event.preventDefault()
     error.value = problem
     if (problem !== null) return
     try {
-      await call('/api/topics', {
+      await callApi('/api/topics', {
         method: 'POST',
         body: { name, partitions, settings, ...(replicas === '' ? {} : { replicas }) },
       })
@@ -89,7 +89,7 @@ export function CreateTopic(): VNode {
       <div class="head">
         <h1>Create a topic</h1>
       </div>
-      {error.value !== null && <Failure text={error.value} />}
+      {error.value !== null && <FailureNotice text={error.value} />}
       <form class="form" onSubmit={(event) => void create(event)}>
         <NameField name={name} />
         <label class="line">
@@ -151,7 +151,7 @@ function NameField({ name }: { readonly name: string }): VNode {
 }
 
 function AdvancedSettings({ replicas }: { readonly replicas: string }): VNode {
-  const [wasOpen] = useState(replicas !== '' || query('settings') !== '')
+  const [wasOpen] = useState(replicas !== '' || queryParam('settings') !== '')
   return (
     <details open={wasOpen}>
       <summary>More settings</summary>
@@ -168,7 +168,7 @@ function AdvancedSettings({ replicas }: { readonly replicas: string }): VNode {
             rows={3}
             spellcheck={false}
             placeholder={'retention.ms=3 days\nmax.message.bytes=5 MB'}
-            value={query('settings')}
+            value={queryParam('settings')}
             onInput={fieldSetter('settings')}
           />
           <span class="soft">

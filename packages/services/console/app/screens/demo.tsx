@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { Action } from '../components/action.tsx'
-import { call } from '../state/api.ts'
+import { callApi } from '../state/api.ts'
 import { overview } from '../state/overview.ts'
 
 interface StartButtonProps {
@@ -17,7 +17,7 @@ function StartButton({ label, kind }: StartButtonProps): VNode {
     isBusy.value = true
     error.value = ''
     try {
-      await call('/api/demo', { method: 'POST', body: {} })
+      await callApi('/api/demo', { method: 'POST', body: {} })
     } catch (failure) {
       error.value = (failure as Error).message
     }
@@ -67,7 +67,7 @@ export function OfferDemo(): VNode {
 
 export function DemoRunningBanner(): VNode {
   const stop = async (): Promise<void> => {
-    await call('/api/demo', { method: 'DELETE', body: {} })
+    await callApi('/api/demo', { method: 'DELETE', body: {} })
   }
   return (
     <div class="bar demo">

@@ -1,13 +1,13 @@
 import type { VNode } from 'preact'
 import type { Overview } from '../../src/api-types.ts'
-import { Command } from '../components/command.tsx'
-import { query, withQuery } from '../state/route.ts'
+import { CopyableCommand } from '../components/command.tsx'
+import { queryParam, withQuery } from '../state/route.ts'
 import { StartDemo } from './demo.tsx'
 import { snippets } from './snippets.ts'
 
 /** Getting-started instructions for a cluster without topics. */
 export function GettingStarted({ data: { bootstrap, command, user } }: { readonly data: Overview }): VNode {
-  const chosen = snippets.find(({ id }) => id === query('client')) ?? snippets[0]!
+  const chosen = snippets.find(({ id }) => id === queryParam('client')) ?? snippets[0]!
   return (
     <>
       <section aria-labelledby="connect">
@@ -22,7 +22,7 @@ export function GettingStarted({ data: { bootstrap, command, user } }: { readonl
             </a>
           ))}
         </nav>
-        <Command text={chosen.code.replaceAll('ADDRESS', bootstrap).replaceAll('COMMAND', command)} />
+        <CopyableCommand text={chosen.code.replaceAll('ADDRESS', bootstrap).replaceAll('COMMAND', command)} />
         {user !== null && (
           <p class="soft">
             This cluster requires authentication. Add your client's SASL and TLS settings. On the command line, add{' '}

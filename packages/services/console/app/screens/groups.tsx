@@ -2,9 +2,9 @@ import type { VNode } from 'preact'
 import type { GroupList, GroupRow } from '../../src/api-types.ts'
 import { encodeGroupSegment } from '../../src/http/group-path.ts'
 import { Count } from '../components/amount.tsx'
-import { Filter, pageFilter } from '../components/filter.tsx'
+import { FilterInput, pageFilter } from '../components/filter.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
-import { Failure } from '../components/notice.tsx'
+import { FailureNotice } from '../components/notice.tsx'
 import { GroupState } from '../components/status.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { plural, UNKNOWN } from '../format.ts'
@@ -14,7 +14,7 @@ import { overview } from '../state/overview.ts'
 import { summarizeTopics } from './overview.tsx'
 
 const AXIS_TICKS_MS = [300_000, 60_000, 10_000, 1000]
-const TRENDS = { grows: '↑ rising', shrinks: '↓ falling', steady: 'steady' } as const
+const TREND_LABELS = { grows: '↑ rising', shrinks: '↓ falling', steady: 'steady' } as const
 
 export const groupColumns: readonly Column<GroupRow>[] = [
   {
@@ -69,7 +69,8 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     sortKey: ({ trend }) => trend,
     cell: ({ trend, recent }) => (
       <>
-        <Sparkline values={downsample(recent, 15)} width={45} height={14} /> {trend === null ? UNKNOWN : TRENDS[trend]}
+        <Sparkline values={downsample(recent, 15)} width={45} height={14} />{' '}
+        {trend === null ? UNKNOWN : TREND_LABELS[trend]}
       </>
     ),
   },
@@ -95,7 +96,7 @@ export function Groups(): VNode {
       <p class="facts">
         <span>{groups === null ? '' : plural(groups.length, hasAll ? 'group' : 'known group')}</span>
       </p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {groups?.length === 0 && hasAll ? (
         <section class="empty">
           <h2>No consumer groups yet</h2>
@@ -104,7 +105,7 @@ export function Groups(): VNode {
       ) : (
         <>
           <div class="bar tools">
-            <Filter placeholder="Filter by group, type or topic" />
+            <FilterInput placeholder="Filter by group, type or topic" />
           </div>
           <Table label="Consumer groups" kind="groups" columns={groupColumns} rows={shown} keyOf={({ id }) => id} />
           {shown?.length === 0 && hasAll && <p class="more">No group matches the filter.</p>}

@@ -3,9 +3,9 @@
 import type { ComponentType } from 'preact'
 import { decodeGroupSegment } from '../../src/http/group-path.ts'
 import { lazy } from '../components/lazy.tsx'
-import { AddRules } from './access/add.tsx'
+import { AddAcls } from './access/add.tsx'
 import { CheckAccess } from './access/check.tsx'
-import { Rules } from './access/rules.tsx'
+import { AclsPage } from './access/rules.tsx'
 import { Users } from './access/users.tsx'
 import { Alerts } from './alerts.tsx'
 import { Clients } from './clients.tsx'
@@ -70,12 +70,12 @@ export const screens: readonly Screen[] = [
   { path: '/mirrors', title: 'Mirrors', show: lazy(async () => (await import('./mirrors.tsx')).Mirrors), key: 'r' },
   { path: '/charts', title: 'Charts', show: lazy(async () => (await import('./charts/charts.tsx')).Charts), key: 'm' },
   { path: '/alerts', title: 'Alerts', show: Alerts, key: 'w' },
-  { path: '/access', title: 'Access', show: Rules, key: 'a' },
+  { path: '/access', title: 'Access', show: AclsPage, key: 'a' },
   { path: '/audit', title: 'Audit', show: lazy(async () => (await import('./audit/audit.tsx')).Audit), key: 'u' },
   { path: '/settings', title: 'Settings', show: BrokerSettings, key: 'e' },
   { path: '/access/users', title: 'Users', show: Users },
   { path: '/access/check', title: 'Check access', show: CheckAccess },
-  { path: '/access/add', title: 'Add a permission', show: AddRules },
+  { path: '/access/add', title: 'Add a permission', show: AddAcls },
   {
     path: '/move-partitions',
     title: 'Reassign partitions',

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import type { Load, TimeSeries } from '../../src/api-types.ts'
-import { bytes, count, exact, exactBytes, rate, UNKNOWN } from '../format.ts'
+import { formatBytes, formatCount, formatExact, formatExactBytes, formatRate, UNKNOWN } from '../format.ts'
 import { Sparkline } from '../parts/sparkline.tsx'
 
 interface Tile {
@@ -13,10 +13,15 @@ interface Tile {
 }
 
 const tiles: readonly Tile[] = [
-  { label: 'Written', values: ({ written }) => written, format: (value) => `${rate(value)} records/s` },
-  { label: 'Read by groups', values: ({ read }) => read, format: (value) => `${rate(value)} records/s` },
-  { label: 'Consumer lag', values: ({ unread }) => unread, format: (value) => `${count(value)} records`, title: exact },
-  { label: 'Size of all replicas', values: ({ stored }) => stored, format: bytes, title: exactBytes },
+  { label: 'Written', values: ({ written }) => written, format: (value) => `${formatRate(value)} records/s` },
+  { label: 'Read by groups', values: ({ read }) => read, format: (value) => `${formatRate(value)} records/s` },
+  {
+    label: 'Consumer lag',
+    values: ({ unread }) => unread,
+    format: (value) => `${formatCount(value)} records`,
+    title: formatExact,
+  },
+  { label: 'Size of all replicas', values: ({ stored }) => stored, format: formatBytes, title: formatExactBytes },
   { label: 'Fullest disk', values: ({ disk }) => disk, format: (value) => `${Math.round(value * 100)} %` },
   { label: 'Request latency', values: ({ latencyMs }) => latencyMs, format: (value) => `${value.toFixed(1)} ms` },
 ]

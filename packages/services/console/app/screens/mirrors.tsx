@@ -1,20 +1,20 @@
 /** The mirrors that copy topics of other clusters into this one. */
 import type { VNode } from 'preact'
 import type { MirrorList, MirrorPartitionRow, MirrorRow } from '../../src/mirror-types.ts'
-import { Command } from '../components/command.tsx'
-import { Ago, Duration } from '../components/duration.tsx'
-import { Failure } from '../components/notice.tsx'
+import { CopyableCommand } from '../components/command.tsx'
+import { Duration, TimeAgo } from '../components/duration.tsx'
+import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { capitalize, count, plural } from '../format.ts'
+import { capitalize, formatCount, plural } from '../format.ts'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
 
 type State = MirrorRow['state'] | MirrorPartitionRow['state']
 
-const SHAPES: Readonly<Partial<Record<State, string>>> = { mirroring: 'ok', waiting: 'warn', failed: 'bad' }
+const STATE_CLASSES: Readonly<Partial<Record<State, string>>> = { mirroring: 'ok', waiting: 'warn', failed: 'bad' }
 
 function Status({ state }: { readonly state: State }): VNode {
-  return <span class={`is ${SHAPES[state] ?? 'idle'}`}>{capitalize(state)}</span>
+  return <span class={`is ${STATE_CLASSES[state] ?? 'idle'}`}>{capitalize(state)}</span>
 }
 
 const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
@@ -30,7 +30,7 @@ const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
   },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   { id: 'state', head: 'State', sortKey: ({ state }) => state, cell: ({ state }) => <Status state={state} /> },
-  { id: 'lag', head: 'Lag', kind: 'n', sortKey: ({ lag }) => lag, cell: ({ lag }) => count(lag) },
+  { id: 'lag', head: 'Lag', kind: 'n', sortKey: ({ lag }) => lag, cell: ({ lag }) => formatCount(lag) },
   {
     id: 'time',
     head: 'Time lag',
@@ -42,7 +42,7 @@ const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
     id: 'contact',
     head: 'Last contact',
     kind: 'n soft wide',
-    cell: (mirror) => <Ago time={mirror.lastContactMs} now={now} />,
+    cell: (mirror) => <TimeAgo time={mirror.lastContactMs} now={now} />,
   },
 ]
 
@@ -54,7 +54,7 @@ export function Mirrors(): VNode {
         <h1>Mirrors</h1>
       </div>
       <p class="facts">Read-only copies of topics from other clusters, with offsets preserved.</p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {data?.mirrors === null && (
         <section class="empty">
           <h2>You are not authorized to view mirrors</h2>
@@ -75,7 +75,9 @@ function NoMirrors(): VNode {
     <section class="empty">
       <h2>No mirrors yet</h2>
       <p>Use a mirror for disaster recovery or to migrate to Ottla. To create one on an Ottla cluster, run:</p>
-      <Command text={`${command} mirror create dr --from kafka-1:9092 --topics '.*' --groups '.*' -b ${bootstrap}`} />
+      <CopyableCommand
+        text={`${command} mirror create dr --from kafka-1:9092 --topics '.*' --groups '.*' -b ${bootstrap}`}
+      />
     </section>
   )
 }
@@ -92,7 +94,7 @@ function Mirror({ mirror, now }: { readonly mirror: MirrorRow; readonly now: num
           from <b>{from}</b>
         </span>
         <span>
-          lag <b>{count(lag)}</b> {lag === 1 ? 'record' : 'records'}
+          lag <b>{formatCount(lag)}</b> {lag === 1 ? 'record' : 'records'}
         </span>
         <span>
           time lag{' '}
@@ -101,7 +103,7 @@ function Mirror({ mirror, now }: { readonly mirror: MirrorRow; readonly now: num
           </b>
         </span>
         <span>
-          last contact <b>{lastContactMs === null ? 'never' : <Ago time={lastContactMs} now={now} />}</b>
+          last contact <b>{lastContactMs === null ? 'never' : <TimeAgo time={lastContactMs} now={now} />}</b>
         </span>
       </p>
       <Notes mirror={mirror} />
@@ -147,7 +149,7 @@ function Notes({ mirror: { problems, warnings, waitingFor, partitions } }: { rea
           {text}
         </p>
       ))}
-      {notes.length > MAX_NOTES && <p class="soft">And {count(notes.length - MAX_NOTES)} more.</p>}
+      {notes.length > MAX_NOTES && <p class="soft">And {formatCount(notes.length - MAX_NOTES)} more.</p>}
     </div>
   )
 }

@@ -5,23 +5,23 @@ import { encodeGroupSegment } from '../../src/http/group-path.ts'
 import { Count } from '../components/amount.tsx'
 import { Duration } from '../components/duration.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
-import { Failure } from '../components/notice.tsx'
+import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { count, plural, timeOfDay } from '../format.ts'
+import { formatCount, plural, timeOfDay } from '../format.ts'
 import { overview } from '../state/overview.ts'
 import { DemoRunningBanner, OfferDemo } from './demo.tsx'
 import { GettingStarted } from './getting-started.tsx'
 import { LoadTiles } from './load.tsx'
-import { KINDS, problemHref } from './problem-kinds.ts'
+import { PROBLEM_KINDS, problemHref } from './problem-kinds.ts'
 
 /** With fewer topics, the user is probably new, so the demo is offered first. Connect alone creates three. */
-const FEW_TOPICS = 10
+const DEMO_OFFER_TOPIC_LIMIT = 10
 
 export function Overview(): VNode {
   const { data, error } = overview.value
   return (
     <>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       <HealthSummary data={data} />
       {/* The data decide which sections exist. Placeholders would jump when the data arrive. */}
       {data !== null && <Sections data={data} />}
@@ -34,7 +34,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
   return (
     <>
       {data.isDemoRunning && <DemoRunningBanner />}
-      {offersDemo && data.topics < FEW_TOPICS && <OfferDemo />}
+      {offersDemo && data.topics < DEMO_OFFER_TOPIC_LIMIT && <OfferDemo />}
       {data.problems.length > 0 && <ProblemList data={data} />}
       {data.unchecked.length > 0 && <UncheckedList checks={data.unchecked} />}
       {data.topics === 0 ? (
@@ -46,7 +46,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
             <Events events={data.events} />
           </div>
           <LoadTiles load={data.load} />
-          {offersDemo && data.topics >= FEW_TOPICS && <OfferDemo />}
+          {offersDemo && data.topics >= DEMO_OFFER_TOPIC_LIMIT && <OfferDemo />}
         </>
       )}
     </>
@@ -142,7 +142,7 @@ function ProblemList({ data: { problems, time } }: { readonly data: OverviewData
       <h2 id="attention">Needs attention</h2>
       <ul class="todo">
         {problems.slice(0, SHOWN_PROBLEMS).map(({ kind, subject, text, isBad, since }) => {
-          const [word, action] = KINDS[kind]
+          const [word, action] = PROBLEM_KINDS[kind]
           return (
             <li key={`${kind} ${subject}`}>
               <span class={`is ${isBad ? 'bad' : 'warn'}`}>{word}</span>
@@ -166,7 +166,7 @@ function ProblemList({ data: { problems, time } }: { readonly data: OverviewData
       {hidden > 0 && (
         <p class="more">
           <a class="link" href="/alerts">
-            and {count(hidden)} more
+            and {formatCount(hidden)} more
           </a>
         </p>
       )}
@@ -236,7 +236,7 @@ function ConsumerGroups({ data }: { readonly data: OverviewData }): VNode {
       )}
       {data.groups > data.readers.length && (
         <p class="more">
-          <a href="/groups">All {count(data.groups)} groups</a>
+          <a href="/groups">All {formatCount(data.groups)} groups</a>
         </p>
       )}
     </section>

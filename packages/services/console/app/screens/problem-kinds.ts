@@ -3,7 +3,7 @@ import { hrefOf } from '../../src/http/group-path.ts'
 import type { AlertKind } from '../../src/operation-types.ts'
 
 /** The label and detail page of each problem kind. The subject goes between `href` and `tab`. */
-export const KINDS: Readonly<
+export const PROBLEM_KINDS: Readonly<
   Record<AlertKind | Problem['kind'], readonly [word: string, action: string, href: string, tab?: string]>
 > = {
   outage: ['No response', 'Open cluster', '/cluster#'],
@@ -28,7 +28,7 @@ export const KINDS: Readonly<
 }
 
 /** The page that shows the details of a problem. */
-export function problemHref(kind: keyof typeof KINDS, subject: string): string {
-  const [, , href, tab = ''] = KINDS[kind]
+export function problemHref(kind: keyof typeof PROBLEM_KINDS, subject: string): string {
+  const [, , href, tab = ''] = PROBLEM_KINDS[kind]
   return `${hrefOf(href, subject)}${tab}`
 }

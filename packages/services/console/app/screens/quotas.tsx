@@ -1,15 +1,15 @@
 import type { VNode } from 'preact'
 import type { QuotaList, QuotaRow } from '../../src/operation-types.ts'
 import { CliEquivalent } from '../components/cli-equivalent.tsx'
-import { Filter, pageFilter } from '../components/filter.tsx'
-import { Failure } from '../components/notice.tsx'
+import { FilterInput, pageFilter } from '../components/filter.tsx'
+import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { bytes } from '../format.ts'
+import { formatBytes } from '../format.ts'
 import { useLive } from '../state/live.ts'
 
 const ENTITY_LABELS: Readonly<Record<string, string>> = { 'client-id': 'client id', ip: 'IP address' }
 
-const byteRate = (value: number): string => `${bytes(value)}/s`
+const byteRate = (value: number): string => `${formatBytes(value)}/s`
 const perSecond = (value: number): string => `${value}/s`
 
 const QUOTA_TYPES: Readonly<Record<string, { readonly label: string; readonly format: (value: number) => string }>> = {
@@ -67,7 +67,7 @@ export function Quotas(): VNode {
         </section>
       ) : (
         <>
-          {error !== null && <Failure text={error} />}
+          {error !== null && <FailureNotice text={error} />}
           {(data !== null || error === null) && <QuotaTable quotas={data?.quotas ?? null} />}
         </>
       )}
@@ -90,7 +90,7 @@ function QuotaTable({ quotas }: { readonly quotas: readonly QuotaRow[] | null })
   return (
     <>
       <div class="bar tools">
-        <Filter placeholder="Filter by user, client id, address or quota" />
+        <FilterInput placeholder="Filter by user, client id, address or quota" />
       </div>
       <Table
         label="Quotas"

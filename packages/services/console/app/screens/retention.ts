@@ -1,5 +1,5 @@
 import type { TopicRow } from '../../src/api-types.ts'
-import { bytes, duration, exactBytes, exactDuration, UNKNOWN } from '../format.ts'
+import { formatBytes, formatDuration, formatExactBytes, formatExactDuration, UNKNOWN } from '../format.ts'
 
 /** Describes a topic's retention: `7 days`, `Latest per key`. */
 export function describeRetention({ cleanup, retentionMs, retentionBytes }: TopicRow, isExact = false): string {
@@ -8,8 +8,10 @@ export function describeRetention({ cleanup, retentionMs, retentionBytes }: Topi
   const limits = [
     ...(retentionMs === null || retentionMs === '-1'
       ? []
-      : [(isExact ? exactDuration : duration)(Number(retentionMs))]),
-    ...(retentionBytes === null || retentionBytes === '-1' ? [] : [(isExact ? exactBytes : bytes)(retentionBytes)]),
+      : [(isExact ? formatExactDuration : formatDuration)(Number(retentionMs))]),
+    ...(retentionBytes === null || retentionBytes === '-1'
+      ? []
+      : [(isExact ? formatExactBytes : formatBytes)(retentionBytes)]),
   ]
   return limits.length === 0 ? 'No limit' : limits.join(' or ')
 }

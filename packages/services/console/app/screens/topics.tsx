@@ -3,23 +3,23 @@ import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
 import type { Catalog, TopicEntry } from '../../src/team-types.ts'
 import { Count, Size } from '../components/amount.tsx'
-import { Choice } from '../components/choice.tsx'
-import { Ago } from '../components/duration.tsx'
-import { Filter, pageFilter } from '../components/filter.tsx'
+import { ChoiceLinks } from '../components/choice.tsx'
+import { TimeAgo } from '../components/duration.tsx'
+import { FilterInput, pageFilter } from '../components/filter.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
-import { Failure } from '../components/notice.tsx'
-import { isStarred, Star } from '../components/star.tsx'
+import { FailureNotice } from '../components/notice.tsx'
+import { isStarred, StarButton } from '../components/star.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { plural, rate, UNKNOWN } from '../format.ts'
+import { formatRate, plural, UNKNOWN } from '../format.ts'
 import { downsample, Sparkline } from '../parts/sparkline.tsx'
 import { useLive } from '../state/live.ts'
-import { query, withQuery } from '../state/route.ts'
+import { queryParam, withQuery } from '../state/route.ts'
 import { describeRetention } from './retention.ts'
 
 type Entries = ReadonlyMap<string, TopicEntry>
 
 /** The texts of an entry that the filter searches. */
-const textsOf = (entry: TopicEntry | undefined): string[] =>
+const searchableTexts = (entry: TopicEntry | undefined): string[] =>
   entry === undefined ? [] : [entry.owner, ...entry.tags, entry.description]
 
 const ownerColumn = (entries: Entries): Column<TopicRow> => ({
@@ -28,7 +28,7 @@ const ownerColumn = (entries: Entries): Column<TopicRow> => ({
   kind: 'wide soft owner',
   sortKey: ({ name }) => entries.get(name)?.owner || null,
   cell: ({ name }) => {
-    const texts = textsOf(entries.get(name))
+    const texts = searchableTexts(entries.get(name))
     return <span title={texts.filter(Boolean).join('\n')}>{texts.slice(0, -1).filter(Boolean).join(', ')}</span>
   },
 })
@@ -48,7 +48,7 @@ const THROUGHPUT_COLUMNS: readonly Column<TopicRow>[] = [
     sortKey: ({ written }) => written,
     cell: ({ written }) => (
       <>
-        {rate(written)}
+        {formatRate(written)}
         <small>/s</small>
       </>
     ),
@@ -92,7 +92,7 @@ const STORAGE_COLUMNS: readonly Column<TopicRow>[] = [
 ]
 
 const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] => [
-  { id: 'star', head: <span class="hidden">Star</span>, kind: 'mark', cell: ({ name }) => <Star name={name} /> },
+  { id: 'star', head: <span class="hidden">Star</span>, kind: 'mark', cell: ({ name }) => <StarButton name={name} /> },
   { id: 'name', head: 'Name', sortKey: ({ name }) => name, cell: (topic) => <Name topic={topic} /> },
   ...(entries.size === 0 ? [] : [ownerColumn(entries)]),
   ...THROUGHPUT_COLUMNS,
@@ -102,7 +102,7 @@ const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] =
     head: 'Last write',
     kind: 'n wide soft',
     sortKey: ({ lastWrite }) => lastWrite,
-    cell: ({ lastWrite }) => <Ago time={lastWrite} now={now} />,
+    cell: ({ lastWrite }) => <TimeAgo time={lastWrite} now={now} />,
   },
   {
     id: 'groups',
@@ -122,7 +122,7 @@ const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] =
   ...(entries.size === 0 ? [LAG_BAR_COLUMN] : []),
 ]
 
-const LONG_NAME = 24
+const LONG_NAME_LENGTH = 24
 const SUFFIX_LENGTH = 8
 
 /** Long names often differ only at their end, for example in a version. So the middle is cut if there is no room. */
@@ -139,7 +139,7 @@ function Name({ topic: { name, health } }: { readonly topic: TopicRow }): VNode 
   return (
     <>
       <a class="name" title={name} aria-label={name} href={`/topics/${encodeURIComponent(name)}`}>
-        {name.length > LONG_NAME ? <LongName name={name} /> : name}
+        {name.length > LONG_NAME_LENGTH ? <LongName name={name} /> : name}
       </a>
       {health !== 'ok' && <small class={`is ${health === 'offline' ? 'bad' : 'warn'}`}>{health}</small>}
     </>
@@ -152,7 +152,7 @@ interface Kind {
   readonly matches: (topic: TopicRow) => boolean
 }
 
-const choices: readonly Kind[] = [
+const topicKinds: readonly Kind[] = [
   { id: '', label: 'All', matches: () => true },
   { id: 'starred', label: 'Starred', matches: ({ name }) => isStarred(name) },
   { id: 'unread', label: 'No consumers', matches: ({ groups }) => groups === 0 },
@@ -163,7 +163,7 @@ export function Topics(): VNode {
   const { data, error } = useLive<TopicList>('/api/topics').value
   const catalog = useLive<Catalog>('/api/catalog').value.data
   const entries = useMemo(() => new Map(catalog?.entries.map((entry) => [entry.topic, entry])), [catalog])
-  const isInternalShown = query('internal') !== ''
+  const isInternalShown = queryParam('internal') !== ''
   // Memoized, because every keystroke in the filter re-renders the page.
   const topics = useMemo(
     () => data?.topics.filter(({ isInternal }) => isInternalShown || !isInternal) ?? null,
@@ -171,11 +171,12 @@ export function Topics(): VNode {
   )
   const summary = useMemo(() => <Summary topics={topics} />, [topics])
   const kinds = useMemo(() => <TopicKindFilter topics={topics} />, [topics])
-  const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
+  const choice = topicKinds.find(({ id }) => id === queryParam('show')) ?? topicKinds[0]!
   const isSelected = pageFilter()
   const shown =
-    topics?.filter((topic) => choice.matches(topic) && isSelected(topic.name, ...textsOf(entries.get(topic.name)))) ??
-    null
+    topics?.filter(
+      (topic) => choice.matches(topic) && isSelected(topic.name, ...searchableTexts(entries.get(topic.name))),
+    ) ?? null
   return (
     <>
       <div class="head">
@@ -185,15 +186,15 @@ export function Topics(): VNode {
         </a>
       </div>
       {summary}
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       <div class="bar tools">
-        <Filter placeholder="Filter by name, owner, tag or text" />
+        <FilterInput placeholder="Filter by name, owner, tag or text" />
         {kinds}
         <a class="check end wide" href={withQuery({ internal: isInternalShown ? '' : '1' })}>
           {isInternalShown ? 'Hide internal topics' : 'Show internal topics'}
         </a>
       </div>
-      {catalog?.problem != null && query('filter') !== '' && (
+      {catalog?.problem != null && queryParam('filter') !== '' && (
         <p class="soft">The filter searches only names. {catalog.problem}</p>
       )}
       <Table
@@ -210,12 +211,12 @@ export function Topics(): VNode {
 }
 
 function TopicKindFilter({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
-  const options = choices.map(({ id, label, matches }) => ({
+  const options = topicKinds.map(({ id, label, matches }) => ({
     id,
     label,
     amount: topics?.filter(matches).length ?? null,
   }))
-  return <Choice label="Topics to show" name="show" options={options} />
+  return <ChoiceLinks label="Topics to show" name="show" options={options} />
 }
 
 function Summary({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
@@ -232,7 +233,7 @@ function Summary({ topics }: { readonly topics: readonly TopicRow[] | null }): V
       <span>
         <Size of={total((topic) => Number(topic.bytes ?? 0))} /> before replication
       </span>
-      <span>{rate(total(({ written }) => written ?? 0))} records/s</span>
+      <span>{formatRate(total(({ written }) => written ?? 0))} records/s</span>
     </p>
   )
 }

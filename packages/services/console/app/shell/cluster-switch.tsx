@@ -2,17 +2,17 @@ import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { CLUSTERS_PATH, clusterPath } from '../../src/http/cluster-path.ts'
 import { screens } from '../screens/index.ts'
-import { call } from '../state/api.ts'
+import { callApi } from '../state/api.ts'
 import { cluster } from '../state/cluster.ts'
 import { currentUrl } from '../state/route.ts'
 
-const names = signal(cluster === null ? [] : [cluster])
+const clusterNames = signal(cluster === null ? [] : [cluster])
 
 /** Errors are ignored, because the page's other requests report the same failure. */
 export async function loadClusters(): Promise<void> {
   if (cluster === null) return
-  const found = await call<{ clusters: string[] }>(window.location.origin + CLUSTERS_PATH).catch(() => null)
-  if (found !== null) names.value = found.clusters
+  const found = await callApi<{ clusters: string[] }>(window.location.origin + CLUSTERS_PATH).catch(() => null)
+  if (found !== null) clusterNames.value = found.clusters
 }
 
 /** Opens the same section in another cluster, which may lack the current topic or group. */
@@ -37,7 +37,7 @@ export function ClusterSwitch(): VNode | null {
         switchTo(name)
       }}
     >
-      {names.value.map((name) => (
+      {clusterNames.value.map((name) => (
         <option key={name}>{name}</option>
       ))}
     </select>

@@ -1,20 +1,20 @@
 /** The frame around every page. */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { count, UNKNOWN } from '../format.ts'
+import { formatCount, UNKNOWN } from '../format.ts'
 import { screenAt, screens } from '../screens/index.ts'
 import { needsLogin } from '../state/api.ts'
 import { cluster } from '../state/cluster.ts'
 import { overview } from '../state/overview.ts'
 import { currentUrl } from '../state/route.ts'
 import { ClusterSwitch } from './cluster-switch.tsx'
-import { KeyList } from './key-list.tsx'
+import { ShortcutList } from './key-list.tsx'
 import { Login } from './login.tsx'
 import { Logo } from './logo.tsx'
 import { OutageBanner } from './outage-banner.tsx'
 import { openPalette, Palette } from './palette.tsx'
-import { Theme } from './theme.tsx'
-import { Time } from './time.tsx'
+import { ThemeSwitch } from './theme.tsx'
+import { ConsoleClock } from './time.tsx'
 import { User } from './user.tsx'
 
 export function Frame(): VNode {
@@ -38,8 +38,8 @@ function Page(): VNode {
             </span>{' '}
             <kbd>{IS_MAC ? '⌘K' : 'Ctrl K'}</kbd>
           </button>
-          <Time />
-          <Theme />
+          <ConsoleClock />
+          <ThemeSwitch />
           <User />
         </header>
         <main id="main" tabIndex={-1}>
@@ -49,7 +49,7 @@ function Page(): VNode {
         </main>
       </div>
       <Palette />
-      <KeyList />
+      <ShortcutList />
     </div>
   )
 }
@@ -105,20 +105,20 @@ function Sidebar(): VNode {
 function NavBadge({ path }: { readonly path: string }): VNode | null {
   const { data } = overview.value
   if (data === null) return null
-  if (path === '/topics') return <span class="dim">{count(data.topics)}</span>
+  if (path === '/topics') return <span class="dim">{formatCount(data.topics)}</span>
   if (path === '/cluster') {
     const down = data.problems.filter(({ kind }) => kind === 'broker').length
-    return down > 0 ? <span class="bad-text">{down} down</span> : <span class="dim">{count(data.brokers)}</span>
+    return down > 0 ? <span class="bad-text">{down} down</span> : <span class="dim">{formatCount(data.brokers)}</span>
   }
   if (path === '/alerts' && data.problems.length > 0) {
-    return <span class="warn-text">{count(data.problems.length)}</span>
+    return <span class="warn-text">{formatCount(data.problems.length)}</span>
   }
   if (path !== '/groups') return null
   const behind = data.problems.filter(({ kind }) => kind === 'behind').length
   return behind > 0 ? (
     <span class="warn-text">{behind} behind</span>
   ) : (
-    <span class="dim">{data.hasAllGroups ? count(data.groups) : UNKNOWN}</span>
+    <span class="dim">{data.hasAllGroups ? formatCount(data.groups) : UNKNOWN}</span>
   )
 }
 

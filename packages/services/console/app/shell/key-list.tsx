@@ -6,17 +6,17 @@ import { screens } from '../screens/index.ts'
 
 const isOpen = signal(false)
 
-export function openKeyList(): void {
+export function openShortcutList(): void {
   isOpen.value = true
 }
 
-export function KeyList(): VNode | null {
-  return isOpen.value ? <OpenKeyList /> : null
+export function ShortcutList(): VNode | null {
+  return isOpen.value ? <ShortcutDialog /> : null
 }
 
 type Row = readonly [keys: string, meaning: string]
 
-const KEYS: readonly Row[] = [
+const SHORTCUTS: readonly Row[] = [
   [navigator.userAgent.includes('Mac') ? '⌘ K' : 'Ctrl K', 'Find a page, a name or an action'],
   ['/', 'Focus the filter'],
   ['j k', 'Next and previous row'],
@@ -26,7 +26,7 @@ const KEYS: readonly Row[] = [
   ['?', 'Show this list'],
 ]
 
-function OpenKeyList(): VNode {
+function ShortcutDialog(): VNode {
   const dialog = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => dialog.current!.showModal(), [])
   const close = (): void => {
@@ -40,7 +40,7 @@ function OpenKeyList(): VNode {
           Close
         </button>
       </div>
-      <Rows rows={KEYS} />
+      <Rows rows={SHORTCUTS} />
       <h3>Go to a page (press in sequence)</h3>
       <Rows rows={screens.flatMap(({ key, title }) => (key === undefined ? [] : [[`g ${key}`, title] as const]))} />
     </dialog>

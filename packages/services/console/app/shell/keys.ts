@@ -1,7 +1,7 @@
 /** Global keyboard shortcuts. */
 import { screens } from '../screens/index.ts'
 import { navigate } from '../state/route.ts'
-import { openKeyList } from './key-list.tsx'
+import { openShortcutList } from './key-list.tsx'
 import { openPalette } from './palette.tsx'
 
 const KEY_SEQUENCE_TIMEOUT_MS = 1000
@@ -30,7 +30,7 @@ export function listenToKeys(): void {
     const button = buttonFor(event)
     if (page !== undefined) navigate(page.path)
     else if (button !== undefined) button.click()
-    else if (event.key === '?') openKeyList()
+    else if (event.key === '?') openShortcutList()
     else if (event.key === '/') focus('.filter')
     else if (event.key === 'j') moveInTable(1)
     else if (event.key === 'k') moveInTable(-1)

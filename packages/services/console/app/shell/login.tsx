@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { LoginMethods } from '../../src/login-types.ts'
-import { Failure } from '../components/notice.tsx'
+import { FailureNotice } from '../components/notice.tsx'
 import { useLive } from '../state/live.ts'
 import { logIn } from '../state/session.ts'
 import { ClusterSwitch } from './cluster-switch.tsx'
@@ -21,7 +21,7 @@ export function Login(): VNode {
       <ClusterSwitch />
       <h1>Log in</h1>
       <p class="soft">Your Kafka permissions determine what you can see and change.</p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {methods?.singleSignOnUrl != null && <SingleSignOn url={methods.singleSignOnUrl} />}
       {methods?.hasPasswords === true && <PasswordForm isPrimary={methods.singleSignOnUrl === null} />}
     </main>
@@ -45,7 +45,7 @@ function PasswordForm({ isPrimary }: { readonly isPrimary: boolean }): VNode {
   return (
     <form class="form" onSubmit={(event) => void send(event)}>
       <p class="soft">{isPrimary ? 'Enter' : 'Or enter'} the credentials of a Kafka user.</p>
-      {error.value !== null && <Failure text={error.value} />}
+      {error.value !== null && <FailureNotice text={error.value} />}
       <label class="line">
         Name
         <input class="field" name="name" required autocomplete="username" spellcheck={false} autofocus={isPrimary} />

@@ -17,8 +17,8 @@ export interface PaletteItem {
   readonly isCopied?: boolean
 }
 
-const SETTINGS = ' settings configs configuration properties retention cleanup compaction'
-const PAGE_WORDS: Readonly<Record<string, string>> = {
+const SETTINGS_KEYWORDS = ' settings configs configuration properties retention cleanup compaction'
+const PAGE_KEYWORDS: Readonly<Record<string, string>> = {
   '/': ' home dashboard start health',
   '/topics': ' messages records',
   '/groups': ' groups lag offsets',
@@ -29,7 +29,7 @@ const PAGE_WORDS: Readonly<Record<string, string>> = {
   '/transactions': ' txn hanging blocked',
   '/quotas': ' limits throttling',
   '/cluster': ' brokers nodes controllers quorum kraft disks',
-  '/settings': `${SETTINGS} brokers`,
+  '/settings': `${SETTINGS_KEYWORDS} brokers`,
   '/mirrors': ' mirroring replication disaster recovery failover',
   '/charts': ' metrics graphs throughput',
   '/alerts': ' problems warnings',
@@ -46,7 +46,7 @@ const PAGE_WORDS: Readonly<Record<string, string>> = {
 }
 
 export function pageItem({ title, path }: { readonly title: string; readonly path: string }): PaletteItem {
-  return { name: title, kind: 'page', href: path, keywords: PAGE_WORDS[path] ?? '' }
+  return { name: title, kind: 'page', href: path, keywords: PAGE_KEYWORDS[path] ?? '' }
 }
 
 /** `list` is the path of the page that lists this kind of resource. */
@@ -58,7 +58,7 @@ export function brokerItem({ id, address }: { readonly id: number; readonly addr
   return { name: `Broker ${id}`, kind: address, href: `/cluster/${id}`, keywords: ` node ${address.toLowerCase()}` }
 }
 
-function action(of: PaletteItem, title: string, page: string, words: string): PaletteItem {
+function actionItem(of: PaletteItem, title: string, page: string, words: string): PaletteItem {
   const all = `${words} ${title.toLowerCase()}${of.keywords}`
   return { name: `${title} ${of.name}`, kind: 'action', href: `${of.href}/${page}`, keywords: all, subject: of.name }
 }
@@ -72,9 +72,9 @@ interface TopicSummary {
 
 export function topicItems({ name, isInternal, isDeadLetter = false, entry }: TopicSummary): PaletteItem[] {
   const topic = resourceItem('topic', '/topics', name)
-  const writing = isInternal ? [] : [action(topic, 'Write to', 'write', ' produce send publish record message')]
+  const writing = isInternal ? [] : [actionItem(topic, 'Write to', 'write', ' produce send publish record message')]
   const failures = isDeadLetter
-    ? [action(topic, 'Failed records in', 'failures', ' send back redrive dead letters')]
+    ? [actionItem(topic, 'Failed records in', 'failures', ' send back redrive dead letters')]
     : []
   const text = entry === undefined ? '' : [entry.owner, ...entry.tags, entry.description].join(' ').toLowerCase()
   // `team-checkout` is also found by `checkout`.
@@ -83,13 +83,13 @@ export function topicItems({ name, isInternal, isDeadLetter = false, entry }: To
     { ...topic, keywords: topic.keywords + words },
     ...writing,
     ...failures,
-    action(topic, 'Settings of', 'settings', SETTINGS),
+    actionItem(topic, 'Settings of', 'settings', SETTINGS_KEYWORDS),
   ]
 }
 
 export function groupItems({ id }: { readonly id: string }): PaletteItem[] {
   const group = resourceItem('group', '/groups', id)
-  return [group, action(group, 'Reset offsets of', 'move', ' move position seek rewind skip replay')]
+  return [group, actionItem(group, 'Reset offsets of', 'move', ' move position seek rewind skip replay')]
 }
 
 const MAX_RESULTS = 50

@@ -7,10 +7,10 @@ import type { ClusterPage, ConnectorList, GroupList, TopicList } from '../../src
 import type { SubjectList } from '../../src/schema-types.ts'
 import type { Catalog } from '../../src/team-types.ts'
 import { screenAt, screens } from '../screens/index.ts'
-import { call } from '../state/api.ts'
+import { callApi } from '../state/api.ts'
 import { currentUrl, navigate } from '../state/route.ts'
 import { persistedClusterSignal } from '../state/saved.ts'
-import { openKeyList } from './key-list.tsx'
+import { openShortcutList } from './key-list.tsx'
 import {
   addRecent,
   brokerItem,
@@ -24,7 +24,7 @@ import {
 } from './palette-items.ts'
 import { timeItems } from './time-items.ts'
 
-const KEYS: PaletteItem = { name: 'Keyboard shortcuts', kind: '?', href: '#keys', keywords: ' keys help' }
+const SHORTCUTS_ITEM: PaletteItem = { name: 'Keyboard shortcuts', kind: '?', href: '#keys', keywords: ' keys help' }
 
 /** After this timeout, the palette matches topics by name only. */
 const CATALOG_TIMEOUT_MS = 5000
@@ -33,7 +33,10 @@ type Topics = Promise<TopicList['topics']>
 
 async function withEntries(topics: Topics): Promise<readonly PaletteItem[]> {
   const slow = AbortSignal.timeout(CATALOG_TIMEOUT_MS)
-  const [all, catalog] = await Promise.all([topics, call<Catalog>('/api/catalog', { signal: slow }).catch(() => null)])
+  const [all, catalog] = await Promise.all([
+    topics,
+    callApi<Catalog>('/api/catalog', { signal: slow }).catch(() => null),
+  ])
   const entries = new Map(catalog?.entries.map((entry) => [entry.topic, entry]))
   return all
     .toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal))
@@ -43,20 +46,20 @@ async function withEntries(topics: Topics): Promise<readonly PaletteItem[]> {
 /** Each source is loaded on its own, so that a slow one does not hold up the others. */
 const SOURCES: readonly ((topics: Topics) => Promise<readonly PaletteItem[]>)[] = [
   withEntries,
-  async () => (await call<GroupList>('/api/groups')).groups.flatMap(groupItems),
-  async () => (await call<ClusterPage>('/api/cluster')).brokers.map(brokerItem),
-  ifUsed(SCHEMAS_TOPIC, async () =>
-    (await call<SubjectList>('/api/schemas')).subjects.map(({ name }) => resourceItem('schema', '/schemas', name)),
+  async () => (await callApi<GroupList>('/api/groups')).groups.flatMap(groupItems),
+  async () => (await callApi<ClusterPage>('/api/cluster')).brokers.map(brokerItem),
+  loadIfTopicExists(SCHEMAS_TOPIC, async () =>
+    (await callApi<SubjectList>('/api/schemas')).subjects.map(({ name }) => resourceItem('schema', '/schemas', name)),
   ),
-  ifUsed(CONNECT_CONFIG_TOPIC, async () =>
-    (await call<ConnectorList>('/api/connectors')).connectors.map(({ name }) =>
+  loadIfTopicExists(CONNECT_CONFIG_TOPIC, async () =>
+    (await callApi<ConnectorList>('/api/connectors')).connectors.map(({ name }) =>
       resourceItem('connector', '/connectors', name),
     ),
   ),
 ]
 
 /** In `ottla dev`, a request would start the registry or Connect, so query a service only if its topic exists. */
-function ifUsed(
+function loadIfTopicExists(
   topic: string,
   load: () => Promise<readonly PaletteItem[]>,
 ): (topics: Topics) => Promise<readonly PaletteItem[]> {
@@ -76,7 +79,7 @@ export function openPalette(): void {
 function useItems(): { readonly items: readonly PaletteItem[]; readonly hasNames: boolean } {
   const loaded = useSignal(SOURCES.map((): readonly PaletteItem[] | null => null))
   useLayoutEffect(() => {
-    const topics = call<TopicList>('/api/topics').then((list) => list.topics)
+    const topics = callApi<TopicList>('/api/topics').then((list) => list.topics)
     const add = async (index: number): Promise<void> => {
       // Many clusters have no registry or no Connect, and a user may not be allowed to see everything.
       const items = await SOURCES[index]!(topics).catch(() => [])
@@ -88,7 +91,7 @@ function useItems(): { readonly items: readonly PaletteItem[]; readonly hasNames
     const pages = screens.filter(({ path, needsQuery }) => !path.includes('{') && needsQuery !== true).map(pageItem)
     const [topics, groups] = loaded.value
     return {
-      items: [...pages, KEYS, ...loaded.value.flatMap((items) => items ?? [])],
+      items: [...pages, SHORTCUTS_ITEM, ...loaded.value.flatMap((items) => items ?? [])],
       hasNames: topics !== null && groups !== null,
     }
   }, [loaded.value])
@@ -109,10 +112,10 @@ async function copy(text: string): Promise<string> {
 }
 
 export function Palette(): VNode | null {
-  return isOpen.value ? <OpenPalette /> : null
+  return isOpen.value ? <PaletteDialog /> : null
 }
 
-function OpenPalette(): VNode {
+function PaletteDialog(): VNode {
   const dialog = useRef<HTMLDialogElement>(null)
   const text = useSignal('')
   const chosen = useSignal(0)
@@ -139,7 +142,7 @@ function OpenPalette(): VNode {
     }
     if (item.kind !== 'search') recentSelections.value = addRecent(recent, item.href).join('\n')
     close()
-    if (item === KEYS) openKeyList()
+    if (item === SHORTCUTS_ITEM) openShortcutList()
     else navigate(item.href)
   }
   // A passive effect would run too late, and the first keystrokes would go to the page.

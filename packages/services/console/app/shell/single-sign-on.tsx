@@ -1,9 +1,9 @@
 import type { VNode } from 'preact'
 import type { LoginFailure } from '../../src/login-types.ts'
-import { Failure } from '../components/notice.tsx'
-import { currentUrl, query, withQuery } from '../state/route.ts'
+import { FailureNotice } from '../components/notice.tsx'
+import { currentUrl, queryParam, withQuery } from '../state/route.ts'
 
-const FAILURES: Readonly<Record<LoginFailure, string>> = {
+const FAILURE_MESSAGES: Readonly<Record<LoginFailure, string>> = {
   expired: 'This login expired, or was started in another tab or browser. Try again.',
   denied: 'The identity provider denied access, or the login was canceled.',
   provider: "The login could not be completed with the identity provider. The console's log shows the reason.",
@@ -14,12 +14,12 @@ const FAILURES: Readonly<Record<LoginFailure, string>> = {
 }
 
 export function SingleSignOn({ url }: { readonly url: string }): VNode {
-  const failure = query('login_error')
+  const failure = queryParam('login_error')
   const href = `${url}?next=${encodeURIComponent(withQuery({ login_error: '' }) + currentUrl.value.hash)}`
   // A target exempts the links from client-side navigation.
   return (
     <div class="single-sign-on">
-      {Object.hasOwn(FAILURES, failure) && <Failure text={FAILURES[failure as LoginFailure]} />}
+      {Object.hasOwn(FAILURE_MESSAGES, failure) && <FailureNotice text={FAILURE_MESSAGES[failure as LoginFailure]} />}
       <a class="button main" href={href} target="_self">
         Continue with single sign-on
       </a>

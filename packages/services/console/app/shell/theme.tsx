@@ -6,7 +6,7 @@ theme.subscribe((chosen) => {
   document.documentElement.dataset.theme = chosen
 })
 
-export function Theme(): VNode {
+export function ThemeSwitch(): VNode {
   return (
     <select
       class="quiet"

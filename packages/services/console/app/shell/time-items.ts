@@ -8,7 +8,7 @@ const MAX_TIMESTAMP_SECONDS = 1e11
 const MAX_TIMESTAMP_MS = 253_402_300_800_000
 
 /** NaN for invalid input. A time without a zone uses the console's selected zone. */
-function timeOf(text: string, now: number): number {
+function parseTime(text: string, now: number): number {
   if (text === '' || text === 'now') return now
   if (/^\d+$/.test(text)) return Number(text) < MAX_TIMESTAMP_SECONDS ? Number(text) * 1000 : Number(text)
   const found = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:\d\d)?)?$/.exec(text)
@@ -21,7 +21,7 @@ function timeOf(text: string, now: number): number {
 
 /** `topic` is the topic of the open page. */
 export function timeItems(text: string, now: number, topic: string | null): PaletteItem[] {
-  const time = timeOf(text.trim(), now)
+  const time = parseTime(text.trim(), now)
   if (!(time >= 0 && time < MAX_TIMESTAMP_MS)) return []
   const copy = (name: string, kind: string): PaletteItem => ({
     name,

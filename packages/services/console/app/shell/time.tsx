@@ -10,7 +10,7 @@ zone.subscribe((chosen) => {
 })
 
 /** The console's clock, with the time zone selector. */
-export function Time(): VNode {
+export function ConsoleClock(): VNode {
   const now = useSignal(Date.now())
   useEffect(() => {
     const timer = setInterval(() => {
@@ -18,7 +18,7 @@ export function Time(): VNode {
     }, 1000)
     return () => clearInterval(timer)
   }, [])
-  const own = ownZone(now.value)
+  const own = localZoneLabel(now.value)
   return (
     <span class="clock end">
       <b>{timeOfDay(now.value, true)}</b>{' '}
@@ -37,7 +37,7 @@ export function Time(): VNode {
   )
 }
 
-function ownZone(time: number): string {
+function localZoneLabel(time: number): string {
   const minutes = -new Date(time).getTimezoneOffset()
   if (minutes === 0) return 'UTC'
   const rest = Math.abs(minutes) % 60

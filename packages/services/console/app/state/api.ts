@@ -27,7 +27,7 @@ export function errorCodeOf(error: unknown): string {
 export const needsLogin: Signal<boolean> = signal(false)
 
 /** Fires after each call that may have changed the cluster. */
-export const changes: EventTarget = new EventTarget()
+export const clusterChanges: EventTarget = new EventTarget()
 
 export interface CallOptions {
   readonly method?: 'GET' | 'POST' | 'PATCH' | 'DELETE'
@@ -35,14 +35,14 @@ export interface CallOptions {
   readonly signal?: AbortSignal
 }
 
-export async function call<T>(path: string, options: CallOptions = {}): Promise<T> {
-  const result = (await (await connect(path, options)).json()) as T
-  if (options.method !== undefined && options.method !== 'GET') changes.dispatchEvent(new Event('change'))
+export async function callApi<T>(path: string, options: CallOptions = {}): Promise<T> {
+  const result = (await (await sendRequest(path, options)).json()) as T
+  if (options.method !== undefined && options.method !== 'GET') clusterChanges.dispatchEvent(new Event('change'))
   return result
 }
 
 /** Resolves when the response headers arrive. Rejects with CallError for an error response. */
-export async function connect(path: string, options: CallOptions): Promise<Response> {
+export async function sendRequest(path: string, options: CallOptions): Promise<Response> {
   const { body, ...rest } = options
   const sent = body === undefined ? {} : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
   let response: Response

@@ -1,6 +1,6 @@
 /** Reads a streamed API response of newline-delimited JSON. */
 import type { ApiFailure } from '../../src/api-types.ts'
-import { CallError, type CallOptions, connect } from './api.ts'
+import { CallError, type CallOptions, sendRequest } from './api.ts'
 
 /** Rejects with CallError. Resolves if the signal aborts. */
 export async function readLines<T extends object>(
@@ -9,14 +9,14 @@ export async function readLines<T extends object>(
   take: (value: T) => void,
 ): Promise<void> {
   try {
-    const response = await connect(path, options)
+    const response = await sendRequest(path, options)
     const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader()
     let rest = ''
     for (;;) {
       const { done, value } = await reader.read()
       const lines = (rest + (value ?? '')).split('\n')
       rest = lines.pop()!
-      for (const line of lines) take(valueOf<T>(line))
+      for (const line of lines) take(parseLine<T>(line))
       if (done) return
     }
   } catch (error) {
@@ -26,7 +26,7 @@ export async function readLines<T extends object>(
 }
 
 /** Once the stream has begun, an error arrives as a line. */
-function valueOf<T extends object>(line: string): T {
+function parseLine<T extends object>(line: string): T {
   const value = JSON.parse(line) as T | ApiFailure
   if (!('error' in value) || 'records' in value) return value as T
   const { message, code, offset } = (value as ApiFailure).error

@@ -1,7 +1,7 @@
 /** Polls API data while a page shows it. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { call, changes, errorCodeOf } from './api.ts'
+import { callApi, clusterChanges, errorCodeOf } from './api.ts'
 
 export interface Live<T> {
   /** null until the first response. Stays when a later call fails. */
@@ -24,7 +24,7 @@ export function poll<T>(path: string, update: (change: Partial<Live<T>>) => void
     while (!end.signal.aborted) {
       const begin = performance.now()
       try {
-        update({ data: await call<T>(path, { signal: end.signal }), error: null, errorCode: '' })
+        update({ data: await callApi<T>(path, { signal: end.signal }), error: null, errorCode: '' })
       } catch (error) {
         if (end.signal.aborted) return
         update({ error: (error as Error).message, errorCode: errorCodeOf(error) })
@@ -42,12 +42,12 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await new Promise<void>((resolve) => {
     const end = (): void => {
       clearTimeout(timer)
-      changes.removeEventListener('change', end)
+      clusterChanges.removeEventListener('change', end)
       signal.removeEventListener('abort', end)
       resolve()
     }
     const timer = setTimeout(end, ms)
-    changes.addEventListener('change', end)
+    clusterChanges.addEventListener('change', end)
     signal.addEventListener('abort', end)
   })
   if (!document.hidden) return

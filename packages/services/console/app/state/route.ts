@@ -46,7 +46,7 @@ export function navigate(href: string, replace = false): void {
 }
 
 /** The value of a parameter, or ''. */
-export function query(name: string): string {
+export function queryParam(name: string): string {
   return currentUrl.value.searchParams.get(name) ?? ''
 }
 

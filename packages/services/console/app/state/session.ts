@@ -1,15 +1,15 @@
 /** The user's session. Only consoles of secured clusters require one. */
-import { call, needsLogin } from './api.ts'
+import { callApi, needsLogin } from './api.ts'
 import { inCluster } from './cluster.ts'
 
 /** Rejects with a CallError. */
 export async function logIn(name: string, password: string): Promise<void> {
-  await call('/api/session', { method: 'POST', body: { name, password } })
+  await callApi('/api/session', { method: 'POST', body: { name, password } })
   needsLogin.value = false
 }
 
 export async function logOut(): Promise<void> {
-  await call('/api/session', { method: 'DELETE' })
+  await callApi('/api/session', { method: 'DELETE' })
   // A full page load discards the data that this user has seen.
   window.location.assign(inCluster('/'))
 }

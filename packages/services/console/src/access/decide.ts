@@ -25,7 +25,7 @@ export function explainDecision(
   settings: AuthorizerSettings | null,
   request: AccessRequest,
 ): Verdict {
-  const index = indexOf(acls, settings)
+  const index = buildAclIndex(acls, settings)
   const { resource, operation, name } = request
   const direct = decide(index, request)
   if (direct.isAllowed || resource !== 'topic' || (operation !== 'create' && operation !== 'delete')) return direct
@@ -45,7 +45,7 @@ export function explainDecision(
   return direct.rule === null ? { ...direct, reason: 'no literal rule' } : direct
 }
 
-function decide(index: ReturnType<typeof indexOf>, request: AccessRequest): Verdict {
+function decide(index: ReturnType<typeof buildAclIndex>, request: AccessRequest): Verdict {
   const { principal, host, name } = request
   const { operation, resourceType } = bindingOf({ ...request, host: '*', pattern: 'literal', permission: 'allow' })
   const decision = index.decide({ principal, clientHost: host ?? '*' }, operation, resourceType, name)
@@ -54,12 +54,12 @@ function decide(index: ReturnType<typeof indexOf>, request: AccessRequest): Verd
 }
 
 export function aclsOfTopic(acls: readonly Acl[], topic: string): Acl[] {
-  return indexOf(acls, null)
+  return buildAclIndex(acls, null)
     .of(ResourceType.TOPIC, topic)
     .map(({ acl }) => acl)
 }
 
-function indexOf(acls: readonly Acl[], settings: AuthorizerSettings | null): AclIndex<AclBinding & { acl: Acl }> {
+function buildAclIndex(acls: readonly Acl[], settings: AuthorizerSettings | null): AclIndex<AclBinding & { acl: Acl }> {
   const bindings = acls.map((acl) => ({ ...bindingOf(acl), acl }))
   return new AclIndex(bindings, settings ?? undefined)
 }

@@ -4,7 +4,7 @@ import { type AuthorizerSettings } from '@ottla/protocol'
 import type { TopicAccess, UserAccess, Verdict } from '../api-types.ts'
 import { aclsOfTopic, explainDecision } from './decide.ts'
 
-const EVERYBODY = 'User:*'
+const WILDCARD_PRINCIPAL = 'User:*'
 
 /** `acls` is null if the cluster has no authorizer. */
 export function topicAccess(
@@ -21,9 +21,9 @@ export function topicAccess(
   const byUser = Map.groupBy(rules, ({ principal }) => principal)
   // Cluster ACLs decide whether patterns apply to a control topic.
   const clusterRules = acls.filter(({ resource }) => resource === 'cluster')
-  const named = [...byUser.keys()].filter((principal) => principal !== EVERYBODY).sort()
-  const users = [...new Set([...(settings?.superUsers ?? []), ...named, EVERYBODY])].flatMap((principal) => {
-    const own = [...new Set([principal, EVERYBODY])].flatMap((user) => byUser.get(user) ?? [])
+  const named = [...byUser.keys()].filter((principal) => principal !== WILDCARD_PRINCIPAL).sort()
+  const users = [...new Set([...(settings?.superUsers ?? []), ...named, WILDCARD_PRINCIPAL])].flatMap((principal) => {
+    const own = [...new Set([principal, WILDCARD_PRINCIPAL])].flatMap((user) => byUser.get(user) ?? [])
     // Any ACL on the topic, even for another user, disables `allow.everyone.if.no.acl.found`.
     const relevant = [...own, ...rules.slice(0, 1), ...clusterRules]
     const from = (host: string): UserAccess => {

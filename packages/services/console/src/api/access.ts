@@ -21,7 +21,7 @@ export const accessRoutes: readonly Route[] = [
     path: '/api/acls',
     summary: 'All ACLs',
     responseType: 'AclList',
-    run: async (call): Promise<AclList> => ({ acls: await aclsOf(call) }),
+    run: async (call): Promise<AclList> => ({ acls: await listAcls(call) }),
   },
   {
     method: 'POST',
@@ -72,7 +72,7 @@ export const accessRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/access',
     summary: 'The effective permissions on a topic, and the deciding ACLs',
     responseType: 'TopicAccess',
-    run: async (call): Promise<TopicAccess> => topicAccess(await aclsOf(call), call.authorizer, call.path['topic']!),
+    run: async (call): Promise<TopicAccess> => topicAccess(await listAcls(call), call.authorizer, call.path['topic']!),
   },
   {
     method: 'GET',
@@ -122,7 +122,7 @@ export const accessRoutes: readonly Route[] = [
 ]
 
 /** null if the cluster has no authorizer, so that everybody may do everything. */
-async function aclsOf({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promise<Acl[] | null> {
+async function listAcls({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promise<Acl[] | null> {
   try {
     return await kafka.admin().acls.list({}, { signal })
   } catch (error) {
@@ -135,7 +135,7 @@ async function checkAccess(call: Call): Promise<AccessResponse> {
   const { query, authorizer } = call
   const { principal, operation, resource, name } = validateInput(AclBody, Object.fromEntries(query))
   const accessRequest: AccessRequest = { principal, operation, resource, name, host: query.get('host') }
-  const acls = await aclsOf(call)
+  const acls = await listAcls(call)
   const knowsSuperUsers = authorizer !== null
   if (acls === null) return { isAllowed: true, reason: 'no authorizer', rule: null, knowsSuperUsers }
   return { ...explainDecision(acls, authorizer, accessRequest), knowsSuperUsers }

@@ -1,10 +1,10 @@
-import { auditTopicOf, readUses } from '@ottla/platform'
+import { findAuditTopic, readUses } from '@ottla/platform'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { AuditEntry, AuditList, OwnAudit, TopicUsage } from '../operation-types.ts'
-import { ownBroker } from './clients.ts'
+import { requireLocalBroker } from './clients.ts'
 
-const OWN_PATH = '/api/broker/audit'
+const BROKER_AUDIT_PATH = '/api/broker/audit'
 const MAX_ENTRIES = 5000
 /** After this timeout, the response contains partial results and a warning. */
 const USAGE_TIMEOUT_MS = 25_000
@@ -22,8 +22,8 @@ export const auditRoutes: readonly Route[] = [
       const { cluster } = await watcher.latest()
       const { known, silent } = await brokers.gather(
         cluster,
-        OWN_PATH,
-        await ownAudit(brokers, cluster.clusterId),
+        BROKER_AUDIT_PATH,
+        await localAudit(brokers, cluster.clusterId),
         signal,
       )
       const entries = newestPerPrincipal(known.flatMap((state) => state.entries))
@@ -41,7 +41,7 @@ export const auditRoutes: readonly Route[] = [
       if (!(days > 0 && days <= 3660)) {
         throw new ApiError(400, 'INVALID_REQUEST', 'days must be greater than 0 and at most 3660')
       }
-      const auditTopic = brokers === null ? await auditTopicOf(kafka) : brokers.self.auditTopic
+      const auditTopic = brokers === null ? await findAuditTopic(kafka) : brokers.self.auditTopic
       if (auditTopic === null) return { uses: null, warnings: [] }
       const sinceMs = Math.floor(clock.now() - days * 86_400_000)
       const limit = AbortSignal.any([signal, AbortSignal.timeout(USAGE_TIMEOUT_MS)])
@@ -50,12 +50,12 @@ export const auditRoutes: readonly Route[] = [
   },
   {
     method: 'GET',
-    path: OWN_PATH,
+    path: BROKER_AUDIT_PATH,
     summary: 'Recent audit events from this broker',
     responseType: 'OwnAudit',
     run: async (call): Promise<OwnAudit> => {
       checkRights(call)
-      return await ownAudit(...(await ownBroker(call)))
+      return await localAudit(...(await requireLocalBroker(call)))
     },
   },
 ]
@@ -78,6 +78,6 @@ function checkRights({ isAdministrator }: Call): void {
   throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', 'reading the audit log requires ALTER on the cluster')
 }
 
-async function ownAudit({ self: { id, audit } }: AllBrokers, clusterId: string): Promise<OwnAudit> {
+async function localAudit({ self: { id, audit } }: AllBrokers, clusterId: string): Promise<OwnAudit> {
   return { broker: id, clusterId, entries: (await audit()).map((entry) => ({ ...entry, broker: id })) }
 }

@@ -1,7 +1,7 @@
 /** Routes for the owners, descriptions and tags of topics. */
 import { KafkaError } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
-import { type CatalogEntry, checkedEntry, topicRights, writeCatalog } from '@ottla/platform'
+import { type CatalogEntry, fetchTopicRights, normalizeEntry, writeCatalog } from '@ottla/platform'
 import * as v from 'valibot'
 import { ApiError, type Route } from '../http/route.ts'
 import { storeCall } from '../team/store-call.ts'
@@ -37,7 +37,7 @@ export const catalogRoutes: readonly Route[] = [
     run: async ({ kafka, path, body, logger }): Promise<TopicEntry> => {
       const topic = path['topic']!
       const entry = entryOf(body)
-      if ((await topicRights(kafka, topic)).isMissing) {
+      if ((await fetchTopicRights(kafka, topic)).isMissing) {
         throw new ApiError(404, 'NOT_FOUND', `Topic ${topic} does not exist.`)
       }
       await writeCatalog(kafka, topic, entry)
@@ -49,7 +49,7 @@ export const catalogRoutes: readonly Route[] = [
 
 function entryOf(body: unknown): CatalogEntry {
   try {
-    return checkedEntry(validateInput(EntryBody, body))
+    return normalizeEntry(validateInput(EntryBody, body))
   } catch (error) {
     throw error instanceof KafkaError ? new ApiError(400, 'INVALID_REQUEST', error.message) : error
   }

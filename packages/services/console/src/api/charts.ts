@@ -5,39 +5,40 @@ import type { BrokerSeries, Charts, OwnCharts } from '../operation-types.ts'
 import { BUCKETS } from '../recorders/metric-history.ts'
 import { parseNumber } from '../records/ranges.ts'
 import { sum } from '../watch/watcher.ts'
-import { ownBroker } from './clients.ts'
+import { requireLocalBroker } from './clients.ts'
 
-const OWN_PATH = '/api/broker/charts'
+const BROKER_CHARTS_PATH = '/api/broker/charts'
 const SPANS_MS: Readonly<Record<string, number>> = {
   '10m': 600_000,
   '1h': 3_600_000,
   '6h': 21_600_000,
   '24h': 86_400_000,
 }
-const SPAN = '`10m` (the default), `1h`, `6h` or `24h`'
+const SPAN_DOC = '`10m` (the default), `1h`, `6h` or `24h`'
 /** Series that are aggregated by maximum, because their sum is meaningless. */
-const MAX_AGGREGATED: ReadonlySet<string> = new Set<keyof BrokerSeries>(['writeMs', 'slowWriteMs', 'busy'])
+const PEAK_SERIES: ReadonlySet<string> = new Set<keyof BrokerSeries>(['writeMs', 'slowWriteMs', 'busy'])
 
 export const chartRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/charts',
     summary: 'The metric history of all brokers',
-    query: { span: SPAN, broker: 'Only the broker with this id' },
+    query: { span: SPAN_DOC, broker: 'Only the broker with this id' },
     responseType: 'Charts',
-    run: charts,
+    run: fetchCharts,
   },
   {
     method: 'GET',
-    path: OWN_PATH,
+    path: BROKER_CHARTS_PATH,
     summary: 'The metric history of this broker',
-    query: { span: SPAN },
+    query: { span: SPAN_DOC },
     responseType: 'OwnCharts',
-    run: async (call): Promise<OwnCharts> => await ownCharts(...(await ownBroker(call)), SPANS_MS[spanOf(call)]!),
+    run: async (call): Promise<OwnCharts> =>
+      await localCharts(...(await requireLocalBroker(call)), SPANS_MS[spanOf(call)]!),
   },
 ]
 
-async function charts(call: Call): Promise<Charts> {
+async function fetchCharts(call: Call): Promise<Charts> {
   const { watcher, brokers, clock, query, signal } = call
   const span = spanOf(call)
   const spanMs = SPANS_MS[span]!
@@ -47,8 +48,8 @@ async function charts(call: Call): Promise<Charts> {
   if (brokers === null) return { ...base, series: null, silent: [] }
   const chosen = query.has('broker') ? parseNumber(query.get('broker')!, 'the id of a broker') : null
   if (chosen !== null && !ids.includes(chosen)) throw new ApiError(404, 'NOT_FOUND', `broker ${chosen} not found`)
-  const own = await ownCharts(brokers, cluster.clusterId, spanMs)
-  const { known } = await brokers.gather(cluster, `${OWN_PATH}?span=${span}`, own, signal)
+  const own = await localCharts(brokers, cluster.clusterId, spanMs)
+  const { known } = await brokers.gather(cluster, `${BROKER_CHARTS_PATH}?span=${span}`, own, signal)
   const requested = chosen === null ? ids : [chosen]
   const all = known.filter(({ broker }) => requested.includes(broker))
   const names = Object.keys(own.series) as (keyof BrokerSeries)[]
@@ -56,7 +57,7 @@ async function charts(call: Call): Promise<Charts> {
     name,
     aggregate(
       all.map(({ series }) => series[name]),
-      MAX_AGGREGATED.has(name),
+      PEAK_SERIES.has(name),
     ),
   ])
   const silent = requested.filter((id) => !all.some(({ broker }) => broker === id))
@@ -66,10 +67,14 @@ async function charts(call: Call): Promise<Charts> {
 function spanOf({ query }: Call): string {
   const span = query.get('span') ?? '10m'
   if (Object.hasOwn(SPANS_MS, span)) return span
-  throw new ApiError(400, 'INVALID_REQUEST', `\`span\` must be ${SPAN}`)
+  throw new ApiError(400, 'INVALID_REQUEST', `\`span\` must be ${SPAN_DOC}`)
 }
 
-async function ownCharts({ self: { id, history } }: AllBrokers, clusterId: string, spanMs: number): Promise<OwnCharts> {
+async function localCharts(
+  { self: { id, history } }: AllBrokers,
+  clusterId: string,
+  spanMs: number,
+): Promise<OwnCharts> {
   return { broker: id, clusterId, series: await history(spanMs) }
 }
 

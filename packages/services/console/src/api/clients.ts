@@ -23,14 +23,14 @@ export const clientRoutes: readonly Route[] = [
     summary: 'Broker-local state: open connections and the in-flight records of share groups',
     responseType: 'BrokerLocalState',
     run: async (call): Promise<BrokerLocalState> => {
-      const [brokers, clusterId] = await ownBroker(call)
+      const [brokers, clusterId] = await requireLocalBroker(call)
       return await brokers.own(clusterId)
     },
   },
 ]
 
 /** For the routes that brokers call on each other. */
-export async function ownBroker({ kafka, brokers }: Call): Promise<[brokers: AllBrokers, clusterId: string]> {
+export async function requireLocalBroker({ kafka, brokers }: Call): Promise<[brokers: AllBrokers, clusterId: string]> {
   if (brokers !== null) return [brokers, (await kafka.admin().cluster.describe()).clusterId]
   const message = 'this endpoint requires the built-in console of a broker, and DESCRIBE on the cluster'
   throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', message)

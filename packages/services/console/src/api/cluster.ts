@@ -11,7 +11,7 @@ const CONTROLLER_TIMEOUT_MS = 3000
 /**
  * Brokers forward these requests to the controller. If the controller hangs, they must not block the shared connection.
  */
-export const TO_CONTROLLER = { lane: 'console-controller' } as const
+export const CONTROLLER_CALL_OPTIONS = { lane: 'console-controller' } as const
 
 export const clusterRoutes: readonly Route[] = [
   {
@@ -30,7 +30,7 @@ async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<Clu
   const options = { signal, totalTimeoutMs: CONTROLLER_TIMEOUT_MS }
   const [quorum, features] = await Promise.all([
     admin.cluster
-      .quorum({ ...options, ...TO_CONTROLLER })
+      .quorum({ ...options, ...CONTROLLER_CALL_OPTIONS })
       .catch(nullIfUnavailable)
       .catch(catchRetriable),
     admin.cluster.features(options).catch(nullIfUnavailable).catch(catchRetriable),
@@ -65,7 +65,7 @@ function bytesOf(directories: readonly LogDirectory[]): number {
   return sum(directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes)))
 }
 
-function diskOf({ totalBytes, usableBytes }: LogDirectory): number | null {
+function diskUsageOf({ totalBytes, usableBytes }: LogDirectory): number | null {
   return totalBytes === null || usableBytes === null || totalBytes === 0 ? null : 1 - usableBytes / totalBytes
 }
 
@@ -78,7 +78,7 @@ function directoryRow(directory: LogDirectory): DirectoryRow {
     replicas: replicas.length,
     bytes: String(bytesOf([directory])),
     freeBytes: usableBytes === null ? null : String(usableBytes),
-    disk: diskOf(directory),
+    disk: diskUsageOf(directory),
   }
 }
 
@@ -88,7 +88,7 @@ function brokerRows({ cluster, unresponsiveBrokers, topics, storage }: ClusterSn
   const partitions = Array.from(topics.values(), ({ info }) => info.partitions).flat()
   return cluster.brokers.map(({ id, host, port, rack, isFenced }) => {
     const directories = storage.directories.filter(({ brokerId }) => brokerId === id)
-    const shares = directories.map(diskOf).filter((share) => share !== null)
+    const shares = directories.map(diskUsageOf).filter((share) => share !== null)
     return {
       id,
       address: formatAddress({ host, port }),

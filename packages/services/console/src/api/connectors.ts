@@ -20,10 +20,10 @@ const ACTIONS: Readonly<Record<string, readonly ['POST' | 'PUT', string]>> = {
   restart: ['POST', 'restart?includeTasks=true'],
 }
 /** A password inside of an address: `redis://:password@host`, or `jdbc:mysql://host/shop?password=...` */
-const SECRET_VALUE = /:\/\/\S*@|[?&;][^=&;]*(password|pwd|secret|token)[^=&;]*=/i
+const URL_PASSWORD_PATTERN = /:\/\/\S*@|[?&;][^=&;]*(password|pwd|secret|token)[^=&;]*=/i
 
 const NewConnector = jsonObject({ name: v.string(), settings: stringMap })
-const Action = jsonObject({ do: v.picklist(['pause', 'resume', 'restart']) })
+const ActionBody = jsonObject({ do: v.picklist(['pause', 'resume', 'restart']) })
 const SettingsToCheck = jsonObject({ settings: stringMap })
 
 export const connectorRoutes: readonly Route[] = [
@@ -33,7 +33,7 @@ export const connectorRoutes: readonly Route[] = [
     operationId: 'listConnectors',
     summary: 'All connectors, with their states and their lag',
     responseType: 'ConnectorList',
-    run: list,
+    run: listConnectors,
   },
   {
     method: 'POST',
@@ -43,7 +43,7 @@ export const connectorRoutes: readonly Route[] = [
     body: NewConnector,
     run: async (call) => {
       const { name, settings: config } = validateInput(NewConnector, call.body)
-      await workerOf(call).request('connector', '/connectors', { body: { name, config }, signal: call.signal })
+      await requireWorker(call).request('connector', '/connectors', { body: { name, config }, signal: call.signal })
       return await completeChange(call, 'connector created', { connector: name })
     },
   },
@@ -61,11 +61,11 @@ export const connectorRoutes: readonly Route[] = [
     operationId: 'controlConnector',
     summary: 'Changes the state of a connector. `do` is pause, resume or restart',
     responseType: 'Done',
-    body: Action,
+    body: ActionBody,
     run: async (call) => {
-      const action = validateInput(Action, call.body).do
+      const action = validateInput(ActionBody, call.body).do
       const [method, path] = ACTIONS[action]!
-      await workerOf(call).request('accepted', `${pathOf(call)}/${path}`, { method, signal: call.signal })
+      await requireWorker(call).request('accepted', `${pathOf(call)}/${path}`, { method, signal: call.signal })
       return await completeChange(call, `connector: ${action}`, { connector: call.path['connector']! })
     },
   },
@@ -75,7 +75,7 @@ export const connectorRoutes: readonly Route[] = [
     summary: 'Deletes a connector. Its topics are kept',
     responseType: 'Done',
     run: async (call) => {
-      await workerOf(call).request('accepted', pathOf(call), { method: 'DELETE', signal: call.signal })
+      await requireWorker(call).request('accepted', pathOf(call), { method: 'DELETE', signal: call.signal })
       return await completeChange(call, 'connector deleted', { connector: call.path['connector']! })
     },
   },
@@ -84,7 +84,7 @@ export const connectorRoutes: readonly Route[] = [
     path: '/api/connectors/{connector}/settings',
     summary: 'All settings of a connector, with descriptions',
     responseType: 'Settings',
-    run: settings,
+    run: fetchSettings,
   },
   {
     method: 'PATCH',
@@ -95,16 +95,16 @@ export const connectorRoutes: readonly Route[] = [
     body: SettingsChange,
     run: async (call) => {
       const { set, reset } = validateInput(SettingsChange, call.body)
-      const old = Object.entries(await configOf(call)).filter(([name]) => !reset.includes(name))
+      const old = Object.entries(await fetchConfig(call)).filter(([name]) => !reset.includes(name))
       const config = { ...Object.fromEntries(old), ...set }
-      await workerOf(call).request('connector', `${pathOf(call)}/config`, {
+      await requireWorker(call).request('connector', `${pathOf(call)}/config`, {
         method: 'PUT',
         body: config,
         signal: call.signal,
       })
       const changes = [...Object.keys(set), ...reset].join(', ')
       await completeChange(call, 'settings changed', { connector: call.path['connector']!, changes })
-      return await settings(call)
+      return await fetchSettings(call)
     },
   },
   {
@@ -113,7 +113,7 @@ export const connectorRoutes: readonly Route[] = [
     summary: 'The connector plugins installed on the worker',
     responseType: 'ConnectorKinds',
     run: async (call): Promise<ConnectorKinds> => {
-      const found = await workerOf(call).get('plugins', '/connector-plugins', call.signal)
+      const found = await requireWorker(call).get('plugins', '/connector-plugins', call.signal)
       const kinds = found.map(({ class: type, type: direction }) => ({
         class: type,
         name: shortName(type),
@@ -135,7 +135,7 @@ export const connectorRoutes: readonly Route[] = [
   },
 ]
 
-function workerOf({ connectWorker, isAdministrator, authorizer }: Call): ConnectWorker {
+function requireWorker({ connectWorker, isAdministrator, authorizer }: Call): ConnectWorker {
   if (connectWorker !== null && isAdministrator) return connectWorker
   if (connectWorker === null && authorizer === null) {
     throw new ApiError(
@@ -155,24 +155,24 @@ function pathOf({ path }: Call): string {
   return `/connectors/${encodeURIComponent(path['connector']!)}`
 }
 
-async function configOf(call: Call): Promise<Config> {
-  return await workerOf(call).get('config', `${pathOf(call)}/config`, call.signal)
+async function fetchConfig(call: Call): Promise<Config> {
+  return await requireWorker(call).get('config', `${pathOf(call)}/config`, call.signal)
 }
 
-async function list(call: Call): Promise<ConnectorList> {
+async function listConnectors(call: Call): Promise<ConnectorList> {
   const [found, snapshot] = await Promise.all([
-    workerOf(call).get('expanded', '/connectors?expand=status&expand=info', call.signal),
+    requireWorker(call).get('expanded', '/connectors?expand=status&expand=info', call.signal),
     call.watcher.latest(),
   ])
   const rows = Object.entries(found).map(async ([name, expanded]) =>
-    connectorRow(name, expanded, await topicsOf(call, name, expanded), snapshot, call.watcher),
+    connectorRow(name, expanded, await fetchTopics(call, name, expanded), snapshot, call.watcher),
   )
   const connectors = await Promise.all(rows)
   return { time: snapshot.time, connectors: connectors.sort((a, b) => (a.name < b.name ? -1 : 1)) }
 }
 
 /** A sink's config lists its topics. For a source, the worker tracks them, unless topic tracking is disabled. */
-export async function topicsOf(
+export async function fetchTopics(
   call: Call,
   name: string,
   { info, status }: ExpandedConnector,
@@ -180,7 +180,7 @@ export async function topicsOf(
   const named = info.config['topics'] ?? ''
   if (status.type === 'sink' && named !== '') return named.split(',').map((topic) => topic.trim())
   const path = `/connectors/${encodeURIComponent(name)}/topics`
-  const used = await workerOf(call)
+  const used = await requireWorker(call)
     .get('topics', path, call.signal)
     .catch(() => null)
   return used?.[name]?.topics.toSorted() ?? []
@@ -188,14 +188,14 @@ export async function topicsOf(
 
 async function connectorPage(call: Call): Promise<ConnectorPage> {
   const name = call.path['connector']!
-  const worker = workerOf(call)
+  const worker = requireWorker(call)
   const [status, config, snapshot] = await Promise.all([
     worker.get('status', `${pathOf(call)}/status`, call.signal),
-    configOf(call),
+    fetchConfig(call),
     call.watcher.latest(),
   ])
   const expanded: ExpandedConnector = { status, info: { config } }
-  const [topics, positions] = await Promise.all([topicsOf(call, name, expanded), positionsOf(call, status.type)])
+  const [topics, positions] = await Promise.all([fetchTopics(call, name, expanded), fetchPositions(call, status.type)])
   return {
     time: snapshot.time,
     connector: connectorRow(name, expanded, topics, snapshot, call.watcher),
@@ -211,9 +211,9 @@ async function connectorPage(call: Call): Promise<ConnectorPage> {
 }
 
 /** Workers before Kafka 3.6 do not report offsets. A sink's offsets are those of its consumer group. */
-async function positionsOf(call: Call, type: string): Promise<ConnectorPage['positions']> {
+async function fetchPositions(call: Call, type: string): Promise<ConnectorPage['positions']> {
   if (type !== 'source') return null
-  const found = await workerOf(call)
+  const found = await requireWorker(call)
     .get('offsets', `${pathOf(call)}/offsets`, call.signal)
     .catch(() => null)
   return (
@@ -235,7 +235,7 @@ function formatFields(fields: object): string {
 async function validateConfig(call: Call, kind: string, config: Config): Promise<readonly ConfigInfo[]> {
   const path = `/connector-plugins/${encodeURIComponent(kind)}/config/validate`
   const body = { 'connector.class': kind, ...config }
-  const { configs } = await workerOf(call).request('validation', path, {
+  const { configs } = await requireWorker(call).request('validation', path, {
     method: 'PUT',
     body,
     signal: call.signal,
@@ -243,12 +243,12 @@ async function validateConfig(call: Call, kind: string, config: Config): Promise
   return configs.flatMap(({ definition, value }) => (definition && value ? { definition, value } : []))
 }
 
-async function settings(call: Call): Promise<Settings> {
-  const config = await configOf(call)
+async function fetchSettings(call: Call): Promise<Settings> {
+  const config = await fetchConfig(call)
   const known = await validateConfig(call, config['connector.class']!, config)
   const entry = (name: string, byDefault: string | null, explanation: string | null, isPassword: boolean) => {
     const value = config[name] ?? byDefault
-    const isSecret = isPassword || SECRET_VALUE.test(value ?? '')
+    const isSecret = isPassword || URL_PASSWORD_PATTERN.test(value ?? '')
     return {
       name,
       value: isSecret ? null : value,

@@ -4,7 +4,7 @@ import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import { schemaRights } from './schemas.ts'
 import { completeChange } from './topics.ts'
 
-const OWN_PATH = '/api/broker/demo'
+const BROKER_DEMO_PATH = '/api/broker/demo'
 
 export const demoRoutes: readonly Route[] = [
   {
@@ -25,13 +25,13 @@ export const demoRoutes: readonly Route[] = [
     responseType: 'Done',
     run: async (call) => {
       if (call.demo.isRunning) await call.demo.stop()
-      else await stopElsewhere(call)
+      else await stopOnOtherBrokers(call)
       return await completeChange(call, 'demo stopped', {})
     },
   },
   {
     method: 'DELETE',
-    path: OWN_PATH,
+    path: BROKER_DEMO_PATH,
     summary: 'Stops and deletes the demo only if it is running in this console',
     responseType: 'Done',
     run: async (call) => {
@@ -52,8 +52,8 @@ async function freshSnapshot({ watcher }: Call): Promise<ClusterSnapshot> {
   return await watcher.latest()
 }
 
-async function stopElsewhere(call: Call): Promise<void> {
-  await call.brokers?.deleteAtOthers((await call.watcher.latest()).cluster, OWN_PATH, call.signal)
+async function stopOnOtherBrokers(call: Call): Promise<void> {
+  await call.brokers?.deleteAtOthers((await call.watcher.latest()).cluster, BROKER_DEMO_PATH, call.signal)
   if (!hasDemo(await freshSnapshot(call))) return
   const message =
     'the demo is running in another console or for another user. Stop it there. If that console has exited, try again in a minute'

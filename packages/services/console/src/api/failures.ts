@@ -2,18 +2,18 @@
 
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
-import { letterSource } from '../failures/read.ts'
+import { openDeadLetterSource } from '../failures/read.ts'
 import { redrive } from '../failures/redrive.ts'
-import { flag, optionalInteger, optionalString } from '../http/fields.ts'
+import { flagField, optionalInteger, optionalString } from '../http/fields.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { Failures, RedriveProgress, TopicReaders } from '../record-types.ts'
-import { UNMASK } from '../records/unmask.ts'
+import { UNMASK_PARAMETER } from '../records/unmask.ts'
 
 const RedriveBody = jsonObject({
   only: v.nullish(jsonObject({ group: optionalString, origin: optionalString, reason: optionalString }), null),
   toOriginal: optionalString,
   perSecond: optionalInteger,
-  delete: flag,
+  delete: flagField,
 })
 
 export const failureRoutes: readonly Route[] = [
@@ -21,10 +21,10 @@ export const failureRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/failures',
     summary: 'The failure reasons and pending counts of a dead letter topic',
-    query: UNMASK,
+    query: UNMASK_PARAMETER,
     responseType: 'Failures',
     run: async (call): Promise<Failures> => {
-      const options = { source: await letterSource(call, { isCopying: false }), signal: call.signal }
+      const options = { source: await openDeadLetterSource(call, { isCopying: false }), signal: call.signal }
       return { reasons: await call.kafka.admin().deadLetters.summarize(call.path['topic']!, options) }
     },
   },
@@ -44,12 +44,12 @@ export const failureRoutes: readonly Route[] = [
       'Redrives each pending record once, to the group that failed. `only` selects one entry from the failure list. ' +
       'With `toOriginal`, the records of that original topic are written to it instead, and all its groups receive them again. ' +
       'With `delete`, the records are deleted afterwards. Stops when the caller disconnects. Each line reports progress',
-    query: UNMASK,
+    query: UNMASK_PARAMETER,
     responseType: 'RedriveProgress',
-    run,
+    run: runRedrive,
   },
 ]
 
-async function* run(call: Call): AsyncGenerator<RedriveProgress> {
+async function* runRedrive(call: Call): AsyncGenerator<RedriveProgress> {
   yield* redrive(call, call.path['topic']!, validateInput(RedriveBody, call.body))
 }

@@ -10,12 +10,12 @@ import { inferProducers, type Writer } from '../flow/producers.ts'
 import { tagPaths } from '../flow/tags.ts'
 import type { TagFlow } from '../flow-types.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { NO_REGISTRY } from '../schemas/no-registry.ts'
+import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
 import { asApiError } from '../schemas/subjects.ts'
 import { reportTopic } from '../streams/reports.ts'
 import { timeLagOf } from '../watch/group-status.ts'
 import type { ClusterSnapshot, GroupState, TopicState } from '../watch/snapshot.ts'
-import { topicsOf } from './connectors.ts'
+import { fetchTopics } from './connectors.ts'
 import { unmaskedRecords } from './records.ts'
 import { groupRow } from './rows.ts'
 
@@ -31,20 +31,20 @@ export const flowRoutes: readonly Route[] = [
     summary:
       'The data flow graph: the clients, connectors and groups that write to each topic, and the groups that consume it',
     responseType: 'Flow',
-    run: flow,
+    run: buildFlow,
   },
   {
     method: 'GET',
     path: '/api/flow/tags',
     summary: 'For each field tag, the topics and groups that receive or may receive tagged fields',
     responseType: 'TagFlow',
-    run: tagFlow,
+    run: buildTagFlow,
   },
 ]
 
-async function tagFlow(call: Call): Promise<TagFlow> {
-  if (call.registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY)
-  const found = await flow(call)
+async function buildTagFlow(call: Call): Promise<TagFlow> {
+  if (call.registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY_MESSAGE)
+  const found = await buildFlow(call)
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const { fields, unread } = await call.tagged
     .of(call.registry, new Set(found.topics.map(({ name }) => name)), signal)
@@ -56,13 +56,13 @@ async function tagFlow(call: Call): Promise<TagFlow> {
   return { flow: { ...found, gaps: [...found.gaps, ...gaps] }, paths: tagPaths(found, fields) }
 }
 
-async function flow(given: Call): Promise<Flow> {
+async function buildFlow(given: Call): Promise<Flow> {
   const { watcher, brokers, declared } = given
   const snapshot = await watcher.latest()
   const call = { ...given, signal: AbortSignal.any([given.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)]) }
   const [localState, connect, found] = await Promise.all([
     brokers?.gatherState(snapshot.cluster, given.signal),
-    connectorsOf(call, snapshot),
+    fetchConnectors(call, snapshot),
     declared.of({
       snapshot,
       isDeadLetter: (topic) => watcher.deadLetters.isDeadLetter(topic),
@@ -76,7 +76,7 @@ async function flow(given: Call): Promise<Flow> {
   const groups = Array.from(snapshot.groups.values(), (group) => ({
     id: group.groupId,
     clientIds: group.members.map(({ clientId }) => clientId),
-    reads: [...readsOf(group), ...used('reads', group.groupId)],
+    reads: [...consumedTopics(group), ...used('reads', group.groupId)],
     declared: [...used('writes', group.groupId), ...(SQL_GROUP_ID.exec(group.groupId)?.slice(1) ?? [])],
   }))
   const { byGroup, producers } = inferProducers(
@@ -131,7 +131,7 @@ function isShown({ info: { name, isInternal }, ends }: TopicState): boolean {
 }
 
 /** A group keeps the offsets of topics that it does not read any more. */
-function readsOf({ state, members, topics }: GroupState): readonly string[] {
+function consumedTopics({ state, members, topics }: GroupState): readonly string[] {
   const assigned = members.flatMap(({ assignment }) => assignment.map(({ topic }) => topic))
   return state.toLowerCase() === 'stable' && assigned.length > 0 ? assigned : topics
 }
@@ -144,12 +144,12 @@ interface Connectors {
   readonly gaps: string[]
 }
 
-async function connectorsOf(call: Call, { hasConnect }: ClusterSnapshot): Promise<Connectors> {
+async function fetchConnectors(call: Call, { hasConnect }: ClusterSnapshot): Promise<Connectors> {
   const found: Connectors = { sources: [], sinks: new Map(), uses: [], gaps: [] }
   // In `ottla dev`, a request would start the worker.
   if (!hasConnect || call.connectWorker === null || !call.isAdministrator) return found
   const add = async ([name, connector]: [string, ExpandedConnector]): Promise<void> => {
-    const topics = await topicsOf(call, name, connector)
+    const topics = await fetchTopics(call, name, connector)
     if (connector.status.type !== 'sink') return void found.sources.push({ id: name, writes: topics })
     const group = sinkGroup(name, connector.info.config)
     found.sinks.set(group, name)

@@ -2,7 +2,7 @@ import type { PlannedOffset, ResetTarget } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
-import { integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
+import { integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
 import { decodeGroupSegment } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { reportTopic } from '../streams/reports.ts'
@@ -12,11 +12,11 @@ import type { ClusterSnapshot, GroupState } from '../watch/snapshot.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 import { nullIfUnavailable } from './cluster.ts'
 import { groupRow, groupRows, groupTrend } from './rows.ts'
-import { byCount, deliveriesOf, withRecordsInFlight } from './share-work.ts'
+import { deliveriesOf, sumByDeliveryCount, withRecordsInFlight } from './share-work.ts'
 import { completeChange } from './topics.ts'
 
-const Reset = jsonObject({
-  topics: strings,
+const ResetBody = jsonObject({
+  topics: stringsField,
   group: optionalString,
   time: optionalInteger,
   offset: optionalInteger,
@@ -24,7 +24,7 @@ const Reset = jsonObject({
   to: v.nullish(v.picklist(['start', 'end']), null),
 })
 const NewOffsets = jsonObject({
-  offsets: v.array(jsonObject({ topic: v.string(), partition: integer, offset: integer })),
+  offsets: v.array(jsonObject({ topic: v.string(), partition: integerField, offset: integerField })),
 })
 
 export const groupRoutes: readonly Route[] = [
@@ -86,9 +86,9 @@ export const groupRoutes: readonly Route[] = [
     summary:
       "Previews an offset reset for `topics`. Specify the new position with one of `to` (start or end), `time` (ms), `offset`, `shift` or `group` (another group's offsets)",
     responseType: 'ResetPlan',
-    body: Reset,
+    body: ResetBody,
     run: async ({ kafka, path, body }): Promise<ResetPlan> => {
-      const fields = validateInput(Reset, body)
+      const fields = validateInput(ResetBody, body)
       const { groups } = kafka.admin()
       const group = decodeGroupSegment(path['group']!)
       const topics = fields.topics
@@ -162,7 +162,7 @@ function toPlannedPosition({ topic, partition, before, offset }: PlannedOffset):
   return { topic, partition, before: before === null ? null : String(before), offset: String(offset) }
 }
 
-function targetOf({ time, offset, shift, to }: v.InferOutput<typeof Reset>): ResetTarget {
+function targetOf({ time, offset, shift, to }: v.InferOutput<typeof ResetBody>): ResetTarget {
   // Negative timestamps are sentinels in ListOffsets.
   if (time !== null) return { to: Math.max(0, time) }
   if (offset !== null) return { offset }
@@ -212,10 +212,10 @@ function groupPage(
       memberId: partition.member?.memberId ?? null,
     })),
     deadLetters: share?.deadLetters ?? null,
-    deliveries: share?.inFlight == null ? null : byCount(share.inFlight),
+    deliveries: share?.inFlight == null ? null : sumByDeliveryCount(share.inFlight),
     hasTopology: snapshot.topics.has(reportTopic(id)),
     caughtUpInMs: unread === null || catchUpRate <= 0 ? null : (unread / catchUpRate) * 1000,
-    expiresInMs: expiry(group, snapshot),
+    expiresInMs: unreadRecordExpiry(group, snapshot),
     behind: history.levels(`behind ${id}`, time, CHART_BUCKETS),
     written: history.rates(`written for ${id}`, time, undefined, CHART_BUCKETS),
     read: history.rates(`read ${id}`, time, undefined, CHART_BUCKETS),
@@ -223,7 +223,7 @@ function groupPage(
 }
 
 /** When retention removes the first record that the group has not read. */
-function expiry({ lag }: GroupState, { storage }: ClusterSnapshot): number | null {
+function unreadRecordExpiry({ lag }: GroupState, { storage }: ClusterSnapshot): number | null {
   const times = (lag ?? []).flatMap(({ topic, lagMs, lag: unread }) => {
     const { cleanup, retentionMs } = storage.configs.get(topic) ?? { cleanup: null, retentionMs: null }
     const isKept = cleanup?.includes('delete') !== true || retentionMs === null || retentionMs === '-1'

@@ -3,7 +3,7 @@ import { jsonObject, openApiDocument } from '@ottla/http'
 import { schemas } from '../generated/schemas.ts'
 import type { Route } from '../http/route.ts'
 
-const DONE = { type: 'object', description: 'The change was applied.' }
+const SUCCESS_SCHEMA = { type: 'object', description: 'The change was applied.' }
 
 export function openApi(routes: readonly Route[]): Promise<object> {
   // Every change must be sent as JSON, even if it has no fields.
@@ -12,7 +12,7 @@ export function openApi(routes: readonly Route[]): Promise<object> {
     title: 'Ottla console',
     description:
       'A 64-bit integer is a string, because JSON numbers lose precision above 2^53. Times are epoch milliseconds.',
-    schemas: { ...schemas, Done: DONE, Description: { type: 'object' } },
+    schemas: { ...schemas, Done: SUCCESS_SCHEMA, Description: { type: 'object' } },
     errorSchema: { $ref: '#/components/schemas/ApiFailure' },
     authSchemes: ['basic'],
     responses: ({ responseType, isStream = false }) => {

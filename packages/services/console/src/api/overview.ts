@@ -4,10 +4,10 @@ import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { groupRows } from './rows.ts'
 
-const SHOWN_READERS = 6
+const MAX_SHOWN_GROUPS = 6
 const SHOWN_EVENTS = 8
 
-export function overview(
+export function buildOverview(
   snapshot: ClusterSnapshot,
   watcher: Watcher,
   connectors: readonly Problem[],
@@ -27,7 +27,7 @@ export function overview(
     hasAllGroups: snapshot.hasAllGroups,
     problems: [...connectors, ...detectProblems(snapshot, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
     unchecked: describeUnchecked(snapshot, watcher),
-    readers: groupRows(snapshot, watcher).slice(0, SHOWN_READERS),
+    readers: groupRows(snapshot, watcher).slice(0, MAX_SHOWN_GROUPS),
     events: events.slice(0, SHOWN_EVENTS),
     load: {
       written: history.rates('written', time),

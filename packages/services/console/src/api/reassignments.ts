@@ -1,19 +1,19 @@
 /** Routes for partition reassignments. */
 
 import { partial } from '@ottla/client'
-import { type Move, nameOf, placedPartitions, planDrain, planRebalance } from '@ottla/client/moves'
+import { fetchPlacedPartitions, type Move, nameOf, planDrain, planRebalance } from '@ottla/client/moves'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { MoveList, MovePlan } from '../api-types.ts'
-import { integer, integers, optionalInteger } from '../http/fields.ts'
+import { integerField, integersField, optionalInteger } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { summarizePlan } from '../reassignments/plan.ts'
-import { nullIfUnavailable, TO_CONTROLLER } from './cluster.ts'
+import { CONTROLLER_CALL_OPTIONS, nullIfUnavailable } from './cluster.ts'
 import { completeChange } from './topics.ts'
 
 const NewMoves = jsonObject({
   megabytesPerSecond: optionalInteger,
-  moves: v.array(jsonObject({ topic: v.string(), partition: integer, target: integers })),
+  moves: v.array(jsonObject({ topic: v.string(), partition: integerField, target: integersField })),
 })
 
 export const moveRoutes: readonly Route[] = [
@@ -22,7 +22,7 @@ export const moveRoutes: readonly Route[] = [
     path: '/api/moves',
     summary: 'Ongoing reassignments, and the latest plan started from this console',
     responseType: 'MoveList',
-    run: list,
+    run: listReassignments,
   },
   {
     method: 'GET',
@@ -35,7 +35,7 @@ export const moveRoutes: readonly Route[] = [
       const { brokers } = await admin.cluster.describe()
       const alive = brokers.filter(({ isFenced }) => !isFenced)
       const ids = alive.map(({ id }) => id)
-      const partitions = await watcher.probe.whileResponsive(ids, placedPartitions(admin))
+      const partitions = await watcher.probe.whileResponsive(ids, fetchPlacedPartitions(admin))
       if (partitions === null) {
         const silent = ids.filter((id) => watcher.probe.isSilent(id)).join(', ')
         throw new ApiError(
@@ -61,7 +61,7 @@ export const moveRoutes: readonly Route[] = [
       'Starts a reassignment. `moves` comes from a plan. `megabytesPerSecond` is the replication throttle of each broker',
     responseType: 'Done',
     body: NewMoves,
-    run: start,
+    run: startReassignments,
   },
   {
     method: 'DELETE',
@@ -79,9 +79,9 @@ export const moveRoutes: readonly Route[] = [
   },
 ]
 
-async function list({ kafka, reassigner, clock, signal }: Call): Promise<MoveList> {
+async function listReassignments({ kafka, reassigner, clock, signal }: Call): Promise<MoveList> {
   const { replicas, cluster } = kafka.admin()
-  const moving = (await replicas.reassignments({ signal, ...TO_CONTROLLER }).catch(nullIfUnavailable)) ?? []
+  const moving = (await replicas.reassignments({ signal, ...CONTROLLER_CALL_OPTIONS }).catch(nullIfUnavailable)) ?? []
   const brokers = [...new Set(moving.flatMap(({ replicas: all }) => all))]
   const directories = brokers.length === 0 ? [] : await cluster.logDirectories(brokers).catch(() => [])
   const sizes = new Map(
@@ -107,11 +107,11 @@ async function list({ kafka, reassigner, clock, signal }: Call): Promise<MoveLis
   }
 }
 
-async function start(call: Call): Promise<object> {
+async function startReassignments(call: Call): Promise<object> {
   const body = validateInput(NewMoves, call.body)
   const limit = body.megabytesPerSecond ?? 0
   const placed = new Map(
-    (await placedPartitions(call.kafka.admin())).map((partition) => [nameOf(partition), partition]),
+    (await fetchPlacedPartitions(call.kafka.admin())).map((partition) => [nameOf(partition), partition]),
   )
   const moves = body.moves.flatMap((move): Move[] => {
     const partition = placed.get(nameOf(move))

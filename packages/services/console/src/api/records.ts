@@ -6,21 +6,21 @@ import { compileFilter } from '../filter/filter.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { FoundRecords, RecordRow, Volume, WholeRecord } from '../record-types.ts'
 import { csvLines } from '../records/csv.ts'
-import { KEY_WINDOW, keyWindowOf } from '../records/key-window.ts'
+import { KEY_WINDOW_PARAMETERS, keyWindowOf } from '../records/key-window.ts'
 import { UnreadableError } from '../records/leaders.ts'
 import { tail } from '../records/live.ts'
 import { merge } from '../records/merge.ts'
-import { parseNumber, rangesOf } from '../records/ranges.ts'
+import { parseNumber, resolveRanges } from '../records/ranges.ts'
 import { sizeOfRows } from '../records/row-size.ts'
 import { PartitionScan, type ScanOptions } from '../records/scan.ts'
-import { wholeRecord } from '../records/single-record.ts'
-import { maskingOf, UNMASK } from '../records/unmask.ts'
+import { fetchWholeRecord } from '../records/single-record.ts'
+import { resolveMasking, UNMASK_PARAMETER } from '../records/unmask.ts'
 import type { SearchJob } from '../search/batches.ts'
 
 const DEFAULT_LIMIT = 500
 const MAX_LIMIT = 100_000
 
-const SEARCH = {
+const SEARCH_PARAMETERS = {
   filter: "A string, or an SQL condition such as `status = 'failed' and total > 1000`",
   columns: 'Fields of the value that each record returns in `fields`, for example `status,customer.city`',
   start: '`newest` (the default, backwards), `oldest`, `offset`, `time`, `group` or `live`',
@@ -30,8 +30,8 @@ const SEARCH = {
     "`committed` behaves like a read_committed consumer: it omits aborted records, and stops at each partition's first open transaction. Default `uncommitted`",
   limit: `The maximum number of records. Default ${DEFAULT_LIMIT}`,
   after: 'The `next` value of a previous response, to resume that search',
-  ...KEY_WINDOW,
-  ...UNMASK,
+  ...KEY_WINDOW_PARAMETERS,
+  ...UNMASK_PARAMETER,
 }
 
 export const recordRoutes: readonly Route[] = [
@@ -40,7 +40,7 @@ export const recordRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/records',
     operationId: 'searchRecords',
     summary: 'Searches records. Each line contains new matches and the progress',
-    query: SEARCH,
+    query: SEARCH_PARAMETERS,
     responseType: 'FoundRecords',
     isStream: true,
     run: (call) => search(call, false),
@@ -50,7 +50,7 @@ export const recordRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/export',
     summary: 'Exports matching records in full, one per line',
     query: {
-      ...SEARCH,
+      ...SEARCH_PARAMETERS,
       format: '`csv` exports CSV. The default is newline-delimited JSON',
       without:
         'Partitions that may be omitted, for example `2,5`. The export fails if any other partition cannot be read',
@@ -67,13 +67,13 @@ export const recordRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/records/{partition}/{offset}',
     operationId: 'getRecord',
     summary: 'One record, and which groups have consumed it',
-    query: { whole: 'Set to 1 to return large values in full', ...KEY_WINDOW, ...UNMASK },
+    query: { whole: 'Set to 1 to return large values in full', ...KEY_WINDOW_PARAMETERS, ...UNMASK_PARAMETER },
     responseType: 'WholeRecord',
     run: async (call): Promise<WholeRecord> => {
       const { path, query } = call
       const partition = parseNumber(path['partition']!, 'a partition')
       const offset = parseNumber(path['offset']!, 'an offset')
-      return await wholeRecord(call, { topic: path['topic']!, partition, offset }, query.get('whole') === '1')
+      return await fetchWholeRecord(call, { topic: path['topic']!, partition, offset }, query.get('whole') === '1')
     },
   },
   {
@@ -129,7 +129,7 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   }
   const isBackwards = start === 'newest'
   const isCommitted = wantsCommitted(call)
-  const masking = isInternalUse ? { isUnmasked: true } : await maskingOf(call)
+  const masking = isInternalUse ? { isUnmasked: true } : await resolveMasking(call)
   const keyWindow = keyWindowOf(call)
   const admin = kafka.admin()
   const options: ScanOptions = {
@@ -151,17 +151,17 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   }
   if (start === 'live') {
     if (isUntruncated) throw new ApiError(400, 'INVALID_REQUEST', '`start` cannot be `live` for an export')
-    yield* releasingSent(tail(leaders, clock, options, partition), options)
+    yield* releaseAfterSend(tail(leaders, clock, options, partition), options)
     return
   }
   const requested = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '', isCommitted }
-  const { ranges, leftOut } = await rangesOf(leaders, watcher, requested)
+  const { ranges, leftOut } = await resolveRanges(leaders, watcher, requested)
   const scans = ranges.map(({ partition, position, end }) => new PartitionScan(options, partition, position, end))
-  yield* releasingSent(merge(scans, leftOut, isBackwards, limit, clock), options)
+  yield* releaseAfterSend(merge(scans, leftOut, isBackwards, limit, clock), options)
 }
 
 /** Records stay charged until the client has read enough to request the next line. */
-async function* releasingSent(
+async function* releaseAfterSend(
   lines: AsyncIterable<FoundRecords>,
   { charge }: ScanOptions,
 ): AsyncGenerator<FoundRecords> {

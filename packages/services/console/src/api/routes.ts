@@ -16,7 +16,7 @@ import { flowRoutes } from './flow.ts'
 import { groupRoutes } from './groups.ts'
 import { mirrorRoutes } from './mirrors.ts'
 import { openApi } from './openapi.ts'
-import { overview } from './overview.ts'
+import { buildOverview } from './overview.ts'
 import { quotaRoutes } from './quotas.ts'
 import { moveRoutes } from './reassignments.ts'
 import { recordRoutes } from './records.ts'
@@ -40,7 +40,7 @@ export const routes: readonly Route[] = [
       const snapshot = await watcher.latest()
       // In `ottla dev`, a request would start the worker, so query it only if the cluster uses Connect.
       const connectors = isAdministrator && snapshot.hasConnect ? (failedConnectors?.problems() ?? []) : []
-      return overview(snapshot, watcher, connectors, {
+      return buildOverview(snapshot, watcher, connectors, {
         bootstrap,
         command,
         user,

@@ -6,16 +6,16 @@ import { TREND_STEP_MS, type Trend, trendOf } from '../watch/trend.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 
 export function topicRows(snapshot: ClusterSnapshot, watcher: Watcher): TopicRow[] {
-  const row = rowsOf(snapshot, watcher)
+  const row = createTopicRowMapper(snapshot, watcher)
   return Array.from(snapshot.topics.values(), row)
 }
 
 export function topicRow(topic: TopicState, snapshot: ClusterSnapshot, watcher: Watcher): TopicRow {
-  return rowsOf(snapshot, watcher)(topic)
+  return createTopicRowMapper(snapshot, watcher)(topic)
 }
 
 /** Sizes and readers are collected once for all topics. */
-function rowsOf(
+function createTopicRowMapper(
   snapshot: ClusterSnapshot,
   { deadLetters, history, lastWrites, idleTopicTimestamps, mirrors }: Watcher,
 ): (topic: TopicState) => TopicRow {
@@ -38,11 +38,11 @@ function rowsOf(
       mirror: mirrors.mirrorOf(name),
       partitions: partitions.length,
       replicas: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
-      records: recordsOf(topic),
+      records: recordCount(topic),
       bytes: size === undefined ? null : String(size),
       ...(lastWrites.has(name) ? speeds(`written ${name}`) : idle),
       lastWrite: lastWrites.get(name) ?? idleTopicTimestamps.of(topic.info.id),
-      ...(snapshot.storage.configs.get(name) ?? UNKNOWN),
+      ...(snapshot.storage.configs.get(name) ?? UNKNOWN_CONFIGS),
       groups: snapshot.hasAllGroups ? (groups?.count ?? 0) : null,
       lagMs: groups?.lagMs ?? null,
       health: healthOf(topic),
@@ -50,9 +50,9 @@ function rowsOf(
   }
 }
 
-const UNKNOWN = { cleanup: null, retentionMs: null, retentionBytes: null }
+const UNKNOWN_CONFIGS = { cleanup: null, retentionMs: null, retentionBytes: null }
 
-function recordsOf({ starts, ends, info }: TopicState): string | null {
+function recordCount({ starts, ends, info }: TopicState): string | null {
   const isWhole = starts.size === info.partitions.length && ends.size === info.partitions.length
   return isWhole ? String(sum(ends.values()) - sum(starts.values())) : null
 }

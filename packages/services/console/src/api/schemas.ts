@@ -2,16 +2,16 @@
 
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { jsonObject, validateInput } from '@ottla/http'
-import { topicRights } from '@ottla/platform'
+import { fetchTopicRights } from '@ottla/platform'
 import * as v from 'valibot'
-import { integer, optionalString } from '../http/fields.ts'
+import { integerField, optionalString } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
-import { NO_REGISTRY } from '../schemas/no-registry.ts'
+import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
 import type { NewSchema, Subjects } from '../schemas/subjects.ts'
 import { completeChange } from './topics.ts'
 
-const NEW_SCHEMA = 'the schema `text` with the `type` AVRO, JSON or PROTOBUF, and optional `references`'
+const NEW_SCHEMA_DOC = 'the schema `text` with the `type` AVRO, JSON or PROTOBUF, and optional `references`'
 
 type Permission = 'READ' | 'WRITE'
 
@@ -19,7 +19,7 @@ const NewLevel = jsonObject({ level: optionalString })
 const SchemaBody = jsonObject({
   type: v.string(),
   text: v.string(),
-  references: v.nullish(v.array(jsonObject({ name: v.string(), subject: v.string(), version: integer })), []),
+  references: v.nullish(v.array(jsonObject({ name: v.string(), subject: v.string(), version: integerField })), []),
 })
 
 export const schemaRoutes: readonly Route[] = [
@@ -82,7 +82,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/schemas/{subject}/check',
-    summary: `Checks whether the registry would accept ${NEW_SCHEMA}, without registering it`,
+    summary: `Checks whether the registry would accept ${NEW_SCHEMA_DOC}, without registering it`,
     responseType: 'SchemaVerdict',
     body: SchemaBody,
     run: withPermission('READ', (subjects, { path, body }) => subjects.check(path['subject']!, newSchema(body))),
@@ -90,7 +90,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/schemas/{subject}/versions',
-    summary: `Registers ${NEW_SCHEMA}`,
+    summary: `Registers ${NEW_SCHEMA_DOC}`,
     responseType: 'Done',
     body: SchemaBody,
     run: withPermission('WRITE', async (subjects, call) => {
@@ -130,7 +130,7 @@ export const schemaRoutes: readonly Route[] = [
 /** The registry does not know the console's user, so the user's permissions are checked with a broker. */
 export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayWrite: boolean }> {
   if (call.isAdministrator) return { mayRead: true, mayWrite: true }
-  const { mayRead, mayWrite } = await topicRights(call.kafka, SCHEMAS_TOPIC)
+  const { mayRead, mayWrite } = await fetchTopicRights(call.kafka, SCHEMAS_TOPIC)
   return { mayRead, mayWrite }
 }
 
@@ -147,7 +147,7 @@ function withPermission<T>(
 ): (call: Call) => Promise<T> {
   return async (call) => {
     const mayWrite = await checkSchemaRight(call, permission)
-    if (call.registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY)
+    if (call.registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY_MESSAGE)
     // The parsers of schemas are large, and most consoles never need them.
     const [library, { topics }] = await Promise.all([import('../schemas/subjects.ts'), call.watcher.latest()])
     try {

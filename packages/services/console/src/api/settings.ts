@@ -23,7 +23,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
       ...(type === 'topic' ? { operationId: 'getTopicSettings' as const } : {}),
       summary: `All settings of a ${type}, with their sources and descriptions`,
       responseType: 'Settings',
-      run: async (call) => await settingsOf(call, resourceOf(call)),
+      run: async (call) => await fetchSettings(call, resourceOf(call)),
     },
     {
       method: 'PATCH',
@@ -38,13 +38,13 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
         const changes = [...Object.keys(set), ...reset].join(', ')
         call.watcher.invalidateConfigs()
         await completeChange(call, 'settings changed', { [type]: resourceOf(call).name, changes })
-        return await settingsOf(call, resourceOf(call))
+        return await fetchSettings(call, resourceOf(call))
       },
     },
   ]
 })
 
-async function settingsOf({ kafka, watcher, signal }: Call, resource: ConfigResource): Promise<Settings> {
+async function fetchSettings({ kafka, watcher, signal }: Call, resource: ConfigResource): Promise<Settings> {
   const isBroker = resource.type === 'broker'
   if (isBroker && !(await watcher.latest()).cluster.brokers.some(({ id }) => String(id) === resource.name)) {
     throw new ApiError(404, 'BROKER_NOT_AVAILABLE', `The cluster has no running broker ${resource.name}.`)

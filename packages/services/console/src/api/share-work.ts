@@ -22,7 +22,7 @@ export function deliveriesOf(
 }
 
 /** Adds up the records of all partitions. */
-export function byCount(inFlight: readonly InFlight[]): Deliveries[] {
+export function sumByDeliveryCount(inFlight: readonly InFlight[]): Deliveries[] {
   const all = inFlight.flatMap(({ deliveries }) => deliveries)
   const counts = [...new Set(all.map(({ deliveryCount }) => deliveryCount))].sort((a, b) => a - b)
   return counts.map((deliveryCount) => {

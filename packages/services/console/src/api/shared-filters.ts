@@ -2,7 +2,7 @@
 
 import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
 import { jsonObject, validateInput, verbatim } from '@ottla/http'
-import { TopicStore, topicRights } from '@ottla/platform'
+import { fetchTopicRights, TopicStore } from '@ottla/platform'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { MAX_FILTER_LENGTH, MAX_FILTERS, MAX_NAME_LENGTH } from '../team/filter-limits.ts'
@@ -39,8 +39,11 @@ export const sharedFilterRoutes: readonly Route[] = [
     summary: 'The shared filters of a topic',
     responseType: 'SharedFilters',
     run: async (call): Promise<SharedFilters> => {
-      const store = await storeOf(call)
-      return await filtersOn(call, store).then(listOf, (error: Error) => ({ filters: [], problem: error.message }))
+      const store = await openFilterStore(call)
+      return await readFilters(call, store).then(toSharedFilters, (error: Error) => ({
+        filters: [],
+        problem: error.message,
+      }))
     },
   },
   {
@@ -53,8 +56,8 @@ export const sharedFilterRoutes: readonly Route[] = [
       const added = validateInput(FilterBody, call.body)
       const { name } = added
       checkFilter(added.filter, [])
-      const store = await storeOf(call)
-      const filters = await filtersOn(call, store)
+      const store = await openFilterStore(call)
+      const filters = await readFilters(call, store)
       if (filters.some((filter) => filter.name === name)) {
         throw new ApiError(
           409,
@@ -67,7 +70,7 @@ export const sharedFilterRoutes: readonly Route[] = [
       }
       await storeCall(call, () => store.write(name, added))
       call.logger.log('info', 'console: filter shared', { topic: call.path['topic'], name })
-      return listOf([...filters, added])
+      return toSharedFilters([...filters, added])
     },
   },
   {
@@ -78,22 +81,22 @@ export const sharedFilterRoutes: readonly Route[] = [
     body: FilterName,
     run: async (call): Promise<SharedFilters> => {
       const { name } = validateInput(FilterName, call.body)
-      const store = await storeOf(call)
-      const filters = await filtersOn(call, store)
+      const store = await openFilterStore(call)
+      const filters = await readFilters(call, store)
       // Somebody else may have deleted it already.
       if (filters.some((filter) => filter.name === name)) {
         await storeCall(call, () => store.write(name, null))
         call.logger.log('info', 'console: shared filter deleted', { topic: call.path['topic'], name })
       }
-      return listOf(filters.filter((filter) => filter.name !== name))
+      return toSharedFilters(filters.filter((filter) => filter.name !== name))
     },
   },
 ]
 
 /** A filter can quote records of its topic, so it requires READ for that topic. */
-async function storeOf({ kafka, path }: Call): Promise<TopicStore<NamedFilter>> {
+async function openFilterStore({ kafka, path }: Call): Promise<TopicStore<NamedFilter>> {
   const topic = path['topic']!
-  const [, { mayRead }] = await Promise.all([kafka.admin().topics.describe(topic), topicRights(kafka, topic)])
+  const [, { mayRead }] = await Promise.all([kafka.admin().topics.describe(topic), fetchTopicRights(kafka, topic)])
   if (!mayRead) throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `You need READ on the topic ${topic}.`)
   return new TopicStore(kafka, {
     topic: CONSOLE_TOPIC,
@@ -104,12 +107,12 @@ async function storeOf({ kafka, path }: Call): Promise<TopicStore<NamedFilter>> 
 }
 
 /** Omits a filter whose key has another name, because nobody could delete it. */
-async function filtersOn(call: Call, store: TopicStore<NamedFilter>): Promise<NamedFilter[]> {
+async function readFilters(call: Call, store: TopicStore<NamedFilter>): Promise<NamedFilter[]> {
   const entries = await storeCall(call, (options) => store.read(options))
   return [...entries].flatMap(([name, filter]) => (filter.name === name ? [filter] : []))
 }
 
-function listOf(filters: readonly NamedFilter[]): SharedFilters {
+function toSharedFilters(filters: readonly NamedFilter[]): SharedFilters {
   // Two users can save at the same time, so there may be a few more than the limit.
   const shown = filters.slice(0, 2 * MAX_FILTERS)
   return { filters: shown.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })), problem: null }

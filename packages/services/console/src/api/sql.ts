@@ -5,10 +5,10 @@ import { tokenExpiryMs } from '@ottla/http/auth'
 import type { Statement } from '@ottla/sql'
 import { type Entity, type FieldInfo, SqlClient, SqlServerError } from '@ottla/sql/client'
 import * as v from 'valibot'
-import { flag } from '../http/fields.ts'
+import { flagField } from '../http/fields.ts'
 import { ApiError, type Call, type Route, StatementError } from '../http/route.ts'
 import { resolveAddress } from '../service-address.ts'
-import { progressOf, tableOf } from '../sql/results.ts'
+import { streamProgress, tableOf } from '../sql/results.ts'
 import type { SqlCheck, SqlField, SqlFields, SqlPage, SqlProgress } from '../sql-types.ts'
 import { timeLagOf, totalLag } from '../watch/group-status.ts'
 
@@ -17,9 +17,9 @@ const TIMEOUT_MS = 15_000
 const UNAUTHORIZED = 40_100
 /** A topic name or a quoted identifier, which cannot carry a second statement. */
 const SOURCE_NAME = /^(?:[\w.-]+|`[^`]+`|"[^"]+")$/
-const Statements = v.pipe(v.string(), v.maxLength(100_000))
-const Draft = jsonObject({ statements: Statements })
-const Script = jsonObject({ statements: Statements, unmask: flag, mayDelete: flag })
+const StatementsField = v.pipe(v.string(), v.maxLength(100_000))
+const DraftBody = jsonObject({ statements: StatementsField })
+const ScriptBody = jsonObject({ statements: StatementsField, unmask: flagField, mayDelete: flagField })
 
 export const sqlRoutes: readonly Route[] = [
   {
@@ -36,10 +36,10 @@ export const sqlRoutes: readonly Route[] = [
       'Runs `statements`, of which only the last can be a select. `unmask` shows tagged fields. `drop ... delete topic` needs `mayDelete`',
     responseType: 'SqlProgress',
     isStream: true,
-    body: Script,
+    body: ScriptBody,
     run: async function* (call) {
       try {
-        yield* run(call)
+        yield* runScript(call)
       } catch (error) {
         rethrowAsApiError(error)
       }
@@ -50,7 +50,7 @@ export const sqlRoutes: readonly Route[] = [
     path: '/api/sql/check',
     summary: 'Checks the syntax of `statements` without running them',
     responseType: 'SqlCheck',
-    body: Draft,
+    body: DraftBody,
     run: checkSyntax,
   },
   {
@@ -63,7 +63,7 @@ export const sqlRoutes: readonly Route[] = [
   },
 ]
 
-async function clientOf({ sql, authorizer, watcher }: Call): Promise<SqlClient> {
+async function createSqlClient({ sql, authorizer, watcher }: Call): Promise<SqlClient> {
   if (sql !== null) {
     const { clusterId } = (await watcher.latest()).cluster
     return new SqlClient({ ...(await resolveAddress(sql)), clusterId })
@@ -81,7 +81,7 @@ function rethrowAsApiError(error: unknown): never {
 }
 
 async function sqlPage(call: Call): Promise<SqlPage> {
-  const client = await clientOf(call)
+  const client = await createSqlClient(call)
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)])
   const [[response], sources, snapshot] = await Promise.all([
     client.execute('show queries;', { signal }),
@@ -120,7 +120,7 @@ async function sqlPage(call: Call): Promise<SqlPage> {
 }
 
 async function checkSyntax({ body, cpu }: Call): Promise<SqlCheck> {
-  const { statements } = validateInput(Draft, body)
+  const { statements } = validateInput(DraftBody, body)
   const { parseStatements } = await import('../sql/script.ts')
   try {
     await cpu.run(() => parseStatements(statements))
@@ -136,7 +136,7 @@ async function describeColumns(call: Call): Promise<SqlFields> {
   if (!SOURCE_NAME.test(source)) {
     throw new ApiError(400, 'INVALID_REQUEST', '`source` must be the name of a stream, table or topic')
   }
-  const client = await clientOf(call)
+  const client = await createSqlClient(call)
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)])
   const [entity] = await client.execute(`describe ${source}`, { signal })
   return { fields: entity?.['@type'] === 'sourceDescription' ? entity.sourceDescription.fields.map(fieldOf) : [] }
@@ -146,8 +146,8 @@ function fieldOf({ name, schema }: FieldInfo): SqlField {
   return { name, type: schema.type, fields: schema.fields?.map(fieldOf) ?? [] }
 }
 
-async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
-  const { statements: script, unmask, mayDelete } = validateInput(Script, call.body)
+async function* runScript(call: Call): AsyncGenerator<SqlProgress, void> {
+  const { statements: script, unmask, mayDelete } = validateInput(ScriptBody, call.body)
   const { offsetInScript, parseStatements } = await import('../sql/script.ts')
   const statements = await call.cpu.run(() => parseStatements(script))
   if (statements.length === 0) throw new ApiError(400, 'INVALID_REQUEST', 'Enter a statement, such as: show topics')
@@ -164,7 +164,7 @@ async function* run(call: Call): AsyncGenerator<SqlProgress, void> {
   const writes = statements.some(({ type }) => type === 'create' || type.startsWith('insert'))
   for (const [index, statement] of statements.entries()) {
     // A script can outlast a bearer token.
-    const client = await clientOf(call)
+    const client = await createSqlClient(call)
     try {
       if (statement.type === 'select' && writes) await client.caughtUp(call.signal)
       if (statement.type === 'select') yield* select(call, statement.text, properties)
@@ -185,10 +185,10 @@ async function* select(
   const { sql, clock, signal } = call
   for (;;) {
     const token = typeof sql === 'string' ? undefined : await sql?.token()
-    const client = await clientOf(call)
+    const client = await createSqlClient(call)
     let isCaughtUp = false
     try {
-      for await (const progress of progressOf(client.query(text, { properties, signal }), clock)) {
+      for await (const progress of streamProgress(client.query(text, { properties, signal }), clock)) {
         isCaughtUp ||= progress.result?.isCaughtUp === true
         yield progress
       }

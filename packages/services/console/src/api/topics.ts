@@ -1,7 +1,7 @@
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { PartitionRow, TopicList, TopicLoad, TopicPage } from '../api-types.ts'
-import { integer, optionalInteger, stringMap } from '../http/fields.ts'
+import { integerField, optionalInteger, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { CHART_BUCKETS } from '../watch/history.ts'
 import { type ClusterSnapshot, fetchOffsets, type TopicState } from '../watch/snapshot.ts'
@@ -16,12 +16,12 @@ const NewTopic = jsonObject({
   replicas: optionalInteger,
   settings: stringMap,
 })
-const MorePartitions = jsonObject({ partitions: integer })
+const AddPartitionsBody = jsonObject({ partitions: integerField })
 const RecordsToDelete = jsonObject({ partition: optionalInteger, before: optionalInteger })
-const OldRecords = jsonObject({
-  partition: integer,
+const DeleteOldRecordsBody = jsonObject({
+  partition: integerField,
   // For Kafka, -1 means all records.
-  before: v.pipe(integer, v.minValue(0, 'must not be negative')),
+  before: v.pipe(integerField, v.minValue(0, 'must not be negative')),
 })
 
 export const topicRoutes: readonly Route[] = [
@@ -67,10 +67,10 @@ export const topicRoutes: readonly Route[] = [
     path: '/api/topics/{topic}',
     summary: "Increases the topic's partition count to `partitions`",
     responseType: 'Done',
-    body: MorePartitions,
+    body: AddPartitionsBody,
     run: async (call) => {
       const topic = call.path['topic']!
-      const { partitions } = validateInput(MorePartitions, call.body)
+      const { partitions } = validateInput(AddPartitionsBody, call.body)
       await call.kafka.admin().topics.addPartitions(topic, partitions)
       return await completeChange(call, 'partitions added', { topic, partitions })
     },
@@ -108,7 +108,7 @@ export const topicRoutes: readonly Route[] = [
 ]
 
 async function deleteOldRecords(call: Call, topic: string): Promise<object> {
-  const { partition, before: offset } = validateInput(OldRecords, call.body)
+  const { partition, before: offset } = validateInput(DeleteOldRecordsBody, call.body)
   const admin = call.kafka.admin()
   const [end] = await admin.offsets.list({ topic, partition }, 'end')
   if (offset > end!.offset) {
@@ -194,14 +194,14 @@ function partitionRows(state: TopicState, snapshot: ClusterSnapshot, { tiers }: 
     leader: leader < 0 ? null : leader,
     replicas,
     inSync: isr,
-    start: text(starts.get(index)),
-    end: text(ends.get(index)),
-    bytes: text(sizes.get(index)),
-    remoteBytes: text(tiers.of(state, index, snapshot)?.remoteBytes),
-    uploadLag: text(tiers.of(state, index, snapshot)?.uploadLag),
+    start: toStringOrNull(starts.get(index)),
+    end: toStringOrNull(ends.get(index)),
+    bytes: toStringOrNull(sizes.get(index)),
+    remoteBytes: toStringOrNull(tiers.of(state, index, snapshot)?.remoteBytes),
+    uploadLag: toStringOrNull(tiers.of(state, index, snapshot)?.uploadLag),
   }))
 }
 
-function text(value: number | undefined): string | null {
+function toStringOrNull(value: number | undefined): string | null {
   return value === undefined ? null : String(value)
 }

@@ -1,7 +1,7 @@
 import type { Topology } from '../api-types.ts'
 import { decodeGroupSegment } from '../http/group-path.ts'
 import { ApiError, type Route } from '../http/route.ts'
-import { reportTopic, topologyOf } from '../streams/reports.ts'
+import { readTopology, reportTopic } from '../streams/reports.ts'
 import { unmaskedRecords } from './records.ts'
 
 export const topologyRoutes: readonly Route[] = [
@@ -16,7 +16,7 @@ export const topologyRoutes: readonly Route[] = [
         const message = `Only ottla/streams applications report their topology. The topic ${topic} does not exist, or you are not authorized to describe it`
         throw new ApiError(404, 'NOT_FOUND', message)
       }
-      return await topologyOf(
+      return await readTopology(
         unmaskedRecords({ ...call, path: { topic }, query: new URLSearchParams() }),
         call.clock.now(),
       )

@@ -6,7 +6,7 @@ import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { TransactionList, TransactionPage, TransactionPartition, TransactionRow } from '../transaction-types.ts'
 import { type ClusterSnapshot, POLL_OPTIONS, unfencedBrokers } from '../watch/snapshot.ts'
 
-const MAX_LISTED = 5000
+const MAX_LISTED_TRANSACTIONS = 5000
 /** A slow coordinator must not block the shared connection. */
 const REQUEST_OPTIONS = { ...POLL_OPTIONS, lane: 'console-transactions' } as const
 
@@ -14,7 +14,7 @@ export const transactionRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/transactions',
-    summary: `The oldest ${MAX_LISTED} open transactions that the user is authorized to describe`,
+    summary: `The oldest ${MAX_LISTED_TRANSACTIONS} open transactions that the user is authorized to describe`,
     responseType: 'TransactionList',
     run: listTransactions,
   },
@@ -53,7 +53,7 @@ async function listTransactions({ kafka, watcher, clock, signal }: Call): Promis
     }),
   )
   return {
-    transactions: [...rows.values()].sort((a, b) => (b.ageMs ?? 0) - (a.ageMs ?? 0)).slice(0, MAX_LISTED),
+    transactions: [...rows.values()].sort((a, b) => (b.ageMs ?? 0) - (a.ageMs ?? 0)).slice(0, MAX_LISTED_TRANSACTIONS),
     total: rows.size,
     failures: failures.sort((a, b) => a.broker - b.broker),
   }

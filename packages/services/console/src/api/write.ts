@@ -2,11 +2,11 @@ import { isBase64 } from '@ottla/base'
 import { type ProducerRecord, partial } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
-import { flag, integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
+import { flagField, integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SampleValue, TopicSchema, WrittenRecords } from '../record-types.ts'
 import { MASKED } from '../records/masked.ts'
-import { fillIn, placeholdersIn } from '../records/placeholders.ts'
+import { countPlaceholders, expandPlaceholders } from '../records/placeholders.ts'
 import { encodedValues, generateSample, newestSchema, type ValueRequest } from '../records/schema-writer.ts'
 import { checkSchemaRight } from './schemas.ts'
 
@@ -22,12 +22,12 @@ const WriteBody = jsonObject({
   headers: v.nullish(v.array(jsonObject({ name: v.string(), value: optionalString })), []),
   partition: optionalInteger,
   copies: optionalInteger,
-  base64: strings,
-  fillIn: flag,
+  base64: stringsField,
+  fillIn: flagField,
   schemaId: optionalInteger,
-  madeUp: flag,
-  eachLine: flag,
-  failed: v.nullish(jsonObject({ topic: v.string(), partition: integer, offset: integer }), null),
+  madeUp: flagField,
+  eachLine: flagField,
+  failed: v.nullish(jsonObject({ topic: v.string(), partition: integerField, offset: integerField }), null),
 })
 type Body = v.InferOutput<typeof WriteBody>
 
@@ -44,7 +44,7 @@ export const writeRoutes: readonly Route[] = [
       '`failed` contains the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
     responseType: 'WrittenRecords',
     body: WriteBody,
-    run: write,
+    run: writeRecords,
   },
   {
     method: 'GET',
@@ -63,7 +63,7 @@ export const writeRoutes: readonly Route[] = [
 ]
 
 /** Queries a broker, so it also rejects if the user may not describe the topic. */
-async function existingTopic({ kafka, path, signal }: Call): Promise<string> {
+async function requireExistingTopic({ kafka, path, signal }: Call): Promise<string> {
   const topic = path['topic']!
   const { failed } = await partial(kafka.admin().topics.describe(topic, { signal }))
   for (const error of failed.values()) {
@@ -75,20 +75,20 @@ async function existingTopic({ kafka, path, signal }: Call): Promise<string> {
 
 async function topicForSchema(call: Call): Promise<string> {
   await checkSchemaRight(call, 'READ')
-  return await existingTopic(call)
+  return await requireExistingTopic(call)
 }
 
-async function write(call: Call): Promise<WrittenRecords> {
+async function writeRecords(call: Call): Promise<WrittenRecords> {
   const { producer, clock, logger, signal } = call
   const body = validateInput(WriteBody, call.body)
   if ([body.key, body.value].some((text) => text?.includes(`"${MASKED}"`) === true || text === MASKED)) {
     throw invalid(`The record has ${MASKED} in place of a value. Unmask the original before you copy it`)
   }
   const values = valuesOf(body, JSON.stringify(call.body).length)
-  const topic = await existingTopic(call)
+  const topic = await requireExistingTopic(call)
   const begin = clock.monotonic()
   const plain = values.map(({ text }, index) => recordOf(body, text, index + 1, clock.now()))
-  const records = body.schemaId !== null ? await withSchema(call, body, plain, values) : plain
+  const records = body.schemaId !== null ? await encodeWithSchema(call, body, plain, values) : plain
   const written = await producer.sendBatch(topic, records, { signal })
   const notStored = await markRedriven(call, body.failed)
   call.watcher.invalidate()
@@ -134,7 +134,7 @@ function valuesOf(body: Body, size: number): ValueRequest[] {
 }
 
 function countHeadersAndPlaceholders(body: Body, lines: number): number {
-  const count = body.fillIn ? placeholdersIn : () => 0
+  const count = body.fillIn ? countPlaceholders : () => 0
   let ofLine = count(body.key)
   for (const header of body.headers) ofLine += 1 + count(header.value)
   return lines * ofLine + count(body.value)
@@ -151,7 +151,7 @@ function linesOf(text: string): ValueRequest[] {
 }
 
 /** Encodes all values before producing any, so that one invalid line fails the whole request. */
-async function withSchema(
+async function encodeWithSchema(
   call: Call,
   body: Body,
   records: readonly ProducerRecord[],
@@ -184,7 +184,7 @@ function recordOf(body: Body, value: string | null, number: number, now: number)
   const bytes = (field: string, text: string | null): Buffer | string | null => {
     if (text === null) return null
     if (encoded.has(field)) return fromBase64(field, text)
-    return isFilled ? fillIn(text, number, now) : text
+    return isFilled ? expandPlaceholders(text, number, now) : text
   }
   // An object without a prototype allows all names, also `__proto__`.
   const headers = Object.create(null) as Record<string, (Buffer | string | null)[]>

@@ -4,7 +4,7 @@ import type { Admin, ClusterDescription, ConfigSource } from '@ottla/client'
 import { NodeClock } from '@ottla/server'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { AllBrokers } from './all-brokers.ts'
-import type { OwnBroker } from './own-broker.ts'
+import type { LocalBroker } from './own-broker.ts'
 
 it('sends the password only to addresses from static broker configs', async () => {
   const received: (string | undefined)[] = []
@@ -23,7 +23,7 @@ it('sends the password only to addresses from static broker configs', async () =
       localState: () => ({ connections: [], inFlight: [] }),
       authorization: async () => 'Basic secret',
     }
-    const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own as unknown as OwnBroker)
+    const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own as unknown as LocalBroker)
     return await all.gatherState(
       { clusterId: 'c', brokers } as unknown as ClusterDescription,
       new AbortController().signal,
@@ -40,7 +40,7 @@ it('sends the password to another machine only if a setting allows it', async ()
   onTestFinished(() => sent.mockRestore())
   const brokers = [1, 2].map((id) => ({ id, host: `192.0.2.${id}`, port: 9092, rack: null, isFenced: false }))
   const cluster = { clusterId: 'c', brokers } as unknown as ClusterDescription
-  const requests = async (value: string, settings: Partial<OwnBroker>): Promise<unknown[]> => {
+  const requests = async (value: string, settings: Partial<LocalBroker>): Promise<unknown[]> => {
     sent.mockClear()
     const admin = { configs: { describe: () => Promise.resolve([{ entries: [{ value, source: 'static-broker' }] }]) } }
     const own = {
@@ -49,7 +49,7 @@ it('sends the password to another machine only if a setting allows it', async ()
       authorization: async () => 'Basic secret',
       ...settings,
     }
-    const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own as unknown as OwnBroker)
+    const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own as unknown as LocalBroker)
     const { signal } = new AbortController()
     await all.gatherState(cluster, signal)
     await all.deleteAtOthers(cluster, '/api/demo', signal)
@@ -71,7 +71,7 @@ it('finds a broker that has another port after a restart', async () => {
   })
   onTestFinished(() => sent.mockRestore())
   const describe = () => Promise.resolve([{ entries: [{ value: `127.0.0.1:${port}`, source: 'static-broker' }] }])
-  const own = { id: 1, localState: () => ({}), authorization: null } as unknown as OwnBroker
+  const own = { id: 1, localState: () => ({}), authorization: null } as unknown as LocalBroker
   const all = new AllBrokers({ configs: { describe } } as unknown as Admin, { monotonic: () => now } as NodeClock, own)
   const brokers = [1, 2].map((id) => ({ id, host: 'localhost', isFenced: false }))
   const gatherState = () =>

@@ -5,7 +5,7 @@ import type { Admin, ClusterDescription } from '@ottla/client'
 import { HttpClient, type HttpClientError } from '@ottla/http-client'
 import * as v from 'valibot'
 import type { BrokerLocalState } from '../api-types.ts'
-import type { OwnBroker } from './own-broker.ts'
+import type { LocalBroker } from './own-broker.ts'
 
 const TIMEOUT_MS = 1000
 /** The first request to a broker starts the process of its console. */
@@ -36,7 +36,7 @@ type Brokers = ClusterDescription['brokers']
 export class AllBrokers {
   readonly #admin: Admin
   readonly #clock: Clock
-  readonly self: OwnBroker
+  readonly self: LocalBroker
   /** Addresses of consoles, by the id of the broker. */
   #addresses: ReadonlyMap<number, string> = new Map()
   #lastLookupMs = -Infinity
@@ -46,7 +46,7 @@ export class AllBrokers {
   /** The last responses, by the id of the broker and the path. */
   readonly #lastResponses = new Map<string, { readonly localState: BrokerIdentity; readonly atMs: number }>()
 
-  constructor(admin: Admin, clock: Clock, own: OwnBroker) {
+  constructor(admin: Admin, clock: Clock, own: LocalBroker) {
     this.#admin = admin
     this.#clock = clock
     this.self = own

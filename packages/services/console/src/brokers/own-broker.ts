@@ -3,7 +3,7 @@ import type { BrokerSeries } from '../operation-types.ts'
 import type { OwnEntry } from '../recorders/recent-audit.ts'
 
 /** The broker-local state available to an embedded console. The Kafka protocol does not expose it. */
-export interface OwnBroker {
+export interface LocalBroker {
   readonly id: number
   readonly localState: () => Promise<Omit<BrokerLocalState, 'broker' | 'clusterId'>>
   readonly history: (spanMs: number) => Promise<BrokerSeries>

@@ -14,17 +14,17 @@ const SUBJECT = `${TOPIC}-value`
 const SCHEMA_DOC = 'A review in the demo shop of Ottla'
 const NOT_FOUND = 404
 
-const FIRST_FIELDS = [
+const V1_FIELDS = [
   { name: 'customer_id', type: 'string' },
   { name: 'product', type: 'string' },
   { name: 'stars', type: 'int', doc: 'From 1 to 5' },
   { name: 'created_at', type: { type: 'long', logicalType: 'timestamp-millis' } },
 ]
 /** The new field has a default, so the second version can read the records of the first. */
-const SECOND_FIELDS = [...FIRST_FIELDS, { name: 'comment', type: ['null', 'string'], default: null }]
+const V2_FIELDS = [...V1_FIELDS, { name: 'comment', type: ['null', 'string'], default: null }]
 const COMMENTS = ['It broke in a week.', 'Too loud.', null, 'Good for its price.', 'I use it every day.']
 /** The number of records written with the first schema version. */
-const OLD_RECORDS = 20
+const V1_RECORD_COUNT = 20
 const REVIEW_EVERY_MS = 1000
 
 export class Reviews {
@@ -52,7 +52,7 @@ export class Reviews {
     this.#prepared = preparing
     const [first, second] = await preparing
     for (let number = 0; !end.aborted; number++) {
-      const isOld = number < OLD_RECORDS
+      const isOld = number < V1_RECORD_COUNT
       const id = isOld ? first : second
       const product = PRODUCTS[number % PRODUCTS.length]!
       const stars = 1 + Math.floor(Math.sqrt(Math.random()) * 5)
@@ -103,7 +103,7 @@ export class Reviews {
       const schema = JSON.stringify({ type: 'record', name: 'Review', namespace: 'demo', doc: SCHEMA_DOC, fields })
       return (await this.#registry.register(SUBJECT, 'AVRO', schema, true)).id
     }
-    const ids: [number, number] = [await register(FIRST_FIELDS), await register(SECOND_FIELDS)]
+    const ids: [number, number] = [await register(V1_FIELDS), await register(V2_FIELDS)]
     const { failed } = await partial(admin.topics.create({ name: TOPIC, partitions: 1 }))
     for (const error of failed.values()) {
       if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error

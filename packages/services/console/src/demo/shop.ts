@@ -39,12 +39,12 @@ const FAST_PHASE_MS = 40_000
 const FAILURE_RATE = 0.01
 const REDRIVE_TOPICS = [ledgerTopicOf(DEAD_LETTER_TOPIC), ...Object.values(GROUPS).map(redriveTopicOf)]
 /** The example filter searches for failed orders with a total over 1000. The first order matches it. */
-const FAILED_EVERY = 20
-const MACHINE_EVERY = 7
+const FAILED_ORDER_INTERVAL = 20
+const MACHINE_ORDER_INTERVAL = 7
 const MACHINE_PRICE = 1200
 /** The printer is slow and often jams, so the share group always has in-flight and redelivered records. */
 const PRINT_MS = 400
-const JAM_RATE = 0.2
+const PRINTER_JAM_RATE = 0.2
 
 export class Shop {
   readonly #clock: Clock
@@ -139,11 +139,11 @@ export class Shop {
     }))
     let price = items.reduce((sum, { count }) => sum + count * (5 + Math.random() * 60), 0)
     const number = this.#orderCount++
-    if (number % MACHINE_EVERY === 0) {
+    if (number % MACHINE_ORDER_INTERVAL === 0) {
       items.push({ product: 'espresso machine', count: 1 })
       price += MACHINE_PRICE
     }
-    const status = number % FAILED_EVERY === 0 ? 'failed' : 'placed'
+    const status = number % FAILED_ORDER_INTERVAL === 0 ? 'failed' : 'placed'
     return {
       id: `A-${10_000 + number}`,
       customer,
@@ -214,7 +214,7 @@ export class Shop {
     const worker = this.#client(GROUPS.labels).shareConsumer({ groupId: GROUPS.labels, topics: [shipments.name] })
     const eachRecord = async (): Promise<void> => {
       await sleep(this.#clock, PRINT_MS)
-      if (Math.random() < JAM_RATE) throw new Error('the printer has jammed')
+      if (Math.random() < PRINTER_JAM_RATE) throw new Error('the printer has jammed')
     }
     this.#run(worker.run({ eachRecord, concurrency: 64 }))
   }

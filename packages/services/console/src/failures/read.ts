@@ -1,22 +1,22 @@
 /** The search thread decodes dead letters, so that a broker in the same process does not wait. */
 
-import { committedAt, type LetterSource } from '@ottla/client/internal'
+import { type DeadLetterSource, fetchCommittedAt } from '@ottla/client/internal'
 import { ApiError, type Call } from '../http/route.ts'
-import { maskingOf } from '../records/unmask.ts'
+import { resolveMasking } from '../records/unmask.ts'
 import type { DeadLetterJob } from '../search/dead-letters.ts'
 
 const LANE = 'console-records'
 const NO_SEARCH = { filter: '', columns: [], isUntruncated: false, isCommitted: true } as const
 
 /** The source throws at a damaged batch, above the memory quota, and when the signal aborts. */
-export async function letterSource(call: Call, deadLetters: DeadLetterJob): Promise<LetterSource> {
+export async function openDeadLetterSource(call: Call, deadLetters: DeadLetterJob): Promise<DeadLetterSource> {
   const { kafka, thread, searchLimit, signal } = call
-  const masking = await maskingOf(call)
+  const masking = await resolveMasking(call)
   const charge = searchLimit.memoryAccount(call.user, signal)
   return async function* ({ topic, partition, from: first, to }) {
     for (let from = first; from < to; ) {
       const range = { topic, partition, from, to }
-      const fetched = await committedAt(kafka.engine, range, { lane: LANE, signal }, (fetch) =>
+      const fetched = await fetchCommittedAt(kafka.engine, range, { lane: LANE, signal }, (fetch) =>
         call.fetchSlots.runExclusive(() => searchLimit.read(fetch, signal)),
       )
       if (typeof fetched === 'number') {

@@ -1,10 +1,10 @@
 /** Runs the client's redrive, and reports its progress. */
 import { settledWithin } from '@ottla/base'
 import type { DeadLetter, RedriveResult } from '@ottla/client'
-import { kindOf } from '@ottla/client/dead-letter-headers'
+import { normalizeReason } from '@ottla/client/dead-letter-headers'
 import type { Call } from '../http/route.ts'
 import type { FailureReason, RedriveProgress } from '../record-types.ts'
-import { letterSource } from './read.ts'
+import { openDeadLetterSource } from './read.ts'
 
 interface RedriveRequest {
   /** null for all records. */
@@ -21,8 +21,9 @@ export async function* redrive(call: Call, topic: string, choice: RedriveRequest
   const { kafka, clock, logger, signal } = call
   const { only, toOriginal, perSecond } = choice
   const isChosen = (letter: DeadLetter): boolean =>
-    only === null || (letter.group === only.group && letter.origin === only.origin && kindOf(letter) === only.reason)
-  const source = await letterSource(call, { isCopying: true })
+    only === null ||
+    (letter.group === only.group && letter.origin === only.origin && normalizeReason(letter) === only.reason)
+  const source = await openDeadLetterSource(call, { isCopying: true })
   // Records that arrive after this moment may be missed by the redrive, so they are not deleted.
   const present = await kafka.admin().offsets.ranges(topic, { signal })
   let result: RedriveResult = { redriven: 0, targets: [], skipped: [] }

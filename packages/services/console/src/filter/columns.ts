@@ -1,11 +1,11 @@
 /** Extracts record fields as columns. Paths such as `customer.city` use the filter syntax. */
 import { jsonNumber } from '@ottla/base'
 import { compileFilterExpression } from './expression.ts'
-import { type Candidate, Fields } from './fields.ts'
+import { type CandidateRecord, Fields } from './fields.ts'
 import { MAX_DECODED_SIZE, TooLargeError } from './too-large.ts'
 
 /** Returns the fields of a record as strings. null if the record does not have the field. Throws `TooLargeError`. */
-export type Columns = (record: Candidate) => readonly (string | null)[]
+export type Columns = (record: CandidateRecord) => readonly (string | null)[]
 
 /** Throws a FilterError. */
 export function compileColumns(columns: readonly string[]): Columns {

@@ -29,7 +29,7 @@ const FORBIDDEN_FUNCTIONS =
   'lambda generate_series lpad rpad replace regexp_replace to_json_string encode from_bytes array map struct'.split(' ')
 const COMPARISONS = ['=', '<>', '<', '<=', '>', '>=', 'in', 'like', 'ilike', 'is distinct']
 /** Only strings that JSON does not escape. Timestamps are excluded, because they have several spellings. */
-const SAFE_NEEDLE = /^(?!\d{4}-)[\w .:@+-]{3,}$/
+const UNESCAPED_TEXT_PATTERN = /^(?!\d{4}-)[\w .:@+-]{3,}$/
 
 /** Throws a FilterError. */
 export function compileFilterExpression(text: string, isCondition: boolean): CompiledExpression {
@@ -38,7 +38,7 @@ export function compileFilterExpression(text: string, isCondition: boolean): Com
     const now = Date.now()
     const { tree, evaluate } = recordExpression(text, { isCondition, now: () => now })
     const parts = subexpressions(tree)
-    for (const part of parts) check(part)
+    for (const part of parts) checkExpression(part)
     const read = (row: Row): Value => {
       try {
         return evaluate(row)
@@ -51,7 +51,7 @@ export function compileFilterExpression(text: string, isCondition: boolean): Com
     const isExact = parts.some(
       (part) => part.type === 'value' && part.value !== null && /bigint|object/.test(typeof part.value),
     )
-    return { read, needles: needlesOf(tree), isExact }
+    return { read, needles: requiredSubstrings(tree), isExact }
   } catch (error) {
     if (!(error instanceof SqlError)) throw error
     throw new FilterError(error.message[0]!.toUpperCase() + error.message.slice(1))
@@ -69,7 +69,7 @@ function subexpressions(tree: Expression): Expression[] {
 }
 
 /** Reports mistakes that would otherwise silently match nothing. */
-function check(part: Expression): void {
+function checkExpression(part: Expression): void {
   if (part.type !== 'call') return
   if (FORBIDDEN_FUNCTIONS.includes(part.name)) {
     throw new SqlError(`filters do not support ${part.name}. Use \`ottla sql\` instead`)
@@ -93,12 +93,12 @@ function check(part: Expression): void {
   }
 }
 
-function needlesOf(tree: Expression): string[] {
+function requiredSubstrings(tree: Expression): string[] {
   if (tree.type !== 'call') return []
-  if (tree.name === 'and') return tree.args.flatMap(needlesOf)
+  if (tree.name === 'and') return tree.args.flatMap(requiredSubstrings)
   const [field, fixed, escapeChar] = tree.args
   const isField = field?.type === 'column' && !/^(?:_|row)/i.test(field.path[0])
   if (!isField || fixed?.type !== 'value' || typeof fixed.value !== 'string' || escapeChar !== undefined) return []
   const texts = tree.name === '=' ? [fixed.value] : tree.name === 'like' ? fixed.value.split(/[%_]/) : []
-  return texts.filter((text) => SAFE_NEEDLE.test(text))
+  return texts.filter((text) => UNESCAPED_TEXT_PATTERN.test(text))
 }

@@ -3,7 +3,7 @@ import { Decimal, fitsNumber, mayLoseDigits } from '@ottla/base'
 import { type Row, stringOrBytes, type Value } from '@ottla/sql/expression'
 import { checkJson } from './too-large.ts'
 
-export interface Candidate {
+export interface CandidateRecord {
   readonly partition: number
   readonly offset: number
   readonly timestamp: number
@@ -16,7 +16,7 @@ export interface Candidate {
 export class Fields implements Row {
   readonly id = null
   readonly #isExact: boolean
-  #record!: Candidate
+  #record!: CandidateRecord
   #value: Value | undefined
 
   constructor(isExact: boolean) {
@@ -24,7 +24,7 @@ export class Fields implements Row {
   }
 
   /** Switches to another record. */
-  set(record: Candidate): void {
+  set(record: CandidateRecord): void {
     this.#record = record
     this.#value = undefined
   }

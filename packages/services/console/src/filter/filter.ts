@@ -1,10 +1,10 @@
 /** Decides which records a search shows. */
 import { compileFilterExpression, FilterError } from './expression.ts'
-import { type Candidate, Fields } from './fields.ts'
+import { type CandidateRecord, Fields } from './fields.ts'
 import { splitFilter, withoutStrings } from './syntax.ts'
 import { substringFilter } from './text.ts'
 
-export type Filter = (record: Candidate) => boolean
+export type Filter = (record: CandidateRecord) => boolean
 
 /** Throws FilterError for an invalid condition. */
 export function compileFilter(filter: string): Filter {

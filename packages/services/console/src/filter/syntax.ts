@@ -4,17 +4,17 @@
 const OPERATORS =
   /[<>]|[!=]=|\s=\s|=\s*""|&&|\si?like\s+""|\sis\s+(?:not\s+)?(?:null|distinct)\b|\sin\s*\(|\sbetween\s+[\d"-]|\b(?:starts_with|array_contains)\(/i
 /** Search strings use JSON escapes. */
-const SEARCH = /^("(?:[^"\\]|\\.)*")(?:\s+and\s+(.+))?$/is
-const QUOTED = /"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|`[^`]*`/g
+const SEARCH_PATTERN = /^("(?:[^"\\]|\\.)*")(?:\s+and\s+(.+))?$/is
+const QUOTED_PATTERN = /"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|`[^`]*`/g
 
 export function withoutStrings(text: string): string {
-  return text.replace(QUOTED, '""')
+  return text.replace(QUOTED_PATTERN, '""')
 }
 
 /** A filter is a string to search for, a condition of SQL, or `"string" and condition`. A missing part is empty. */
 export function splitFilter(filter: string): { readonly text: string; readonly condition: string } {
   const requested = filter.trim()
-  const [, quoted, condition = ''] = SEARCH.exec(requested) ?? []
+  const [, quoted, condition = ''] = SEARCH_PATTERN.exec(requested) ?? []
   if (quoted !== undefined) return { text: unquote(quoted), condition }
   const bare = withoutStrings(requested)
   if (bare === '""' && requested.startsWith("'")) {
@@ -45,7 +45,7 @@ export function sqlString(text: string): string {
 }
 
 /** SQL keywords and built-in record columns. */
-const RESERVED =
+const RESERVED_WORDS =
   /^(?:_.*|row(?:time|partition|offset)|window(?:start|end)|and|array|as|by|case|else|end|false|from|in|interval|is|not|null|on|or|select|then|true|when|where)$/i
 
 /** The path of a field, or of an array item whose `name` is its zero-based index. The root `path` is empty. */
@@ -53,5 +53,5 @@ export function pathTo(path: string, name: string, isItem: boolean): string {
   const start = path === '' ? '_value' : path
   if (isItem) return `${start}[${Number(name) + 1}]`
   if (!/^[\p{L}_][\p{L}\p{N}_$]*$/u.test(name)) return `${start}[${sqlString(name)}]`
-  return path === '' && !RESERVED.test(name) ? name : `${start}.${name}`
+  return path === '' && !RESERVED_WORDS.test(name) ? name : `${start}.${name}`
 }

@@ -1,9 +1,9 @@
 /** Case-insensitive substring search in the key, value and headers. */
-import type { Candidate } from './fields.ts'
+import type { CandidateRecord } from './fields.ts'
 
-export function substringFilter(text: string): (record: Candidate) => boolean {
+export function substringFilter(text: string): (record: CandidateRecord) => boolean {
   const requested = text.toLowerCase()
-  const pairs = pairsOf(requested)
+  const pairs = compilePairPatterns(requested)
   const has = (bytes: Buffer | null): boolean => {
     if (bytes === null) return false
     const all = unescapeUnicode(bytes).toLowerCase()
@@ -36,15 +36,16 @@ function unescapeUnicode(bytes: Buffer): string {
 }
 
 /** A name, a colon and a value. An object or a list as the value has its own pairs. */
-const PAIR = /[\s,{}[\]]*(?:"([^"]*)"|([\p{L}\p{N}_$-]+))\s*:\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"{}[\]]+)|(?=[{[]))/guy
+const FIELD_PAIR_PATTERN =
+  /[\s,{}[\]]*(?:"([^"]*)"|([\p{L}\p{N}_$-]+))\s*:\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"{}[\]]+)|(?=[{[]))/guy
 
 /**
  * Users paste `id:7 currency:"EUR"` from the list, or `"currency": "EUR"` from JSON. Returns a whitespace-tolerant
  * pattern for each pair, or none if the text contains anything else.
  */
-function pairsOf(text: string): RegExp[] {
-  if (!/^[\s,{}[\]]*$/.test(text.replace(PAIR, ''))) return []
-  return Array.from(text.matchAll(PAIR), ([, quotedName, name, quotedValue, word]) => {
+function compilePairPatterns(text: string): RegExp[] {
+  if (!/^[\s,{}[\]]*$/.test(text.replace(FIELD_PAIR_PATTERN, ''))) return []
+  return Array.from(text.matchAll(FIELD_PAIR_PATTERN), ([, quotedName, name, quotedValue, word]) => {
     const value = quotedValue ?? word
     const rest = value === undefined ? '[{[]' : `(?:"${escapeRegExp(value)}"|${escapeRegExp(value)}\\s*[,}])`
     return new RegExp(`"${escapeRegExp(quotedName ?? name!)}"\\s*:\\s*${rest}`)

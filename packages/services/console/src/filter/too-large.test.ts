@@ -4,7 +4,7 @@ import { BatchBuilder } from '@ottla/protocol'
 import { expect, it, onTestFinished } from 'vitest'
 import type { RecordRow } from '../record-types.ts'
 import { searchBatches } from '../search/batches.ts'
-import { SchemaTexts, type Undecoded } from '../search/schema-texts.ts'
+import { SchemaTexts, type UndecodedReason } from '../search/schema-texts.ts'
 
 const MANY_OBJECTS = `[${'{},'.repeat(200_000)}{}]`
 const TOO_LARGE = expect.stringContaining('too large') as string
@@ -61,7 +61,7 @@ it.each([
     const read = (): unknown => texts.read(Buffer.concat([Buffer.from('0000000001', 'hex'), data]), undefined)
     do read()
     while (await texts.load())
-    const { problem, replacesRecord } = read() as Undecoded
+    const { problem, replacesRecord } = read() as UndecodedReason
     expect(problem).toBe('The data refers to schema 1, but the record is too large to decode.')
     expect(replacesRecord).toBe(true)
   },

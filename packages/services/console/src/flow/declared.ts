@@ -1,7 +1,7 @@
 /** Derives the topics that groups use from Streams topology reports and from dead letters. */
 import { failureOf } from '@ottla/client/dead-letter-headers'
 import type { RecordRow } from '../record-types.ts'
-import { reportTopic, topologyOf } from '../streams/reports.ts'
+import { readTopology, reportTopic } from '../streams/reports.ts'
 import type { ClusterSnapshot, TopicState } from '../watch/snapshot.ts'
 
 export interface TopicUse {
@@ -78,7 +78,7 @@ async function failedGroups(
 }
 
 async function sourcesAndSinks(group: string, records: AsyncIterable<RecordRow>, now: number): Promise<TopicUse[]> {
-  const { steps } = await topologyOf(records, now)
+  const { steps } = await readTopology(records, now)
   return steps.flatMap(({ type, topics }) =>
     topics.map((topic): TopicUse => ({ group, topic, access: type === 'sink' ? 'writes' : 'reads' })),
   )

@@ -55,10 +55,12 @@ export function consoleApp(routes: readonly Route[], createContext: (rights: Rig
         ...createContext(c.env.rights ?? ALL_RIGHTS),
         path: c.req.param(),
         query: new URL(c.req.url).searchParams,
-        body: method === 'GET' ? undefined : await bodyOf(c),
-        signal: untilClosed(c),
+        body: method === 'GET' ? undefined : await readJsonBody(c),
+        signal: closeSignal(c),
       })
-      return Symbol.asyncIterator in result ? await streamOf(result[Symbol.asyncIterator]()) : json(200, await result)
+      return Symbol.asyncIterator in result
+        ? await streamResponse(result[Symbol.asyncIterator]())
+        : json(200, await result)
     })
   }
   app.all('/api/*', ({ req }) => {
@@ -74,14 +76,14 @@ export function consoleApp(routes: readonly Route[], createContext: (rights: Rig
 }
 
 /** Unlike the request's signal, this also aborts leftover work after a complete response. */
-function untilClosed({ env: { outgoing } }: Context<Bindings>): AbortSignal {
+function closeSignal({ env: { outgoing } }: Context<Bindings>): AbortSignal {
   const closed = new AbortController()
   if (outgoing.closed) closed.abort()
   else outgoing.once('close', () => closed.abort())
   return closed.signal
 }
 
-async function bodyOf(c: Context<Bindings>): Promise<unknown> {
+async function readJsonBody(c: Context<Bindings>): Promise<unknown> {
   requireJsonType(c.env)
   return parseJsonBody(await readBody(c.env))
 }
@@ -91,7 +93,7 @@ function json(status: number, value: object): Response {
 }
 
 /** Awaits the first line, so that an early error sets the status. Later lines are subject to backpressure. */
-async function streamOf(lines: AsyncIterator<object | string>): Promise<Response> {
+async function streamResponse(lines: AsyncIterator<object | string>): Promise<Response> {
   const first = await lines.next()
   const bytesOf = (line: object | string): Buffer =>
     Buffer.from(typeof line === 'string' ? line : `${JSON.stringify(line)}\n`)

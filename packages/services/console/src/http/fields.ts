@@ -5,7 +5,7 @@ import * as v from 'valibot'
 type Strings = Readonly<Record<string, string>>
 
 /** An int64 may be a number or its string. */
-export const integer: v.GenericSchema<unknown, number> = v.pipe(
+export const integerField: v.GenericSchema<unknown, number> = v.pipe(
   v.custom<string | number>(
     (value) => (typeof value === 'string' ? /^-?\d{1,19}$/.test(value) : Number.isSafeInteger(value)),
     'must be an integer',
@@ -14,14 +14,14 @@ export const integer: v.GenericSchema<unknown, number> = v.pipe(
   v.safeInteger('must be an integer below 2^53'),
 )
 
-export const integers: v.GenericSchema<unknown, number[]> = v.array(v.pipe(v.number(), v.safeInteger()))
+export const integersField: v.GenericSchema<unknown, number[]> = v.array(v.pipe(v.number(), v.safeInteger()))
 
 type WithDefault<T, D> = v.NullishSchema<v.GenericSchema<unknown, T>, D>
 
-export const optionalInteger: WithDefault<number, null> = v.nullish(integer, null)
+export const optionalInteger: WithDefault<number, null> = v.nullish(integerField, null)
 export const optionalString: WithDefault<string, null> = v.nullish(v.string(), null)
-export const flag: WithDefault<boolean, false> = v.nullish(v.boolean(), false)
-export const strings: WithDefault<string[], () => []> = v.nullish(v.array(v.string()), (): [] => [])
+export const flagField: WithDefault<boolean, false> = v.nullish(v.boolean(), false)
+export const stringsField: WithDefault<string[], () => []> = v.nullish(v.array(v.string()), (): [] => [])
 
 export const stringMap: WithDefault<Strings, Strings> = v.nullish(
   v.pipe(
@@ -37,5 +37,5 @@ export const stringMap: WithDefault<Strings, Strings> = v.nullish(
 /** `set` has new values, and `reset` names the settings that get their default. */
 export const SettingsChange: v.GenericSchema<unknown, { set: Strings; reset: string[] }> = jsonObject({
   set: stringMap,
-  reset: strings,
+  reset: stringsField,
 })

@@ -5,8 +5,8 @@
 import { readFile } from 'node:fs/promises'
 import { SECURITY_HEADERS } from './headers.ts'
 
-const FOLDER = new URL('./console/', import.meta.url)
-const TYPES: Readonly<Record<string, string>> = {
+const ASSETS_DIR = new URL('./console/', import.meta.url)
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
   html: 'text/html; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
   css: 'text/css; charset=utf-8',
@@ -19,7 +19,7 @@ export async function sendPage(path: string): Promise<Response> {
   const [name, type] = asset === null ? ['index.html', 'html'] : [asset[1]!, asset[2]!]
   let body: Buffer
   try {
-    body = await readFile(new URL(name, FOLDER))
+    body = await readFile(new URL(name, ASSETS_DIR))
   } catch {
     const text =
       asset === null ? 'The console is not part of this build. Start Ottla with `npm start` or `npx ottla`.' : ''
@@ -27,7 +27,7 @@ export async function sendPage(path: string): Promise<Response> {
   }
   const headers = {
     ...SECURITY_HEADERS,
-    'content-type': TYPES[type]!,
+    'content-type': CONTENT_TYPES[type]!,
     'content-length': String(body.length),
     // The name of an asset contains a hash of its content.
     'cache-control': asset === null ? 'no-cache' : 'public, max-age=31536000, immutable',

@@ -15,7 +15,7 @@ import type { TaggedTopics } from '../flow/tagged-topics.ts'
 import type { ReassignmentRunner } from '../moves/runner.ts'
 import type { Leaders } from '../records/leaders.ts'
 import type { SearchLimit } from '../records/search-limit.ts'
-import type { Volumes } from '../records/volume.ts'
+import type { VolumeHistograms } from '../records/volume.ts'
 import type { SearchThread } from '../search/thread.ts'
 import type { ServiceAddress } from '../service-address.ts'
 import type { AlertLog } from '../watch/alert-log.ts'
@@ -34,7 +34,7 @@ export interface Call {
   /** This user's share of the event loop for parsing SQL and processing schemas. */
   readonly cpu: CpuQuota
   readonly leaders: Leaders
-  readonly volumes: Volumes
+  readonly volumes: VolumeHistograms
   readonly declared: DeclaredTopics
   readonly tagged: TaggedTopics
   readonly catalog: TopicCatalog

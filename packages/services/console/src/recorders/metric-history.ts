@@ -98,15 +98,15 @@ function seriesOf(metrics: MetricRegistry, connections: () => number): Record<ke
   const ofTopics = (name: string): Series =>
     series(
       'mean',
-      perSecond(() => value({ group: 'kafka.server', type: 'BrokerTopicMetrics', name }) ?? 0),
+      rateReader(() => value({ group: 'kafka.server', type: 'BrokerTopicMetrics', name }) ?? 0),
     )
   const ofReplicas = (name: string): Series =>
     series('peak', () => value({ group: 'kafka.server', type: 'ReplicaManager', name }))
   const ofRepairs = (name: string): number => value({ group: 'ottla', type: 'Repair', name }) ?? 0
-  const working = perSecond(() => performance.eventLoopUtilization().active / 1000)
+  const working = rateReader(() => performance.eventLoopUtilization().active / 1000)
   const writeTime = (requested: number): Reader => {
     const id = { group: 'kafka.network', type: 'RequestMetrics', name: 'TotalTimeMs', tags: { request: 'Produce' } }
-    const requests = perSecond(() => value(id) ?? 0)
+    const requests = rateReader(() => value(id) ?? 0)
     // Without new requests, the histogram still has the times of old ones.
     return (seconds) =>
       requests(seconds) === 0
@@ -132,7 +132,7 @@ function seriesOf(metrics: MetricRegistry, connections: () => number): Record<ke
   }
 }
 
-function perSecond(total: () => number): Reader {
+function rateReader(total: () => number): Reader {
   let before = total()
   return (seconds) => {
     const grown = total() - before

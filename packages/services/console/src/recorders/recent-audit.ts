@@ -15,7 +15,7 @@ export type OwnEntry = Omit<AuditEntry, 'broker'>
 /** Per result type, so that password guessing cannot evict the entries for changes. */
 const MAX_BYTES = 256 * 1024
 /** The estimated overhead of an entry, excluding its strings. */
-const ENTRY_BYTES = 200
+const ENTRY_OVERHEAD_BYTES = 200
 const MAX_DETAILS = 2000
 /** Detail fields that name something other than the resource. */
 const NAME_FIELDS = ['topic', 'principal', 'principalFilter']
@@ -55,8 +55,8 @@ export class RecentAudit {
     const first = remove(resultLog, senderLog, key) ?? { id, firstTime: time, count: 0, names }
     const entry = { ...first, count: first.count + event.count, time, principal, host, api, errors, result, details }
     senderLog.entries.set(key, entry)
-    senderLog.bytes += bytesOf(entry)
-    resultLog.bytes += bytesOf(entry)
+    senderLog.bytes += estimateBytes(entry)
+    resultLog.bytes += estimateBytes(entry)
     resultLog.bySender.delete(sender)
     this.#byResult.set(result, resultLog)
     resultLog.bySender.set(sender, senderLog)
@@ -78,13 +78,13 @@ function remove(resultLog: ResultLog, senderLog: SenderLog, key: string): OwnEnt
   const entry = senderLog.entries.get(key)
   if (entry === undefined) return undefined
   senderLog.entries.delete(key)
-  senderLog.bytes -= bytesOf(entry)
-  resultLog.bytes -= bytesOf(entry)
+  senderLog.bytes -= estimateBytes(entry)
+  resultLog.bytes -= estimateBytes(entry)
   return entry
 }
 
-function bytesOf({ principal, api, names, details }: OwnEntry): number {
-  return [principal, api, details, ...names].reduce((sum, text) => sum + Buffer.byteLength(text), ENTRY_BYTES)
+function estimateBytes({ principal, api, names, details }: OwnEntry): number {
+  return [principal, api, details, ...names].reduce((sum, text) => sum + Buffer.byteLength(text), ENTRY_OVERHEAD_BYTES)
 }
 
 function resultOf({ event, errors, details }: AuditEvent): AuditResult {

@@ -9,7 +9,7 @@ export async function* csvLines(
 ): AsyncGenerator<string> {
   const keyNames = hasWindows ? ['key', 'window'] : ['key']
   // The header is delayed until the first record, so that an invalid search still gets an error status.
-  let head = lineOf([
+  let head = formatLine([
     'partition',
     'offset',
     'time',
@@ -35,17 +35,18 @@ export async function* csvLines(
     const date = time === null ? null : (new Date(time).toJSON() ?? String(time))
     const headers = allHeaders.length === 0 ? null : JSON.stringify(allHeaders)
     const keyCells = hasWindows ? [key, window && formatKeyWindow(window)] : [key]
-    yield head + lineOf([String(partition), offset, date, ...keyCells, ...fields, value, headers, problem, transaction])
+    yield head +
+      formatLine([String(partition), offset, date, ...keyCells, ...fields, value, headers, problem, transaction])
     head = ''
   }
   yield head
 }
 
-function lineOf(cells: readonly (string | null)[]): string {
-  return `${cells.map(cellOf).join(',')}\r\n`
+function formatLine(cells: readonly (string | null)[]): string {
+  return `${cells.map(formatCell).join(',')}\r\n`
 }
 
-function cellOf(text: string | null): string {
+function formatCell(text: string | null): string {
   if (text === null) return ''
   // A spreadsheet would run such a string as a formula.
   const safe = /^[=+\-@\t\r]/.test(text) && Number.isNaN(Number(text)) ? `'${text}` : text

@@ -1,7 +1,7 @@
 import { KEY_WINDOW_TYPES, type KeyWindowType } from '@ottla/base'
 import { ApiError, type Call } from '../http/route.ts'
 
-export const KEY_WINDOW: Readonly<Record<string, string>> = {
+export const KEY_WINDOW_PARAMETERS: Readonly<Record<string, string>> = {
   keyWindow: '`time` or `session` splits the windowed keys of SQL and Streams into `key` and `window`',
 }
 

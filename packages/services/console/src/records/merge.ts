@@ -31,7 +31,7 @@ export async function* merge(
     // Records can be emitted only up to the position of the slowest scan.
     const safeRank = activeScans[0] === undefined ? Infinity : progressOf(activeScans[0])
     for (; remaining > 0; remaining--) {
-      const first = firstOf(scans, rank)
+      const first = firstScan(scans, rank)
       if (first === null || (rank(first.found[0]!.time) > safeRank && activeScans.length > 0)) break
       records.push(first.take())
     }
@@ -41,7 +41,7 @@ export async function* merge(
       // The scans may have passed the limit, but the user sees no match after the last record.
       const isTruncated = remaining === 0 && scans.some(({ next }) => next !== null)
       const reached = isTruncated ? records.at(-1)!.time : (activeScans[0]?.reached ?? null)
-      yield report(scans, leftOut, records.splice(0), reached)
+      yield progressReport(scans, leftOut, records.splice(0), reached)
     }
     if (isEnd) return
     // Advance only the slower half. Otherwise a small partition would be scanned years ahead of a large one.
@@ -57,7 +57,7 @@ async function advance(slowest: readonly PartitionScan[], all: readonly Partitio
   for (const scan of all) scan.trim(shareBytes)
 }
 
-function firstOf(scans: readonly PartitionScan[], rank: (time: number | null) => number): PartitionScan | null {
+function firstScan(scans: readonly PartitionScan[], rank: (time: number | null) => number): PartitionScan | null {
   let best: PartitionScan | null = null
   for (const scan of scans) {
     const [record] = scan.found
@@ -66,7 +66,7 @@ function firstOf(scans: readonly PartitionScan[], rank: (time: number | null) =>
   return best
 }
 
-function report(
+function progressReport(
   scans: readonly PartitionScan[],
   atStart: readonly SkippedPartition[],
   records: readonly RecordRow[],

@@ -1,10 +1,10 @@
 import type { FetchedBatches } from '@ottla/client/internal'
 import { nextBatch } from '@ottla/protocol'
-import type { Outcomes } from '../search/transactions.ts'
+import type { TransactionOutcomes } from '../search/transactions.ts'
 
 export interface Batches {
   readonly bytes: Buffer
-  readonly outcomes: Outcomes
+  readonly outcomes: TransactionOutcomes
 }
 
 /**

@@ -27,7 +27,7 @@ export interface RangeRequest {
 }
 
 /** Throws `UnreadableError` if no partition can be read. */
-export async function rangesOf(
+export async function resolveRanges(
   leaders: Leaders,
   watcher: Watcher,
   { topic, start, at, partition, after, isCommitted }: RangeRequest,

@@ -1,12 +1,12 @@
 import type { Payload, RecordRow, WholeRecord } from '../record-types.ts'
 
-const OBJECT_BYTES = 200
+const OBJECT_OVERHEAD_BYTES = 200
 
 /** Estimates the memory of a row. */
 export function sizeOfRow({ key, value, fields = [], allHeaders = [] }: RecordRow): number {
-  let bytes = OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  let bytes = OBJECT_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
   for (const field of fields) bytes += field?.length ?? 0
-  for (const header of allHeaders) bytes += OBJECT_BYTES + header.name.length + (header.value?.length ?? 0)
+  for (const header of allHeaders) bytes += OBJECT_OVERHEAD_BYTES + header.name.length + (header.value?.length ?? 0)
   return bytes
 }
 
@@ -21,5 +21,5 @@ export function sizeOfRecord({ key, value, headers }: Pick<WholeRecord, 'key' | 
 }
 
 function sizeOfPayload(payload: Payload | null): number {
-  return OBJECT_BYTES + (payload?.base64.length ?? 0) + (payload?.decoded?.text.length ?? 0)
+  return OBJECT_OVERHEAD_BYTES + (payload?.base64.length ?? 0) + (payload?.decoded?.text.length ?? 0)
 }

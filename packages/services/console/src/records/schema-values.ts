@@ -1,5 +1,5 @@
 /** Encodes and generates values for a schema. This can be slow, so it runs in the worker thread. */
-import { NO_REGISTRY } from '../schemas/no-registry.ts'
+import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 
@@ -27,7 +27,7 @@ const MAX_JOB_DURATION_MS = 200
 const MAX_JOB_BYTES = 4 * 1024 * 1024
 
 export async function schemaValues(job: ValuesJob, registry: ServiceAddress | null): Promise<ValuesResult> {
-  if (registry === null) throw new Error(NO_REGISTRY)
+  if (registry === null) throw new Error(NO_REGISTRY_MESSAGE)
   const { topic, schemaId, texts, isExample, now } = job
   const { RegistryClient, bytesToSend, encodeJsonText, schemaForWriter, sampleGenerator } = await import(
     '@ottla/schema'

@@ -1,13 +1,13 @@
 /** Turns JSON into bytes with a schema of the registry. */
 import { ApiError, type Call } from '../http/route.ts'
 import type { SampleValue, TopicSchema } from '../record-types.ts'
-import { NO_REGISTRY } from '../schemas/no-registry.ts'
+import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 
 /** The newest schema for the values of a topic. The registry may be missing, because most topics have no schema. */
 export async function newestSchema(registry: ServiceAddress | null, topic: string): Promise<TopicSchema> {
-  if (registry === null) return { id: null, text: '', problem: NO_REGISTRY }
+  if (registry === null) return { id: null, text: '', problem: NO_REGISTRY_MESSAGE }
   const { RegistryClient } = await import('@ottla/schema')
   const path = `/subjects/${encodeURIComponent(`${topic}-value`)}/versions/latest`
   try {

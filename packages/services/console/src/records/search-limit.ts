@@ -4,7 +4,7 @@ import { ThreadBudget } from '../search/thread-budget.ts'
 
 /** Unused time counts up to this much, so that late timers and the latency of a fetch do not lower the rate. */
 const BURST_MS = 100
-const MEMORY_BYTES = 512 * 1024 * 1024
+const MAX_MEMORY_BYTES = 512 * 1024 * 1024
 
 /**
  * One rate limit for all searches of a cluster in this process. The size of a fetch is known only afterwards, so each
@@ -17,7 +17,7 @@ export class SearchLimit {
   readonly #memory: Quota
 
   /** `Infinity` means no limit. */
-  constructor(clock: Clock, bytesPerSecond: number, memoryBytes: number = MEMORY_BYTES) {
+  constructor(clock: Clock, bytesPerSecond: number, memoryBytes: number = MAX_MEMORY_BYTES) {
     this.#memory = new Quota({ resource: 'bytes in open searches and exports', capacity: memoryBytes })
     this.#clock = clock
     this.#bucket = new TokenBucket({ perSecond: bytesPerSecond, burst: (bytesPerSecond * BURST_MS) / 1000 })

@@ -6,7 +6,7 @@ import type { ClusterSnapshot } from '../watch/snapshot.ts'
 import { keyWindowOf } from './key-window.ts'
 import { type Batches, committedBatches } from './outcomes.ts'
 import { sizeOfRecord } from './row-size.ts'
-import { maskingOf } from './unmask.ts'
+import { resolveMasking } from './unmask.ts'
 
 interface RecordPosition {
   readonly topic: string
@@ -18,10 +18,14 @@ interface RecordPosition {
 const PREVIEW_BYTES = 64 * 1024
 
 /** Throws `UnreadableError` as soon as the partition has no responsive leader. */
-export async function wholeRecord(call: Call, location: RecordPosition, isUntruncated: boolean): Promise<WholeRecord> {
+export async function fetchWholeRecord(
+  call: Call,
+  location: RecordPosition,
+  isUntruncated: boolean,
+): Promise<WholeRecord> {
   const { leaders, thread, watcher } = call
-  const masking = await maskingOf(call)
-  const batches = await leaders.guard(location.topic, [location.partition], () => batchAt(call, location))
+  const masking = await resolveMasking(call)
+  const batches = await leaders.guard(location.topic, [location.partition], () => fetchBatchAt(call, location))
   const found = await thread.find({
     ...location,
     ...batches,
@@ -35,7 +39,7 @@ export async function wholeRecord(call: Call, location: RecordPosition, isUntrun
   return { ...found, readers: readersOf(await watcher.latest(), location) }
 }
 
-async function batchAt({ kafka, signal }: Call, location: RecordPosition): Promise<Batches> {
+async function fetchBatchAt({ kafka, signal }: Call, location: RecordPosition): Promise<Batches> {
   const read = (isCommitted: boolean): Promise<FetchedBatches> =>
     fetchBatches(kafka.engine, location, location.offset, 1, { isCommitted, signal })
   try {

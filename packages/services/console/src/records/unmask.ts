@@ -2,12 +2,12 @@ import { hasNoSchemas, unmaskRefusal } from '@ottla/platform'
 import { ApiError, type Call } from '../http/route.ts'
 import type { MaskJob } from '../search/masking.ts'
 
-export const UNMASK: Readonly<Record<string, string>> = {
+export const UNMASK_PARAMETER: Readonly<Record<string, string>> = {
   unmask: '1 shows tagged fields. Requires ALTER_CONFIGS on the topic name `_unmask.TOPIC`',
 }
 
 /** The masking options for a request. Rejects if the user requests unmasking without permission. */
-export async function maskingOf({ kafka, logger, path, query, user }: Call): Promise<Omit<MaskJob, 'topic'>> {
+export async function resolveMasking({ kafka, logger, path, query, user }: Call): Promise<Omit<MaskJob, 'topic'>> {
   const parameter = query.get('unmask')
   // Skip the check for authenticated users, because denials would fill the audit log.
   if (parameter === null) return { hasNoSchemas: user === null && (await hasNoSchemas(kafka)) }

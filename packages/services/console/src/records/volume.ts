@@ -29,7 +29,7 @@ interface Topic {
   readonly id: string | undefined
 }
 
-export class Volumes {
+export class VolumeHistograms {
   readonly #leaders: Leaders
   /** The offsets for a past timestamp do not change, so they are cached. */
   readonly #cache = new LruCache<string, Promise<ReadonlyMap<number, number>>>({ maxSize: MAX_CACHED })

@@ -4,13 +4,13 @@ import type { RegistryResponses } from '@ottla/schema'
 import {
   errorLocation,
   formats,
+  generateTypeScript,
   lineDiff,
   RegistryClient,
   readableSchema,
   SchemaError,
   type StoredVersion,
   typeNameOf,
-  typeScriptOf,
 } from '@ottla/schema'
 import { ApiError } from '../http/route.ts'
 import type {
@@ -32,8 +32,8 @@ export interface NewSchema {
   readonly references: readonly SchemaReference[]
 }
 
-const NOT_FOUND = 404
-const INVALID = 422
+const HTTP_NOT_FOUND = 404
+const HTTP_UNPROCESSABLE = 422
 /** Parsing blocks the event loop that all users of the console share. */
 const MAX_LOCATED_CHARS = 100_000
 
@@ -81,7 +81,7 @@ export class Subjects {
 
   async typeScript(subject: string, version: string): Promise<string> {
     const { schema } = await this.#registry.byVersion(subject, version)
-    return await this.#cpu.run(() => typeScriptOf(schema, typeNameOf(subject)))
+    return await this.#cpu.run(() => generateTypeScript(schema, typeNameOf(subject)))
   }
 
   /** Without `from`, it takes the version before `to`. The first version is compared with itself. */
@@ -106,9 +106,9 @@ export class Subjects {
       const response = await this.#registry.request('compatibility', 'POST', path, schema)
       const messages = response.is_compatible ? [] : (response.messages ?? ['the registry gave no reason'])
       const problems = response.problems?.map((problem) => ({ rule: null, path: null, ...problem }))
-      return { mistake: null, problems: problems ?? messages.map(problemOf), sameAs: null }
+      return { mistake: null, problems: problems ?? messages.map(parseProblem), sameAs: null }
     } catch (error) {
-      if (!(error instanceof SchemaError) || error.status !== INVALID) throw error
+      if (!(error instanceof SchemaError) || error.status !== HTTP_UNPROCESSABLE) throw error
       const location = await this.#locateError(schema)
       return { mistake: error.reason, problems: [], sameAs: null, ...(location !== null && { location }) }
     }
@@ -153,7 +153,7 @@ export class Subjects {
     reader: SchemaVersion,
     writer: SchemaVersion,
   ): Promise<readonly SchemaProblem[]> {
-    if (reader.type !== writer.type) return [problemOf(`schema type ${reader.type} cannot read ${writer.type} data`)]
+    if (reader.type !== writer.type) return [parseProblem(`schema type ${reader.type} cannot read ${writer.type} data`)]
     const parsed = async ({ version }: SchemaVersion) => (await this.#registry.byVersion(subject, version)).schema
     const [readerSchema, writerSchema] = [await parsed(reader), await parsed(writer)]
     return await this.#cpu.run(() => readerSchema.problemsReading(writerSchema))
@@ -177,7 +177,7 @@ export class Subjects {
     try {
       return await this.#registry.request(expected, method, path, body)
     } catch (error) {
-      if (error instanceof SchemaError && error.status === NOT_FOUND) return null
+      if (error instanceof SchemaError && error.status === HTTP_NOT_FOUND) return null
       throw error
     }
   }
@@ -200,7 +200,7 @@ export function asApiError(error: unknown): unknown {
   if (error.retriable) {
     return new ApiError(502, error.status === null ? 'REGISTRY_UNREACHABLE' : 'UNAVAILABLE', error.message)
   }
-  if (error.status === NOT_FOUND) return new ApiError(404, 'NOT_FOUND', error.reason)
+  if (error.status === HTTP_NOT_FOUND) return new ApiError(404, 'NOT_FOUND', error.reason)
   if (error.status !== 401) return new ApiError(400, 'REGISTRY_REFUSES', error.reason)
   return new ApiError(
     502,
@@ -217,6 +217,6 @@ function pathOf(subject: string): string {
   return `/subjects/${encodeURIComponent(subject)}`
 }
 
-function problemOf(message: string): SchemaProblem {
+function parseProblem(message: string): SchemaProblem {
   return { message, rule: null, path: null }
 }

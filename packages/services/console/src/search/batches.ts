@@ -4,22 +4,22 @@ import { isUtf8 } from 'node:buffer'
 import type { DeadLetter } from '@ottla/client'
 import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/protocol'
 import { compileColumns } from '../filter/columns.ts'
-import type { Candidate } from '../filter/fields.ts'
+import type { CandidateRecord } from '../filter/fields.ts'
 import { compileFilter } from '../filter/filter.ts'
 import { TooLargeError } from '../filter/too-large.ts'
 import type { RecordRow, SchemaText, TransactionState } from '../record-types.ts'
 import { sizeOfRow } from '../records/row-size.ts'
 import { type DeadLetterJob, DeadLetters } from './dead-letters.ts'
-import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
-import { internalText } from './internal-topics.ts'
+import { forEachRecord, headerProblem, type ReadRecord } from './each-record.ts'
+import { decodeInternalRecord } from './internal-topics.ts'
 import { type KeyWindowJob, type WindowedRecord, withKeyWindow } from './key-window.ts'
 import { type MaskedRecord, type Masking, type MaskJob, withMasks } from './masking.ts'
-import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
-import { type Outcomes, transactionStates } from './transactions.ts'
+import { isUndecoded, type SchemaTexts, schemaHeader, type UndecodedReason } from './schema-texts.ts'
+import { createTransactionTracker, type TransactionOutcomes } from './transactions.ts'
 
 export interface SearchJob extends MaskJob, KeyWindowJob {
   readonly bytes: Uint8Array
-  readonly outcomes: Outcomes
+  readonly outcomes: TransactionOutcomes
   /** Skips the records of aborted transactions. */
   readonly isCommitted: boolean
   readonly partition: number
@@ -82,7 +82,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
   let [oldest, newest] = [Infinity, -Infinity]
   let [steps, rowBytes] = [0, 0]
   let [isTruncated, isMasked] = [false, false]
-  const stateOf = transactionStates(job.outcomes)
+  const stateOf = createTransactionTracker(job.outcomes)
   let transaction: TransactionState | null = null
   let hasTransactions = false
   let undecoded: string | null = null
@@ -106,7 +106,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
       return true
     }
     const split = withKeyWindow(raw, masked, job)
-    const record: Decoded = texts === null ? split : withMaskedTexts(topic, split, masked, texts)
+    const record: DecodedRecord = texts === null ? split : withMaskedTexts(topic, split, masked, texts)
     if (filter !== '') undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
@@ -128,7 +128,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
       hasTransactions = true
       continue
     }
-    const problem = eachRecord(buffer.subarray(at, at + size), { partition, from, to }, visit)
+    const problem = forEachRecord(buffer.subarray(at, at + size), { partition, from, to }, visit)
     // A corrupt batch becomes an error row, and the search continues.
     if (problem !== null && last >= from && last < to) keep(corruptRow(partition, last, problem), searched)
   }
@@ -143,7 +143,7 @@ function createRowMapper({
   filter,
   columns,
   isUntruncated,
-}: SearchJob): (raw: WindowedRecord, record: Decoded) => RecordRow | null {
+}: SearchJob): (raw: WindowedRecord, record: DecodedRecord) => RecordRow | null {
   const matches = compileFilter(filter)
   const fieldsOf = columns.length === 0 ? null : compileColumns(columns)
   return (raw, record) => {
@@ -171,7 +171,7 @@ function createRowMapper({
   }
 }
 
-interface Decoded extends Candidate {
+interface DecodedRecord extends CandidateRecord {
   /** Why the list cannot show this record. */
   readonly problem?: string
   /** Why the value is not decoded, although it names a schema. */
@@ -180,10 +180,10 @@ interface Decoded extends Candidate {
 }
 
 /** Filters and columns see the decoded key and value. */
-function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Decoded {
+function withDecodedTexts(topic: string, record: CandidateRecord, texts: SchemaTexts): DecodedRecord {
   const { key, value, headers } = record
-  const keyText = internalText(topic, record, 'key') ?? texts.read(key, schemaHeader(headers, 'key'), true)
-  const valueText = internalText(topic, record, 'value') ?? texts.read(value, schemaHeader(headers, 'value'))
+  const keyText = decodeInternalRecord(topic, record, 'key') ?? texts.read(key, schemaHeader(headers, 'key'), true)
+  const valueText = decodeInternalRecord(topic, record, 'value') ?? texts.read(value, schemaHeader(headers, 'value'))
   if (keyText === null && valueText === null) return record
   for (const text of [valueText, keyText]) {
     if (isUndecoded(text) && text.replacesRecord) return { ...record, problem: text.problem }
@@ -193,17 +193,22 @@ function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Decode
 }
 
 /** A key or value without classified fields is decoded as usual. */
-function withMaskedTexts(topic: string, raw: Candidate, masked: MaskedRecord | null, texts: SchemaTexts): Decoded {
-  if (masked === null) return withTexts(topic, raw, texts)
+function withMaskedTexts(
+  topic: string,
+  raw: CandidateRecord,
+  masked: MaskedRecord | null,
+  texts: SchemaTexts,
+): DecodedRecord {
+  if (masked === null) return withDecodedTexts(topic, raw, texts)
   const others = { ...raw, key: masked.key === null ? raw.key : null, value: masked.value === null ? raw.value : null }
-  const record = { ...withMasks(withTexts(topic, others, texts), masked), isMasked: true }
+  const record = { ...withMasks(withDecodedTexts(topic, others, texts), masked), isMasked: true }
   const undecoded = masked.value?.undecoded ?? null
   if (undecoded === null) return record
   const { problem, replacesRecord } = undecoded
   return replacesRecord ? { ...record, problem } : { ...record, undecoded: problem }
 }
 
-function bytesFor(stored: Buffer | null, read: SchemaText | Undecoded | null): Buffer | null {
+function bytesFor(stored: Buffer | null, read: SchemaText | UndecodedReason | null): Buffer | null {
   return read === null || isUndecoded(read) ? stored : Buffer.from(read.text)
 }
 
@@ -211,12 +216,12 @@ function finiteOrNull(time: number): number | null {
   return Number.isFinite(time) ? time : null
 }
 
-function wholeRow(record: Candidate): RecordRow {
+function wholeRow(record: CandidateRecord): RecordRow {
   const allHeaders = record.headers.map(({ key, value }) => ({ name: key, value: preview(value, Infinity) }))
   return { ...rowOf(record, Infinity), allHeaders }
 }
 
-function rowOf({ partition, offset, timestamp, key, value, headers }: Candidate, limit: number): RecordRow {
+function rowOf({ partition, offset, timestamp, key, value, headers }: CandidateRecord, limit: number): RecordRow {
   return {
     partition,
     offset: String(offset),
@@ -234,7 +239,7 @@ function corruptRow(partition: number, offset: number, problem: string): RecordR
 }
 
 /** Control characters except tabs and new lines. */
-const NOT_TEXT = /[^\P{Cc}\t\n\f\r]/u
+const CONTROL_CHARACTERS = /[^\P{Cc}\t\n\f\r]/u
 
 function preview(bytes: Buffer | null, limit: number): string | null {
   if (bytes === null) return null
@@ -243,5 +248,7 @@ function preview(bytes: Buffer | null, limit: number): string | null {
   while (end > 0 && end < bytes.length && (bytes[end]! & 0xc0) === 0x80) end--
   const part = bytes.subarray(0, end)
   const text = isUtf8(part) ? part.toString() : null
-  return text === null || NOT_TEXT.test(text) ? `0x${part.toString('hex', 0, Math.min(end, limit / 4))}` : text
+  return text === null || CONTROL_CHARACTERS.test(text)
+    ? `0x${part.toString('hex', 0, Math.min(end, limit / 4))}`
+    : text
 }

@@ -9,7 +9,7 @@ export interface DeadLetterJob {
 }
 
 /** The estimated overhead of a dead letter or header. */
-const OBJECT_BYTES = 300
+const OBJECT_OVERHEAD_BYTES = 300
 
 export class DeadLetters {
   readonly #job: DeadLetterJob
@@ -25,10 +25,10 @@ export class DeadLetters {
     const problem = headerProblem(record)
     const failure = failureOf(shown)
     const bare = { partition, offset, timestamp, ...failure, key: null, value: null, headers: [] }
-    let bytes = OBJECT_BYTES + Object.values(failure).join().length
+    let bytes = OBJECT_OVERHEAD_BYTES + Object.values(failure).join().length
     // Posting a view to another thread would copy its whole batch.
     const copyOf = (part: Buffer | null, name = ''): Uint8Array | null => {
-      bytes += OBJECT_BYTES + name.length + (part?.length ?? 0)
+      bytes += OBJECT_OVERHEAD_BYTES + name.length + (part?.length ?? 0)
       return part === null ? null : new Uint8Array(part)
     }
     if (problem !== null) {

@@ -3,12 +3,12 @@
  * or headers.
  */
 import { batchError, batchMagic, isControlBatch, RecordCursor, readHeaders, readRecords } from '@ottla/protocol'
-import type { Candidate } from '../filter/fields.ts'
+import type { CandidateRecord } from '../filter/fields.ts'
 
 /** Each header becomes an object. Millions of them would use up the memory of the process. */
 export const MAX_HEADERS = 1000
 
-export interface ReadRecord extends Candidate {
+export interface ReadRecord extends CandidateRecord {
   /** `headers` is empty if this is more than `MAX_HEADERS`. */
   readonly headerCount: number
 }
@@ -23,7 +23,7 @@ interface OffsetRange {
 const cursor = new RecordCursor()
 
 /** Visits the records in the range until `visit` returns false. Returns the batch's decoding error, or null. */
-export function eachRecord(
+export function forEachRecord(
   batch: Buffer,
   { partition, from, to }: OffsetRange,
   visit: (record: ReadRecord) => boolean,

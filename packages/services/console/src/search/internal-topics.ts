@@ -17,7 +17,7 @@ interface RecordType {
   readonly value: { readonly name: string }
 }
 
-const TYPES = new Map<string, readonly RecordType[]>([
+const RECORD_TYPES_BY_TOPIC = new Map<string, readonly RecordType[]>([
   [GROUP_TOPIC, Object.values(groupRecordTypes)],
   [TRANSACTION_TOPIC, Object.values(transactionRecordTypes)],
   [SHARE_STATE_TOPIC, Object.values(shareRecordTypes)],
@@ -27,12 +27,12 @@ const TYPES = new Map<string, readonly RecordType[]>([
  * Returns null for other topics, and for records of a newer Kafka. The key begins with the type, and the value with its
  * version.
  */
-export function internalText(
+export function decodeInternalRecord(
   topic: string,
   record: { readonly key: Buffer | null; readonly value: Buffer | null },
   part: 'key' | 'value',
 ): SchemaText | null {
-  const types = TYPES.get(topic)
+  const types = RECORD_TYPES_BY_TOPIC.get(topic)
   const { key, [part]: bytes } = record
   if (types === undefined || key === null || bytes === null || key.length < 2 || bytes.length < 2) return null
   const name = types.find(({ id }) => id === key.readInt16BE(0))?.[part].name

@@ -5,12 +5,12 @@ import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import type * as Library from '@ottla/schema'
 import type { Mask, MaskSource, Masks } from '@ottla/schema'
 import { detectSchema, isLikelySchema } from '@ottla/schema/frame'
-import type { Candidate } from '../filter/fields.ts'
+import type { CandidateRecord } from '../filter/fields.ts'
 import { checkJson } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 import { MAX_HEADERS, type ReadRecord } from './each-record.ts'
-import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
+import { isUndecoded, type SchemaTexts, schemaHeader, type UndecodedReason } from './schema-texts.ts'
 
 /** The timeout for each tag lookup. */
 const TIMEOUT_MS = 8000
@@ -22,14 +22,14 @@ export interface MaskedPart {
   readonly bytes: Buffer
   readonly decoded: SchemaText | null
   /** Why the whole key or value is masked. */
-  readonly undecoded: Undecoded | null
+  readonly undecoded: UndecodedReason | null
 }
 
 /** A null key or value has no classified fields, and is shown unchanged. */
 export interface MaskedRecord {
   readonly key: MaskedPart | null
   readonly value: MaskedPart | null
-  readonly headers: Candidate['headers']
+  readonly headers: CandidateRecord['headers']
 }
 
 export interface MaskJob {
@@ -45,7 +45,7 @@ export interface MaskTools {
   readonly masks: Masks
 }
 
-export async function maskTools(registry: ServiceAddress): Promise<MaskTools> {
+export async function loadMaskTools(registry: ServiceAddress): Promise<MaskTools> {
   const library = await import('@ottla/schema')
   return {
     library,
@@ -109,7 +109,7 @@ export class Masking {
     if (typeof known === 'string' && isLikelySchema(named!)) {
       return {
         ...this.#maskEntirely(part, known),
-        undecoded: this.#texts.read(bytes, header, part === 'key') as Undecoded,
+        undecoded: this.#texts.read(bytes, header, part === 'key') as UndecodedReason,
       }
     }
     if (!mask.isNeeded) return null
@@ -151,6 +151,6 @@ export class Masking {
 }
 
 /** The record as a filter may see it. */
-export function withMasks<T extends Candidate>(record: T, { key, value, headers }: MaskedRecord): T {
+export function withMasks<T extends CandidateRecord>(record: T, { key, value, headers }: MaskedRecord): T {
   return { ...record, key: key?.bytes ?? record.key, value: value?.bytes ?? record.value, headers }
 }

@@ -4,7 +4,7 @@ import type { SearchJob } from './batches.ts'
 import type { RecordJob } from './one-record.ts'
 
 /** In the published package, the worker's bundle is next to this file. */
-export const WORKER_CODE: URL = new URL(
+export const WORKER_ENTRY_POINT: URL = new URL(
   import.meta.url.endsWith('.ts') ? './worker.ts' : './console-search.js',
   import.meta.url,
 )

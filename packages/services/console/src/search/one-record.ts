@@ -2,16 +2,16 @@
 
 import { lastOffsetOf, nextBatch } from '@ottla/protocol'
 import type { Payload, SchemaText, TransactionState, WholeRecord } from '../record-types.ts'
-import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
-import { internalText } from './internal-topics.ts'
+import { forEachRecord, headerProblem, type ReadRecord } from './each-record.ts'
+import { decodeInternalRecord } from './internal-topics.ts'
 import { type KeyWindowJob, withKeyWindow } from './key-window.ts'
 import type { Masking, MaskJob } from './masking.ts'
-import { isUndecoded, type SchemaTexts, schemaHeader, type Undecoded } from './schema-texts.ts'
-import { type Outcomes, transactionStates } from './transactions.ts'
+import { isUndecoded, type SchemaTexts, schemaHeader, type UndecodedReason } from './schema-texts.ts'
+import { createTransactionTracker, type TransactionOutcomes } from './transactions.ts'
 
 export interface RecordJob extends MaskJob, KeyWindowJob {
   readonly bytes: Uint8Array
-  readonly outcomes: Outcomes
+  readonly outcomes: TransactionOutcomes
   readonly partition: number
   readonly offset: number
   /** Keys, values and headers are truncated to this many bytes. */
@@ -27,15 +27,19 @@ export type RecordResult =
 export function findRecord(job: RecordJob, texts: SchemaTexts, masking: Masking | null): RecordResult {
   const { bytes, partition, offset } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const stateOf = transactionStates(job.outcomes)
+  const stateOf = createTransactionTracker(job.outcomes)
   for (let at = 0, size = nextBatch(buffer, 0); size > 0; at += size, size = nextBatch(buffer, at)) {
     const transaction = stateOf(buffer, at)
     if (lastOffsetOf(buffer, at) < offset) continue
     let result: RecordResult = null
-    const problem = eachRecord(buffer.subarray(at, at + size), { partition, from: offset, to: offset + 1 }, (found) => {
-      result = resultOf(found, transaction, job, texts, masking)
-      return false
-    })
+    const problem = forEachRecord(
+      buffer.subarray(at, at + size),
+      { partition, from: offset, to: offset + 1 },
+      (found) => {
+        result = resultOf(found, transaction, job, texts, masking)
+        return false
+      },
+    )
     return problem === null ? result : { code: 'CORRUPT_MESSAGE', problem: `The record is damaged: ${problem}` }
   }
   return null
@@ -53,8 +57,8 @@ function resultOf(
   const masked = masking?.of(stored) ?? null
   const found = withKeyWindow(stored, masked, { keyWindow })
   const { partition, offset, timestamp, headers, window } = found
-  const decoded = (part: 'key' | 'value'): SchemaText | Undecoded | null =>
-    internalText(topic, found, part) ?? texts.read(found[part], schemaHeader(headers, part))
+  const decoded = (part: 'key' | 'value'): SchemaText | UndecodedReason | null =>
+    decodeInternalRecord(topic, found, part) ?? texts.read(found[part], schemaHeader(headers, part))
   const shown = (part: 'key' | 'value'): Payload | null => {
     const own = masked?.[part] ?? null
     if (own === null) return payload(found[part], limit, decoded(part))
@@ -72,7 +76,7 @@ function resultOf(
   }
 }
 
-function payload(bytes: Buffer | null, limit: number, read: SchemaText | Undecoded | null): Payload | null {
+function payload(bytes: Buffer | null, limit: number, read: SchemaText | UndecodedReason | null): Payload | null {
   const decoded = isUndecoded(read) ? null : read
   const problem = isUndecoded(read) ? read.problem : null
   return bytes === null

@@ -2,11 +2,11 @@
 
 import { setTimeout } from 'node:timers/promises'
 import type * as Library from '@ottla/schema'
-import type { DecodeResult, Framed, KnownSchema, RecordDecoder, SchemaError, SchemaPayload } from '@ottla/schema'
+import type { DecodeResult, FramedValue, KnownSchema, RecordDecoder, SchemaError, SchemaPayload } from '@ottla/schema'
 import { detectSchema, headerName, mayBeLong, schemaKey } from '@ottla/schema/frame'
 import { checkJsonLength, isJsonTooLarge, MAX_DECODED_SIZE, TooLargeError } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
-import { NO_REGISTRY } from '../schemas/no-registry.ts'
+import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 
@@ -15,12 +15,12 @@ const MAX_LOOKUPS = 20
 /** After this timeout, the search continues without the schemas. */
 const LOOKUP_TIMEOUT_MS = 2000
 const REGISTRY_UNRESPONSIVE = 'the schema registry is not responding'
-const TOO_LARGE = 'the record is too large to decode'
+const TOO_LARGE_MESSAGE = 'the record is too large to decode'
 
 const SCHEMA_TYPE_LABELS: Readonly<Record<string, string>> = { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }
 
 /** Why a key or value is not decoded. */
-export interface Undecoded {
+export interface UndecodedReason {
   readonly problem: string
   /** True if a list shows the problem instead of the record. Otherwise it shows the bytes, which may just be binary. */
   readonly replacesRecord: boolean
@@ -49,19 +49,19 @@ export class SchemaTexts {
     bytes: Buffer | null,
     header: Buffer | null | undefined,
     mayBeBinary = false,
-    shown: (value: unknown, writer: Framed) => unknown = (value) => value,
-  ): SchemaText | Undecoded | null {
+    shown: (value: unknown, writer: FramedValue) => unknown = (value) => value,
+  ): SchemaText | UndecodedReason | null {
     const named = bytes && detectSchema(bytes, header)
     if (named === null) return null
     const id = schemaKey(named.frame.schema)
-    const failed = (reason: string, replacesRecord = false): Undecoded => ({
+    const failed = (reason: string, replacesRecord = false): UndecodedReason => ({
       problem: `The data refers to schema ${id}, but ${reason}.`,
       replacesRecord,
     })
     const known = this.#lookup(named, mayBeBinary)
     if (known === undefined) return failed(this.#whyUnknown(), this.#overdueBatches > 0)
-    if (!(known instanceof Error) && isTooLarge(named, known)) return failed(TOO_LARGE, true)
-    const read = (writer: Framed): string => {
+    if (!(known instanceof Error) && isTooLarge(named, known)) return failed(TOO_LARGE_MESSAGE, true)
+    const read = (writer: FramedValue): string => {
       const value = this.#library!.decodeValue(writer)
       checkJsonLength(value)
       return this.#library!.readableText(shown(value, writer))
@@ -74,7 +74,7 @@ export class SchemaTexts {
       return { schema: `${SCHEMA_TYPE_LABELS[result.writer.known.schemaType]} schema ${id}`, text: result.value }
     }
     const { kind, error } = result
-    if (error instanceof TooLargeError) return failed(TOO_LARGE, true)
+    if (error instanceof TooLargeError) return failed(TOO_LARGE_MESSAGE, true)
     if (kind === 'malformed') return failed(`does not match it: ${error.message}`)
     if (kind === 'rule-failed') return failed(error.message)
     return error.status === 404
@@ -130,7 +130,7 @@ export class SchemaTexts {
   }
 
   #whyUnknown(): string {
-    if (this.#address === null) return NO_REGISTRY
+    if (this.#address === null) return NO_REGISTRY_MESSAGE
     return this.#overdueBatches > 0
       ? REGISTRY_UNRESPONSIVE
       : (this.#failure ?? 'the schema registry has not been queried yet')
@@ -143,7 +143,7 @@ function isTooLarge({ bytes, frame, isInHeader }: SchemaPayload, { schemaType }:
   return isJsonTooLarge(isInHeader ? bytes : bytes.subarray(frame.rest().position))
 }
 
-export function isUndecoded(result: SchemaText | Undecoded | null): result is Undecoded {
+export function isUndecoded(result: SchemaText | UndecodedReason | null): result is UndecodedReason {
   return result !== null && 'problem' in result
 }
 

@@ -3,11 +3,11 @@ import type { Clock, Timer } from '@ottla/base'
 import type { ValuesJob, ValuesResult } from '../records/schema-values.ts'
 import type { ServiceAddress } from '../service-address.ts'
 import type { SearchJob, SearchResult } from './batches.ts'
-import { JOB_TIMEOUT_MS, MAX_HEAP_MB, WORKER_CODE, type WorkerRequest, type WorkerResponse } from './messages.ts'
+import { JOB_TIMEOUT_MS, MAX_HEAP_MB, WORKER_ENTRY_POINT, type WorkerRequest, type WorkerResponse } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
 import type { ThreadBudget } from './thread-budget.ts'
 
-const CLOSED = 'The console has been closed'
+const CLOSED_MESSAGE = 'The console has been closed'
 
 interface PendingJob {
   readonly resolve: (result: unknown) => void
@@ -59,7 +59,7 @@ export class SearchThread {
     const address = this.#registry
     const [registry, token] =
       address === null || typeof address === 'string' ? [address, null] : [address.url, await address.token()]
-    if (this.#isClosed) throw new Error(CLOSED)
+    if (this.#isClosed) throw new Error(CLOSED_MESSAGE)
     this.#budget.admit(this)
     const worker = (this.#worker ??= this.#start())
     const id = ++this.#lastId
@@ -73,11 +73,11 @@ export class SearchThread {
 
   close(): void {
     this.#isClosed = true
-    this.stop(CLOSED)
+    this.stop(CLOSED_MESSAGE)
   }
 
   #start(): Worker {
-    const worker = new Worker(WORKER_CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
+    const worker = new Worker(WORKER_ENTRY_POINT, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     worker.unref()
     worker.on('message', (response: WorkerResponse) => {
       const waiting = this.#pendingJobs.get(response.id)

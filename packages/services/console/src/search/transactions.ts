@@ -3,10 +3,12 @@ import { AbortedBatches, type AbortedTransaction, batchMagic, isControlBatch, is
 import type { TransactionState } from '../record-types.ts'
 
 /** The aborted transactions of a fetch; the rest committed. `open` if it may lie beyond the last stable offset. */
-export type Outcomes = readonly AbortedTransaction[] | 'open'
+export type TransactionOutcomes = readonly AbortedTransaction[] | 'open'
 
 /** Call the returned function for each batch in order. It returns null for control and non-transactional batches. */
-export function transactionStates(outcomes: Outcomes): (bytes: Buffer, position: number) => TransactionState | null {
+export function createTransactionTracker(
+  outcomes: TransactionOutcomes,
+): (bytes: Buffer, position: number) => TransactionState | null {
   const aborted = outcomes === 'open' ? null : new AbortedBatches(outcomes)
   return (bytes, position) => {
     if (batchMagic(bytes, position) < 2 || !isTransactional(bytes, position)) return null

@@ -7,7 +7,7 @@ import { Semaphore } from '@ottla/base'
 import { schemaValues } from '../records/schema-values.ts'
 import type { ServiceAddress } from '../service-address.ts'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
-import { Masking, type MaskTools, maskTools } from './masking.ts'
+import { loadMaskTools, Masking, type MaskTools } from './masking.ts'
 import type { WorkerRequest, WorkerResponse } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
@@ -18,8 +18,8 @@ const LOW_PRIORITY = 10
 const MAX_CONCURRENT_JOBS = 4
 
 const jobSlots = new Semaphore(MAX_CONCURRENT_JOBS)
-let texts: SchemaTexts | null = null
-let tools: Promise<MaskTools> | null = null
+let schemaTexts: SchemaTexts | null = null
+let maskToolsPromise: Promise<MaskTools> | null = null
 /** The registry clients outlive a job, so they use the token of the newest one. */
 let latestToken = ''
 
@@ -27,10 +27,12 @@ async function search(
   job: SearchJob | RecordJob,
   registry: ServiceAddress | null,
 ): Promise<SearchResult | RecordResult> {
-  const known = (texts ??= new SchemaTexts(registry))
+  const known = (schemaTexts ??= new SchemaTexts(registry))
   // Without a registry, there are no tags.
   const masking =
-    job.isUnmasked === true || registry === null ? null : new Masking(await (tools ??= maskTools(registry)), known, job)
+    job.isUnmasked === true || registry === null
+      ? null
+      : new Masking(await (maskToolsPromise ??= loadMaskTools(registry)), known, job)
   const runPass = (): SearchResult | RecordResult =>
     'offset' in job ? findRecord(job, known, masking) : searchBatches(job, known, masking)
   let result = runPass()

@@ -2,7 +2,7 @@ import { SimClock } from '@ottla/io-sim'
 import type { QueryEvent } from '@ottla/sql/client'
 import { expect, it } from 'vitest'
 import type { SqlResult } from '../sql-types.ts'
-import { progressOf } from './results.ts'
+import { streamProgress } from './results.ts'
 
 it('coalesces events into one snapshot, whose newest row keeps all its digits', async () => {
   const clock = new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
@@ -14,7 +14,7 @@ it('coalesces events into one snapshot, whose newest row keeps all its digits', 
   }
   const pictures: SqlResult[] = []
   const show = async (): Promise<void> => {
-    for await (const { result } of progressOf(events(), clock)) pictures.push(result!)
+    for await (const { result } of streamProgress(events(), clock)) pictures.push(result!)
   }
   void show()
   await clock.runFor(10_000)

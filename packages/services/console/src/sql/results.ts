@@ -5,12 +5,15 @@ import type { SqlProgress, SqlResult } from '../sql-types.ts'
 
 const MAX_ROWS = 1000
 /** The number of rows retained for an unbounded stream. */
-const NEWEST_ROWS = 200
+const MAX_STREAM_ROWS = 200
 const MAX_COLUMNS = 100
 const MAX_CELL_CHARS = 300
 const SNAPSHOT_INTERVAL_MS = 250
 
-export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clock): AsyncGenerator<SqlProgress, void> {
+export async function* streamProgress(
+  events: AsyncGenerator<QueryEvent>,
+  clock: Clock,
+): AsyncGenerator<SqlProgress, void> {
   let declared: readonly ResultColumn[] = []
   let rows: readonly Row[] = []
   let state: Omit<SqlResult, 'columns' | 'rows'> = { total: 0, kind: 'whole', isTable: false, isCaughtUp: false }
@@ -33,7 +36,7 @@ export async function* progressOf(events: AsyncGenerator<QueryEvent>, clock: Clo
       state = { ...state, kind: event.part === 'latest' ? 'windows' : 'table', total: event.total }
     } else {
       state = { ...state, total: state.total + event.rows.length }
-      if (state.kind === 'newest') rows = [...event.rows.toReversed(), ...rows].slice(0, NEWEST_ROWS)
+      if (state.kind === 'newest') rows = [...event.rows.toReversed(), ...rows].slice(0, MAX_STREAM_ROWS)
       else rows = [...rows, ...event.rows].slice(0, MAX_ROWS)
       if (state.kind === 'whole' && state.total > MAX_ROWS) {
         state = { ...state, kind: 'first' }

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { expect, it } from 'vitest'
-import { topologyOf } from './reports.ts'
+import { readTopology } from './reports.ts'
 
 function report(key: string, time: number, rate: number, isLagStale?: boolean): object {
   const steps = [
@@ -19,12 +19,12 @@ it('adds the newest reports of the threads that still run', async () => {
     report('a', 88, 4000),
     report('dead', 60, 50_000),
   ]
-  expect(await topologyOf(Readable.from(records), 100)).toMatchObject({
+  expect(await readTopology(Readable.from(records), 100)).toMatchObject({
     threads: 2,
     tasks: 2,
     steps: [{ rate: 21, lag: 4, isLagStale: true }],
   })
-  expect(await topologyOf(Readable.from(records), 500)).toMatchObject({
+  expect(await readTopology(Readable.from(records), 500)).toMatchObject({
     threads: 0,
     steps: [{ name: 'read', rate: 0, isLagStale: false }],
   })
@@ -32,11 +32,11 @@ it('adds the newest reports of the threads that still run', async () => {
 
 it('leaves out reports whose numbers are no numbers', async () => {
   const records = [report('a', 99, 'text' as unknown as number), report('b', 98, 1)]
-  expect(await topologyOf(Readable.from(records), 100)).toMatchObject({ threads: 1, steps: [{ rate: 1 }] })
+  expect(await readTopology(Readable.from(records), 100)).toMatchObject({ threads: 1, steps: [{ rate: 1 }] })
 })
 
 it('reads only a limited amount of text', async () => {
   const value = (report('a', 99, 1) as { value: string }).value.padEnd(1024 * 1024)
   const records = Array.from({ length: 100 }, (_, at) => ({ key: String(at), time: 99, value }))
-  expect(await topologyOf(Readable.from(records), 100)).toMatchObject({ threads: 16 })
+  expect(await readTopology(Readable.from(records), 100)).toMatchObject({ threads: 16 })
 })

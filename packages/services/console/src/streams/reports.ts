@@ -13,13 +13,13 @@ interface Report {
 }
 
 /** A thread counts as dead after missing this many reports. */
-const MISSED_REPORTS = 3
+const MAX_MISSED_REPORTS = 3
 const MAX_RECORDS = 500
 /** The total for all reports, because a small compressed record can expand to a long text. */
 const MAX_CHARACTERS = 16 * 1024 * 1024
 
 /** `records` must be newest first, and is consumed only as far as necessary. */
-export async function topologyOf(records: AsyncIterable<RecordRow>, now: number): Promise<Topology> {
+export async function readTopology(records: AsyncIterable<RecordRow>, now: number): Promise<Topology> {
   const threads = new Set<string | null>()
   const running: Report[] = []
   let newest: Report | null = null
@@ -28,9 +28,9 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
   for await (const { key, value, time } of records) {
     characters += value?.length ?? 0
     if (characters > MAX_CHARACTERS) break
-    const report = reportOf(value)
+    const report = parseReport(value)
     newest ??= report
-    if (++count > MAX_RECORDS || (report !== null && now - (time ?? 0) > MISSED_REPORTS * report.intervalMs)) break
+    if (++count > MAX_RECORDS || (report !== null && now - (time ?? 0) > MAX_MISSED_REPORTS * report.intervalMs)) break
     if (report !== null && !threads.has(key)) running.push(report)
     // A stopping thread writes a tombstone.
     threads.add(key)
@@ -53,7 +53,7 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
 }
 
 /** Validates the report, because any producer can write arbitrary data to the topic. */
-export function reportOf(value: string | null): Report | null {
+export function parseReport(value: string | null): Report | null {
   try {
     const report = JSON.parse(value ?? '') as Report & { readonly version: unknown }
     const isStep = ({ name, parents, topics, stores, records, rate, dropped, lag }: Step): boolean =>

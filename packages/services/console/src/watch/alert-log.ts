@@ -1,7 +1,7 @@
 /** The alerts that `ottla watch` would have sent since monitoring began, for several values of `--after`. */
 import type { AlertKind, AlertList, AlertRow } from '../operation-types.ts'
 import { AlertDebouncer, type Finding, findingsOf } from './alerts.ts'
-import { CONDITIONS } from './problems.ts'
+import { PROBLEM_CONDITIONS } from './problems.ts'
 import type { Watcher } from './watcher.ts'
 
 export const ALERT_DELAYS_MS: readonly number[] = [0, 30_000, 300_000]
@@ -55,7 +55,10 @@ export class SettledAlerts {
 
   list(): Pick<AlertList, 'rules' | 'alerts'> {
     const active = Array.from(this.#active.values(), ({ row }) => row).reverse()
-    const conditions = Object.entries({ outage: 'No broker is responding', ...CONDITIONS }) as [AlertKind, string][]
+    const conditions = Object.entries({ outage: 'No broker is responding', ...PROBLEM_CONDITIONS }) as [
+      AlertKind,
+      string,
+    ][]
     const rules = conditions.map(([kind, condition]) => ({
       kind,
       condition,

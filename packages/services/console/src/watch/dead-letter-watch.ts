@@ -8,7 +8,7 @@ import { type ClusterSnapshot, POLL_OPTIONS, type TopicState } from './snapshot.
 
 /** Topics without a dead letter name are sampled once each, this many per poll. */
 const SAMPLES_PER_POLL = 20
-const OPTIONS = { ...POLL_OPTIONS, lane: 'console-dead-letters' }
+const CALL_OPTIONS = { ...POLL_OPTIONS, lane: 'console-dead-letters' }
 
 export class DeadLetterWatch {
   /** By topic id: whether its records are dead letters. */
@@ -51,7 +51,7 @@ export class DeadLetterWatch {
   async #sample({ engine }: Kafka, topic: TopicState): Promise<void> {
     const [range] = rangesOf(topic)
     try {
-      this.#sampled.set(topic.info.id, await beginsWithDeadLetter(engine, range!, range!.from, OPTIONS))
+      this.#sampled.set(topic.info.id, await beginsWithDeadLetter(engine, range!, range!.from, CALL_OPTIONS))
     } catch (error) {
       if (!isRetriable(error)) this.#sampled.set(topic.info.id, false)
     }
@@ -64,9 +64,9 @@ export class DeadLetterWatch {
     if (this.#counts.get(id)?.offsets === offsets) return
     let waiting = 0
     try {
-      const ledger = new Ledger(engine, topic.info, OPTIONS)
+      const ledger = new Ledger(engine, topic.info, CALL_OPTIONS)
       if (ranges.length > 0) await ledger.refresh()
-      for (const range of ranges) waiting += await countWaiting(engine, ledger, range, OPTIONS)
+      for (const range of ranges) waiting += await countWaiting(engine, ledger, range, CALL_OPTIONS)
     } catch (error) {
       if (isRetriable(error)) return
       // This user may not read the topic or its ledger.

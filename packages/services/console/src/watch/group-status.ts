@@ -3,12 +3,12 @@ import type { GroupStatus } from '../api-types.ts'
 import type { GroupState } from './snapshot.ts'
 
 /** Many consumers commit every five seconds, so a healthy group can be some seconds behind. */
-export const LATE_MS = 15_000
+export const MIN_LAG_THRESHOLD_MS = 15_000
 
 /** Adds the commit interval of Streams applications (30 s) and of Connect sinks (60 s). */
 export function lagThresholdMs({ groupId, type, assignor }: Pick<GroupState, 'groupId' | 'type' | 'assignor'>): number {
-  if (type === 'streams' || assignor === 'stream') return LATE_MS + 30_000
-  return groupId.startsWith('connect-') ? LATE_MS + 60_000 : LATE_MS
+  if (type === 'streams' || assignor === 'stream') return MIN_LAG_THRESHOLD_MS + 30_000
+  return groupId.startsWith('connect-') ? MIN_LAG_THRESHOLD_MS + 60_000 : MIN_LAG_THRESHOLD_MS
 }
 
 /** The group's lag, in records. null if unknown. */

@@ -1,6 +1,6 @@
 import { hostOf, type Roles, SimCluster } from '@ottla/server/test-support'
 import { expect, it, onTestFinished } from 'vitest'
-import { overview } from '../api/overview.ts'
+import { buildOverview } from '../api/overview.ts'
 import { Watcher } from './watcher.ts'
 
 async function watchCluster(properties: Record<string, string>) {
@@ -14,7 +14,7 @@ async function watchCluster(properties: Record<string, string>) {
   const watcher = new Watcher(kafka, cluster.clock)
   onTestFinished(() => watcher.close())
   const context = { bootstrap: '', command: '', user: null, isDemoRunning: false }
-  const look = async () => overview(await cluster.clock.drive(watcher.latest()), watcher, [], context)
+  const look = async () => buildOverview(await cluster.clock.drive(watcher.latest()), watcher, [], context)
   return { cluster, kafka, look }
 }
 

@@ -7,9 +7,9 @@ import type { MirrorRow } from '../mirror-types.ts'
 import type { ClusterProblem } from './problems.ts'
 import { type ClusterSnapshot, POLL_OPTIONS } from './snapshot.ts'
 
-export const MIRROR_LAG_MS = 60_000
-export const MIRROR_CONTACT_MS = 30_000
-const OPTIONS = { ...POLL_OPTIONS, lane: 'console-mirrors' }
+export const MAX_MIRROR_LAG_MS = 60_000
+export const MIRROR_CONTACT_TIMEOUT_MS = 30_000
+const CALL_OPTIONS = { ...POLL_OPTIONS, lane: 'console-mirrors' }
 
 export class MirrorWatch {
   /** The problems at the time of the last response. */
@@ -32,7 +32,7 @@ export class MirrorWatch {
   /** Resolves to null if the user may not see mirrors. */
   async list(): Promise<MirrorRow[] | null> {
     try {
-      const all = await this.#mirrors.list(OPTIONS)
+      const all = await this.#mirrors.list(CALL_OPTIONS)
       return all.map(
         ({ name, from, topics, state, lag, lagMs, lastContactMs, problems, warnings, waitingFor, partitions }) => ({
           name,
@@ -90,7 +90,7 @@ export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[]
   if (failed !== null) add('mirror-failed', failed)
   // An operator has paused or stopped it, and knows that the lag grows.
   if (state !== 'mirroring' && state !== 'promoting') return found
-  if (lastContactMs !== null && now - lastContactMs >= MIRROR_CONTACT_MS) {
+  if (lastContactMs !== null && now - lastContactMs >= MIRROR_CONTACT_TIMEOUT_MS) {
     // The waiting partitions and the lag have the same cause.
     add(
       'mirror-contact',
@@ -105,6 +105,6 @@ export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[]
     (most, partition) => Math.max(most, partition.state === 'mirroring' ? (partition.lagMs ?? 0) : 0),
     0,
   )
-  if (lagMs >= MIRROR_LAG_MS) add('mirror-lag', `is ${Math.round(lagMs / 1000)} s behind ${mirror.from}.`)
+  if (lagMs >= MAX_MIRROR_LAG_MS) add('mirror-lag', `is ${Math.round(lagMs / 1000)} s behind ${mirror.from}.`)
   return found
 }

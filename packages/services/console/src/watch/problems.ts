@@ -2,30 +2,30 @@
 import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/platform'
 import { describeLostOffsets } from '@ottla/protocol'
 import type { Problem } from '../api-types.ts'
-import { LATE_MS, lagThresholdMs, statusOf, timeLagOf, totalLag } from './group-status.ts'
-import { MIRROR_CONTACT_MS, MIRROR_LAG_MS } from './mirror-watch.ts'
+import { lagThresholdMs, MIN_LAG_THRESHOLD_MS, statusOf, timeLagOf, totalLag } from './group-status.ts'
+import { MAX_MIRROR_LAG_MS, MIRROR_CONTACT_TIMEOUT_MS } from './mirror-watch.ts'
 import type { ClusterSnapshot, GroupState, TopicState } from './snapshot.ts'
 import { STALLED_UPLOAD_MS } from './tier-watch.ts'
-import { fullestDisk, type Watcher } from './watcher.ts'
+import { maxDiskUsage, type Watcher } from './watcher.ts'
 
 /** A problem that is visible through the brokers. Connector problems come from a Connect worker. */
 export interface ClusterProblem extends Problem {
   readonly kind: Exclude<Problem['kind'], 'connector'>
 }
 
-const FULL_DISK = 0.9
+const FULL_DISK_RATIO = 0.9
 const MAX_LISTED_LOSSES = 3
 
 /** The user-facing description of each rule below. */
-export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
+export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   broker: 'A broker is unresponsive or fenced',
   controller:
     'The quorum has no leader, a voter is missing, a controller is not a voter, or a broker cannot reach the quorum',
   directory: 'A log directory is offline or full',
   offline: 'A partition has no leader',
   replicas: 'A partition has fewer in-sync replicas than assigned replicas',
-  disk: `A disk is ${FULL_DISK * 100} % full`,
-  behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old. Streams and Connect have higher thresholds`,
+  disk: `A disk is ${FULL_DISK_RATIO * 100} % full`,
+  behind: `The oldest unread record of a group is ${MIN_LAG_THRESHOLD_MS / 1000} s old. Streams and Connect have higher thresholds`,
   stopped: 'A group has lost its last member and has unread records',
   'failed-records': 'A dead letter topic has records that are neither redriven nor deleted',
   'data-loss': 'A partition has lost records, and no operator has accepted the loss',
@@ -34,16 +34,16 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   uploads: `The upload of a segment to the object store has not succeeded for ${STALLED_UPLOAD_MS / 60_000} minutes`,
   'mirror-failed': 'A mirrored partition has failed',
   'mirror-waiting': 'A mirrored partition is waiting, or a mirror cannot copy a selected resource',
-  'mirror-lag': `Mirror lag has reached ${MIRROR_LAG_MS / 1000} s`,
-  'mirror-contact': `The source of a mirror has not responded for ${MIRROR_CONTACT_MS / 1000} s`,
+  'mirror-lag': `Mirror lag has reached ${MAX_MIRROR_LAG_MS / 1000} s`,
+  'mirror-contact': `The source of a mirror has not responded for ${MIRROR_CONTACT_TIMEOUT_MS / 1000} s`,
 }
 
 /** Most severe first. */
 export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): ClusterProblem[] {
   const found = [
     ...dataLossProblems(snapshot),
-    ...snapshot.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBroker(id)),
-    ...Array.from(snapshot.unresponsiveBrokers, ([id, { since }]) => silentBroker(id, since)),
+    ...snapshot.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBrokerProblem(id)),
+    ...Array.from(snapshot.unresponsiveBrokers, ([id, { since }]) => silentBrokerProblem(id, since)),
     ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
     ...directoryProblems(snapshot.storage.directories).map((problem) => nodeProblem('directory', problem)),
     ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, snapshot)).filter(
@@ -54,16 +54,22 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
     ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, watcher)).filter(
       (problem) => problem !== null,
     ),
-    ...Array.from(snapshot.topics.values(), (topic) => failedRecords(topic, watcher)).filter(
+    ...Array.from(snapshot.topics.values(), (topic) => failedRecordsProblem(topic, watcher)).filter(
       (problem) => problem !== null,
     ),
     ...[...snapshot.topics.values()].flatMap((topic) => watcher.tiers.problemOf(topic, snapshot) ?? []),
     ...watcher.mirrors.problems,
   ]
-  const full = fullestDisk(snapshot)
-  if (full !== null && full >= FULL_DISK) {
+  const full = maxDiskUsage(snapshot)
+  if (full !== null && full >= FULL_DISK_RATIO) {
     const text = `A disk is ${Math.round(full * 100)} % full. Brokers reject writes when no space is left.`
-    found.push({ kind: 'disk', isBad: false, subject: '', text, since: watcher.history.aboveSince('disk', FULL_DISK) })
+    found.push({
+      kind: 'disk',
+      isBad: false,
+      subject: '',
+      text,
+      since: watcher.history.aboveSince('disk', FULL_DISK_RATIO),
+    })
   }
   return found.sort((a, b) => Number(b.isBad) - Number(a.isBad))
 }
@@ -127,12 +133,12 @@ function replicaProblems(
   )
 }
 
-function deadBroker(id: number): ClusterProblem {
+function deadBrokerProblem(id: number): ClusterProblem {
   const text = 'is down. Leadership has moved to other in-sync replicas where possible.'
   return { kind: 'broker', isBad: true, subject: String(id), text, since: null }
 }
 
-function silentBroker(id: number, since: number): ClusterProblem {
+function silentBrokerProblem(id: number, since: number): ClusterProblem {
   const text = 'is not responding. The controller has not yet elected new leaders for its partitions.'
   return { kind: 'broker', isBad: true, subject: String(id), text, since }
 }
@@ -156,7 +162,7 @@ function topicProblem({ info }: TopicState, { cluster }: ClusterSnapshot): Clust
   return { ...base, kind: 'replicas', isBad: false, text: text + reason }
 }
 
-function failedRecords(topic: TopicState, { deadLetters }: Watcher): ClusterProblem | null {
+function failedRecordsProblem(topic: TopicState, { deadLetters }: Watcher): ClusterProblem | null {
   const count = deadLetters.waitingIn(topic)
   if (count === 0) return null
   const text = `has ${count} ${count === 1 ? 'dead letter' : 'dead letters'} awaiting redrive.`

@@ -79,10 +79,10 @@ export class RebalanceLog {
       atLeastMs: isOver ? soFar.atLeastMs : time - soFar.time,
       isOver,
       atMostMs: isOver && lastStable !== null ? time - lastStable.time : null,
-      joined: addMembers(soFar.joined, onlyIn(members, before)),
-      left: addMembers(soFar.left, onlyIn(before, members)),
+      joined: addMembers(soFar.joined, membersOnlyIn(members, before)),
+      left: addMembers(soFar.left, membersOnlyIn(before, members)),
       members: members.length,
-      moved: isOver && lastStable !== null ? movedBetween(lastStable.members, members) : null,
+      moved: isOver && lastStable !== null ? countMovedPartitions(lastStable.members, members) : null,
     }
     history.running = isOver ? null : seen
     // Without a change, the coordinator has only listed the members or partitions in another order.
@@ -122,7 +122,7 @@ function isSame(before: Members, after: Members): boolean {
   return before.length === after.length && after.every(isEqual)
 }
 
-function onlyIn(these: Members, others: Members): Members {
+function membersOnlyIn(these: Members, others: Members): Members {
   const ids = new Set(others.map(idOf))
   return these.filter((member) => !ids.has(idOf(member)))
 }
@@ -133,7 +133,7 @@ function addMembers({ count, names }: MemberSample, more: Members): MemberSample
 }
 
 /** In a share group, a partition can have several members. */
-function movedBetween(before: Members, after: Members): number {
+function countMovedPartitions(before: Members, after: Members): number {
   const pairsOf = (members: Members): Map<string, string> =>
     new Map(
       members.flatMap((member) =>

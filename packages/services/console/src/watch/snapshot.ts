@@ -83,7 +83,7 @@ const DEGRADED_GROUPS_TIMEOUT_MS = 1000
 const STORAGE_REFRESH_MS = 10_000
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
-const TOPICS_IN_REQUEST = 500
+const TOPICS_PER_REQUEST = 500
 const GROUP_CONCURRENCY = 8
 
 /** Rejects if no broker responds. `forceRefresh` forces a refresh of log directories and configs. */
@@ -227,8 +227,8 @@ export function checkFailureText(error: unknown): string {
 async function fetchConfigs(admin: Admin, infos: readonly TopicInfo[]): Promise<Map<string, TopicConfigs>> {
   const found = new Map<string, TopicConfigs>()
   const keys = ['cleanup.policy', 'retention.ms', 'retention.bytes', 'remote.storage.enable']
-  for (let at = 0; at < infos.length; at += TOPICS_IN_REQUEST) {
-    const resources = infos.slice(at, at + TOPICS_IN_REQUEST).map(({ name }) => ({ type: 'topic' as const, name }))
+  for (let at = 0; at < infos.length; at += TOPICS_PER_REQUEST) {
+    const resources = infos.slice(at, at + TOPICS_PER_REQUEST).map(({ name }) => ({ type: 'topic' as const, name }))
     const { succeeded } = await partial(admin.configs.describe(resources, { keys, ...POLL_OPTIONS }))
     for (const { name, entries } of succeeded) {
       const [cleanup, retentionMs, retentionBytes, remote] = keys.map(

@@ -187,7 +187,7 @@ export class Watcher {
     }
     const sizes = snapshot.storage.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
     history.set('stored', snapshot.unresponsiveBrokers.size > 0 ? null : sum(sizes))
-    history.set('disk', fullestDisk(snapshot))
+    history.set('disk', maxDiskUsage(snapshot))
     history.set('latency', snapshot.latencyMs)
     if (before !== null) this.events.unshift(...eventsBetween(before, snapshot))
     this.events.length = Math.min(this.events.length, MAX_EVENTS)
@@ -201,7 +201,7 @@ export class Watcher {
 }
 
 /** The highest disk usage, from 0 to 1. null if the brokers are too old to report it. */
-export function fullestDisk({ storage }: ClusterSnapshot): number | null {
+export function maxDiskUsage({ storage }: ClusterSnapshot): number | null {
   const shares = storage.directories.flatMap(({ totalBytes, usableBytes }) =>
     totalBytes === null || usableBytes === null || totalBytes === 0 ? [] : [1 - usableBytes / totalBytes],
   )

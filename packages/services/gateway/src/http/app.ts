@@ -25,7 +25,7 @@ import { RequestMemory } from './request-memory.ts'
 import type { Route } from './route.ts'
 import { identifySender, type Sender } from './sender.ts'
 
-const PREFLIGHT = {
+const PREFLIGHT_HEADERS = {
   'access-control-allow-methods': 'GET, POST, DELETE',
   'access-control-allow-headers': 'authorization, content-type, idempotency-key, last-event-id',
   'access-control-max-age': '600',
@@ -70,10 +70,12 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
     const { origin } = incoming.headers
     if (origin === undefined || !options.allowedOrigins.includes(origin)) return await next()
     outgoing.setHeader('access-control-allow-origin', origin).setHeader('vary', 'origin')
-    return incoming.method === 'OPTIONS' ? new Response(null, { status: 204, headers: PREFLIGHT }) : await next()
+    return incoming.method === 'OPTIONS'
+      ? new Response(null, { status: 204, headers: PREFLIGHT_HEADERS })
+      : await next()
   })
   app.get('/', () => respond(200, 'application/json', '{"message":"See /openapi.json for the available endpoints"}'))
-  app.get('/openapi.json', async () => jsonResponse(200, await describe(routes)))
+  app.get('/openapi.json', async () => jsonResponse(200, await describeRoutes(routes)))
   for (const route of routes) {
     app.on(route.method, route.path, ...middleware, async (c) => {
       if (c.env.incoming.method === 'HEAD') {
@@ -99,7 +101,7 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
   return app
 }
 
-function describe(routes: readonly Route[]): Promise<object> {
+function describeRoutes(routes: readonly Route[]): Promise<object> {
   const withToken = (route: Route): Route => ({
     ...route,
     query: { ...route.query, ...(route.acceptsTokens && TOKEN_QUERY) },

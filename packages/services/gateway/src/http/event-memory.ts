@@ -1,5 +1,5 @@
 import { Quota, type QuotaOwner } from '@ottla/http/light'
-import type { Rendered } from '../records/to-json.ts'
+import type { RenderedJson } from '../records/to-json.ts'
 
 /**
  * Charges large events until they have been sent, at one byte per character. Streams share the text of an event, so it
@@ -9,7 +9,7 @@ export class EventMemory {
   readonly #principals: Quota
   readonly #tokens: Quota
   /** The number of streams that are sending an event, by token id. The key `undefined` counts all of them. */
-  readonly #holders = new WeakMap<Rendered, Map<string | undefined, number>>()
+  readonly #holders = new WeakMap<RenderedJson, Map<string | undefined, number>>()
 
   constructor(principals: Quota, perToken: number) {
     this.#principals = principals
@@ -17,7 +17,7 @@ export class EventMemory {
   }
 
   /** Throws like `Quota.acquire`. All holders of an event have the same principal, because feeds are not shared. */
-  hold({ principal, tokenId }: QuotaOwner, event: Rendered): Disposable {
+  hold({ principal, tokenId }: QuotaOwner, event: RenderedJson): Disposable {
     const size = event.json.length
     const holders = this.#holders.get(event) ?? new Map<string | undefined, number>()
     this.#holders.set(event, holders)

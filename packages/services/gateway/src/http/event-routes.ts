@@ -10,9 +10,9 @@ import type { FeedManager, ListenOptions } from '../live/live.ts'
 import { checkGrant, grantedKeys, type Tokens } from '../tokens.ts'
 import { EventStream } from './event-stream.ts'
 import type { Exchange } from './exchange.ts'
-import { formatsOf, keysOf, READ_FORMAT_QUERY, RECORD_EXAMPLE } from './formats.ts'
-import { topicName } from './parameters.ts'
-import { fields, integerRange, list, type Reply, type Route, reply, topicField } from './route.ts'
+import { keysOf, parseFormats, READ_FORMAT_QUERY, RECORD_EXAMPLE } from './formats.ts'
+import { parseTopicName } from './parameters.ts'
+import { integerRange, listField, type Reply, type Route, reply, strictObject, topicField } from './route.ts'
 
 const STREAM_HEADERS = {
   ...SAFE_HEADERS,
@@ -22,10 +22,10 @@ const STREAM_HEADERS = {
   'x-accel-buffering': 'no',
 }
 
-const NewToken = fields({
-  read: v.optional(list(topicField, 0, 100), []),
-  write: v.optional(list(topicField, 0, 100), []),
-  keys: v.optional(list(v.unknown(), 1, 100)),
+const NewToken = strictObject({
+  read: v.optional(listField(topicField, 0, 100), []),
+  write: v.optional(listField(topicField, 0, 100), []),
+  keys: v.optional(listField(v.unknown(), 1, 100)),
   ttlSeconds: v.optional(integerRange(1, 3600), 300),
 })
 
@@ -45,7 +45,7 @@ export function eventRoutes(live: FeedManager, tokens: Tokens): Route[] {
       type: 'text/event-stream',
       example: `id: orders~Ab3xQ9:8\ndata: ${JSON.stringify(RECORD_EXAMPLE)}\n\n`,
       acceptsTokens: true,
-      handle: (exchange) => stream(exchange, live),
+      handle: (exchange) => streamEvents(exchange, live),
     },
     {
       method: 'POST',
@@ -54,12 +54,12 @@ export function eventRoutes(live: FeedManager, tokens: Tokens): Route[] {
       body: NewToken,
       isAudited: true,
       example: { token: 'ottla_…', expiresAt: 1_700_000_300_000 },
-      handle: (exchange) => newToken(exchange, tokens),
+      handle: (exchange) => issueToken(exchange, tokens),
     },
   ]
 }
 
-async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
+async function issueToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
   const { caller, clock } = exchange
   const { read, write, keys, ttlSeconds } = await exchange.json(NewToken)
   const names = [...new Set([...read, ...write])].map((name) => requireUserTopic(name, exchange.control))
@@ -78,16 +78,16 @@ async function newToken(exchange: Exchange, tokens: Tokens): Promise<Reply> {
   return reply({ token: await tokens.seal(grant), expiresAt })
 }
 
-async function stream(exchange: Exchange, live: FeedManager): Promise<null> {
+async function streamEvents(exchange: Exchange, live: FeedManager): Promise<null> {
   const { incoming, outgoing, caller, grant, query, params } = exchange
-  const topics = params['topic']!.split(',').map((name) => topicName(name, exchange.control))
+  const topics = params['topic']!.split(',').map((name) => parseTopicName(name, exchange.control))
   for (const topic of topics) checkGrant(grant, 'read', topic)
   const listener = await live.listen(caller, {
     topics,
-    from: startOf(query.get('from') ?? 'latest'),
+    from: parseStart(query.get('from') ?? 'latest'),
     cursor: (incoming.headers['last-event-id'] as string | undefined) || query.get('cursor'),
     keys: grantedKeys(grant, keysOf(exchange)),
-    ...formatsOf(exchange),
+    ...parseFormats(exchange),
   })
   // Node retains the header text. Flushing it separately flattens it into one string.
   outgoing.writeHead(200, STREAM_HEADERS).flushHeaders()
@@ -98,7 +98,7 @@ async function stream(exchange: Exchange, live: FeedManager): Promise<null> {
   return null
 }
 
-function startOf(from: string): ListenOptions['from'] {
+function parseStart(from: string): ListenOptions['from'] {
   if (from === 'earliest' || from === 'latest' || from === 'state') return from
   const time = new Date(/^\d{4}-\d\d-\d\dT.*(?:Z|[+-]\d\d:\d\d)$/.test(from) ? from : Number.NaN)
   if (time.getTime() >= 0) return time

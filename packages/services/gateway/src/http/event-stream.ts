@@ -69,10 +69,10 @@ export class EventStream {
     const count = events[0]!.type === 'record' ? events.length : 0
     // A large event always ends its batch.
     const large = events.at(-1)!.json.length > SLICE_CHARS ? events.pop()! : null
-    const text = events.map((event) => `${fieldsOf(event)}${event.json}\n\n`).join('')
+    const text = events.map((event) => `${formatEventFields(event)}${event.json}\n\n`).join('')
     using _ = large && this.#shared.eventMemory.hold(this.#owner, large.source ?? large)
     this.#shared.meters.streamed.mark(count)
-    await (large === null ? this.#write(text) : this.#writeSliced(text + fieldsOf(large), large.json))
+    await (large === null ? this.#write(text) : this.#writeSliced(text + formatEventFields(large), large.json))
     return true
   }
 
@@ -96,6 +96,6 @@ export class EventStream {
 }
 
 /** The text of an event up to its data. */
-function fieldsOf({ type, cursor }: LiveEvent): string {
+function formatEventFields({ type, cursor }: LiveEvent): string {
   return `${type === 'record' ? '' : `event: ${type}\n`}${cursor === null ? '' : `id: ${cursor}\n`}data: `
 }

@@ -8,7 +8,7 @@ import { GatewayError } from '../errors.ts'
 import type { Meters } from '../meters.ts'
 import type { Grant, TokenProducers } from '../tokens.ts'
 import type { EventMemory } from './event-memory.ts'
-import { partitionIndex, queryOf, topicName } from './parameters.ts'
+import { parsePartitionIndex, parseTopicName, queryOf } from './parameters.ts'
 import type { RequestMemory } from './request-memory.ts'
 import type { Sender } from './sender.ts'
 
@@ -63,11 +63,11 @@ export class Exchange {
   }
 
   get topic(): string {
-    return topicName(this.params['topic']!, this.control)
+    return parseTopicName(this.params['topic']!, this.control)
   }
 
   get partition(): number {
-    return partitionIndex(this.params['partition']!)
+    return parsePartitionIndex(this.params['partition']!)
   }
 
   /** Reads and validates the body. `code` is the error code for a body that violates the schema. */

@@ -24,7 +24,7 @@ export const RECORD_EXAMPLE: object = {
 }
 
 /** Throws GatewayError 400 or 403. */
-export function formatsOf(exchange: Exchange): Omit<View, 'decrypts'> {
+export function parseFormats(exchange: Exchange): Omit<View, 'decrypts'> {
   const formatOf = (name: string): Format => {
     const format = FORMATS.find((candidate) => candidate === (exchange.query.get(name) ?? 'auto'))
     if (format === undefined) throw new GatewayError(400, `\`${name}\` must be one of ${FORMATS.join(', ')}`)

@@ -36,12 +36,12 @@ export function integerParameter(
   throw new GatewayError(400, `\`${name}\` must be an integer from ${min} to ${max}`)
 }
 
-export function partitionIndex(text: string): number {
+export function parsePartitionIndex(text: string): number {
   if (/^\d{1,9}$/.test(text)) return Number(text)
   throw new GatewayError(404, 'The partition must be a number')
 }
 
-export function topicName(text: string, control: ControlResources): string {
+export function parseTopicName(text: string, control: ControlResources): string {
   if (TOPIC_NAME.test(text)) return requireUserTopic(text, control)
   throw new GatewayError(40_401, 'A topic name must consist of 1 to 249 letters, digits, dots, hyphens and underscores')
 }

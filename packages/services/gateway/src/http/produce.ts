@@ -1,16 +1,16 @@
 /** What the three produce APIs share. */
 import { GatewayError } from '../errors.ts'
-import { fingerprintOf, type Outgoing, type Written, write } from '../records/write.ts'
+import { fingerprintOf, type OutgoingRecord, type WriteResult, write } from '../records/write.ts'
 import type { Exchange } from './exchange.ts'
 
-const MAX_IDEMPOTENCY_KEY = 255
+const MAX_IDEMPOTENCY_KEY_LENGTH = 255
 
 /** Writes to the topic in the path. */
 export async function produceRecords(
   exchange: Exchange,
-  records: readonly Outgoing[],
+  records: readonly OutgoingRecord[],
   fingerprint: Buffer | null = idempotencyFingerprint(exchange, exchange.body, 0),
-): Promise<Written[]> {
+): Promise<WriteResult[]> {
   const { caller, grant, topic, shared, clock, memory } = exchange
   const results = await write(caller, topic, records, fingerprint, (newProducers) => {
     if (grant !== null) shared.tokenProducers.take(grant, newProducers, clock.now())
@@ -25,8 +25,8 @@ export function idempotencyFingerprint(exchange: Exchange, body: Buffer, index: 
   const { incoming, query, caller, params } = exchange
   const key = incoming.headers['idempotency-key'] as string | undefined
   if (key === undefined) return null
-  if (key === '' || key.length > MAX_IDEMPOTENCY_KEY) {
-    throw new GatewayError(400, `Idempotency-Key must have 1 to ${MAX_IDEMPOTENCY_KEY} characters`)
+  if (key === '' || key.length > MAX_IDEMPOTENCY_KEY_LENGTH) {
+    throw new GatewayError(400, `Idempotency-Key must have 1 to ${MAX_IDEMPOTENCY_KEY_LENGTH} characters`)
   }
   // In another format, the same body yields different records.
   const embeddedFormat = /vnd\.kafka\.\w+/.exec(incoming.headers['content-type'] ?? '')?.[0]

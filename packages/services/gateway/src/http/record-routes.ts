@@ -7,22 +7,31 @@ import { GatewayError } from '../errors.ts'
 import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
 import { readAt, requirePartition } from '../records/read.ts'
 import { type KeyOrValue, keyJson, MAX_RECORD_BYTES, mayDecrypt, recordJson } from '../records/to-json.ts'
-import type { Outgoing } from '../records/write.ts'
+import type { OutgoingRecord } from '../records/write.ts'
 import { checkGrant, grantedKeys, tokenExpiredError } from '../tokens.ts'
 import type { Exchange } from './exchange.ts'
-import { FORMAT_QUERY, formatsOf, keysOf, READ_FORMAT_QUERY, RECORD_EXAMPLE } from './formats.ts'
+import { FORMAT_QUERY, keysOf, parseFormats, READ_FORMAT_QUERY, RECORD_EXAMPLE } from './formats.ts'
 import { integerParameter } from './parameters.ts'
 import { produceRecords } from './produce.ts'
-import { fields, IDEMPOTENCY, int32, integerRange, list, MAX_RECORDS, type Reply, type Route } from './route.ts'
+import {
+  IDEMPOTENCY_HEADERS,
+  int32,
+  integerRange,
+  listField,
+  MAX_RECORDS,
+  type Reply,
+  type Route,
+  strictObject,
+} from './route.ts'
 
 const FETCH_BYTES = 1024 * 1024
 /** A response accepts no further records after this many characters. */
 const MAX_RESPONSE_CHARS = 4 * 1024 * 1024
 const POLL_INTERVAL_MS = 200
 
-const NewRecords = fields({
-  records: list(
-    fields({
+const NewRecords = strictObject({
+  records: listField(
+    strictObject({
       key: v.optional(v.unknown()),
       value: v.unknown(),
       headers: v.optional(anyObject),
@@ -41,7 +50,7 @@ export const recordRoutes: readonly Route[] = [
     summary:
       "Writes records, using the topic's latest schemas if any exist. Status 207 indicates that some records failed",
     query: FORMAT_QUERY,
-    headers: IDEMPOTENCY,
+    headers: IDEMPOTENCY_HEADERS,
     body: NewRecords,
     example: { results: [{ partition: 0, offset: 7 }] },
     acceptsTokens: true,
@@ -67,7 +76,7 @@ export const recordRoutes: readonly Route[] = [
 async function produce(exchange: Exchange): Promise<Reply> {
   const { caller, grant, topic } = exchange
   checkGrant(grant, 'write', topic)
-  const formats = formatsOf(exchange)
+  const formats = parseFormats(exchange)
   if (formats.keyWindow !== undefined) throw new GatewayError(400, '`keyWindow` applies only to reading')
   const { records } = await exchange.json(NewRecords)
   if (grant?.keys != null) {
@@ -87,7 +96,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
     if (writer !== null) return encodeWith(caller, writer, value, { topic, part })
     return plainBytes(value, formats[part], `\`records.${index}.${part}\``)
   }
-  const outgoing: Outgoing[] = []
+  const outgoing: OutgoingRecord[] = []
   for (const [index, { key, value, headers, partition, timestamp }] of records.entries()) {
     outgoing.push({
       key: await bytesOf(key, 'key', index),
@@ -105,7 +114,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
   return { status: failed.length === 0 ? 200 : 207, json: `{"results":[${json.join()}]}` }
 }
 
-function headersOf(headers: Readonly<Record<string, unknown>>, index: number): NonNullable<Outgoing['headers']> {
+function headersOf(headers: Readonly<Record<string, unknown>>, index: number): NonNullable<OutgoingRecord['headers']> {
   const bytesOf = (value: unknown): Buffer | null =>
     value === null ? null : plainBytes(value, 'string', `A header of \`records.${index}\``)
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, [value].flat().map(bytesOf)]))
@@ -120,7 +129,7 @@ async function read(exchange: Exchange): Promise<Reply> {
   const location = { topic, partition }
   await requirePartition(caller.kafka, topic, partition)
   const reserve = exchange.memory.reserveRead
-  const view = { ...formatsOf(exchange), decrypts: await mayDecrypt(caller, topic) }
+  const view = { ...parseFormats(exchange), decrypts: await mayDecrypt(caller, topic) }
   const from = query.get('offset') ?? 'earliest'
   let next =
     from === 'earliest' || from === 'latest'

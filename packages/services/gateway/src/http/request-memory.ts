@@ -1,7 +1,7 @@
 import { MAX_BODY_BYTES } from '@ottla/http'
 import type { Quota, QuotaOwner } from '@ottla/http/light'
 import { GatewayError } from '../errors.ts'
-import type { Outgoing } from '../records/write.ts'
+import type { OutgoingRecord } from '../records/write.ts'
 
 const MAX_ENCODED_BYTES = 2 * MAX_BODY_BYTES
 
@@ -46,7 +46,7 @@ export class RequestMemory {
   }
 
   /** The defaults of a schema can make encoded records much larger than the body. */
-  reserveRecord({ key, value }: Outgoing): void {
+  reserveRecord({ key, value }: OutgoingRecord): void {
     this.#encodedBytes += (key?.length ?? 0) + (value?.length ?? 0)
     if (this.#encodedBytes > MAX_ENCODED_BYTES) {
       throw new GatewayError(413, `The encoded records exceed ${MAX_ENCODED_BYTES} bytes. Send fewer at once`)

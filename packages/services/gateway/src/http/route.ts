@@ -31,7 +31,7 @@ export function reply(value: unknown): Reply {
 }
 
 /** A JSON object. An unknown field is an error. */
-export function fields<const E extends v.ObjectEntries>(
+export function strictObject<const E extends v.ObjectEntries>(
   entries: E,
 ): v.GenericSchema<unknown, v.InferOutput<v.StrictObjectSchema<E, undefined>>> {
   return v.strictObject(entries, ({ expected }) => {
@@ -45,7 +45,11 @@ export function integerRange(min: number, max: number = Number.MAX_SAFE_INTEGER)
   return v.pipe(v.number(message), v.integer(message), v.minValue(min, message), v.maxValue(max, message))
 }
 
-export function list<T>(item: v.GenericSchema<unknown, T>, min: number, max: number): v.GenericSchema<unknown, T[]> {
+export function listField<T>(
+  item: v.GenericSchema<unknown, T>,
+  min: number,
+  max: number,
+): v.GenericSchema<unknown, T[]> {
   const message = `must have ${min} to ${max} entries`
   return v.pipe(v.array(item), v.minLength(min, message), v.maxLength(max, message))
 }
@@ -58,6 +62,6 @@ export const topicField: v.GenericSchema<unknown, string> = v.pipe(
 )
 
 export const MAX_RECORDS = 10_000
-export const IDEMPOTENCY: Readonly<Record<string, string>> = {
+export const IDEMPOTENCY_HEADERS: Readonly<Record<string, string>> = {
   'Idempotency-Key': 'Repeating a request with the same key and body writes nothing and returns the original offsets.',
 }

@@ -6,7 +6,7 @@
 import type { TopicInfo } from '@ottla/client'
 import { GatewayError } from '../errors.ts'
 
-const TOPIC = /^([\w.-]{1,249})~([\w-]{6})(?:~(-?\d{1,9}(?:,-?\d{1,9})*))?:(\d{1,15}(?:,\d{1,15})*)$/
+const TOPIC_CURSOR_PATTERN = /^([\w.-]{1,249})~([\w-]{6})(?:~(-?\d{1,9}(?:,-?\d{1,9})*))?:(\d{1,15}(?:,\d{1,15})*)$/
 /** The limit for all headers of a request is 16 KiB. */
 export const MAX_CURSOR_LENGTH = 12_000
 
@@ -42,7 +42,7 @@ export function parseCursor(text: string): Cursor {
     .slice(isInSnapshot ? 1 : 0)
     .split(';')
     .map((part) => {
-      const match = text.length > MAX_CURSOR_LENGTH ? null : TOPIC.exec(part)
+      const match = text.length > MAX_CURSOR_LENGTH ? null : TOPIC_CURSOR_PATTERN.exec(part)
       if (match === null) throw new GatewayError(400, 'The cursor is not a valid event id. Reconnect without it')
       const epochs = match[3]?.split(',').map(Number) ?? []
       const offsets = match[4]!.split(',').map(Number)

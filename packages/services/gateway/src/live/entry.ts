@@ -1,10 +1,10 @@
 import { sizeOfRecord } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import type { Caller } from '@ottla/service-kit'
-import { keyJson, type Rendered, recordJson, type View } from '../records/to-json.ts'
+import { keyJson, type RenderedJson, recordJson, type View } from '../records/to-json.ts'
 
 /** Cached JSON is limited to this multiple of the record size. Many views or long field names could exceed it. */
-const MAX_GROWTH = 4
+const MAX_JSON_SIZE_RATIO = 4
 
 /** A record with its JSON. Listeners with the same view share one encoding, but decrypted data is never kept. */
 export class Entry {
@@ -12,7 +12,7 @@ export class Entry {
   /** The estimated memory with one encoding, in bytes. */
   readonly size: number
   #cachedChars = 0
-  readonly #rendered = new Map<string, Rendered | Promise<Rendered>>()
+  readonly #rendered = new Map<string, RenderedJson | Promise<RenderedJson>>()
 
   constructor(record: ConsumerRecord) {
     this.record = record
@@ -20,20 +20,20 @@ export class Entry {
   }
 
   /** Rejects if the registry is unavailable. */
-  json(caller: Caller, view: View): Rendered | Promise<Rendered> {
+  json(caller: Caller, view: View): RenderedJson | Promise<RenderedJson> {
     return this.#renderCached(`${view.key} ${view.keyWindow} ${view.value} ${view.decrypts}`, () =>
       recordJson(caller, this.record, view),
     )
   }
 
   /** The JSON of the key in the format `auto`. Filters compare it. */
-  key(caller: Caller, { decrypts, keyWindow }: View): Rendered | Promise<Rendered> {
+  key(caller: Caller, { decrypts, keyWindow }: View): RenderedJson | Promise<RenderedJson> {
     return this.#renderCached(`key ${keyWindow} ${decrypts}`, () =>
       keyJson(caller, this.record, { key: 'auto', keyWindow, value: 'auto', decrypts }),
     )
   }
 
-  #renderCached(name: string, render: () => Promise<Rendered>): Rendered | Promise<Rendered> {
+  #renderCached(name: string, render: () => Promise<RenderedJson>): RenderedJson | Promise<RenderedJson> {
     const known = this.#rendered.get(name)
     if (known === undefined) {
       const rendering = render()
@@ -41,7 +41,7 @@ export class Entry {
       return rendering.then(
         (rendered) => {
           const length = this.#cachedChars + rendered.json.length
-          if (rendered.isVolatile === true || length > MAX_GROWTH * this.size) {
+          if (rendered.isVolatile === true || length > MAX_JSON_SIZE_RATIO * this.size) {
             this.#rendered.delete(name)
           } else {
             this.#rendered.set(name, rendered)

@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers'
 import type { Timer } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
-import { topicRights } from '@ottla/platform'
+import { fetchTopicRights } from '@ottla/platform'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import { detach } from '../records/detach.ts'
@@ -14,7 +14,7 @@ import { mayDecrypt } from '../records/to-json.ts'
 import { Entry } from './entry.ts'
 
 /** The memory for the records before a feed's newest batch. */
-const TAIL_BYTES = 8 * 1024 * 1024
+const MAX_TAIL_BYTES = 8 * 1024 * 1024
 const LARGE_BATCH_BYTES = 4 * 1024 * 1024
 const WAKE_BATCH_SIZE = 200
 const MIB = 1024 * 1024
@@ -39,7 +39,7 @@ interface FeedOptions {
 
 /** Resolves to true if the caller also sees encrypted fields. Rejects with GatewayError or a KafkaError. */
 export async function checkReader(caller: Caller, topic: string): Promise<boolean> {
-  const { mayRead, isMissing } = await topicRights(caller.kafka, topic)
+  const { mayRead, isMissing } = await fetchTopicRights(caller.kafka, topic)
   if (isMissing) throw new GatewayError(40_401, `The topic ${topic} does not exist`)
   if (!mayRead) throw new GatewayError(40_301, `This request requires READ permission on topic ${topic}`)
   return await mayDecrypt(caller, topic)
@@ -129,7 +129,7 @@ export class Feed {
   }
 
   #add(records: readonly ConsumerRecord[]): void {
-    while (this.#size > TAIL_BYTES) this.evictOldest()
+    while (this.#size > MAX_TAIL_BYTES) this.evictOldest()
     const entries = detach(records).map((record) => new Entry(record))
     const { partition, offset } = records.at(-1)!
     const tail = this.tails[partition]!

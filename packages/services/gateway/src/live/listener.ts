@@ -1,7 +1,7 @@
 import { sleep } from '@ottla/base'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
-import type { Rendered, View } from '../records/to-json.ts'
+import type { RenderedJson, View } from '../records/to-json.ts'
 import type { Backlog, Chunk } from './backlog.ts'
 import { advance, cursorText, type TopicCursor } from './cursor.ts'
 import type { Entry } from './entry.ts'
@@ -11,15 +11,15 @@ import type { Feed, Subscriber, Tail } from './feed.ts'
 const MAX_BATCH_CHARS = 32 * 1024
 const MAX_BATCH_RECORDS = 1000
 /** With more partitions, the cursor is longer than most records, so only a batch's last event carries it. */
-const FEW_PARTITIONS = 64
-const RETRY_MS = 200
+const SHORT_CURSOR_MAX_PARTITIONS = 64
+const RETRY_BACKOFF_MS = 200
 
 export interface LiveEvent {
   /** `ready` follows the state of a compacted topic. `gap` has `topic`, `partition`, `from`, `to` and `reason`. */
   readonly type: 'record' | 'ready' | 'gap'
   readonly json: string
   /** The same object for all listeners that share the memory of `json`. */
-  readonly source?: Rendered
+  readonly source?: RenderedJson
   /** The position after this event. */
   readonly cursor: string | null
 }
@@ -90,7 +90,7 @@ export class Listener implements Subscriber {
     this.#wake = null
   }
 
-  readonly end = (cause: Error = CLOSED): void => {
+  readonly end = (cause: Error = CLOSED_ERROR): void => {
     if (this.#endReason !== null) return
     const reason = gatewayError(cause)
     this.#endReason = reason
@@ -148,7 +148,7 @@ export class Listener implements Subscriber {
     this.#chunk = { chunk, topic, partition }
     if (this.#endReason !== null) this.#dropChunk()
     // A new leader's high watermark may still lag.
-    else if (chunk.next === offset) await sleep(this.caller.clock, RETRY_MS)
+    else if (chunk.next === offset) await sleep(this.caller.clock, RETRY_BACKOFF_MS)
     return this.#chunk === null ? [] : await this.#fromChunk()
   }
 
@@ -177,7 +177,7 @@ export class Listener implements Subscriber {
     const { key, keyWindow, value, keys } = this.#view
     const view = { key, keyWindow, value, decrypts: topic.feed.decrypts }
     const first = lowerBound(entries, topic.offsets[partition]!, (entry) => entry)
-    const rendered: (readonly [record: Entry['record'], source: Rendered])[] = []
+    const rendered: (readonly [record: Entry['record'], source: RenderedJson])[] = []
     let at = first
     for (let length = 0; at < entries.length && at < first + MAX_BATCH_RECORDS && length < MAX_BATCH_CHARS; at++) {
       const entry = entries[at]!
@@ -190,7 +190,7 @@ export class Listener implements Subscriber {
       rendered.push([entry.record, source])
       length += source.json.length
     }
-    const isShort = this.#topics.reduce((sum, { offsets }) => sum + offsets.length, 0) <= FEW_PARTITIONS
+    const isShort = this.#topics.reduce((sum, { offsets }) => sum + offsets.length, 0) <= SHORT_CURSOR_MAX_PARTITIONS
     const events = rendered.map(([{ offset, leaderEpoch }, source], index): LiveEvent => {
       advance(topic, partition, offset + 1, leaderEpoch)
       // A client that stops at an omitted record must be able to resume after it.
@@ -217,7 +217,7 @@ export class Listener implements Subscriber {
   }
 }
 
-const CLOSED: GatewayError = new GatewayError(499, 'The listener has disconnected')
+const CLOSED_ERROR: GatewayError = new GatewayError(499, 'The listener has disconnected')
 
 function batchAt({ batches }: Tail, offset: number): readonly Entry[] {
   return batches[lowerBound(batches, offset, (batch) => batch.at(-1)!)]!

@@ -19,7 +19,7 @@ const CONCURRENT_EPOCH_CHECKS = 8
 /** Each feed has its own connections and buffer. */
 const FEED_QUOTA = { resource: 'topics with listeners', capacity: 1000, perPrincipal: 100 }
 /** The memory for the newest records of all feeds. */
-const TOTAL_TAIL_BYTES = 512 * 1024 * 1024
+const MAX_TOTAL_TAIL_BYTES = 512 * 1024 * 1024
 
 export interface ListenOptions extends ListenerView {
   readonly topics: readonly string[]
@@ -44,7 +44,7 @@ export class FeedManager {
   readonly #totalTailBytes: number
 
   /** Each listener's permissions are revalidated every `revalidationMs`. */
-  constructor(revalidationMs: number, totalTailBytes: number = TOTAL_TAIL_BYTES) {
+  constructor(revalidationMs: number, totalTailBytes: number = MAX_TOTAL_TAIL_BYTES) {
     this.#totalTailBytes = totalTailBytes
     this.#revalidationMs = revalidationMs
   }
@@ -63,7 +63,9 @@ export class FeedManager {
       throw new GatewayError(400, 'The cursor belongs to different topics. Reconnect without it')
     }
     const isInSnapshot = cursor?.isInSnapshot ?? options.from === 'state'
-    const starts = await Promise.all(names.map((name) => startOf(caller, name, options.from, cursor, isInSnapshot)))
+    const starts = await Promise.all(
+      names.map((name) => resolveStart(caller, name, options.from, cursor, isInSnapshot)),
+    )
     if (starts.reduce((sum, { ends }) => sum + ends.length, 0) > MAX_PARTITIONS) {
       throw new GatewayError(400, `A stream can include at most ${MAX_PARTITIONS} partitions. Read by offset instead`)
     }
@@ -111,7 +113,7 @@ function keyOf({ credentials }: Caller, { name, id }: TopicInfo): string {
   return `${credentialsKey(credentials)} ${name} ${id}`
 }
 
-async function startOf(
+async function resolveStart(
   caller: Caller,
   name: string,
   from: ListenOptions['from'],
@@ -127,7 +129,7 @@ async function startOf(
   const ends = observed.map(({ offset }) => offset)
   const common = { name, id: shortId(info), info, decrypts, ends, snapshotEnds: isInSnapshot ? ends : [] }
   if (cursor === null) {
-    const found = from === 'latest' ? ends : await offsetsOf(kafka, info, from instanceof Date ? from : 'start')
+    const found = from === 'latest' ? ends : await fetchOffsets(kafka, info, from instanceof Date ? from : 'start')
     const offsets = found.map((offset, partition) => (offset < 0 ? ends[partition]! : offset))
     const epochs = observed.map(({ leaderEpoch }) => leaderEpoch)
     return { ...common, offsets, epochs, starts: isInSnapshot ? [...offsets] : [] }
@@ -147,7 +149,7 @@ async function startOf(
   return { ...common, offsets, epochs, starts: [] }
 }
 
-async function offsetsOf(kafka: Kafka, topic: TopicInfo, position: OffsetPosition): Promise<number[]> {
+async function fetchOffsets(kafka: Kafka, topic: TopicInfo, position: OffsetPosition): Promise<number[]> {
   const locations = topic.partitions.map(({ index }) => ({ topic: topic.name, partition: index }))
   const listed = await kafka.admin().offsets.list(locations, position, { isolation: 'committed' })
   return listed.sort((a, b) => a.partition - b.partition).map(({ offset }) => offset)

@@ -9,11 +9,11 @@ import type { IConnectPacket, IPublishPacket, Packet } from 'mqtt-packet'
 import { requireUserTopic } from '../control-resources.ts'
 import { gatewayError } from '../errors.ts'
 import { ByteSemaphore } from './byte-semaphore.ts'
-import { MqttError, Reason, toMqttError } from './errors.ts'
+import { MqttError, ReasonCode, toMqttError } from './errors.ts'
 import { ConnectionClosedError, type PacketStream } from './packet-stream.ts'
 import { type Message, recordOf } from './record.ts'
 import type { Routes } from './routes.ts'
-import type { Warnings } from './warnings.ts'
+import type { ThrottledWarnings } from './warnings.ts'
 
 /** Covers the TLS handshake and CONNECT. */
 const CONNECT_TIMEOUT_MS = 10_000
@@ -21,11 +21,11 @@ const CONNECT_TIMEOUT_MS = 10_000
 const PACKET_TIMEOUT_MS = 60_000
 /** Allows for a will and a long password. */
 const MAX_CONNECT_BYTES = 16 * 1024
-/** The limit on unacknowledged bytes per connection. Each message is charged OVERHEAD_BYTES extra. */
-const DEVICE_BYTES = 1024 * 1024
-const OVERHEAD_BYTES = 2048
+/** The limit on unacknowledged bytes per connection. Each message is charged MESSAGE_OVERHEAD_BYTES extra. */
+const MAX_DEVICE_UNACKED_BYTES = 1024 * 1024
+const MESSAGE_OVERHEAD_BYTES = 2048
 /** A connection may read one packet of this size without permits. Its socket buffer is larger anyway. */
-const SMALL_BYTES = 16 * 1024
+const SMALL_PACKET_BYTES = 16 * 1024
 /** Buffered packets never block, so yield to the event loop after this many. */
 const PACKETS_PER_YIELD = 64
 const MAX_REASON_LENGTH = 200
@@ -33,7 +33,7 @@ const MAX_REASON_LENGTH = 200
 /** A device that stalls mid-packet holds only `partialPackets` permits, so it cannot block others' small packets. */
 export interface ByteLimits {
   readonly unacknowledged: ByteSemaphore
-  /** For packets above SMALL_BYTES that are not complete yet. */
+  /** For packets above SMALL_PACKET_BYTES that are not complete yet. */
   readonly partialPackets: ByteSemaphore
 }
 
@@ -43,22 +43,22 @@ export interface DeviceHost {
   readonly written: Meter
   readonly routes: Routes
   readonly maxPacketBytes: number
-  readonly warnings: Warnings
+  readonly warnings: ThrottledWarnings
   /** Closes the user's older connection with this client id, and returns the user's limits. Throws MqttError. */
-  readonly enter: (device: Device, caller: Caller, clientId: string) => ByteLimits
+  readonly enter: (device: DeviceConnection, caller: Caller, clientId: string) => ByteLimits
 }
 
-interface Outgoing {
+interface OutgoingRecord {
   readonly topic: string
   readonly record: ProducerRecord
 }
 
-export class Device {
+export class DeviceConnection {
   readonly #wire: PacketStream
   readonly #host: DeviceHost
   #caller: Caller | null = null
   #clientId = ''
-  #will: Outgoing | null = null
+  #will: OutgoingRecord | null = null
   #wantsReasons = true
   #isAccepted = false
   #isEnded = false
@@ -76,7 +76,7 @@ export class Device {
     try {
       const connect = await this.#withTimeout(CONNECT_TIMEOUT_MS, this.#readConnect())
       const { unacknowledged, partialPackets } = await this.#accept(connect, address)
-      const budgets = { unacknowledged: new ByteSemaphore(DEVICE_BYTES, unacknowledged), partialPackets }
+      const budgets = { unacknowledged: new ByteSemaphore(MAX_DEVICE_UNACKED_BYTES, unacknowledged), partialPackets }
       const keepAliveTimeoutMs = (connect.keepalive ?? 0) * 1500
       for (let count = 1; !this.#isEnded && (await this.#handleNextPacket(budgets, keepAliveTimeoutMs)); count++) {
         if (count % PACKETS_PER_YIELD === 0) await new Promise<void>((resolve) => this.#host.clock.defer(resolve))
@@ -97,7 +97,7 @@ export class Device {
     this.#isEnded = true
     if (refusal !== null) this.#sendReason(refusal)
     this.#wire.close()
-    if (this.#will === null || refusal?.reason === Reason.stopping) return
+    if (this.#will === null || refusal?.reason === ReasonCode.stopping) return
     const written = this.#write(this.#will).then((failure) =>
       this.#log('failed to publish an MQTT will message', failure),
     )
@@ -121,18 +121,18 @@ export class Device {
       properties.requestProblemInformation !== false && (properties.maximumPacketSize ?? 1024) >= 1024
     if (properties.authenticationMethod !== undefined) {
       throw new MqttError(
-        Reason.badAuthenticationMethod,
+        ReasonCode.badAuthenticationMethod,
         'Enhanced authentication is not supported. Log in with a username and password',
       )
     }
     if (clientId === '' && connect.clean !== true && this.#wire.version !== 5) {
-      throw new MqttError(Reason.badClientId, 'A session requires a client id')
+      throw new MqttError(ReasonCode.badClientId, 'A session requires a client id')
     }
     this.#clientId = clientId === '' ? randomUUID() : clientId
     const credentials = name === undefined ? null : { name, password: password.toString() }
     const caller = await this.#host.authenticator.logIn(credentials, address).catch((error: unknown) => {
       const { status, message } = gatewayError(error)
-      throw new MqttError(status === 401 ? Reason.badLogin : Reason.busy, message)
+      throw new MqttError(status === 401 ? ReasonCode.badLogin : ReasonCode.busy, message)
     })
     this.#caller = caller
     caller.onEnd.add(this.#onCallerEnd)
@@ -156,16 +156,16 @@ export class Device {
     const { maxPacketBytes } = this.#host
     const size = await this.#withTimeout(keepAliveTimeoutMs, this.#wire.nextSize())
     if (size > maxPacketBytes) {
-      throw new MqttError(Reason.tooLarge, `The packet exceeds the limit of ${maxPacketBytes} bytes`)
+      throw new MqttError(ReasonCode.tooLarge, `The packet exceeds the limit of ${maxPacketBytes} bytes`)
     }
-    const isLarge = size > SMALL_BYTES
+    const isLarge = size > SMALL_PACKET_BYTES
     if (isLarge) await partialPackets.acquire(size)
     let packet: Packet
     try {
       packet = await this.#withTimeout(PACKET_TIMEOUT_MS, this.#wire.packet(size))
       // A ping must not wait for the messages of others.
       if (packet.cmd !== 'publish') return this.#respond(packet)
-      await unacknowledged.acquire(size + OVERHEAD_BYTES)
+      await unacknowledged.acquire(size + MESSAGE_OVERHEAD_BYTES)
     } finally {
       if (isLarge) partialPackets.release(size)
     }
@@ -173,7 +173,7 @@ export class Device {
       await this.#publish(packet)
       return true
     } finally {
-      void this.#responses.runExclusive(() => unacknowledged.release(size + OVERHEAD_BYTES))
+      void this.#responses.runExclusive(() => unacknowledged.release(size + MESSAGE_OVERHEAD_BYTES))
     }
   }
 
@@ -187,13 +187,17 @@ export class Device {
     if (packet.cmd === 'pingreq') {
       this.#wire.send({ cmd: 'pingresp' })
     } else if (packet.cmd === 'subscribe') {
-      const granted = packet.subscriptions.map(() => (this.#wire.version === 5 ? Reason.notPossible : 0x80))
+      const granted = packet.subscriptions.map(() => (this.#wire.version === 5 ? ReasonCode.notPossible : 0x80))
       const properties = this.#reasonOf('This gateway does not support subscriptions. Consume the messages from Kafka')
       this.#wire.send({ cmd: 'suback', messageId, granted, properties })
     } else if (packet.cmd === 'unsubscribe') {
-      this.#wire.send({ cmd: 'unsuback', messageId, granted: packet.unsubscriptions.map(() => Reason.noSubscription) })
+      this.#wire.send({
+        cmd: 'unsuback',
+        messageId,
+        granted: packet.unsubscriptions.map(() => ReasonCode.noSubscription),
+      })
     } else {
-      throw new MqttError(Reason.protocolError, `Unexpected ${packet.cmd} packet`)
+      throw new MqttError(ReasonCode.protocolError, `Unexpected ${packet.cmd} packet`)
     }
     return true
   }
@@ -202,15 +206,15 @@ export class Device {
   async #publish(packet: IPublishPacket): Promise<void> {
     const { qos, messageId = 0 } = packet
     if (qos === 2) {
-      throw new MqttError(Reason.badQos, 'QoS 2 is not supported: the gateway does not persist sessions. Use QoS 1')
+      throw new MqttError(ReasonCode.badQos, 'QoS 2 is not supported: the gateway does not persist sessions. Use QoS 1')
     }
     if (packet.properties?.topicAlias !== undefined) {
-      throw new MqttError(Reason.badAlias, 'Topic aliases are not supported')
+      throw new MqttError(ReasonCode.badAlias, 'Topic aliases are not supported')
     }
-    if (qos === 1 && messageId === 0) throw new MqttError(Reason.protocolError, 'QoS 1 requires a packet id')
+    if (qos === 1 && messageId === 0) throw new MqttError(ReasonCode.protocolError, 'QoS 1 requires a packet id')
     // A PUBACK makes the device discard the message, so it is sent only for non-retriable errors.
     const getsPuback = ({ reason }: MqttError): boolean =>
-      qos === 1 && this.#wire.version === 5 && reason !== Reason.busy
+      qos === 1 && this.#wire.version === 5 && reason !== ReasonCode.busy
     const outgoing = await this.#toRecord(packet).catch(toMqttError)
     if (this.#isEnded) return
     if (outgoing instanceof MqttError && !getsPuback(outgoing)) throw outgoing
@@ -227,7 +231,7 @@ export class Device {
   }
 
   /** The topic must exist. Otherwise every typo in a device would create one. */
-  async #toRecord(message: Message): Promise<Outgoing> {
+  async #toRecord(message: Message): Promise<OutgoingRecord> {
     const topic = this.#host.routes.topicOf(message.topic)
     const { kafka } = this.#caller!
     const { engine } = kafka
@@ -237,7 +241,7 @@ export class Device {
   }
 
   /** Resolves to null when Kafka acknowledges the record. */
-  async #write({ topic, record }: Outgoing): Promise<MqttError | null> {
+  async #write({ topic, record }: OutgoingRecord): Promise<MqttError | null> {
     try {
       await this.#caller!.producer.send(topic, record)
       this.#host.written.mark(1)
@@ -254,7 +258,7 @@ export class Device {
     if (!this.#isAccepted) this.#wire.send({ cmd: 'connack', sessionPresent: false, returnCode, ...reasonFields })
     else if (this.#wire.version === 5) this.#wire.send({ cmd: 'disconnect', ...reasonFields })
     // MQTT 3.1.1 cannot convey the reason, so log it.
-    if (reasonCode !== Reason.stopping) this.#log("closing an MQTT client's connection", refusal)
+    if (reasonCode !== ReasonCode.stopping) this.#log("closing an MQTT client's connection", refusal)
   }
 
   #reasonOf(message: string): { readonly reasonString?: string } {
@@ -271,7 +275,7 @@ export class Device {
   /** Ends the connection if a read takes longer than `ms`. 0: no limit. */
   async #withTimeout<T>(ms: number, read: Promise<T>): Promise<T> {
     const onTimeout = (): void =>
-      this.end(new MqttError(Reason.keepAlive, `Timed out after ${ms} ms waiting for a packet`))
+      this.end(new MqttError(ReasonCode.keepAlive, `Timed out after ${ms} ms waiting for a packet`))
     const timer = ms === 0 ? null : this.#host.clock.schedule(ms, onTimeout)
     try {
       return await read

@@ -2,7 +2,7 @@
 import { gatewayError } from '../errors.ts'
 
 /** The reason codes of MQTT 5 that the gateway sends. */
-export const Reason = {
+export const ReasonCode = {
   noSubscription: 0x11,
   malformed: 0x81,
   protocolError: 0x82,
@@ -38,23 +38,23 @@ export class MqttError extends Error {
 }
 
 const RETURN_CODES: Readonly<Record<number, number>> = {
-  [Reason.badClientId]: 2,
-  [Reason.busy]: 3,
-  [Reason.stopping]: 3,
-  [Reason.badLogin]: 4,
+  [ReasonCode.badClientId]: 2,
+  [ReasonCode.busy]: 3,
+  [ReasonCode.stopping]: 3,
+  [ReasonCode.badLogin]: 4,
 }
 
-const BY_STATUS: Readonly<Record<number, number>> = {
-  401: Reason.notAuthorized,
-  403: Reason.notAuthorized,
-  404: Reason.badTopic,
-  413: Reason.notPossible,
-  422: Reason.badPayload,
+const REASON_BY_HTTP_STATUS: Readonly<Record<number, number>> = {
+  401: ReasonCode.notAuthorized,
+  403: ReasonCode.notAuthorized,
+  404: ReasonCode.badTopic,
+  413: ReasonCode.notPossible,
+  422: ReasonCode.badPayload,
 }
 
 /** Errors not caused by the message map to `busy`, so that the device retries. */
 export function toMqttError(error: unknown): MqttError {
   if (error instanceof MqttError) return error
   const { status, message } = gatewayError(error)
-  return new MqttError(BY_STATUS[status] ?? Reason.busy, message)
+  return new MqttError(REASON_BY_HTTP_STATUS[status] ?? ReasonCode.busy, message)
 }

@@ -11,7 +11,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { ByteSemaphore } from './byte-semaphore.ts'
 import { Routes } from './routes.ts'
 import type { MqttOptions } from './server.ts'
-import { Warnings } from './warnings.ts'
+import { ThrottledWarnings } from './warnings.ts'
 
 const WAIT = { timeout: 60_000, interval: 5 }
 const SECURED = {
@@ -334,7 +334,7 @@ it('one user cannot take all connections', async () => {
 
 it('logs a limited number of warnings, and counts the others', async () => {
   const clock = new SimClock({ barrier: () => Promise.resolve() })
-  const [warnings, log] = [new Warnings(clock), vi.fn<Logger['log']>()]
+  const [warnings, log] = [new ThrottledWarnings(clock), vi.fn<Logger['log']>()]
   for (let n = 0; n < 100; n++) warnings.log({ ...silentLogger, log }, 'refused', {})
   await clock.runFor(60_000)
   warnings.log({ ...silentLogger, log }, 'refused', {})

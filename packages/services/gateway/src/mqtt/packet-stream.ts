@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import type { Clock } from '@ottla/base'
 import { generate, type Packet, parser } from 'mqtt-packet'
-import { MqttError, Reason } from './errors.ts'
+import { MqttError, ReasonCode } from './errors.ts'
 
 /** A device that does not read its responses loses its connection. */
 const MAX_UNSENT_BYTES = 64 * 1024
@@ -39,7 +39,7 @@ export class PacketStream {
       length += (this.#buffered[at]! & 0x7f) * 128 ** (at - 1)
       if (this.#buffered[at]! < 0x80) return 1 + at + length
     }
-    throw new MqttError(Reason.malformed, "The packet's remaining length field exceeds four bytes")
+    throw new MqttError(ReasonCode.malformed, "The packet's remaining length field exceeds four bytes")
   }
 
   /** `size` is the result of `nextSize`. The packet has its own memory, so it keeps no larger buffer alive. */
@@ -53,7 +53,7 @@ export class PacketStream {
     }
     const packet = this.#parse(bytes)
     if (packet === null || packet instanceof Error) {
-      throw new MqttError(Reason.malformed, packet?.message ?? 'No packet')
+      throw new MqttError(ReasonCode.malformed, packet?.message ?? 'No packet')
     }
     return packet
   }

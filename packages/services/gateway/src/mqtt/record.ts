@@ -1,10 +1,10 @@
 import type { ProducerRecord } from '@ottla/client'
 import type { IPublishPacket } from 'mqtt-packet'
-import { MqttError, Reason } from './errors.ts'
+import { MqttError, ReasonCode } from './errors.ts'
 
 const MAX_USER_PROPERTIES = 100
 /** The properties of MQTT 5 that become headers. */
-const HEADERS = [
+const HEADER_PROPERTIES = [
   ['contentType', 'content-type'],
   ['responseTopic', 'mqtt.response.topic'],
   ['correlationData', 'mqtt.correlation.data'],
@@ -22,11 +22,11 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
   const values: unknown[] = own.flatMap(([, value]) => value)
   if (values.length > MAX_USER_PROPERTIES || own.some(([name]) => name.startsWith('mqtt.'))) {
     throw new MqttError(
-      Reason.notPossible,
+      ReasonCode.notPossible,
       `A message can have at most ${MAX_USER_PROPERTIES} user properties, and none may be named mqtt.*`,
     )
   }
-  const known = HEADERS.filter(([name]) => properties[name] !== undefined).map(([name, header]) => {
+  const known = HEADER_PROPERTIES.filter(([name]) => properties[name] !== undefined).map(([name, header]) => {
     const value = properties[name]
     return [header, typeof value === 'number' ? String(value) : value!] as const
   })
@@ -36,7 +36,7 @@ export function recordOf(message: Message, clientId: string): ProducerRecord {
       (value) => typeof value === 'string' || Buffer.isBuffer(value),
     )
   ) {
-    throw new MqttError(Reason.notPossible, 'An MQTT property is malformed')
+    throw new MqttError(ReasonCode.notPossible, 'An MQTT property is malformed')
   }
   const metadata = { 'mqtt.qos': `${qos}`, 'mqtt.retained': `${retain}`, 'mqtt.duplicate': `${dup}` }
   const headers = { ...Object.fromEntries(own), ...Object.fromEntries(known), ...metadata, 'mqtt.client.id': clientId }

@@ -2,9 +2,9 @@
 import { DEFAULT_CONTROL_RESOURCES } from '@ottla/base/system-topics'
 import { requireUserTopic } from '../control-resources.ts'
 import { GatewayError } from '../errors.ts'
-import { MqttError, Reason } from './errors.ts'
+import { MqttError, ReasonCode } from './errors.ts'
 
-const KAFKA_TOPIC = /^(?!\.\.?$)[\w.-]{1,249}$/
+const KAFKA_TOPIC_PATTERN = /^(?!\.\.?$)[\w.-]{1,249}$/
 
 export class Routes {
   readonly #routes: readonly { readonly filter: readonly string[]; readonly topic: string }[]
@@ -17,7 +17,7 @@ export class Routes {
       const topic = route.slice(at + 1)
       const isLevel = (level: string, index: number): boolean =>
         level === '+' || (level === '#' && index === filter.length - 1) || !/[+#]/.test(level)
-      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC.test(topic)) {
+      if (at > 0 && filter.every(isLevel) && KAFKA_TOPIC_PATTERN.test(topic)) {
         return { filter, topic: requireUserTopic(topic, DEFAULT_CONTROL_RESOURCES) }
       }
       throw new GatewayError(400, `invalid route "${route}": use MQTT_FILTER=TOPIC, such as rooms/+/heat=heat`)
@@ -28,18 +28,18 @@ export class Routes {
   topicOf(name: string): string {
     // U+FFFD indicates invalid UTF-8.
     if (name === '' || /[+#\uFFFD]/.test(name) || name.includes('\0')) {
-      throw new MqttError(Reason.badTopic, 'An MQTT topic must be non-empty UTF-8 without + or #')
+      throw new MqttError(ReasonCode.badTopic, 'An MQTT topic must be non-empty UTF-8 without + or #')
     }
     const levels = name.split('/')
     if (this.#routes.length === 0) {
-      if (KAFKA_TOPIC.test(levels[0]!)) return levels[0]!
+      if (KAFKA_TOPIC_PATTERN.test(levels[0]!)) return levels[0]!
       throw new MqttError(
-        Reason.badTopic,
+        ReasonCode.badTopic,
         'The first topic level must name a Kafka topic, unless the gateway has a route',
       )
     }
     const route = this.#routes.find(({ filter }) => matches(filter, levels))
-    if (route === undefined) throw new MqttError(Reason.badTopic, 'No gateway route matches this topic')
+    if (route === undefined) throw new MqttError(ReasonCode.badTopic, 'No gateway route matches this topic')
     return route.topic
   }
 }

@@ -6,19 +6,19 @@ import { ByAddress, formatAddress } from '@ottla/base'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { ByteSemaphore } from './byte-semaphore.ts'
-import { type ByteLimits, Device, type DeviceHost } from './device.ts'
-import { MqttError, Reason } from './errors.ts'
+import { type ByteLimits, DeviceConnection, type DeviceHost } from './device.ts'
+import { MqttError, ReasonCode } from './errors.ts'
 import { PacketStream } from './packet-stream.ts'
 import { Routes } from './routes.ts'
-import { Warnings } from './warnings.ts'
+import { ThrottledWarnings } from './warnings.ts'
 
 const MIB = 1024 * 1024
 /** Limits on unacknowledged bytes, in total and per user. Incomplete packets have separate, equal limits. */
-const TOTAL_BYTES = 64 * MIB
-const USER_BYTES = 16 * MIB
+const MAX_TOTAL_UNACKED_BYTES = 64 * MIB
+const MAX_USER_UNACKED_BYTES = 16 * MIB
 /** Detects vanished devices even if they have disabled the MQTT keep-alive. */
 const TCP_KEEP_ALIVE_MS = 300_000
-const BACKLOG = 4096
+const LISTEN_BACKLOG = 4096
 
 export interface MqttOptions {
   readonly host: string
@@ -38,7 +38,7 @@ type GatewayContext = Pick<DeviceHost, 'authenticator' | 'clock' | 'written'>
 
 interface User extends ByteLimits {
   /** By client id. Each user has its own ids, so nobody can end the connection of another. */
-  readonly devices: Map<string, Device>
+  readonly devices: Map<string, DeviceConnection>
 }
 
 export class MqttServer {
@@ -46,24 +46,32 @@ export class MqttServer {
   readonly #host: Omit<DeviceHost, 'enter'>
   readonly #tls: SecureContext | null
   readonly #maxConnections: number
-  readonly #budget = new ByteSemaphore(TOTAL_BYTES)
-  readonly #partialPackets = new ByteSemaphore(TOTAL_BYTES)
+  readonly #budget = new ByteSemaphore(MAX_TOTAL_UNACKED_BYTES)
+  readonly #partialPackets = new ByteSemaphore(MAX_TOTAL_UNACKED_BYTES)
   readonly #users = new Map<string, User>()
   /** Maps each socket to its remote address. */
   readonly #sockets = new Map<Socket, string>()
   /** The sockets that have not logged in, oldest first. */
   readonly #unauthenticated = new ByAddress<Socket>()
-  readonly #devices = new Set<Device>()
+  readonly #devices = new Set<DeviceConnection>()
 
   private constructor(gateway: GatewayContext, options: MqttOptions) {
     if (!gateway.authenticator.isEnabled && !/^(?:127\.[\d.]+|::1|localhost)$/.test(options.host)) {
       throw new GatewayError(400, `without authentication, MQTT listens only on loopback, not on ${options.host}`)
     }
     const { tls, routes = [], maxPacketBytes = 256 * 1024, maxConnections = 10_000 } = options
-    if (!Number.isInteger(maxPacketBytes) || maxPacketBytes < 128 || maxPacketBytes > USER_BYTES / 2) {
-      throw new GatewayError(400, `the maximum MQTT packet size must be between 128 and ${USER_BYTES / 2} bytes`)
+    if (!Number.isInteger(maxPacketBytes) || maxPacketBytes < 128 || maxPacketBytes > MAX_USER_UNACKED_BYTES / 2) {
+      throw new GatewayError(
+        400,
+        `the maximum MQTT packet size must be between 128 and ${MAX_USER_UNACKED_BYTES / 2} bytes`,
+      )
     }
-    this.#host = { ...gateway, routes: new Routes(routes), maxPacketBytes, warnings: new Warnings(gateway.clock) }
+    this.#host = {
+      ...gateway,
+      routes: new Routes(routes),
+      maxPacketBytes,
+      warnings: new ThrottledWarnings(gateway.clock),
+    }
     this.#tls = tls === undefined ? null : createSecureContext(tls)
     this.#maxConnections = maxConnections
     const settings = { noDelay: true, keepAlive: true, keepAliveInitialDelay: TCP_KEEP_ALIVE_MS }
@@ -73,7 +81,7 @@ export class MqttServer {
   /** Rejects with GatewayError for a wrong option, or with the error of the system if the port is in use. */
   static async start(gateway: GatewayContext, options: MqttOptions): Promise<MqttServer> {
     const started = new MqttServer(gateway, options)
-    await once(started.#server.listen({ host: options.host, port: options.port, backlog: BACKLOG }), 'listening')
+    await once(started.#server.listen({ host: options.host, port: options.port, backlog: LISTEN_BACKLOG }), 'listening')
     // A connection that cannot be accepted, for example for lack of file descriptors, must not end the process.
     started.#server.on('error', () => {})
     return started
@@ -87,7 +95,7 @@ export class MqttServer {
   /** Devices send their unacknowledged messages again, to this gateway or to another. */
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.#server.close(resolve))
-    for (const device of this.#devices) device.end(new MqttError(Reason.stopping, 'This gateway is shutting down'))
+    for (const device of this.#devices) device.end(new MqttError(ReasonCode.stopping, 'This gateway is shutting down'))
     for (const socket of this.#sockets.keys()) socket.destroy()
     await closed
   }
@@ -101,25 +109,25 @@ export class MqttServer {
     this.#unauthenticated.add(address, socket)
     socket.once('close', () => this.#forget(socket))
     let leave = (): void => {}
-    const enter = (entering: Device, caller: Caller, clientId: string): ByteLimits => {
+    const enter = (entering: DeviceConnection, caller: Caller, clientId: string): ByteLimits => {
       const own = this.#users.get(caller.principal)?.devices
       // The fair share of `Quota`, except that connections without a login count as free, because they can be evicted.
       const free = this.#maxConnections - this.#sockets.size + this.#unauthenticated.size
       if (caller.principal !== '' && own !== undefined && !own.has(clientId) && own.size >= free) {
         throw new MqttError(
-          Reason.busy,
+          ReasonCode.busy,
           'This user has too many connections to this gateway. Spread the devices across more gateways or user accounts',
         )
       }
       this.#unauthenticated.delete(address, socket)
       const user = this.#users.get(caller.principal) ?? {
-        unacknowledged: new ByteSemaphore(USER_BYTES, this.#budget),
-        partialPackets: new ByteSemaphore(USER_BYTES, this.#partialPackets),
+        unacknowledged: new ByteSemaphore(MAX_USER_UNACKED_BYTES, this.#budget),
+        partialPackets: new ByteSemaphore(MAX_USER_UNACKED_BYTES, this.#partialPackets),
         devices: new Map(),
       }
       this.#users.set(caller.principal, user)
       const { devices }: User = user
-      devices.get(clientId)?.end(new MqttError(Reason.takenOver, 'Another connection took over this client id'))
+      devices.get(clientId)?.end(new MqttError(ReasonCode.takenOver, 'Another connection took over this client id'))
       devices.set(clientId, entering)
       leave = (): void => {
         if (devices.get(clientId) !== entering) return
@@ -128,7 +136,7 @@ export class MqttServer {
       }
       return user
     }
-    const device = new Device(new PacketStream(socket, this.#host.clock), { ...this.#host, enter })
+    const device = new DeviceConnection(new PacketStream(socket, this.#host.clock), { ...this.#host, enter })
     this.#devices.add(device)
     void device.run(address).finally(() => {
       leave()

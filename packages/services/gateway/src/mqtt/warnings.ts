@@ -3,7 +3,7 @@ import type { Clock, Logger } from '@ottla/base'
 const MAX_WARNINGS_PER_MINUTE = 60
 
 /** Rate-limits warnings, so that reconnecting devices cannot flood the log. Reports the suppressed count. */
-export class Warnings {
+export class ThrottledWarnings {
   readonly #clock: Clock
   #minuteEndsAt = -Infinity
   #remaining = 0

@@ -7,7 +7,7 @@ import { randomUuid, sizeOfRecords, sleep, type Timer, type Uuid } from '@ottla/
 import { type ConsumerRecord, KafkaError, type TopicInfo } from '@ottla/client'
 import {
   Acknowledge,
-  acquiredIn,
+  acquiredOffsets,
   broker,
   brokerError,
   isPermanentPartitionError,
@@ -44,7 +44,7 @@ const PROBE_EPOCH = 1_000_000
 /** The broker must not send more than `maxRecords` (KIP-1206). */
 const RECORD_LIMIT_MODE = 1
 
-export interface Received {
+export interface ReceivedRecords {
   readonly records: readonly { readonly record: ConsumerRecord; readonly deliveryCount: number }[]
   readonly receipt: Receipt
   /** The acquisition lock timeout. */
@@ -82,7 +82,7 @@ export class Queues {
   #roundRobin = 0
 
   /** Resolves to null if there is no record within `waitMs`. Rejects with GatewayError or a KafkaError. */
-  async receive(caller: Caller, options: ReceiveOptions): Promise<Received | null> {
+  async receive(caller: Caller, options: ReceiveOptions): Promise<ReceivedRecords | null> {
     const { engine } = caller.kafka
     this.#sessionQuota.acquire(caller)
     const memberId = randomUuid(caller.random)
@@ -131,7 +131,7 @@ export class Queues {
     }
   }
 
-  async #poll(caller: Caller, memberId: Uuid, options: ReceiveOptions): Promise<Received | null> {
+  async #poll(caller: Caller, memberId: Uuid, options: ReceiveOptions): Promise<ReceivedRecords | null> {
     const { clock } = caller
     const untilMs = clock.monotonic() + options.waitMs
     for (;;) {
@@ -195,7 +195,7 @@ export class Queues {
   }
 
   /** Resolves when the session is closed or its locks expire. */
-  async #awaitSessionEnd(caller: Caller, groupId: string, { receipt, lockMs }: Received): Promise<void> {
+  async #awaitSessionEnd(caller: Caller, groupId: string, { receipt, lockMs }: ReceivedRecords): Promise<void> {
     const { engine } = caller.kafka
     const { clock } = caller
     const { memberId, brokerId } = receipt
@@ -234,7 +234,7 @@ async function fetchFrom(
   { kafka: { engine }, cpu, responseBudget, logger }: Caller,
   { brokerId, memberId, topic }: { readonly brokerId: number; readonly memberId: Uuid; readonly topic: TopicInfo },
   { group: groupId, maxRecords, waitMs, reserve }: ReceiveOptions,
-): Promise<Received | GatewayError | null> {
+): Promise<ReceivedRecords | GatewayError | null> {
   const partitions = topic.partitions
     .filter(({ leader }) => leader === brokerId)
     .map(({ index }) => ({
@@ -263,11 +263,11 @@ async function fetchFrom(
     if (error instanceof KafkaError && error.code === 'NETWORK_EXCEPTION' && error.retriable) return null
     throw error
   }
-  const records: Received['records'][number][] = []
+  const records: ReceivedRecords['records'][number][] = []
   const ranges: Receipt['ranges'] = []
   const collect = (data: ShareFetchResponsePartitionData): void => {
-    const views: Received['records'][number][] = []
-    for (const { offset, found, deliveryCount } of acquiredIn(topic.name, data, logger)) {
+    const views: ReceivedRecords['records'][number][] = []
+    for (const { offset, found, deliveryCount } of acquiredOffsets(topic.name, data, logger)) {
       if (typeof found !== 'number') views.push({ record: found, deliveryCount })
       addOffset(ranges, data.partitionIndex, offset, typeof found === 'number' ? found : Acknowledge.accept)
     }

@@ -17,14 +17,14 @@ export interface Receipt {
   readonly ranges: [partition: number, first: number, last: number, acknowledgeType: Acknowledge][]
 }
 
-const offset = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
-const int32 = v.pipe(offset, v.maxValue(2 ** 31 - 1))
-const uuid = v.custom<Uuid>((text) => typeof text === 'string' && parseUuid(text) !== null)
+const offsetSchema = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+const int32Schema = v.pipe(offsetSchema, v.maxValue(2 ** 31 - 1))
+const uuidSchema = v.custom<Uuid>((text) => typeof text === 'string' && parseUuid(text) !== null)
 const ReceiptSchema = v.object({
-  brokerId: int32,
-  memberId: uuid,
-  topicId: uuid,
-  ranges: v.array(v.tuple([int32, offset, offset, v.picklist([0, 1, 2, 3])])),
+  brokerId: int32Schema,
+  memberId: uuidSchema,
+  topicId: uuidSchema,
+  ranges: v.array(v.tuple([int32Schema, offsetSchema, offsetSchema, v.picklist([0, 1, 2, 3])])),
 })
 
 export function receiptText(receipt: Receipt): string {

@@ -42,7 +42,7 @@ export interface SchemaChoice {
 /** Registers a `text` that is new. Rejects with GatewayError 42205, or with SchemaError. */
 export async function resolveWriter(caller: Caller, choice: SchemaChoice): Promise<Writer> {
   const { subject, type, text, id, version } = choice
-  const registry = registryOf(caller)
+  const registry = requireRegistry(caller)
   const cacheKey = `${id} ${version} ${JSON.stringify(subject)} ${text && hash('sha256', type + text)}`
   const writer = await cachedLookup(caller, cacheKey, async (): Promise<Writer> => {
     if (text !== undefined) {
@@ -54,23 +54,23 @@ export async function resolveWriter(caller: Caller, choice: SchemaChoice): Promi
     const known = await schemaForWriter(registry, subject, found)
     // Otherwise a caller could avoid the compatibility rules of the subject.
     if (id !== undefined && (await registry.find(subject, known)) === null) {
-      throw wrongSchema(`${id} is not a version of the subject ${subject}`)
+      throw wrongSchemaError(`${id} is not a version of the subject ${subject}`)
     }
     return { subject, id: found, known }
   })
   const actual = writer.known.schemaType
-  if (type !== undefined && type !== actual) throw wrongSchema(`${writer.id} has the type ${actual}, not ${type}`)
+  if (type !== undefined && type !== actual) throw wrongSchemaError(`${writer.id} has the type ${actual}, not ${type}`)
   return writer
 }
 
 /** Throws GatewayError or SchemaError. */
 export function parseSchemaText(type: string, text: string): Schema {
-  if (text.length > MAX_SCHEMA_LENGTH) throw wrongSchema(`exceeds ${MAX_SCHEMA_LENGTH} characters`)
+  if (text.length > MAX_SCHEMA_LENGTH) throw wrongSchemaError(`exceeds ${MAX_SCHEMA_LENGTH} characters`)
   return withBudget('parsing the schema', () => formats[type]!.parse(text, []))
 }
 
-export async function versionOf(caller: Caller, { subject, id, known }: Writer): Promise<number | undefined> {
-  return (await cachedLookup(caller, `version ${id} ${subject}`, () => registryOf(caller).find(subject, known)))
+export async function resolveVersion(caller: Caller, { subject, id, known }: Writer): Promise<number | undefined> {
+  return (await cachedLookup(caller, `version ${id} ${subject}`, () => requireRegistry(caller).find(subject, known)))
     ?.version
 }
 
@@ -105,7 +105,7 @@ export async function encodeWith(
   } catch (error) {
     throw new GatewayError(42_203, `The ${part} does not match the schema ${id}: ${reasonOf(error)}`)
   }
-  return await caller.cpu.run(() => bytesToSend(registryOf(caller), unsent, { topic, part, subject }))
+  return await caller.cpu.run(() => bytesToSend(requireRegistry(caller), unsent, { topic, part, subject }))
 }
 
 /** The inverse of `partJson` for a key or value without a schema. `name` appears in errors. Throws GatewayError. */
@@ -140,11 +140,11 @@ export function base64Bytes(value: unknown, name: string): Buffer {
   throw new GatewayError(400, `${name} must be base64. For JSON, use another format`)
 }
 
-export function registryOf({ registry }: Caller): RegistryClient {
+export function requireRegistry({ registry }: Caller): RegistryClient {
   if (registry !== null) return registry
   throw new GatewayError(501, 'This gateway has no schema registry configured. Start it with --registry URL')
 }
 
-function wrongSchema(what: string): GatewayError {
+function wrongSchemaError(what: string): GatewayError {
   return new GatewayError(42_205, `The schema ${what}`)
 }

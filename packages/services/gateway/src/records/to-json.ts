@@ -16,7 +16,7 @@ import {
   type DecodeOptions,
   decodeValue,
   detectSchema,
-  type Framed,
+  type FramedValue,
   headerName,
   RecordDecoder,
   type RegistryClient,
@@ -31,9 +31,9 @@ const MAX_NAMES_LENGTH = 16 * 1024 * 1024
 /** A record beyond these limits would exceed its reader's memory quota at every attempt, and block its partition. */
 export const MAX_RECORD_BYTES: number = 16 * 1024 * 1024
 export const MAX_JSON_CHARS: number = 32 * 1024 * 1024
-export const TOO_LARGE = 'the record is too large for the gateway. Read it with a Kafka client'
+export const TOO_LARGE_MESSAGE = 'the record is too large for the gateway. Read it with a Kafka client'
 const LARGE_RECORD_BYTES = 64 * 1024
-const OMITTED = '{"base64":""}'
+const OMITTED_JSON = '{"base64":""}'
 
 export type KeyOrValue = 'key' | 'value'
 
@@ -55,7 +55,7 @@ export interface View {
   readonly decrypts: boolean
 }
 
-export interface Rendered {
+export interface RenderedJson {
   readonly json: string
   /** Why the bytes could not be decoded. */
   readonly error?: string
@@ -74,7 +74,7 @@ export async function mayDecrypt({ kafka, registry }: Caller, topic: string): Pr
 const largeRecords = new KeyedMutex()
 
 /** `more` is extra JSON fields, with a leading comma. Rejects only if the registry or a KMS is unavailable. */
-export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<Rendered> {
+export async function recordJson(caller: Caller, record: ConsumerRecord, view: View, more = ''): Promise<RenderedJson> {
   const render = (maxHeldChars: number) => renderRecord(caller, record, view, { more, maxHeldChars })
   const small = sizeOfRecord(record) > LARGE_RECORD_BYTES ? null : await render(LARGE_RECORD_BYTES)
   return small ?? (await largeRecords.runExclusive(caller.principal, () => render(Infinity)))!
@@ -86,11 +86,11 @@ async function renderRecord(
   record: ConsumerRecord,
   view: View,
   { more, maxHeldChars }: { readonly more: string; readonly maxHeldChars: number },
-): Promise<Rendered | null> {
+): Promise<RenderedJson | null> {
   const { topic, partition, offset, timestamp } = record
   const position = `"topic":"${topic}","partition":${partition},"offset":${offset},"timestamp":${timestamp}`
-  const omitted = (): Rendered => ({
-    json: `{${position},"key":${OMITTED},"value":${OMITTED},"headers":{}${more},"error":"${TOO_LARGE}"}`,
+  const omitted = (): RenderedJson => ({
+    json: `{${position},"key":${OMITTED_JSON},"value":${OMITTED_JSON},"headers":{}${more},"error":"${TOO_LARGE_MESSAGE}"}`,
     isOmitted: true,
   })
   if (sizeOfRecord(record) > MAX_RECORD_BYTES) return omitted()
@@ -112,7 +112,7 @@ export async function keyJson(
   caller: Caller,
   record: ConsumerRecord,
   view: View,
-): Promise<Rendered & { readonly window?: KeyWindow }> {
+): Promise<RenderedJson & { readonly window?: KeyWindow }> {
   if (view.keyWindow === undefined || record.key === null) return await partJson(caller, record, 'key', view)
   const parts = splitWindowedKey(record.key, view.keyWindow)
   if (parts === null) {
@@ -122,31 +122,31 @@ export async function keyJson(
   return { ...(await partJson(caller, { ...record, key: parts.key }, 'key', view)), window: parts.window }
 }
 
-async function partJson(caller: Caller, record: ConsumerRecord, part: KeyOrValue, view: View): Promise<Rendered> {
+async function partJson(caller: Caller, record: ConsumerRecord, part: KeyOrValue, view: View): Promise<RenderedJson> {
   const bytes = record[part]
   const format = view[part]
   if (bytes === null) return { json: 'null' }
-  if (bytes.length > MAX_RECORD_BYTES) return { json: OMITTED, error: TOO_LARGE }
+  if (bytes.length > MAX_RECORD_BYTES) return { json: OMITTED_JSON, error: TOO_LARGE_MESSAGE }
   try {
     const options = { part, keepsCiphertext: !view.decrypts, read: decodedJson }
-    const decoded = format === 'auto' ? await withSchema(caller, record, options) : null
+    const decoded = format === 'auto' ? await renderWithSchema(caller, record, options) : null
     if (decoded !== null) return decoded
   } catch (error) {
     if (error instanceof SchemaError && error.retriable) throw error
     const json = await caller.cpu.run(() => binaryJson(bytes))
     return { json, error: `the ${part} cannot be decoded: ${reasonOf(error)}`, isVolatile: true }
   }
-  return await caller.cpu.run(() => withoutSchema(bytes, part, format))
+  return await caller.cpu.run(() => renderWithoutSchema(bytes, part, format))
 }
 
-function withoutSchema(bytes: Buffer, part: KeyOrValue, format: Format): Rendered {
+function renderWithoutSchema(bytes: Buffer, part: KeyOrValue, format: Format): RenderedJson {
   if (format === 'binary') return { json: binaryJson(bytes) }
   if (format === 'string') return { json: textJson(bytes) }
   if (format === 'json') {
-    const json = validJson(bytes)
+    const json = compactJsonOrNull(bytes)
     return json === null ? { json: binaryJson(bytes), error: `the ${part} is not valid JSON` } : { json }
   }
-  const json = part === 'value' ? validJson(bytes) : null
+  const json = part === 'value' ? compactJsonOrNull(bytes) : null
   // Only a tombstone is null.
   return { json: json === null || json.trim() === 'null' ? textJson(bytes) : json }
 }
@@ -154,11 +154,11 @@ function withoutSchema(bytes: Buffer, part: KeyOrValue, format: Format): Rendere
 const decoders = new WeakMap<RegistryClient, RecordDecoder>()
 
 /** Resolves to null if the part has no schema, or if there is no registry. Rejects if it cannot be decoded. */
-export async function withSchema(
+export async function renderWithSchema(
   { clock, registry, cpu }: Caller,
   record: ConsumerRecord,
   options: Omit<DecodeOptions<string>, 'topic'>,
-): Promise<Rendered | null> {
+): Promise<RenderedJson | null> {
   const named = detectSchema(record[options.part]!, record.headers[headerName(options.part)])
   if (registry === null || named === null) return null
   if (!decoders.has(registry)) {
@@ -173,7 +173,7 @@ export async function withSchema(
 }
 
 /** Throws SchemaError or RangeError. */
-export function decodedJson(plain: Framed): string {
+export function decodedJson(plain: FramedValue): string {
   const value = withBudget('decoding', () => decodeValue(plain))
   const maxLength = plain.data.length + MAX_NAMES_LENGTH
   if (exceedsJsonLength(value, maxLength)) throw new RangeError(`its JSON would exceed ${maxLength} characters`)
@@ -186,7 +186,7 @@ export function reasonOf(error: unknown): string {
 }
 
 /** The same JSON in one line, or null if the bytes are not JSON. */
-export function validJson(bytes: Buffer): string | null {
+export function compactJsonOrNull(bytes: Buffer): string | null {
   if (!isUtf8(bytes)) return null
   const text = bytes.toString()
   try {

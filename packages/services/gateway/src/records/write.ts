@@ -13,10 +13,10 @@ const CREATION_POLLS = 10
 const CREATION_POLL_INTERVAL_MS = 100
 /** Above the ids that brokers allocate, which count up from 0, or from at most 2^52 on a mirror. */
 const FIRST_PRODUCER_ID = 3n * 2n ** 51n
-const PRODUCER_IDS = 2n ** 51n
-const UNKNOWN_ID = new GatewayError(503, 'The broker did not return a topic id')
+const PRODUCER_ID_RANGE = 2n ** 51n
+const UNKNOWN_ID_ERROR = new GatewayError(503, 'The broker did not return a topic id')
 
-export interface Outgoing {
+export interface OutgoingRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers?: Readonly<Record<string, readonly (Buffer | null)[]>>
@@ -25,7 +25,7 @@ export interface Outgoing {
   readonly timestamp?: number
 }
 
-export type Written = { readonly partition: number; readonly offset: number } | GatewayError
+export type WriteResult = { readonly partition: number; readonly offset: number } | GatewayError
 
 /** Deterministic for the same user and request, on every gateway. */
 export function fingerprintOf(caller: Caller, idempotencyKey: string, request: string, body: Buffer): Buffer {
@@ -42,17 +42,17 @@ export function fingerprintOf(caller: Caller, idempotencyKey: string, request: s
 export async function write(
   caller: Caller,
   topic: string,
-  records: readonly Outgoing[],
+  records: readonly OutgoingRecord[],
   fingerprint: Buffer | null,
   onProducers: (count: number) => void,
-): Promise<Written[]> {
+): Promise<WriteResult[]> {
   const { kafka } = caller
   await ensureTopic(caller, topic)
   const highest = records.reduce((most, { partition = 0 }) => Math.max(most, partition), 0)
   const info = await requirePartition(kafka, topic, highest)
   if (fingerprint !== null) {
     const results = await writeIdempotently(caller, info, records, fingerprint, { onProducers, failsOnUnknownId: true })
-    if (!results.includes(UNKNOWN_ID)) return results
+    if (!results.includes(UNKNOWN_ID_ERROR)) return results
     // Either the topic was recreated, or a broker has stale metadata. Resending everything is harmless.
     const isSame = (await fetchTopic(kafka, topic)).id === info.id
     const now = isSame ? info : await requirePartition(kafka, topic, highest)
@@ -86,32 +86,32 @@ export async function ensureTopic({ kafka: { engine }, clock }: Caller, topic: s
  * Each request acts as an idempotent producer whose id derives from the fingerprint, and sends one batch with sequence
  * 0 per partition. The broker deduplicates a retry and returns the original offsets, so gateways keep no state. The
  * epoch carries 14 more fingerprint bits against id collisions. With `failsOnUnknownId`, a record fails immediately
- * with UNKNOWN_ID if its broker does not know the topic id.
+ * with UNKNOWN_ID_ERROR if its broker does not know the topic id.
  */
 async function writeIdempotently(
   { kafka: { engine }, clock }: Caller,
   { name: topic, id, partitions: { length: partitionCount } }: TopicInfo,
-  records: readonly Outgoing[],
+  records: readonly OutgoingRecord[],
   fingerprint: Buffer,
   {
     onProducers,
     failsOnUnknownId,
   }: { readonly onProducers: (count: number) => void; readonly failsOnUnknownId: boolean },
-): Promise<Written[]> {
+): Promise<WriteResult[]> {
   const producer = {
-    producerId: FIRST_PRODUCER_ID + (fingerprint.readBigUInt64BE(0) % PRODUCER_IDS),
+    producerId: FIRST_PRODUCER_ID + (fingerprint.readBigUInt64BE(0) % PRODUCER_ID_RANGE),
     producerEpoch: fingerprint.readUInt16BE(8) >> 2,
     baseSequence: 0,
   }
   const withoutKey = fingerprint.readUInt32BE(10) % partitionCount
-  const partitionOf = ({ partition, key }: Outgoing): number =>
+  const partitionOf = ({ partition, key }: OutgoingRecord): number =>
     partition ?? (key === null ? withoutKey : partitionOfKey(key, partitionCount))
-  const results: Written[] = []
+  const results: WriteResult[] = []
   const codeOf = ({ responses }: ProduceResponse): number =>
     responses[0]?.partitionResponses[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
   const isStale = (response: ProduceResponse): boolean =>
     failsOnUnknownId && codeOf(response) === ErrorCode.UNKNOWN_TOPIC_ID
-  const send = async ([partition, entries]: [number, [number, Outgoing][]]): Promise<void> => {
+  const send = async ([partition, entries]: [number, [number, OutgoingRecord][]]): Promise<void> => {
     const batch = new BatchBuilder(producer)
     for (const [, { timestamp = clock.now(), key, value, headers = {} }] of entries) {
       const list = Object.entries(headers).flatMap(([name, all]) => all.map((value) => ({ key: name, value })))
@@ -126,7 +126,7 @@ async function writeIdempotently(
       })
       .then(
         (response) =>
-          isStale(response) ? UNKNOWN_ID : Number(response.responses[0]!.partitionResponses[0]!.baseOffset),
+          isStale(response) ? UNKNOWN_ID_ERROR : Number(response.responses[0]!.partitionResponses[0]!.baseOffset),
         gatewayError,
       )
     for (const [delta, [at]] of entries.entries()) {

@@ -9,20 +9,20 @@ import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { integerParameter } from '../http/parameters.ts'
-import { registryOf } from '../records/from-json.ts'
+import { requireRegistry } from '../records/from-json.ts'
 import {
+  compactJsonOrNull,
   decodedJson,
   type KeyOrValue,
   MAX_JSON_CHARS,
   MAX_RECORD_BYTES,
   mayDecrypt,
   reasonOf,
-  TOO_LARGE,
-  validJson,
-  withSchema,
+  renderWithSchema,
+  TOO_LARGE_MESSAGE,
 } from '../records/to-json.ts'
 import type { Instance } from './instance.ts'
-import { checkAccept, type EmbeddedFormat, SCHEMA_TYPES, typeOf } from './media-types.ts'
+import { checkAccept, type EmbeddedFormat, mediaTypeOf, SCHEMA_TYPES } from './media-types.ts'
 
 export const MAX_TIMEOUT_MS = 60_000
 /** A response accepts no further records after this many characters. */
@@ -33,7 +33,7 @@ export async function consume(exchange: Exchange, instance: Instance): Promise<n
   const { format, timeoutMs } = instance.settings
   const { outgoing, caller } = exchange
   checkAccept(exchange, format)
-  if (format in SCHEMA_TYPES) registryOf(caller)
+  if (format in SCHEMA_TYPES) requireRegistry(caller)
   const all: readonly [number, number] = [-1, Number.MAX_SAFE_INTEGER]
   const timeout = integerParameter(exchange.query, 'timeout', -1, all)
   const maxBytes = integerParameter(exchange.query, 'max_bytes', -1, all)
@@ -52,7 +52,7 @@ export async function consume(exchange: Exchange, instance: Instance): Promise<n
     const isError = error !== null && shown.length === 0
     if (exchange.isDisconnected) return null
     if (isError) exchange.respond(error.status, 'application/json', error.json)
-    else exchange.respond(200, typeOf(format), `[${shown.join()}]`)
+    else exchange.respond(200, mediaTypeOf(format), `[${shown.join()}]`)
     await finished(outgoing).then(
       () => (count = isError ? 1 : shown.length),
       () => {},
@@ -80,7 +80,7 @@ async function renderRecords(
       shown,
       error: new GatewayError(42_203, `Offset ${offset} of ${topic}-${partition} was skipped, because ${reason}`),
     })
-    if (sizeOfRecord(record) > MAX_RECORD_BYTES) return skipped(TOO_LARGE)
+    if (sizeOfRecord(record) > MAX_RECORD_BYTES) return skipped(TOO_LARGE_MESSAGE)
     const key = await caller.cpu.run(() => jsonOf(caller, record, 'key', format, decrypts.get(topic)!))
     if (typeof key === 'string') reserve(key.length)
     const value = await caller.cpu.run(() => jsonOf(caller, record, 'value', format, decrypts.get(topic)!))
@@ -89,7 +89,7 @@ async function renderRecords(
     // Many topics have a schema only for their values.
     const keyJson = typeof key === 'string' ? key : `"${record.key!.toString('base64')}","key_format":"binary"`
     const json = `{"topic":"${topic}","key":${keyJson},"value":${value},"partition":${partition},"offset":${offset},"timestamp":${timestamp}}`
-    if (json.length > MAX_JSON_CHARS) return skipped(TOO_LARGE)
+    if (json.length > MAX_JSON_CHARS) return skipped(TOO_LARGE_MESSAGE)
     shown.push(json)
     length += json.length
     if (length > MAX_RESPONSE_CHARS) break
@@ -107,12 +107,12 @@ async function jsonOf(
   const bytes = record[part]
   if (bytes === null) return 'null'
   if (format === 'binary') return `"${bytes.toString('base64')}"`
-  if (format === 'json') return validJson(bytes) ?? { problem: `its ${part} is not valid JSON` }
+  if (format === 'json') return compactJsonOrNull(bytes) ?? { problem: `its ${part} is not valid JSON` }
   if (format === 'string') {
     return isUtf8(bytes) ? JSON.stringify(bytes.toString()) : { problem: 'it is not valid UTF-8' }
   }
   try {
-    const decoded = await withSchema(caller, record, {
+    const decoded = await renderWithSchema(caller, record, {
       part,
       keepsCiphertext: !decrypts,
       mayBeBinary: false,

@@ -7,56 +7,68 @@ import * as v from 'valibot'
 import { requireUserTopic } from '../control-resources.ts'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
-import { fields, int32, integerRange, list, type Reply, type Route, reply, topicField } from '../http/route.ts'
+import {
+  int32,
+  integerRange,
+  listField,
+  type Reply,
+  type Route,
+  reply,
+  strictObject,
+  topicField,
+} from '../http/route.ts'
 import { consume, MAX_TIMEOUT_MS } from './consume.ts'
 import { type Instance, subscriptionConflictError } from './instance.ts'
 import type { Instances } from './instances.ts'
-import { EMBEDDED } from './media-types.ts'
+import { EMBEDDED_FORMATS } from './media-types.ts'
 
-const PATH = '/consumers/:group/instances/:instance'
+const INSTANCE_PATH = '/consumers/:group/instances/:instance'
 const MAX_PARTITIONS = 10_000
 
 /** Confluent's parser also accepts numeric strings. */
-const setting = (min: number, max: number): v.GenericSchema<unknown, number> =>
+const numericSetting = (min: number, max: number): v.GenericSchema<unknown, number> =>
   v.pipe(
     v.union([v.number(), v.string()]),
     v.transform((given): unknown => Number(given)),
     integerRange(min, max),
   )
-const name = v.nullish(v.pipe(v.string(), v.regex(/^.{1,255}$/, 'must have 1 to 255 characters')))
-const NewConsumer = fields({
-  name,
-  id: name,
-  format: v.nullish(v.picklist([...EMBEDDED, ...EMBEDDED.map((format) => format.toUpperCase())]), 'binary'),
+const nameField = v.nullish(v.pipe(v.string(), v.regex(/^.{1,255}$/, 'must have 1 to 255 characters')))
+const NewConsumer = strictObject({
+  name: nameField,
+  id: nameField,
+  format: v.nullish(
+    v.picklist([...EMBEDDED_FORMATS, ...EMBEDDED_FORMATS.map((format) => format.toUpperCase())]),
+    'binary',
+  ),
   'auto.offset.reset': v.nullish(v.picklist(['earliest', 'latest', 'none']), 'latest'),
   'auto.commit.enable': v.nullish(v.union([v.boolean(), v.picklist(['true', 'false'])]), true),
-  'fetch.min.bytes': v.nullish(setting(-1, 2 ** 31 - 1), -1),
-  'consumer.request.timeout.ms': v.nullish(setting(0, MAX_TIMEOUT_MS), 1000),
+  'fetch.min.bytes': v.nullish(numericSetting(-1, 2 ** 31 - 1), -1),
+  'consumer.request.timeout.ms': v.nullish(numericSetting(0, MAX_TIMEOUT_MS), 1000),
 })
-const Subscribe = fields({
-  topics: v.nullish(list(topicField, 1, 1000)),
+const SubscribeBody = strictObject({
+  topics: v.nullish(listField(topicField, 1, 1000)),
   topic_pattern: v.nullish(v.string()),
 })
-const location = { topic: topicField, partition: int32 }
-const Partitions = fields({ partitions: list(fields(location), 0, MAX_PARTITIONS) })
-const offsets = list(
-  fields({ ...location, offset: integerRange(0), metadata: v.nullish(v.string()) }),
+const partitionFields = { topic: topicField, partition: int32 }
+const PartitionsBody = strictObject({ partitions: listField(strictObject(partitionFields), 0, MAX_PARTITIONS) })
+const offsetsField = listField(
+  strictObject({ ...partitionFields, offset: integerRange(0), metadata: v.nullish(v.string()) }),
   0,
   MAX_PARTITIONS,
 )
-const Commit = fields({ offsets: v.nullish(offsets) })
-const Seek = fields({ offsets })
+const CommitBody = strictObject({ offsets: v.nullish(offsetsField) })
+const SeekBody = strictObject({ offsets: offsetsField })
 const PARTITION_EXAMPLE = { topic: 'orders', partition: 0 }
 
 type InstanceRoute = Omit<Route, 'handle'> & {
   readonly handle: (exchange: Exchange, instance: Instance) => Promise<Reply | null | undefined>
 }
 
-const seekTo = (to: 'earliest' | 'latest', end: string): InstanceRoute => ({
+const seekRoute = (to: 'earliest' | 'latest', end: string): InstanceRoute => ({
   method: 'POST',
   path: `/positions/${end}`,
   summary: `Moves a consumer to the ${end} of partitions`,
-  body: Partitions,
+  body: PartitionsBody,
   handle: async (exchange, instance) => {
     for (const target of await readPartitions(exchange)) instance.seek(target, to)
   },
@@ -67,9 +79,9 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     method: 'POST',
     path: '/subscription',
     summary: 'Subscribes to topics, and waits for the first assignment',
-    body: Subscribe,
+    body: SubscribeBody,
     handle: async (exchange, instance) => {
-      const { topics, topic_pattern: pattern } = await exchange.json(Subscribe)
+      const { topics, topic_pattern: pattern } = await exchange.json(SubscribeBody)
       if (topics != null && pattern != null) throw subscriptionConflictError()
       if (topics == null && pattern == null) throw new GatewayError(422, '`topics` or `topic_pattern` is required')
       for (const topic of topics ?? []) requireUserTopic(topic, exchange.control)
@@ -93,7 +105,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     method: 'POST',
     path: '/assignments',
     summary: 'Assigns partitions',
-    body: Partitions,
+    body: PartitionsBody,
     handle: async (exchange, instance) => {
       await instance.assign(await readPartitions(exchange))
     },
@@ -110,10 +122,10 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     path: '/offsets',
     summary: 'Commits the given offsets, or those of all delivered records. The group stores each offset plus 1',
     query: { async: 'Ignored: the response always waits for the commit.' },
-    body: Commit,
+    body: CommitBody,
     example: [],
     handle: async (exchange, instance) => {
-      const given = (await exchange.json(Commit)).offsets ?? null
+      const given = (await exchange.json(CommitBody)).offsets ?? null
       for (const { topic } of given ?? []) requireUserTopic(topic, exchange.control)
       await instance.commit(
         given?.map((commit) => ({ ...commit, offset: commit.offset + 1, metadata: commit.metadata ?? '' })),
@@ -125,7 +137,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     method: 'GET',
     path: '/offsets',
     summary: 'Returns the committed offsets of the partitions in the body',
-    body: Partitions,
+    body: PartitionsBody,
     example: { offsets: [{ ...PARTITION_EXAMPLE, offset: 8, metadata: '' }] },
     handle: async (exchange, instance) => reply({ offsets: await instance.committed(await readPartitions(exchange)) }),
   },
@@ -133,13 +145,13 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
     method: 'POST',
     path: '/positions',
     summary: 'Seeks to the given offsets',
-    body: Seek,
+    body: SeekBody,
     handle: async (exchange, instance) => {
-      for (const target of (await exchange.json(Seek)).offsets) instance.seek(target, target.offset)
+      for (const target of (await exchange.json(SeekBody)).offsets) instance.seek(target, target.offset)
     },
   },
-  seekTo('earliest', 'beginning'),
-  seekTo('latest', 'end'),
+  seekRoute('earliest', 'beginning'),
+  seekRoute('latest', 'end'),
   {
     method: 'GET',
     path: '/records',
@@ -157,7 +169,7 @@ const INSTANCE_ROUTES: readonly InstanceRoute[] = [
 export function consumerRoutes(instances: Instances, ownUrl: string | null): Route[] {
   const ofInstance = ({ path, handle, ...described }: InstanceRoute): Route => ({
     ...described,
-    path: PATH + path,
+    path: INSTANCE_PATH + path,
     handle: async (exchange) => {
       const { caller, params } = exchange
       return (
@@ -174,11 +186,11 @@ export function consumerRoutes(instances: Instances, ownUrl: string | null): Rou
       summary: 'Creates a consumer on the gateway instance at `base_uri`',
       body: NewConsumer,
       example: { instance_id: 'a', base_uri: 'http://127.0.0.1:8082/consumers/billing/instances/a' },
-      handle: (exchange) => create(exchange, instances, ownUrl),
+      handle: (exchange) => createInstance(exchange, instances, ownUrl),
     },
     {
       method: 'DELETE',
-      path: PATH,
+      path: INSTANCE_PATH,
       summary: 'Deletes a consumer',
       handle: ({ caller, params }) => instances.delete(caller, params['group']!, params['instance']!).then(() => null),
     },
@@ -186,14 +198,14 @@ export function consumerRoutes(instances: Instances, ownUrl: string | null): Rou
   ]
 }
 
-async function create(exchange: Exchange, instances: Instances, ownUrl: string | null): Promise<Reply> {
+async function createInstance(exchange: Exchange, instances: Instances, ownUrl: string | null): Promise<Reply> {
   const { incoming, caller } = exchange
   const body = await exchange.json(NewConsumer, 42_204)
   const group = exchange.params['group']!
   const id = body.id ?? body.name ?? `rest-consumer-${randomUUID()}`
   const path = `/consumers/${encodeURIComponent(group)}/instances/${encodeURIComponent(id.toWellFormed())}`
   instances.create(caller, group, id, {
-    format: body.format.toLowerCase() as (typeof EMBEDDED)[number],
+    format: body.format.toLowerCase() as (typeof EMBEDDED_FORMATS)[number],
     autoOffsetReset: body['auto.offset.reset'],
     autoCommit: String(body['auto.commit.enable']) === 'true',
     minBytes: body['fetch.min.bytes'],
@@ -205,7 +217,7 @@ async function create(exchange: Exchange, instances: Instances, ownUrl: string |
 }
 
 async function readPartitions(exchange: Exchange): Promise<TopicPartition[]> {
-  const { partitions } = await exchange.json(Partitions)
+  const { partitions } = await exchange.json(PartitionsBody)
   for (const { topic } of partitions) requireUserTopic(topic, exchange.control)
   return partitions
 }

@@ -3,8 +3,8 @@ import { GatewayError } from '../errors.ts'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
-const OPEN = 0x7b
-const CLOSE = 0x7d
+const OPEN_BRACE = 0x7b
+const CLOSE_BRACE = 0x7d
 const SPACES = [0x20, 0x09, 0x0a, 0x0d]
 
 /** Splits a stream of concatenated JSON objects, without validating them. */
@@ -25,7 +25,7 @@ export class JsonObjectSplitter {
     let start = 0
     for (let at = 0; at < chunk.length; at++) {
       const byte = chunk[at]!
-      if (this.#depth === 0 && byte !== OPEN) {
+      if (this.#depth === 0 && byte !== OPEN_BRACE) {
         if (!SPACES.includes(byte)) throw new GatewayError(400, 'The body must be a sequence of JSON objects')
         start = at + 1
       } else if (this.#isEnd(byte)) {
@@ -45,8 +45,8 @@ export class JsonObjectSplitter {
     if (this.#isEscaped) this.#isEscaped = false
     else if (byte === QUOTE) this.#isInString = !this.#isInString
     else if (this.#isInString) this.#isEscaped = byte === BACKSLASH
-    else if (byte === OPEN) this.#depth++
-    else if (byte === CLOSE) return --this.#depth === 0
+    else if (byte === OPEN_BRACE) this.#depth++
+    else if (byte === CLOSE_BRACE) return --this.#depth === 0
     return false
   }
 }

@@ -5,7 +5,7 @@ import type { Exchange } from '../http/exchange.ts'
 import { type Reply, type Route, reply } from '../http/route.ts'
 import { fetchTopic, requirePartition } from '../records/read.ts'
 
-const PARTITION = { partition: 0, leader: 1, replicas: [{ broker: 1, leader: true, in_sync: true }] }
+const PARTITION_EXAMPLE = { partition: 0, leader: 1, replicas: [{ broker: 1, leader: true, in_sync: true }] }
 
 export const metadataRoutes: readonly Route[] = [
   {
@@ -32,14 +32,14 @@ export const metadataRoutes: readonly Route[] = [
     method: 'GET',
     path: '/topics/:topic',
     summary: 'Describes a topic. `configs` is empty without the permission DESCRIBE_CONFIGS',
-    example: { name: 'orders', configs: { 'cleanup.policy': 'delete' }, partitions: [PARTITION] },
+    example: { name: 'orders', configs: { 'cleanup.policy': 'delete' }, partitions: [PARTITION_EXAMPLE] },
     handle: describeTopic,
   },
   {
     method: 'GET',
     path: '/topics/:topic/partitions',
     summary: 'Lists the partitions of a topic',
-    example: [PARTITION],
+    example: [PARTITION_EXAMPLE],
     handle: async ({ caller, topic }) =>
       reply((await fetchTopic(caller.kafka, topic)).partitions.map(partitionResponse)),
   },
@@ -47,7 +47,7 @@ export const metadataRoutes: readonly Route[] = [
     method: 'GET',
     path: '/topics/:topic/partitions/:partition',
     summary: 'Describes a partition',
-    example: PARTITION,
+    example: PARTITION_EXAMPLE,
     handle: async ({ caller: { kafka }, topic, partition }) => {
       await fetchTopic(kafka, topic)
       return reply(partitionResponse((await requirePartition(kafka, topic, partition)).partitions[partition]!))

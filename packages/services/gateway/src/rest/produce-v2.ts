@@ -4,32 +4,40 @@ import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { produceRecords } from '../http/produce.ts'
-import { fields, IDEMPOTENCY, int32, list, MAX_RECORDS, type Reply, type Route } from '../http/route.ts'
+import {
+  IDEMPOTENCY_HEADERS,
+  int32,
+  listField,
+  MAX_RECORDS,
+  type Reply,
+  type Route,
+  strictObject,
+} from '../http/route.ts'
 import { base64Bytes, encodeWith, jsonBytes, plainBytes, resolveWriter, type Writer } from '../records/from-json.ts'
 import type { KeyOrValue } from '../records/to-json.ts'
-import { ensureTopic, type Outgoing } from '../records/write.ts'
-import { EMBEDDED, type EmbeddedFormat, SCHEMA_TYPES, sentFormat, typeOf } from './media-types.ts'
+import { ensureTopic, type OutgoingRecord } from '../records/write.ts'
+import { EMBEDDED_FORMATS, type EmbeddedFormat, mediaTypeOf, requestFormat, SCHEMA_TYPES } from './media-types.ts'
 
 /** Confluent's parser also accepts numeric strings. */
-const schemaId = v.nullish(v.union([int32, v.pipe(v.string(), v.regex(/^\d{1,9}$/), v.transform(Number))]))
-const Produce = fields({
-  records: list(
-    fields({ key: v.optional(v.unknown()), value: v.optional(v.unknown()), partition: v.nullish(int32) }),
+const schemaIdField = v.nullish(v.union([int32, v.pipe(v.string(), v.regex(/^\d{1,9}$/), v.transform(Number))]))
+const ProduceBody = strictObject({
+  records: listField(
+    strictObject({ key: v.optional(v.unknown()), value: v.optional(v.unknown()), partition: v.nullish(int32) }),
     1,
     MAX_RECORDS,
   ),
   key_schema: v.nullish(v.string()),
-  key_schema_id: schemaId,
+  key_schema_id: schemaIdField,
   value_schema: v.nullish(v.string()),
-  value_schema_id: schemaId,
+  value_schema_id: schemaIdField,
 })
-type Produce = v.InferOutput<typeof Produce>
+type ProduceBody = v.InferOutput<typeof ProduceBody>
 
-const common = {
+const commonRouteFields = {
   method: 'POST',
-  headers: IDEMPOTENCY,
-  body: Produce,
-  accepts: EMBEDDED.map(typeOf),
+  headers: IDEMPOTENCY_HEADERS,
+  body: ProduceBody,
+  accepts: EMBEDDED_FORMATS.map(mediaTypeOf),
   example: {
     offsets: [{ partition: 0, offset: 7, error_code: null, error: null }],
     key_schema_id: null,
@@ -39,13 +47,13 @@ const common = {
 
 export const produceRoutes: readonly Route[] = [
   {
-    ...common,
+    ...commonRouteFields,
     path: '/topics/:topic',
     summary: 'Writes records, and returns one result per record in `offsets`',
     handle: (exchange) => produce(exchange, null),
   },
   {
-    ...common,
+    ...commonRouteFields,
     path: '/topics/:topic/partitions/:partition',
     summary: 'Writes records to one partition',
     handle: (exchange) => produce(exchange, exchange.partition),
@@ -54,8 +62,8 @@ export const produceRoutes: readonly Route[] = [
 
 async function produce(exchange: Exchange, inPath: number | null): Promise<Reply> {
   const { caller, topic } = exchange
-  const format = sentFormat(exchange)
-  const body = await exchange.json(Produce)
+  const format = requestFormat(exchange)
+  const body = await exchange.json(ProduceBody)
   // A missing topic must not get a subject.
   if (format in SCHEMA_TYPES) await ensureTopic(caller, topic)
   const writers = {
@@ -70,7 +78,7 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
     const name = `\`records.${index}.${part}\``
     return format === 'string' ? plainBytes(value, format, name) : base64Bytes(value, name)
   }
-  const records: Outgoing[] = []
+  const records: OutgoingRecord[] = []
   for (const [index, record] of body.records.entries()) {
     const partition = inPath ?? record.partition ?? null
     const key = await bytesOf(record.key, 'key', index)
@@ -93,7 +101,7 @@ async function produce(exchange: Exchange, inPath: number | null): Promise<Reply
 
 function writerFor(
   exchange: Exchange,
-  body: Produce,
+  body: ProduceBody,
   part: KeyOrValue,
   format: EmbeddedFormat,
 ): Promise<Writer> | null {
@@ -104,7 +112,7 @@ function writerFor(
     if (type === undefined || body.records.every((record) => (record[part] ?? null) === null)) return null
     throw new GatewayError(part === 'key' ? 42_201 : 42_202, `\`${part}_schema\` or \`${part}_schema_id\` is required`)
   }
-  if (type === undefined) throw new GatewayError(422, `A schema requires a Content-Type such as ${typeOf('avro')}`)
+  if (type === undefined) throw new GatewayError(422, `A schema requires a Content-Type such as ${mediaTypeOf('avro')}`)
   const subject = `${exchange.topic}-${part}`
   return resolveWriter(exchange.caller, id === undefined ? { subject, type, text } : { subject, id })
 }

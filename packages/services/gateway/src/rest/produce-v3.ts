@@ -7,16 +7,16 @@ import * as v from 'valibot'
 import { GatewayError, gatewayError } from '../errors.ts'
 import type { Exchange } from '../http/exchange.ts'
 import { idempotencyFingerprint, produceRecords } from '../http/produce.ts'
-import { fields, IDEMPOTENCY, int32, list, type Route, reply } from '../http/route.ts'
+import { IDEMPOTENCY_HEADERS, int32, listField, type Route, reply, strictObject } from '../http/route.ts'
 import {
   base64Bytes,
   encodeWith,
   jsonBytes,
   parseSchemaText,
   plainBytes,
-  registryOf,
+  requireRegistry,
+  resolveVersion,
   resolveWriter,
-  versionOf,
 } from '../records/from-json.ts'
 import { requirePartition } from '../records/read.ts'
 import type { KeyOrValue } from '../records/to-json.ts'
@@ -30,7 +30,7 @@ const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024
 /** A stream is closed after this long without a complete record. */
 const IDLE_TIMEOUT_MS = 60_000
 
-const RecordData = fields({
+const RecordData = strictObject({
   type: v.nullish(v.picklist(['BINARY', 'JSON', 'STRING', 'AVRO', 'JSONSCHEMA', 'PROTOBUF'])),
   data: v.optional(v.unknown()),
   subject: v.nullish(v.string()),
@@ -40,15 +40,15 @@ const RecordData = fields({
   schema: v.nullish(v.string()),
 })
 type RecordData = v.InferOutput<typeof RecordData>
-const Produce = fields({
+const ProduceBody = strictObject({
   partition_id: v.nullish(int32),
-  headers: v.nullish(list(fields({ name: v.string(), value: v.nullish(v.string()) }), 0, 10_000)),
+  headers: v.nullish(listField(strictObject({ name: v.string(), value: v.nullish(v.string()) }), 0, 10_000)),
   key: v.nullish(RecordData),
   value: v.nullish(RecordData),
   timestamp: v.nullish(v.pipe(v.string(), v.isoTimestamp('must be a timestamp such as 2026-01-31T12:00:00Z'))),
 })
 
-const RESULT = { error_code: 200, cluster_id: 'x', topic_name: 'orders', partition_id: 0, offset: 7 }
+const RESULT_EXAMPLE = { error_code: 200, cluster_id: 'x', topic_name: 'orders', partition_id: 0, offset: 7 }
 
 export const version3Routes: readonly Route[] = [
   {
@@ -66,14 +66,14 @@ export const version3Routes: readonly Route[] = [
     path: '/v3/clusters/:cluster/topics/:topic/records',
     summary:
       'Writes one record or a stream of records. The response contains one line per record, with its own `error_code`',
-    headers: IDEMPOTENCY,
-    body: Produce,
-    example: { ...RESULT, timestamp: '2026-01-31T12:00:00.000Z', value: { type: 'JSON', size: 12 } },
-    handle: stream,
+    headers: IDEMPOTENCY_HEADERS,
+    body: ProduceBody,
+    example: { ...RESULT_EXAMPLE, timestamp: '2026-01-31T12:00:00.000Z', value: { type: 'JSON', size: 12 } },
+    handle: produceStream,
   },
 ]
 
-async function stream(exchange: Exchange): Promise<null> {
+async function produceStream(exchange: Exchange): Promise<null> {
   const { incoming, outgoing, caller, clock, topic, params } = exchange
   const { clusterId } = await caller.kafka.admin().cluster.describe()
   if (params['cluster'] !== clusterId) {
@@ -139,7 +139,7 @@ async function send(
   fingerprint: Buffer | null,
 ): Promise<{ readonly result: Promise<string>; readonly size: number }> {
   const { caller, topic, params, clock } = exchange
-  const body = validateInput(Produce, parseJsonBody(limitJsonValues(bytes), 'exact'))
+  const body = validateInput(ProduceBody, parseJsonBody(limitJsonValues(bytes), 'exact'))
   const key = await encode(exchange, body.key, 'key')
   const value = await encode(exchange, body.value, 'value')
   const timestamp = body.timestamp == null ? clock.now() : Date.parse(body.timestamp)
@@ -176,12 +176,12 @@ async function encode(
     const bytes = encodeWithoutSchema(type, data, part)
     return { bytes, metadata: { type, size: bytes?.length ?? 0 } }
   }
-  const subject = given.subject ?? (await subjectOf({ caller, topic }, given, part, schemaType))
+  const subject = given.subject ?? (await resolveSubject({ caller, topic }, given, part, schemaType))
   const choice = { type: schemaType, text: schema ?? undefined, id: id ?? undefined, version: version ?? undefined }
   const writer = await resolveWriter(caller, { subject, ...choice })
   const bytes = data === null ? null : await encodeWith(caller, writer, data, { topic, part, isAvroJson: true })
   const actual = writer.known.schemaType === 'JSON' ? 'JSONSCHEMA' : writer.known.schemaType
-  const metadata = { type: actual, subject, schema_id: writer.id, schema_version: await versionOf(caller, writer) }
+  const metadata = { type: actual, subject, schema_id: writer.id, schema_version: await resolveVersion(caller, writer) }
   return { bytes, metadata: { ...metadata, size: bytes?.length ?? 0 } }
 }
 
@@ -196,7 +196,7 @@ function validateSchemaFields(given: RecordData, schemaType: string | undefined)
   if (schema !== null && schemaType === undefined) throw badRequest('`schema` requires a `type`')
 }
 
-async function subjectOf(
+async function resolveSubject(
   { caller, topic }: Pick<Exchange, 'caller' | 'topic'>,
   { subject_name_strategy: strategy, schema, schema_id: id }: RecordData,
   part: KeyOrValue,
@@ -206,7 +206,7 @@ async function subjectOf(
   if ((schema ?? id) == null) throw badRequest(`${strategy} requires \`schema\` or \`schema_id\``)
   const known =
     schema == null
-      ? await registryOf(caller).byId(id!)
+      ? await requireRegistry(caller).byId(id!)
       : { schemaType: schemaType!, schema: parseSchemaText(schemaType!, schema) }
   const message = known.schemaType === 'PROTOBUF' ? messageAt(known.schema as ProtobufSchema, [0]) : null
   const name = recordNameOf({ known, message })

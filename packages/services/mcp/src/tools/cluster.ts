@@ -2,12 +2,20 @@
 import { isControlGroup, isControlTopic } from '@ottla/base/system-topics'
 import type { Problem, Settings } from '@ottla/console'
 import * as v from 'valibot'
-import { CONTAINS, orReason, TOPIC, type Tool, text, tool, withoutCharts } from './tool.ts'
+import {
+  CONTAINS_ARGUMENT,
+  defineTool,
+  orUnavailable,
+  TOPIC_ARGUMENT,
+  type Tool,
+  textArgument,
+  withoutCharts,
+} from './tool.ts'
 
-const LAG = '`unread` is the lag in records, and `lagMs` the age of the oldest unread record'
+const LAG_DOC = '`unread` is the lag in records, and `lagMs` the age of the oldest unread record'
 
 export const clusterTools: readonly Tool[] = [
-  tool(
+  defineTool(
     'cluster_health',
     'Start here. Reports cluster problems (offline or under-replicated partitions, lagging or stopped consumers, full disks, failed connectors), the brokers, and the controller quorum',
     {},
@@ -29,10 +37,13 @@ export const clusterTools: readonly Tool[] = [
       }
     },
   ),
-  tool(
+  defineTool(
     'list_topics',
     'Lists topics with their partitions, replication factor, record count, size and last write time',
-    { contains: CONTAINS, internal: v.optional(v.pipe(v.boolean(), v.description('Also list internal topics'))) },
+    {
+      contains: CONTAINS_ARGUMENT,
+      internal: v.optional(v.pipe(v.boolean(), v.description('Also list internal topics'))),
+    },
     async ({ contains = '', internal = false }, { get, controlResources }) => {
       const control = await controlResources()
       return {
@@ -53,25 +64,25 @@ export const clusterTools: readonly Tool[] = [
       }
     },
   ),
-  tool(
+  defineTool(
     'describe_topic',
     'Describes a topic: its owner, description, key and value schemas, non-default configs, consumer groups, and partition offsets and replicas',
-    { topic: TOPIC },
+    { topic: TOPIC_ARGUMENT },
     async (path, { get, controlResources }) => {
       if (isControlTopic(path.topic, await controlResources())) {
         throw new Error(`${path.topic} is a control topic, which this server does not expose`)
       }
       const { topic, parts, readers } = await get('getTopic', path)
       const [catalog, schemas, configs] = await Promise.all([
-        orReason(
+        orUnavailable(
           get('getCatalog', {}).then(
             ({ entries, problem }) =>
               entries.find((entry) => entry.topic === path.topic) ??
               (problem === null ? null : { unavailable: problem }),
           ),
         ),
-        orReason(get('getTopicSubjects', path).then(({ key, value }) => ({ key, value }))),
-        orReason(get('getTopicSettings', path).then(changedConfigs)),
+        orUnavailable(get('getTopicSubjects', path).then(({ key, value }) => ({ key, value }))),
+        orUnavailable(get('getTopicSettings', path).then(changedConfigs)),
       ])
       return {
         topic: withoutCharts(topic),
@@ -83,10 +94,10 @@ export const clusterTools: readonly Tool[] = [
       }
     },
   ),
-  tool(
+  defineTool(
     'list_groups',
-    `Lists consumer groups with their status and lag, the largest lag first. ${LAG}`,
-    { contains: CONTAINS },
+    `Lists consumer groups with their status and lag, the largest lag first. ${LAG_DOC}`,
+    { contains: CONTAINS_ARGUMENT },
     async ({ contains = '' }, { get, controlResources }) => {
       const control = await controlResources()
       return {
@@ -97,10 +108,10 @@ export const clusterTools: readonly Tool[] = [
       }
     },
   ),
-  tool(
+  defineTool(
     'describe_group',
-    `Describes a consumer group: its members, and its committed offset and lag in each partition. ${LAG}`,
-    { group: text('The id of a group') },
+    `Describes a consumer group: its members, and its committed offset and lag in each partition. ${LAG_DOC}`,
+    { group: textArgument('The id of a group') },
     async (path, { get, controlResources }) => {
       if (isControlGroup(path.group, await controlResources())) {
         throw new Error(`${path.group} is a service's internal group, which this server does not expose`)

@@ -4,17 +4,25 @@ import { isUtf8 } from 'node:buffer'
 import { type ControlResources, isControlTopic, topicPolicy } from '@ottla/base/system-topics'
 import type { FoundRecords, Payload, RecordRow } from '@ottla/console'
 import * as v from 'valibot'
-import { integer, PARTITION, TOPIC, type Tool, type ToolCall, text, tool } from './tool.ts'
+import {
+  defineTool,
+  integerArgument,
+  PARTITION_ARGUMENT,
+  TOPIC_ARGUMENT,
+  type Tool,
+  type ToolCall,
+  textArgument,
+} from './tool.ts'
 
-const OFFSET = v.pipe(
-  v.union([v.pipe(v.string(), v.regex(/^\d{1,19}$/)), integer('An offset', 0, Number.MAX_SAFE_INTEGER)]),
+const OFFSET_ARGUMENT = v.pipe(
+  v.union([v.pipe(v.string(), v.regex(/^\d{1,19}$/)), integerArgument('An offset', 0, Number.MAX_SAFE_INTEGER)]),
   v.description('An offset, as a string or a number'),
 )
 
-const SEARCH = {
-  topic: TOPIC,
+const SEARCH_ARGUMENTS = {
+  topic: TOPIC_ARGUMENT,
   filter: v.optional(
-    text("A string that the record contains, or a condition such as: status = 'failed' and total > 100"),
+    textArgument("A string that the record contains, or a condition such as: status = 'failed' and total > 100"),
   ),
   start: v.optional(
     v.pipe(
@@ -24,23 +32,23 @@ const SEARCH = {
       ),
     ),
   ),
-  at: v.optional(text('An offset, a time in epoch milliseconds, or a group id, depending on `start`')),
-  partition: v.optional(PARTITION),
-  limit: v.optional(integer('The maximum number of records. Default 10', 1, 50)),
-  after: v.optional(text('`next` of the previous result, to continue that search')),
+  at: v.optional(textArgument('An offset, a time in epoch milliseconds, or a group id, depending on `start`')),
+  partition: v.optional(PARTITION_ARGUMENT),
+  limit: v.optional(integerArgument('The maximum number of records. Default 10', 1, 50)),
+  after: v.optional(textArgument('`next` of the previous result, to continue that search')),
 }
 
 export const recordTools: readonly Tool[] = [
-  tool(
+  defineTool(
     'search_records',
     "Searches a topic's committed records, decoded with their schemas. Long values are truncated: use get_record for the rest. A search that reaches its deadline returns partial results and a `next` cursor",
-    SEARCH,
+    SEARCH_ARGUMENTS,
     search,
   ),
-  tool(
+  defineTool(
     'get_record',
     'Returns one record with its key, value and headers, and the groups that have read it',
-    { topic: TOPIC, partition: PARTITION, offset: OFFSET },
+    { topic: TOPIC_ARGUMENT, partition: PARTITION_ARGUMENT, offset: OFFSET_ARGUMENT },
     async ({ topic, partition, offset }, { get, controlResources }) => {
       checkTopic(topic, await controlResources())
       const path = { topic, partition: String(partition), offset: String(offset) }
@@ -49,12 +57,12 @@ export const recordTools: readonly Tool[] = [
       return { ...record, key: renderPayload(record.key), value: renderPayload(record.value), headers }
     },
   ),
-  tool(
+  defineTool(
     'query_sql',
     "Runs one SELECT over the current contents of topics, in the ksqlDB dialect. It can query the SQL server's streams and tables, and any topic without declaring it first. Example: select region, count(*), sum(total) from orders group by region",
     {
-      query: text('One SELECT statement'),
-      limit: v.optional(integer('The maximum number of rows. Default 50', 1, 1000)),
+      query: textArgument('One SELECT statement'),
+      limit: v.optional(integerArgument('The maximum number of rows. Default 50', 1, 1000)),
     },
     async ({ query, limit = 50 }, { sql, signal, controlResources }) => {
       const control = await controlResources()
@@ -72,7 +80,7 @@ export function checkTopic(topic: string, control: ControlResources): void {
 }
 
 async function search(
-  { topic, limit = 10, ...rest }: v.InferOutput<v.StrictObjectSchema<typeof SEARCH, undefined>>,
+  { topic, limit = 10, ...rest }: v.InferOutput<v.StrictObjectSchema<typeof SEARCH_ARGUMENTS, undefined>>,
   { console, signal, controlResources }: ToolCall,
 ): Promise<object> {
   checkTopic(topic, await controlResources())

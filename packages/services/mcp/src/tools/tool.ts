@@ -43,7 +43,7 @@ export interface Tool {
 }
 
 /** An unknown argument is an error, so that an agent notices its mistake. */
-export function tool<E extends v.ObjectEntries>(
+export function defineTool<E extends v.ObjectEntries>(
   name: string,
   description: string,
   entries: E,
@@ -52,21 +52,21 @@ export function tool<E extends v.ObjectEntries>(
   return { name, description, input: v.strictObject(entries), run }
 }
 
-export const text = (description: string): v.GenericSchema<string> =>
+export const textArgument = (description: string): v.GenericSchema<string> =>
   v.pipe(v.string(), v.minLength(1), v.maxLength(100_000), v.description(description))
 
-export const integer = (description: string, min: number, max: number): v.GenericSchema<number> =>
+export const integerArgument = (description: string, min: number, max: number): v.GenericSchema<number> =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max), v.description(description))
 
-export const TOPIC: v.GenericSchema<string> = v.pipe(
+export const TOPIC_ARGUMENT: v.GenericSchema<string> = v.pipe(
   v.string(),
   v.minLength(1),
   v.maxLength(249),
   v.description('The name of a topic'),
 )
-export const PARTITION: v.GenericSchema<number> = integer('The partition number', 0, 2 ** 31 - 1)
-export const CONTAINS: v.OptionalSchema<v.GenericSchema<string>, undefined> = v.optional(
-  text('Only names that contain this string'),
+export const PARTITION_ARGUMENT: v.GenericSchema<number> = integerArgument('The partition number', 0, 2 ** 31 - 1)
+export const CONTAINS_ARGUMENT: v.OptionalSchema<v.GenericSchema<string>, undefined> = v.optional(
+  textArgument('Only names that contain this string'),
 )
 
 /** Without the fields that only the charts of the console need. */
@@ -75,6 +75,6 @@ export function withoutCharts<T extends { readonly recent: unknown }>(row: T): o
 }
 
 /** Replaces a failed optional lookup, such as a topic's schemas, with the reason for its failure. */
-export function orReason<T>(part: Promise<T>): Promise<T | { readonly unavailable: string }> {
+export function orUnavailable<T>(part: Promise<T>): Promise<T | { readonly unavailable: string }> {
   return part.catch((error: unknown) => ({ unavailable: (error as Error).message }))
 }

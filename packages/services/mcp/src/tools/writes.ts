@@ -1,17 +1,17 @@
 /** The tools that change something. They exist only if the user allows them, and none of them deletes data. */
 import * as v from 'valibot'
 import { checkTopic } from './records.ts'
-import { CONNECTOR } from './services.ts'
-import { integer, TOPIC, type Tool, text, tool } from './tool.ts'
+import { CONNECTOR_ARGUMENT } from './services.ts'
+import { defineTool, integerArgument, TOPIC_ARGUMENT, type Tool, textArgument } from './tool.ts'
 
 export const writeTools: readonly Tool[] = [
-  tool(
+  defineTool(
     'create_topic',
     "Creates a topic with the brokers' default configs",
     {
-      topic: TOPIC,
-      partitions: v.optional(integer('Default: the broker setting', 1, 1000)),
-      replicationFactor: v.optional(integer('Default: the broker setting', 1, 32_767)),
+      topic: TOPIC_ARGUMENT,
+      partitions: v.optional(integerArgument('Default: the broker setting', 1, 1000)),
+      replicationFactor: v.optional(integerArgument('Default: the broker setting', 1, 32_767)),
     },
     async ({ topic, partitions, replicationFactor }, { console, signal, controlResources }) => {
       checkTopic(topic, await controlResources())
@@ -23,13 +23,13 @@ export const writeTools: readonly Tool[] = [
       return { created: topic }
     },
   ),
-  tool(
+  defineTool(
     'produce_record',
     'Appends one record to an existing topic. If the topic uses a value schema, `value` must be JSON that conforms to it',
     {
-      topic: TOPIC,
-      key: v.optional(text('The key as a string')),
-      value: text('The value as a string'),
+      topic: TOPIC_ARGUMENT,
+      key: v.optional(textArgument('The key as a string')),
+      value: textArgument('The value as a string'),
       headers: v.optional(v.record(v.string(), v.string())),
       withoutSchema: v.optional(v.pipe(v.boolean(), v.description('Set this if the cluster has no schema registry'))),
     },
@@ -57,10 +57,10 @@ export const writeTools: readonly Tool[] = [
       return { topic, partition, offset, schemaId }
     },
   ),
-  tool(
+  defineTool(
     'control_connector',
     'Pauses, resumes or restarts a connector',
-    { connector: CONNECTOR, action: v.picklist(['pause', 'resume', 'restart']) },
+    { connector: CONNECTOR_ARGUMENT, action: v.picklist(['pause', 'resume', 'restart']) },
     async ({ connector, action }, { console, signal }) => {
       await console.call('controlConnector', { path: { connector }, body: { do: action }, signal })
       return { connector, accepted: action }

@@ -51,7 +51,7 @@ export class ContractBatch {
     for (const [{ versions, refusal }, { indexes, parts }] of this.#groups) {
       if (maxMs <= 0) return null
       const lengths = parts.map(({ length }) => length)
-      const { errors, isComplete, spentMs } = await run({
+      const { errors, isComplete, spentMs } = await runJob({
         versions: versions(),
         bytes: Buffer.concat(parts),
         lengths,
@@ -67,16 +67,16 @@ export class ContractBatch {
   }
 }
 
-const ABORTED: JobResult = { errors: [], isComplete: false, spentMs: WATCHDOG_TIMEOUT_MS }
+const ABORTED_RESULT: JobResult = { errors: [], isComplete: false, spentMs: WATCHDOG_TIMEOUT_MS }
 
 /** The checker holds one job at a time, so its death affects no other batch. */
 const mutex = new Mutex()
 let checker: ChildProcess | null = null
 
-function run(job: Job): Promise<JobResult> {
+function runJob(job: Job): Promise<JobResult> {
   return mutex.runExclusive(() => {
     if (checker === null || !checker.connected || checker.killed) checker = startChecker()
-    return runIn(checker, job)
+    return runInChecker(checker, job)
   })
 }
 
@@ -93,7 +93,7 @@ function startChecker(): ChildProcess {
   return child
 }
 
-async function runIn(child: ChildProcess, job: Job): Promise<JobResult> {
+async function runInChecker(child: ChildProcess, job: Job): Promise<JobResult> {
   let cleanUp = (): void => {}
   const result = new Promise<JobResult>((resolve, reject) => {
     let hasBegun = false
@@ -106,7 +106,7 @@ async function runIn(child: ChildProcess, job: Job): Promise<JobResult> {
       else resolve(message)
     }
     const onClose = (code: number | null, signal: string | null): void => {
-      if (hasBegun) resolve(ABORTED)
+      if (hasBegun) resolve(ABORTED_RESULT)
       else reject(new Error(`the contract checker exited with code ${signal ?? code}`))
     }
     cleanUp = () => {

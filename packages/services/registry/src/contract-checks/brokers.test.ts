@@ -1,5 +1,5 @@
 import { Kafka } from '@ottla/client'
-import { framed, headerName, namedSchema, RegistryClient } from '@ottla/schema'
+import { headerName, namedSchema, RegistryClient, toFramedValue } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it, vi } from 'vitest'
@@ -101,7 +101,7 @@ it('refuses headers that name two schemas, because clients do not agree which on
   await withHeaders(id, id)
   for await (const { value, headers } of kafka.consumer({ topics: ['twice'], autoOffsetReset: 'earliest' })) {
     const named = namedSchema(value!, headers[headerName('value')])
-    const found = named && framed(named, await registry.schema(named.frame.schema))
+    const found = named && toFramedValue(named, await registry.schema(named.frame.schema))
     if (value![0] === 0) continue
     expect(String(found?.data)).toBe('{"age":18}')
     break

@@ -1,7 +1,7 @@
 /** The child process in which a broker checks records against their contract. */
 
 import { LruCache } from '@ottla/base'
-import { formats, framed, type KnownSchema, type NamedSchema, namedSchema, SchemaError } from '@ottla/schema'
+import { formats, type KnownSchema, type NamedSchema, namedSchema, SchemaError, toFramedValue } from '@ottla/schema'
 import { compileStoredCheck, type Versions } from '@ottla/schema/stored-check'
 
 export interface Definition extends Pick<KnownSchema, 'schemaType' | 'metadata' | 'ruleSet'> {
@@ -31,21 +31,21 @@ export interface JobResult {
 type Check = (bytes: Buffer, header: Buffer) => string | null
 
 const MAX_ERRORS = 100
-/** The cache limit, in schema characters. Each entry is charged `CHECK_LENGTH` extra. */
+/** The cache limit, in schema characters. Each entry is charged `CHECK_OVERHEAD_LENGTH` extra. */
 const MAX_CACHED_LENGTH = 4_000_000
-const CHECK_LENGTH = 4000
+const CHECK_OVERHEAD_LENGTH = 4000
 
-const checks = new LruCache<string, { check: Check; size: number }>({
+const checkCache = new LruCache<string, { check: Check; size: number }>({
   maxSize: MAX_CACHED_LENGTH,
   // Even an oversized schema is cached, so that it is not compiled for every batch.
   sizeOf: ({ size }) => Math.min(size, MAX_CACHED_LENGTH),
 })
 
-function checkOf(versions: Job['versions']): Check {
+function getOrCompileCheck(versions: Job['versions']): Check {
   const name = [versions.own.token, versions.lastBeforeMigration.token, versions.latest.token].join()
-  return checks.getOrCompute(name, () => ({
+  return checkCache.getOrCompute(name, () => ({
     check: compileCheck(versions),
-    size: CHECK_LENGTH + JSON.stringify(versions.own).length,
+    size: CHECK_OVERHEAD_LENGTH + JSON.stringify(versions.own).length,
   })).check
 }
 
@@ -66,7 +66,7 @@ function compileCheck(versions: Job['versions']): Check {
     })
     return (bytes, header) => {
       try {
-        return check(framed(namedSchema(bytes, header)!, own))?.message ?? null
+        return check(toFramedValue(namedSchema(bytes, header)!, own))?.message ?? null
       } catch (error) {
         // Other errors may quote the record.
         return error instanceof SchemaError ? error.message : 'it cannot be decoded'
@@ -85,7 +85,7 @@ const send = (message: JobResult | 'begun'): void => void process.send!(message,
 process.on('message', ({ versions, bytes, lengths, maxMs }: Job) => {
   send('begun')
   const began = performance.now()
-  const check = checkOf(versions)
+  const check = getOrCompileCheck(versions)
   const errors: [number, string][] = []
   let at = 0
   let position = bytes.byteOffset

@@ -1,21 +1,21 @@
 /** Determines the rules that apply to each version of a subject. */
 import { enabledRules, sortedJson } from '@ottla/schema'
-import type { Content, Version } from '../entities.ts'
+import type { SchemaContent, Version } from '../entities.ts'
 import type { Schemas } from '../schemas.ts'
 import type { Contract } from './batch.ts'
 import type { Definition } from './checker.ts'
 
-export const hasWriteRules = (content: Pick<Content, 'ruleSet'> | undefined): boolean =>
+export const hasWriteRules = (content: Pick<SchemaContent, 'ruleSet'> | undefined): boolean =>
   enabledRules(content?.ruleSet ?? undefined, 'domainRules', 'encodingRules').length > 0
 
-const tokens = new WeakMap<Version, number>()
+const versionTokens = new WeakMap<Version, number>()
 let lastToken = 0
 
 function definitionOf(version: Version, schemas: Schemas): Definition {
-  if (!tokens.has(version)) tokens.set(version, ++lastToken)
+  if (!versionTokens.has(version)) versionTokens.set(version, ++lastToken)
   const { schemaType, schema: text, references, subject, metadata, ruleSet } = version
   const needed = schemas.needed(references, subject)
-  const token = tokens.get(version)!
+  const token = versionTokens.get(version)!
   return { token, schemaType, text, needed, metadata: metadata ?? undefined, ruleSet: ruleSet ?? undefined }
 }
 

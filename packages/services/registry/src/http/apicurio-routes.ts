@@ -5,15 +5,15 @@
 import { jsonObject, validateInput, verbatim } from '@ottla/http'
 import * as v from 'valibot'
 import type { Version } from '../entities.ts'
-import { noSchema, RegistryError } from '../errors.ts'
-import { schemaRequest } from '../requests.ts'
-import { type Call, flag, PlainText, type Route } from './call.ts'
+import { RegistryError, schemaNotFound } from '../errors.ts'
+import { parseSchemaRequest } from '../requests.ts'
+import { type Call, PlainText, queryFlag, type Route } from './call.ts'
 
-export const APICURIO = '/apis/registry/v3'
+export const APICURIO_PATH = '/apis/registry/v3'
 const DEFAULT_GROUP = 'default'
 const LATEST = 'branch=latest'
 
-const VERSION = `${APICURIO}/groups/:group/artifacts/:artifact/versions/:version`
+const VERSION_PATH = `${APICURIO_PATH}/groups/:group/artifacts/:artifact/versions/:version`
 
 const ArtifactBody = jsonObject({
   artifactId: v.string(),
@@ -41,7 +41,7 @@ export const apicurioRoutes: readonly Route[] = [
   {
     method: 'POST',
     changes: true,
-    path: `${APICURIO}/groups/:group/artifacts`,
+    path: `${APICURIO_PATH}/groups/:group/artifacts`,
     body: ArtifactBody,
     run: register,
     hasSubjectInBody: true,
@@ -50,19 +50,24 @@ export const apicurioRoutes: readonly Route[] = [
   {
     method: 'POST',
     isText: true,
-    path: `${APICURIO}/search/versions`,
+    path: `${APICURIO_PATH}/search/versions`,
     run: search,
     subjects: ({ query }) => [subjectOf(query.get('groupId'), query.get('artifactId'))],
   },
   {
     method: 'GET',
-    path: VERSION,
+    path: VERSION_PATH,
     run: (call) => versionMetadata(findByName(call), call.path['group'], call.path['artifact']),
     subjects: artifactSubjects,
   },
-  ...textAndReferences(`${VERSION}/content`, `${VERSION}/references`, findByName, artifactSubjects),
+  ...textAndReferences(`${VERSION_PATH}/content`, `${VERSION_PATH}/references`, findByName, artifactSubjects),
   ...['contentIds', 'globalIds'].flatMap((kind) =>
-    textAndReferences(`${APICURIO}/ids/${kind}/:id`, `${APICURIO}/ids/${kind}/:id/references`, findById, idSubjects),
+    textAndReferences(
+      `${APICURIO_PATH}/ids/${kind}/:id`,
+      `${APICURIO_PATH}/ids/${kind}/:id/references`,
+      findById,
+      idSubjects,
+    ),
   ),
 ]
 
@@ -118,7 +123,7 @@ function findByName({ registry, path }: Call): Version {
 }
 
 function findById({ registry, path }: Call): Version {
-  if (!/^\d+$/.test(path['id']!)) throw noSchema(`${path['id']} `)
+  if (!/^\d+$/.test(path['id']!)) throw schemaNotFound(`${path['id']} `)
   return registry.catalog.byId(Number(path['id']), null)[0]!
 }
 
@@ -133,7 +138,7 @@ async function register({ registry, path, query, body, enforcing, cpu }: Call): 
   }
   const { artifactId, artifactType, firstVersion } = validateInput(ArtifactBody, body)
   const { content: schema, references } = firstVersion.content
-  const request = schemaRequest({
+  const request = parseSchemaRequest({
     schema,
     schemaType: artifactType,
     references: references.map((reference) => ({
@@ -154,8 +159,8 @@ function search(call: Call): object {
   const subject = subjectOf(group, artifact)
   // The request has no references, and the text cannot be parsed without them.
   const references = registry.catalog.versions(subject).at(-1)?.references
-  const request = schemaRequest({ schema: body, schemaType: query.get('artifactType'), references })
-  const options = { normalize: flag(call, 'canonical'), deleted: false }
+  const request = parseSchemaRequest({ schema: body, schemaType: query.get('artifactType'), references })
+  const options = { normalize: queryFlag(call, 'canonical'), deleted: false }
   const found = registry.catalog.findByContent(subject, request, options)
   const versions = found === null ? [] : [versionMetadata(found, group, artifact)]
   return { count: versions.length, versions }

@@ -17,7 +17,7 @@ import { RegistryError } from '../errors.ts'
 import type { Registry } from '../registry.ts'
 import type { EnforcementPermission } from '../rules.ts'
 import { DEFAULT_CONTEXT, qualifySubject } from '../subject-name.ts'
-import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
+import { APICURIO_PATH, apicurioRoutes } from './apicurio-routes.ts'
 import { type Call, PlainText, type Route } from './call.ts'
 import { type ForwardedUser, forwardToPrimary, type Peers, redeemTicket } from './forward.ts'
 import { bodyText, responseType } from './media-types.ts'
@@ -26,7 +26,7 @@ import { schemaRoutes } from './schema-routes.ts'
 import { settingRoutes } from './setting-routes.ts'
 import { subjectRoutes } from './subject-routes.ts'
 
-const ERROR_TYPE = 'application/vnd.schemaregistry.v1+json'
+const ERROR_MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
 
 const routes: readonly Route[] = [
   { method: 'GET', path: '/', run: () => ({}) },
@@ -115,8 +115,10 @@ export function registryApp(
 
 function onError(error: Error, path: string): Response {
   const { status, code, message } = failureOf(error)
-  const body = path.startsWith(APICURIO) ? { status, title: message, detail: message } : { error_code: code, message }
-  return respond(status, ERROR_TYPE, JSON.stringify(body))
+  const body = path.startsWith(APICURIO_PATH)
+    ? { status, title: message, detail: message }
+    : { error_code: code, message }
+  return respond(status, ERROR_MEDIA_TYPE, JSON.stringify(body))
 }
 
 function callOf(

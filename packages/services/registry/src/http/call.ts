@@ -47,7 +47,7 @@ export class PlainText {
 }
 
 /** A `needsCatchUp` for a lookup that throws RegistryError if it finds nothing. */
-export function onMiss(lookUp: (call: Call) => unknown): (call: Call) => boolean {
+export function catchUpOnMiss(lookUp: (call: Call) => unknown): (call: Call) => boolean {
   return (call) => {
     try {
       lookUp(call)
@@ -59,17 +59,17 @@ export function onMiss(lookUp: (call: Call) => unknown): (call: Call) => boolean
   }
 }
 
-export function flag({ query }: Call, name: string): boolean {
+export function queryFlag({ query }: Call, name: string): boolean {
   return query.get(name)?.toLowerCase() === 'true'
 }
 
 /** Applies `offset` and `limit`. */
-export function page<T>({ query }: Call, values: readonly T[]): readonly T[] {
+export function paginate<T>({ query }: Call, values: readonly T[]): readonly T[] {
   const offset = Number(query.get('offset') ?? 0)
   const limit = Number(query.get('limit') ?? -1)
   return values.slice(offset, limit < 0 ? undefined : offset + limit)
 }
 
-export function deletedOf(call: Call): { deleted: boolean; deletedOnly: boolean } {
-  return { deleted: flag(call, 'deleted'), deletedOnly: flag(call, 'deletedOnly') }
+export function deletedFilter(call: Call): { deleted: boolean; deletedOnly: boolean } {
+  return { deleted: queryFlag(call, 'deleted'), deletedOnly: queryFlag(call, 'deletedOnly') }
 }

@@ -10,11 +10,11 @@ import { RegistryError } from '../errors.ts'
 import type { EnforcementPermission } from '../rules.ts'
 
 /** Marks a forwarded request, which is never forwarded again, to prevent loops. */
-const FORWARDED = 'x-forward'
+const FORWARDED_HEADER = 'x-forward'
 /** A random ticket that replaces the password. It is valid for one request to one registry. */
 export const TICKET = 'ottla-ticket'
 /** The user's principal in base64url, for quotas. It is trusted only together with a valid ticket. */
-const PRINCIPAL = 'ottla-principal'
+const PRINCIPAL_HEADER = 'ottla-principal'
 const TIMEOUT_MS = 60_000
 const FORWARDED_HEADERS: readonly string[] = ['accept', 'content-type']
 
@@ -40,7 +40,7 @@ export async function forwardToPrimary(
   { principal, enforcing }: ForwardedUser,
 ): Promise<{ readonly status: number; readonly text: string }> {
   const { method, headers } = request
-  if (headers.has(FORWARDED)) {
+  if (headers.has(FORWARDED_HEADER)) {
     throw new RegistryError(50003, `the request was forwarded to this registry, but the primary is ${primary.url}`)
   }
   const target = new URL(primary.url!)
@@ -50,7 +50,10 @@ export async function forwardToPrimary(
       `this registry uses HTTPS, but the primary ${primary.url} does not. Configure a certificate on the primary`,
     )
   }
-  const own: Record<string, string> = { [FORWARDED]: 'true', [PRINCIPAL]: Buffer.from(principal).toString('base64url') }
+  const own: Record<string, string> = {
+    [FORWARDED_HEADER]: 'true',
+    [PRINCIPAL_HEADER]: Buffer.from(principal).toString('base64url'),
+  }
   if (tickets !== null) own[TICKET] = await tickets.issueTicket(scopeOf(primary.memberId, request), enforcing)
   const http = new HttpClient({ timeoutMs: TIMEOUT_MS, isPeer: true, tls: tls && { ca: tls.ca } })
   const passed = Object.fromEntries([...headers].filter(([name]) => FORWARDED_HEADERS.includes(name)))
@@ -78,7 +81,7 @@ export async function redeemTicket({ election, tickets }: Peers, request: Reques
   const ticket = request.headers.get(TICKET)
   if (ticket === null || tickets === null) return null
   const claim = await tickets.redeemTicket(scopeOf(election.memberId, request), ticket)
-  const principal = Buffer.from(request.headers.get(PRINCIPAL) ?? '', 'base64url').toString()
+  const principal = Buffer.from(request.headers.get(PRINCIPAL_HEADER) ?? '', 'base64url').toString()
   if (claim !== null) return { principal, enforcing: claim as EnforcementPermission }
   throw new RegistryError(
     40101,

@@ -2,23 +2,23 @@
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import { RegistryError } from '../errors.ts'
-import { type DataKeys, type Dek, type Kek, noKey, type Stored } from '../keys/data-keys.ts'
+import { type DataKeys, type Dek, type Kek, keyNotFound, type Stored } from '../keys/data-keys.ts'
 import type { PersonKey, PersonKeyName, PersonKeys } from '../keys/person-keys.ts'
 import { requireOwner } from '../ownership.ts'
-import { type Call, flag, page, type Route } from './call.ts'
+import { type Call, paginate, queryFlag, type Route } from './call.ts'
 
-const KEKS = '/dek-registry/v1/keks'
-const DEKS = `${KEKS}/:kek/deks/:subject`
-const PERSONS = '/person-keys/v1'
+const KEKS_PATH = '/dek-registry/v1/keks'
+const DEKS_PATH = `${KEKS_PATH}/:kek/deks/:subject`
+const PERSONS_PATH = '/person-keys/v1'
 const DEFAULT_ALGORITHM = 'AES256_GCM'
 
-const text = (max: number): v.GenericSchema<string> => v.pipe(v.string(), v.nonEmpty(), v.maxLength(max))
-const material = (max: number): v.GenericSchema<string> => v.pipe(text(max), v.base64('must be base64'))
+const textField = (max: number): v.GenericSchema<string> => v.pipe(v.string(), v.nonEmpty(), v.maxLength(max))
+const keyMaterialField = (max: number): v.GenericSchema<string> => v.pipe(textField(max), v.base64('must be base64'))
 
 const KekBody = jsonObject({
-  name: v.pipe(text(256), v.regex(/^[\p{L}_][\p{L}\d_.-]*$/u, 'must have only letters, digits, _ . and -')),
-  kmsType: text(100),
-  kmsKeyId: text(2048),
+  name: v.pipe(textField(256), v.regex(/^[\p{L}_][\p{L}\d_.-]*$/u, 'must have only letters, digits, _ . and -')),
+  kmsType: textField(100),
+  kmsKeyId: textField(2048),
   kmsProps: v.nullish(v.record(v.string(), v.string())),
   doc: v.nullish(v.pipe(v.string(), v.maxLength(10_000))),
   shared: v.nullish(v.literal(false, 'must be false: this registry never calls a KMS'), false),
@@ -26,15 +26,15 @@ const KekBody = jsonObject({
 const DekBody = jsonObject({
   version: v.nullish(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(2 ** 31 - 1)), 1),
   algorithm: v.nullish(v.picklist(['AES128_GCM', 'AES256_GCM', 'AES256_SIV']), DEFAULT_ALGORITHM),
-  encryptedKeyMaterial: material(4096),
+  encryptedKeyMaterial: keyMaterialField(4096),
 })
-const PersonKeyBody = jsonObject({ encryptedKeyMaterial: material(200) })
+const PersonKeyBody = jsonObject({ encryptedKeyMaterial: keyMaterialField(200) })
 
 const invalid = (message: string): RegistryError => new RegistryError(42271, `Invalid key: ${message}`)
 const subjects = ({ path }: Call): string[] => [path['subject']!]
 
 /** Makes GET routes catch up with the key topic first. Writes do so themselves. */
-function routesOf({ topic }: DataKeys | PersonKeys, routes: readonly Route[]): Route[] {
+function withCatchUp({ topic }: DataKeys | PersonKeys, routes: readonly Route[]): Route[] {
   return routes.map((route) => {
     if (route.method !== 'GET') return { ...route, changes: true }
     const run = async (call: Call): Promise<unknown> => {
@@ -56,7 +56,12 @@ function deletionRoutes(
     return keys.mark(() => find(call), state)
   }
   return [
-    { ...more, method: 'DELETE', path, run: (call) => mark(call, flag(call, 'permanent') ? 'destroyed' : 'deleted') },
+    {
+      ...more,
+      method: 'DELETE',
+      path,
+      run: (call) => mark(call, queryFlag(call, 'permanent') ? 'destroyed' : 'deleted'),
+    },
     { ...more, method: 'POST', path: `${path}/undelete`, run: (call) => mark(call, 'live') },
   ]
 }
@@ -68,9 +73,9 @@ function createDek(keys: DataKeys, { path, body, enforcing }: Call): Promise<Sto
 }
 
 export function dataKeyRoutes(keys: DataKeys): Route[] {
-  const kekOf = (call: Call, deleted = flag(call, 'deleted')): Stored<Kek> => keys.kek(call.path['kek']!, deleted)
+  const kekOf = (call: Call, deleted = queryFlag(call, 'deleted')): Stored<Kek> => keys.kek(call.path['kek']!, deleted)
   /** All versions, or the one of the path. -1 is the latest. */
-  const deksOf = (call: Call, deleted = flag(call, 'deleted'), version = call.path['version']): Stored<Dek>[] => {
+  const deksOf = (call: Call, deleted = queryFlag(call, 'deleted'), version = call.path['version']): Stored<Dek>[] => {
     const subject = call.path['subject']!
     const algorithm = call.query.get('algorithm') ?? DEFAULT_ALGORITHM
     const all = keys.deks({ kekName: call.path['kek']!, subject, algorithm }, deleted)
@@ -78,56 +83,58 @@ export function dataKeyRoutes(keys: DataKeys): Route[] {
     const found = isLatest
       ? all.slice(-1)
       : all.filter((key) => version === undefined || String(key.version) === version)
-    if (found.length === 0) throw noKey(subject)
+    if (found.length === 0) throw keyNotFound(subject)
     return found
   }
-  return routesOf(keys, [
+  return withCatchUp(keys, [
     {
       method: 'GET',
-      path: KEKS,
+      path: KEKS_PATH,
       run: (call) =>
-        page(
+        paginate(
           call,
-          keys.keks(flag(call, 'deleted')).map(({ name }) => name),
+          keys.keks(queryFlag(call, 'deleted')).map(({ name }) => name),
         ),
     },
     {
       method: 'POST',
-      path: KEKS,
+      path: KEKS_PATH,
       body: KekBody,
       run: ({ body }) => keys.create(validateInput(KekBody, body, invalid)),
     },
-    { method: 'GET', path: `${KEKS}/:kek`, isForAllUsers: true, run: (call) => kekOf(call) },
+    { method: 'GET', path: `${KEKS_PATH}/:kek`, isForAllUsers: true, run: (call) => kekOf(call) },
     {
       method: 'GET',
-      path: `${KEKS}/:kek/deks`,
+      path: `${KEKS_PATH}/:kek/deks`,
       run: (call) =>
-        page(call, [
-          ...new Set(keys.deks({ kekName: kekOf(call).name }, flag(call, 'deleted')).map(({ subject }) => subject)),
+        paginate(call, [
+          ...new Set(
+            keys.deks({ kekName: kekOf(call).name }, queryFlag(call, 'deleted')).map(({ subject }) => subject),
+          ),
         ]),
     },
     {
       method: 'POST',
-      path: DEKS,
+      path: DEKS_PATH,
       subjects,
       body: DekBody,
       run: (call) => createDek(keys, call),
     },
-    { method: 'GET', path: DEKS, subjects, run: (call) => deksOf(call, undefined, '1')[0] },
+    { method: 'GET', path: DEKS_PATH, subjects, run: (call) => deksOf(call, undefined, '1')[0] },
     {
       method: 'GET',
-      path: `${DEKS}/versions`,
+      path: `${DEKS_PATH}/versions`,
       subjects,
       run: (call) =>
-        page(
+        paginate(
           call,
           deksOf(call).map(({ version }) => version),
         ),
     },
-    { method: 'GET', path: `${DEKS}/versions/:version`, subjects, run: (call) => deksOf(call)[0] },
-    ...deletionRoutes(keys, `${KEKS}/:kek`, (call) => [kekOf(call, true)]),
-    ...deletionRoutes(keys, DEKS, (call) => deksOf(call, true), { subjects }),
-    ...deletionRoutes(keys, `${DEKS}/versions/:version`, (call) => deksOf(call, true), { subjects }),
+    { method: 'GET', path: `${DEKS_PATH}/versions/:version`, subjects, run: (call) => deksOf(call)[0] },
+    ...deletionRoutes(keys, `${KEKS_PATH}/:kek`, (call) => [kekOf(call, true)]),
+    ...deletionRoutes(keys, DEKS_PATH, (call) => deksOf(call, true), { subjects }),
+    ...deletionRoutes(keys, `${DEKS_PATH}/versions/:version`, (call) => deksOf(call, true), { subjects }),
   ])
 }
 
@@ -146,8 +153,8 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
     keyId: key?.keyId,
     encryptedKeyMaterial: key?.encryptedKeyMaterial,
   })
-  const ofSubject = `${PERSONS}/keks/:kek/subjects/:subject`
-  return routesOf(keys, [
+  const ofSubject = `${PERSONS_PATH}/keks/:kek/subjects/:subject`
+  return withCatchUp(keys, [
     { method: 'GET', path: `${ofSubject}/persons/:person`, subjects, run: (call) => shown(keys.find(nameOf(call))) },
     {
       method: 'POST',
@@ -169,12 +176,12 @@ export function personKeyRoutes(keys: PersonKeys): Route[] {
     },
     {
       method: 'GET',
-      path: `${PERSONS}/persons/:person`,
+      path: `${PERSONS_PATH}/persons/:person`,
       run: (call) => ({ topic: keys.topic.name, keys: keys.list(personOf(call)) }),
     },
     {
       method: 'DELETE',
-      path: `${PERSONS}/persons/:person`,
+      path: `${PERSONS_PATH}/persons/:person`,
       run: async (call) => ({ destroyed: await keys.destroy(personOf(call)) }),
     },
   ])

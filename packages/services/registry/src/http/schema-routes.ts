@@ -1,8 +1,8 @@
 import { formats } from '@ottla/schema'
 import { matchesFilter } from '../catalog.ts'
 import type { Version } from '../entities.ts'
-import { noSchema, RegistryError } from '../errors.ts'
-import { type Call, deletedOf, flag, onMiss, PlainText, page, type Route } from './call.ts'
+import { RegistryError, schemaNotFound } from '../errors.ts'
+import { type Call, catchUpOnMiss, deletedFilter, PlainText, paginate, queryFlag, type Route } from './call.ts'
 import { schemaResponse, versionResponse } from './responses.ts'
 
 function versionsOf({ registry, path, query }: Call): readonly Version[] {
@@ -12,10 +12,10 @@ function versionsOf({ registry, path, query }: Call): readonly Version[] {
 }
 
 /** The versions that use the schema id and match the request's filters. */
-function usesOf(call: Call): readonly Version[] {
+function versionsUsingId(call: Call): readonly Version[] {
   const subject = call.query.get('subject')
   return versionsOf(call).filter(
-    (version) => matchesFilter(version, deletedOf(call)) && (subject === null || version.subject === subject),
+    (version) => matchesFilter(version, deletedFilter(call)) && (subject === null || version.subject === subject),
   )
 }
 
@@ -26,17 +26,17 @@ export const schemaRoutes: readonly Route[] = [
     path: '/schemas',
     run: (call) => {
       const { catalog } = call.registry
-      const requested = deletedOf(call)
+      const requested = deletedFilter(call)
       const subjects = catalog.subjects(call.query.get('subjectPrefix') ?? ':*:', requested)
-      const isLatestOnly = flag(call, 'latestOnly')
+      const isLatestOnly = queryFlag(call, 'latestOnly')
       const all = subjects.flatMap((subject) => catalog.versions(subject, requested).slice(isLatestOnly ? -1 : 0))
-      return page(call, all).map((version) => versionResponse(call, version))
+      return paginate(call, all).map((version) => versionResponse(call, version))
     },
   },
   {
     method: 'GET',
     path: '/schemas/ids/:id',
-    needsCatchUp: onMiss(versionsOf),
+    needsCatchUp: catchUpOnMiss(versionsOf),
     subjects: (call) => versionsOf(call).map(({ subject }) => subject),
     run: (call) => {
       const [first] = versionsOf(call)
@@ -45,7 +45,7 @@ export const schemaRoutes: readonly Route[] = [
       return {
         ...schemaResponse(call, first!),
         guid: first!.guid,
-        ...(flag(call, 'fetchMaxId') ? { maxId: last } : {}),
+        ...(queryFlag(call, 'fetchMaxId') ? { maxId: last } : {}),
       }
     },
   },
@@ -59,15 +59,15 @@ export const schemaRoutes: readonly Route[] = [
     method: 'GET',
     path: '/schemas/ids/:id/subjects',
     subjects: (call) => soleSubject(versionsOf(call)),
-    run: (call) => page(call, [...new Set(usesOf(call).map(({ subject }) => subject))]),
+    run: (call) => paginate(call, [...new Set(versionsUsingId(call).map(({ subject }) => subject))]),
   },
   {
     method: 'GET',
     path: '/schemas/ids/:id/versions',
     run: (call) =>
-      page(
+      paginate(
         call,
-        usesOf(call).map(({ subject, version }) => ({ subject, version })),
+        versionsUsingId(call).map(({ subject, version }) => ({ subject, version })),
       ),
   },
   {
@@ -78,7 +78,7 @@ export const schemaRoutes: readonly Route[] = [
     run: (call) => {
       const [first] = idsOf(call)
       const { catalog } = call.registry
-      if (first === undefined) throw noSchema(`${call.path['guid']} `)
+      if (first === undefined) throw schemaNotFound(`${call.path['guid']} `)
       const found = catalog.state.contexts.get(first.context)!.byId.get(first.id)![0]!
       return { ...schemaResponse(call, found), guid: found.guid }
     },

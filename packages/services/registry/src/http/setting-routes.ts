@@ -1,6 +1,6 @@
 import { RegistryError } from '../errors.ts'
-import { ModeBody, modeRequest, SettingsBody, settingsRequest } from '../requests.ts'
-import { type Call, flag, type Route } from './call.ts'
+import { ModeBody, parseModeRequest, parseSettingsRequest, SettingsBody } from '../requests.ts'
+import { type Call, queryFlag, type Route } from './call.ts'
 import { echoedSettings } from './responses.ts'
 
 /** null for the whole registry. */
@@ -26,13 +26,13 @@ export const settingRoutes: readonly Route[] = [
   ...globalAndSubjectRoutes('/config', 'GET', (call) => {
     const { catalog } = call.registry
     const subject = subjectOf(call)
-    if (subject === null || flag(call, 'defaultToGlobal')) return catalog.settings(subject)
+    if (subject === null || queryFlag(call, 'defaultToGlobal')) return catalog.settings(subject)
     const own = catalog.state.settingsOf(subject)
     if (own !== null) return own
     throw new RegistryError(40408, `Subject '${subject}' does not have subject-level compatibility configured`)
   }),
   ...globalAndSubjectRoutes('/config', 'PUT', async (call) => {
-    const request = settingsRequest(call.body)
+    const request = parseSettingsRequest(call.body)
     return echoedSettings(await call.registry.changeSettings(subjectOf(call), request, call.enforcing))
   }),
   ...globalAndSubjectRoutes('/config', 'DELETE', async (call) => {
@@ -41,14 +41,14 @@ export const settingRoutes: readonly Route[] = [
   ...globalAndSubjectRoutes('/mode', 'GET', (call) => {
     const { catalog } = call.registry
     const subject = subjectOf(call)
-    if (subject === null || flag(call, 'defaultToGlobal')) return { mode: catalog.mode(subject) }
+    if (subject === null || queryFlag(call, 'defaultToGlobal')) return { mode: catalog.mode(subject) }
     const own = catalog.state.modeOf(subject)
     if (own !== null) return { mode: own }
     throw new RegistryError(40409, `Subject '${subject}' does not have subject-level mode configured`)
   }),
   ...globalAndSubjectRoutes('/mode', 'PUT', async (call) => {
-    const mode = modeRequest(call.body)
-    await call.registry.changeMode(subjectOf(call), mode, flag(call, 'force'))
+    const mode = parseModeRequest(call.body)
+    await call.registry.changeMode(subjectOf(call), mode, queryFlag(call, 'force'))
     return { mode }
   }),
   ...globalAndSubjectRoutes('/mode', 'DELETE', async (call) => ({

@@ -1,28 +1,28 @@
 import { describeIncompatibility } from '../compatibility.ts'
-import { noSubject } from '../errors.ts'
-import { SchemaBody, schemaRequest } from '../requests.ts'
-import { type Call, deletedOf, flag, onMiss, PlainText, page, type Route } from './call.ts'
+import { subjectNotFound } from '../errors.ts'
+import { parseSchemaRequest, SchemaBody } from '../requests.ts'
+import { type Call, catchUpOnMiss, deletedFilter, PlainText, paginate, queryFlag, type Route } from './call.ts'
 import { versionResponse } from './responses.ts'
 
 const subjectOf = ({ registry, path }: Call): string => registry.catalog.resolveAlias(path['subject']!)
 
 const versionOf = (call: Call): ReturnType<Call['registry']['catalog']['version']> =>
-  call.registry.catalog.version(subjectOf(call), call.path['version']!, deletedOf(call))
+  call.registry.catalog.version(subjectOf(call), call.path['version']!, deletedFilter(call))
 
 const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/subjects',
     run: (call) =>
-      page(call, call.registry.catalog.subjects(call.query.get('subjectPrefix') ?? ':*:', deletedOf(call))),
+      paginate(call, call.registry.catalog.subjects(call.query.get('subjectPrefix') ?? ':*:', deletedFilter(call))),
   },
   {
     method: 'POST',
     path: '/subjects/:subject',
     body: SchemaBody,
     run: (call) => {
-      const options = { normalize: flag(call, 'normalize'), deleted: flag(call, 'deleted') }
-      return versionResponse(call, call.registry.lookUp(subjectOf(call), schemaRequest(call.body), options))
+      const options = { normalize: queryFlag(call, 'normalize'), deleted: queryFlag(call, 'deleted') }
+      return versionResponse(call, call.registry.lookUp(subjectOf(call), parseSchemaRequest(call.body), options))
     },
   },
   {
@@ -30,7 +30,7 @@ const routes: readonly Route[] = [
     changes: true,
     path: '/subjects/:subject',
     run: async (call) =>
-      await call.registry.deleteSubject(call.path['subject']!, flag(call, 'permanent'), call.enforcing),
+      await call.registry.deleteSubject(call.path['subject']!, queryFlag(call, 'permanent'), call.enforcing),
   },
   {
     method: 'GET',
@@ -38,20 +38,23 @@ const routes: readonly Route[] = [
     run: (call) => {
       const values = call.query.getAll('value')
       const requested = Object.fromEntries(call.query.getAll('key').map((key, index) => [key, values[index] ?? '']))
-      return versionResponse(call, call.registry.catalog.withProperties(subjectOf(call), requested, deletedOf(call)))
+      return versionResponse(
+        call,
+        call.registry.catalog.withProperties(subjectOf(call), requested, deletedFilter(call)),
+      )
     },
   },
   {
     method: 'GET',
     path: '/subjects/:subject/versions',
     // Readers use the complete list to decide that a schema is foreign.
-    needsCatchUp: (call) => flag(call, 'deleted'),
+    needsCatchUp: (call) => queryFlag(call, 'deleted'),
     run: (call) => {
-      const versions = call.registry.catalog.versions(subjectOf(call), deletedOf(call))
-      if (versions.length === 0) throw noSubject(call.path['subject']!)
-      return page(
+      const versions = call.registry.catalog.versions(subjectOf(call), deletedFilter(call))
+      if (versions.length === 0) throw subjectNotFound(call.path['subject']!)
+      return paginate(
         call,
-        versions.map(({ version, deleted }) => (deleted && flag(call, 'deletedAsNegative') ? -version : version)),
+        versions.map(({ version, deleted }) => (deleted && queryFlag(call, 'deletedAsNegative') ? -version : version)),
       )
     },
   },
@@ -61,11 +64,11 @@ const routes: readonly Route[] = [
     path: '/subjects/:subject/versions',
     body: SchemaBody,
     run: async (call) => {
-      const request = schemaRequest(call.body)
+      const request = parseSchemaRequest(call.body)
       const found = await call.registry.register(
         call.path['subject']!,
         request,
-        flag(call, 'normalize'),
+        queryFlag(call, 'normalize'),
         call.enforcing,
         call.cpu,
       )
@@ -76,7 +79,7 @@ const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/subjects/:subject/versions/:version',
-    needsCatchUp: onMiss(versionOf),
+    needsCatchUp: catchUpOnMiss(versionOf),
     run: (call) => versionResponse(call, versionOf(call)),
   },
   {
@@ -97,7 +100,7 @@ const routes: readonly Route[] = [
       await call.registry.deleteVersion(
         call.path['subject']!,
         call.path['version']!,
-        flag(call, 'permanent'),
+        queryFlag(call, 'permanent'),
         call.enforcing,
       ),
   },
@@ -123,12 +126,12 @@ export const subjectRoutes: readonly Route[] = routes.map((route) =>
 )
 
 function checkCompatibility(call: Call, version: string | null): object {
-  const problems = call.registry.check(subjectOf(call), schemaRequest(call.body), version)
-  if (problems.length === 0) return { is_compatible: true, ...(flag(call, 'verbose') && { messages: [] }) }
+  const problems = call.registry.check(subjectOf(call), parseSchemaRequest(call.body), version)
+  if (problems.length === 0) return { is_compatible: true, ...(queryFlag(call, 'verbose') && { messages: [] }) }
   // `problems` is Ottla's extension. It is opt-in, because some clients reject unknown fields.
   return {
     is_compatible: false,
     messages: problems.map(describeIncompatibility),
-    ...(flag(call, 'problems') && { problems }),
+    ...(queryFlag(call, 'problems') && { problems }),
   }
 }

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { Quota } from '@ottla/http/light'
 import type { ServiceContext } from '@ottla/service-kit'
 import { RegistryError, tooManyKeys } from '../errors.ts'
-import { KeyTopic, PROMPT_COMPACTION } from './key-topic.ts'
+import { KeyTopic, PROMPT_COMPACTION_CONFIGS } from './key-topic.ts'
 
 export interface Kek {
   readonly name: string
@@ -31,14 +31,14 @@ export type Stored<T> = T & { readonly ts: number; readonly deleted: boolean }
 
 const MAX_KEYS = 100_000
 /** All KEKs count as one subject. */
-const KEKS = 'KEKs'
+const KEK_QUOTA_SUBJECT = 'KEKs'
 
 const kekKey = (name: string): string => JSON.stringify({ tenant: 'default', type: 'KEK', name })
 const dekKey = ({ kekName, subject, algorithm, version }: DekName): string =>
   JSON.stringify({ tenant: 'default', type: 'DEK', kekName, subject, algorithm, version })
 const keyOf = (kek: Kek | Dek): string => ('name' in kek ? kekKey(kek.name) : dekKey(kek))
 
-export const noKey = (what: string): RegistryError => new RegistryError(40470, `Key '${what}' not found`)
+export const keyNotFound = (what: string): RegistryError => new RegistryError(40470, `Key '${what}' not found`)
 
 const TAG_BYTES = 16
 
@@ -54,12 +54,12 @@ function fingerprintOf({ encryptedKeyMaterial }: Dek): string | null {
 }
 
 /** Ottla's own record type. It outlives a destroyed DEK, so that no other subject can register a saved copy. */
-const DESTROYED = 'DESTROYED_DEK'
+const DESTROYED_RECORD_TYPE = 'DESTROYED_DEK'
 
 function destructionRecords(key: Kek | Dek): [string, string][] {
   if ('name' in key) return []
   const digest = fingerprintOf(key)
-  return digest === null ? [] : [[JSON.stringify({ type: DESTROYED, subject: key.subject, digest }), '{}']]
+  return digest === null ? [] : [[JSON.stringify({ type: DESTROYED_RECORD_TYPE, subject: key.subject, digest }), '{}']]
 }
 
 const createDestroyedQuota = (): Quota => new Quota({ resource: 'destroyed keys', capacity: MAX_KEYS })
@@ -83,7 +83,7 @@ export class DataKeys {
     this.#now = () => clock.now()
     this.topic = new KeyTopic(kafka, {
       topic,
-      configs: PROMPT_COMPACTION,
+      configs: PROMPT_COMPACTION_CONFIGS,
       apply: (key, value) => this.#apply(key, value),
       replace: (replay) => {
         for (const map of [this.#keys, this.#writtenKeys, this.#destroyed]) map.clear()
@@ -101,7 +101,7 @@ export class DataKeys {
   /** Throws RegistryError. */
   kek(name: string, deleted: boolean): Stored<Kek> {
     const found = this.#keys.get(kekKey(name))
-    if (found === undefined || (found.deleted && !deleted)) throw noKey(name)
+    if (found === undefined || (found.deleted && !deleted)) throw keyNotFound(name)
     return found as Stored<Kek>
   }
 
@@ -123,10 +123,10 @@ export class DataKeys {
         throw new RegistryError(40971, `Key '${'name' in given ? given.name : given.subject}' already exists`)
       }
       if (!('name' in given)) this.#refuseCopy(given)
-      const owner = 'name' in given ? KEKS : given.subject
+      const owner = 'name' in given ? KEK_QUOTA_SUBJECT : given.subject
       if (this.#quota.violation({ principal: owner }) !== null) throw tooManyKeys(owner, 'Delete old keys permanently')
       if (this.#destroyedQuota.violation({ principal: owner }) !== null) {
-        throw tooManyKeys(owner, `Write tombstones for ${DESTROYED} records to ${this.topic.name}`)
+        throw tooManyKeys(owner, `Write tombstones for ${DESTROYED_RECORD_TYPE} records to ${this.topic.name}`)
       }
       const stored = { ...key, ts: this.#now(), deleted: false }
       await append([this.#record(stored, stored)])
@@ -192,7 +192,7 @@ export class DataKeys {
 
   #apply(text: string, value: string | null): void {
     const { type, ...name } = JSON.parse(text) as { readonly type: string; readonly digest: string } & Kek & Dek
-    if (type === DESTROYED) this.#applyDestruction(name.subject, name.digest, value)
+    if (type === DESTROYED_RECORD_TYPE) this.#applyDestruction(name.subject, name.digest, value)
     if (type !== 'KEK' && type !== 'DEK') return
     const key = type === 'KEK' ? kekKey(name.name) : dekKey({ ...name, version: name.version ?? 1 })
     if (text !== key) this.#writtenKeys.set(key, text)
@@ -205,6 +205,6 @@ export class DataKeys {
       this.#keys.set(key, added)
       if (!('name' in added)) this.#fingerprints.set(added, fingerprintOf(added))
     }
-    this.#quota.charge({ principal: type === 'KEK' ? KEKS : name.subject }, this.#keys.size - before)
+    this.#quota.charge({ principal: type === 'KEK' ? KEK_QUOTA_SUBJECT : name.subject }, this.#keys.size - before)
   }
 }

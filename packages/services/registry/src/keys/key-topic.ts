@@ -42,7 +42,7 @@ export class KeyTopic {
 }
 
 /** A destroyed key leaves the disk only when its segment is closed and compacted. */
-export const PROMPT_COMPACTION: Readonly<Record<string, string>> = {
+export const PROMPT_COMPACTION_CONFIGS: Readonly<Record<string, string>> = {
   'segment.ms': '600000',
   'max.compaction.lag.ms': '600000',
   'min.cleanable.dirty.ratio': '0.01',

@@ -1,5 +1,5 @@
 import { Kafka } from '@ottla/client'
-import { personOf } from '@ottla/schema'
+import { hashPersonId } from '@ottla/schema'
 import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it } from 'vitest'
@@ -26,11 +26,11 @@ it('the data keys of one subject leave room for those of others', async () => {
 it('the keys of persons need a KEK, and leave room for those of other subjects', async () => {
   const persons = new PersonKeys(kafka, 'persons', deks, 4)
   const create = (subject: string, id: string, kekName = 'k'): Promise<unknown> =>
-    persons.create({ person: personOf(id), kekName, subject }, 'AAAA')
+    persons.create({ person: hashPersonId(id), kekName, subject }, 'AAAA')
   await expect(create('greedy', 'a', 'invented')).rejects.toMatchObject({ code: 40470 })
   for (const id of ['a', 'b', 'b']) await create('greedy', id)
   await expect(create('greedy', 'c')).rejects.toMatchObject({ code: 40972 })
   await create('other', 'a')
-  await persons.destroy(personOf('a'))
+  await persons.destroy(hashPersonId('a'))
   await create('greedy', 'c')
 })

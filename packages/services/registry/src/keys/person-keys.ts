@@ -8,10 +8,10 @@ import type { Kafka } from '@ottla/client'
 import { Quota } from '@ottla/http/light'
 import { RegistryError, tooManyKeys } from '../errors.ts'
 import type { DataKeys } from './data-keys.ts'
-import { KeyTopic, PROMPT_COMPACTION } from './key-topic.ts'
+import { KeyTopic, PROMPT_COMPACTION_CONFIGS } from './key-topic.ts'
 
 export interface PersonKeyName {
-  /** The hash of the person's id: `personOf` of `@ottla/schema`. */
+  /** The hash of the person's id: `hashPersonId` of `@ottla/schema`. */
   readonly person: string
   readonly kekName: string
   readonly subject: string
@@ -25,7 +25,7 @@ export interface PersonKey extends PersonKeyName {
 type KeyUse = Pick<PersonKey, 'kekName' | 'subject' | 'keyId'>
 
 /** The heap budget per key. Running out of memory on stored keys would cause a crash loop. */
-const KEY_BYTES = 1000
+const HEAP_BYTES_PER_KEY = 1000
 
 /** The lengths of a plain 32-byte key, wrapped with SIV or GCM. It works under any id, so it could undo an erasure. */
 const UNBOUND_KEY_LENGTHS = new Set([48, 60])
@@ -44,14 +44,14 @@ export class PersonKeys {
     kafka: Kafka,
     topic: string,
     dataKeys: DataKeys,
-    maxKeys: number = Math.floor(getHeapStatistics().heap_size_limit / KEY_BYTES),
+    maxKeys: number = Math.floor(getHeapStatistics().heap_size_limit / HEAP_BYTES_PER_KEY),
   ) {
     this.#dataKeys = dataKeys
     const createQuota = (): Quota => new Quota({ resource: 'keys', capacity: maxKeys })
     this.#quota = createQuota()
     this.topic = new KeyTopic(kafka, {
       topic,
-      configs: PROMPT_COMPACTION,
+      configs: PROMPT_COMPACTION_CONFIGS,
       apply: (key, value) => this.#apply(key, value),
       reset: () => {
         this.#byPerson.clear()

@@ -22,14 +22,14 @@ import { ServerError, serverError } from '../errors.ts'
 import { concurrencyQuota } from '../limits.ts'
 import { SIGNATURE_HEADER } from '../queries/peers.ts'
 import type { SqlServer } from '../server.ts'
-import { execute, statementsOf } from '../statements/execute.ts'
-import { mayShadow, shadowedTopics } from '../statements/names.ts'
+import { execute, parseStatements } from '../statements/execute.ts'
+import { createShadowedTopicLookup, mayShadow } from '../statements/names.ts'
 import { Rights } from '../statements/rights.ts'
 import { BodyWriter } from './body-writer.ts'
-import { insertStream, Target } from './inserts.ts'
+import { InsertTarget, insertStream } from './inserts.ts'
 import { metricsResponse } from './metrics.ts'
-import { outputFor, typeFor } from './outputs.ts'
-import { bodyOf, Properties, type SqlContext, Variables, withCall, withProperties } from './requests.ts'
+import { createOutput, negotiateMediaType } from './outputs.ts'
+import { Properties, readJsonBody, type SqlContext, Variables, withCall, withProperties } from './requests.ts'
 
 /** The emulated ksqlDB version, which clients use to select their requests. */
 const API_VERSION = '0.29.0'
@@ -37,9 +37,9 @@ const SERVICE_ID = 'default_'
 /** The poll interval while a query is starting. */
 const STARTUP_POLL_MS = 50
 
-const Statements = jsonObject({ ksql: v.string(), streamsProperties: Properties, sessionVariables: Variables })
-const Select = jsonObject({ sql: v.string(), properties: Properties, sessionVariables: Variables })
-const Close = jsonObject({ queryId: v.string() })
+const StatementsBody = jsonObject({ ksql: v.string(), streamsProperties: Properties, sessionVariables: Variables })
+const SelectBody = jsonObject({ sql: v.string(), properties: Properties, sessionVariables: Variables })
+const CloseBody = jsonObject({ queryId: v.string() })
 
 interface Route extends RouteSpec {
   /** Resolves to a Response, or to the JSON of one. */
@@ -47,18 +47,23 @@ interface Route extends RouteSpec {
 }
 
 const routes: readonly Route[] = [
-  { method: 'POST', path: '/ksql', body: Statements, run: runStatements },
-  { method: 'POST', path: '/inserts-stream', body: Target, run: (call, c) => insertStream(c, call).then(alreadySent) },
-  { method: 'POST', path: '/close-query', body: Close, run: closeQuery },
+  { method: 'POST', path: '/ksql', body: StatementsBody, run: runStatements },
+  {
+    method: 'POST',
+    path: '/inserts-stream',
+    body: InsertTarget,
+    run: (call, c) => insertStream(c, call).then(alreadySent),
+  },
+  { method: 'POST', path: '/close-query', body: CloseBody, run: closeQuery },
   { method: 'GET', path: '/status/:type/:entity/:action', run: commandStatus },
   { method: 'GET', path: '/metrics', run: metricsResponse },
   { method: 'GET', path: '/sources', run: visibleSources },
-  { method: 'POST', path: '/caught-up', run: async (call) => ({ isCaughtUp: await caughtUp(call) }) },
+  { method: 'POST', path: '/caught-up', run: async (call) => ({ isCaughtUp: await awaitCaughtUp(call) }) },
 ]
 /** Running queries have their own quota, so these count as requests only while their body is read. */
 const queryRoutes = [
-  { method: 'POST', path: '/query', body: Statements },
-  { method: 'POST', path: '/query-stream', body: Select },
+  { method: 'POST', path: '/query', body: StatementsBody },
+  { method: 'POST', path: '/query-stream', body: SelectBody },
 ] as const
 
 export function sqlApp(server: SqlServer): App<object, Caller> {
@@ -109,12 +114,12 @@ export function sqlApp(server: SqlServer): App<object, Caller> {
 }
 
 async function runStatements(call: Call, c: SqlContext): Promise<unknown> {
-  const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
+  const { ksql, streamsProperties, sessionVariables } = await readJsonBody(c, call, StatementsBody)
   return await execute(ksql, sessionVariables, await withProperties(call, streamsProperties))
 }
 
 async function closeQuery(call: Call, c: SqlContext): Promise<object> {
-  call.server.selects.close((await bodyOf(c, call, Close)).queryId, call.author)
+  call.server.selects.close((await readJsonBody(c, call, CloseBody)).queryId, call.author)
   return {}
 }
 
@@ -136,7 +141,7 @@ async function visibleSources(call: Call): Promise<object> {
   const sources = [...log.catalog.sources.values()]
   const topics = sources.map(({ topic }) => topic)
   const rights = await Rights.of(caller.kafka, topics)
-  const shadowedBy = await shadowedTopics(caller.kafka)
+  const shadowedBy = await createShadowedTopicLookup(caller.kafka)
   return sources
     .filter(({ topic }) => rights.maySee(topic))
     .map((source) => {
@@ -147,20 +152,20 @@ async function visibleSources(call: Call): Promise<object> {
 
 async function select(path: '/query' | '/query-stream', c: SqlContext, call: Call, requests: Quota): Promise<Response> {
   const { selects, options, limits } = call.server
-  const read = async (): Promise<v.InferOutput<typeof Select>> => {
+  const read = async (): Promise<v.InferOutput<typeof SelectBody>> => {
     using _permit = { [Symbol.dispose]: requests.acquire(call.caller) }
-    if (path === '/query-stream') return await bodyOf(c, call, Select)
-    const { ksql, streamsProperties, sessionVariables } = await bodyOf(c, call, Statements)
+    if (path === '/query-stream') return await readJsonBody(c, call, SelectBody)
+    const { ksql, streamsProperties, sessionVariables } = await readJsonBody(c, call, StatementsBody)
     return { sql: ksql, properties: streamsProperties, sessionVariables }
   }
   const { sql, properties, sessionVariables } = await read()
-  const type = typeFor(path, c.req.header('accept') ?? '')
+  const type = negotiateMediaType(path, c.req.header('accept') ?? '')
   const writer = new BodyWriter(c.env.outgoing, type, options.clock, limits.clientTimeoutMs)
-  const output = outputFor(path, type, writer)
+  const output = createOutput(path, type, writer)
   try {
     // Waiting for the CPU quota holds the text in memory, so it counts as a request too.
     const release = requests.acquire(call.caller)
-    const [statement, ...others] = await statementsOf(sql, sessionVariables, call).finally(release)
+    const [statement, ...others] = await parseStatements(sql, sessionVariables, call).finally(release)
     if (statement?.type !== 'select' || others.length > 0) {
       throw new ServerError(40_001, `${path} accepts a single SELECT statement. Send other statements to /ksql`)
     }
@@ -173,7 +178,7 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
 }
 
 /** Resolves to false if the queries do not catch up within the timeout. Rejects if one of them has failed. */
-async function caughtUp({ server, caller, signal }: Call): Promise<boolean> {
+async function awaitCaughtUp({ server, caller, signal }: Call): Promise<boolean> {
   const { log, runners, options, limits } = server
   await log.catchUp()
   const queries = queriesInDataFlowOrder(log.catalog)

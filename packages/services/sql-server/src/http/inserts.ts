@@ -10,7 +10,7 @@ import { BodyWriter } from './body-writer.ts'
 import { DELIMITED_TYPE } from './outputs.ts'
 import { MAX_BODY_BYTES, Properties, type SqlContext, withProperties } from './requests.ts'
 
-export const Target: v.GenericSchema<unknown, { target: string; properties: Readonly<Record<string, unknown>> }> =
+export const InsertTarget: v.GenericSchema<unknown, { target: string; properties: Readonly<Record<string, unknown>> }> =
   jsonObject({ target: v.string(), properties: Properties })
 
 export async function insertStream(c: SqlContext, call: Call): Promise<void> {
@@ -38,7 +38,7 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
     if (encode === null) {
       const first = lines.shift()!
       try {
-        const { target, properties } = validateInput(Target, objectOf(first))
+        const { target, properties } = validateInput(InsertTarget, parseObject(first))
         const { environment } = await withProperties(call, properties)
         encode = await rowEncoder(target, await catalogFor([targetName(target)], call), environment)
       } catch (error) {
@@ -50,7 +50,7 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
     const sent: Promise<unknown>[] = []
     for (const line of lines) {
       try {
-        const { topic, ...record } = await withQuota(call.environment.cpu, () => encode!(objectOf(line)))
+        const { topic, ...record } = await withQuota(call.environment.cpu, () => encode!(parseObject(line)))
         sent.push(call.caller.producer.send(topic, record).then(() => null, serverError))
       } catch (error) {
         sent.push(Promise.resolve(error))
@@ -67,7 +67,7 @@ export async function insertStream(c: SqlContext, call: Call): Promise<void> {
   await writer.end(isArray ? ']' : '')
 }
 
-function objectOf(line: string): JsonObject {
+function parseObject(line: string): JsonObject {
   try {
     if (line.length <= MAX_BODY_BYTES) return validateInput(anyObject, parseJson(line)) as JsonObject
   } catch {

@@ -3,7 +3,7 @@ import { isAllowedOnCluster } from '@ottla/platform'
 import { AclOperation } from '@ottla/protocol'
 import type { Call } from '../call.ts'
 import { FORBIDDEN, ServerError } from '../errors.ts'
-import { lagsOf, statusOf } from '../queries/status.ts'
+import { fetchLags, statusOf } from '../queries/status.ts'
 import { Rights, topicsOf } from '../statements/rights.ts'
 
 /** The labels name every user's queries, so this needs the same permission as a broker's metrics. */
@@ -14,7 +14,7 @@ export async function metricsResponse({ server, caller }: Call): Promise<Respons
   const { log, runners, options } = server
   const queries = [...log.catalog.queries.values()]
   const [lags, rights] = await Promise.all([
-    lagsOf(queries, options.kafka),
+    fetchLags(queries, options.kafka),
     Rights.of(options.kafka, queries.flatMap(topicsOf)),
   ])
   const metrics = new MetricRegistry()

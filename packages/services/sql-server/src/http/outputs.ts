@@ -18,14 +18,14 @@ export interface FailingOutput extends Output {
 }
 
 /** Negotiates the response type from the `Accept` header. */
-export function typeFor(path: '/query' | '/query-stream', accept: string): string {
+export function negotiateMediaType(path: '/query' | '/query-stream', accept: string): string {
   if (path === '/query-stream' && accept.includes(EVENTS_TYPE)) return EVENTS_TYPE
   if (accept.includes(DELIMITED_TYPE)) return DELIMITED_TYPE
   if (accept.includes(V1_TYPE)) return V1_TYPE
   return path === '/query' || accept.includes('application/json') ? 'application/json' : DELIMITED_TYPE
 }
 
-export function outputFor(path: '/query' | '/query-stream', type: string, writer: BodyWriter): FailingOutput {
+export function createOutput(path: '/query' | '/query-stream', type: string, writer: BodyWriter): FailingOutput {
   if (type === EVENTS_TYPE) return eventOutput(writer)
   return ksqlOutput(
     writer,

@@ -6,7 +6,7 @@ import * as v from 'valibot'
 import type { Call } from '../call.ts'
 import { ServerError } from '../errors.ts'
 import type { SqlServer } from '../server.ts'
-import { authorOf } from '../statements/authors.ts'
+import { resolveAuthor } from '../statements/authors.ts'
 
 export const MAX_BODY_BYTES: number = 1024 * 1024
 
@@ -26,7 +26,7 @@ export async function withCall<T>(c: SqlContext, server: SqlServer, work: (call:
     return await work({
       server,
       caller,
-      author: await authorOf(caller),
+      author: await resolveAuthor(caller),
       environment: {
         kafka,
         registry: registry!,
@@ -45,7 +45,11 @@ export async function withCall<T>(c: SqlContext, server: SqlServer, work: (call:
   }
 }
 
-export async function bodyOf<T>(c: SqlContext, { server }: Call, schema: v.GenericSchema<unknown, T>): Promise<T> {
+export async function readJsonBody<T>(
+  c: SqlContext,
+  { server }: Call,
+  schema: v.GenericSchema<unknown, T>,
+): Promise<T> {
   const timeout = { clock: server.options.clock, ms: server.limits.clientTimeoutMs }
   return validateInput(schema, parseJsonBody(await readBody(c.env, { maxBytes: MAX_BODY_BYTES, timeout })))
 }

@@ -9,7 +9,7 @@ export const RECHECK_INTERVAL_MS = 2500
 const TIMEOUT_MS = 30_000
 
 /** A list is null if the cluster does not reveal it. */
-interface Listing {
+interface AclListing {
   readonly acls: Acls | null
   readonly superUsers: readonly string[] | null
   readonly passwordUsers: ReadonlySet<string> | null
@@ -22,7 +22,7 @@ export class QueryAuthorizer {
   readonly #log: CommandLog
   readonly #mechanism: string | null
   /** Keyed by catalog version, so that a new query is not checked against ACLs that predate it. */
-  readonly #listings: LruCache<number, Promise<Listing>>
+  readonly #listings: LruCache<number, Promise<AclListing>>
 
   constructor({ kafka, clock }: ServiceContext, log: CommandLog, passwordMechanism: string | null) {
     this.#mechanism = passwordMechanism
@@ -54,7 +54,7 @@ export class QueryAuthorizer {
     const { readsAllSubjects = true, schemaGrants } = entry
     if (readsAllSubjects === true && schemaGrants === undefined) return undefined
     const mayReadAll = async (): Promise<boolean> =>
-      schemaGrants !== undefined && findLost(schemaGrants, await this.#listing()) === null
+      schemaGrants !== undefined && findLostGrant(schemaGrants, await this.#listing()) === null
     const grants = entry.grants ?? assumedGrants(query, entry.author.replace(/^user /, 'User:'))
     const mayReadAny = async (subjects: readonly string[]): Promise<boolean> => {
       const { acls, superUsers } = await this.#listing()
@@ -80,12 +80,12 @@ export class QueryAuthorizer {
     }
   }
 
-  #listing(): Promise<Listing> {
+  #listing(): Promise<AclListing> {
     return this.#listings.getOrCompute(this.#log.catalog.version, () => fetchListing(this.#kafka, this.#mechanism))
   }
 }
 
-async function fetchListing(kafka: Kafka, mechanism: string | null): Promise<Listing> {
+async function fetchListing(kafka: Kafka, mechanism: string | null): Promise<AclListing> {
   const [acls, context] = await Promise.all([listAcls(kafka), kafka.admin().cluster.securityContext()])
   const { superUsers = null, plainUsers = null } = context?.staticUsers ?? {}
   // Apache Kafka lists only the users of SCRAM.
@@ -96,15 +96,15 @@ async function fetchListing(kafka: Kafka, mechanism: string | null): Promise<Lis
   return { acls, superUsers, passwordUsers: new Set([...scramUsers, ...(plainUsers ?? [])]) }
 }
 
-function findProblem(query: PersistentQuery, entry: Entry, listing: Listing): string | null {
+function findProblem(query: PersistentQuery, entry: Entry, listing: AclListing): string | null {
   const author = entry.author.replace(/^user /, 'User:')
   if (author.startsWith('User:') && listing.passwordUsers?.has(author) === false) {
     return 'the credentials of its author have been deleted. Create the query again as another user'
   }
-  return findLost(entry.grants ?? assumedGrants(query, author), listing)
+  return findLostGrant(entry.grants ?? assumedGrants(query, author), listing)
 }
 
-function findLost(grants: readonly Grant[], { acls, superUsers }: Listing): string | null {
+function findLostGrant(grants: readonly Grant[], { acls, superUsers }: AclListing): string | null {
   const needed = grants.filter(
     ({ principal, wasSuperUser }) => (superUsers?.includes(principal) ?? wasSuperUser) !== true,
   )

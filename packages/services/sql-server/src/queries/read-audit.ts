@@ -17,10 +17,10 @@ const fetches = new WeakMap<Caller, LruCache<string, Promise<boolean>>>()
 export function auditRead(caller: Caller, topic: string): Promise<boolean> {
   const { clock } = caller
   if (!fetches.has(caller)) fetches.set(caller, new LruCache({ maxSize: MAX_TOPICS, ttl: { ms: INTERVAL_MS, clock } }))
-  return fetches.get(caller)!.getOrCompute(topic, () => fetchOne(caller, topic))
+  return fetches.get(caller)!.getOrCompute(topic, () => fetchOneRecord(caller, topic))
 }
 
-async function fetchOne({ kafka }: Caller, topic: string): Promise<boolean> {
+async function fetchOneRecord({ kafka }: Caller, topic: string): Promise<boolean> {
   const { offsets } = kafka.admin()
   const [starts, ends] = await Promise.all([offsets.list([topic], 'start'), offsets.list([topic], 'end')])
   const last = ends.find(({ offset }, index) => offset > starts[index]!.offset)

@@ -15,10 +15,10 @@ export async function watchRestarts(
   queries: readonly PersistentQuery[],
 ): Promise<(timeoutMs: number) => Promise<boolean>> {
   const groupIds = queries.map(({ applicationId }) => applicationId)
-  const oldMembers = new Set(await memberIdsOf(kafka, groupIds))
+  const oldMembers = new Set(await fetchMemberIds(kafka, groupIds))
   return async (timeoutMs) => {
     for (const deadline = clock.monotonic() + timeoutMs; clock.monotonic() < deadline; ) {
-      const members = await memberIdsOf(kafka, groupIds).catch(() => null)
+      const members = await fetchMemberIds(kafka, groupIds).catch(() => null)
       if (members?.every((id) => !oldMembers.has(id)) === true) return true
       await sleep(clock, POLL_INTERVAL_MS)
     }
@@ -26,7 +26,7 @@ export async function watchRestarts(
   }
 }
 
-async function memberIdsOf(kafka: Kafka, groupIds: readonly string[]): Promise<string[]> {
+async function fetchMemberIds(kafka: Kafka, groupIds: readonly string[]): Promise<string[]> {
   if (groupIds.length === 0) return []
   const { succeeded, failed } = await partial(kafka.admin().groups.describe(groupIds))
   for (const error of failed.values()) {

@@ -22,7 +22,7 @@ export function statusOf(
 }
 
 /** By query id. Omits a lag that cannot be determined, because the list is needed most during an outage. */
-export async function lagsOf(queries: readonly PersistentQuery[], kafka: Kafka): Promise<Map<string, number>> {
+export async function fetchLags(queries: readonly PersistentQuery[], kafka: Kafka): Promise<Map<string, number>> {
   const lags = new Map<string, number>()
   await forEachConcurrently(queries, CONCURRENT_LAG_REQUESTS, async ({ id, applicationId }) => {
     try {

@@ -7,9 +7,9 @@ import {
   type Catalog,
   type JsonObject,
   type Progress,
-  pull,
   Query,
   type ResultMetadata,
+  runPullQuery,
   SqlError,
   type Statement,
   type TableSnapshot,
@@ -74,7 +74,7 @@ export class TransientQueries {
     this.#running.set(queryId, running)
     try {
       const catalog = await catalogFor(namesIn(statement), call)
-      const found = await fromStore(statement, catalog, call)
+      const found = await pullFromStore(statement, catalog, call)
       if (found !== null) {
         await output.begin(queryId, found, true)
         await output.rows(found.rows)
@@ -131,11 +131,11 @@ function notesFor({ note = () => {} }: Output): Pick<Call['environment'], 'onPro
 }
 
 /** Resolves to null if the query must read the topic. */
-async function fromStore(
+async function pullFromStore(
   statement: Select,
   catalog: Catalog,
   { server, caller, environment }: Call,
-): ReturnType<typeof pull> {
+): ReturnType<typeof runPullQuery> {
   const source = catalog.source(statement.select.from.name)
   const writer = source && catalog.ownerOf(source.name)
   if (writer === undefined || statement.select.emit !== null) return null
@@ -144,7 +144,7 @@ async function fromStore(
   const rights = await Rights.of(caller.kafka, [writer.sink.topic])
   rights.authorize('READ', writer.sink.topic)
   if (caller.id !== '' && !(await auditRead(caller, writer.sink.topic))) return null
-  return await pull(statement, running, environment).catch((failure: unknown) => {
+  return await runPullQuery(statement, running, environment).catch((failure: unknown) => {
     // A new query has not created its store yet.
     if (failure instanceof KafkaError && failure.code === 'UNKNOWN_TOPIC_OR_PARTITION') return null
     // The partition is being restored, or its server has died.

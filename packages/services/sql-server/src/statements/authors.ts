@@ -10,7 +10,7 @@ const tokenAuthors = new WeakMap<Caller, Promise<string>>()
  * of that name, whose queries stop when the password is deleted. Apache Kafka does not reveal the principal, and may
  * take it from any claim, so there each token is its own author. Rejects with a KafkaError.
  */
-export async function authorOf(caller: Caller): Promise<string> {
+export async function resolveAuthor(caller: Caller): Promise<string> {
   if (caller.credentials === null || !('bearer' in caller.credentials)) return caller.id
   let author = tokenAuthors.get(caller)
   if (author === undefined) {

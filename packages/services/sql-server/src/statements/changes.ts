@@ -4,10 +4,10 @@ import {
   type Change,
   type Command,
   checkUnmask,
-  commandOf,
   deleteTopic,
   mayReadAllSubjects,
   type PersistentQuery,
+  prepareCommand,
   reportUnstableHistories,
   type Source,
   SqlError,
@@ -21,14 +21,17 @@ import { watchRestarts } from '../queries/restarts.ts'
 import { isSameVersion } from '../queries/runners.ts'
 import { isAuthorOf } from './authors.ts'
 import { type Entry, statusOf } from './command-log.ts'
-import { authorizeReplacement, catalogFor, namesIn, refuseCaseVariant, shadowedTopics } from './names.ts'
+import { authorizeReplacement, catalogFor, createShadowedTopicLookup, namesIn, refuseCaseVariant } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
 
 const MAX_ATTEMPTS = 10
 
 type Authorization = Pick<Entry, 'grants' | 'shadows' | 'readsAllSubjects' | 'schemaGrants'>
 
-export async function change(statement: Change, call: Call): Promise<EntityBody & Partial<Pick<Entity, 'warnings'>>> {
+export async function executeChange(
+  statement: Change,
+  call: Call,
+): Promise<EntityBody & Partial<Pick<Entity, 'warnings'>>> {
   const { log, runners, options, limits } = call.server
   for (let tries = 0; tries < MAX_ATTEMPTS; tries++) {
     await runners.cleanUp(0)
@@ -36,7 +39,7 @@ export async function change(statement: Change, call: Call): Promise<EntityBody 
     const visible = await catalogFor(namesIn(statement), call, catalog)
     await authorizeReplacement(statement, catalog, call)
     let authorization: Authorization = {}
-    const command = await commandOf(statement, visible, call.environment, async (draft) => {
+    const command = await prepareCommand(statement, visible, call.environment, async (draft) => {
       authorization = await authorizeChange(draft, catalog, call)
     })
     if (command === null) {
@@ -50,7 +53,7 @@ export async function change(statement: Change, call: Call): Promise<EntityBody 
     const version = removes ? catalog.version : null
     const { author } = call
     const { principal } = call.caller
-    const untilRestarted = await watchRestarts(options, restartedBy(command, catalog))
+    const untilRestarted = await watchRestarts(options, queriesRestartedBy(command, catalog))
     const offset = await log.append({ command, commandId, author, principal, version, ...authorization })
     if (offset === null) continue
     call.onChange(statement.type, commandId)
@@ -78,7 +81,7 @@ async function warningsFor(command: Command, catalog: Catalog, { environment }: 
   return warnings
 }
 
-function restartedBy(command: Command, catalog: Catalog): PersistentQuery[] {
+function queriesRestartedBy(command: Command, catalog: Catalog): PersistentQuery[] {
   const { queries } = catalog.with(command)
   return [...catalog.queries.values()].filter((old) => queries.has(old.id) && !isSameVersion(old, queries.get(old.id)))
 }
@@ -101,7 +104,8 @@ async function authorizeChange(command: Command, catalog: Catalog, call: Call): 
     ...[...started, ...ended].flatMap(topicsOf),
     ...[added, removed].flatMap((source) => source?.topic ?? []),
   ]
-  const shadows = added === undefined || caller.id === '' ? [] : (await shadowedTopics(server.options.kafka))(added)
+  const shadows =
+    added === undefined || caller.id === '' ? [] : (await createShadowedTopicLookup(server.options.kafka))(added)
   const rights = await Rights.of(caller.kafka, [...topics, ...shadows])
   for (const query of ended) authorizeTermination(query, rights, call)
   if (command.type === 'resume') await authorizeResumption(ended, call)

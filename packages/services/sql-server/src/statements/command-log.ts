@@ -3,7 +3,7 @@
 import { type Clock, type Random, randomUuid, type Timer } from '@ottla/base'
 import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { TopicLog, topicRights } from '@ottla/platform'
+import { fetchTopicRights, TopicLog } from '@ottla/platform'
 import { type Caller, PeerAuthenticator } from '@ottla/service-kit'
 import { Catalog, type Command } from '@ottla/sql'
 import type { CommandStatus } from '@ottla/sql/client'
@@ -17,7 +17,7 @@ export interface Entry {
   readonly command: Command
   /** As in ksqlDB: ``stream/`ORDERS`/create``. */
   readonly commandId: string
-  /** See `authorOf`. Empty without a login. */
+  /** See `resolveAuthor`. Empty without a login. */
   readonly author: string
   /** The principal whose CPU quota the query uses. */
   readonly principal?: string
@@ -78,7 +78,7 @@ export class CommandLog {
 
   /** Resolves when the catalog has all commands of all servers. Only the first command creates the topic. */
   async catchUp(): Promise<void> {
-    if (this.#log === null && (await topicRights(this.#kafka, SQL_COMMANDS_TOPIC)).isMissing) return
+    if (this.#log === null && (await fetchTopicRights(this.#kafka, SQL_COMMANDS_TOPIC)).isMissing) return
     await (await this.#openLog()).catchUp()
   }
 

@@ -2,14 +2,18 @@ import { insertValues, MAX_TOKENS, parseScript, type Statement, withQuota, withS
 import type { Entity, EntityBody } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
 import { ServerError, serverError } from '../errors.ts'
-import { change } from './changes.ts'
+import { executeChange } from './changes.ts'
 import { inspectionResponse } from './inspection.ts'
 import { catalogFor, namesIn } from './names.ts'
 
 const MAX_STATEMENTS = 1000
 
 /** Rejects with ServerError. */
-export async function statementsOf(script: string, variables: Map<string, string>, call: Call): Promise<Statement[]> {
+export async function parseStatements(
+  script: string,
+  variables: Map<string, string>,
+  call: Call,
+): Promise<Statement[]> {
   try {
     const statements = await withQuota(call.environment.cpu, () => parseScript(script, variables, MAX_TOKENS))
     if (statements.length > 0 && statements.length <= MAX_STATEMENTS) return statements
@@ -21,7 +25,7 @@ export async function statementsOf(script: string, variables: Map<string, string
 
 /** Runs the statements of `POST /ksql`. An error includes the results of the preceding statements. */
 export async function execute(script: string, variables: Map<string, string>, given: Call): Promise<Entity[]> {
-  const statements = await statementsOf(script, variables, given)
+  const statements = await parseStatements(script, variables, given)
   const select = statements.find(({ type }) => type === 'select')
   if (select !== undefined) {
     throw serverError(
@@ -35,7 +39,7 @@ export async function execute(script: string, variables: Map<string, string>, gi
     try {
       call.signal.throwIfAborted()
       if (statement.type === 'set') call = { ...call, environment: withSetting(call.environment, statement) }
-      const body = await bodyOf(statement, call)
+      const body = await executeStatement(statement, call)
       if (body !== null) entities.push({ warnings: [], ...body, statementText: `${statement.text};` })
     } catch (error) {
       throw serverError(error, `${statement.text};`, entities)
@@ -44,7 +48,7 @@ export async function execute(script: string, variables: Map<string, string>, gi
   return entities
 }
 
-async function bodyOf(statement: Statement, call: Call): Promise<EntityBody | null> {
+async function executeStatement(statement: Statement, call: Call): Promise<EntityBody | null> {
   switch (statement.type) {
     case 'set':
     case 'select':
@@ -63,6 +67,6 @@ async function bodyOf(statement: Statement, call: Call): Promise<EntityBody | nu
     case 'pause':
     case 'resume':
     case 'terminate':
-      return await change(statement, call)
+      return await executeChange(statement, call)
   }
 }

@@ -11,7 +11,7 @@ import {
 } from '@ottla/sql'
 import type { Entity, EntityBody, FieldInfo, QueryInfo, SchemaInfo, SourceInfo } from '@ottla/sql/client'
 import type { Call } from '../call.ts'
-import { lagsOf, statusOf } from '../queries/status.ts'
+import { fetchLags, statusOf } from '../queries/status.ts'
 import { authorizeReplacement, catalogFor, namesIn } from './names.ts'
 import { Rights, topicsOf } from './rights.ts'
 
@@ -26,7 +26,7 @@ export async function inspectionResponse(
   const all = await inspectCatalog(inspection, await catalogFor(namesIn(inspection), call), call.environment)
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))
   const shown = filterVisible(all, rights)
-  const lags = await lagsOf(shown.type === 'queries' ? shown.queries : [], call.server.options.kafka)
+  const lags = await fetchLags(shown.type === 'queries' ? shown.queries : [], call.server.options.kafka)
   const infoOf = (query: PersistentQuery): QueryInfo => {
     const { id, statement, sink, sources, applicationId } = query
     const { error: failure, problems, losses } = runners.stateOf(id)

@@ -79,7 +79,7 @@ export function mayShadow({ name }: Source, topic: string, call: Call): boolean 
 }
 
 /** Returns a lookup of the existing topics whose names resolve to a declaration over another topic. */
-export async function shadowedTopics(kafka: Kafka): Promise<(source: Source) => string[]> {
+export async function createShadowedTopicLookup(kafka: Kafka): Promise<(source: Source) => string[]> {
   const byName = new Map<string, string[]>()
   for (const { name } of await kafka.admin().topics.list({ internal: true })) {
     for (const key of new Set([name, name.toUpperCase()])) byName.set(key, [...(byName.get(key) ?? []), name])

@@ -32,7 +32,7 @@ export class LoginAttempts {
   /** `next` is untrusted. Anything but a page of the console becomes the overview. */
   start(next: string): LoginAttempt {
     const expiresAtMs = Math.floor(this.#clock.now() + LOGIN_TIMEOUT_MS)
-    const page = Buffer.from(ownPage(next)).toString('base64url')
+    const page = Buffer.from(sanitizeRedirect(next)).toString('base64url')
     return this.#derive(`${expiresAtMs}.${page}.${randomBytes(32).toString('base64url')}`)
   }
 
@@ -51,7 +51,7 @@ export class LoginAttempts {
   }
 }
 
-function ownPage(next: string): string {
+function sanitizeRedirect(next: string): string {
   const url = URL.parse(next, PLACEHOLDER_ORIGIN)
   if (url === null || !url.href.startsWith(`${PLACEHOLDER_ORIGIN}/`)) return '/'
   // A link must not make the new session call the API. The router decodes escapes, and no page starts with one.

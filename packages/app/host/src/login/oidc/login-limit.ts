@@ -6,7 +6,7 @@ const LOGIN_QUOTA = { resource: 'logins in progress', capacity: 1024, perPrincip
 const SUSPECT_QUOTA = { ...LOGIN_QUOTA, capacity: 64 }
 /** A failure keeps its slot this long, which limits the rate of log lines and of requests to the provider. */
 const FAILURE_DELAY_MS = 1000
-const SUSPICION_MS = 60_000
+const SUSPECT_TTL_MS = 60_000
 const MAX_SUSPECTS = 10_000
 
 /**
@@ -21,7 +21,7 @@ export class LoginLimit {
 
   constructor(clock: Clock) {
     this.#clock = clock
-    this.#suspects = new LruCache({ maxSize: MAX_SUSPECTS, ttl: { ms: SUSPICION_MS, clock } })
+    this.#suspects = new LruCache({ maxSize: MAX_SUSPECTS, ttl: { ms: SUSPECT_TTL_MS, clock } })
   }
 
   /** Resolves to `busy` without calling `step` if no slot is free. */

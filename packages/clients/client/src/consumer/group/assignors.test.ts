@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { GroupMemberInfo, PartitionAssignor } from './assignor.ts'
 import { decodeAssignment, decodeSubscription, encodeAssignment, encodeSubscription } from './member-protocol.ts'
-import { range } from './range.ts'
+import { rangeAssignor } from './range.ts'
 import { kafkaJsRoundRobin, roundRobin } from './round-robin.ts'
 import { cooperativeSticky, sticky } from './sticky.ts'
 
@@ -37,7 +37,7 @@ describe('assignors', () => {
   // These examples are from the documentation of Kafka's RangeAssignor and RoundRobinAssignor.
   it('give the same result as the Java assignors with the same names', async () => {
     const two = [member('C1', ['t', 'u']), member('C0', ['t', 'u'])]
-    expect(await show(range, two, { t: 3, u: 3 })).toEqual({ C0: 't0 t1 u0 u1', C1: 't2 u2' })
+    expect(await show(rangeAssignor, two, { t: 3, u: 3 })).toEqual({ C0: 't0 t1 u0 u1', C1: 't2 u2' })
     expect(await show(roundRobin, two, { t: 3, u: 3 })).toEqual({ C0: 't0 t2 u1', C1: 't1 u0 u2' })
     const three = [member('C0', ['t']), member('C1', ['t', 'u']), member('C2', ['t', 'u', 'v'])]
     expect(await show(roundRobin, three, { t: 1, u: 2, v: 3 })).toEqual({ C0: 't0', C1: 'u0', C2: 'u1 v0 v1 v2' })

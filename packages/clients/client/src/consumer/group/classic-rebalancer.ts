@@ -184,7 +184,7 @@ export class ClassicRebalancer {
     } catch (error) {
       if (this.#hasLeft) return null
       if (!isOutage(error)) throw error
-      await this.#pause(RETRY_MS)
+      await this.#pause(RETRY_BACKOFF_MS)
       return null
     }
   }
@@ -289,7 +289,7 @@ export class ClassicRebalancer {
       }
       this.isStable = false
       this.#engine.forget(to, errorCode)
-      await this.#pause(backoffMs(retries, RETRY_MS, MAX_RETRY_MS))
+      await this.#pause(backoffMs(retries, RETRY_BACKOFF_MS, MAX_RETRY_BACKOFF_MS))
       if (this.#hasLeft) return 'again'
     }
   }
@@ -307,7 +307,7 @@ export class ClassicRebalancer {
   }
 
   #toError(errorCode: number, request: string): KafkaError {
-    return brokerError(errorCode, ADVICE.get(errorCode) ?? null, {
+    return brokerError(errorCode, ADVICE_BY_ERROR.get(errorCode) ?? null, {
       request: `${request} of group "${this.#options.groupId}"`,
     })
   }
@@ -319,12 +319,12 @@ export class ClassicRebalancer {
 }
 
 const FIRST_VERSION_WITH_STATIC_MEMBERS = 5
-const RETRY_MS = 100
-const MAX_RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 100
+const MAX_RETRY_BACKOFF_MS = 1000
 const JOIN_TIMEOUT_MARGIN_MS = 5000
 const LEAVE_TIMEOUT_MS = 2000
 
-const ADVICE: ReadonlyMap<number, string> = new Map([
+const ADVICE_BY_ERROR: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
     'the other members of the group use another assignor. Add one of theirs to `partitionAssignors`, for example ' +

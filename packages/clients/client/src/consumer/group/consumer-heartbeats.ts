@@ -13,7 +13,7 @@ import {
 import { byTopic } from './member-protocol.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
-const type = ConsumerGroupHeartbeatRequestType
+const requestType = ConsumerGroupHeartbeatRequestType
 
 /**
  * Returns true if the coordinator supports the version of the protocol in Kafka 4.0. Earlier versions are not for
@@ -21,7 +21,7 @@ const type = ConsumerGroupHeartbeatRequestType
  */
 export async function servesConsumerProtocol(engine: Engine, groupId: string): Promise<boolean> {
   const coordinator = await engine.connect(groupCoordinator(groupId))
-  return (coordinator.versionFor(type) ?? 0) >= 1
+  return (coordinator.versionFor(requestType) ?? 0) >= 1
 }
 
 /** The messages of KIP-848. */
@@ -43,14 +43,14 @@ export class ConsumerHeartbeats implements Heartbeats {
     const ownedById = this.#groupByTopicId(owned)
     const ownedText = JSON.stringify(ownedById)
     const isFullHeartbeat = this.#sentOwned === null
-    const request = type.create({
+    const request = requestType.create({
       ...memberFields(identity),
       rackId: isFullHeartbeat && clientRack !== '' ? clientRack : null,
       rebalanceTimeoutMs: isFullHeartbeat ? rebalanceTimeoutMs : -1,
       subscribedTopicNames: this.#sentTopics === topics ? null : [...topics],
       topicPartitions: this.#sentOwned === ownedText ? null : ownedById,
     })
-    const response = await sendRequest(type, request)
+    const response = await sendRequest(requestType, request)
     if (response.errorCode !== ErrorCode.NONE) return { ...response, target: null }
     this.#sentTopics = topics
     this.#sentOwned = ownedText
@@ -67,7 +67,7 @@ export class ConsumerHeartbeats implements Heartbeats {
   }
 
   leave(identity: ConsumerGroupMetadata, sendRequest: SendToCoordinator): Promise<unknown> {
-    return sendRequest(type, type.create(memberFields(identity)))
+    return sendRequest(requestType, requestType.create(memberFields(identity)))
   }
 
   #groupByTopicId(owned: readonly TopicPartition[]): { topicId: Uuid; partitions: number[]; unknownTags: null }[] {

@@ -118,7 +118,7 @@ export class ConsumerMember implements Membership {
         const retriable = errorInfo(errorCode).retriable || errorCode === ErrorCode.BROKER_NOT_AVAILABLE
         if (!retriable && !isInstanceIdInUse) throw this.#toError(errorCode)
         this.#engine.forget(to, errorCode)
-        await this.#pause(backoffMs(retries++, RETRY_MS, MAX_RETRY_MS))
+        await this.#pause(backoffMs(retries++, RETRY_BACKOFF_MS, MAX_RETRY_BACKOFF_MS))
       }
     } catch (error) {
       this.#hasLeft = true
@@ -220,8 +220,8 @@ export class ConsumerMember implements Membership {
 const LEAVE_EPOCH = -1
 /** The epoch with which a static member leaves temporarily. */
 const STATIC_LEAVE_EPOCH = -2
-const RETRY_MS = 100
-const MAX_RETRY_MS = 1000
+const RETRY_BACKOFF_MS = 100
+const MAX_RETRY_BACKOFF_MS = 1000
 const UNRELEASED_INSTANCE_TIMEOUT_MS = 90_000
 const LEAVE_TIMEOUT_MS = 2000
 /** After these errors, the broker has removed this member. It must rejoin. */

@@ -18,7 +18,7 @@ import { GroupStarts } from './group-starts.ts'
 import type { Assignee, ConsumerGroupMetadata, Membership } from './membership.ts'
 import type { GroupSettings } from './options.ts'
 import { PollTimer } from './poll-timer.ts'
-import { RewindGuard, SKIPPED_REWIND } from './rewind-guard.ts'
+import { RewindGuard, SKIPPED_REWIND_MESSAGE } from './rewind-guard.ts'
 import { StreamsHeartbeats, servesStreamsProtocol } from './streams-heartbeats.ts'
 
 /** Connects a consumer to its group: applies assignments and commits processed records. */
@@ -69,7 +69,7 @@ export class GroupSession implements Assignee {
     this.#rewindGuard =
       rewindGuard ??
       new RewindGuard(({ topic, partition, offset }) =>
-        logger.log('warn', SKIPPED_REWIND, { groupId: settings.groupId, topic, partition, offset }),
+        logger.log('warn', SKIPPED_REWIND_MESSAGE, { groupId: settings.groupId, topic, partition, offset }),
       )
     this.#pollTimer = new PollTimer(clock, settings.maxPollIntervalMs, fetcher.partitions, (partition) => {
       this.#onPollTimeout(partition).catch((error: unknown) => this.failed(error as Error))

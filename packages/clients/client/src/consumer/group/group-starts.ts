@@ -3,7 +3,7 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { TopicInfo } from '../../engine/metadata.ts'
 import { AssignedPartition, keyOf } from '../assigned-partition.ts'
-import { type FetchSettings, resetOf } from '../options.ts'
+import { type FetchSettings, resetPolicyOf } from '../options.ts'
 import type { OffsetAndMetadata } from './group-offsets.ts'
 
 /** Chooses the offset at which a member of a group begins to read a partition. */
@@ -68,7 +68,7 @@ export class GroupStarts {
       assigned.seek(former.processed, former.processedEpoch)
     } else if (committed !== null) {
       assigned.seek(committed.offset, committed.leaderEpoch)
-    } else if (this.#isNew(assigned) && resetOf(this.#settings, topic) === 'latest') {
+    } else if (this.#isNew(assigned) && resetPolicyOf(this.#settings, topic) === 'latest') {
       assigned.seek('earliest')
     }
     return assigned

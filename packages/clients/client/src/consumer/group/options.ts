@@ -1,7 +1,7 @@
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { KafkaError } from '../../errors.ts'
 import type { PartitionAssignor } from './assignor.ts'
-import { range } from './range.ts'
+import { rangeAssignor } from './range.ts'
 import { kafkaJsRoundRobin, roundRobin } from './round-robin.ts'
 import { cooperativeSticky, sticky } from './sticky.ts'
 import type { StreamsGroupOptions } from './streams-heartbeats.ts'
@@ -99,7 +99,7 @@ export interface GroupSettings {
 }
 
 /** Adds the defaults. Returns null if there is no group. Throws INVALID_ARGUMENT. */
-export function groupSettingsOf(options: GroupOptions): GroupSettings | null {
+export function resolveGroupSettings(options: GroupOptions): GroupSettings | null {
   const { groupId } = options
   if (groupId === undefined) return null
   if (groupId === '') {
@@ -114,14 +114,14 @@ export function groupSettingsOf(options: GroupOptions): GroupSettings | null {
     heartbeatIntervalMs: options.heartbeatIntervalMs ?? 3000,
     rebalanceTimeoutMs: options.rebalanceTimeoutMs ?? 60_000,
     maxPollIntervalMs: options.maxPollIntervalMs ?? 300_000,
-    assignors: (options.partitionAssignors ?? ['cooperative-sticky']).map(assignorOf),
+    assignors: (options.partitionAssignors ?? ['cooperative-sticky']).map(resolveAssignor),
     autoCommit: options.autoCommit ?? true,
     autoCommitIntervalMs: options.autoCommitIntervalMs ?? 5000,
     hooks: options,
   }
 }
 
-function assignorOf(assignor: AssignorName | PartitionAssignor): PartitionAssignor {
+function resolveAssignor(assignor: AssignorName | PartitionAssignor): PartitionAssignor {
   if (typeof assignor === 'object') return assignor
   const found = BUILT_IN_ASSIGNORS.find(({ name }) => name === assignor)
   if (found !== undefined) return found
@@ -133,7 +133,7 @@ function assignorOf(assignor: AssignorName | PartitionAssignor): PartitionAssign
 }
 
 const BUILT_IN_ASSIGNORS: readonly PartitionAssignor[] = [
-  range,
+  rangeAssignor,
   roundRobin,
   sticky,
   cooperativeSticky,

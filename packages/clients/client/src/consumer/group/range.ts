@@ -5,7 +5,7 @@ import { type PartitionAssignor, sortMembers } from './assignor.ts'
  * For each topic, every member gets a range of partitions. Partitions with the same number in different topics go to
  * the same member.
  */
-export const range: PartitionAssignor = {
+export const rangeAssignor: PartitionAssignor = {
   name: 'range',
   assign(members, partitions) {
     const assignments = new Map<string, TopicPartition[]>(members.map(({ memberId }) => [memberId, []]))

@@ -8,7 +8,7 @@ interface Committer {
   send(offsets: readonly OffsetAndMetadata[]): Promise<void>
 }
 
-export const SKIPPED_REWIND =
+export const SKIPPED_REWIND_MESSAGE =
   'skipping the commit of a handler that has lost its partition, because the group is further ahead'
 
 /**

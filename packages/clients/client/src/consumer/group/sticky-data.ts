@@ -7,7 +7,7 @@ import { Reader, Writer } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { byTopic } from './member-protocol.ts'
 
-export function stickyData(owned: readonly TopicPartition[], generation: number): Buffer {
+export function encodeStickyData(owned: readonly TopicPartition[], generation: number): Buffer {
   const writer = new Writer()
   const topics = byTopic(owned)
   writer.int32(topics.length)

@@ -1,7 +1,7 @@
 import { assignBalanced } from '@ottla/base'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { allPartitions, type GroupMemberInfo, type PartitionAssignor, sortMembers } from './assignor.ts'
-import { readStickyData, stickyData } from './sticky-data.ts'
+import { encodeStickyData, readStickyData } from './sticky-data.ts'
 
 /**
  * Assigns about the same number of partitions to each member, and moves as few as possible. All members stop during a
@@ -9,7 +9,7 @@ import { readStickyData, stickyData } from './sticky-data.ts'
  */
 export const sticky: PartitionAssignor = {
   name: 'sticky',
-  userData: stickyData,
+  userData: encodeStickyData,
   assign: (members, partitions) => distribute(members.map(withPreviousAssignment), partitions).assignments,
 }
 

@@ -18,7 +18,7 @@ import {
 import { byTopic } from './member-protocol.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
-const type = StreamsGroupHeartbeatRequestType
+const requestType = StreamsGroupHeartbeatRequestType
 
 export type StreamsSubtopology = NonNullable<StreamsGroupHeartbeatRequest['topology']>['subtopologies'][number]
 type Tasks = NonNullable<StreamsGroupHeartbeatRequest['activeTasks']>
@@ -35,7 +35,7 @@ export interface StreamsGroupOptions {
 }
 
 export async function servesStreamsProtocol(engine: Engine, groupId: string): Promise<boolean> {
-  return (await engine.connect(groupCoordinator(groupId))).versionFor(type) !== null
+  return (await engine.connect(groupCoordinator(groupId))).versionFor(requestType) !== null
 }
 
 /** Statuses that permanently prevent an assignment: stale topology, incorrectly partitioned topics, and shutdown. */
@@ -79,13 +79,13 @@ export class StreamsHeartbeats implements Heartbeats {
     if (isJoining) this.#setStandbyTasks([], [])
     const tasks = { activeTasks: this.#tasksOf(owned), standbyTasks: this.#standby, warmupTasks: this.#warmup }
     const text = JSON.stringify(tasks)
-    const request = type.create({
+    const request = requestType.create({
       ...memberFields(identity),
       endpointInformationEpoch: this.#endpointEpoch,
       ...((isJoining || text !== this.#sentTasks) && tasks),
       ...(isJoining && this.#joinFields()),
     })
-    const response = await sendRequest(type, request)
+    const response = await sendRequest(requestType, request)
     if (response.errorCode !== ErrorCode.NONE) return { ...response, target: null }
     this.#sentTasks = text
     this.#endpointEpoch = response.endpointInformationEpoch
@@ -118,7 +118,7 @@ export class StreamsHeartbeats implements Heartbeats {
   }
 
   leave(identity: ConsumerGroupMetadata, sendRequest: SendToCoordinator): Promise<unknown> {
-    return sendRequest(type, type.create(memberFields(identity)))
+    return sendRequest(requestType, requestType.create(memberFields(identity)))
   }
 
   #joinFields(): Partial<StreamsGroupHeartbeatRequest> {

@@ -1,15 +1,15 @@
 import { CreateAclsRequestType, DeleteAclsRequestType, DescribeAclsRequestType, ErrorCode } from '@ottla/protocol'
-import { notController } from '../../admin/partial.ts'
+import { findNotControllerError } from '../../admin/partial.ts'
 import { anyBroker, controller } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { brokerError } from '../../errors.ts'
 import { AclOperationTypes, AclPermissionTypes, AclResourceTypes, ResourcePatternTypes } from '../constants.ts'
 import type { Acl, AclEntry, AclFilter, DeleteAclResponse, DescribeAclResponse } from '../types/admin.ts'
-import { checkEnum, checkNotEmpty, invalid } from './check.ts'
+import { checkEnum, checkNotEmpty, invalidArgument } from './check.ts'
 
 export async function describeAcls(engine: Engine, filter: AclFilter): Promise<DescribeAclResponse> {
   for (const name of STRING_FIELDS) {
-    if (!isText(filter[name], true)) throw invalid(`Invalid ${name}, the ${name} have to be a valid string`)
+    if (!isText(filter[name], true)) throw invalidArgument(`Invalid ${name}, the ${name} have to be a valid string`)
   }
   for (const [what, field, numbers] of ENUM_FIELDS) {
     checkEnum(what.replace('pattern type', 'pattern filter type'), filter, field, numbers)
@@ -30,7 +30,7 @@ export async function createAcls(engine: Engine, { acl }: { acl: AclEntry[] }): 
   const creations = acl.map((entry) => ({ ...entry, unknownTags: null }))
   const body = CreateAclsRequestType.create({ creations })
   const { results } = await engine.call(CreateAclsRequestType, body, controller, {
-    errorOf: (response) => notController(response.results),
+    errorOf: (response) => findNotControllerError(response.results),
   })
   const bad = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
   if (bad === undefined) return true
@@ -45,7 +45,7 @@ export async function deleteAcls(engine: Engine, { filters }: { filters: AclFilt
   })
   const body = DeleteAclsRequestType.create({ filters: requested })
   const { filterResults } = await engine.call(DeleteAclsRequestType, body, controller, {
-    errorOf: (response) => notController(response.filterResults),
+    errorOf: (response) => findNotControllerError(response.filterResults),
   })
   const filterResponses = filterResults.map(({ errorCode, errorMessage, matchingAcls }) => {
     if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, errorMessage, { request: 'DeleteAcls' })
@@ -81,7 +81,7 @@ function checkAcls(what: 'ACL' | 'ACL Filter', entries: readonly AclFilter[]): v
   checkNotEmpty(what, entries)
   for (const name of STRING_FIELDS) {
     if (entries.every((entry) => isText(entry[name], what === 'ACL Filter'))) continue
-    throw invalid(`Invalid ${what} array, the ${name}s have to be a valid string`)
+    throw invalidArgument(`Invalid ${what} array, the ${name}s have to be a valid string`)
   }
   for (const [type, field, numbers] of ENUM_FIELDS) {
     for (const entry of entries) checkEnum(type, entry, field, numbers, `: ${JSON.stringify(entry)}`)

@@ -4,7 +4,7 @@ import type { Engine } from '../../engine/engine.ts'
 import { brokerError } from '../../errors.ts'
 import { ConfigResourceTypes, ConfigSource } from '../constants.ts'
 import type { DescribeConfigResponse, IResourceConfig, ResourceConfigQuery } from '../types/admin.ts'
-import { checkArray, checkEnum, invalid } from './check.ts'
+import { checkArray, checkEnum, invalidArgument } from './check.ts'
 
 export async function describeConfigs(
   engine: Engine,
@@ -78,16 +78,16 @@ function destinationOf(type: ConfigResourceTypes, name: string, fallback: Destin
 
 function checkResources(resources: readonly ResourceConfigQuery[]): void {
   checkArray('resources', resources)
-  if (resources.length === 0) throw invalid('Resources array cannot be empty')
+  if (resources.length === 0) throw invalidArgument('Resources array cannot be empty')
   for (const resource of resources) {
     checkEnum('resource type', resource, 'type', ConfigResourceTypes, `: ${JSON.stringify(resource)}`)
   }
   for (const resource of resources) {
     const json = JSON.stringify(resource)
     const { name, configNames } = resource
-    if (typeof name !== 'string' || name === '') throw invalid(`Invalid resource name ${name}: ${json}`)
+    if (typeof name !== 'string' || name === '') throw invalidArgument(`Invalid resource name ${name}: ${json}`)
     if (configNames !== undefined && configNames !== null && !Array.isArray(configNames)) {
-      throw invalid(`Invalid resource configNames ${String(configNames)}: ${json}`)
+      throw invalidArgument(`Invalid resource configNames ${String(configNames)}: ${json}`)
     }
   }
 }
@@ -97,10 +97,10 @@ function checkEntries(resources: readonly IResourceConfig[]): void {
     const { configEntries } = resource
     const json = JSON.stringify(resource)
     if (!Array.isArray(configEntries)) {
-      throw invalid(`Invalid resource configEntries ${String(configEntries)}: ${json}`)
+      throw invalidArgument(`Invalid resource configEntries ${String(configEntries)}: ${json}`)
     }
     if (configEntries.some(({ name, value }) => typeof name !== 'string' || typeof value !== 'string')) {
-      throw invalid(`Invalid resource config value: ${json}`)
+      throw invalidArgument(`Invalid resource config value: ${json}`)
     }
   }
 }

@@ -90,7 +90,7 @@ export async function fetchOffsets(
 ): ReturnType<Admin['fetchOffsets']> {
   checkName('groupId', groupId)
   if (!Array.isArray(topics)) throw new KafkaJSNonRetriableError('Expected topics array to be set')
-  const fetched = await committed(engine, groupId, topics)
+  const fetched = await fetchCommittedOffsets(engine, groupId, topics)
   if (!resolveOffsets) return fetched
   for (const { topic, partitions } of fetched) {
     const real = await resolveSymbolicOffsets(engine, topic, partitions)
@@ -100,7 +100,7 @@ export async function fetchOffsets(
   return fetched
 }
 
-async function committed(
+async function fetchCommittedOffsets(
   engine: Engine,
   groupId: string,
   names: readonly string[],

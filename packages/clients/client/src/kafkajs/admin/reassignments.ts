@@ -10,7 +10,7 @@ import { KafkaJSAggregateError, KafkaJSAlterPartitionReassignmentsError } from '
 import { protocolError } from '../protocol-errors.ts'
 import type { ListPartitionReassignmentsResponse, PartitionReassignment, ReplicaAssignment } from '../types/admin.ts'
 import type { TopicPartitions } from '../types/offsets.ts'
-import { checkTopics, invalid, isIndex } from './check.ts'
+import { checkTopics, invalidArgument, isIndex } from './check.ts'
 
 const DEFAULT_TIMEOUT_MS = 5000
 
@@ -78,19 +78,21 @@ export async function listPartitionReassignments(
 }
 
 function checkAssignment(topic: string, assignment: unknown): void {
-  if (!Array.isArray(assignment)) throw invalid(`Invalid partitions array: ${String(assignment)} for topic: ${topic}`)
+  if (!Array.isArray(assignment)) {
+    throw invalidArgument(`Invalid partitions array: ${String(assignment)} for topic: ${topic}`)
+  }
   for (const { partition, replicas } of assignment as readonly ReplicaAssignment[]) {
-    if (!isIndex(partition)) throw invalid(`Invalid partitions index: ${partition} for topic: ${topic}`)
+    if (!isIndex(partition)) throw invalidArgument(`Invalid partitions index: ${partition} for topic: ${topic}`)
     const problem = `Invalid replica assignment: ${String(replicas)} for topic: ${topic} on partition: ${partition}`
-    if (!Array.isArray(replicas)) throw invalid(problem)
-    if (!replicas.every(isIndex)) throw invalid(`${problem}. Replicas must be a non negative number`)
+    if (!Array.isArray(replicas)) throw invalidArgument(problem)
+    if (!replicas.every(isIndex)) throw invalidArgument(`${problem}. Replicas must be a non negative number`)
   }
 }
 
 function checkPartitions(topic: string, partitions: readonly number[]): void {
   const problem = `Invalid partition array: ${String(partitions)} for topic: ${topic}`
-  if (!Array.isArray(partitions)) throw invalid(problem)
+  if (!Array.isArray(partitions)) throw invalidArgument(problem)
   if (!partitions.every(isIndex)) {
-    throw invalid(`${problem}. The partition indices have to be a valid number greater than 0.`)
+    throw invalidArgument(`${problem}. The partition indices have to be a valid number greater than 0.`)
   }
 }

@@ -1,7 +1,7 @@
 import { sleep } from '@ottla/base'
 import { CreatePartitionsRequestType, ErrorCode, MetadataRequestType } from '@ottla/protocol'
 import { Offsets } from '../../admin/offsets.ts'
-import { notController, PartialError, partial } from '../../admin/partial.ts'
+import { findNotControllerError, PartialError, partial } from '../../admin/partial.ts'
 import { partitionName } from '../../admin/partitions.ts'
 import { Topics } from '../../admin/topics.ts'
 import { anyBroker, controller } from '../../engine/destination.ts'
@@ -22,7 +22,7 @@ import { partitionMetadata } from '../metadata.ts'
 import { protocolError } from '../protocol-errors.ts'
 import type { Admin, ITopicConfig } from '../types/admin.ts'
 import type { Logger } from '../types/client.ts'
-import { checkArray, checkConfigEntries, checkName, checkNotEmpty, checkTopics, invalid } from './check.ts'
+import { checkArray, checkConfigEntries, checkName, checkNotEmpty, checkTopics, invalidArgument } from './check.ts'
 import { LATEST_OFFSET } from './offsets.ts'
 
 type Options<Call extends keyof Admin> = Admin[Call] extends (options: infer O) => unknown ? O : never
@@ -80,7 +80,7 @@ const POLL_MS = 100
 export async function deleteTopics(engine: Engine, { topics }: Options<'deleteTopics'>): Promise<void> {
   checkArray('topics', topics)
   if (topics.some((topic) => typeof topic !== 'string')) {
-    throw invalid('Invalid topics array, the names must be a valid string')
+    throw invalidArgument('Invalid topics array, the names must be a valid string')
   }
   await new Topics(engine).delete(topics)
 }
@@ -101,7 +101,7 @@ export async function createPartitions(engine: Engine, options: Options<'createP
     validateOnly: Boolean(validateOnly),
   })
   const response = await engine.call(CreatePartitionsRequestType, body, controller, {
-    errorOf: ({ results }) => notController(results),
+    errorOf: ({ results }) => findNotControllerError(results),
   })
   const bad = response.results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
   if (bad === undefined) return true
@@ -130,8 +130,8 @@ export async function deleteTopicRecords(
   options: Options<'deleteTopicRecords'>,
 ): Promise<void> {
   const { topic, partitions } = options
-  if (typeof topic !== 'string' || topic === '') throw invalid(`Invalid topic "${String(topic)}"`)
-  if (!partitions?.length) throw invalid('Invalid partitions')
+  if (typeof topic !== 'string' || topic === '') throw invalidArgument(`Invalid topic "${String(topic)}"`)
+  if (!partitions?.length) throw invalidArgument('Invalid partitions')
   const [info] = await engine.currentTopics([topic])
   const missing = partitions.filter(({ partition }) => (info?.partitions[partition]?.leader ?? -1) < 0)
   if (missing.length > 0) {
@@ -150,7 +150,7 @@ export async function deleteTopicRecords(
   for (const { partition, offset } of partitions) {
     const start = starts.find((candidate) => candidate.partition === partition)?.offset ?? 0
     if (Number(offset) !== LATEST_OFFSET && Number(offset) < start) {
-      logger.warn(ALREADY_DELETED, { topic, partition, offset })
+      logger.warn(ALREADY_DELETED_MESSAGE, { topic, partition, offset })
     }
   }
   try {
@@ -167,5 +167,5 @@ export async function deleteTopicRecords(
 }
 
 /** Matches KafkaJS exactly, because applications search their logs for it. */
-const ALREADY_DELETED =
+const ALREADY_DELETED_MESSAGE =
   'The requested offset is before the earliest offset maintained on the partition - no records will be deleted from this partition'

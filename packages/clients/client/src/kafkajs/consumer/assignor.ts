@@ -11,7 +11,7 @@ import type { Logger } from '../types/client.ts'
 const { MemberMetadata, MemberAssignment } = AssignerProtocol
 
 /** Converts an assigner for KafkaJS to an assignor for this client. */
-export function assignorOf(
+export function adaptAssigner(
   create: PartitionAssigner,
   engine: Engine,
   groupId: string,

@@ -20,7 +20,7 @@ export function checkCommit(positions: readonly (PartitionPosition & { readonly 
     checkPosition(position, 0)
     const { metadata = null } = position
     if (metadata !== null && typeof metadata !== 'string') {
-      throw invalid(`Invalid offset metadata, expected string or null, received ${String(metadata)}`)
+      throw invalidArgument(`Invalid offset metadata, expected string or null, received ${String(metadata)}`)
     }
   }
 }
@@ -34,7 +34,7 @@ export function checkSelection(
     checkTopic(topic)
     if (partitions === undefined) continue
     if (Array.isArray(partitions) && !partitions.some(Number.isNaN)) continue
-    throw invalid(
+    throw invalidArgument(
       `Array of valid partitions required to ${action} specific partitions instead of ${String(partitions)}`,
     )
   }
@@ -43,17 +43,17 @@ export function checkSelection(
 function checkPosition({ topic, partition, offset }: PartitionPosition, lowest: number): void {
   checkTopic(topic)
   if (partition === undefined || Number.isNaN(Number(partition))) {
-    throw invalid(`Invalid partition, expected a number received ${partition}`)
+    throw invalidArgument(`Invalid partition, expected a number received ${partition}`)
   }
   const number = offset === null || offset === undefined ? Number.NaN : Number(offset)
-  if (!Number.isInteger(number)) throw invalid(`Invalid offset, expected a long received ${offset}`)
-  if (number < lowest) throw invalid('Offset must not be a negative number')
+  if (!Number.isInteger(number)) throw invalidArgument(`Invalid offset, expected a long received ${offset}`)
+  if (number < lowest) throw invalidArgument('Offset must not be a negative number')
 }
 
 function checkTopic(topic: string): void {
-  if (!topic) throw invalid(`Invalid topic ${topic}`)
+  if (!topic) throw invalidArgument(`Invalid topic ${topic}`)
 }
 
-function invalid(message: string): KafkaJSNonRetriableError {
+function invalidArgument(message: string): KafkaJSNonRetriableError {
   return new KafkaJSNonRetriableError(message)
 }

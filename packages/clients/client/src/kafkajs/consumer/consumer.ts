@@ -4,8 +4,8 @@ import { clusterViews } from '../cluster-view.ts'
 import type { CommitListeners } from '../commit-listeners.ts'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import { withFields } from '../logger.ts'
-import { integerOf } from '../loose-values.ts'
-import { retryOf } from '../retry.ts'
+import { coerceInteger } from '../loose-values.ts'
+import { resolveRetry } from '../retry.ts'
 import type { KafkaConfig, Logger } from '../types/client.ts'
 import type { Consumer, ConsumerConfig, ConsumerEvents } from '../types/consumer.ts'
 import type { TopicPartitionOffsetAndMetadata } from '../types/offsets.ts'
@@ -57,7 +57,7 @@ export function createConsumer(
     onExchange: (exchange) => session.handleExchange(exchange),
   })
   // Without its own `retry`, a KafkaJS consumer retries its handler five times, whatever the client's `retries`.
-  const handlerRetry = retryOf(config.retry, retry === undefined ? { retries: 5 } : retry)
+  const handlerRetry = resolveRetry(config.retry, retry === undefined ? { retries: 5 } : retry)
   const session = new Session(client, options, handlerRetry, commitListeners)
   const consumer: Consumer = {
     events: EVENTS,
@@ -102,8 +102,8 @@ export function createConsumer(
 
 function checkConfig(options: ConsumerConfig): void {
   if (!options?.groupId) throw new KafkaJSNonRetriableError('Consumer groupId must be a non-empty string.')
-  const heartbeatInterval = integerOf('heartbeatInterval', options.heartbeatInterval) ?? 3000
-  const sessionTimeout = integerOf('sessionTimeout', options.sessionTimeout) ?? 30_000
+  const heartbeatInterval = coerceInteger('heartbeatInterval', options.heartbeatInterval) ?? 3000
+  const sessionTimeout = coerceInteger('sessionTimeout', options.sessionTimeout) ?? 30_000
   if (heartbeatInterval >= sessionTimeout) {
     throw new KafkaJSNonRetriableError(
       `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,

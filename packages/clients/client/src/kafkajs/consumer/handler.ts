@@ -101,7 +101,7 @@ export class Handler {
     const common = {
       topic,
       partition,
-      heartbeat: heartbeatOf(batch),
+      heartbeat: createHeartbeat(batch),
       pause: () => this.#context.pause(topic, partition),
     }
     for (const record of records) {
@@ -125,7 +125,7 @@ export class Handler {
         while (next < records.length && records[next]!.offset <= upTo) next++
         if (next > 0) this.#resolve(batch, track, records[next - 1]!)
       },
-      heartbeat: heartbeatOf(batch),
+      heartbeat: createHeartbeat(batch),
       pause: () => this.#context.pause(topic, partition),
       commitOffsetsIfNecessary: async (offsets) => {
         if (offsets === undefined) return await this.#commitIfNecessary()
@@ -214,7 +214,7 @@ export function reportSkipped(
 }
 
 /** Heartbeats are automatic, so this function only signals that the handler is still active. */
-function heartbeatOf(batch: Batch): () => Promise<void> {
+function createHeartbeat(batch: Batch): () => Promise<void> {
   return async () => batch.touch()
 }
 

@@ -1,10 +1,10 @@
 import type { ConsumerOptions } from '../../consumer/options.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { PartitionAssigners } from '../assigners.ts'
-import { flagOf, integerOf } from '../loose-values.ts'
+import { coerceFlag, coerceInteger } from '../loose-values.ts'
 import type { Logger } from '../types/client.ts'
 import type { ConsumerConfig, ConsumerRunConfig } from '../types/consumer.ts'
-import { assignorOf } from './assignor.ts'
+import { adaptAssigner } from './assignor.ts'
 import type { Subscriptions } from './subscriptions.ts'
 
 /** Converts the options of KafkaJS, with its defaults, to options for this client's consumer. */
@@ -17,15 +17,15 @@ export function engineOptions(
 ): ConsumerOptions<string | RegExp> {
   const { groupId, partitionAssigners = [PartitionAssigners.roundRobin] } = options
   const { names, topics } = subscriptions
-  const integer = (name: keyof ConsumerConfig): number | undefined => integerOf(name, options[name])
+  const integer = (name: keyof ConsumerConfig): number | undefined => coerceInteger(name, options[name])
   return {
     topics,
     groupId,
-    partitionAssignors: partitionAssigners.map((create) => assignorOf(create, engine, groupId, names, logger)),
+    partitionAssignors: partitionAssigners.map((create) => adaptAssigner(create, engine, groupId, names, logger)),
     sessionTimeoutMs: integer('sessionTimeout') ?? 30_000,
     rebalanceTimeoutMs: integer('rebalanceTimeout') ?? 60_000,
     heartbeatIntervalMs: integer('heartbeatInterval') ?? 3000,
-    allowAutoTopicCreation: flagOf(options.allowAutoTopicCreation, true),
+    allowAutoTopicCreation: coerceFlag(options.allowAutoTopicCreation, true),
     isolationLevel: options.readUncommitted ? 'read_uncommitted' : 'read_committed',
     clientRack: options.rackId ?? '',
     fetchMinBytes: integer('minBytes') ?? 1,
@@ -41,13 +41,13 @@ export function engineOptions(
 
 /** Coerces the argument of `run` as KafkaJS does. */
 export function runOptions(run: ConsumerRunConfig): ConsumerRunConfig {
-  const integer = (name: keyof ConsumerRunConfig): number | undefined => integerOf(name, run[name])
+  const integer = (name: keyof ConsumerRunConfig): number | undefined => coerceInteger(name, run[name])
   const { eachMessage, eachBatch } = run
   return {
     ...(eachMessage && { eachMessage }),
     ...(eachBatch && { eachBatch }),
-    autoCommit: flagOf(run.autoCommit, true),
-    eachBatchAutoResolve: flagOf(run.eachBatchAutoResolve, true),
+    autoCommit: coerceFlag(run.autoCommit, true),
+    eachBatchAutoResolve: coerceFlag(run.eachBatchAutoResolve, true),
     autoCommitInterval: integer('autoCommitInterval') ?? null,
     autoCommitThreshold: integer('autoCommitThreshold') ?? null,
     partitionsConsumedConcurrently: integer('partitionsConsumedConcurrently') ?? 1,

@@ -4,7 +4,7 @@ import type { Exchange } from '@ottla/net'
 import { ApiKey, LeaveGroupRequestType } from '@ottla/protocol'
 import { Consumer as EngineConsumer } from '../../consumer/consumer.ts'
 import type { OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
-import { RewindGuard, SKIPPED_REWIND } from '../../consumer/group/rewind-guard.ts'
+import { RewindGuard, SKIPPED_REWIND_MESSAGE } from '../../consumer/group/rewind-guard.ts'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { OffsetToCommit } from '../../producer/transactions.ts'
@@ -13,7 +13,7 @@ import type { Client } from '../client.ts'
 import type { CommitListeners } from '../commit-listeners.ts'
 import { reasonOf, reconnectError } from '../convert-error.ts'
 import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts'
-import { integerOf } from '../loose-values.ts'
+import { coerceInteger } from '../loose-values.ts'
 import { type Retry, retryTimeOf } from '../retry.ts'
 import type { ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import type { TopicPartitionOffset, TopicPartitions } from '../types/offsets.ts'
@@ -72,7 +72,7 @@ export class Session {
     this.#options = options
     this.#progress = new Progress(client.world.clock)
     this.#rewindGuard = new RewindGuard(({ topic, partition, offset }) =>
-      client.logger.warn(SKIPPED_REWIND, { topic, partition, offset: String(offset) }),
+      client.logger.warn(SKIPPED_REWIND_MESSAGE, { topic, partition, offset: String(offset) }),
     )
   }
 
@@ -306,7 +306,7 @@ export class Session {
     this.#abandonedMemberIds.clear()
     this.#emit('GROUP_JOIN', payload)
     this.#client.logger.namespace('ConsumerGroup').info('Consumer has joined the group', payload)
-    const maxWaitTimeInMs = integerOf('maxWaitTimeInMs', this.#options.maxWaitTimeInMs) ?? 5000
+    const maxWaitTimeInMs = coerceInteger('maxWaitTimeInMs', this.#options.maxWaitTimeInMs) ?? 5000
     if (this.#consumer === consumer) this.#fetchEvents ??= new FetchEvents(this.#client, consumer, maxWaitTimeInMs)
     this.#onJoined()
   }

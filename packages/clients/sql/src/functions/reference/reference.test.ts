@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { askDeclared, type Given } from '../../ask.test-support.ts'
 import { parse } from '../../language/statements.ts'
 import { typeText } from '../../types/type.ts'
-import { canonicalName, functionNamed, functionNames, listedFunctions } from '../functions.ts'
+import { canonicalName, findFunction, functionNames, listedFunctions } from '../functions.ts'
 import { jsonText } from '../json.ts'
 import { CATEGORIES } from './categories.ts'
 import { type Entry, exampleText, overloadsOf } from './entry.ts'
@@ -63,7 +63,7 @@ describe.each(ENTRIES)('%s', (name, { signatures, example }) => {
       expect(typeText(columns[0]!.type).replaceAll('`', ''), call).toBe(instantiate(returnType))
     }
     const documented = Math.max(...overloads.map(({ parameters }) => parameters.length))
-    expect(documented).toBeGreaterThanOrEqual(functionNamed(name)?.params.length ?? 0)
+    expect(documented).toBeGreaterThanOrEqual(findFunction(name)?.params.length ?? 0)
   })
 })
 

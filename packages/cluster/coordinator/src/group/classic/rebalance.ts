@@ -25,7 +25,7 @@ export function prepareRebalance(scope: ClassicScope, group: ClassicGroup, now: 
   // Members that wait for the assignment of this generation will not get it.
   if (group.state === 'CompletingRebalance') resetAssignments(scope, group, ErrorCode.REBALANCE_IN_PROGRESS)
   group.pendingSync.clear()
-  scope.timers.cancel(syncKey(group))
+  scope.timers.cancel(syncTimerKey(group))
   const isInitial = group.state === 'Empty'
   group.transitionTo('PreparingRebalance', now)
   if (isInitial) {
@@ -55,7 +55,7 @@ export function maybeCompleteJoin(scope: ClassicScope, group: ClassicGroup, now:
  * with the leader's assignment.
  */
 export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
-  scope.timers.cancel(joinKey(group))
+  scope.timers.cancel(joinTimerKey(group))
   for (const member of group.members) {
     if (member.awaitingJoin === null && !member.isStatic) evictMember(scope, group, member.memberId)
   }
@@ -97,14 +97,14 @@ export function renewSession(
 /** Schedules the session expiry of a member or a pending member id. */
 export function scheduleExpiry(scope: ClassicScope, group: ClassicGroup, memberId: string, timeoutMs: number): void {
   const { groupId } = group
-  scope.timers.schedule(sessionKey(group, memberId), timeoutMs, (now) => {
+  scope.timers.schedule(sessionTimerKey(group, memberId), timeoutMs, (now) => {
     const current = scope.find(groupId)
     return current === null ? timerDecision(EMPTY_OUTCOME) : timerDecision(expireMember(scope, current, memberId, now))
   })
 }
 
 export function cancelExpiry(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
-  scope.timers.cancel(sessionKey(group, memberId))
+  scope.timers.cancel(sessionTimerKey(group, memberId))
 }
 
 /** Removes a member or a pending member id, and its timer. Complete its pending requests first. */
@@ -116,13 +116,13 @@ export function evictMember(scope: ClassicScope, group: ClassicGroup, memberId: 
 /** Records that the member sent a SyncGroup. After the last one, the sync timer is cancelled. */
 export function syncReceived(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
   group.pendingSync.delete(memberId)
-  if (group.pendingSync.size === 0) scope.timers.cancel(syncKey(group))
+  if (group.pendingSync.size === 0) scope.timers.cancel(syncTimerKey(group))
 }
 
 /** Cancels every timer of a group that is removed. */
 export function cancelTimers(scope: ClassicScope, group: ClassicGroup): void {
-  scope.timers.cancel(joinKey(group))
-  scope.timers.cancel(syncKey(group))
+  scope.timers.cancel(joinTimerKey(group))
+  scope.timers.cancel(syncTimerKey(group))
   for (const memberId of group.pendingJoin) cancelExpiry(scope, group, memberId)
   for (const member of group.members) cancelExpiry(scope, group, member.memberId)
 }
@@ -144,7 +144,7 @@ function expireMember(scope: ClassicScope, group: ClassicGroup, memberId: string
 
 function scheduleJoinTimeout(scope: ClassicScope, group: ClassicGroup): void {
   const { groupId } = group
-  scope.timers.schedule(joinKey(group), group.rebalanceTimeoutMs, (now) => {
+  scope.timers.schedule(joinTimerKey(group), group.rebalanceTimeoutMs, (now) => {
     const current = scope.find(groupId)
     if (current === null || current.state !== 'PreparingRebalance') return timerDecision(EMPTY_OUTCOME)
     return timerDecision(completeJoin(scope, current, now))
@@ -154,7 +154,7 @@ function scheduleJoinTimeout(scope: ClassicScope, group: ClassicGroup): void {
 /** Each new member extends the wait by another delay, up to the rebalance timeout. */
 function scheduleInitialJoin(scope: ClassicScope, group: ClassicGroup, delayMs: number, remainingMs: number): void {
   const { groupId } = group
-  scope.timers.schedule(joinKey(group), delayMs, (now) => {
+  scope.timers.schedule(joinTimerKey(group), delayMs, (now) => {
     const current = scope.find(groupId)
     if (current === null || current.state !== 'PreparingRebalance') return timerDecision(EMPTY_OUTCOME)
     if (!current.newMemberAdded || remainingMs === 0) return timerDecision(completeJoin(scope, current, now))
@@ -167,7 +167,7 @@ function scheduleInitialJoin(scope: ClassicScope, group: ClassicGroup, delayMs: 
 
 function scheduleSyncTimeout(scope: ClassicScope, group: ClassicGroup): void {
   const { groupId, generation } = group
-  scope.timers.schedule(syncKey(group), group.rebalanceTimeoutMs, (now) => {
+  scope.timers.schedule(syncTimerKey(group), group.rebalanceTimeoutMs, (now) => {
     const current = scope.find(groupId)
     if (current === null || current.generation !== generation) return timerDecision(EMPTY_OUTCOME)
     if (current.state !== 'CompletingRebalance' && current.state !== 'Stable') return timerDecision(EMPTY_OUTCOME)
@@ -185,14 +185,14 @@ function timerDecision(outcome: Outcome): Decision<GroupRecord, void> {
 
 // Different groups or members could get the same key only with very unusual ids. Then one timer is lost, but never a
 // wrong member removed, because every timer looks up its group and member again.
-function joinKey(group: ClassicGroup): string {
+function joinTimerKey(group: ClassicGroup): string {
   return `join\0${group.groupId}`
 }
 
-function syncKey(group: ClassicGroup): string {
+function syncTimerKey(group: ClassicGroup): string {
   return `sync\0${group.groupId}`
 }
 
-function sessionKey(group: ClassicGroup, memberId: string): string {
+function sessionTimerKey(group: ClassicGroup, memberId: string): string {
   return `session\0${group.groupId.length}\0${group.groupId}\0${memberId}`
 }

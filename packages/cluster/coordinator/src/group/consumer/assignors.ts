@@ -18,7 +18,7 @@ export type Assignor = (
 ) => Map<string, Set<PartitionKey>>
 
 /** Every member gets about the same number of partitions, and few partitions move. */
-const uniform: Assignor = (members, partitions) => {
+const uniformAssignor: Assignor = (members, partitions) => {
   const owners = new Map<PartitionKey, number>()
   for (const [i, { owned, topics }] of members.entries()) {
     for (const key of owned) {
@@ -44,7 +44,7 @@ const uniform: Assignor = (members, partitions) => {
 /**
  * Every member gets a range of each topic. Partitions with the same number in different topics go to the same member.
  */
-const range: Assignor = (members, partitions) => {
+const rangeAssignor: Assignor = (members, partitions) => {
   const sorted = [...members].sort((a, b) => compareStrings(sortKey(a), sortKey(b)))
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))
   for (const [topicId, count] of partitions) {
@@ -69,6 +69,6 @@ function sortKey({ instanceId, memberId }: AssignorMember): string {
 }
 
 export const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
-  ['uniform', uniform],
-  ['range', range],
+  ['uniform', uniformAssignor],
+  ['range', rangeAssignor],
 ])

@@ -23,7 +23,7 @@ import { GroupError } from '../group-error.ts'
 import { requireMember } from '../member-of.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { type FoundMember, reconcileMember } from './advance.ts'
-import { assignmentFor, partitionsOf, readSubscription } from './embedded-protocol.ts'
+import { encodeAssignment, partitionsOf, readSubscription } from './embedded-protocol.ts'
 import { cancelJoinSyncTimeout, removeMembers, scheduleJoinSyncTimeout, scheduleSessionTimeout } from './expiry.ts'
 import { checkSize, isSameSubscription } from './heartbeat.ts'
 import { type MemberAssignment, MemberState, NEW_MEMBER } from './reconcile.ts'
@@ -115,7 +115,7 @@ function findMember(
 /** SyncGroup. Throws GroupError. */
 export function sync(scope: ConsumerScope, group: StoredConsumerGroup, request: SyncGroupRequest): SyncGroupResponse {
   const { groupId, memberId, protocolType, protocolName } = request
-  const { member, assignment } = classicMemberOf(group, request)
+  const { member, assignment } = requireClassicMember(group, request)
   const { supportedProtocols } = member.classicMemberMetadata!
   const isKnown = protocolName === null || supportedProtocols.some(({ name }) => name === protocolName)
   if ((protocolType ?? CONSUMER_PROTOCOL_TYPE) !== CONSUMER_PROTOCOL_TYPE || !isKnown) {
@@ -131,14 +131,14 @@ export function sync(scope: ConsumerScope, group: StoredConsumerGroup, request: 
   return createSyncGroupResponse({
     protocolType,
     protocolName,
-    assignment: assignmentFor(assignment.assigned.keys(), supportedProtocols[0]!.metadata, scope.topics),
+    assignment: encodeAssignment(assignment.assigned.keys(), supportedProtocols[0]!.metadata, scope.topics),
   })
 }
 
 /** Heartbeat. Returns the error code of the response. Throws GroupError. */
 export function heartbeat(scope: ConsumerScope, group: StoredConsumerGroup, request: HeartbeatRequest): number {
   const { groupId, memberId } = request
-  const { member, assignment } = classicMemberOf(group, request)
+  const { member, assignment } = requireClassicMember(group, request)
   scheduleSessionTimeout(scope, groupId, memberId, member)
   if (!mustRejoin(group, memberId, assignment)) return ErrorCode.NONE
   scheduleJoinSyncTimeout(scope, groupId, memberId, member.rebalanceTimeoutMs, false)
@@ -183,7 +183,7 @@ export function leave(
 }
 
 /** Throws GroupError. */
-function classicMemberOf(
+function requireClassicMember(
   group: StoredConsumerGroup,
   { groupId, memberId, groupInstanceId, generationId }: SyncGroupRequest | HeartbeatRequest,
 ): { readonly member: ConsumerGroupMemberMetadataValue; readonly assignment: MemberAssignment } {

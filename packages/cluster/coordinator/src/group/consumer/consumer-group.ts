@@ -12,7 +12,7 @@ import { describeMissingGroup } from '../admin.ts'
 import type { TopicResolver } from '../context.ts'
 import type { Group, RetentionStart } from '../group.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
-import { byTopic, type PartitionKey, partitionKey } from './partitions.ts'
+import { groupByTopic, type PartitionKey, partitionKey } from './partitions.ts'
 import { MemberState, NEW_MEMBER } from './reconcile.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 import { isClassic, topicsOf } from './subscriptions.ts'
@@ -148,7 +148,7 @@ export class ConsumerGroup implements Group {
 
   /** Deleted topics are left out. */
   #describeAssignment(partitions: Iterable<PartitionKey>): DescribedConsumerGroup['members'][number]['assignment'] {
-    const topicPartitions = byTopic(partitions).flatMap((topic) => {
+    const topicPartitions = groupByTopic(partitions).flatMap((topic) => {
       const topicName = this.#topics.nameOf(topic.topicId)
       return topicName === null ? [] : createConsumerGroupDescribeResponseTopicPartitions({ ...topic, topicName })
     })

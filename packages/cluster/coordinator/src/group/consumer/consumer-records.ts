@@ -8,17 +8,17 @@ import {
   createConsumerGroupTargetAssignmentMemberValue,
   createConsumerGroupTargetAssignmentMetadataValue,
 } from '@ottla/protocol'
-import { byTopic, type PartitionEpochs, type PartitionKey, partitionKey } from './partitions.ts'
+import { groupByTopic, type PartitionEpochs, type PartitionKey, partitionKey } from './partitions.ts'
 import type { MemberAssignment } from './reconcile.ts'
 
 export type ConsumerRecord = Extract<AnyGroupRecord, { type: `ConsumerGroup${string}` }>
 
-const VERSION = { version: 0 }
-const DELETED = { version: 0, value: null }
+const VERSION_FIELDS = { version: 0 }
+const TOMBSTONE_FIELDS = { version: 0, value: null }
 
 export function epochRecord(groupId: string, epoch: number, metadataHash: bigint): ConsumerRecord {
   const value = createConsumerGroupMetadataValue({ epoch, metadataHash })
-  return { type: 'ConsumerGroupMetadata', key: { groupId }, ...VERSION, value }
+  return { type: 'ConsumerGroupMetadata', key: { groupId }, ...VERSION_FIELDS, value }
 }
 
 export function memberRecord(
@@ -26,7 +26,7 @@ export function memberRecord(
   memberId: string,
   value: ConsumerGroupMemberMetadataValue,
 ): ConsumerRecord {
-  return { type: 'ConsumerGroupMemberMetadata', key: { groupId, memberId }, ...VERSION, value }
+  return { type: 'ConsumerGroupMemberMetadata', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 export function targetEpochRecord(
@@ -35,12 +35,12 @@ export function targetEpochRecord(
   assignmentTimestamp: number,
 ): ConsumerRecord {
   const value = createConsumerGroupTargetAssignmentMetadataValue({ assignmentEpoch, assignmentTimestamp })
-  return { type: 'ConsumerGroupTargetAssignmentMetadata', key: { groupId }, ...VERSION, value }
+  return { type: 'ConsumerGroupTargetAssignmentMetadata', key: { groupId }, ...VERSION_FIELDS, value }
 }
 
 export function targetRecord(groupId: string, memberId: string, partitions: Iterable<PartitionKey>): ConsumerRecord {
-  const value = createConsumerGroupTargetAssignmentMemberValue({ topicPartitions: byTopic(partitions) })
-  return { type: 'ConsumerGroupTargetAssignmentMember', key: { groupId, memberId }, ...VERSION, value }
+  const value = createConsumerGroupTargetAssignmentMemberValue({ topicPartitions: groupByTopic(partitions) })
+  return { type: 'ConsumerGroupTargetAssignmentMember', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 export function assignmentRecord(groupId: string, memberId: string, member: MemberAssignment): ConsumerRecord {
@@ -51,7 +51,7 @@ export function assignmentRecord(groupId: string, memberId: string, member: Memb
     assignedPartitions: withEpochs(member.assigned),
     partitionsPendingRevocation: withEpochs(member.revoking),
   })
-  return { type: 'ConsumerGroupCurrentMemberAssignment', key: { groupId, memberId }, ...VERSION, value }
+  return { type: 'ConsumerGroupCurrentMemberAssignment', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 export function patternRecord(
@@ -62,27 +62,32 @@ export function patternRecord(
   timestamp: number,
 ): ConsumerRecord {
   const value = createConsumerGroupRegularExpressionValue({ topics, version, timestamp })
-  return { type: 'ConsumerGroupRegularExpression', key: { groupId, regularExpression: pattern }, ...VERSION, value }
+  return {
+    type: 'ConsumerGroupRegularExpression',
+    key: { groupId, regularExpression: pattern },
+    ...VERSION_FIELDS,
+    value,
+  }
 }
 
 export function patternTombstone(groupId: string, pattern: string): ConsumerRecord {
-  return { type: 'ConsumerGroupRegularExpression', key: { groupId, regularExpression: pattern }, ...DELETED }
+  return { type: 'ConsumerGroupRegularExpression', key: { groupId, regularExpression: pattern }, ...TOMBSTONE_FIELDS }
 }
 
 /** Apache Kafka can replay these tombstones only in this order. */
 export function memberTombstones(groupId: string, memberId: string): ConsumerRecord[] {
   const key = { groupId, memberId }
   return [
-    { type: 'ConsumerGroupCurrentMemberAssignment', key, ...DELETED },
-    { type: 'ConsumerGroupTargetAssignmentMember', key, ...DELETED },
-    { type: 'ConsumerGroupMemberMetadata', key, ...DELETED },
+    { type: 'ConsumerGroupCurrentMemberAssignment', key, ...TOMBSTONE_FIELDS },
+    { type: 'ConsumerGroupTargetAssignmentMember', key, ...TOMBSTONE_FIELDS },
+    { type: 'ConsumerGroupMemberMetadata', key, ...TOMBSTONE_FIELDS },
   ]
 }
 
 function withEpochs(
   partitions: PartitionEpochs,
-): (ReturnType<typeof byTopic>[number] & { assignmentEpochs: number[] })[] {
-  return byTopic(partitions.keys()).map((topic) => ({
+): (ReturnType<typeof groupByTopic>[number] & { assignmentEpochs: number[] })[] {
+  return groupByTopic(partitions.keys()).map((topic) => ({
     ...topic,
     assignmentEpochs: topic.partitions.map((partition) => partitions.get(partitionKey(topic.topicId, partition))!),
   }))

@@ -3,7 +3,7 @@ import { ClassicMember } from '../classic/member.ts'
 import { selectProtocol } from '../classic/protocol-vote.ts'
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts'
 import { classicGroupRecord, consumerRecords, type GroupRecord } from '../records.ts'
-import { assignmentFor } from './embedded-protocol.ts'
+import { encodeAssignment } from './embedded-protocol.ts'
 import type { ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 import type { Members } from './subscriptions.ts'
@@ -28,7 +28,7 @@ export function downgrade(
   for (const [memberId, member] of remaining) {
     const { classicMemberMetadata: classic } = member
     if (classic === null || classic.supportedProtocols.length === 0) return null
-    const assignment = assignmentFor(group.targetOf(memberId), classic.supportedProtocols[0]!.metadata, topics)
+    const assignment = encodeAssignment(group.targetOf(memberId), classic.supportedProtocols[0]!.metadata, topics)
     assignments.set(memberId, assignment)
     members.push(
       new ClassicMember({

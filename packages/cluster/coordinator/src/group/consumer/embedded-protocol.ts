@@ -10,7 +10,7 @@ import {
   ProtocolError,
 } from '@ottla/protocol'
 import type { TopicResolver } from '../context.ts'
-import { byTopic, type PartitionKey, partitionKey } from './partitions.ts'
+import { groupByTopic, type PartitionKey, partitionKey } from './partitions.ts'
 
 interface NamedPartitions {
   readonly topic: string
@@ -45,8 +45,12 @@ export function partitionsOf(named: readonly NamedPartitions[], topics: TopicRes
 }
 
 /** Encodes an assignment in the version of the member's `subscription`. */
-export function assignmentFor(partitions: Iterable<PartitionKey>, subscription: Buffer, topics: TopicResolver): Buffer {
-  const assignedPartitions = byTopic(partitions).flatMap(({ topicId, partitions: numbers }) => {
+export function encodeAssignment(
+  partitions: Iterable<PartitionKey>,
+  subscription: Buffer,
+  topics: TopicResolver,
+): Buffer {
+  const assignedPartitions = groupByTopic(partitions).flatMap(({ topicId, partitions: numbers }) => {
     const topic = topics.nameOf(topicId)
     return topic === null ? [] : { topic, partitions: numbers, unknownTags: null }
   })

@@ -1,6 +1,6 @@
 /** Removes members that leave, that send no heartbeats, or that do not follow a rebalance in time. */
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
-import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED } from '../member-timers.ts'
+import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED_REASON } from '../member-timers.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { epochRecord, memberTombstones, patternTombstone } from './consumer-records.ts'
 import { downgrade } from './downgrade.ts'
@@ -22,7 +22,7 @@ export function scheduleSessionTimeout(
     memberId,
     key: sessionKey(groupId, memberId),
     timeoutMs,
-    reason: SESSION_EXPIRED,
+    reason: SESSION_EXPIRED_REASON,
   })
 }
 

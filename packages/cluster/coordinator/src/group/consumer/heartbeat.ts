@@ -16,7 +16,7 @@ import { requireMember } from '../member-of.ts'
 import { type FoundMember, reconcileMember } from './advance.ts'
 import type { ConsumerRecord } from './consumer-records.ts'
 import { scheduleRebalanceTimeout, scheduleSessionTimeout } from './expiry.ts'
-import { byTopic, isSameSet, partitionSet } from './partitions.ts'
+import { groupByTopic, isSameSet, partitionSet } from './partitions.ts'
 import { type MemberAssignment, NEW_MEMBER } from './reconcile.ts'
 import type { ConsumerHeartbeat, ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
@@ -70,7 +70,7 @@ export function heartbeat(
     isFullRequest(request) ||
     !isSameSet(found.assignment.assigned, assignment.assigned)
   ) {
-    response.assignment = { topicPartitions: byTopic(assignment.assigned.keys()), unknownTags: null }
+    response.assignment = { topicPartitions: groupByTopic(assignment.assigned.keys()), unknownTags: null }
   }
   return { records, response }
 }

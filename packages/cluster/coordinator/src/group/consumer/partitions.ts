@@ -42,7 +42,9 @@ export function partitionSet(topics: readonly TopicPartitions[]): Set<PartitionK
 }
 
 /** Groups the partitions by topic, as protocol messages do. */
-export function byTopic(keys: Iterable<PartitionKey>): { topicId: Uuid; partitions: number[]; unknownTags: null }[] {
+export function groupByTopic(
+  keys: Iterable<PartitionKey>,
+): { topicId: Uuid; partitions: number[]; unknownTags: null }[] {
   const topics = new Map<Uuid, number[]>()
   for (const key of keys) {
     const topicId = topicOf(key)

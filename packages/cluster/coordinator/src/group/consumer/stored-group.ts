@@ -5,7 +5,7 @@ import type {
   ConsumerGroupMetadataValue,
   ConsumerGroupRegularExpressionValue,
 } from '@ottla/protocol'
-import { put, StoredGroup } from '../stored-group.ts'
+import { StoredGroup, setOrDelete } from '../stored-group.ts'
 import type { ConsumerRecord } from './consumer-records.ts'
 import { type PartitionKey, partitionEpochs, partitionSet } from './partitions.ts'
 import type { MemberAssignment } from './reconcile.ts'
@@ -49,20 +49,20 @@ export class StoredConsumerGroup extends StoredGroup<
         this.#hasPartitionMetadata.value = record.value !== null
         return
       case 'ConsumerGroupMemberMetadata':
-        put(this.members, record.key.memberId, record.value)
+        setOrDelete(this.members, record.key.memberId, record.value)
         return
       case 'ConsumerGroupTargetAssignmentMetadata':
         this.targetRecord.value = record.value
         return
       case 'ConsumerGroupTargetAssignmentMember':
-        put(
+        setOrDelete(
           this.targets,
           record.key.memberId,
           record.value === null ? null : partitionSet(record.value.topicPartitions),
         )
         return
       case 'ConsumerGroupRegularExpression':
-        put(this.patterns, record.key.regularExpression, record.value)
+        setOrDelete(this.patterns, record.key.regularExpression, record.value)
         return
       case 'ConsumerGroupCurrentMemberAssignment': {
         const { key, value } = record
@@ -121,7 +121,7 @@ export class StoredConsumerGroup extends StoredGroup<
     for (const partition of partitionsOf(next)) {
       if (!has(before, partition)) this.#owners.set(partition, memberId)
     }
-    put(this.assignments, memberId, next)
+    setOrDelete(this.assignments, memberId, next)
   }
 }
 

@@ -14,7 +14,7 @@ import {
   type ShareGroupMemberMetadataValue,
 } from '@ottla/protocol'
 import { isBlank } from '../blank-id.ts'
-import { byTopic, type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'
+import { groupByTopic, type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'
 import { GroupError } from '../group-error.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { topicsHash } from '../topics-hash.ts'
@@ -117,7 +117,7 @@ export function heartbeat(
   // Only a full request includes the subscription.
   const isFullRequest = request.memberEpoch === 0 || request.subscribedTopicNames !== null
   if (isFullRequest || !isSameSet(assigned.partitions, assignment.partitions)) {
-    response.assignment = { topicPartitions: byTopic(assignment.partitions), unknownTags: null }
+    response.assignment = { topicPartitions: groupByTopic(assignment.partitions), unknownTags: null }
   }
   return { records: shareRecords(records), reply: { response, uninitialized, groupEpoch: epoch } }
 }

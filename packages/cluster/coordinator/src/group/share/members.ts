@@ -1,5 +1,5 @@
 /** Removes members that leave or that send no heartbeats. */
-import { type Removal, removeAfter, SESSION_EXPIRED } from '../member-timers.ts'
+import { type Removal, removeAfter, SESSION_EXPIRED_REASON } from '../member-timers.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { topicsHash } from '../topics-hash.ts'
 import type { ShareScope } from './scope.ts'
@@ -15,7 +15,7 @@ export function scheduleSessionTimeout(scope: ShareScope, groupId: string, membe
     remove: (_groupId, group) => removeMember(scope, groupId, group, memberId),
   }
   const key = `share-session/${groupId}/${memberId}`
-  removeAfter(scope, removal, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED })
+  removeAfter(scope, removal, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED_REASON })
 }
 
 /** The next heartbeat of another member computes a new assignment. */

@@ -11,7 +11,7 @@ import {
   type ShareGroupDescribeResponse,
 } from '@ottla/protocol'
 import { describeMissingGroup } from '../admin.ts'
-import { byTopic, type PartitionKey } from '../consumer/partitions.ts'
+import { groupByTopic, type PartitionKey } from '../consumer/partitions.ts'
 import type { TopicResolver } from '../context.ts'
 import type { Group, RetentionStart } from '../group.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
@@ -108,7 +108,7 @@ function withTopicNames(
   partitions: Iterable<PartitionKey>,
   topics: TopicResolver,
 ): DescribedShareGroup['members'][number]['assignment']['topicPartitions'] {
-  return byTopic(partitions).flatMap((topic) => {
+  return groupByTopic(partitions).flatMap((topic) => {
     const topicName = topics.nameOf(topic.topicId)
     return topicName === null ? [] : createShareGroupDescribeResponseTopicPartitions({ ...topic, topicName })
   })

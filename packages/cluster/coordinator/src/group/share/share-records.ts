@@ -9,13 +9,13 @@ import {
   createShareGroupTargetAssignmentMetadataValue,
   type ShareGroupMemberMetadataValue,
 } from '@ottla/protocol'
-import { byTopic, type PartitionKey } from '../consumer/partitions.ts'
+import { groupByTopic, type PartitionKey } from '../consumer/partitions.ts'
 import type { TopicResolver } from '../context.ts'
 
 export type ShareGroupRecord = Extract<AnyGroupRecord, { type: `ShareGroup${string}` }>
 
-const VERSION = { version: 0 }
-const DELETED = { version: 0, value: null }
+const VERSION_FIELDS = { version: 0 }
+const TOMBSTONE_FIELDS = { version: 0, value: null }
 /** Kafka writes this name for topics that it does not know any more. */
 const UNKNOWN_TOPIC = '<UNKNOWN>'
 
@@ -37,7 +37,7 @@ export interface StatePartitions {
 
 export function epochRecord(groupId: string, epoch: number, metadataHash: bigint): ShareGroupRecord {
   const value = createShareGroupMetadataValue({ epoch, metadataHash })
-  return { type: 'ShareGroupMetadata', key: { groupId }, ...VERSION, value }
+  return { type: 'ShareGroupMetadata', key: { groupId }, ...VERSION_FIELDS, value }
 }
 
 export function memberRecord(
@@ -45,7 +45,7 @@ export function memberRecord(
   memberId: string,
   value: ShareGroupMemberMetadataValue,
 ): ShareGroupRecord {
-  return { type: 'ShareGroupMemberMetadata', key: { groupId, memberId }, ...VERSION, value }
+  return { type: 'ShareGroupMemberMetadata', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 export function targetEpochRecord(
@@ -54,42 +54,42 @@ export function targetEpochRecord(
   assignmentTimestamp: number,
 ): ShareGroupRecord {
   const value = createShareGroupTargetAssignmentMetadataValue({ assignmentEpoch, assignmentTimestamp })
-  return { type: 'ShareGroupTargetAssignmentMetadata', key: { groupId }, ...VERSION, value }
+  return { type: 'ShareGroupTargetAssignmentMetadata', key: { groupId }, ...VERSION_FIELDS, value }
 }
 
 export function targetRecord(groupId: string, memberId: string, partitions: Iterable<PartitionKey>): ShareGroupRecord {
-  const value = createShareGroupTargetAssignmentMemberValue({ topicPartitions: byTopic(partitions) })
-  return { type: 'ShareGroupTargetAssignmentMember', key: { groupId, memberId }, ...VERSION, value }
+  const value = createShareGroupTargetAssignmentMemberValue({ topicPartitions: groupByTopic(partitions) })
+  return { type: 'ShareGroupTargetAssignmentMember', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 export function assignmentRecord(groupId: string, memberId: string, assignment: ShareAssignment): ShareGroupRecord {
   const value = createShareGroupCurrentMemberAssignmentValue({
     memberEpoch: assignment.epoch,
     previousMemberEpoch: assignment.previousEpoch,
-    assignedPartitions: byTopic(assignment.partitions),
+    assignedPartitions: groupByTopic(assignment.partitions),
   })
-  return { type: 'ShareGroupCurrentMemberAssignment', key: { groupId, memberId }, ...VERSION, value }
+  return { type: 'ShareGroupCurrentMemberAssignment', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 export function stateRecord(groupId: string, state: StatePartitions, topics: TopicResolver): ShareGroupRecord {
   const nameOf = (topicId: Uuid): string => topics.nameOf(topicId) ?? UNKNOWN_TOPIC
   const named = (partitions: Iterable<PartitionKey>) =>
-    byTopic(partitions).map((topic) => ({ ...topic, topicName: nameOf(topic.topicId) }))
+    groupByTopic(partitions).map((topic) => ({ ...topic, topicName: nameOf(topic.topicId) }))
   const value = createShareGroupStatePartitionMetadataValue({
     initializingTopics: named(state.initializing),
     initializedTopics: named(state.initialized),
     deletingTopics: [...state.deleting].map((topicId) => ({ topicId, topicName: nameOf(topicId), unknownTags: null })),
   })
-  return { type: 'ShareGroupStatePartitionMetadata', key: { groupId }, ...VERSION, value }
+  return { type: 'ShareGroupStatePartitionMetadata', key: { groupId }, ...VERSION_FIELDS, value }
 }
 
 /** Apache Kafka can replay these tombstones only in this order. */
 export function memberTombstones(groupId: string, memberId: string): ShareGroupRecord[] {
   const key = { groupId, memberId }
   return [
-    { type: 'ShareGroupCurrentMemberAssignment', key, ...DELETED },
-    { type: 'ShareGroupTargetAssignmentMember', key, ...DELETED },
-    { type: 'ShareGroupMemberMetadata', key, ...DELETED },
+    { type: 'ShareGroupCurrentMemberAssignment', key, ...TOMBSTONE_FIELDS },
+    { type: 'ShareGroupTargetAssignmentMember', key, ...TOMBSTONE_FIELDS },
+    { type: 'ShareGroupMemberMetadata', key, ...TOMBSTONE_FIELDS },
   ]
 }
 
@@ -97,8 +97,8 @@ export function memberTombstones(groupId: string, memberId: string): ShareGroupR
 export function groupTombstones(groupId: string): ShareGroupRecord[] {
   const key = { groupId }
   return [
-    { type: 'ShareGroupTargetAssignmentMetadata', key, ...DELETED },
-    { type: 'ShareGroupStatePartitionMetadata', key, ...DELETED },
-    { type: 'ShareGroupMetadata', key, ...DELETED },
+    { type: 'ShareGroupTargetAssignmentMetadata', key, ...TOMBSTONE_FIELDS },
+    { type: 'ShareGroupStatePartitionMetadata', key, ...TOMBSTONE_FIELDS },
+    { type: 'ShareGroupMetadata', key, ...TOMBSTONE_FIELDS },
   ]
 }

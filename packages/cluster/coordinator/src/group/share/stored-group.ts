@@ -2,7 +2,7 @@
 import { type Timeline, TimelineValue } from '@ottla/base'
 import type { ShareGroupMemberMetadataValue, ShareGroupMetadataValue } from '@ottla/protocol'
 import { type PartitionKey, partitionSet } from '../consumer/partitions.ts'
-import { put, StoredGroup } from '../stored-group.ts'
+import { StoredGroup, setOrDelete } from '../stored-group.ts'
 import type { ShareAssignment, ShareGroupRecord, StatePartitions } from './share-records.ts'
 
 const NO_PARTITIONS: ReadonlySet<PartitionKey> = new Set()
@@ -38,13 +38,13 @@ export class StoredShareGroup extends StoredGroup<
         this.targetRecord.value = record.value
         return
       case 'ShareGroupMemberMetadata':
-        put(this.members, record.key.memberId, record.value)
+        setOrDelete(this.members, record.key.memberId, record.value)
         return
       case 'ShareGroupTargetAssignmentMember':
-        put(this.targets, record.key.memberId, record.value && partitionSet(record.value.topicPartitions))
+        setOrDelete(this.targets, record.key.memberId, record.value && partitionSet(record.value.topicPartitions))
         return
       case 'ShareGroupCurrentMemberAssignment':
-        put(
+        setOrDelete(
           this.assignments,
           record.key.memberId,
           record.value && {

@@ -68,9 +68,9 @@ function assignActive(tasks: readonly TaskKey[], assignees: readonly Assignee[])
   }
   const hadActive = previousAssignees(assignees, 'active')
   const haveState = assigneesWithState(assignees)
-  const moved = tasks.toSorted(byPartition).filter((task) => !tryAssign(hadActive.get(task) ?? [], task))
+  const moved = tasks.toSorted(compareByPartition).filter((task) => !tryAssign(hadActive.get(task) ?? [], task))
   const unassigned = moved.filter((task) => !tryAssign(haveState.get(task) ?? [], task))
-  for (const task of unassigned.sort(bySubtopology)) assignTask(leastLoaded(assignees)!, 'active', task)
+  for (const task of unassigned.sort(compareBySubtopology)) assignTask(leastLoaded(assignees)!, 'active', task)
 }
 
 /** If there are fewer processes than replicas, some replicas are left out. */
@@ -83,7 +83,7 @@ function assignStandby(
   const hadActive = previousAssignees(assignees, 'active')
   const haveState = assigneesWithState(assignees)
   const unassigned: TaskKey[] = []
-  for (const task of tasks.toSorted(byPartition).reverse()) {
+  for (const task of tasks.toSorted(compareByPartition).reverse()) {
     for (let copy = 0; copy < standbys; copy++) {
       const known = [hadActive, haveState].map((had) => leastLoaded(withoutTask(had.get(task) ?? [], task)))
       const assignee = known.find((candidate) => candidate !== null && quota.allows(candidate)) ?? null
@@ -91,7 +91,7 @@ function assignStandby(
       else assignTask(assignee, 'standby', task)
     }
   }
-  for (const task of unassigned.sort(bySubtopology).reverse()) {
+  for (const task of unassigned.sort(compareBySubtopology).reverse()) {
     const assignee = leastLoaded(withoutTask(assignees, task))
     if (assignee !== null) assignTask(assignee, 'standby', task)
   }
@@ -168,10 +168,10 @@ function assigneesWithState(assignees: readonly Assignee[]): Map<TaskKey, Assign
   return result
 }
 
-function byPartition(a: TaskKey, b: TaskKey): number {
+function compareByPartition(a: TaskKey, b: TaskKey): number {
   return partitionOf(a) - partitionOf(b) || compareStrings(subtopologyOf(a), subtopologyOf(b))
 }
 
-function bySubtopology(a: TaskKey, b: TaskKey): number {
+function compareBySubtopology(a: TaskKey, b: TaskKey): number {
   return compareStrings(subtopologyOf(a), subtopologyOf(b)) || partitionOf(a) - partitionOf(b)
 }

@@ -11,7 +11,7 @@ import {
 import type { TopicResolver } from '../context.ts'
 import { sourcesOf } from './partition-counts.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
-import { bySubtopology, type TaskEpochs, type TaskKey } from './tasks.ts'
+import { groupBySubtopology, type TaskEpochs, type TaskKey } from './tasks.ts'
 
 interface ChangedMember {
   readonly memberId: string
@@ -47,7 +47,7 @@ function partitionsOf(
   { subtopologies }: StreamsGroupTopologyValue,
   topics: TopicResolver,
 ): StreamsGroupHeartbeatResponseTopicPartition[] {
-  return bySubtopology(tasks).flatMap(({ subtopologyId, partitions }) => {
+  return groupBySubtopology(tasks).flatMap(({ subtopologyId, partitions }) => {
     const subtopology = subtopologies.find((candidate) => candidate.subtopologyId === subtopologyId)
     return (subtopology === undefined ? [] : sourcesOf(subtopology)).map((topic) =>
       createStreamsGroupHeartbeatResponseTopicPartition({

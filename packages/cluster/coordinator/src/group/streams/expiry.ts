@@ -5,7 +5,7 @@ import {
   type StreamsGroupHeartbeatResponse,
 } from '@ottla/protocol'
 import { requireMember } from '../member-of.ts'
-import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED } from '../member-timers.ts'
+import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED_REASON } from '../member-timers.ts'
 import { type GroupRecord, streamsRecords } from '../records.ts'
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './members.ts'
 import { type MemberAssignment, MemberState, NEW_MEMBER } from './reconcile.ts'
@@ -18,7 +18,7 @@ import { NO_TASK_EPOCHS, perKind } from './tasks.ts'
 export function scheduleSessionTimeout(scope: StreamsScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.streams.settings(groupId)
   const key = `streams-session/${groupId}/${memberId}`
-  expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED })
+  expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED_REASON })
 }
 
 /** Starts the rebalance timeout if the member must revoke tasks, and cancels it otherwise. */

@@ -5,7 +5,7 @@
  */
 import type { StreamsGroupHeartbeatResponse, StreamsGroupTopologyValueTopicInfo } from '@ottla/protocol'
 import { scheduleRebalanceTimeout, scheduleSessionTimeout } from './expiry.ts'
-import { checkTasks, configureCached, topologyOf } from './member-topology.ts'
+import { checkTasks, configureCached, resolveTopology } from './member-topology.ts'
 import { type FoundMember, findMember, isSameForTasks, isSameMember, ownedTasks, updatedMember } from './members.ts'
 import { reconcile } from './reconcile.ts'
 import { buildResponse } from './response.ts'
@@ -20,7 +20,7 @@ import {
   targetRecord,
   topologyRecord,
 } from './streams-records.ts'
-import { assignmentConfigs, computeTarget, takenTasks } from './target.ts'
+import { assignmentConfigs, computeTarget, createTaskConflictCheck } from './target.ts'
 import { taskOffsets } from './tasks.ts'
 
 export interface StreamsReply {
@@ -42,7 +42,7 @@ export function heartbeat(
   const owned = ownedTasks(request)
   const found = findMember(group, request, owned, scope.config.streams.maxSize)
   const { metadata, assignment: before, replaces } = found
-  const topology = topologyOf(group, request)
+  const topology = resolveTopology(group, request)
   const member = updatedMember(metadata, request, context)
   const softState = softStateOf(scope, groupId)
   const configured = configureCached(scope, softState, topology)
@@ -70,7 +70,12 @@ export function heartbeat(
   const epoch = isNewEpoch ? next.epoch : group.epoch
   const target = computeTarget(scope, group, { groupId, epoch, memberId, replaces, member, configured }, now)
   records.push(...target.records)
-  const assignment = reconcile(before, target, owned, takenTasks(group, replaces ?? memberId, member.processId))
+  const assignment = reconcile(
+    before,
+    target,
+    owned,
+    createTaskConflictCheck(group, replaces ?? memberId, member.processId),
+  )
   if (assignment !== before) {
     records.push(assignmentRecord(groupId, memberId, assignment))
     scheduleRebalanceTimeout(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)

@@ -13,7 +13,7 @@ import { partitionOf, subtopologyOf, TASK_KINDS, type Tasks } from './tasks.ts'
 import { type ConfiguredTopology, configure } from './topology.ts'
 
 /** Returns the stored topology, or the request's for a new group. Throws GroupError if the request changes it. */
-export function topologyOf(
+export function resolveTopology(
   group: StoredStreamsGroup,
   { topology }: StreamsGroupHeartbeatRequest,
 ): StreamsGroupTopologyValue {
@@ -25,11 +25,11 @@ export function topologyOf(
   if (stored === null) return topology
   // The member runs an older version of the application. The response has a status that says so.
   if (stored.epoch > topology.epoch) return stored
-  if (bytesOf(stored).equals(bytesOf(topology))) return stored
+  if (encodeTopology(stored).equals(encodeTopology(topology))) return stored
   throw new GroupError(ErrorCode.INVALID_REQUEST, 'Topology updates are not supported yet.')
 }
 
-function bytesOf({ epoch, subtopologies }: StreamsGroupTopologyValue): Buffer {
+function encodeTopology({ epoch, subtopologies }: StreamsGroupTopologyValue): Buffer {
   const sorted = subtopologies.toSorted((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1))
   return encodeMessage(StreamsGroupTopologyValueType, { epoch, subtopologies: sorted, unknownTags: null }, 0)
 }

@@ -3,18 +3,21 @@ import { ErrorCode, type StreamsGroupTopologyValueSubtopology as Subtopology } f
 import { GroupError } from '../group-error.ts'
 import { TopicConfigurationError, TopologyStatus } from './status.ts'
 
-type CountOf = (topic: string) => number | null
+type PartitionCountLookup = (topic: string) => number | null
 
 /**
  * Returns the number of partitions by topic, for repartition topics and changelog topics. `existing` returns the number
  * of partitions of a topic that exists. Throws TopicConfigurationError if topics cannot be read together, and
  * GroupError if the topology cannot work.
  */
-export function partitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Map<string, number> {
+export function partitionCounts(
+  subtopologies: readonly Subtopology[],
+  existing: PartitionCountLookup,
+): Map<string, number> {
   const counts = repartitionCounts(subtopologies, existing)
-  const countOf: CountOf = (topic) => existing(topic) ?? counts.get(topic) ?? null
+  const countOf: PartitionCountLookup = (topic) => existing(topic) ?? counts.get(topic) ?? null
   for (const subtopology of subtopologies) {
-    for (const topics of copartitioned(subtopology)) alignCounts(topics, subtopologies, countOf, counts)
+    for (const topics of copartitionedTopics(subtopology)) alignCounts(topics, subtopologies, countOf, counts)
   }
   for (const subtopology of subtopologies) {
     for (const { name } of subtopology.stateChangelogTopics) counts.set(name, taskCount(subtopology, countOf))
@@ -23,7 +26,7 @@ export function partitionCounts(subtopologies: readonly Subtopology[], existing:
 }
 
 /** A subtopology has as many tasks as its largest source topic has partitions. */
-export function taskCount(subtopology: Subtopology, countOf: CountOf): number {
+export function taskCount(subtopology: Subtopology, countOf: PartitionCountLookup): number {
   const sources = sourcesOf(subtopology)
   if (sources.length === 0) throw invalid(`No source topics found for subtopology ${subtopology.subtopologyId}`)
   return Math.max(...sources.map((topic) => countOf(topic) ?? 0))
@@ -34,7 +37,7 @@ export function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology
 }
 
 /** A repartition topic without a fixed partition count inherits the largest count of its upstream topics. */
-function repartitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Map<string, number> {
+function repartitionCounts(subtopologies: readonly Subtopology[], existing: PartitionCountLookup): Map<string, number> {
   const sources = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const counts = new Map(sources.flatMap(({ name, partitions }) => (partitions === 0 ? [] : [[name, partitions]])))
   for (let unresolved = 1, lastUnresolved = 0; unresolved > 0 && unresolved !== lastUnresolved; ) {
@@ -68,7 +71,7 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Coun
 }
 
 /** Returns the sets of topics that one task reads together, for example for a join. */
-function copartitioned({ copartitionGroups, sourceTopics, repartitionSourceTopics }: Subtopology): string[][] {
+function copartitionedTopics({ copartitionGroups, sourceTopics, repartitionSourceTopics }: Subtopology): string[][] {
   return copartitionGroups.map((group) => [
     ...new Set([
       ...group.sourceTopics.map((i) => sourceTopics[i] ?? throwInvalidTopicIndex(i)),
@@ -81,7 +84,7 @@ function copartitioned({ copartitionGroups, sourceTopics, repartitionSourceTopic
 function alignCounts(
   topics: readonly string[],
   subtopologies: readonly Subtopology[],
-  countOf: CountOf,
+  countOf: PartitionCountLookup,
   counts: Map<string, number>,
 ): void {
   if (topics.length === 0) return

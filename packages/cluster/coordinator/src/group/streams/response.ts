@@ -13,7 +13,7 @@ import { type StreamsHeartbeat, type StreamsScope, softStateOf } from './scope.t
 import { statusOf, TopologyStatus } from './status.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import type { ComputedTarget } from './target.ts'
-import { bySubtopology, hasSameTasks, type Tasks } from './tasks.ts'
+import { groupBySubtopology, hasSameTasks, type Tasks } from './tasks.ts'
 import type { ConfiguredTopology } from './topology.ts'
 
 /** The shorter heartbeat interval of a member that awaits topics or tasks, so that the application starts sooner. */
@@ -49,15 +49,15 @@ export function buildResponse(
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status: [
       ...statusesOf(scope, group, groupId, handled),
-      ...missingTags(member, context.apiVersion, settings.rackAwareTags),
+      ...missingTagsStatus(member, context.apiVersion, settings.rackAwareTags),
     ],
     endpointInformationEpoch: softStateOf(scope, groupId).endpointEpoch,
   })
   // A member that reports other tasks may have missed a response.
   if (request.memberEpoch === 0 || tasksChanged || (owned !== null && !hasSameTasks(owned, assignment.assigned))) {
-    response.activeTasks = bySubtopology(assignment.assigned.active.keys())
-    response.standbyTasks = bySubtopology(assignment.assigned.standby.keys())
-    response.warmupTasks = bySubtopology(assignment.assigned.warmup.keys())
+    response.activeTasks = groupBySubtopology(assignment.assigned.active.keys())
+    response.standbyTasks = groupBySubtopology(assignment.assigned.standby.keys())
+    response.warmupTasks = groupBySubtopology(assignment.assigned.warmup.keys())
   }
   if (endpointEpoch !== request.endpointInformationEpoch) {
     const changed = { memberId, replaces: found.replaces, member, assigned: assignment.assigned }
@@ -110,7 +110,7 @@ function statusesOf(
 }
 
 /** Older clients do not know this status. */
-function missingTags(
+function missingTagsStatus(
   { clientTags }: StreamsGroupMemberMetadataValue,
   apiVersion: number,
   requiredTags: readonly string[],

@@ -5,7 +5,7 @@ import type {
   StreamsGroupMetadataValue,
   StreamsGroupTopologyValue,
 } from '@ottla/protocol'
-import { FIRST_EPOCH, put, StoredGroup } from '../stored-group.ts'
+import { FIRST_EPOCH, StoredGroup, setOrDelete } from '../stored-group.ts'
 import type { MemberAssignment } from './reconcile.ts'
 import type { StreamsRecord } from './streams-records.ts'
 import { NO_TASKS, type Tasks, taskEpochs, taskSet } from './tasks.ts'
@@ -46,7 +46,7 @@ export class StoredStreamsGroup extends StoredGroup<
         this.#topology.value = record.value
         return
       case 'StreamsGroupMemberMetadata':
-        put(this.members, record.key.memberId, record.value)
+        setOrDelete(this.members, record.key.memberId, record.value)
         return
       case 'StreamsGroupTargetAssignmentMetadata':
         this.targetRecord.value = record.value
@@ -58,11 +58,11 @@ export class StoredStreamsGroup extends StoredGroup<
           standby: taskSet(value.standbyTasks),
           warmup: taskSet(value.warmupTasks),
         }
-        put(this.targets, key.memberId, tasks)
+        setOrDelete(this.targets, key.memberId, tasks)
         return
       }
       case 'StreamsGroupCurrentMemberAssignment':
-        put(this.assignments, record.key.memberId, record.value && assignmentOf(record.value))
+        setOrDelete(this.assignments, record.key.memberId, record.value && assignmentOf(record.value))
         return
     }
   }

@@ -18,7 +18,7 @@ import { type GroupRecord, streamsRecords } from '../records.ts'
 import { sourcesOf } from './partition-counts.ts'
 import { MemberState, NEW_MEMBER } from './reconcile.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
-import { bySubtopology, type TaskKey, type TaskKind, taskKey } from './tasks.ts'
+import { groupBySubtopology, type TaskKey, type TaskKind, taskKey } from './tasks.ts'
 import type { ConfiguredTopology } from './topology.ts'
 
 export type DescribedStreamsGroup = StreamsGroupDescribeResponse['groups'][number]
@@ -120,9 +120,9 @@ export class StreamsGroup implements Group {
     const { members, assignments, epoch, assignmentEpoch } = this.#stored
     const described = (tasks: Readonly<Record<TaskKind, { keys(): Iterable<TaskKey> }>>) =>
       createStreamsGroupDescribeResponseAssignment({
-        activeTasks: bySubtopology(tasks.active.keys()),
-        standbyTasks: bySubtopology(tasks.standby.keys()),
-        warmupTasks: bySubtopology(tasks.warmup.keys()),
+        activeTasks: groupBySubtopology(tasks.active.keys()),
+        standbyTasks: groupBySubtopology(tasks.standby.keys()),
+        warmupTasks: groupBySubtopology(tasks.warmup.keys()),
       })
     return createStreamsGroupDescribeResponseDescribedGroup({
       groupId: this.#groupId,

@@ -11,12 +11,12 @@ import {
   type StreamsGroupTopologyValue,
 } from '@ottla/protocol'
 import type { MemberAssignment } from './reconcile.ts'
-import { bySubtopology, type TaskKey, type Tasks } from './tasks.ts'
+import { groupBySubtopology, type TaskKey, type Tasks } from './tasks.ts'
 
 export type StreamsRecord = Extract<AnyGroupRecord, { type: `StreamsGroup${string}` }>
 
-const VERSION = { version: 0 }
-const DELETED = { version: 0, value: null }
+const VERSION_FIELDS = { version: 0 }
+const TOMBSTONE_FIELDS = { version: 0, value: null }
 
 export interface GroupEpoch {
   readonly epoch: number
@@ -36,15 +36,15 @@ export function epochRecord(
     createStreamsGroupMetadataValueLastAssignmentConfig({ key, value }),
   )
   const value = createStreamsGroupMetadataValue({ ...before, ...next, lastAssignmentConfigs })
-  return { type: 'StreamsGroupMetadata', key: { groupId }, ...VERSION, value }
+  return { type: 'StreamsGroupMetadata', key: { groupId }, ...VERSION_FIELDS, value }
 }
 
 export function topologyRecord(groupId: string, value: StreamsGroupTopologyValue): StreamsRecord {
-  return { type: 'StreamsGroupTopology', key: { groupId }, ...VERSION, value }
+  return { type: 'StreamsGroupTopology', key: { groupId }, ...VERSION_FIELDS, value }
 }
 
 export function memberRecord(groupId: string, memberId: string, value: StreamsGroupMemberMetadataValue): StreamsRecord {
-  return { type: 'StreamsGroupMemberMetadata', key: { groupId, memberId }, ...VERSION, value }
+  return { type: 'StreamsGroupMemberMetadata', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 export function targetEpochRecord(
@@ -53,16 +53,16 @@ export function targetEpochRecord(
   assignmentTimestamp: number,
 ): StreamsRecord {
   const value = createStreamsGroupTargetAssignmentMetadataValue({ assignmentEpoch, assignmentTimestamp })
-  return { type: 'StreamsGroupTargetAssignmentMetadata', key: { groupId }, ...VERSION, value }
+  return { type: 'StreamsGroupTargetAssignmentMetadata', key: { groupId }, ...VERSION_FIELDS, value }
 }
 
 export function targetRecord(groupId: string, memberId: string, { active, standby, warmup }: Tasks): StreamsRecord {
   const value = createStreamsGroupTargetAssignmentMemberValue({
-    activeTasks: bySubtopology(active),
-    standbyTasks: bySubtopology(standby),
-    warmupTasks: bySubtopology(warmup),
+    activeTasks: groupBySubtopology(active),
+    standbyTasks: groupBySubtopology(standby),
+    warmupTasks: groupBySubtopology(warmup),
   })
-  return { type: 'StreamsGroupTargetAssignmentMember', key: { groupId, memberId }, ...VERSION, value }
+  return { type: 'StreamsGroupTargetAssignmentMember', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 export function assignmentRecord(groupId: string, memberId: string, member: MemberAssignment): StreamsRecord {
@@ -78,28 +78,28 @@ export function assignmentRecord(groupId: string, memberId: string, member: Memb
     standbyTasksPendingRevocation: withoutEpochs(revoking.standby),
     warmupTasksPendingRevocation: withoutEpochs(revoking.warmup),
   })
-  return { type: 'StreamsGroupCurrentMemberAssignment', key: { groupId, memberId }, ...VERSION, value }
+  return { type: 'StreamsGroupCurrentMemberAssignment', key: { groupId, memberId }, ...VERSION_FIELDS, value }
 }
 
 /** Apache Kafka can replay these tombstones only in this order. */
 export function memberTombstones(groupId: string, memberId: string): StreamsRecord[] {
   const key = { groupId, memberId }
   return [
-    { type: 'StreamsGroupCurrentMemberAssignment', key, ...DELETED },
-    { type: 'StreamsGroupTargetAssignmentMember', key, ...DELETED },
-    { type: 'StreamsGroupMemberMetadata', key, ...DELETED },
+    { type: 'StreamsGroupCurrentMemberAssignment', key, ...TOMBSTONE_FIELDS },
+    { type: 'StreamsGroupTargetAssignmentMember', key, ...TOMBSTONE_FIELDS },
+    { type: 'StreamsGroupMemberMetadata', key, ...TOMBSTONE_FIELDS },
   ]
 }
 
-type Ids = ReturnType<typeof bySubtopology>[number] & { assignmentEpochs: number[] | null }
+type Ids = ReturnType<typeof groupBySubtopology>[number] & { assignmentEpochs: number[] | null }
 
 function withEpochs(tasks: ReadonlyMap<TaskKey, number>): Ids[] {
-  return bySubtopology(tasks.keys()).map((ids) => ({
+  return groupBySubtopology(tasks.keys()).map((ids) => ({
     ...ids,
     assignmentEpochs: ids.partitions.map((partition) => tasks.get(`${ids.subtopologyId}/${partition}`)!),
   }))
 }
 
 function withoutEpochs(tasks: ReadonlyMap<TaskKey, number>): Ids[] {
-  return bySubtopology(tasks.keys()).map((ids) => ({ ...ids, assignmentEpochs: null }))
+  return groupBySubtopology(tasks.keys()).map((ids) => ({ ...ids, assignmentEpochs: null }))
 }

@@ -93,7 +93,7 @@ export function computeTarget(
  * Returns a function that is true if another member prevents this one from getting a task. Two members never have the
  * same active task. A process has each task only once, because its members share a directory.
  */
-export function takenTasks(
+export function createTaskConflictCheck(
   group: StoredStreamsGroup,
   memberId: string,
   processId: string,

@@ -60,7 +60,7 @@ export function taskEpochs(ids: readonly TaskIds[], epoch: number): Map<TaskKey,
 }
 
 /** Groups the tasks by subtopology, as protocol messages do. Both levels are sorted. */
-export function bySubtopology(
+export function groupBySubtopology(
   tasks: Iterable<TaskKey>,
 ): { subtopologyId: string; partitions: number[]; unknownTags: null }[] {
   const groups = new Map<string, number[]>()

@@ -9,9 +9,9 @@ import { IncrementalSnapshots } from './snapshot/incremental.ts'
 
 export type Records = readonly (SourceRecord | SourceProgress)[]
 
-const named = (name: string) => ({ name: `io.debezium.connector.common.${name}`, version: 1 })
-const HEARTBEAT_KEY = struct({ serverName: { type: 'string' } }, named('ServerNameKey'))
-const HEARTBEAT_VALUE = struct({ ts_ms: { type: 'int64' } }, named('Heartbeat'))
+const schemaNameOptions = (name: string) => ({ name: `io.debezium.connector.common.${name}`, version: 1 })
+const HEARTBEAT_KEY_SCHEMA = struct({ serverName: { type: 'string' } }, schemaNameOptions('ServerNameKey'))
+const HEARTBEAT_VALUE_SCHEMA = struct({ ts_ms: { type: 'int64' } }, schemaNameOptions('Heartbeat'))
 
 /** Lives as long as the task, across database reconnections. */
 export class ChangeStream {
@@ -85,9 +85,9 @@ export class ChangeStream {
     const topic = config['topic.heartbeat.name'] ?? `${prefix}${config['topic.delimiter']}${serverName}`
     const content = {
       key: { serverName },
-      keySchema: HEARTBEAT_KEY,
+      keySchema: HEARTBEAT_KEY_SCHEMA,
       value: { ts_ms: now },
-      valueSchema: HEARTBEAT_VALUE,
+      valueSchema: HEARTBEAT_VALUE_SCHEMA,
     }
     yield [{ topic, partition: 0, ...content, source: this.#source, offset: this.#offset }]
     if (query.trim() === '') return

@@ -5,11 +5,11 @@ import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import type { CaptureContext } from './config.ts'
 import type { CapturedColumn } from './envelope.ts'
-import { anyOf, splitPatterns, validatePatterns } from './patterns.ts'
+import { createNameMatcher, splitPatterns, validatePatterns } from './patterns.ts'
 
-const MASK = /^column\.mask\.with\.(\d{1,6})\.chars$/
-const HASH = /^column\.mask\.hash\.(v2\.)?([^.]+)\.with\.salt\.(.+)$/s
-const TRUNCATE = /^column\.truncate\.to\.(\d{1,9})\.chars$/
+const MASK_RULE_PATTERN = /^column\.mask\.with\.(\d{1,6})\.chars$/
+const HASH_RULE_PATTERN = /^column\.mask\.hash\.(v2\.)?([^.]+)\.with\.salt\.(.+)$/s
+const TRUNCATE_RULE_PATTERN = /^column\.truncate\.to\.(\d{1,9})\.chars$/
 const RULE_SYNTAX =
   'column.mask.with.N.chars, column.mask.hash.v2.ALGORITHM.with.salt.SALT or column.truncate.to.N.chars'
 
@@ -24,10 +24,12 @@ export function validateColumnRules(props: Props): Record<string, string> {
 }
 
 function validateRuleName(name: string): string | null {
-  const algorithm = HASH.exec(name)?.[2]
-  if (algorithm === undefined) return MASK.test(name) || TRUNCATE.test(name) ? null : `Write ${RULE_SYNTAX}`
+  const algorithm = HASH_RULE_PATTERN.exec(name)?.[2]
+  if (algorithm === undefined) {
+    return MASK_RULE_PATTERN.test(name) || TRUNCATE_RULE_PATTERN.test(name) ? null : `Write ${RULE_SYNTAX}`
+  }
   try {
-    hashOf(algorithm)
+    createJavaHash(algorithm)
     return null
   } catch {
     return `${algorithm} is not a supported hash algorithm. Use one such as SHA-256`
@@ -57,12 +59,16 @@ export class ColumnRules {
         const patterns = splitPatterns(value)
         return parts === null
           ? []
-          : { patterns, matches: anyOf(patterns), apply: (value) => apply(parts.slice(1), value) }
+          : { patterns, matches: createNameMatcher(patterns), apply: (value) => apply(parts.slice(1), value) }
       })
     this.#warn = warn
-    this.#rules = [...rules(MASK, maskColumn), ...rules(HASH, hashColumn), ...rules(TRUNCATE, truncateColumn)]
-    this.#propagatesColumn = anyOf(context.config['column.propagate.source.type'])
-    this.#propagatesDataType = anyOf(context.config['datatype.propagate.source.type'])
+    this.#rules = [
+      ...rules(MASK_RULE_PATTERN, maskColumn),
+      ...rules(HASH_RULE_PATTERN, hashColumn),
+      ...rules(TRUNCATE_RULE_PATTERN, truncateColumn),
+    ]
+    this.#propagatesColumn = createNameMatcher(context.config['column.propagate.source.type'])
+    this.#propagatesDataType = createNameMatcher(context.config['datatype.propagate.source.type'])
   }
 
   /** The column as it is in the value of a record. As in Debezium, no rule changes the key. */
@@ -87,7 +93,7 @@ export class ColumnRules {
     }
     const { type } = column.declared
     // A wildcard pattern may be intended only for the string columns that it matches.
-    if (rule.patterns.some((pattern) => !/[*+]/.test(pattern) && anyOf([pattern])(name))) {
+    if (rule.patterns.some((pattern) => !/[*+]/.test(pattern) && createNameMatcher([pattern])(name))) {
       throw new ConfigError(
         `${name} has the type ${type}, which cannot be masked, hashed or truncated. Exclude it with column.exclude.list`,
       )
@@ -108,7 +114,7 @@ function hashColumn([isV2, algorithm, salt]: string[], column: CapturedColumn): 
   return replaceStrings(column, { masked: 'true' }, (value) => {
     if (value === null) return null
     const bytes = isV2 === undefined ? javaSerialize(value as string) : (value as string)
-    const hex = hashOf(algorithm!).update(salt!).update(bytes).digest('hex')
+    const hex = createJavaHash(algorithm!).update(salt!).update(bytes).digest('hex')
     return length !== null && length > 0 ? hex.slice(0, length) : hex
   })
 }
@@ -145,7 +151,7 @@ function withParameters(schema: Schema, parameters: Props): Schema {
 }
 
 /** Accepts Java's algorithm names, such as `SHA-512/256`. */
-function hashOf(algorithm: string): Hash {
+function createJavaHash(algorithm: string): Hash {
   return createHash(algorithm.replace(/^SHA$/i, 'sha1').replace(/^SHA-512\//i, 'sha512-'))
 }
 

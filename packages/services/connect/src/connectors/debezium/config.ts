@@ -51,22 +51,22 @@ export interface CaptureContext<C extends CaptureConfig = CaptureConfig> {
   readonly logger: Logger
 }
 
-export function patterns(what: string): ConfigKey<readonly string[]> {
+export function patternsSetting(what: string): ConfigKey<readonly string[]> {
   const doc = `Regular expressions for the ${what}. Each must match the entire name.`
   const checked = string(doc, { check: (text: string) => validatePatterns(splitPatterns(text)) })
   return { ...list(doc, { default: [] }), read: (text) => splitPatterns(checked.read(text)) }
 }
 
 /** The first value is the default. As in Debezium, the case does not matter. */
-export function mode(doc: string, oneOf: readonly [string, ...string[]]): ConfigKey<string> {
+export function modeSetting(doc: string, oneOf: readonly [string, ...string[]]): ConfigKey<string> {
   const key = string(doc, { default: oneOf[0], oneOf })
   return { ...key, read: (text) => key.read(text.trim().toLowerCase()) }
 }
 
-const snapshotFlag = (what: string): ConfigKey<boolean> =>
+const snapshotFlagSetting = (what: string): ConfigKey<boolean> =>
   boolean(`With snapshot.mode=configuration_based: whether the connector ${what}.`, { default: false })
-const adjustment = (what: string): ConfigKey<string> =>
-  mode(`How to replace characters that Avro forbids in the names of ${what}.`, ['none', 'avro', 'avro_unicode'])
+const adjustmentSetting = (what: string): ConfigKey<string> =>
+  modeSetting(`How to replace characters that Avro forbids in the names of ${what}.`, ['none', 'avro', 'avro_unicode'])
 
 export const SNAPSHOT_MODES = [
   'initial',
@@ -82,12 +82,12 @@ export const SNAPSHOT_MODES = [
 export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'topic.prefix': string('The prefix of all topic names.'),
   'topic.delimiter': string('The delimiter between the parts of a topic name.', { default: '.' }),
-  'table.include.list': patterns('tables to read, such as `public.orders`'),
-  'table.exclude.list': patterns('tables to exclude'),
-  'column.include.list': patterns('columns to read, such as `public.orders.id`'),
-  'column.exclude.list': patterns('columns to exclude from the value'),
-  'column.propagate.source.type': patterns('columns whose database type is recorded in their schema'),
-  'datatype.propagate.source.type': patterns(
+  'table.include.list': patternsSetting('tables to read, such as `public.orders`'),
+  'table.exclude.list': patternsSetting('tables to exclude'),
+  'column.include.list': patternsSetting('columns to read, such as `public.orders.id`'),
+  'column.exclude.list': patternsSetting('columns to exclude from the value'),
+  'column.propagate.source.type': patternsSetting('columns whose database type is recorded in their schema'),
+  'datatype.propagate.source.type': patternsSetting(
     'database types to record in column schemas, such as `public.orders.varchar`',
   ),
   'message.key.columns': string(
@@ -100,16 +100,16 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
       },
     },
   ),
-  'snapshot.mode': mode(
+  'snapshot.mode': modeSetting(
     'When to snapshot the tables before streaming changes. initial: only once. when_needed: also when the log position is no longer available.',
     SNAPSHOT_MODES,
   ),
-  'snapshot.mode.configuration.based.snapshot.data': snapshotFlag('takes a snapshot on every startup'),
-  'snapshot.mode.configuration.based.snapshot.on.data.error': snapshotFlag(
+  'snapshot.mode.configuration.based.snapshot.data': snapshotFlagSetting('takes a snapshot on every startup'),
+  'snapshot.mode.configuration.based.snapshot.on.data.error': snapshotFlagSetting(
     'takes a snapshot when its log position is no longer available',
   ),
-  'snapshot.mode.configuration.based.start.stream': snapshotFlag('streams changes'),
-  'snapshot.include.collection.list': patterns('tables to which the snapshot is restricted'),
+  'snapshot.mode.configuration.based.start.stream': snapshotFlagSetting('streams changes'),
+  'snapshot.include.collection.list': patternsSetting('tables to which the snapshot is restricted'),
   'snapshot.select.statement.overrides': list('The tables that use a custom snapshot query.', {
     default: [],
   }),
@@ -125,17 +125,17 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'tombstones.on.delete': boolean('Whether a tombstone follows each deletion, so that compaction removes the row.', {
     default: true,
   }),
-  'decimal.handling.mode': mode(
+  'decimal.handling.mode': modeSetting(
     'How to represent decimals: exactly, as strings, or as doubles, which can lose precision.',
     ['precise', 'string', 'double'],
   ),
-  'binary.handling.mode': mode('How to represent binary columns: as bytes or as encoded strings.', [
+  'binary.handling.mode': modeSetting('How to represent binary columns: as bytes or as encoded strings.', [
     'bytes',
     'base64',
     'base64-url-safe',
     'hex',
   ]),
-  'time.precision.mode': mode('How to represent dates and times without a time zone.', [
+  'time.precision.mode': modeSetting('How to represent dates and times without a time zone.', [
     'adaptive',
     'adaptive_time_microseconds',
     'connect',
@@ -143,13 +143,13 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
     'microseconds',
     'nanoseconds',
   ]),
-  'field.name.adjustment.mode': adjustment('fields'),
-  'schema.name.adjustment.mode': adjustment('schemas'),
-  'event.converting.failure.handling.mode': mode(
+  'field.name.adjustment.mode': adjustmentSetting('fields'),
+  'schema.name.adjustment.mode': adjustmentSetting('schemas'),
+  'event.converting.failure.handling.mode': modeSetting(
     'How to handle a value that its schema cannot represent. fail stops the task, while warn and skip send null. default warns about NaN and infinity in decimals, and otherwise fails.',
     ['default', 'fail', 'warn', 'skip'],
   ),
-  'event.processing.failure.handling.mode': mode(
+  'event.processing.failure.handling.mode': modeSetting(
     'How to handle a change that cannot be converted to a record. fail stops the task, and the other modes skip the change.',
     ['fail', 'warn', 'skip', 'ignore'],
   ),
@@ -167,7 +167,7 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
     default: 1024,
     check: atLeast(1),
   }),
-  'incremental.snapshot.watermarking.strategy': mode('insert_delete leaves no watermarks in the signal table.', [
+  'incremental.snapshot.watermarking.strategy': modeSetting('insert_delete leaves no watermarks in the signal table.', [
     'insert_insert',
     'insert_delete',
   ]),

@@ -9,15 +9,15 @@ import { schemaName, topicName } from './names.ts'
 import { RowReader } from './row-reader.ts'
 import type { TableId } from './table-filter.ts'
 
-const TEXT: Schema = { type: 'string' }
-const LONG: Schema = { type: 'int64' }
+const TEXT_SCHEMA: Schema = { type: 'string' }
+const LONG_SCHEMA: Schema = { type: 'int64' }
 
-export const TRANSACTION: Schema = struct(
-  { id: TEXT, total_order: LONG, data_collection_order: LONG },
+export const TRANSACTION_SCHEMA: Schema = struct(
+  { id: TEXT_SCHEMA, total_order: LONG_SCHEMA, data_collection_order: LONG_SCHEMA },
   { name: 'event.block', version: 1, optional: true },
 )
 
-const SNAPSHOT: Schema = {
+const SNAPSHOT_SCHEMA: Schema = {
   type: 'string',
   optional: true,
   name: 'io.debezium.data.Enum',
@@ -27,16 +27,16 @@ const SNAPSHOT: Schema = {
 }
 
 /** The fields of `source` that all databases have. */
-export const COMMON_SOURCE: Readonly<Record<string, Schema>> = {
-  version: TEXT,
-  connector: TEXT,
-  name: TEXT,
-  ts_ms: LONG,
-  snapshot: SNAPSHOT,
-  db: TEXT,
-  sequence: optional(TEXT),
-  ts_us: optional(LONG),
-  ts_ns: optional(LONG),
+export const COMMON_SOURCE_FIELDS: Readonly<Record<string, Schema>> = {
+  version: TEXT_SCHEMA,
+  connector: TEXT_SCHEMA,
+  name: TEXT_SCHEMA,
+  ts_ms: LONG_SCHEMA,
+  snapshot: SNAPSHOT_SCHEMA,
+  db: TEXT_SCHEMA,
+  sequence: optional(TEXT_SCHEMA),
+  ts_us: optional(LONG_SCHEMA),
+  ts_ns: optional(LONG_SCHEMA),
 }
 
 /** Builds the `ts_*` fields from epoch microseconds. */
@@ -132,11 +132,11 @@ export class CapturedTable {
       before: row,
       after: row,
       source,
-      transaction: TRANSACTION,
-      op: TEXT,
-      ts_ms: optional(LONG),
-      ts_us: optional(LONG),
-      ts_ns: optional(LONG),
+      transaction: TRANSACTION_SCHEMA,
+      op: TEXT_SCHEMA,
+      ts_ms: optional(LONG_SCHEMA),
+      ts_us: optional(LONG_SCHEMA),
+      ts_ns: optional(LONG_SCHEMA),
     }
     this.#schema = struct(fields, { name: named('Envelope'), version: 2 })
   }

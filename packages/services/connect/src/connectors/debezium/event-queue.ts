@@ -1,7 +1,7 @@
 /** Buffers replication messages until the connector consumes them. */
 
 /** Beyond this backlog, the connection is paused. */
-const MAX_BUFFERED = 2000
+const MAX_BUFFERED_EVENTS = 2000
 /** An idle queue yields an empty batch at this interval, so that the connector can send heartbeats. */
 const IDLE_INTERVAL_MS = 200
 
@@ -26,7 +26,7 @@ export class EventQueue<T> {
     // A message after an undecodable one would move the offset past it.
     if (this.#error !== null) return
     this.#buffered.push(message)
-    if (this.#buffered.length > MAX_BUFFERED && !this.#isPaused) {
+    if (this.#buffered.length > MAX_BUFFERED_EVENTS && !this.#isPaused) {
       this.#isPaused = true
       flow.pause()
     }

@@ -20,7 +20,7 @@ export function compilePattern(pattern: string): Pattern {
 }
 
 /** Tests whether one of the patterns matches a whole name. */
-export function anyOf(patterns: readonly string[]): (name: string) => boolean {
+export function createNameMatcher(patterns: readonly string[]): (name: string) => boolean {
   const compiled = patterns.map(compilePattern)
   return (name) => compiled.some((pattern) => pattern.matches(name))
 }

@@ -4,7 +4,7 @@ import type { Fields } from '../../data/values.ts'
 import { ColumnRules } from './column-rules.ts'
 import type { CaptureConfig, CaptureContext } from './config.ts'
 import { type CapturedColumn, CapturedTable } from './envelope.ts'
-import { anyOf, compilePattern, parseKeyPatterns } from './patterns.ts'
+import { compilePattern, createNameMatcher, parseKeyPatterns } from './patterns.ts'
 
 type NameFilter = (name: string) => boolean
 
@@ -32,7 +32,7 @@ export class TableFilter {
     this.#hasTable = nameFilter(config['table.include.list'], config['table.exclude.list'])
     this.#hasColumn = nameFilter(config['column.include.list'], config['column.exclude.list'])
     this.#isInSnapshot = nameFilter(config['snapshot.include.collection.list'], [])
-    this.#keys = parseKeyPatterns(config['message.key.columns'])!.map((pattern) => anyOf([pattern]))
+    this.#keys = parseKeyPatterns(config['message.key.columns'])!.map((pattern) => createNameMatcher([pattern]))
   }
 
   has(name: TableId): boolean {
@@ -115,7 +115,7 @@ function normalizeName(table: string): string {
 
 /** Builds a predicate from an include list and an exclude list. */
 function nameFilter(included: readonly string[], excluded: readonly string[]): NameFilter {
-  const isIncluded = anyOf(included)
-  const isExcluded = anyOf(excluded)
+  const isIncluded = createNameMatcher(included)
+  const isExcluded = createNameMatcher(excluded)
   return (name) => (included.length === 0 || isIncluded(name)) && !isExcluded(name)
 }

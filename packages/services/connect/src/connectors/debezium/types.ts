@@ -2,7 +2,7 @@
 import { exactNumber } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
-import { DAY_US, floorDiv, isoClock, isoDate } from './times.ts'
+import { DAY_US, floorDiv, isoDate, isoTimeOfDay } from './times.ts'
 
 export interface TypeModes {
   readonly 'decimal.handling.mode': string
@@ -21,7 +21,7 @@ export interface ColumnType {
 /** NaN or infinity, for a schema that has no such value. Debezium sends null. */
 export class NotFiniteError extends DataError {}
 
-const ENCODINGS: Readonly<Record<string, (bytes: Buffer) => string>> = {
+const BINARY_ENCODERS: Readonly<Record<string, (bytes: Buffer) => string>> = {
   hex: (bytes) => bytes.toString('hex'),
   base64: (bytes) => bytes.toString('base64'),
   // Node's own encoding has no padding.
@@ -29,7 +29,7 @@ const ENCODINGS: Readonly<Record<string, (bytes: Buffer) => string>> = {
 }
 
 export function binaryType(bytesOf: (text: string) => Buffer, modes: TypeModes): ColumnType {
-  const encode = ENCODINGS[modes['binary.handling.mode']]
+  const encode = BINARY_ENCODERS[modes['binary.handling.mode']]
   if (encode === undefined) return { schema: { type: 'bytes' }, read: bytesOf }
   return { schema: { type: 'string' }, read: (text) => encode(bytesOf(text)) }
 }
@@ -56,17 +56,19 @@ export function temporalType(
   if (mode === 'connect') {
     return logicalType(kind === 'timestamp' ? 'int64' : 'int32', LogicalType[kind], (us) => dateOf(millis(us)))
   }
-  if (mode === 'isostring') return logicalType('string', `io.debezium.time.Iso${title}`, (us) => `${isoOf(kind, us)}Z`)
+  if (mode === 'isostring') {
+    return logicalType('string', `io.debezium.time.Iso${title}`, (us) => `${formatIso(kind, us)}Z`)
+  }
   if (kind === 'date') return integerType(32, '', (us) => floorDiv(us, DAY_US))
   if (mode === 'nanoseconds') return integerType(64, 'Nano', (us) => us * 1000n)
   const isShort = digits <= 3 && (mode === 'adaptive' || (mode !== 'microseconds' && kind === 'timestamp'))
   return isShort ? integerType(kind === 'time' ? 32 : 64, '', millis) : integerType(64, 'Micro', (us) => us)
 }
 
-function isoOf(kind: 'date' | 'time' | 'timestamp', us: bigint): string {
-  if (kind !== 'time') return kind === 'date' ? isoDate(us) : `${isoDate(us)}T${isoClock(us)}`
+function formatIso(kind: 'date' | 'time' | 'timestamp', us: bigint): string {
+  if (kind !== 'time') return kind === 'date' ? isoDate(us) : `${isoDate(us)}T${isoTimeOfDay(us)}`
   if (us < 0n || us > DAY_US) throw new DataError('the value is not a time of day. Set a different time.precision.mode')
-  return isoClock(us)
+  return isoTimeOfDay(us)
 }
 
 export function integerOf(value: bigint, bits: 32 | 64): number | bigint {

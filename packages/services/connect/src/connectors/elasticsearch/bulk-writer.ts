@@ -7,9 +7,9 @@ import type { SinkContext, SinkRecord } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
 import { digestOf } from '../../fingerprint.ts'
 import { requireSuccess, type SearchClient } from './client.ts'
-import { linesOf, type Operation } from './document.ts'
+import { formatBulkLines, type Operation } from './document.ts'
 
-const CONFLICT = 409
+const HTTP_CONFLICT = 409
 /** The errors that a document itself causes. Only these may drop a record. */
 const MALFORMED_ERRORS = new Set([
   'mapper_parsing_exception',
@@ -21,7 +21,7 @@ const MALFORMED_ERRORS = new Set([
 /** An index that is blocked or closed, or was deleted a moment ago, can accept the document later. */
 const UNAVAILABLE_ERRORS = new Set(['cluster_block_exception', 'index_closed_exception', 'index_not_found_exception'])
 /** Faults of the index that the server reports as `illegal_argument_exception`. */
-const INDEX_FAULT = /^(?:no write index is defined|pipeline with id|only write ops with an op_type)/
+const INDEX_FAULT_PATTERN = /^(?:no write index is defined|pipeline with id|only write ops with an op_type)/
 
 export interface ItemError {
   readonly type: string
@@ -117,7 +117,7 @@ export class BulkWriter {
   /** Resolves to the conflicts that no later operation on the same document has superseded, in order. */
   async #send(operations: readonly Operation[]): Promise<Conflict[]> {
     if (operations.length === 0) return []
-    const body = operations.map(linesOf).join('')
+    const body = operations.map(formatBulkLines).join('')
     const results = await this.#client.request('POST', '/_bulk', body, (response) => resultsOf(operations, response))
     for (const [index, result] of results.entries()) checkResult(operations[index]!, result)
     const conflicts = new Map<string, Conflict[]>()
@@ -125,7 +125,7 @@ export class BulkWriter {
       const operation = operations[position]!
       const key = `${operation.target._index}/${operation.target._id}`
       if (error === undefined) conflicts.delete(key)
-      else if (status !== CONFLICT) await this.#context.onMalformed(operation.record, error)
+      else if (status !== HTTP_CONFLICT) await this.#context.onMalformed(operation.record, error)
       else if (conflicts.has(key)) conflicts.get(key)!.push({ operation, index, reason: error.reason })
       else conflicts.set(key, [{ operation, index, reason: error.reason }])
     }
@@ -155,8 +155,10 @@ function checkResult({ action, version, target }: Operation, { status, error }: 
     if (status < 300 || (status === 404 && action === 'delete')) return
     throw new RetriableError(`the index ${target._index} did not confirm a write (status ${status})`)
   }
-  if (status === CONFLICT && (action === 'create' || version !== null)) return
-  if (MALFORMED_ERRORS.has(error.type) && !INDEX_FAULT.test(error.reason)) return
+  if (status === HTTP_CONFLICT && (action === 'create' || version !== null)) return
+  if (MALFORMED_ERRORS.has(error.type) && !INDEX_FAULT_PATTERN.test(error.reason)) return
   const message = `the index ${target._index} is rejecting writes: ${error.type}: ${error.reason}`
-  throw status === CONFLICT || UNAVAILABLE_ERRORS.has(error.type) ? new RetriableError(message) : new Error(message)
+  throw status === HTTP_CONFLICT || UNAVAILABLE_ERRORS.has(error.type)
+    ? new RetriableError(message)
+    : new Error(message)
 }

@@ -10,7 +10,7 @@ const MAX_NAME_BYTES = 255
 const MAX_ID_BYTES = 512
 
 /** Index names must be lower case. */
-export function indexOf(config: SearchConfig, topic: string): string {
+export function indexNameOf(config: SearchConfig, topic: string): string {
   const mapped = config['topic.index.map'].find((pair) => pair.startsWith(`${topic}:`))?.slice(topic.length + 1)
   return (mapped ?? topic).toLowerCase().slice(0, MAX_NAME_BYTES)
 }
@@ -26,7 +26,7 @@ export interface Operation {
 }
 
 /** The lines of an operation in a bulk request. */
-export function linesOf({ action, target, version, source }: Operation): string {
+export function formatBulkLines({ action, target, version, source }: Operation): string {
   if (action === 'update') {
     return `${JSON.stringify({ update: { ...target, retry_on_conflict: 5 } })}\n{"doc":${source},"doc_as_upsert":true}\n`
   }
@@ -44,7 +44,10 @@ export function operationOf(config: SearchConfig, record: SinkRecord): Operation
     if (behavior === 'IGNORE' || (behavior === 'DELETE' && (ignoresKey || record.key === null))) return null
     if (behavior === 'FAIL') throw new DataError('the record has no value. See behavior.on.null.values')
   }
-  const target = { _index: indexOf(config, topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
+  const target = {
+    _index: indexNameOf(config, topic),
+    _id: ignoresKey ? `${topic}+${partition}+${offset}` : documentIdOf(record),
+  }
   if (target._id === '' || Buffer.byteLength(target._id) > MAX_ID_BYTES) {
     throw new DataError(`a document id must be 1 to ${MAX_ID_BYTES} bytes long`)
   }
@@ -58,7 +61,7 @@ export function operationOf(config: SearchConfig, record: SinkRecord): Operation
   return { record, action: ignoresKey ? 'create' : keyedAction, target, version, source: JSON.stringify(document) }
 }
 
-function idOf({ key, keySchema }: SinkRecord): string {
+function documentIdOf({ key, keySchema }: SinkRecord): string {
   if (key === null) throw new DataError('the record has no key to use as the document id. See key.ignore')
   if (typeof key !== 'object') return textOf(keySchema, key)
   throw new DataError('a document id must be a string or a number, not an object. See key.ignore')

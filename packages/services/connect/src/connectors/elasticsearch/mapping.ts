@@ -1,7 +1,7 @@
 /** Derives an index mapping from a record schema. */
 import { LogicalType, type Schema } from '../../data/schema.ts'
 
-const TYPES: Readonly<Record<string, string>> = {
+const ELASTICSEARCH_TYPES: Readonly<Record<string, string>> = {
   int8: 'byte',
   int16: 'short',
   int32: 'integer',
@@ -17,7 +17,7 @@ const TYPES: Readonly<Record<string, string>> = {
 }
 
 /** Strings support full-text search, and sorting by the `keyword` subfield. */
-const TEXT = { type: 'text', fields: { keyword: { type: 'keyword', ignore_above: 256 } } }
+const TEXT_MAPPING = { type: 'text', fields: { keyword: { type: 'keyword', ignore_above: 256 } } }
 
 export function mappingOf(schema: Schema): object {
   // All other types are in the table.
@@ -30,8 +30,8 @@ export function mappingOf(schema: Schema): object {
     case 'map':
       return { type: 'object' }
     case 'string':
-      return TEXT
+      return TEXT_MAPPING
     default:
-      return { type: TYPES[schema.name ?? ''] ?? TYPES[schema.type]! }
+      return { type: ELASTICSEARCH_TYPES[schema.name ?? ''] ?? ELASTICSEARCH_TYPES[schema.type]! }
   }
 }

@@ -6,9 +6,9 @@ import { DataError } from '../../errors.ts'
 import { BulkWriter, type ItemError } from './bulk-writer.ts'
 import { requireSuccess, SearchClient, ServerInfo } from './client.ts'
 import { otherSearchSettings, searchConfig } from './config.ts'
-import { indexOf, type Operation, operationOf } from './document.ts'
+import { indexNameOf, type Operation, operationOf } from './document.ts'
 import { mappingOf } from './mapping.ts'
-import { tlsFor } from './tls.ts'
+import { loadTlsOptions } from './tls.ts'
 
 const NOT_FOUND = 404
 const IndexCreated = v.object({ acknowledged: v.boolean() })
@@ -25,13 +25,13 @@ export const elasticsearchSink: Connector = sinkConnector({
       : {},
   open: async (context): Promise<SinkTask> => {
     const { config, name, signal, logger, reject, hasSecrets } = context
-    const client = new SearchClient(config, await tlsFor(config), signal)
+    const client = new SearchClient(config, await loadTlsOptions(config), signal)
     const preparedTopics = new Set<string>()
 
     /** The mapping is set when the index is created. */
     const ensureIndex = async ({ topic, valueSchema }: SinkRecord): Promise<void> => {
       if (preparedTopics.has(topic)) return
-      const path = `/${encodeURIComponent(indexOf(config, topic))}`
+      const path = `/${encodeURIComponent(indexNameOf(config, topic))}`
       const status = await client.request('HEAD', path, null, (response) => {
         // Mistaking a login page for the index would leave it without its mapping.
         const isWebPage = response.ok && response.headers['content-type']?.startsWith('text/html')

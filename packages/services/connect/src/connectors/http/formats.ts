@@ -17,12 +17,12 @@ export interface Content {
 /** Builds a request from records of one partition. Throws a DataError if a record does not fit the format. */
 type Format = (records: readonly SinkRecord[], config: HttpSinkConfig) => Content
 
-const STRUCTURED = 'application/cloudevents+json'
+const STRUCTURED_CONTENT_TYPE = 'application/cloudevents+json'
 
 export const formats: Readonly<Record<string, Format>> = {
   value: (records, config) => {
     const texts = records.map(({ value, valueSchema }) =>
-      value === null ? '' : textOf(valueSchema, value, decimalsOf(config)),
+      value === null ? '' : textOf(valueSchema, value, decimalFormatOf(config)),
     )
     const joined = texts.join(config['batch.separator'])
     const body = config['batching.enabled'] ? config['batch.prefix'] + joined + config['batch.suffix'] : joined
@@ -47,7 +47,7 @@ export const formats: Readonly<Record<string, Format>> = {
   },
   'cloudevents-structured': (records, config) => {
     const events = records.map((record) => structuredEvent(cloudEvent(record, config)))
-    if (!config['batching.enabled']) return { headers: { 'content-type': STRUCTURED }, body: events[0]! }
+    if (!config['batching.enabled']) return { headers: { 'content-type': STRUCTURED_CONTENT_TYPE }, body: events[0]! }
     return { headers: { 'content-type': 'application/cloudevents-batch+json' }, body: `[${events.join(',')}]` }
   },
 }
@@ -60,7 +60,7 @@ export function signatureHeaders(
   nowMs: number,
 ): Record<string, string> {
   // A dot separates the parts that are signed.
-  const id = idOf(records, body).replaceAll('.', '~')
+  const id = messageIdOf(records, body).replaceAll('.', '~')
   const seconds = String(Math.floor(nowMs / 1000))
   const signatures = secrets.split(' ').map((secret) => {
     const hmac = createHmac('sha256', Buffer.from(secret.slice('whsec_'.length), 'base64'))
@@ -73,20 +73,20 @@ export function signatureHeaders(
 export function bytesOf(schema: Schema | null, value: unknown, config: HttpSinkConfig): Buffer | null {
   if (value === null) return null
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length)
-  return Buffer.from(textOf(schema, value, decimalsOf(config)))
+  return Buffer.from(textOf(schema, value, decimalFormatOf(config)))
 }
 
 /**
  * Without the digest, a receiver would discard the records of a recreated topic as repeats. Unlike a topic id, it stays
  * the same for a record that is sent again from a restored or mirrored cluster.
  */
-function idOf(records: readonly SinkRecord[], content: string | Buffer | null): string {
+function messageIdOf(records: readonly SinkRecord[], content: string | Buffer | null): string {
   const { topic, originalTopic = topic, partition, offset } = records[0]!
   const digest = digestOf([records.map((record) => `${record.offset}@${record.timestamp}`).join(), content])
   return `${originalTopic}:${partition}:${offset}:${digest}`
 }
 
-function decimalsOf(config: HttpSinkConfig): JsonOptions['decimals'] {
+function decimalFormatOf(config: HttpSinkConfig): JsonOptions['decimals'] {
   return config['decimal.format'].toUpperCase() as JsonOptions['decimals']
 }
 
@@ -116,7 +116,7 @@ function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
   const data = bytesOf(record.valueSchema, record.value, config)
   const attributes = new Map([
     ['specversion', '1.0'],
-    ['id', idOf([record], data)],
+    ['id', messageIdOf([record], data)],
     ['source', `/topics/${record.topic}`],
     ['type', config['cloudevents.type']],
   ])
@@ -127,7 +127,7 @@ function cloudEvent(record: SinkRecord, config: HttpSinkConfig): CloudEvent {
   let contentType = config['http.headers.content.type']
   for (const { key: name, value } of record.headers) {
     if (value === null || (name !== 'content-type' && !name.startsWith('ce_'))) continue
-    const text = utf8Of(bytesOf(null, value, config)!, `the header ${name}`)
+    const text = decodeUtf8(bytesOf(null, value, config)!, `the header ${name}`)
     if (name === 'content-type' || name === 'ce_datacontenttype') {
       contentType = text
     } else if (/^ce_[a-z\d]+$/.test(name) && name !== 'ce_data') {
@@ -153,7 +153,7 @@ function structuredEvent({ attributes, contentType, data }: CloudEvent): string 
 }
 
 function jsonOf(data: Buffer): string {
-  const text = utf8Of(data, 'the value')
+  const text = decodeUtf8(data, 'the value')
   try {
     JSON.parse(text)
     return text
@@ -162,7 +162,7 @@ function jsonOf(data: Buffer): string {
   }
 }
 
-function utf8Of(bytes: Buffer, what: string): string {
+function decodeUtf8(bytes: Buffer, what: string): string {
   if (!isUtf8(bytes)) throw new DataError(`${what} is not valid UTF-8`)
   return bytes.toString()
 }

@@ -30,7 +30,7 @@ export const httpSink: Connector = sinkConnector({
     ),
   ],
   validate,
-  open,
+  open: openTask,
 })
 
 function validate(config: HttpSinkConfig): Record<string, string> {
@@ -48,7 +48,7 @@ function validate(config: HttpSinkConfig): Record<string, string> {
   return problems
 }
 
-function open(context: SinkContext<typeof httpSinkConfig>): SinkTask {
+function openTask(context: SinkContext<typeof httpSinkConfig>): SinkTask {
   const { config, props, signal, reject, touch } = context
   const endpoint = new Endpoint(config, context)
   const isTolerant = props['errors.tolerance'] === 'all'

@@ -10,10 +10,10 @@ import { DataError, RetriableError } from '../../errors.ts'
 import { pause } from '../../timers.ts'
 import { withReconnect } from '../reconnect.ts'
 
-const OFFSET = '${offset}'
+const OFFSET_PLACEHOLDER = '${offset}'
 
 const config = {
-  'http.url': string(`The URL to poll for JSON. ${OFFSET} is replaced with the offset of the last item.`, {
+  'http.url': string(`The URL to poll for JSON. ${OFFSET_PLACEHOLDER} is replaced with the offset of the last item.`, {
     check: (url: string) => (/^https?:\/\//.test(url) && URL.canParse(url) ? null : 'Not a valid URL'),
   }),
   'http.headers.authorization': password('The value of the `authorization` header.', { default: null }),
@@ -24,8 +24,8 @@ const config = {
     { default: '' },
   ),
   'key.field': string('The item field to use as the record key.', { default: '' }),
-  'offset.field': string(`The item field that supplies ${OFFSET}, such as an id.`, { default: '' }),
-  'offset.initial': string(`The value of ${OFFSET} in the first request.`, { default: '0' }),
+  'offset.field': string(`The item field that supplies ${OFFSET_PLACEHOLDER}, such as an id.`, { default: '' }),
+  'offset.initial': string(`The value of ${OFFSET_PLACEHOLDER} in the first request.`, { default: '0' }),
   'poll.interval.ms': long('The delay after a response that does not advance the offset.', { default: 10_000 }),
 }
 
@@ -36,9 +36,9 @@ export const httpSource: Connector = sourceConnector({
   version: '1.0.0',
   config,
   validate: ({ 'http.url': url, 'offset.field': field }) =>
-    url.includes(OFFSET) === (field !== '')
+    url.includes(OFFSET_PLACEHOLDER) === (field !== '')
       ? {}
-      : { 'offset.field': `Set both this field and ${OFFSET} in http.url, or neither` },
+      : { 'offset.field': `Set both this field and ${OFFSET_PLACEHOLDER} in http.url, or neither` },
   read: (context) => {
     const { config: settings, signal } = context
     // The address may contain a password, so it is not stored.
@@ -99,7 +99,7 @@ async function checkForRestore(
 }
 
 async function fetchItems(settings: Settings, offset: string, signal: AbortSignal): Promise<readonly unknown[]> {
-  const url = settings['http.url'].replaceAll(OFFSET, encodeURIComponent(offset))
+  const url = settings['http.url'].replaceAll(OFFSET_PLACEHOLDER, encodeURIComponent(offset))
   const headers = { accept: 'application/json', authorization: settings['http.headers.authorization'] }
   const http = new HttpClient({ timeoutMs: settings['http.timeout'] * 1000, redirect: 'follow' })
   const {

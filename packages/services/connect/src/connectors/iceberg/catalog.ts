@@ -113,12 +113,12 @@ export class Catalog {
       const now = await this.load(table.name)
       if (now !== null && now['last-sequence-number'] !== table['last-sequence-number']) return false
     }
-    confirmedBody(requireSuccess(response, `commit to ${table.name}`), TableResponse)
+    parseSuccessBody(requireSuccess(response, `commit to ${table.name}`), TableResponse)
     return true
   }
 
   async #table(name: string, response: HttpResponse): Promise<Table> {
-    const table = parseTable(name, confirmedBody(response, TableResponse))
+    const table = parseTable(name, parseSuccessBody(response, TableResponse))
     return { ...table, config: { ...(await this.settings()), ...table.config } }
   }
 
@@ -185,7 +185,7 @@ export class Catalog {
   }
 }
 
-function confirmedBody<T>(response: HttpResponse, schema: ResponseSchema<T>): T {
+function parseSuccessBody<T>(response: HttpResponse, schema: ResponseSchema<T>): T {
   try {
     return response.json(schema)
   } catch (error) {

@@ -9,9 +9,9 @@ import { type Column, childrenOf, type TableSchema, type Type } from './metadata
 
 const MAX_NEW_COLUMNS = 10_000
 const MAX_DEPTH = 32
-const MAX_DIGITS = 38
+const MAX_DECIMAL_PRECISION = 38
 
-const TYPES: Readonly<Record<string, string>> = {
+const ICEBERG_TYPES: Readonly<Record<string, string>> = {
   int8: 'int',
   int16: 'int',
   int32: 'int',
@@ -189,12 +189,14 @@ const isInt = (value: unknown): boolean => typeof value === 'number' && (value |
 function kindOf({ schema, value }: Sample): string | null {
   if (schema?.name === LogicalType.decimal) {
     const scale = scaleOf(schema)
-    if (scale > MAX_DIGITS) throw new DataError(`an Iceberg decimal supports at most ${MAX_DIGITS} digits`)
-    return `decimal(${MAX_DIGITS}, ${Math.max(scale, 0)})`
+    if (scale > MAX_DECIMAL_PRECISION) {
+      throw new DataError(`an Iceberg decimal supports at most ${MAX_DECIMAL_PRECISION} digits`)
+    }
+    return `decimal(${MAX_DECIMAL_PRECISION}, ${Math.max(scale, 0)})`
   }
   if (schema?.type === 'array') return 'list'
   if (schema !== null) {
-    return LOGICAL_TYPES.get(schema.avroLogicalType ?? schema.name) ?? TYPES[schema.type] ?? schema.type
+    return LOGICAL_TYPES.get(schema.avroLogicalType ?? schema.name) ?? ICEBERG_TYPES[schema.type] ?? schema.type
   }
   if (typeof value === 'string' || typeof value === 'boolean') return typeof value
   if (typeof value === 'bigint' || Number.isSafeInteger(value)) return 'long'

@@ -41,23 +41,26 @@ export interface IcebergConfig {
   readonly 'ottla.expire.snapshots': boolean
 }
 
-const unset = { default: null } as const
-const off = { default: false } as const
-const duration = between(1, 2 ** 31 - 1)
-const url = (text: string): string | null =>
+const DEFAULT_NULL = { default: null } as const
+const DEFAULT_FALSE = { default: false } as const
+const validateDuration = between(1, 2 ** 31 - 1)
+const validateUrl = (text: string): string | null =>
   /^https?:\/\/[^@?#]+$/.test(text) && URL.canParse(text) ? null : 'Must be an HTTP URL without credentials or a query'
 
 export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   'iceberg.tables': list('The destination tables, such as `shop.orders`.', { default: [], importance: 'HIGH' }),
-  'iceberg.tables.dynamic-enabled': boolean('Whether the route field contains the table name.', off),
+  'iceberg.tables.dynamic-enabled': boolean('Whether the route field contains the table name.', DEFAULT_FALSE),
   'iceberg.tables.route-field': string(
     'The field that selects the destination table. If unset, each record is written to every table.',
-    unset,
+    DEFAULT_NULL,
   ),
-  'iceberg.tables.auto-create-enabled': boolean('Whether to create missing tables and namespaces.', off),
-  'iceberg.tables.evolve-schema-enabled': boolean('Whether new fields become columns. If not, they are omitted.', off),
-  'iceberg.tables.schema-force-optional': boolean('Whether all new columns are optional.', off),
-  'iceberg.tables.schema-case-insensitive': boolean('Whether to match field names case-insensitively.', off),
+  'iceberg.tables.auto-create-enabled': boolean('Whether to create missing tables and namespaces.', DEFAULT_FALSE),
+  'iceberg.tables.evolve-schema-enabled': boolean(
+    'Whether new fields become columns. If not, they are omitted.',
+    DEFAULT_FALSE,
+  ),
+  'iceberg.tables.schema-force-optional': boolean('Whether all new columns are optional.', DEFAULT_FALSE),
+  'iceberg.tables.schema-case-insensitive': boolean('Whether to match field names case-insensitively.', DEFAULT_FALSE),
   'iceberg.tables.default-partition-by': string(
     'The partition spec for new tables, such as `day(at), bucket(id, 8)`.',
     {
@@ -67,44 +70,53 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   'iceberg.tables.default-commit-branch': string('The branch to commit to.', { default: 'main' }),
   'iceberg.tables.write-props.write.parquet.compression-codec': string(
     "The compression codec for data files. Default: the table's codec, or zstd.",
-    { ...unset, oneOf: ['zstd', 'snappy', 'gzip', 'uncompressed'] },
+    { ...DEFAULT_NULL, oneOf: ['zstd', 'snappy', 'gzip', 'uncompressed'] },
   ),
-  'iceberg.control.commit.interval-ms': long('The interval between commits.', { default: 300_000, check: duration }),
+  'iceberg.control.commit.interval-ms': long('The interval between commits.', {
+    default: 300_000,
+    check: validateDuration,
+  }),
   'iceberg.control.commit.timeout-ms': long('The timeout for catalog requests.', {
     default: 30_000,
-    check: duration,
+    check: validateDuration,
   }),
-  'iceberg.catalog.uri': string('The URL of the REST catalog, without `/v1`.', { check: url }),
-  'iceberg.catalog.warehouse': string('The warehouse in the catalog.', unset),
-  'iceberg.catalog.prefix': string('The path prefix after `/v1`, if the catalog does not supply one.', unset),
-  'iceberg.catalog.token': password('A bearer token.', unset),
-  'iceberg.catalog.credential': password('`CLIENT_ID:SECRET` for OAuth2.', unset),
+  'iceberg.catalog.uri': string('The URL of the REST catalog, without `/v1`.', { check: validateUrl }),
+  'iceberg.catalog.warehouse': string('The warehouse in the catalog.', DEFAULT_NULL),
+  'iceberg.catalog.prefix': string('The path prefix after `/v1`, if the catalog does not supply one.', DEFAULT_NULL),
+  'iceberg.catalog.token': password('A bearer token.', DEFAULT_NULL),
+  'iceberg.catalog.credential': password('`CLIENT_ID:SECRET` for OAuth2.', DEFAULT_NULL),
   'iceberg.catalog.oauth2-server-uri': string("The token endpoint. Default: the catalog's endpoint.", {
-    ...unset,
-    check: url,
+    ...DEFAULT_NULL,
+    check: validateUrl,
   }),
   'iceberg.catalog.scope': string('The scope for OAuth2.', { default: 'catalog' }),
   'iceberg.catalog.rest.auth.type': string('The authentication type. Default: inferred from the other settings.', {
-    ...unset,
+    ...DEFAULT_NULL,
     oneOf: ['none', 'oauth2', 'sigv4'],
   }),
-  'iceberg.catalog.rest.sigv4-enabled': boolean('Whether to sign catalog requests with AWS SigV4.', off),
+  'iceberg.catalog.rest.sigv4-enabled': boolean('Whether to sign catalog requests with AWS SigV4.', DEFAULT_FALSE),
   'iceberg.catalog.rest.signing-name': string('The service for SigV4, such as `glue`.', { default: 'execute-api' }),
-  'iceberg.catalog.rest.signing-region': string('The region for SigV4. Default: `client.region`.', unset),
+  'iceberg.catalog.rest.signing-region': string('The region for SigV4. Default: `client.region`.', DEFAULT_NULL),
   'iceberg.catalog.rest.access-key-id': string(
     "The access key id for SigV4. Default: the worker's credentials.",
-    unset,
+    DEFAULT_NULL,
   ),
-  'iceberg.catalog.rest.secret-access-key': password('The secret access key for SigV4.', unset),
-  'iceberg.catalog.client.region': string('The region of the bucket.', unset),
-  'iceberg.catalog.s3.endpoint': string('The address of an S3-compatible server.', { ...unset, check: url }),
+  'iceberg.catalog.rest.secret-access-key': password('The secret access key for SigV4.', DEFAULT_NULL),
+  'iceberg.catalog.client.region': string('The region of the bucket.', DEFAULT_NULL),
+  'iceberg.catalog.s3.endpoint': string('The address of an S3-compatible server.', {
+    ...DEFAULT_NULL,
+    check: validateUrl,
+  }),
   'iceberg.catalog.s3.path-style-access': boolean(
     'Whether to put the bucket name in the URL path instead of the host name.',
-    unset,
+    DEFAULT_NULL,
   ),
-  'iceberg.catalog.s3.access-key-id': string("The access key id for S3. Default: the worker's credentials.", unset),
-  'iceberg.catalog.s3.secret-access-key': password('The secret access key for S3.', unset),
-  'iceberg.catalog.s3.session-token': password('The session token for S3.', unset),
+  'iceberg.catalog.s3.access-key-id': string(
+    "The access key id for S3. Default: the worker's credentials.",
+    DEFAULT_NULL,
+  ),
+  'iceberg.catalog.s3.secret-access-key': password('The secret access key for S3.', DEFAULT_NULL),
+  'iceberg.catalog.s3.session-token': password('The session token for S3.', DEFAULT_NULL),
   'ottla.buffer.bytes': long('A task commits early when its buffered rows use about this much memory.', {
     default: 128 * 1024 * 1024,
     check: atLeast(1),
@@ -115,11 +127,12 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   ),
   'ottla.expire.snapshots': boolean(
     "Whether to expire snapshots according to the table's `history.expire.*` properties.",
-    off,
+    DEFAULT_FALSE,
   ),
 }
 
-const APPENDS = 'The connector only appends rows. For upserts, append the changes, and merge them with a query engine.'
+const APPEND_ONLY_ADVICE =
+  'The connector only appends rows. For upserts, append the changes, and merge them with a query engine.'
 
 export const otherIcebergSettings: readonly OtherSettings[] = [
   implemented('The properties of new tables.', ['iceberg.tables.auto-create-props.*']),
@@ -138,8 +151,12 @@ export const otherIcebergSettings: readonly OtherSettings[] = [
     'iceberg.kafka.*',
   ]),
   noEffect('The catalog needs no name.', ['iceberg.catalog']),
-  refused(APPENDS, ['iceberg.tables.default-id-columns', 'iceberg.table.*.id-columns', 'iceberg.tables.cdc-field']),
-  refused(APPENDS, ['iceberg.tables.upsert-mode-enabled'], ['false']),
+  refused(APPEND_ONLY_ADVICE, [
+    'iceberg.tables.default-id-columns',
+    'iceberg.table.*.id-columns',
+    'iceberg.tables.cdc-field',
+  ]),
+  refused(APPEND_ONLY_ADVICE, ['iceberg.tables.upsert-mode-enabled'], ['false']),
   refused('Use a REST catalog. Glue, Nessie and Hive provide one.', ['iceberg.catalog.type'], ['rest']),
   refused('Use a REST catalog.', ['iceberg.catalog.catalog-impl'], ['org.apache.iceberg.rest.RESTCatalog']),
   refused(

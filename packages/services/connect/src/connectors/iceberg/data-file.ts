@@ -14,12 +14,12 @@ import {
   type StructType,
   type Table,
 } from './metadata.ts'
-import { primitiveOf, rangeOf, truncateValue, type Value } from './primitives.ts'
+import { rangeOf, requirePrimitive, truncateValue, type Value } from './primitives.ts'
 import { valueAt } from './rows.ts'
-import { locationOf, type Storage } from './storage.ts'
+import { newFileLocation, type Storage } from './storage.ts'
 
 /** The writer yields between row groups, so that the worker can send heartbeats. */
-const VALUES_PER_GROUP = 500_000
+const VALUES_PER_ROW_GROUP = 500_000
 const CODECS = ['ZSTD', 'SNAPPY', 'GZIP', 'UNCOMPRESSED'] as const
 
 type ByColumn<T> = { key: number; value: T }[]
@@ -56,7 +56,7 @@ export async function writeDataFile(
     )
   }
   const writer = new ByteWriter()
-  const elements = [{ name: 'table', num_children: schema.fields.length }, ...schema.fields.flatMap(elementsOf)]
+  const elements = [{ name: 'table', num_children: schema.fields.length }, ...schema.fields.flatMap(toParquetElements)]
   const file = new ParquetWriter({
     writer,
     schema: elements,
@@ -64,7 +64,7 @@ export async function writeDataFile(
     compressors: COMPRESSORS,
     createdBy: 'ottla',
   })
-  const rowGroupSize = Math.ceil(VALUES_PER_GROUP / elements.length)
+  const rowGroupSize = Math.ceil(VALUES_PER_ROW_GROUP / elements.length)
   for (let at = 0; at < rows.length; at += rowGroupSize) {
     const group = rows.slice(at, at + rowGroupSize)
     const columnData = schema.fields.map(({ name }) => ({ name, data: group.map((row) => row[name]) }))
@@ -73,17 +73,17 @@ export async function writeDataFile(
   }
   await file.finish()
   const bytes = Buffer.from(writer.getBuffer())
-  const metrics = await metricsOf(table, leavesOf(schema), rows)
-  const path = locationOf(table, 'data', `${randomUUID()}.parquet`)
+  const metrics = await computeMetrics(table, leavesOf(schema), rows)
+  const path = newFileLocation(table, 'data', `${randomUUID()}.parquet`)
   await storage.put(path, bytes)
   return { file_path: path, record_count: rows.length, file_size_in_bytes: bytes.length, ...metrics }
 }
 
-function elementsOf({ id, name, required, type }: Column): SchemaElement[] {
+function toParquetElements({ id, name, required, type }: Column): SchemaElement[] {
   const element = { name, field_id: id, repetition_type: required ? 'REQUIRED' : 'OPTIONAL' } as const
-  if (typeof type === 'string') return [{ ...element, ...primitiveOf(type).parquet }]
+  if (typeof type === 'string') return [{ ...element, ...requirePrimitive(type).parquet }]
   const children = childrenOf(type)
-  const inner = children.flatMap(elementsOf)
+  const inner = children.flatMap(toParquetElements)
   if (type.type === 'struct') return [{ ...element, num_children: children.length }, ...inner]
   const isList = type.type === 'list'
   return [
@@ -93,7 +93,7 @@ function elementsOf({ id, name, required, type }: Column): SchemaElement[] {
   ]
 }
 
-async function metricsOf(table: Table, leaves: readonly Leaf[], rows: readonly Fields[]): Promise<Metrics> {
+async function computeMetrics(table: Table, leaves: readonly Leaf[], rows: readonly Fields[]): Promise<Metrics> {
   const metrics: Metrics = {
     value_counts: [],
     null_value_counts: [],
@@ -118,7 +118,7 @@ async function metricsOf(table: Table, leaves: readonly Leaf[], rows: readonly F
     metrics.null_value_counts.push({ key, value: nulls })
     if (type === 'float' || type === 'double') metrics.nan_value_counts.push({ key, value: nans })
     if (mode === 'counts' || lower === null) continue
-    const { bytes } = primitiveOf(type)
+    const { bytes } = requirePrimitive(type)
     const isCut = type === 'string' || type === 'binary'
     metrics.lower_bounds.push({ key, value: bytes(isCut ? truncateValue(lower as string, Number(length)) : lower) })
     const above = isCut ? truncateUpperBound(upper as string, Number(length)) : upper

@@ -6,27 +6,27 @@ import { readContainer, writeContainer } from '../../avro/container.ts'
 import type { Fields } from '../../data/values.ts'
 import type { DataFile } from './data-file.ts'
 import { type Long, numberProperty, type Properties, type Table } from './metadata.ts'
-import { type Partitioner, partitionersOf } from './partitions.ts'
-import { decimalOf, primitiveOf, rangeOf, type Value } from './primitives.ts'
-import { inParallel, locationOf, type Storage } from './storage.ts'
+import { createPartitioners, type Partitioner } from './partitions.ts'
+import { parseDecimalType, rangeOf, requirePrimitive, type Value } from './primitives.ts'
+import { inParallel, newFileLocation, type Storage } from './storage.ts'
 
-const EXISTING = 0
-const ADDED = 1
+const STATUS_EXISTING = 0
+const STATUS_ADDED = 1
 
 const field = (id: number, name: string, type: unknown): Fields => ({ name, type, 'field-id': id })
-const optional = (id: number, name: string, type: unknown): Fields => ({
+const optionalField = (id: number, name: string, type: unknown): Fields => ({
   ...field(id, name, ['null', type]),
   default: null,
 })
-const record = (name: string, fields: readonly Fields[]): Fields => ({ type: 'record', name, fields })
-const byColumn = (id: number, name: string, key: number, type: string): Fields =>
-  optional(id, name, {
+const recordSchema = (name: string, fields: readonly Fields[]): Fields => ({ type: 'record', name, fields })
+const columnMapField = (id: number, name: string, key: number, type: string): Fields =>
+  optionalField(id, name, {
     type: 'array',
     logicalType: 'map',
-    items: record(`k${key}_v${key + 1}`, [field(key, 'key', 'int'), field(key + 1, 'value', type)]),
+    items: recordSchema(`k${key}_v${key + 1}`, [field(key, 'key', 'int'), field(key + 1, 'value', type)]),
   })
 
-const LIST_FIELDS = [
+const MANIFEST_LIST_FIELDS = [
   field(500, 'manifest_path', 'string'),
   field(501, 'manifest_length', 'long'),
   field(502, 'partition_spec_id', 'int'),
@@ -40,19 +40,19 @@ const LIST_FIELDS = [
   field(512, 'added_rows_count', 'long'),
   field(513, 'existing_rows_count', 'long'),
   field(514, 'deleted_rows_count', 'long'),
-  optional(507, 'partitions', {
+  optionalField(507, 'partitions', {
     type: 'array',
     'element-id': 508,
-    items: record('r508', [
+    items: recordSchema('r508', [
       field(509, 'contains_null', 'boolean'),
-      optional(518, 'contains_nan', 'boolean'),
-      optional(510, 'lower_bound', 'bytes'),
-      optional(511, 'upper_bound', 'bytes'),
+      optionalField(518, 'contains_nan', 'boolean'),
+      optionalField(510, 'lower_bound', 'bytes'),
+      optionalField(511, 'upper_bound', 'bytes'),
     ]),
   }),
-  optional(519, 'key_metadata', 'bytes'),
+  optionalField(519, 'key_metadata', 'bytes'),
 ]
-const LIST_SCHEMA = JSON.stringify(record('manifest_file', LIST_FIELDS))
+const MANIFEST_LIST_SCHEMA = JSON.stringify(recordSchema('manifest_file', MANIFEST_LIST_FIELDS))
 
 /** An entry of a manifest list. */
 export interface Manifest extends Fields {
@@ -96,7 +96,7 @@ export class ManifestFormat {
   readonly #filePrefix: string
 
   constructor(table: Table) {
-    this.partitioners = partitionersOf(table.schema, table.spec)
+    this.partitioners = createPartitioners(table.schema, table.spec)
     this.#specId = table['default-spec-id']
     this.#header = {
       schema: JSON.stringify(table.schema),
@@ -107,33 +107,33 @@ export class ManifestFormat {
       content: 'data',
     }
     const partition = this.partitioners.map((partitioner) => {
-      const { avro } = primitiveOf(partitioner.type)
+      const { avro } = requirePrimitive(partitioner.type)
       const isFixed = typeof avro !== 'string' && avro['type'] === 'fixed'
-      return optional(
+      return optionalField(
         partitioner['field-id'],
         avroName(partitioner.name),
         isFixed ? { ...avro, name: `f${partitioner['field-id']}` } : avro,
       )
     })
-    const dataFile = record('r2', [
+    const dataFile = recordSchema('r2', [
       field(134, 'content', 'int'),
       field(100, 'file_path', 'string'),
       field(101, 'file_format', 'string'),
-      field(102, 'partition', record('r102', partition)),
+      field(102, 'partition', recordSchema('r102', partition)),
       field(103, 'record_count', 'long'),
       field(104, 'file_size_in_bytes', 'long'),
-      byColumn(109, 'value_counts', 119, 'long'),
-      byColumn(110, 'null_value_counts', 121, 'long'),
-      byColumn(137, 'nan_value_counts', 138, 'long'),
-      byColumn(125, 'lower_bounds', 126, 'bytes'),
-      byColumn(128, 'upper_bounds', 129, 'bytes'),
+      columnMapField(109, 'value_counts', 119, 'long'),
+      columnMapField(110, 'null_value_counts', 121, 'long'),
+      columnMapField(137, 'nan_value_counts', 138, 'long'),
+      columnMapField(125, 'lower_bounds', 126, 'bytes'),
+      columnMapField(128, 'upper_bounds', 129, 'bytes'),
     ])
     this.#schema = JSON.stringify(
-      record('manifest_entry', [
+      recordSchema('manifest_entry', [
         field(0, 'status', 'int'),
-        optional(1, 'snapshot_id', 'long'),
-        optional(3, 'sequence_number', 'long'),
-        optional(4, 'file_sequence_number', 'long'),
+        optionalField(1, 'snapshot_id', 'long'),
+        optionalField(3, 'sequence_number', 'long'),
+        optionalField(4, 'file_sequence_number', 'long'),
         field(2, 'data_file', dataFile),
       ]),
     )
@@ -144,7 +144,7 @@ export class ManifestFormat {
     const entries = files.map(({ file, partition: values }) => {
       const partition = this.partitioners.map(({ name, type }, index) => {
         const value = values[index] ?? null
-        const decimal = decimalOf(type)
+        const decimal = parseDecimalType(type)
         return [
           avroName(name),
           decimal === null || value === null ? value : new Decimal(value as bigint, decimal.scale),
@@ -156,7 +156,13 @@ export class ManifestFormat {
         file_format: 'PARQUET',
         partition: Object.fromEntries(partition) as Fields,
       }
-      return { status: ADDED, snapshot_id: snapshot.id, sequence_number: null, file_sequence_number: null, data_file }
+      return {
+        status: STATUS_ADDED,
+        snapshot_id: snapshot.id,
+        sequence_number: null,
+        file_sequence_number: null,
+        data_file,
+      }
     })
     return this.#write(snapshot, entries)
   }
@@ -184,7 +190,7 @@ export class ManifestFormat {
       replaced.add(manifest)
       for (const entry of records as Entry[]) {
         entries.push({
-          status: EXISTING,
+          status: STATUS_EXISTING,
           snapshot_id: entry.snapshot_id ?? manifest.added_snapshot_id,
           sequence_number: entry.sequence_number ?? manifest.sequence_number,
           file_sequence_number: entry.file_sequence_number ?? manifest.sequence_number,
@@ -199,17 +205,17 @@ export class ManifestFormat {
   /** All entries have the same status. */
   async #write(snapshot: NewSnapshot, entries: readonly Entry[]): Promise<Manifest> {
     const { table, id, sequenceNumber } = snapshot
-    const path = locationOf(table, 'metadata', `${this.#filePrefix}${randomUUID().slice(8)}-m0.avro`)
+    const path = newFileLocation(table, 'metadata', `${this.#filePrefix}${randomUUID().slice(8)}-m0.avro`)
     const length = await writeFile(snapshot, path, this.#schema, entries, this.#header)
     const rows = entries.reduce((sum, entry) => sum + entry.data_file.record_count, 0)
-    const isAdded = entries[0]!.status === ADDED
+    const isAdded = entries[0]!.status === STATUS_ADDED
     const partitions = this.partitioners.map(({ name, type }) => {
       const values = entries.map(({ data_file }) => data_file.partition[avroName(name)] as Value | Decimal | null)
       const { nulls, nans, lower, upper } = rangeOf(
         values.map((value) => (value instanceof Decimal ? value.unscaled : value)),
       )
       const [lower_bound, upper_bound] = [lower, upper].map((bound) =>
-        bound === null ? null : primitiveOf(type).bytes(bound),
+        bound === null ? null : requirePrimitive(type).bytes(bound),
       )
       return { contains_null: nulls > 0, contains_nan: nans > 0, lower_bound, upper_bound }
     })
@@ -238,8 +244,8 @@ export async function writeManifestList(
   parentId: Long | null,
   manifests: readonly Manifest[],
 ): Promise<string> {
-  const path = locationOf(snapshot.table, 'metadata', `snap-${snapshot.id}-1-${randomUUID()}.avro`)
-  await writeFile(snapshot, path, LIST_SCHEMA, manifests, {
+  const path = newFileLocation(snapshot.table, 'metadata', `snap-${snapshot.id}-1-${randomUUID()}.avro`)
+  await writeFile(snapshot, path, MANIFEST_LIST_SCHEMA, manifests, {
     'snapshot-id': String(snapshot.id),
     'parent-snapshot-id': String(parentId),
     'sequence-number': String(snapshot.sequenceNumber),
@@ -252,7 +258,7 @@ export async function readManifestList(storage: Storage, path: string): Promise<
   const { schema, records } = await readFile(storage, path)
   // Writers agree on field ids, but not on field names.
   const { fields = [] } = JSON.parse(schema) as { fields?: readonly Fields[] }
-  const names = LIST_FIELDS.flatMap((readerField) => {
+  const names = MANIFEST_LIST_FIELDS.flatMap((readerField) => {
     const writerField = fields.find((field) => field['field-id'] === readerField['field-id'])
     return writerField === undefined ? [] : [[readerField['name'] as string, writerField['name'] as string] as const]
   })

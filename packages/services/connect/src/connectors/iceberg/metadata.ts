@@ -79,49 +79,61 @@ export interface Metadata {
   readonly refs: Readonly<Record<string, Ref>>
 }
 
-const int = v.pipe(v.number(), v.safeInteger())
-const long = v.union([int, v.bigint()])
-const properties = v.nullish(v.record(v.string(), v.string()), {})
-const type: v.GenericSchema<Type> = v.lazy((input) => (typeof input === 'string' ? v.string() : nested))
-const fields = v.array(v.looseObject({ id: int, name: v.string(), required: v.boolean(), type }))
-const nested = v.variant('type', [
-  v.object({ type: v.literal('struct'), fields }),
-  v.object({ type: v.literal('list'), 'element-id': int, 'element-required': v.boolean(), element: type }),
+const intSchema = v.pipe(v.number(), v.safeInteger())
+const longSchema = v.union([intSchema, v.bigint()])
+const propertiesSchema = v.nullish(v.record(v.string(), v.string()), {})
+const typeSchema: v.GenericSchema<Type> = v.lazy((input) => (typeof input === 'string' ? v.string() : nestedTypeSchema))
+const fieldsSchema = v.array(
+  v.looseObject({ id: intSchema, name: v.string(), required: v.boolean(), type: typeSchema }),
+)
+const nestedTypeSchema = v.variant('type', [
+  v.object({ type: v.literal('struct'), fields: fieldsSchema }),
+  v.object({ type: v.literal('list'), 'element-id': intSchema, 'element-required': v.boolean(), element: typeSchema }),
   v.object({
     type: v.literal('map'),
-    'key-id': int,
-    key: type,
-    'value-id': int,
+    'key-id': intSchema,
+    key: typeSchema,
+    'value-id': intSchema,
     'value-required': v.boolean(),
-    value: type,
+    value: typeSchema,
   }),
 ])
-const partitionField = v.object({ 'source-id': int, 'field-id': int, name: v.string(), transform: v.string() })
+const partitionFieldSchema = v.object({
+  'source-id': intSchema,
+  'field-id': intSchema,
+  name: v.string(),
+  transform: v.string(),
+})
 
 // Objects that are sent back to the catalog preserve unknown keys.
-const metadata = v.object({
+const metadataSchema = v.object({
   'format-version': v.literal(2, 'the sink writes only tables of format version 2'),
   'table-uuid': v.string(),
   location: v.string(),
-  'last-sequence-number': v.nullish(int, 0),
-  'last-updated-ms': int,
-  'last-column-id': int,
-  'current-schema-id': int,
+  'last-sequence-number': v.nullish(intSchema, 0),
+  'last-updated-ms': intSchema,
+  'last-column-id': intSchema,
+  'current-schema-id': intSchema,
   schemas: v.array(
-    v.object({ type: v.literal('struct'), 'schema-id': int, 'identifier-field-ids': v.nullish(v.array(int)), fields }),
+    v.object({
+      type: v.literal('struct'),
+      'schema-id': intSchema,
+      'identifier-field-ids': v.nullish(v.array(intSchema)),
+      fields: fieldsSchema,
+    }),
   ),
-  'default-spec-id': int,
-  'partition-specs': v.array(v.object({ 'spec-id': int, fields: v.nullish(v.array(partitionField), []) })),
-  properties,
-  'current-snapshot-id': v.nullish(long),
+  'default-spec-id': intSchema,
+  'partition-specs': v.array(v.object({ 'spec-id': intSchema, fields: v.nullish(v.array(partitionFieldSchema), []) })),
+  properties: propertiesSchema,
+  'current-snapshot-id': v.nullish(longSchema),
   snapshots: v.nullish(
     v.array(
       v.object({
-        'snapshot-id': long,
-        'parent-snapshot-id': v.nullish(long),
-        'timestamp-ms': int,
+        'snapshot-id': longSchema,
+        'parent-snapshot-id': v.nullish(longSchema),
+        'timestamp-ms': intSchema,
         'manifest-list': v.string(),
-        summary: properties,
+        summary: propertiesSchema,
       }),
     ),
     [],
@@ -130,10 +142,10 @@ const metadata = v.object({
     v.record(
       v.string(),
       v.looseObject({
-        'snapshot-id': long,
+        'snapshot-id': longSchema,
         type: v.string(),
-        'max-snapshot-age-ms': v.nullish(long),
-        'min-snapshots-to-keep': v.nullish(long),
+        'max-snapshot-age-ms': v.nullish(longSchema),
+        'min-snapshots-to-keep': v.nullish(longSchema),
       }),
     ),
     {},
@@ -149,15 +161,15 @@ export interface Table extends Metadata {
   readonly config: Properties
 }
 
-const response = v.object({
-  metadata,
-  config: properties,
-  'storage-credentials': v.nullish(v.array(v.object({ prefix: v.string(), config: properties })), []),
+const responseSchema = v.object({
+  metadata: metadataSchema,
+  config: propertiesSchema,
+  'storage-credentials': v.nullish(v.array(v.object({ prefix: v.string(), config: propertiesSchema })), []),
 })
 
 /** Reads the response of a catalog. Throws if the sink cannot write this table. */
 export function parseTable(name: string, body: unknown): Table {
-  const { success, output, issues } = v.safeParse(response, body, { abortEarly: true })
+  const { success, output, issues } = v.safeParse(responseSchema, body, { abortEarly: true })
   if (!success) {
     throw new Error(`table ${name} is unsupported: ${v.getDotPath(issues[0])}: ${issues[0].message}`)
   }
@@ -176,7 +188,7 @@ export function parseTable(name: string, body: unknown): Table {
 }
 
 /** The newest snapshot of a branch. */
-export function headOf(table: Table, branch: string): Snapshot | undefined {
+export function branchHead(table: Table, branch: string): Snapshot | undefined {
   if (!Object.hasOwn(table.refs, branch)) return undefined
   const ref = table.refs[branch]!
   const head = table.snapshots.find((snapshot) => snapshot['snapshot-id'] === ref['snapshot-id'])

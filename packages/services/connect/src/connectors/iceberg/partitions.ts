@@ -3,7 +3,7 @@ import murmurHash3 from 'murmurhash3js-revisited'
 import { type Fields, MS_PER_DAY } from '../../data/values.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { type Column, leavesOf, type PartitionField, type StructType, type TableSchema } from './metadata.ts'
-import { int64, primitiveOf, truncateValue, type Value } from './primitives.ts'
+import { encodeInt64, requirePrimitive, truncateValue, type Value } from './primitives.ts'
 import { valueAt } from './rows.ts'
 
 const FIRST_FIELD_ID = 1000
@@ -46,7 +46,7 @@ export function buildPartitionSpec(draft: TableSchema, partitionBy: string): [Ta
     if (TEMPORAL_TRANSFORM.test(transform) && (leaf.type === 'string' || leaf.type === 'long')) {
       schema = withTimestamp(schema, leaf.id)
     } else {
-      transformOf(transform, leaf.type)
+      createTransform(transform, leaf.type)
     }
     const suffix = transform === 'identity' ? '' : `_${transform.replace(/(ate)?\[.*/, '')}`
     return { 'source-id': leaf.id, 'field-id': FIRST_FIELD_ID + index, name: column + suffix, transform }
@@ -62,13 +62,13 @@ function withTimestamp<T extends StructType>(struct: T, id: number): T {
   return { ...struct, fields: struct.fields.map((column) => ({ ...column, type: changed(column) })) }
 }
 
-export function partitionersOf(schema: StructType, spec: readonly PartitionField[]): Partitioner[] {
+export function createPartitioners(schema: StructType, spec: readonly PartitionField[]): Partitioner[] {
   const leaves = leavesOf(schema)
   return spec.map((field) => {
     const leaf = leaves.find(({ id }) => id === field['source-id'])
     if (field.transform === 'void') return { ...field, type: leaf?.type ?? 'int', of: () => null }
     if (leaf === undefined) throw new ConfigError(`the table has no column for its partition field ${field.name}`)
-    const { type, apply } = transformOf(field.transform, leaf.type)
+    const { type, apply } = createTransform(field.transform, leaf.type)
     const of = (row: Fields): Value | null => {
       const value = valueAt(row, leaf.path)
       return value === null ? null : apply(value)
@@ -78,13 +78,13 @@ export function partitionersOf(schema: StructType, spec: readonly PartitionField
 }
 
 /** Throws a ConfigError if the transform is unknown, or not for this type. */
-export function transformOf(transform: string, type: string): Transform {
+export function createTransform(transform: string, type: string): Transform {
   const [, name = transform, width] = /^(bucket|truncate)\[([1-9]\d*)\]$/.exec(transform) ?? []
   if (name === 'identity') return { type, apply: (value) => value }
   const isTimestamp = type === 'timestamp' || type === 'timestamptz'
-  if (name === 'hour' && isTimestamp) return { type: 'int', apply: hours }
+  if (name === 'hour' && isTimestamp) return { type: 'int', apply: microsToHours }
   if (TEMPORAL_TRANSFORM.test(name) && name !== 'hour' && (isTimestamp || type === 'date')) {
-    const day = (value: Value): number => (isTimestamp ? Math.floor(hours(value) / 24) : (value as number))
+    const day = (value: Value): number => (isTimestamp ? Math.floor(microsToHours(value) / 24) : (value as number))
     if (name === 'day') return { type: 'date', apply: day }
     const apply = (value: Value): number => {
       const date = new Date(day(value) * MS_PER_DAY)
@@ -94,7 +94,7 @@ export function transformOf(transform: string, type: string): Transform {
     return { type: 'int', apply }
   }
   if (width !== undefined && name === 'bucket' && !/^(boolean|float|double)$/.test(type)) {
-    const bytes = type === 'int' || type === 'date' ? int64 : primitiveOf(type).bytes
+    const bytes = type === 'int' || type === 'date' ? encodeInt64 : requirePrimitive(type).bytes
     return { type: 'int', apply: (value) => (murmurHash3.x86.hash32(bytes(value)) & 0x7fffffff) % Number(width) }
   }
   if (width !== undefined && name === 'truncate' && /^(int|long|decimal.*|string|binary)$/.test(type)) {
@@ -104,7 +104,7 @@ export function transformOf(transform: string, type: string): Transform {
 }
 
 const floorTo = (value: bigint, step: bigint): bigint => value - (((value % step) + step) % step)
-const hours = (micros: Value): number => Number(floorTo(micros as bigint, MICROS_PER_HOUR) / MICROS_PER_HOUR)
+const microsToHours = (micros: Value): number => Number(floorTo(micros as bigint, MICROS_PER_HOUR) / MICROS_PER_HOUR)
 
 function truncate(value: Value, width: number, type: string): Value {
   if (typeof value === 'string' || typeof value === 'object') return truncateValue(value, width)

@@ -18,15 +18,15 @@ export interface Position {
 /** Keyed by `logKey`. */
 export type Positions = Map<string, Position>
 
-const integer = v.pipe(v.number(), v.safeInteger())
-const recordEntries = { offset: integer, fingerprint: v.optional(v.string()) }
-const position = v.object({
+const integerSchema = v.pipe(v.number(), v.safeInteger())
+const recordEntries = { offset: integerSchema, fingerprint: v.optional(v.string()) }
+const positionSchema = v.object({
   ...recordEntries,
   timestamp: v.number(),
-  leaderEpoch: v.optional(integer),
+  leaderEpoch: v.optional(integerSchema),
   first: v.optional(v.object(recordEntries)),
 })
-const stored = v.pipe(v.string(), v.parseJson(), v.record(v.string(), position))
+const storedPositionsSchema = v.pipe(v.string(), v.parseJson(), v.record(v.string(), positionSchema))
 
 export function partitionKey(of: Pick<SinkRecord, 'topic' | 'originalTopic' | 'partition'>): string {
   return `${of.originalTopic ?? of.topic}-${of.partition}`
@@ -46,8 +46,8 @@ export function positionsProperty(connector: string, branch: string): string {
   return `ottla.offsets.${connector}${branch === 'main' ? '' : `@${branch}`}`
 }
 
-export function positionsOf(table: Table, property: string): Positions {
-  const { success, output } = v.safeParse(stored, table.properties[property] ?? '{}')
+export function readPositions(table: Table, property: string): Positions {
+  const { success, output } = v.safeParse(storedPositionsSchema, table.properties[property] ?? '{}')
   if (!success) throw new Error(`the property ${property} of ${table.name} is damaged. Copy it from the last snapshot`)
   return new Map(Object.entries(output))
 }
@@ -62,7 +62,7 @@ export function covers(position: Position | undefined, record: Pick<Position, 'o
 }
 
 /** Combines two positions in one log. After a truncation, the later one can have the lower offset. */
-export function furthest(a: Position | undefined, b: Position): Position {
+export function furthestPosition(a: Position | undefined, b: Position): Position {
   if (a === undefined) return b
   const epochs = a.leaderEpoch === undefined || b.leaderEpoch === undefined ? 0 : b.leaderEpoch - a.leaderEpoch
   const { offset, leaderEpoch, fingerprint } = (epochs || b.offset - a.offset) >= 0 ? b : a
@@ -72,7 +72,7 @@ export function furthest(a: Position | undefined, b: Position): Position {
 export function mergePositions(committed: Positions, buffered: Positions): Positions {
   const merged = new Map(committed)
   for (const [key, next] of buffered) {
-    merged.set(key, furthest(merged.get(key), next))
+    merged.set(key, furthestPosition(merged.get(key), next))
   }
   return merged
 }

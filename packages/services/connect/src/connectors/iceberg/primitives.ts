@@ -110,18 +110,18 @@ const fixedSizeEncoder =
     write(into, value)
     return into
   }
-const int32 = fixedSizeEncoder(4, (into, value) => into.writeInt32LE(Number(value)))
-export const int64: (value: Value) => Buffer = fixedSizeEncoder(8, (into, value) =>
+const encodeInt32 = fixedSizeEncoder(4, (into, value) => into.writeInt32LE(Number(value)))
+export const encodeInt64: (value: Value) => Buffer = fixedSizeEncoder(8, (into, value) =>
   into.writeBigInt64LE(BigInt(value as bigint)),
 )
 const toBuffer = (value: Value): Buffer => Buffer.from(value as Uint8Array)
 const numberOf = (value: bigint | undefined): number | undefined => (value === undefined ? undefined : Number(value))
 
-const timestamp = (isAdjustedToUTC: boolean): Primitive => ({
+const timestampPrimitive = (isAdjustedToUTC: boolean): Primitive => ({
   read: (value, schema) => toMicros(value, schema, isAdjustedToUTC ? 'timestamptz' : 'timestamp'),
   parquet: { type: 'INT64', logical_type: { type: 'TIMESTAMP', isAdjustedToUTC, unit: 'MICROS' } },
   avro: { type: 'long', logicalType: 'timestamp-micros', 'adjust-to-utc': isAdjustedToUTC },
-  bytes: int64,
+  bytes: encodeInt64,
 })
 
 const PRIMITIVES = new Map<string, Primitive>(
@@ -132,8 +132,13 @@ const PRIMITIVES = new Map<string, Primitive>(
       avro: 'boolean',
       bytes: (value) => Buffer.of(Number(value)),
     },
-    int: { read: (value) => numberOf(toInteger(value, 32)), parquet: { type: 'INT32' }, avro: 'int', bytes: int32 },
-    long: { read: (value) => toInteger(value, 64), parquet: { type: 'INT64' }, avro: 'long', bytes: int64 },
+    int: {
+      read: (value) => numberOf(toInteger(value, 32)),
+      parquet: { type: 'INT32' },
+      avro: 'int',
+      bytes: encodeInt32,
+    },
+    long: { read: (value) => toInteger(value, 64), parquet: { type: 'INT64' }, avro: 'long', bytes: encodeInt64 },
     float: {
       read: (value) => {
         const number = toFloat(value)
@@ -154,16 +159,16 @@ const PRIMITIVES = new Map<string, Primitive>(
       read: toDays,
       parquet: { type: 'INT32', converted_type: 'DATE' },
       avro: { type: 'int', logicalType: 'date' },
-      bytes: int32,
+      bytes: encodeInt32,
     },
     time: {
       read: timeOfDay,
       parquet: { type: 'INT64', logical_type: { type: 'TIME', isAdjustedToUTC: false, unit: 'MICROS' } },
       avro: { type: 'long', logicalType: 'time-micros' },
-      bytes: int64,
+      bytes: encodeInt64,
     },
-    timestamp: timestamp(false),
-    timestamptz: timestamp(true),
+    timestamp: timestampPrimitive(false),
+    timestamptz: timestampPrimitive(true),
     string: { read: toText, parquet: { type: 'BYTE_ARRAY', converted_type: 'UTF8' }, avro: 'string', bytes: toBuffer },
     uuid: {
       read: toUuid,
@@ -175,16 +180,16 @@ const PRIMITIVES = new Map<string, Primitive>(
   }),
 )
 
-export function decimalOf(type: string): { precision: number; scale: number } | null {
+export function parseDecimalType(type: string): { precision: number; scale: number } | null {
   const [, precision, scale] = /^decimal\(\s*(\d\d?)\s*,\s*(\d\d?)\s*\)$/.exec(type) ?? []
   return precision === undefined ? null : { precision: Number(precision), scale: Number(scale) }
 }
 
 /** Throws a ConfigError for a type that format version 2 does not have. */
-export function primitiveOf(type: string): Primitive {
+export function requirePrimitive(type: string): Primitive {
   const known = PRIMITIVES.get(type)
   if (known !== undefined) return known
-  const decimal = decimalOf(type)
+  const decimal = parseDecimalType(type)
   if (decimal !== null) return decimalPrimitive(decimal.precision, decimal.scale)
   const size = Number(/^fixed\[\s*(\d+)\s*\]$/.exec(type)?.[1])
   if (Number.isNaN(size)) throw new ConfigError(`the sink cannot write columns of the type ${type}`)

@@ -3,10 +3,10 @@ import type { Schema } from '../../data/schema.ts'
 import { entriesOf, type Fields, isFields, kindOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import { type Column, childrenOf, type StructType } from './metadata.ts'
-import { primitiveOf, type Value } from './primitives.ts'
+import { requirePrimitive, type Value } from './primitives.ts'
 
 /** The approximate memory overhead per value. */
-const VALUE_BYTES = 32
+const VALUE_OVERHEAD_BYTES = 32
 
 export interface RowOptions {
   readonly ignoresCase: boolean
@@ -17,7 +17,7 @@ export interface RowOptions {
 type Convert = (value: unknown, schema: Schema | undefined) => unknown
 
 /** The returned function throws a DataError on a type mismatch. `size` estimates the row's memory in bytes. */
-export function rowReader(
+export function createRowReader(
   tableSchema: StructType,
   { ignoresCase, onUnknown }: RowOptions,
 ): (value: unknown, schema: Schema | null) => { fields: Fields; size: number } {
@@ -28,7 +28,7 @@ export function rowReader(
     const convert = typeConverter(type, path)
     const expected = typeof type === 'string' ? type : type.type
     return (value, schema) => {
-      size += VALUE_BYTES
+      size += VALUE_OVERHEAD_BYTES
       if ((value ?? null) === null && !required) return null
       const converted = (value ?? null) === null ? undefined : convert(value, schema)
       if (converted === undefined) {
@@ -40,7 +40,7 @@ export function rowReader(
   }
 
   function typeConverter(type: Column['type'], path: string): Convert {
-    if (typeof type === 'string') return primitiveOf(type).read
+    if (typeof type === 'string') return requirePrimitive(type).read
     const below = path === '' ? '' : `${path}.`
     const columns = childrenOf(type)
     const converters = columns.map((column) => columnConverter(column, below + column.name))
@@ -81,7 +81,7 @@ export function rowReader(
 
   const convertRow = columnConverter({ type: tableSchema, required: true }, '')
   return (value, schema) => {
-    size = 4 * VALUE_BYTES
+    size = 4 * VALUE_OVERHEAD_BYTES
     const fields = convertRow(value, schema ?? undefined) as Fields
     return { fields, size }
   }

@@ -2,13 +2,13 @@ import { parseAvro } from '@ottla/schema/avro'
 import { fromAvro } from '@ottla/schema/type-mapping'
 import { expect, it } from 'vitest'
 import { checkOtherSettings } from '../../config/other-settings.ts'
-import { typedOf } from '../../converters/registry/typed.ts'
+import { createTypedReader } from '../../converters/registry/typed.ts'
 import { optional, struct } from '../../data/schema.ts'
 import { plansFor } from '../../discover/discover.ts'
 import { icebergConfig, otherIcebergSettings } from './config.ts'
 import { Lake, recordOf, recordsOf } from './lake.test-support.ts'
-import { transformOf } from './partitions.ts'
-import { primitiveOf } from './primitives.ts'
+import { createTransform } from './partitions.ts'
+import { requirePrimitive } from './primitives.ts'
 
 const columnsOf = (lake: Lake): unknown[] =>
   lake.orders.schemas.at(-1)!.fields.map(({ name, type, required }) => [name, type, required])
@@ -190,13 +190,13 @@ it.each([
   ['uuid', 'f79c3e09-677c-4bbd-a479-3f349cb785e7', 1488055340],
   ['binary', Buffer.from([0, 1, 2, 3]), -188683207],
 ])('finds the bucket of the type %s', (type, value, hash) => {
-  expect(transformOf('bucket[2147483647]', type).apply(primitiveOf(type).read(value)!)).toBe(hash & 0x7fffffff)
+  expect(createTransform('bucket[2147483647]', type).apply(requirePrimitive(type).read(value)!)).toBe(hash & 0x7fffffff)
 })
 
 it('rounds partitions down, also before 1970', () => {
-  for (const name of ['year', 'month', 'day', 'hour']) expect(transformOf(name, 'timestamptz').apply(-1n)).toBe(-1)
-  expect(transformOf('truncate[10]', 'int').apply(-1)).toBe(-10)
-  expect(transformOf('truncate[1]', 'string').apply('😀a')).toBe('😀')
+  for (const name of ['year', 'month', 'day', 'hour']) expect(createTransform(name, 'timestamptz').apply(-1n)).toBe(-1)
+  expect(createTransform('truncate[10]', 'int').apply(-1)).toBe(-10)
+  expect(createTransform('truncate[1]', 'string').apply('😀a')).toBe('😀')
 })
 
 it.each([
@@ -212,7 +212,7 @@ it.each([
   ['binary', 'no base64!'],
   ['boolean', 1],
 ])('the type %s does not take %s', (type, value) => {
-  expect(primitiveOf(type).read(value)).toBeUndefined()
+  expect(requirePrimitive(type).read(value)).toBeUndefined()
 })
 
 it.each([
@@ -224,7 +224,7 @@ it.each([
   ['NanoTimestamp', 1001, 'timestamptz', undefined],
   ['MicroTime', 1000, 'timestamp', undefined],
 ])('reads the %s %i for a %s column in its own unit', (name, value, type, expected) => {
-  expect(primitiveOf(type).read(value, { type: 'int64', name: `io.debezium.time.${name}` })).toBe(expected)
+  expect(requirePrimitive(type).read(value, { type: 'int64', name: `io.debezium.time.${name}` })).toBe(expected)
 })
 
 it("gives Avro's timestamp-micros a timestamp column", async () => {
@@ -233,7 +233,7 @@ it("gives Avro's timestamp-micros a timestamp column", async () => {
     { name: 'at', type: ['null', micros] },
     { name: 'all', type: { type: 'array', items: micros } },
   ]
-  const { schema } = typedOf(
+  const { schema } = createTypedReader(
     fromAvro(parseAvro(JSON.stringify({ type: 'record', name: 'R', fields })), 100),
     (one) => one,
   )
@@ -246,6 +246,6 @@ it("gives Avro's timestamp-micros a timestamp column", async () => {
 })
 
 it('takes nine fractional digits if the last three are zero, or if the column is a date', () => {
-  expect(primitiveOf('timestamptz').read('1969-12-31T23:59:59.999999000Z')).toBe(-1n)
-  expect(primitiveOf('date').read('1969-12-31T23:59:59.999999999Z')).toBe(-1)
+  expect(requirePrimitive('timestamptz').read('1969-12-31T23:59:59.999999000Z')).toBe(-1n)
+  expect(requirePrimitive('date').read('1969-12-31T23:59:59.999999999Z')).toBe(-1)
 })

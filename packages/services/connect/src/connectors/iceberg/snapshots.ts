@@ -9,8 +9,8 @@ import {
   readManifestList,
   writeManifestList,
 } from './manifests.ts'
-import { headOf, type Long, numberProperty, type Properties, type Snapshot, type Table } from './metadata.ts'
-import { inParallel, locationOf, type Storage } from './storage.ts'
+import { branchHead, type Long, numberProperty, type Properties, type Snapshot, type Table } from './metadata.ts'
+import { inParallel, newFileLocation, type Storage } from './storage.ts'
 
 const DEFAULT_MAX_AGE_MS = 5 * 86_400_000
 
@@ -25,14 +25,14 @@ export interface Append {
 }
 
 /** Resolves to false, without committing, if the branch has moved since `table` was loaded. */
-export async function append(catalog: Catalog, storage: Storage, table: Table, change: Append): Promise<boolean> {
+export async function commitAppend(catalog: Catalog, storage: Storage, table: Table, change: Append): Promise<boolean> {
   const { branch, files, properties, nowMs, written } = change
-  const parent = headOf(table, branch)
+  const parent = branchHead(table, branch)
   const parentId = parent?.['snapshot-id'] ?? null
   const id = randomBytes(8).readBigUInt64BE() >> 1n
   const next: NewSnapshot = { storage, table, id, sequenceNumber: table['last-sequence-number'] + 1, written }
   // A new branch begins with the rows of main.
-  const base = parent ?? headOf(table, 'main')
+  const base = parent ?? branchHead(table, 'main')
   const baseId = base?.['snapshot-id'] ?? null
   let manifests: readonly Manifest[] = base === undefined ? [] : await readManifestList(storage, base['manifest-list'])
   for (const [format, added] of files) {
@@ -85,7 +85,7 @@ export function maxSnapshotAgeMs(table: Table): number {
  * Removes the snapshots that no retention rule keeps, and deletes the manifest lists and manifests that only they
  * have. It never deletes a data file.
  */
-export async function expire(catalog: Catalog, storage: Storage, table: Table, nowMs: number): Promise<void> {
+export async function expireSnapshots(catalog: Catalog, storage: Storage, table: Table, nowMs: number): Promise<void> {
   if (table.properties['gc.enabled']?.toLowerCase() === 'false') return
   const retained = retainedSnapshots(table, nowMs)
   const expired = table.snapshots.filter((snapshot) => !retained.has(snapshot['snapshot-id']))
@@ -108,7 +108,7 @@ export async function expire(catalog: Catalog, storage: Storage, table: Table, n
   await visit(expired, (path) => unused.add(path))
   await visit(after.snapshots, (path) => unused.delete(path))
   // Manifest lists are untrusted, and could point to any object.
-  const folder = locationOf(table, 'metadata', '')
+  const folder = newFileLocation(table, 'metadata', '')
   const own = [...unused].filter((path) => path.startsWith(folder) && path.endsWith('.avro'))
   await inParallel(own, (path) => storage.delete(path))
 }

@@ -78,7 +78,7 @@ export class Storage {
 }
 
 /** The location for a new file. */
-export function locationOf(table: Table, folder: 'data' | 'metadata', file: string): string {
+export function newFileLocation(table: Table, folder: 'data' | 'metadata', file: string): string {
   const path = table.properties[`write.${folder}.path`] ?? `${table.location.replace(/\/+$/, '')}/${folder}`
   return `${path.replace(/\/+$/, '')}/${file}`
 }

@@ -21,24 +21,24 @@ import type { Table, TableSchema } from './metadata.ts'
 import { buildPartitionSpec } from './partitions.ts'
 import {
   covers,
-  furthest,
+  furthestPosition,
   logKey,
   mergePositions,
   type Positions,
   partitionKeyOfLog,
-  positionsOf,
   positionsProperty,
+  readPositions,
 } from './positions.ts'
 import type { Value } from './primitives.ts'
-import { rowReader } from './rows.ts'
+import { createRowReader } from './rows.ts'
 import { findSharedHistory } from './shared-history.ts'
-import { append, expire, maxSnapshotAgeMs } from './snapshots.ts'
+import { commitAppend, expireSnapshots, maxSnapshotAgeMs } from './snapshots.ts'
 import { inParallel, type OpenStore, Storage } from './storage.ts'
 
 const MAX_ATTEMPTS = 10
 const MAX_WARNINGS = 100
 /** Expiry reads all manifest lists, so it runs only this many times per maximum snapshot age. */
-const EXPIRIES_PER_AGE = 100
+const EXPIRY_RUNS_PER_MAX_AGE = 100
 
 export interface WriterContext extends Pick<SinkContext<never>, 'fingerprintAt'> {
   readonly name: string
@@ -55,7 +55,7 @@ interface Layout {
   readonly key: string
   readonly schema: TableSchema
   readonly format: ManifestFormat
-  readonly read: ReturnType<typeof rowReader>
+  readonly read: ReturnType<typeof createRowReader>
 }
 
 interface Row {
@@ -136,7 +136,7 @@ export class TableWriter {
       const first = previous?.first ?? { offset, fingerprint: record.fingerprint }
       const fingerprint = record === records.at(-1) ? record.fingerprint : undefined
       const position = { offset: offset + 1, timestamp, leaderEpoch, fingerprint, first }
-      this.#bufferedPositions.set(source, furthest(previous, position))
+      this.#bufferedPositions.set(source, furthestPosition(previous, position))
     }
   }
 
@@ -189,7 +189,7 @@ export class TableWriter {
       const properties = { [this.#positionsProperty]: JSON.stringify(Object.fromEntries(positions)) }
       written = []
       const change = { branch: this.#branch, files: this.#files(), properties, nowMs: Date.now(), written }
-      if (await append(catalog, this.#storage, this.#table!, change)) {
+      if (await commitAppend(catalog, this.#storage, this.#table!, change)) {
         this.#committedPositions = positions
         this.#retainRows(() => false)
         await this.#expire()
@@ -207,7 +207,7 @@ export class TableWriter {
     if (record.offset < this.#sharedOffsets.get(source)!) return false
     const waiting = this.#bufferedPositions.get(source)
     const stored = this.#committedPositions.get(source)
-    const position = waiting === undefined ? stored : furthest(stored, waiting)
+    const position = waiting === undefined ? stored : furthestPosition(stored, waiting)
     if (position === undefined || !covers(position, record)) return true
     if (record.timestamp <= position.timestamp) return false
     throw new ConfigError(
@@ -303,11 +303,11 @@ export class TableWriter {
     const key = `${table['current-schema-id']} ${table['default-spec-id']}`
     if (this.#layout?.key !== key) {
       const ignoresCase = this.#context.config['iceberg.tables.schema-case-insensitive']
-      const read = rowReader(table.schema, { ignoresCase, onUnknown: (field) => this.#warnUnknownField(field) })
+      const read = createRowReader(table.schema, { ignoresCase, onUnknown: (field) => this.#warnUnknownField(field) })
       this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
     }
     this.#table = table
-    const positions = positionsOf(table, this.#positionsProperty)
+    const positions = readPositions(table, this.#positionsProperty)
     this.#checkNoCommitLost(positions)
     this.#committedPositions = positions
     this.#retainRows((row) => !covers(this.#committedPositions.get(row.source), row))
@@ -355,11 +355,11 @@ export class TableWriter {
   async #expire(): Promise<void> {
     const { config, catalog, logger, name } = this.#context
     if (!config['ottla.expire.snapshots']) return
-    if (Date.now() - this.#lastExpiryAtMs < maxSnapshotAgeMs(this.#table!) / EXPIRIES_PER_AGE) return
+    if (Date.now() - this.#lastExpiryAtMs < maxSnapshotAgeMs(this.#table!) / EXPIRY_RUNS_PER_MAX_AGE) return
     this.#lastExpiryAtMs = Date.now()
     try {
       await this.#load()
-      await expire(catalog, this.#storage, this.#table!, Date.now())
+      await expireSnapshots(catalog, this.#storage, this.#table!, Date.now())
     } catch (error) {
       const details = { connector: name, table: this.#name, error: (error as Error).message }
       logger.log('warn', 'snapshot expiry failed, and will be retried', details)

@@ -116,7 +116,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
 }
 
 /** The URL may contain a password, so no error shows it. */
-const INVALID_URL =
+const INVALID_URL_MESSAGE =
   'Invalid URL. Expected jdbc:postgresql://HOST:PORT/DATABASE, jdbc:mysql://HOST:PORT/DATABASE or jdbc:sqlite:FILE, with special characters percent-encoded'
 
 export async function openDatabase(config: ConnectionConfig): Promise<Database> {
@@ -148,7 +148,7 @@ export function validateUrl(text: string): string | null {
   if (url.startsWith('sqlite:file:')) return null
   if (/^sqlite:./.test(url)) return url.includes('?') ? 'Ottla does not support parameters in a URL for SQLite' : null
   const parsed = parseServerUrl(url)
-  return parsed === null ? INVALID_URL : validateUrlParameters(parsed)
+  return parsed === null ? INVALID_URL_MESSAGE : validateUrlParameters(parsed)
 }
 
 /** Returns null unless the text is a well-formed URL of a PostgreSQL or MySQL server. */
@@ -164,7 +164,7 @@ export function quoteIdentifier(name: string): string {
 }
 
 /** For databases that support `ON CONFLICT`. */
-export function onConflict(keys: readonly string[], others: readonly string[]): string {
+export function onConflictClause(keys: readonly string[], others: readonly string[]): string {
   const target = `ON CONFLICT (${keys.map(quoteIdentifier).join(', ')})`
   if (others.length === 0) return `${target} DO NOTHING`
   return `${target} DO UPDATE SET ${others.map((name) => `${quoteIdentifier(name)} = EXCLUDED.${quoteIdentifier(name)}`).join(', ')}`

@@ -2,53 +2,59 @@
 import { boolean, int, list, password, string } from '../../config/key.ts'
 import type { Config } from '../../config/read.ts'
 import { type Connector, type SinkRecord, sinkConnector } from '../../connector.ts'
-import { fieldOf } from '../../data/schema.ts'
-import { type Fields, fieldsOf } from '../../data/values.ts'
+import { findField } from '../../data/schema.ts'
+import { type Fields, requireFields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
-import { mode } from '../debezium/config.ts'
+import { modeSetting } from '../debezium/config.ts'
 import { connectionConfig, validateUrl } from './database.ts'
 import { isUnavailable, plainCell } from './debezium-types.ts'
 import { otherDebeziumSinkSettings } from './other-settings.ts'
 import { sinkConfig } from './sink-config.ts'
-import { type Cell, cellsOf, keysOf, type SinkRow, withValue } from './sink-row.ts'
+import { type Cell, cellsOf, keyCellsOf, type SinkRow, withValue } from './sink-row.ts'
 import { openSink } from './sink-task.ts'
-import { DatabaseZone, timeZone } from './times.ts'
+import { DatabaseZone, timeZoneSetting } from './times.ts'
 
-const fieldList = (what: string) => list(`The fields ${what}, as \`FIELD\` or \`TOPIC:FIELD\`.`, { default: [] })
+const fieldListSetting = (what: string) => list(`The fields ${what}, as \`FIELD\` or \`TOPIC:FIELD\`.`, { default: [] })
 
-const definition = {
+const configDefinition = {
   'connection.url': connectionConfig['connection.url'],
   'connection.username': connectionConfig['connection.user'],
   'connection.password': password("The user's password.", { default: null }),
-  'insert.mode': mode(sinkConfig['insert.mode'].doc, ['insert', 'upsert', 'update']),
-  'primary.key.mode': mode(sinkConfig['pk.mode'].doc, ['none', 'kafka', 'record_key', 'record_value', 'record_header']),
+  'insert.mode': modeSetting(sinkConfig['insert.mode'].doc, ['insert', 'upsert', 'update']),
+  'primary.key.mode': modeSetting(sinkConfig['pk.mode'].doc, [
+    'none',
+    'kafka',
+    'record_key',
+    'record_value',
+    'record_header',
+  ]),
   'primary.key.fields': sinkConfig['pk.fields'],
   'delete.enabled': boolean('Whether a deletion or a tombstone deletes its row. Otherwise it is skipped.', {
     default: false,
   }),
   'truncate.enabled': boolean('Whether a truncation deletes all rows. Otherwise it is skipped.', { default: false }),
-  'schema.evolution': mode('basic creates missing tables and columns.', ['none', 'basic']),
+  'schema.evolution': modeSetting('basic creates missing tables and columns.', ['none', 'basic']),
   'collection.name.format': string(
     'The table name. `${topic}` expands to the topic name with dots replaced by `_`, and `${source.table}` to that field of the event.',
     { default: '${topic}' },
   ),
   'table.name.format': string('The legacy name of collection.name.format.', { default: null }),
-  'field.include.list': fieldList('to store'),
-  'field.exclude.list': fieldList('to exclude'),
+  'field.include.list': fieldListSetting('to store'),
+  'field.exclude.list': fieldListSetting('to exclude'),
   'quote.identifiers': boolean('Whether names keep their case in PostgreSQL.', { default: false }),
-  'use.time.zone': timeZone('The time zone used to write timestamps to columns without a time zone.'),
-  'database.time_zone': timeZone('The legacy name of use.time.zone.'),
+  'use.time.zone': timeZoneSetting('The time zone used to write timestamps to columns without a time zone.'),
+  'database.time_zone': timeZoneSetting('The legacy name of use.time.zone.'),
   'batch.size': { ...sinkConfig['batch.size'], default: 500 },
   'flush.max.retries': connectionConfig['max.retries'],
   'flush.retry.delay.ms': int(connectionConfig['retry.backoff.ms'].doc, { default: 1000 }),
 }
 
-type SinkConfig = Config<typeof definition>
+type SinkConfig = Config<typeof configDefinition>
 
 export const debeziumJdbcSink: Connector = sinkConnector({
   class: 'io.debezium.connector.jdbc.JdbcSinkConnector',
   version: '1.0.0',
-  config: definition,
+  config: configDefinition,
   otherSettings: otherDebeziumSinkSettings,
   validate: validateConfig,
   open: (context) => {
@@ -98,18 +104,18 @@ function validateConfig(config: SinkConfig): Readonly<Record<string, string>> {
 }
 
 function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
-  const event = eventOf(given)
+  const event = changeEventOf(given)
   const format = config['table.name.format'] ?? config['collection.name.format']
   // A tombstone does not name its table, and the deletion before it has removed the row.
   if (given.value === null && format.includes('${source.')) return null
-  const table = tableOf(format, given.topic, event)
+  const table = tableNameOf(format, given.topic, event)
   if (event?.['op'] === 't') {
     return config['truncate.enabled'] ? { table, keys: [], nonKeyCells: null, isTruncation: true } : null
   }
   const record =
     event === null
       ? given
-      : { ...given, value: event['after'] ?? null, valueSchema: fieldOf(given.valueSchema!, 'after')!.schema }
+      : { ...given, value: event['after'] ?? null, valueSchema: findField(given.valueSchema!, 'after')!.schema }
   if (record.value === null && !config['delete.enabled']) return null
   const rule = {
     mode: config['primary.key.mode'],
@@ -117,7 +123,7 @@ function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
     prefix: 'primary.key',
     usesDefaults: false,
   }
-  const row = { table, keys: keysOf(rule, record).map(plainCell), nonKeyCells: null }
+  const row = { table, keys: keyCellsOf(rule, record).map(plainCell), nonKeyCells: null }
   if (record.value === null) return row
   const cells = cellsOf(record.value, record.valueSchema, 'the value', false)
   // Columns with the unavailable-value placeholder keep their current value.
@@ -126,7 +132,7 @@ function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
 }
 
 /** null if the record is a plain row or a tombstone. */
-function eventOf({ value, valueSchema }: SinkRecord): Fields | null {
+function changeEventOf({ value, valueSchema }: SinkRecord): Fields | null {
   if (value === null) return null
   if (valueSchema === null) {
     throw new DataError(
@@ -137,11 +143,11 @@ function eventOf({ value, valueSchema }: SinkRecord): Fields | null {
   if (/^io\.debezium\..*(?:SchemaChangeValue|MessageValue|Heartbeat)$|CloudEvents\.Envelope$/.test(name)) {
     throw new DataError(`the value is a ${name}, not a row change event. Exclude its topic`)
   }
-  const isEvent = ['before', 'after', 'source', 'op'].every((field) => fieldOf(valueSchema, field) !== undefined)
-  return isEvent ? fieldsOf(value, 'a change event') : null
+  const isEvent = ['before', 'after', 'source', 'op'].every((field) => findField(valueSchema, field) !== undefined)
+  return isEvent ? requireFields(value, 'a change event') : null
 }
 
-function tableOf(format: string, topic: string, event: Fields | null): string {
+function tableNameOf(format: string, topic: string, event: Fields | null): string {
   return format.replaceAll(/\$\{(?:topic|source\.(\w+))\}/g, (all, field: string | undefined) => {
     if (field === undefined) return topic.replaceAll('.', '_')
     const value = (event?.['source'] as Fields | undefined)?.[field]

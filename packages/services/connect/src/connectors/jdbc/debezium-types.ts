@@ -3,20 +3,20 @@ import { decimalToText } from '../../data/decimal.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { type Fields, itemsOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
-import { DAY_US, floorDiv, isoClock, microsOf } from '../debezium/times.ts'
+import { DAY_US, floorDiv, isoTimeOfDay, parseEpochMicros } from '../debezium/times.ts'
 import { SqlType } from './database.ts'
 import type { Cell } from './sink-row.ts'
 import { sqlTime } from './times.ts'
 
 type Conversion = readonly [type: string, convert: (value: never, schema: Schema) => unknown]
 
-const PLACEHOLDER = '__debezium_unavailable_value'
+const UNAVAILABLE_PLACEHOLDER = '__debezium_unavailable_value'
 const HOUR_US = DAY_US / 24n
 
 const fromMillis = (count: number | bigint): bigint => BigInt(count) * 1000n
 const fromNanos = (count: number | bigint): bigint => floorDiv(BigInt(count), 1000n)
 const fromIso = (text: string): bigint =>
-  microsOf(
+  parseEpochMicros(
     text
       .replace(/^\+/, '')
       .replace('T', ' ')
@@ -27,7 +27,7 @@ const fromIso = (text: string): bigint =>
 /** A time of MySQL may be negative, or longer than a day. */
 function formatTimeOfDay(us: bigint): string {
   const size = us < 0n ? -us : us
-  return `${us < 0n ? '-' : ''}${String(size / HOUR_US).padStart(2, '0')}${isoClock(size, 6).slice(2)}`
+  return `${us < 0n ? '-' : ''}${String(size / HOUR_US).padStart(2, '0')}${isoTimeOfDay(size, 6).slice(2)}`
 }
 
 /** Formats little-endian bytes as a string of binary digits. */
@@ -81,12 +81,14 @@ export function plainCell(cell: Cell): Cell {
   return { ...plain, value: convert(value as never, schema), ...instant }
 }
 
-const PLACEHOLDER_BYTES = Buffer.from(PLACEHOLDER)
+const PLACEHOLDER_BYTES = Buffer.from(UNAVAILABLE_PLACEHOLDER)
 
 /** In an array, the placeholder is either the only string or a sequence of byte values. */
 export function isUnavailable({ value }: Cell): boolean {
   if (value instanceof Uint8Array) return PLACEHOLDER_BYTES.equals(value)
-  if (!Array.isArray(value)) return value === PLACEHOLDER
+  if (!Array.isArray(value)) return value === UNAVAILABLE_PLACEHOLDER
   if (value.length === 1) return isUnavailable({ column: '', schema: null, value: value[0] })
-  return value.length === PLACEHOLDER.length && value.every((byte, index) => byte === PLACEHOLDER_BYTES[index])
+  return (
+    value.length === UNAVAILABLE_PLACEHOLDER.length && value.every((byte, index) => byte === PLACEHOLDER_BYTES[index])
+  )
 }

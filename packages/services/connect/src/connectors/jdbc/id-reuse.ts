@@ -3,9 +3,9 @@
  * before the offset is not proof, because its newest rows may have been deleted. A row that then appears below it is.
  */
 import { type Database, quoteIdentifier } from './database.ts'
-import { numberOf } from './source-position.ts'
+import { toExactNumber } from './source-position.ts'
 
-const ADVICE = "Reset or lower the connector's offset"
+const RESET_OFFSET_ADVICE = "Reset or lower the connector's offset"
 
 export class IdReuseError extends Error {}
 
@@ -41,14 +41,14 @@ export class IdReuseDetector {
     if (vacantIds !== this.#vacantIds) this.warning = null
     this.#vacantIds = vacantIds
     if (isBehind && isNewConnection) {
-      this.warning = `${this.#label} ends before the offset ${lastId}. That is harmless if rows were deleted. ${ADVICE} if the database was restored, or new rows will be skipped`
+      this.warning = `${this.#label} ends before the offset ${lastId}. That is harmless if rows were deleted. ${RESET_OFFSET_ADVICE} if the database was restored, or new rows will be skipped`
     }
     return null
   }
 
   errorFor(reusedId: string): IdReuseError {
     return new IdReuseError(
-      `${this.#label} has new rows that were not sent, from ${this.#id} = ${reusedId}, because the offset had passed their ids. The database may have been restored. ${ADVICE} to send them, or remove reused_id from the offset to skip them`,
+      `${this.#label} has new rows that were not sent, from ${this.#id} = ${reusedId}, because the offset had passed their ids. The database may have been restored. ${RESET_OFFSET_ADVICE} to send them, or remove reused_id from the offset to skip them`,
     )
   }
 
@@ -63,7 +63,7 @@ export class IdReuseDetector {
     if (id === null) return null
     const text = String(id as string | bigint)
     // The id becomes part of a query, so it must be a number.
-    numberOf(text)
+    toExactNumber(text)
     return text
   }
 }

@@ -53,11 +53,11 @@ const KEY_TYPES: Readonly<Record<string, string>> = { string: 'VARCHAR(255)', by
 /** Data errors without a specific SQLSTATE: 1364 (no default) and 1366 (incorrect value). */
 const RECORD_ERRORS = [1364, 1366]
 /** SQLSTATE classes: data exception and constraint violation. */
-const RECORD_STATES = ['22', '23']
+const RECORD_ERROR_SQLSTATES = ['22', '23']
 /** Lock wait timeout, and table definition changed during a snapshot. */
 const RETRIABLE_ERRORS = [1205, 1412]
 /** Connection failures, transaction rollbacks and server shutdown. */
-const RETRIABLE_STATES = ['08', '40', '70100']
+const RETRIABLE_SQLSTATES = ['08', '40', '70100']
 
 /** ANSI_QUOTES allows double-quoted identifiers, as in the other databases. */
 const SESSION_SETUP_SQL = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
@@ -176,8 +176,10 @@ export class MySql implements Database {
   failure(error: unknown): FailureKind {
     if (error instanceof RetriableError) return 'transient'
     const { errno = 0, sqlState = '' } = error as { errno?: number; sqlState?: string }
-    if (RECORD_ERRORS.includes(errno) || RECORD_STATES.some((start) => sqlState.startsWith(start))) return 'record'
-    return RETRIABLE_ERRORS.includes(errno) || RETRIABLE_STATES.some((start) => sqlState.startsWith(start))
+    if (RECORD_ERRORS.includes(errno) || RECORD_ERROR_SQLSTATES.some((start) => sqlState.startsWith(start))) {
+      return 'record'
+    }
+    return RETRIABLE_ERRORS.includes(errno) || RETRIABLE_SQLSTATES.some((start) => sqlState.startsWith(start))
       ? 'transient'
       : 'permanent'
   }

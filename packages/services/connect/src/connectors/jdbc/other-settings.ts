@@ -1,11 +1,11 @@
 /** The settings of Confluent's, Aiven's and Debezium's JDBC connectors that Ottla does not define. */
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 
-const RETRIES = 'max.retries and retry.backoff.ms control retries.'
+const RETRIES_ADVICE = 'max.retries and retry.backoff.ms control retries.'
 const DIALECTS = ['Generic', 'PostgreSql', 'MySql', 'Sqlite'].map((name) => `${name}DatabaseDialect`)
 
-const COMMON: readonly OtherSettings[] = [
-  noEffect(RETRIES, ['connection.attempts', 'connection.backoff.ms']),
+const COMMON_SETTINGS: readonly OtherSettings[] = [
+  noEffect(RETRIES_ADVICE, ['connection.attempts', 'connection.backoff.ms']),
   refused('The URL determines the dialect: PostgreSQL, MySQL, MariaDB or SQLite.', ['dialect.name'], DIALECTS),
   refused(
     'Dates always use the Gregorian calendar, even before 1582.',
@@ -21,8 +21,8 @@ const COMMON: readonly OtherSettings[] = [
 ]
 
 export const otherSourceSettings: readonly OtherSettings[] = [
-  ...COMMON,
-  noEffect(RETRIES, ['query.retry.attempts']),
+  ...COMMON_SETTINGS,
+  noEffect(RETRIES_ADVICE, ['query.retry.attempts']),
   noEffect('The task discovers its own tables, and reads rows when the worker can send them.', [
     'table.monitoring.startup.polling.limit.ms',
     'max.buffer.size',
@@ -41,7 +41,7 @@ export const otherSourceSettings: readonly OtherSettings[] = [
 ]
 
 export const otherSinkSettings: readonly OtherSettings[] = [
-  ...COMMON,
+  ...COMMON_SETTINGS,
   noEffect('The sink writes to the table, partitioned table or view with the configured name.', ['table.types']),
   noEffect('Applies only to SQL Server.', ['mssql.use.merge.holdlock']),
   refused("Errors include the database's message, which may contain values.", ['trim.sensitive.log'], ['false']),

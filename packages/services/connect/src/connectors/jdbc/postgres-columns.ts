@@ -4,13 +4,13 @@ import { exactNumber } from '../../converters/simple.ts'
 import { dateSchema, decimalSchema, type Schema, timeSchema, timestampSchema } from '../../data/schema.ts'
 import type { Column } from './database.ts'
 
-type Type = readonly [schema: Schema, read: (text: string) => unknown]
+type TypeMapping = readonly [schema: Schema, read: (text: string) => unknown]
 
-const NUMERIC = 1700
-const TEXT: Type = [{ type: 'string' }, (text) => text]
-const TIMESTAMP: Type = [timestampSchema, dateOf]
+const NUMERIC_OID = 1700
+const TEXT_MAPPING: TypeMapping = [{ type: 'string' }, (text) => text]
+const TIMESTAMP_MAPPING: TypeMapping = [timestampSchema, parseDate]
 
-const TYPES: Readonly<Record<number, Type>> = {
+const MAPPINGS_BY_OID: Readonly<Record<number, TypeMapping>> = {
   16: [{ type: 'boolean' }, (text) => text === 't'],
   17: [{ type: 'bytes' }, (text) => Buffer.from(text.slice(2), 'hex')],
   20: [{ type: 'int64' }, (text) => exactNumber(BigInt(text))],
@@ -18,19 +18,23 @@ const TYPES: Readonly<Record<number, Type>> = {
   23: [{ type: 'int32' }, Number],
   700: [{ type: 'float' }, Number],
   701: [{ type: 'double' }, Number],
-  1082: [dateSchema, dateOf],
+  1082: [dateSchema, parseDate],
   1083: [timeSchema, (text) => new Date(`1970-01-01T${text}Z`)],
-  1114: TIMESTAMP,
-  1184: TIMESTAMP,
+  1114: TIMESTAMP_MAPPING,
+  1184: TIMESTAMP_MAPPING,
 }
 
-const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 1083: 'clock', 1114: 'local', 1184: 'instant' }
+const TIME_KINDS_BY_OID: Readonly<Record<number, NonNullable<Column['time']>>> = {
+  1083: 'clock',
+  1114: 'local',
+  1184: 'instant',
+}
 
 /** JSON, UUIDs and all unlisted types map to strings. */
 export function columnOf({ name, dataTypeID: id, dataTypeModifier: modifier }: FieldDef): Column {
-  const [schema, read] = id === NUMERIC ? decimalOf(modifier) : (TYPES[id] ?? TEXT)
+  const [schema, read] = id === NUMERIC_OID ? decimalMapping(modifier) : (MAPPINGS_BY_OID[id] ?? TEXT_MAPPING)
   const column: Column = { name, schema: { ...schema, optional: true }, read: (raw) => read(String(raw)) }
-  if (id !== NUMERIC) return id in TIMES ? { ...column, time: TIMES[id]! } : column
+  if (id !== NUMERIC_OID) return id in TIME_KINDS_BY_OID ? { ...column, time: TIME_KINDS_BY_OID[id]! } : column
   const [precision, scale] = modifier < 4 ? [Infinity, Infinity] : [(modifier - 4) >> 16, (modifier - 4) & 0x7ff]
   return { ...column, numeric: { precision, scale } }
 }
@@ -39,7 +43,7 @@ export function columnOf({ name, dataTypeID: id, dataTypeModifier: modifier }: F
  * `2026-01-31 12:00:00.123456`, with `+00` if the type has a time zone, and with ` BC` for early years. JavaScript
  * reads all years if they have a sign and six digits. `infinity` becomes an invalid date, which the converters refuse.
  */
-function dateOf(text: string): Date {
+function parseDate(text: string): Date {
   const found = /^(\d+)(-\d\d-\d\d)(?: ([\d:.]+))?(?:\+00)?( BC)?$/.exec(text)
   if (found === null) return new Date(Number.NaN)
   const [, digits, day, clock = '00:00:00', bc] = found
@@ -48,6 +52,6 @@ function dateOf(text: string): Date {
 }
 
 /** Without a fixed scale, only a string preserves all digits. */
-function decimalOf(modifier: number): Type {
-  return modifier < 4 ? TEXT : [decimalSchema((modifier - 4) & 0x7ff), (text) => text]
+function decimalMapping(modifier: number): TypeMapping {
+  return modifier < 4 ? TEXT_MAPPING : [decimalSchema((modifier - 4) & 0x7ff), (text) => text]
 }

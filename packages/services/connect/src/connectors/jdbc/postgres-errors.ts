@@ -8,18 +8,18 @@ const RETRIABLE_ERRORS = ['08', '40', '53', '55P03', '55006', '57P']
 
 export function classifyError(error: unknown): FailureKind {
   if (error instanceof RetriableError) return 'transient'
-  const code = codeOf(error) ?? ''
+  const code = sqlStateOf(error) ?? ''
   if (RECORD_ERRORS.some((start) => code.startsWith(start))) return 'record'
   return RETRIABLE_ERRORS.some((start) => code.startsWith(start)) ? 'transient' : 'permanent'
 }
 
 /** Any `pg` error that the server did not send is treated as a network error. */
 export function wrapError(error: unknown): unknown {
-  return codeOf(error) === null ? new RetriableError(messageOf(error), { cause: error }) : error
+  return sqlStateOf(error) === null ? new RetriableError(messageOf(error), { cause: error }) : error
 }
 
 /** null if the error is not from the server. Only its errors have a severity. */
-function codeOf(error: unknown): string | null {
+function sqlStateOf(error: unknown): string | null {
   const { code, severity } = error as { code?: string; severity?: string }
   return severity === undefined ? null : (code ?? null)
 }

@@ -7,7 +7,7 @@ import {
   type DeclaredColumn,
   type FailureKind,
   type ListedTable,
-  onConflict,
+  onConflictClause,
   type Page,
   quoteIdentifier,
   SqlType,
@@ -60,7 +60,7 @@ FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum,
 WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
 
 /** Values remain strings, because a Date would lose the microseconds. */
-const RAW_ROWS = { rowMode: 'array', types: { getTypeParser: () => (text: string) => text } } as const
+const RAW_ROW_OPTIONS = { rowMode: 'array', types: { getTypeParser: () => (text: string) => text } } as const
 
 export class Postgres implements Database {
   readonly rowLock = ' FOR UPDATE'
@@ -93,7 +93,7 @@ export class Postgres implements Database {
     try {
       await this.query(`DECLARE page NO SCROLL CURSOR FOR ${sql}`)
       for (let count = size; count === size; ) {
-        const { fields, rows } = await this.#run({ text: `FETCH ${size} FROM page`, ...RAW_ROWS })
+        const { fields, rows } = await this.#run({ text: `FETCH ${size} FROM page`, ...RAW_ROW_OPTIONS })
         count = rows.length
         if (count > 0) yield { columns: fields.map(columnOf), rows: rows as unknown as unknown[][] }
       }
@@ -131,7 +131,7 @@ export class Postgres implements Database {
   }
 
   onConflict(keys: readonly string[], others: readonly string[]): string {
-    return onConflict(keys, others)
+    return onConflictClause(keys, others)
   }
 
   parameter(schema: Schema | null, value: unknown, type: string): unknown {

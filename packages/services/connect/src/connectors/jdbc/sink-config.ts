@@ -1,9 +1,9 @@
 import { atLeast } from '@ottla/base/config-def'
 import { boolean, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
-import { mode } from '../debezium/config.ts'
+import { modeSetting } from '../debezium/config.ts'
 import { type ConnectionConfig, connectionConfig, validateUrl } from './database.ts'
-import { timeZone } from './times.ts'
+import { timeZoneSetting } from './times.ts'
 
 export interface SinkConfig extends ConnectionConfig {
   readonly 'insert.mode': string
@@ -29,13 +29,13 @@ export interface SinkConfig extends ConnectionConfig {
 
 export const sinkConfig: ConfigDefOf<SinkConfig> = {
   ...connectionConfig,
-  'insert.mode': mode('`upsert` replaces rows with the same key. `update` changes only rows that exist.', [
+  'insert.mode': modeSetting('`upsert` replaces rows with the same key. `update` changes only rows that exist.', [
     'insert',
     'upsert',
     'update',
     'multi',
   ]),
-  'pk.mode': mode('The source of the primary key. `kafka`: topic, partition and offset.', [
+  'pk.mode': modeSetting('The source of the primary key. `kafka`: topic, partition and offset.', [
     'none',
     'kafka',
     'record_key',
@@ -54,22 +54,22 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
     default: [],
     check: (all: readonly string[]) => (all.every((mapping) => /^[^:]+:./.test(mapping)) ? null : 'Write TOPIC:TABLE'),
   }),
-  'quote.sql.identifiers': mode('When to quote identifiers. With never, PostgreSQL names are folded to lowercase.', [
-    'always',
-    'never',
-  ]),
+  'quote.sql.identifiers': modeSetting(
+    'When to quote identifiers. With never, PostgreSQL names are folded to lowercase.',
+    ['always', 'never'],
+  ),
   'sql.quote.identifiers': boolean("Aiven's name for quote.sql.identifiers.", { default: true }),
   'replace.null.with.default': boolean("Whether to replace null with the field's default value.", { default: true }),
   'string.output.value.column.name': string('The column that stores record values that are plain strings.', {
     default: null,
   }),
-  'db.timezone': timeZone('The time zone to assume for columns without one.'),
-  'date.timezone': mode(
+  'db.timezone': timeZoneSetting('The time zone to assume for columns without one.'),
+  'date.timezone': modeSetting(
     'With db_timezone, a date is interpreted as midnight UTC and converted to the corresponding day in db.timezone.',
     ['utc', 'db_timezone'],
   ),
   'timestamp.fields.list': list('The numeric or string fields to treat as timestamps.', { default: [] }),
-  'timestamp.precision.mode': mode('The unit of the numbers in timestamp.fields.list.', [
+  'timestamp.precision.mode': modeSetting('The unit of the numbers in timestamp.fields.list.', [
     'microseconds',
     'nanoseconds',
   ]),

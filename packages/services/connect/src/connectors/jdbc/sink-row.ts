@@ -1,7 +1,7 @@
 /** Converts records to table rows. */
 import type { SinkRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
-import { fieldsOf, isFields, valueOf } from '../../data/values.ts'
+import { isFields, requireFields, valueOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 
 export interface Cell {
@@ -46,7 +46,7 @@ export function withValue(
 }
 
 function noColumnsMessage(value: unknown, fieldNames: readonly string[]): string {
-  const found = Object.keys(fieldsOf(value, 'the value'))
+  const found = Object.keys(requireFields(value, 'the value'))
   if (found.includes('schema') && found.includes('payload')) {
     return 'the value is a schema and payload envelope. Set value.converter.schemas.enable=true'
   }
@@ -54,10 +54,10 @@ function noColumnsMessage(value: unknown, fieldNames: readonly string[]): string
 }
 
 /** Throws a DataError if the record does not fit the settings. */
-export function keysOf(rule: KeyRule, record: SinkRecord): readonly Cell[] {
+export function keyCellsOf(rule: KeyRule, record: SinkRecord): readonly Cell[] {
   const { mode, names, prefix, usesDefaults } = rule
   if (mode === 'none') return []
-  if (mode === 'kafka') return positionOf(record, names.length === 0 ? POSITION_COLUMNS : names)
+  if (mode === 'kafka') return positionCellsOf(record, names.length === 0 ? POSITION_COLUMNS : names)
   if (mode === 'record_value') {
     return pickKeyCells(cellsOf(record.value, record.valueSchema, 'the value', usesDefaults), rule, 'value')
   }
@@ -79,7 +79,7 @@ function headerCell({ key, value }: SinkRecord['headers'][number]): Cell {
   }
 }
 
-function positionOf({ topic, partition, offset }: SinkRecord, columns: readonly string[]): readonly Cell[] {
+function positionCellsOf({ topic, partition, offset }: SinkRecord, columns: readonly string[]): readonly Cell[] {
   const cells = [
     { value: topic, schema: { type: 'string' } },
     { value: partition, schema: { type: 'int32' } },
@@ -99,7 +99,7 @@ function pickKeyCells(cells: readonly Cell[], { names, prefix }: KeyRule, part: 
 }
 
 export function cellsOf(value: unknown, schema: Schema | null, part: string, usesDefaults: boolean): Cell[] {
-  const fields = fieldsOf(value, `a row of a table: ${part}`)
+  const fields = requireFields(value, `a row of a table: ${part}`)
   if (schema?.fields === undefined) {
     return Object.entries(fields).map(([column, item]) => ({ column, value: item, schema: null }))
   }

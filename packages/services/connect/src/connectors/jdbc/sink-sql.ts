@@ -5,7 +5,7 @@ import type { Cell, SinkRow } from './sink-row.ts'
 
 export type Statement = readonly [sql: string, values: readonly unknown[]]
 
-export function statementOf(
+export function buildStatement(
   database: Database,
   mode: string,
   { table, keys, nonKeyCells, isTruncation }: SinkRow,
@@ -31,7 +31,7 @@ export function statementOf(
   return [`${insert} ${database.onConflict(names(keys), names(nonKeyCells))}`, values]
 }
 
-export function createTable(database: Database, { table, keys, nonKeyCells }: SinkRow): string {
+export function createTableSql(database: Database, { table, keys, nonKeyCells }: SinkRow): string {
   const columns = [...keys, ...(nonKeyCells ?? [])].map((cell) => {
     const isRequired = keys.includes(cell) || (cell.schema?.optional !== true && cell.schema?.default === undefined)
     return `${columnDefinition(database, cell, keys.includes(cell))}${isRequired ? ' NOT NULL' : ''}`
@@ -41,7 +41,7 @@ export function createTable(database: Database, { table, keys, nonKeyCells }: Si
 }
 
 /** The column must be nullable, because existing rows have no value for it. */
-export function addColumn(database: Database, table: string, cell: Cell): string {
+export function addColumnSql(database: Database, table: string, cell: Cell): string {
   return `ALTER TABLE ${database.table(table)} ADD COLUMN ${columnDefinition(database, cell, false)}`
 }
 

@@ -6,7 +6,7 @@ import { type ConnectionConfig, type Database, openDatabase } from './database.t
 import { isReplayedRow } from './offset-keys.ts'
 import { backOffOrThrow, retryLimit, withRetries } from './retry.ts'
 import type { SinkRow } from './sink-row.ts'
-import { statementOf } from './sink-sql.ts'
+import { buildStatement } from './sink-sql.ts'
 import { type TableRules, Tables } from './tables.ts'
 
 export interface SinkPlan extends TableRules {
@@ -52,7 +52,7 @@ export async function openSink(
       const row = await tables.prepare(entry.row)
       if (row !== null) writable.push({ ...entry, row })
     }
-    await transact(database, plan, writable, reject)
+    await writeInTransaction(database, plan, writable, reject)
   }
   // Fail at startup on a wrong password, rather than at the first record.
   await withRetries(database, context, () => database.query('SELECT 1'))
@@ -74,11 +74,16 @@ export async function openSink(
 }
 
 /** Writes all records in one transaction. After a data error, a second pass isolates and rejects the bad records. */
-async function transact(database: Database, plan: SinkPlan, entries: readonly Entry[], reject: Reject): Promise<void> {
+async function writeInTransaction(
+  database: Database,
+  plan: SinkPlan,
+  entries: readonly Entry[],
+  reject: Reject,
+): Promise<void> {
   // An upsert would silently replace the row of another record with the same offset.
   const checksReplays = plan.hasOffsetKeys && plan.mode !== 'update'
   const mode = checksReplays ? 'insert' : plan.mode
-  const write = ({ row }: Entry): Promise<void> => database.write(...statementOf(database, mode, row))
+  const write = ({ row }: Entry): Promise<void> => database.write(...buildStatement(database, mode, row))
   try {
     await inTransaction(database, async () => {
       for (const entry of entries) await write(entry)

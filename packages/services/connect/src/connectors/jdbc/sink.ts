@@ -2,11 +2,11 @@
 import { type Connector, type SinkRecord, sinkConnector } from '../../connector.ts'
 import { LogicalType, timestampSchema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
-import { floorDiv, microsOf } from '../debezium/times.ts'
+import { floorDiv, parseEpochMicros } from '../debezium/times.ts'
 import { SqlType } from './database.ts'
 import { otherSinkSettings } from './other-settings.ts'
 import { type SinkConfig, sinkConfig, validateSinkConfig } from './sink-config.ts'
-import { type Cell, cellsOf, keysOf, type SinkRow, withValue } from './sink-row.ts'
+import { type Cell, cellsOf, keyCellsOf, type SinkRow, withValue } from './sink-row.ts'
 import { openSink } from './sink-task.ts'
 import { DatabaseZone } from './times.ts'
 
@@ -50,7 +50,11 @@ function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkR
   const usesDefaults = config['replace.null.with.default']
   const converted = (cell: Cell): Cell => withTime(config, zone, cell)
   const rule = { mode: config['pk.mode'], names: config['pk.fields'], prefix: 'pk', usesDefaults }
-  const row = { table: tableOf(config, record.topic), keys: keysOf(rule, record).map(converted), nonKeyCells: null }
+  const row = {
+    table: tableNameOf(config, record.topic),
+    keys: keyCellsOf(rule, record).map(converted),
+    nonKeyCells: null,
+  }
   if (record.value === null) return row
   const cells = cellsOf(record.value, record.valueSchema, 'the value', usesDefaults)
   return withValue(
@@ -61,7 +65,7 @@ function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkR
   )
 }
 
-function tableOf(config: SinkConfig, topic: string): string {
+function tableNameOf(config: SinkConfig, topic: string): string {
   const mapped = config['topics.to.tables.mapping'].find((entry) => entry.startsWith(`${topic}:`))
   if (mapped !== undefined) return mapped.slice(topic.length + 1).trim()
   const name = config['table.name.format'].replaceAll('${topic}', topic)
@@ -82,7 +86,7 @@ function withTime(config: SinkConfig, zone: DatabaseZone, cell: Cell): Cell {
 function parseInstant(config: SinkConfig, { value }: Cell): bigint {
   const text = String(value)
   if (!/^-?\d+$/.test(text)) {
-    return microsOf(
+    return parseEpochMicros(
       text
         .replace('T', ' ')
         .replace(/Z$/, '')

@@ -1,10 +1,10 @@
 import { atLeast } from '@ottla/base/config-def'
 import { boolean, type ConfigKey, exactLong, int, list, long, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
-import { mode, patterns } from '../debezium/config.ts'
+import { modeSetting, patternsSetting } from '../debezium/config.ts'
 import { validatePatterns } from '../debezium/patterns.ts'
 import { type ConnectionConfig, connectionConfig, validateUrl } from './database.ts'
-import { timeZone } from './times.ts'
+import { timeZoneSetting } from './times.ts'
 
 export interface SourceConfig extends ConnectionConfig {
   readonly mode: string
@@ -62,8 +62,8 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
   }),
   'table.whitelist': list('The tables or views to read. Default: all tables.', { default: [] }),
   'table.blacklist': list('The tables to exclude.', { default: [] }),
-  'table.include.list': patterns('tables to read, such as `public.orders`'),
-  'table.exclude.list': patterns('tables to exclude'),
+  'table.include.list': patternsSetting('tables to read, such as `public.orders`'),
+  'table.exclude.list': patternsSetting('tables to exclude'),
   'table.types': list(`The table types to read if table.whitelist is unset. Any of ${TABLE_TYPES.join(', ')}.`, {
     default: ['TABLE'],
     check: (all: readonly string[]) =>
@@ -101,7 +101,7 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
     'How long to wait before reading a row, because a transaction that commits later may have an earlier timestamp.',
     { default: 0 },
   ),
-  'timestamp.granularity': mode(
+  'timestamp.granularity': modeSetting(
     'How to represent timestamps in records. connect_logical is limited to millisecond precision.',
     [
       'connect_logical',
@@ -117,8 +117,8 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
     'Whether to fail, rather than warn, if the incrementing or timestamp columns are nullable. Rows with NULL in those columns are never sent.',
     { default: false },
   ),
-  'db.timezone': timeZone('The time zone of timestamps that are stored without one.'),
-  'numeric.mapping': mode(
+  'db.timezone': timeZoneSetting('The time zone of timestamps that are stored without one.'),
+  'numeric.mapping': modeSetting(
     "How to represent PostgreSQL's NUMERIC: as a decimal, or as an integer if it fits. best_fit also uses double up to 18 digits, and best_fit_eager_double for all fractions.",
     ['none', 'precision_only', 'best_fit', 'best_fit_eager_double'],
   ),

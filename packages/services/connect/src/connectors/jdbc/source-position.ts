@@ -66,13 +66,13 @@ export class Position {
       return row[index]
     }
     if (id !== null) this.#lastId = String(valueOf(id) as string | bigint)
-    const counted = id === null ? {} : { incrementing: numberOf(this.#lastId) }
+    const counted = id === null ? {} : { incrementing: toExactNumber(this.#lastId) }
     if (times.length === 0) return counted
     const column = times.find((time) => valueOf(time) !== null)!
     const time = toInstant(column, valueOf(column), this.#zone)
     if (time !== this.#lastTime) this.#completedTime = this.#lastTime
     this.#lastTime = time
-    return { ...counted, ...offsetOf(id === null ? this.#completedTime! : time) }
+    return { ...counted, ...timeToOffset(id === null ? this.#completedTime! : time) }
   }
 
   /** Called when the result is exhausted. */
@@ -82,7 +82,7 @@ export class Position {
 }
 
 /** Returns a number that keeps its full precision in the offset's JSON. */
-export function numberOf(text: string): unknown {
+export function toExactNumber(text: string): unknown {
   if (!/^-?\d+(?:\.\d+)?$/.test(text)) {
     throw new ConfigError('incrementing.column.name must name a numeric column without NULL values')
   }
@@ -92,7 +92,7 @@ export function numberOf(text: string): unknown {
 const SECOND_US = 1_000_000n
 
 /** Like java.sql.Timestamp: epoch milliseconds, and the nanoseconds within the second. */
-function offsetOf(us: bigint): Fields {
+function timeToOffset(us: bigint): Fields {
   const micros = us - floorDiv(us, SECOND_US) * SECOND_US
   return { timestamp: Number(floorDiv(us, 1000n)), timestamp_nanos: Number(micros) * 1000 }
 }

@@ -1,6 +1,6 @@
 /** Selects the tables that the JDBC source reads. */
 import { ConfigError } from '../../errors.ts'
-import { anyOf } from '../debezium/patterns.ts'
+import { createNameMatcher } from '../debezium/patterns.ts'
 import type { ListedTable } from './database.ts'
 import { parseMapping, type SourceConfig } from './source-config.ts'
 
@@ -13,7 +13,7 @@ function isLike(pattern: string, name: string): boolean {
   const part = (text: string): string =>
     ({ '%': '.*', _: '.' })[text] ??
     `\\x{${text.codePointAt(text.length > 1 && text[0] === '\\' ? 1 : 0)!.toString(16)}}`
-  return pattern === '' || name === '' || anyOf([pattern.replaceAll(/\\?./gsu, part)])(name)
+  return pattern === '' || name === '' || createNameMatcher([pattern.replaceAll(/\\?./gsu, part)])(name)
 }
 
 const unquote = (name: string): string => name.replaceAll(/["`]/g, '')
@@ -24,12 +24,12 @@ export function selectTables(config: SourceConfig, all: readonly ListedTable[]):
   const { 'schema.pattern': schemas, 'catalog.pattern': catalogs, tables: share } = config
   // A database of MySQL is both a schema and a catalog.
   const inPatterns = all.filter(({ schema, catalog }) => isLike(schemas, schema) && isLike(catalogs, catalog || schema))
-  const named = config['table.whitelist'].map((name) => namedTable(name, inPatterns, schemas + catalogs !== ''))
+  const named = config['table.whitelist'].map((name) => requireTable(name, inPatterns, schemas + catalogs !== ''))
   const chosen = named.length > 0 ? [...new Set(named)] : matchedTables(config, inPatterns)
   return chosen.filter((table) => share.length === 0 || share.some((name) => isNamed(table, name)))
 }
 
-function namedTable(name: string, tables: readonly ListedTable[], hasPatterns: boolean): ListedTable {
+function requireTable(name: string, tables: readonly ListedTable[], hasPatterns: boolean): ListedTable {
   const exact = tables.filter((table) => isNamed(table, name))
   const found = exact.length > 0 ? exact : tables.filter((table) => isNamed(table, name.toLowerCase()))
   const visible = found.find(({ isVisible }) => isVisible)
@@ -45,8 +45,8 @@ function namedTable(name: string, tables: readonly ListedTable[], hasPatterns: b
 function matchedTables(config: SourceConfig, tables: readonly ListedTable[]): readonly ListedTable[] {
   const included = config['table.include.list']
   const excluded = config['table.exclude.list']
-  const isIncluded = anyOf(included)
-  const isExcluded = anyOf(excluded)
+  const isIncluded = createNameMatcher(included)
+  const isExcluded = createNameMatcher(excluded)
   const types = config['table.types'].map((type) => type.toUpperCase())
   const hasPatterns = included.length > 0 || config['schema.pattern'] + config['catalog.pattern'] !== ''
   const found = tables.filter(
@@ -72,7 +72,7 @@ function matchedTables(config: SourceConfig, tables: readonly ListedTable[]): re
 
 /** The columns that a setting such as `timestamp.columns.mapping` names for the table. */
 export function mappedColumns(setting: string, entries: readonly string[], table: ListedTable): readonly string[] {
-  const found = entries.map(parseMapping).filter(([pattern]) => namesOf(table).some(anyOf([pattern])))
+  const found = entries.map(parseMapping).filter(([pattern]) => namesOf(table).some(createNameMatcher([pattern])))
   if (found.length === 1) return found[0]![1]
   throw new ConfigError(`${setting} must match ${namesOf(table)[0]} once, but matches it ${found.length} times`)
 }

@@ -1,7 +1,7 @@
 /** The settings of the source that change the types of columns. */
 import { exactNumber } from '../../converters/simple.ts'
 import type { Schema } from '../../data/schema.ts'
-import { floorDiv, isoClock, isoDate, microsOf } from '../debezium/times.ts'
+import { floorDiv, isoDate, isoTimeOfDay, parseEpochMicros } from '../debezium/times.ts'
 import { integerOf } from '../debezium/types.ts'
 import type { Column } from './database.ts'
 import type { SourceConfig } from './source-config.ts'
@@ -9,7 +9,7 @@ import { type DatabaseZone, timeOfDay } from './times.ts'
 
 /** Converts a timestamp to epoch microseconds. */
 export function toInstant({ time }: Column, raw: unknown, zone: DatabaseZone): bigint {
-  const us = microsOf(String(raw))
+  const us = parseEpochMicros(String(raw))
   return time === 'local' ? zone.instant(us) : us
 }
 
@@ -49,7 +49,7 @@ export function mappedColumn(column: Column, config: SourceConfig, zone: Databas
       ifValid((raw) => integerOf(count(raw), 64)),
     )
   }
-  const iso = (local: bigint): string => `${isoDate(local)}T${isoClock(local, 6)}${isNanos ? '000' : ''}`
+  const iso = (local: bigint): string => `${isoDate(local)}T${isoTimeOfDay(local, 6)}${isNanos ? '000' : ''}`
   return typed(
     'string',
     ifValid((raw) => (granularity.includes('iso') ? iso(zone.local(us(raw))) : String(count(raw)))),

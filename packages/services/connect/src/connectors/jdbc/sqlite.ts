@@ -8,7 +8,7 @@ import {
   type DeclaredColumn,
   type FailureKind,
   type ListedTable,
-  onConflict,
+  onConflictClause,
   type Page,
   quoteIdentifier,
 } from './database.ts'
@@ -115,7 +115,7 @@ class Sqlite implements Database {
   }
 
   onConflict(keys: readonly string[], others: readonly string[]): string {
-    return onConflict(keys, others)
+    return onConflictClause(keys, others)
   }
 
   /** Times are in epoch milliseconds, as Java's driver writes them. */

@@ -3,11 +3,11 @@ import type { SourceContext, SourceProgress, SourceRecord } from '../../connecto
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
-import { microsOf } from '../debezium/times.ts'
+import { parseEpochMicros } from '../debezium/times.ts'
 import { type Column, type Database, type ListedTable, type Page, quoteIdentifier } from './database.ts'
 import { IdReuseDetector } from './id-reuse.ts'
 import { queryOf, type sourceConfig } from './source-config.ts'
-import { numberOf, type OffsetColumns, Position } from './source-position.ts'
+import { type OffsetColumns, Position, toExactNumber } from './source-position.ts'
 import { mappedColumns, namesOf } from './source-tables.ts'
 import { mappedColumn } from './source-values.ts'
 import { DatabaseZone } from './times.ts'
@@ -56,7 +56,9 @@ export class TableQuerier {
       const reusedId = (await this.#idReuse?.check(lastId, isNewConnection)) ?? null
       if (reusedId !== null) {
         // The gap disappears as the table grows, so a restarted task could not find it again.
-        yield [{ source: this.#source, offset: { incrementing: numberOf(lastId), reused_id: numberOf(reusedId) } }]
+        yield [
+          { source: this.#source, offset: { incrementing: toExactNumber(lastId), reused_id: toExactNumber(reusedId) } },
+        ]
         throw this.#idReuse!.errorFor(reusedId)
       }
       this.#nextIdCheckMs = Date.now() + config['table.poll.interval.ms']
@@ -86,7 +88,7 @@ export class TableQuerier {
 
   async #now(): Promise<bigint> {
     const [row] = await this.#database.query(`SELECT CONCAT(CURRENT_TIMESTAMP(6), '') AS now`)
-    return microsOf(String(row!['now']))
+    return parseEpochMicros(String(row!['now']))
   }
 
   /** Confluent's connector keys offsets by different table names, depending on its version and driver. */

@@ -2,7 +2,7 @@ import { LogicalType } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import type { Database, DeclaredColumn } from './database.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
-import { addColumn, createTable } from './sink-sql.ts'
+import { addColumnSql, createTableSql } from './sink-sql.ts'
 import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
 
 export interface TableRules {
@@ -83,14 +83,14 @@ export class Tables {
     const { mayCreate, mayEvolve, remedies } = this.#rules
     if (this.#columns.get(row.table)!.size === 0) {
       if (!mayCreate) throw new ConfigError(`table ${row.table} does not exist. Create it, or set ${remedies.create}`)
-      await this.#database.query(createTable(this.#database, row))
+      await this.#database.query(createTableSql(this.#database, row))
       return
     }
     for (const cell of this.#missing(row)) {
       if (!mayEvolve) {
         throw new ConfigError(`the table ${row.table} has no column ${cell.column}. Add it, or set ${remedies.evolve}`)
       }
-      await this.#database.query(addColumn(this.#database, row.table, cell))
+      await this.#database.query(addColumnSql(this.#database, row.table, cell))
     }
   }
 }

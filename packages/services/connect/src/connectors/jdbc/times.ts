@@ -1,9 +1,9 @@
 /** Database timestamps in epoch microseconds, and time zone conversion for local times. */
 import { TimeZone } from '@ottla/base/dates'
 import { type ConfigKey, string } from '../../config/key.ts'
-import { DAY_US, floorDiv, isoClock, isoDate } from '../debezium/times.ts'
+import { DAY_US, floorDiv, isoDate, isoTimeOfDay } from '../debezium/times.ts'
 
-export function timeZone(doc: string): ConfigKey<string> {
+export function timeZoneSetting(doc: string): ConfigKey<string> {
   const check = (zone: string): string | null => {
     try {
       TimeZone.of(zone)
@@ -28,16 +28,16 @@ export class DatabaseZone {
 
   /** Converts an instant to local time. */
   local(us: bigint): bigint {
-    return shift(us, (ms) => this.#zone.toLocal(ms))
+    return shiftTimestamp(us, (ms) => this.#zone.toLocal(ms))
   }
 
   /** Converts a local time to an instant. */
   instant(local: bigint): bigint {
-    return shift(local, (ms) => this.#zone.fromLocal(ms, 'later'))
+    return shiftTimestamp(local, (ms) => this.#zone.fromLocal(ms, 'later'))
   }
 }
 
-function shift(us: bigint, convert: (ms: number) => number): bigint {
+function shiftTimestamp(us: bigint, convert: (ms: number) => number): bigint {
   const ms = Number(floorDiv(us, 1000n))
   return Math.abs(ms) > MAX_DATE_MS ? us : us + BigInt(convert(ms) - ms) * 1000n
 }
@@ -54,6 +54,6 @@ export function sqlTime(us: bigint, kind: 'date' | 'timestamp' = 'timestamp'): s
   if (us > INFINITY_THRESHOLD_US || us < -INFINITY_THRESHOLD_US) return us > 0n ? 'infinity' : '-infinity'
   const [, year, rest] = /^([+-]?\d+)(.*)$/.exec(isoDate(us))!
   const number = Number(year)
-  const clock = kind === 'date' ? '' : ` ${isoClock(us, 6)}`
+  const clock = kind === 'date' ? '' : ` ${isoTimeOfDay(us, 6)}`
   return `${String(number > 0 ? number : 1 - number).padStart(4, '0')}${rest}${clock}${number > 0 ? '' : ' BC'}`
 }

@@ -1,27 +1,27 @@
 /** Validates the driver parameters of a JDBC URL. Those that could affect data are never ignored. */
 
-const words = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.join(' ').split(' '))
+const wordSet = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.join(' ').split(' '))
 
 /** The first line of each list is implemented. The others only tune performance and timeouts. */
-const POSTGRES = words(
+const POSTGRES_PARAMETERS = wordSet(
   'user password currentSchema ssl sslmode sslcert sslkey sslrootcert options application_name',
   'ApplicationName connectTimeout connect_timeout loginTimeout socketTimeout tcpKeepAlive',
   'reWriteBatchedInserts prepareThreshold defaultRowFetchSize',
 )
-const MYSQL = words(
+const MYSQL_PARAMETERS = wordSet(
   'user password sslMode useSSL requireSSL verifyServerCertificate',
   'allowPublicKeyRetrieval autoReconnect connectTimeout socketTimeout tcpKeepAlive rewriteBatchedStatements',
   'cachePrepStmts prepStmtCacheSize prepStmtCacheSqlLimit useServerPrepStmts useCursorFetch defaultFetchSize',
 )
 /** These values match Ottla's behaviour anyway. */
-const IMPLIED_VALUES = words(
+const IMPLIED_VALUES = wordSet(
   'stringtype=unspecified useunicode=true characterencoding=utf8 characterencoding=utf-8',
   'servertimezone=utc connectiontimezone=utc nullcatalogmeanscurrent=true nulldatabasemeanscurrent=true',
 )
 
 /** null if each parameter is implemented or has no effect. */
 export function validateUrlParameters({ protocol, searchParams }: URL): string | null {
-  const known = protocol.startsWith('postgres') ? POSTGRES : MYSQL
+  const known = protocol.startsWith('postgres') ? POSTGRES_PARAMETERS : MYSQL_PARAMETERS
   for (const [name, value] of searchParams) {
     if (known.has(name) || IMPLIED_VALUES.has(`${name}=${value}`.toLowerCase())) continue
     // Any other text may be a part of a password with `&`.

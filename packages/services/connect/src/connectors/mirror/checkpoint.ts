@@ -8,16 +8,16 @@ import { clusterSource, type WorkerClient } from '../../worker/cluster-source.ts
 import { withReconnect } from '../reconnect.ts'
 import { Clusters, type Side, validateClusters } from './clusters.ts'
 import { type Checkpoint, readCheckpoint, writeCheckpoint } from './formats.ts'
-import { checkpointsTopic, filterOf, offsetSyncsTopic, remoteName } from './names.ts'
+import { checkpointsTopic, createNameFilter, offsetSyncsTopic, remoteName } from './names.ts'
 import { keyOf, OffsetSyncs } from './offset-syncs.ts'
 import { assignedItems, assignRoundRobin, dueJobs } from './scheduling.ts'
 import {
-  AS_BYTES,
+  BYTE_RECORD_FIELDS,
   type CheckpointConfig,
   checkpointConfig,
   intervalMs,
+  JAVA_PACKAGE,
   otherMirrorSettings,
-  PACKAGE,
 } from './settings.ts'
 
 const ASSIGNED_GROUPS_CONFIG = 'task.assigned.groups'
@@ -27,7 +27,7 @@ const CONCURRENCY = 50
 type Context = TaskContext<ConfigDefOf<CheckpointConfig>> & WorkerClient
 
 export const mirrorCheckpoint: Connector = clusterSource({
-  class: `${PACKAGE}MirrorCheckpointConnector`,
+  class: `${JAVA_PACKAGE}MirrorCheckpointConnector`,
   version: '1',
   config: checkpointConfig,
   otherSettings: otherMirrorSettings,
@@ -40,7 +40,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
     }
     await using clusters = new Clusters(context)
     await clusters.prepare('target', checkpointsTopic(config), config['checkpoints.topic.replication.factor'])
-    const isIncluded = filterOf(config.groups, config['groups.exclude'])
+    const isIncluded = createNameFilter(config.groups, config['groups.exclude'])
     const find = async () => {
       const all = await (await clusters.admin('source')).groups.list(clusters.call)
       // Connect, registry and share groups have no consumer offsets.
@@ -59,7 +59,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
   read: (context) =>
     withReconnect(
       context,
-      () => checkpoints(context),
+      () => emitCheckpoints(context),
       (error) => !(error instanceof ConfigError),
       'the source',
     ),
@@ -68,7 +68,7 @@ export const mirrorCheckpoint: Connector = clusterSource({
 /** A task's group list is comma-separated. */
 const escapeGroup = (group: string): string => group.replaceAll(',', '\0')
 
-async function* checkpoints(context: Context): AsyncIterable<readonly SourceRecord[]> {
+async function* emitCheckpoints(context: Context): AsyncIterable<readonly SourceRecord[]> {
   const { config, clock, signal } = context
   await using clusters = new Clusters(context)
   const groups = new GroupOffsetTranslator(context, clusters)
@@ -77,7 +77,7 @@ async function* checkpoints(context: Context): AsyncIterable<readonly SourceReco
   for await (const due of dueJobs(clock, signal, intervals)) {
     if (due.has('emit')) {
       yield (await groups.translate()).map((checkpoint) => ({
-        ...AS_BYTES,
+        ...BYTE_RECORD_FIELDS,
         ...writeCheckpoint(checkpoint),
         topic: checkpointsTopic(config),
         source: { group: checkpoint.group, topic: checkpoint.topic, partition: checkpoint.partition },
@@ -122,7 +122,7 @@ class GroupOffsetTranslator {
     const { config, signal } = this.#context
     const side = config['offset-syncs.topic.location'] as Side
     await this.#syncs.catchUp(await this.#clusters.kafka(side, 'consumer'), offsetSyncsTopic(config), signal)
-    const isIncluded = filterOf(config.topics, config['topics.exclude'])
+    const isIncluded = createNameFilter(config.topics, config['topics.exclude'])
     const { groups } = await this.#clusters.admin('source')
     const changed: Checkpoint[] = []
     await this.#forEachGroup('source', async (group, last) => {

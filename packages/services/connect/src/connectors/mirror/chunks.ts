@@ -19,7 +19,7 @@ export interface PartitionBatch {
 }
 
 /** `run` consumes records. It must await any promise that `add` returns, and finish once `stop` is called. */
-export async function* chunksOf(
+export async function* consumeChunks(
   clock: Pick<Clock, 'monotonic'>,
   run: (add: (records: readonly ConsumerRecord[]) => Promise<void> | undefined) => Promise<void>,
   stop: () => void,
@@ -47,7 +47,7 @@ export async function* chunksOf(
         await (state.changed = Promise.withResolvers()).promise
         continue
       }
-      const chunk = take(pending, limit)
+      const chunk = takeChunk(pending, limit)
       const bytes = chunk.reduce((all, record) => all + record.bytes, 0)
       state.bytes -= bytes
       if (state.bytes <= MAX_CHUNK_BYTES) {
@@ -67,7 +67,7 @@ export async function* chunksOf(
   }
 }
 
-function take(pending: PartitionBatch[], limit: number): PartitionBatch[] {
+function takeChunk(pending: PartitionBatch[], limit: number): PartitionBatch[] {
   let count = 0
   let left = limit
   while (count < pending.length && pending[count]!.bytes <= left) left -= pending[count++]!.bytes

@@ -12,13 +12,13 @@ import { type FlowConfig, GROUP_SETTINGS } from './settings.ts'
 
 export type Side = 'source' | 'target'
 
-const CONNECTION =
+const CONNECTION_SETTING_PATTERN =
   /^(bootstrap\.servers|security\.protocol|sasl\..*|ssl\..*|client\.id|request\.timeout\.ms|connections\.max\.idle\.ms)$/
 const CLOSE_TIMEOUT_MS = 2000
 
 /** Extracts the connection options from client settings. Throws a ConfigError. */
-export async function connectionOf(settings: Props): Promise<KafkaOptions> {
-  const given = new Map(Object.entries(settings).filter(([name]) => CONNECTION.test(name)))
+export async function loadConnectionOptions(settings: Props): Promise<KafkaOptions> {
+  const given = new Map(Object.entries(settings).filter(([name]) => CONNECTION_SETTING_PATTERN.test(name)))
   // Top-level settings of a multi-cluster file may apply to only some clusters.
   const protocol = (given.get('security.protocol') ?? '').toLowerCase()
   for (const name of given.keys()) {
@@ -52,7 +52,9 @@ export async function disconnect(kafka: Kafka): Promise<void> {
 }
 
 export function settingsOf(props: Props, side: Side, role: Role): Props {
-  const common = Object.entries(withPrefix(props, `${side}.cluster.`)).filter(([name]) => CONNECTION.test(name))
+  const common = Object.entries(withPrefix(props, `${side}.cluster.`)).filter(([name]) =>
+    CONNECTION_SETTING_PATTERN.test(name),
+  )
   return { ...Object.fromEntries(common), ...withPrefix(props, `${role}.`), ...withPrefix(props, `${side}.${role}.`) }
 }
 
@@ -63,7 +65,7 @@ export async function validateClusters(props: Props, needsSource: boolean): Prom
     const name = `${side}.cluster.bootstrap.servers`
     try {
       for (const role of ROLES) {
-        const { brokers } = await connectionOf(settingsOf(props, side, role))
+        const { brokers } = await loadConnectionOptions(settingsOf(props, side, role))
         if (side === 'source' && brokers.length === 0) problems[name] = "Specify the source cluster's brokers"
       }
       optionsOf(consumerConfig, settingsOf(props, side, 'consumer'))
@@ -100,9 +102,9 @@ export class Clusters {
     const { props, logger, kafka } = this.#context
     const settings = settingsOf(props, side, role)
     if (side === 'target' && kafka !== undefined && settings['bootstrap.servers'] === undefined) return kafka
-    const key = JSON.stringify(Object.entries(settings).filter(([name]) => CONNECTION.test(name)))
+    const key = JSON.stringify(Object.entries(settings).filter(([name]) => CONNECTION_SETTING_PATTERN.test(name)))
     const open = async (): Promise<Kafka> =>
-      new Kafka({ clientId: 'mirror-maker', ...(await connectionOf(settings)), logger, tracing: false })
+      new Kafka({ clientId: 'mirror-maker', ...(await loadConnectionOptions(settings)), logger, tracing: false })
     if (!this.#clients.has(key)) this.#clients.set(key, open())
     return await this.#clients.get(key)!
   }

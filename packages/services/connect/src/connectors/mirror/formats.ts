@@ -9,13 +9,13 @@ interface EncodedRecord {
 }
 
 /** The `count` records that end at `upstream` in the source are those that end at `downstream` in the target. */
-export interface Run {
+export interface OffsetRun {
   readonly upstream: number
   readonly downstream: number
   readonly count: number
 }
 
-export interface OffsetSync extends TopicPartition, Run {
+export interface OffsetSync extends TopicPartition, OffsetRun {
   /** The position after the batch that the run ends in, which identifies the source's log. */
   readonly position?: SourcePosition
 }

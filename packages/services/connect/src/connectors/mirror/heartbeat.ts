@@ -3,12 +3,12 @@ import type { Connector } from '../../connector.ts'
 import { clusterSource } from '../../worker/cluster-source.ts'
 import { Clusters, validateClusters } from './clusters.ts'
 import { writeHeartbeat } from './formats.ts'
-import { HEARTBEATS } from './names.ts'
+import { HEARTBEATS_TOPIC } from './names.ts'
 import { dueJobs } from './scheduling.ts'
-import { AS_BYTES, heartbeatConfig, intervalMs, otherMirrorSettings, PACKAGE } from './settings.ts'
+import { BYTE_RECORD_FIELDS, heartbeatConfig, intervalMs, JAVA_PACKAGE, otherMirrorSettings } from './settings.ts'
 
 export const mirrorHeartbeat: Connector = clusterSource({
-  class: `${PACKAGE}MirrorHeartbeatConnector`,
+  class: `${JAVA_PACKAGE}MirrorHeartbeatConnector`,
   version: '1',
   config: heartbeatConfig,
   otherSettings: otherMirrorSettings,
@@ -19,7 +19,7 @@ export const mirrorHeartbeat: Connector = clusterSource({
       return
     }
     await using clusters = new Clusters(context)
-    await clusters.prepare('target', HEARTBEATS, context.config['heartbeats.topic.replication.factor'])
+    await clusters.prepare('target', HEARTBEATS_TOPIC, context.config['heartbeats.topic.replication.factor'])
     yield [{}]
   },
   async *read({ config, clock, signal }) {
@@ -30,7 +30,7 @@ export const mirrorHeartbeat: Connector = clusterSource({
     for await (const _ of dueJobs(clock, signal, { beat: intervalMs(config, 'emit.heartbeats') })) {
       const timestamp = Math.floor(clock.now())
       const written = writeHeartbeat(source.sourceClusterAlias, source.targetClusterAlias, timestamp)
-      yield [{ ...AS_BYTES, ...written, topic: HEARTBEATS, timestamp, source }]
+      yield [{ ...BYTE_RECORD_FIELDS, ...written, topic: HEARTBEATS_TOPIC, timestamp, source }]
     }
   },
 })

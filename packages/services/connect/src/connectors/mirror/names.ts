@@ -2,9 +2,12 @@
 import { Pattern } from '@ottla/base/pattern'
 import type { CopyConfig, FlowConfig, TopicsConfig } from './settings.ts'
 
-export const HEARTBEATS = 'heartbeats'
+export const HEARTBEATS_TOPIC = 'heartbeats'
 
-export function filterOf(include: readonly string[], exclude: readonly string[] = []): (name: string) => boolean {
+export function createNameFilter(
+  include: readonly string[],
+  exclude: readonly string[] = [],
+): (name: string) => boolean {
   const [included, excluded] = [include, exclude].map((sources) => sources.map((source) => Pattern.ofConfig(source)))
   return (name) =>
     included!.some((pattern) => pattern.matches(name)) && !excluded!.some((pattern) => pattern.matches(name))
@@ -27,14 +30,14 @@ export function offsetSyncsTopic(config: TopicsConfig): string {
 }
 
 /** Excludes internal topics, and topics that originated in the target, even indirectly. */
-export function copiedTopics(config: CopyConfig): (topic: string) => boolean {
-  const isChosen = filterOf(config.topics, config['topics.exclude'])
+export function createTopicFilter(config: CopyConfig): (topic: string) => boolean {
+  const isChosen = createNameFilter(config.topics, config['topics.exclude'])
   const target = config['target.cluster.alias']
   const separator = config['replication.policy.separator']
   const dot = internalSeparator(config)
   return (topic) => {
     const path = keepsName(config, topic) ? [topic] : topic.split(separator)
-    const isHeartbeats = path.pop() === HEARTBEATS && config['heartbeats.replication.enabled']
+    const isHeartbeats = path.pop() === HEARTBEATS_TOPIC && config['heartbeats.replication.enabled']
     const isInternal =
       /^(__|\.)/.test(topic) ||
       (topic.startsWith('mm2') && topic.endsWith(`${dot}internal`)) ||
@@ -44,7 +47,7 @@ export function copiedTopics(config: CopyConfig): (topic: string) => boolean {
 }
 
 function keepsName(config: FlowConfig, topic: string): boolean {
-  return config['replication.policy.class'].endsWith('IdentityReplicationPolicy') && !topic.endsWith(HEARTBEATS)
+  return config['replication.policy.class'].endsWith('IdentityReplicationPolicy') && !topic.endsWith(HEARTBEATS_TOPIC)
 }
 
 function internalSeparator(config: FlowConfig): string {

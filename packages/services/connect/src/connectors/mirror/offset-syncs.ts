@@ -6,7 +6,7 @@ import type { Clock, Timer } from '@ottla/base'
 import type { Kafka, RecordMetadata, TopicPartition } from '@ottla/client'
 import { TopicReader } from '@ottla/client/internal'
 import type { RawRecord } from '../../worker/cluster-source.ts'
-import { type OffsetSync, type Run, readOffsetSync } from './formats.ts'
+import { type OffsetRun, type OffsetSync, readOffsetSync } from './formats.ts'
 import type { SourcePosition } from './source-position.ts'
 
 const FLUSH_DELAY_MS = 1000
@@ -79,7 +79,7 @@ export class OffsetSyncWriter {
 
 export class OffsetSyncs {
   /** The runs of a partition are in the order of their offsets on both sides, and do not overlap. */
-  readonly #runs = new Map<string, Run[]>()
+  readonly #runs = new Map<string, OffsetRun[]>()
   readonly #positions = new Map<string, SourcePosition | undefined>()
   #reader: TopicReader | null = null
 

@@ -2,7 +2,7 @@
 import type { Logger } from '@ottla/base'
 import { type Acl, type ConfigEntry, type KafkaError, partial, type TopicInfo } from '@ottla/client'
 import type { Clusters, Side } from './clusters.ts'
-import { copiedTopics, filterOf, offsetSyncsTopic, remoteName } from './names.ts'
+import { createNameFilter, createTopicFilter, offsetSyncsTopic, remoteName } from './names.ts'
 import { keyOf } from './offset-syncs.ts'
 import type { CopyConfig } from './settings.ts'
 
@@ -23,8 +23,8 @@ export class RemoteTopics {
     this.#config = config
     this.#clusters = clusters
     this.#logger = logger
-    this.#isCopied = copiedTopics(config)
-    this.#isExcluded = filterOf(config['config.properties.exclude'])
+    this.#isCopied = createTopicFilter(config)
+    this.#isExcluded = createNameFilter(config['config.properties.exclude'])
   }
 
   /** Creates what is missing. Resolves to the partitions of the source that can be copied. */

@@ -18,7 +18,10 @@ export interface Resumption {
 }
 
 /** Uses cached metadata. Returns null if the topic is unknown. */
-export function logOf({ engine: { metadata } }: Kafka, { topic, partition }: TopicPartition): LogIdentity | null {
+export function logIdentityOf(
+  { engine: { metadata } }: Kafka,
+  { topic, partition }: TopicPartition,
+): LogIdentity | null {
   const topicId = metadata.topic(topic)?.id
   return topicId === undefined ? null : { clusterId: metadata.clusterId, topicId, partition }
 }

@@ -3,40 +3,40 @@ import { boolean, type ConfigKey, className, int, list, long, string } from '../
 import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { SourceRecord } from '../../connector.ts'
-import { clients, consumerConfig, producerConfig, ROLES } from '../../worker/client-settings.ts'
+import { clientPlugins, consumerConfig, producerConfig, ROLES } from '../../worker/client-settings.ts'
 import { validatePatterns } from '../../worker/topic-creation.ts'
 
-export const PACKAGE = 'org.apache.kafka.connect.mirror.'
+export const JAVA_PACKAGE = 'org.apache.kafka.connect.mirror.'
 
 /** Shared by heartbeats and checkpoints. They have no source position, so the offset is a constant. */
-export const AS_BYTES: Pick<SourceRecord, 'partition' | 'keySchema' | 'valueSchema' | 'offset'> = {
+export const BYTE_RECORD_FIELDS: Pick<SourceRecord, 'partition' | 'keySchema' | 'valueSchema' | 'offset'> = {
   partition: 0,
   keySchema: { type: 'bytes' },
   valueSchema: { type: 'bytes' },
   offset: { offset: 0 },
 }
 
-const patterns = (doc: string, defaultValue: string): ConfigKey<readonly string[]> =>
+const patternsSetting = (doc: string, defaultValue: string): ConfigKey<readonly string[]> =>
   list(doc, { default: defaultValue.split(' '), check: validatePatterns })
-const replicas = (what: string, defaultValue: number): ConfigKey<number> =>
+const replicationFactorSetting = (what: string, defaultValue: number): ConfigKey<number> =>
   int(`The replication factor of ${what}. -1: the cluster default.`, { default: defaultValue })
 
-type Periodic<N extends string> = Record<`${N}.enabled`, boolean> & Record<`${N}.interval.seconds`, number>
+type PeriodicJobConfig<N extends string> = Record<`${N}.enabled`, boolean> & Record<`${N}.interval.seconds`, number>
 
 function periodicJobSettings<N extends string>(
   name: N,
   what: string,
   seconds: number,
   isOn = true,
-): ConfigDefOf<Periodic<N>> {
+): ConfigDefOf<PeriodicJobConfig<N>> {
   return {
     [`${name}.enabled`]: boolean(`Whether the connector ${what}.`, { default: isOn }),
     [`${name}.interval.seconds`]: long(`How often the connector ${what}.`, { default: seconds }),
-  } as unknown as ConfigDefOf<Periodic<N>>
+  } as unknown as ConfigDefOf<PeriodicJobConfig<N>>
 }
 
 /** Infinity if the job is disabled. */
-export function intervalMs<N extends string>(config: Periodic<NoInfer<N>>, name: N): number {
+export function intervalMs<N extends string>(config: PeriodicJobConfig<NoInfer<N>>, name: N): number {
   const seconds = config[`${name}.interval.seconds`] as number
   // Timer delays are limited to 32 bits.
   return config[`${name}.enabled`] && seconds >= 0 ? Math.min(Math.max(seconds * 1000, 100), 2 ** 31 - 1) : Infinity
@@ -60,8 +60,8 @@ const flowConfig: ConfigDefOf<FlowConfig> = {
   'replication.policy.class': className(
     'How to name replicated topics. The default policy adds the source alias as a prefix.',
     {
-      default: `${PACKAGE}DefaultReplicationPolicy`,
-      oneOf: [`${PACKAGE}DefaultReplicationPolicy`, `${PACKAGE}IdentityReplicationPolicy`],
+      default: `${JAVA_PACKAGE}DefaultReplicationPolicy`,
+      oneOf: [`${JAVA_PACKAGE}DefaultReplicationPolicy`, `${JAVA_PACKAGE}IdentityReplicationPolicy`],
     },
   ),
   'replication.policy.separator': string('The separator between the alias and the topic name.', {
@@ -82,8 +82,8 @@ export interface TopicsConfig extends FlowConfig {
 
 const topicsConfig: ConfigDefOf<TopicsConfig> = {
   ...flowConfig,
-  topics: patterns('Patterns for the topics to copy.', '.*'),
-  'topics.exclude': patterns('Patterns for topics to exclude.', 'mm2.*\\.internal .*\\.replica __.*'),
+  topics: patternsSetting('Patterns for the topics to copy.', '.*'),
+  'topics.exclude': patternsSetting('Patterns for topics to exclude.', 'mm2.*\\.internal .*\\.replica __.*'),
   'offset-syncs.topic.location': string('The cluster that stores the offset sync topic.', {
     default: 'source',
     oneOf: ['source', 'target'],
@@ -92,9 +92,9 @@ const topicsConfig: ConfigDefOf<TopicsConfig> = {
 
 export interface CopyConfig
   extends TopicsConfig,
-    Periodic<'refresh.topics'>,
-    Periodic<'sync.topic.configs'>,
-    Periodic<'sync.topic.acls'> {
+    PeriodicJobConfig<'refresh.topics'>,
+    PeriodicJobConfig<'sync.topic.configs'>,
+    PeriodicJobConfig<'sync.topic.acls'> {
   readonly 'replication.factor': number
   readonly 'config.properties.exclude': readonly string[]
   readonly 'use.defaults.from': string
@@ -107,11 +107,11 @@ export interface CopyConfig
 
 export const copyConfig: ConfigDefOf<CopyConfig> = {
   ...topicsConfig,
-  'replication.factor': replicas('new topics in the target', 2),
+  'replication.factor': replicationFactorSetting('new topics in the target', 2),
   ...periodicJobSettings('refresh.topics', 'looks for new topics and partitions', 600),
   ...periodicJobSettings('sync.topic.configs', 'syncs topic configs', 600),
   ...periodicJobSettings('sync.topic.acls', 'syncs topic ACLs, except for write permissions', 600),
-  'config.properties.exclude': patterns(
+  'config.properties.exclude': patternsSetting(
     'Patterns for topic configs that are not copied.',
     'follower.replication.throttled.replicas leader.replication.throttled.replicas message.timestamp.difference.max.ms log.message.timestamp.before.max.ms log.message.timestamp.after.max.ms message.timestamp.type unclean.leader.election.enable min.insync.replicas',
   ),
@@ -123,7 +123,7 @@ export const copyConfig: ConfigDefOf<CopyConfig> = {
     default: true,
   }),
   'emit.offset-syncs.enabled': boolean('Whether to emit offset syncs, which checkpoints require.', { default: true }),
-  'offset-syncs.topic.replication.factor': replicas('the offset sync topic', 3),
+  'offset-syncs.topic.replication.factor': replicationFactorSetting('the offset sync topic', 3),
   'offset.lag.max': long('An offset sync is written after this many records, or else within a second.', {
     default: 100,
   }),
@@ -135,9 +135,9 @@ export const copyConfig: ConfigDefOf<CopyConfig> = {
 
 export interface CheckpointConfig
   extends TopicsConfig,
-    Periodic<'refresh.groups'>,
-    Periodic<'emit.checkpoints'>,
-    Periodic<'sync.group.offsets'> {
+    PeriodicJobConfig<'refresh.groups'>,
+    PeriodicJobConfig<'emit.checkpoints'>,
+    PeriodicJobConfig<'sync.group.offsets'> {
   readonly groups: readonly string[]
   readonly 'groups.exclude': readonly string[]
   readonly 'checkpoints.topic.replication.factor': number
@@ -145,8 +145,8 @@ export interface CheckpointConfig
 
 export const checkpointConfig: ConfigDefOf<CheckpointConfig> = {
   ...topicsConfig,
-  groups: patterns('Patterns for the groups whose offsets are translated.', '.*'),
-  'groups.exclude': patterns('Patterns for groups to exclude.', 'console-consumer-.* connect-.* __.*'),
+  groups: patternsSetting('Patterns for the groups whose offsets are translated.', '.*'),
+  'groups.exclude': patternsSetting('Patterns for groups to exclude.', 'console-consumer-.* connect-.* __.*'),
   ...periodicJobSettings('refresh.groups', 'looks for new groups', 600),
   ...periodicJobSettings('emit.checkpoints', 'writes checkpoints', 60),
   ...periodicJobSettings(
@@ -155,20 +155,20 @@ export const checkpointConfig: ConfigDefOf<CheckpointConfig> = {
     60,
     false,
   ),
-  'checkpoints.topic.replication.factor': replicas('the checkpoint topic', 3),
+  'checkpoints.topic.replication.factor': replicationFactorSetting('the checkpoint topic', 3),
 }
 
-export interface HeartbeatConfig extends FlowConfig, Periodic<'emit.heartbeats'> {
+export interface HeartbeatConfig extends FlowConfig, PeriodicJobConfig<'emit.heartbeats'> {
   readonly 'heartbeats.topic.replication.factor': number
 }
 
 export const heartbeatConfig: ConfigDefOf<HeartbeatConfig> = {
   ...flowConfig,
   ...periodicJobSettings('emit.heartbeats', 'writes heartbeats', 1),
-  'heartbeats.topic.replication.factor': replicas('the heartbeat topic', 3),
+  'heartbeats.topic.replication.factor': replicationFactorSetting('the heartbeat topic', 3),
 }
 
-const CONNECTION = [
+const CONNECTION_SETTINGS = [
   'bootstrap.servers',
   'security.protocol',
   'client.id',
@@ -186,10 +186,10 @@ const clientSettings = ROLES.flatMap((role): OtherSettings[] => {
   const inAll = (names: readonly string[]): string[] =>
     ['', 'source.', 'target.'].flatMap((side) => names.map((name) => `${side}${role}.${name}`))
   const tuned = Object.keys(CLIENT_CONFIGS[role])
-  const others = clients[role].otherSettings!.filter(({ names }) => !CONNECTION.includes(names[0]!))
+  const others = clientPlugins[role].otherSettings!.filter(({ names }) => !CONNECTION_SETTINGS.includes(names[0]!))
   return [
     implemented(`Settings for the connector's own ${role} client. They work like the task client settings.`, [
-      ...inAll([...CONNECTION, ...tuned.filter((name) => !GROUP_SETTINGS.test(name))]),
+      ...inAll([...CONNECTION_SETTINGS, ...tuned.filter((name) => !GROUP_SETTINGS.test(name))]),
     ]),
     ...others.filter(({ use }) => use === 'refused').map((setting) => ({ ...setting, names: inAll(setting.names) })),
     noEffect(
@@ -202,14 +202,14 @@ const clientSettings = ROLES.flatMap((role): OtherSettings[] => {
   ]
 })
 
-const onlyDefault = (name: string, defaultValue: string): OtherSettings =>
+const defaultOnlySetting = (name: string, defaultValue: string): OtherSettings =>
   refused('The worker cannot run Java classes.', [name], [defaultValue])
 
 /** The three connectors accept the settings of each other, because one file configures all of them. */
 export const otherMirrorSettings: readonly OtherSettings[] = [
   implemented(
     "Cluster connection settings. OAuth and MSK IAM need [permission](managed-kafka.md#mirrors-and-connectors). If no target brokers are set, the target is the worker's cluster.",
-    ['source', 'target'].flatMap((side) => CONNECTION.map((name) => `${side}.cluster.${name}`)),
+    ['source', 'target'].flatMap((side) => CONNECTION_SETTINGS.map((name) => `${side}.cluster.${name}`)),
   ),
   ...clientSettings,
   implemented('Set by the connector for each task.', [
@@ -242,8 +242,8 @@ export const otherMirrorSettings: readonly OtherSettings[] = [
     'groups.blacklist',
     'config.properties.blacklist',
   ]),
-  onlyDefault('topic.filter.class', `${PACKAGE}DefaultTopicFilter`),
-  onlyDefault('group.filter.class', `${PACKAGE}DefaultGroupFilter`),
-  onlyDefault('config.property.filter.class', `${PACKAGE}DefaultConfigPropertyFilter`),
-  onlyDefault('forwarding.admin.class', 'org.apache.kafka.clients.admin.ForwardingAdmin'),
+  defaultOnlySetting('topic.filter.class', `${JAVA_PACKAGE}DefaultTopicFilter`),
+  defaultOnlySetting('group.filter.class', `${JAVA_PACKAGE}DefaultGroupFilter`),
+  defaultOnlySetting('config.property.filter.class', `${JAVA_PACKAGE}DefaultConfigPropertyFilter`),
+  defaultOnlySetting('forwarding.admin.class', 'org.apache.kafka.clients.admin.ForwardingAdmin'),
 ]

@@ -7,12 +7,12 @@ import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import { fingerprintOf } from '../../fingerprint.ts'
 import type { RawRecords, ReadContext } from '../../worker/cluster-source.ts'
-import { chunksOf, MAX_CHUNK_BYTES, type PartitionBatch } from './chunks.ts'
+import { consumeChunks, MAX_CHUNK_BYTES, type PartitionBatch } from './chunks.ts'
 import { Clusters, type Side } from './clusters.ts'
 import { writeOffsetSync } from './formats.ts'
 import { offsetSyncsTopic, remoteName } from './names.ts'
 import { keyOf, OffsetSyncWriter } from './offset-syncs.ts'
-import { findResumption, logOf, type SourceLog } from './resume.ts'
+import { findResumption, logIdentityOf, type SourceLog } from './resume.ts'
 import { assignedItems } from './scheduling.ts'
 import type { CopyConfig } from './settings.ts'
 import { readSourcePosition, type SourcePosition, writeSourcePosition } from './source-position.ts'
@@ -31,7 +31,7 @@ interface PartitionState extends TopicPartition {
   position: SourcePosition | null
 }
 
-export async function* copy(context: Context): AsyncIterable<Chunk> {
+export async function* copyRecords(context: Context): AsyncIterable<Chunk> {
   const { signal, reportRetry, clock } = context
   await using clusters = new Clusters(context)
   const syncs = await createSyncWriter(context, clusters)
@@ -132,7 +132,7 @@ class MirrorSourceTask {
   async #identifyLogs(): Promise<Map<string, LogIdentity | null>> {
     const source = await this.#clusters.kafka('source', 'consumer')
     await source.engine.refresh(Array.from(this.#states.values(), ({ topic }) => topic))
-    return new Map(Array.from(this.#states, ([key, state]) => [key, logOf(source, state)]))
+    return new Map(Array.from(this.#states, ([key, state]) => [key, logIdentityOf(source, state)]))
   }
 
   async #resume(stored: SourcePosition, current: SourceLog): Promise<SourcePosition> {
@@ -185,7 +185,7 @@ class MirrorSourceTask {
     const timer = states.length < this.#states.size ? clock.schedule(RETRY_BACKOFF_MS, stop) : null
     signal.addEventListener('abort', stop)
     if (signal.aborted) stop()
-    const run: Parameters<typeof chunksOf>[1] = (add) =>
+    const run: Parameters<typeof consumeChunks>[1] = (add) =>
       consumer.run({
         eachBatch: (batch) => {
           const { position } = this.#states.get(keyOf(batch))!
@@ -196,7 +196,7 @@ class MirrorSourceTask {
         },
       })
     try {
-      for await (const chunk of chunksOf(clock, run, stop)) {
+      for await (const chunk of consumeChunks(clock, run, stop)) {
         yield chunk.map((entry) => this.#toRawRecords(entry))
       }
     } finally {

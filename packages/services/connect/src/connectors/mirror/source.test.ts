@@ -3,8 +3,8 @@ import { startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
 import { readConfig } from '../../config/read.ts'
 import { startConnect, WAIT } from '../../connect.test-support.ts'
-import { checkpointsTopic, copiedTopics, offsetSyncsTopic, remoteName } from './names.ts'
-import { copyConfig, PACKAGE } from './settings.ts'
+import { checkpointsTopic, createTopicFilter, offsetSyncsTopic, remoteName } from './names.ts'
+import { copyConfig, JAVA_PACKAGE } from './settings.ts'
 
 const ALIASES = { 'source.cluster.alias': 'A', 'target.cluster.alias': 'B' }
 const BYTES = 'org.apache.kafka.connect.converters.ByteArrayConverter'
@@ -12,14 +12,14 @@ const BYTES = 'org.apache.kafka.connect.converters.ByteArrayConverter'
 it('names topics by the replication policy, and copies no cycles and no internal topics', () => {
   const copies = (more: Record<string, string>, topics: string): string[] => {
     const config = readConfig(copyConfig, { ...ALIASES, ...more })
-    const names = topics.split(' ').filter(copiedTopics(config))
+    const names = topics.split(' ').filter(createTopicFilter(config))
     return [...names.map((name) => remoteName(config, name)), checkpointsTopic(config), offsetSyncsTopic(config)]
   }
   const internal = ['A.checkpoints.internal', 'mm2-offset-syncs.B.internal']
   const all = 'x C.x B.x C.B.x x.B __x x.replica C.checkpoints.internal mm2-status.B.internal B.heartbeats'
   expect(copies({}, all)).toEqual(['A.x', 'A.C.x', 'A.x.B', ...internal])
   expect(copies({ topics: 'x' }, 'x xy heartbeats')).toEqual(['A.x', 'A.heartbeats', ...internal])
-  const identity = { 'replication.policy.class': `${PACKAGE}IdentityReplicationPolicy` }
+  const identity = { 'replication.policy.class': `${JAVA_PACKAGE}IdentityReplicationPolicy` }
   expect(copies(identity, 'x B.x heartbeats B.heartbeats')).toEqual(['x', 'B.x', 'A.heartbeats', ...internal])
   expect(copies({ 'replication.policy.separator': '_', 'offset-syncs.topic.location': 'target' }, 'B.x B_x')).toEqual([
     'A_B.x',

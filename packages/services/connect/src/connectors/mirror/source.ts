@@ -4,14 +4,14 @@ import { clusterSource } from '../../worker/cluster-source.ts'
 import { Clusters, settingsOf, validateClusters } from './clusters.ts'
 import { RemoteTopics } from './remote-topics.ts'
 import { assignRoundRobin, dueJobs } from './scheduling.ts'
-import { copyConfig, intervalMs, otherMirrorSettings, PACKAGE } from './settings.ts'
-import { ASSIGNED_PARTITIONS_CONFIG, copy } from './source-task.ts'
+import { copyConfig, intervalMs, JAVA_PACKAGE, otherMirrorSettings } from './settings.ts'
+import { ASSIGNED_PARTITIONS_CONFIG, copyRecords } from './source-task.ts'
 
 /** A topic that could not be created is tried again after this time, even if `refresh.topics` takes longer. */
 const CREATE_RETRY_MS = 10_000
 
 export const mirrorSource: Connector = clusterSource({
-  class: `${PACKAGE}MirrorSourceConnector`,
+  class: `${JAVA_PACKAGE}MirrorSourceConnector`,
   version: '1',
   config: copyConfig,
   otherSettings: otherMirrorSettings,
@@ -44,5 +44,5 @@ export const mirrorSource: Connector = clusterSource({
       if (due.has('acls')) await topics.syncAcls()
     }
   },
-  read: copy,
+  read: copyRecords,
 })

@@ -34,7 +34,7 @@ const DocumentError = {
 const DOCUMENT_ERRORS: ReadonlySet<number> = new Set(Object.values(DocumentError))
 const TIMESTAMP_FIELDS = ['_insertedTS', '_modifiedTS']
 
-export interface Planned<T> {
+export interface PlannedWrite<T> {
   readonly record: SinkRecord
   readonly write: T
 }
@@ -51,7 +51,7 @@ export class CollectionWriter {
   }
 
   /** The server writes in order, and stops at the first document that it refuses. */
-  async write(planned: readonly Planned<Write>[]): Promise<void> {
+  async write(planned: readonly PlannedWrite<Write>[]): Promise<void> {
     for (let rest = planned; ; ) {
       const [refused] = await this.#send(
         rest.map(({ write }) => write),
@@ -64,14 +64,14 @@ export class CollectionWriter {
   }
 
   /** An id is taken after a replay, or by a record of another log. In that case, a digest is appended to the new id. */
-  async insert(planned: readonly Planned<OffsetInsert>[]): Promise<void> {
+  async insert(planned: readonly PlannedWrite<OffsetInsert>[]): Promise<void> {
     const refusals = await this.#send(
       planned.map(({ write }) => ({ insertOne: { document: documentOf(write) } })),
       false,
     )
     if (refusals.length === 0) return
     const stored = await this.#find(refusals.map(({ index }) => planned[index]!.write.id))
-    const relocated: Planned<Write>[] = []
+    const relocated: PlannedWrite<Write>[] = []
     for (const refusal of refusals) {
       const { record, write } = planned[refusal.index]!
       const existing = stored.get(write.id)

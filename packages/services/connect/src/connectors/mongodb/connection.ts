@@ -9,19 +9,19 @@ export type Driver = typeof mongodb
 
 /** The server selection timeout. The URI can override it. */
 const SERVER_SELECTION_TIMEOUT_MS = 5000
-const ADDRESS = /^(mongodb(?:\+srv)?:\/\/)(?:.*@)?([^/?@]+)(?:\/([^?]*))?/
+const URI_PATTERN = /^(mongodb(?:\+srv)?:\/\/)(?:.*@)?([^/?@]+)(?:\/([^?]*))?/
 
-export const uriKey: ConfigKey<string> = password(
+export const uriSetting: ConfigKey<string> = password(
   'The MongoDB connection string, optionally with a user name and password.',
   {
     default: 'mongodb://localhost:27017',
-    check: (uri: string) => (ADDRESS.test(uri) ? null : 'Must be mongodb://HOST:PORT'),
+    check: (uri: string) => (URI_PATTERN.test(uri) ? null : 'Must be mongodb://HOST:PORT'),
   },
 )
 
 /** `servers` contains no credentials. */
 export function parseUri(uri: string): { readonly servers: string; readonly database: string } {
-  const [, scheme = '', hosts = '', database = ''] = ADDRESS.exec(uri) ?? []
+  const [, scheme = '', hosts = '', database = ''] = URI_PATTERN.exec(uri) ?? []
   return { servers: scheme + hosts.toLowerCase(), database: decodeURIComponent(database) }
 }
 

@@ -2,7 +2,7 @@ import * as driver from 'mongodb'
 import { expect, it } from 'vitest'
 import { DataError } from '../../errors.ts'
 import { BsonDate, type BsonDocument, decodeDocument, encodeDocument } from './bson.ts'
-import { jsonOf } from './json.ts'
+import { formatJson } from './json.ts'
 import { parseDocuments } from './parse-json.ts'
 
 const { Binary, Decimal128, Double, Int32, Long, ObjectId, Timestamp } = driver
@@ -31,7 +31,7 @@ it.each(['DefaultJson', 'ExtendedJson'] as const)('%s keeps all types', (formatt
     ['legacy', [new driver.BSONSymbol('s'), new driver.Code('f()'), new driver.Code('f(a)', { a: 1 })]],
   ])
   const bytes = Buffer.from(driver.BSON.serialize({ ...DOCUMENT, rare }))
-  const text = jsonOf(driver, decodeDocument(driver, bytes), formatter)
+  const text = formatJson(driver, decodeDocument(driver, bytes), formatter)
   expect(text).toContain('9223372036854775807')
   expect(encodeDocument(driver, parseDocuments(driver, text) as BsonDocument)).toEqual(bytes)
 })
@@ -54,7 +54,7 @@ it.each([
 })
 
 it('SimplifiedJson is for programs that do not know MongoDB', () => {
-  expect(jsonOf(driver, DOCUMENT, 'SimplifiedJson')).toBe(
+  expect(formatJson(driver, DOCUMENT, 'SimplifiedJson')).toBe(
     '{"_id": "65f000000000000000000001", "numbers": [1, 9007199254740993, 1.0, -1.0E10, "1.50"], "at": "1970-01-01T00:00:01.5Z", "raw": "/w==", "time": {"$timestamp": {"t": 2147483648, "i": 2}}}',
   )
 })

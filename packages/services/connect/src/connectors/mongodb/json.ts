@@ -7,12 +7,12 @@ export const FORMATTERS = ['DefaultJson', 'ExtendedJson', 'SimplifiedJson'] as c
 export type Formatter = (typeof FORMATTERS)[number]
 
 /** Numbers and dates must have the types that `decodeDocument` returns. */
-export function jsonOf(driver: Driver, value: unknown, formatter: Formatter): string {
-  const inner = (item: unknown): string => jsonOf(driver, item, formatter)
+export function formatJson(driver: Driver, value: unknown, formatter: Formatter): string {
+  const inner = (item: unknown): string => formatJson(driver, item, formatter)
   if (Array.isArray(value)) return `[${value.map(inner).join(', ')}]`
   if (typeof value !== 'object' || value === null) return JSON.stringify(value ?? null)
-  if (value instanceof driver.Double) return doubleOf(value.value, formatter)
-  if (value instanceof BsonDate) return dateOf(value.epochMs, formatter)
+  if (value instanceof driver.Double) return formatDouble(value.value, formatter)
+  if (value instanceof BsonDate) return formatDate(value.epochMs, formatter)
   const isBsonType = value instanceof driver.BSON.BSONValue
   if (isBsonType && formatter !== 'ExtendedJson') {
     const short = formatter === 'DefaultJson' ? toStrictJson(driver, value) : toSimplifiedJson(driver, value)
@@ -41,7 +41,7 @@ function toSimplifiedJson(
   return value instanceof Decimal128 || value instanceof ObjectId ? `"${value.toString()}"` : null
 }
 
-function dateOf(epochMs: bigint, formatter: Formatter): string {
+function formatDate(epochMs: bigint, formatter: Formatter): string {
   if (formatter === 'DefaultJson') return `{"$date": ${epochMs}}`
   const date = new Date(Number(epochMs))
   if (formatter === 'ExtendedJson' || Number.isNaN(date.getTime())) return `{"$date": {"$numberLong": "${epochMs}"}}`
@@ -49,7 +49,7 @@ function dateOf(epochMs: bigint, formatter: Formatter): string {
 }
 
 /** Java writes 1.0 and 1.0E10. */
-function doubleOf(number: number, formatter: Formatter): string {
+function formatDouble(number: number, formatter: Formatter): string {
   const size = Math.abs(number)
   const isShort = size === 0 || (size >= 1e-3 && size < 1e7)
   const digits = (isShort ? String(size) : size.toExponential()).replace(/^\d+(?=e|$)/, '$&.0').replace(/e\+?/, 'E')

@@ -2,9 +2,9 @@
 import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { Props } from '../../config/read.ts'
 
-const SINK = 'com.mongodb.kafka.connect.sink'
+const SINK_PACKAGE = 'com.mongodb.kafka.connect.sink'
 
-const SHARED: readonly OtherSettings[] = [
+const SHARED_SETTINGS: readonly OtherSettings[] = [
   implemented('The value must match `errors.tolerance`.', ['mongo.errors.tolerance']),
   noEffect('Use `errors.log.enable` instead.', ['mongo.errors.log.enable']),
   noEffect("Only identifies the connector in the server's log.", ['provider']),
@@ -18,7 +18,7 @@ const REFUSED_BY_SINK: readonly OtherSettings[] = [
   refused(
     'Include the document id in the record key.',
     ['delete.writemodel.strategy'],
-    [`${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`],
+    [`${SINK_PACKAGE}.writemodel.strategy.DeleteOneDefaultStrategy`],
   ),
   refused('UUIDs are always stored as strings.', ['document.id.strategy.uuid.format'], ['string']),
   refused(
@@ -34,18 +34,18 @@ const REFUSED_BY_SINK: readonly OtherSettings[] = [
       'field.renamer.mapping',
       'field.renamer.regexp',
     ],
-    [`${SINK}.processor.DocumentIdAdder`, 'none', '[]'],
+    [`${SINK_PACKAGE}.processor.DocumentIdAdder`, 'none', '[]'],
   ),
   refused(
     'Use one topic for each collection.',
     ['namespace.mapper'],
-    [`${SINK}.namespace.mapping.DefaultNamespaceMapper`],
+    [`${SINK_PACKAGE}.namespace.mapping.DefaultNamespaceMapper`],
   ),
   refused('Create the collection yourself, and use InsertOneDefaultStrategy.', ['timeseries.timefield']),
 ]
 
 export const otherMongoSinkSettings: readonly OtherSettings[] = [
-  ...SHARED,
+  ...SHARED_SETTINGS,
   ...REFUSED_BY_SINK.map((setting) => ({
     ...setting,
     names: setting.names.flatMap((name) => [name, `topic.override.*.${name}`]),
@@ -62,7 +62,7 @@ export const otherMongoSinkSettings: readonly OtherSettings[] = [
 ]
 
 export const otherMongoSourceSettings: readonly OtherSettings[] = [
-  ...SHARED,
+  ...SHARED_SETTINGS,
   noEffect('The source copies collections sequentially, in batches of `poll.max.batch.size`.', [
     'batch.size',
     'startup.mode.copy.existing.max.threads',

@@ -7,16 +7,16 @@ import { BsonDate, type BsonDocument, isDocument } from './bson.ts'
 import type { Driver } from './connection.ts'
 
 /** A string, with its colon if it is a field name, or one of the bare words that Java's driver writes for doubles. */
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?(\s*:)?|NaN|-?Infinity/gs
-const DOUBLE = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i
-const TYPE_NAME = /^\$(?:oid|date|number\w+|binary|uuid|timestamp|regularExpression|symbol|code|minKey|maxKey)$/
+const TOKEN_PATTERN = /"[^"\\]*(?:\\.[^"\\]*)*"?(\s*:)?|NaN|-?Infinity/gs
+const DOUBLE_PATTERN = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i
+const TYPE_NAME_PATTERN = /^\$(?:oid|date|number\w+|binary|uuid|timestamp|regularExpression|symbol|code|minKey|maxKey)$/
 
 /** Parses the output of any of the three formatters. Objects become Maps. Throws a DataError. */
 export function parseDocuments(driver: Driver, text: string): unknown {
   const { Double, Int32, Long } = driver
   try {
     // A prefix stops JSON.parse from sorting numeric field names.
-    const prepared = text.replace(TOKEN, (token, colon: string | undefined) => {
+    const prepared = text.replace(TOKEN_PATTERN, (token, colon: string | undefined) => {
       if (!token.startsWith('"')) return `{".$numberDouble":"${token}"}`
       return colon === undefined ? token : `".${token.slice(1)}`
     })
@@ -40,7 +40,7 @@ function revive(driver: Driver, json: unknown): unknown {
   const [first = ''] = fields.keys()
   if (!first.startsWith('$')) return fields
   const value = typedValue(driver, fields)
-  if (value === null && TYPE_NAME.test(first)) {
+  if (value === null && TYPE_NAME_PATTERN.test(first)) {
     throw new RangeError(`${first} has an invalid value or unexpected fields`)
   }
   return value ?? fields
@@ -106,7 +106,9 @@ function parseInteger(value: unknown, bits: number): bigint {
 }
 
 function parseDouble(text: string): number {
-  if (/^(?:NaN|-?Infinity)$/.test(text) || (DOUBLE.test(text) && Number.isFinite(Number(text)))) return Number(text)
+  if (/^(?:NaN|-?Infinity)$/.test(text) || (DOUBLE_PATTERN.test(text) && Number.isFinite(Number(text)))) {
+    return Number(text)
+  }
   throw new RangeError('a value is not a double')
 }
 

@@ -1,6 +1,6 @@
 import { boolean, type ConfigKey, className, list, string } from '../../config/key.ts'
 import { type ConfigDefOf, type Props, readConfig, withPrefix } from '../../config/read.ts'
-import { uriKey } from './connection.ts'
+import { uriSetting } from './connection.ts'
 
 export interface MongoSinkConfig {
   readonly 'connection.uri': string
@@ -15,19 +15,19 @@ export interface MongoSinkConfig {
   readonly 'change.data.capture.handler': string
 }
 
-const SINK = 'com.mongodb.kafka.connect.sink'
+const SINK_PACKAGE = 'com.mongodb.kafka.connect.sink'
 
 /** The first class is the default. */
 function choiceSetting(doc: string, space: string, names: readonly string[]): ConfigKey<string> {
-  const classes = names.map((name) => `${SINK}.${space}.${name}Strategy`)
+  const classes = names.map((name) => `${SINK_PACKAGE}.${space}.${name}Strategy`)
   return className(doc, { default: classes[0]!, oneOf: classes })
 }
 
 /** Extracts the short name of a strategy class: `FullKey` from `….FullKeyStrategy`. */
-export const strategyOf = (name: string): string => /(\w+)Strategy$/.exec(name)![1]!
+export const strategyShortName = (name: string): string => /(\w+)Strategy$/.exec(name)![1]!
 
 export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
-  'connection.uri': uriKey,
+  'connection.uri': uriSetting,
   database: string('The database to write to.'),
   collection: string('The collection to write to. Default: the topic name.', { default: '' }),
   'document.id.strategy': choiceSetting('Where the `_id` of a document comes from.', 'processor.id.strategy', [
@@ -72,7 +72,7 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     'The handler to use if the records are change events from MongoSourceConnector.',
     {
       default: '',
-      oneOf: ['', `${SINK}.cdc.mongodb.ChangeStreamHandler`],
+      oneOf: ['', `${SINK_PACKAGE}.cdc.mongodb.ChangeStreamHandler`],
     },
   ),
 }

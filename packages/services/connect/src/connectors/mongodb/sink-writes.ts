@@ -5,12 +5,12 @@ import { Decimal } from '@ottla/base'
 import type { AnyBulkWriteOperation, Document } from 'mongodb'
 import type { SinkRecord } from '../../connector.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
-import { entriesOf, isFields, kindOf, msOf, valueOf } from '../../data/values.ts'
+import { entriesOf, isFields, kindOf, toEpochMs, valueOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import { type BsonDocument, decodeDocument, isDocument } from './bson.ts'
 import type { Driver } from './connection.ts'
 import { parseDocuments } from './parse-json.ts'
-import { type MongoSinkConfig, strategyOf } from './sink-config.ts'
+import { type MongoSinkConfig, strategyShortName } from './sink-config.ts'
 
 export type Write = AnyBulkWriteOperation
 
@@ -22,10 +22,10 @@ export interface OffsetInsert {
 }
 
 /** null if the record changes nothing. */
-export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRecord): Write | OffsetInsert | null {
+export function buildWrite(driver: Driver, config: MongoSinkConfig, record: SinkRecord): Write | OffsetInsert | null {
   const key = (): BsonDocument => documentOf(driver, record.key, record.keySchema, 'key')
   const isEvent = config['change.data.capture.handler'] !== ''
-  const idStrategy = strategyOf(config['document.id.strategy'])
+  const idStrategy = strategyShortName(config['document.id.strategy'])
   if (record.value === null) {
     if (isEvent || !config['delete.on.null.values']) return null
     const whole = key()
@@ -33,18 +33,18 @@ export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRec
     return { deleteOne: { filter: equalityFilter([['_id', id]]) } }
   }
   const value = documentOf(driver, record.value, record.valueSchema, 'value')
-  if (isEvent) return writeOfEvent(value)
+  if (isEvent) return buildEventWrite(value)
   const fields = new Map([...value].filter(([name]) => name !== '_id'))
   const isKept = value.has('_id') && !config['document.id.strategy.overwrite.existing']
   const id = isKept ? value.get('_id') : idOf(driver, config, record, key, value)
-  const model = strategyOf(config['writemodel.strategy'])
+  const model = strategyShortName(config['writemodel.strategy'])
   if (!isKept && idStrategy === 'KafkaMetaData' && model !== 'ReplaceOneBusinessKey') {
     return { id: id as string, fields, hasTimestamps: model === 'UpdateOneTimestamps' }
   }
-  return writeByModel(model, id, fields)
+  return buildModelWrite(model, id, fields)
 }
 
-function writeByModel(model: string, id: unknown, fields: BsonDocument): Write {
+function buildModelWrite(model: string, id: unknown, fields: BsonDocument): Write {
   const filter = equalityFilter([['_id', id]])
   const document = new Map([['_id', id], ...fields])
   switch (model) {
@@ -98,7 +98,7 @@ function idOf(
     if (id === null) throw new DataError(`document.id.strategy requires the field _id in the ${part}`)
     return id
   }
-  switch (strategyOf(config['document.id.strategy'])) {
+  switch (strategyShortName(config['document.id.strategy'])) {
     case 'Uuid':
       return randomUUID()
     case 'KafkaMetaData':
@@ -122,7 +122,7 @@ function idOf(
   }
 }
 
-interface Event {
+interface ChangeEvent {
   readonly operationType?: string
   readonly documentKey?: unknown
   readonly fullDocument?: unknown
@@ -136,8 +136,8 @@ interface UpdateDescription {
 }
 
 /** Replays a change stream event from another collection. */
-function writeOfEvent(event: BsonDocument): Write | null {
-  const { operationType, documentKey, fullDocument, updateDescription }: Event = Object.fromEntries(event)
+function buildEventWrite(event: BsonDocument): Write | null {
+  const { operationType, documentKey, fullDocument, updateDescription }: ChangeEvent = Object.fromEntries(event)
   if (operationType === undefined) {
     throw new DataError('the value is not a change stream event, because it has no operationType')
   }
@@ -188,7 +188,7 @@ function bsonOf(driver: Driver, value: unknown, schema: Schema | undefined): unk
     return driver.Decimal128.fromString(String(value as string))
   }
   if (typeof value === 'bigint' || typeof value === 'number') return numberOf(driver, value, schema)
-  if (value instanceof Date) return new Date(msOf('MongoDB', value))
+  if (value instanceof Date) return new Date(toEpochMs('MongoDB', value))
   if (Array.isArray(value)) return value.map((item) => bsonOf(driver, item, schema?.items))
   if (!isFields(value) && !(value instanceof Map)) return value
   if (schema?.fields !== undefined && isFields(value)) {

@@ -2,11 +2,11 @@
 
 import { type Connector, sinkConnector } from '../../connector.ts'
 import { DataError, RetriableError } from '../../errors.ts'
-import { CollectionWriter, type Planned } from './collection-writer.ts'
+import { CollectionWriter, type PlannedWrite } from './collection-writer.ts'
 import { createClient, type Driver, isRetriable, loadDriver } from './connection.ts'
 import { otherMongoSinkSettings, validateTolerance } from './other-settings.ts'
 import { configOfTopic, mongoSinkConfig } from './sink-config.ts'
-import { type OffsetInsert, type Write, writeOf } from './sink-writes.ts'
+import { buildWrite, type OffsetInsert, type Write } from './sink-writes.ts'
 
 const MAX_DOCUMENT_BYTES = 16 * 2 ** 20
 
@@ -28,11 +28,11 @@ export const mongoSink: Connector = sinkConnector({
       write: async (all) => {
         for (const [topic, records] of Map.groupBy(all, (record) => record.topic)) {
           const own = configOfTopic(props, topic)
-          const inserts: Planned<OffsetInsert>[] = []
-          const writes: Planned<Write>[] = []
+          const inserts: PlannedWrite<OffsetInsert>[] = []
+          const writes: PlannedWrite<Write>[] = []
           for (const record of records) {
             try {
-              const write = writeOf(driver, own, record)
+              const write = buildWrite(driver, own, record)
               if (write === null) continue
               // Otherwise a document that cannot be serialized would fail its whole batch.
               if (driver.BSON.serialize(write).length >= MAX_DOCUMENT_BYTES) {

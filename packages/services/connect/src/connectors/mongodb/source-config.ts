@@ -1,6 +1,6 @@
 import { boolean, type ConfigKey, className, int, long, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
-import { uriKey } from './connection.ts'
+import { uriSetting } from './connection.ts'
 import { FORMATTERS } from './json.ts'
 
 export interface MongoSourceConfig {
@@ -31,7 +31,7 @@ export interface MongoSourceConfig {
   readonly 'offset.partition.name': string
 }
 
-const json = (doc: string, start: '[' | '{'): ConfigKey<string> =>
+const jsonSetting = (doc: string, start: '[' | '{'): ConfigKey<string> =>
   string(doc, {
     default: '',
     check: (value: string) => {
@@ -45,16 +45,16 @@ const json = (doc: string, start: '[' | '{'): ConfigKey<string> =>
     },
   })
 
-const format = (what: string): ConfigKey<string> =>
+const formatSetting = (what: string): ConfigKey<string> =>
   string(`The format of ${what}: JSON strings or BSON bytes.`, { default: 'json', oneOf: ['json', 'bson'] })
 
 const FORMATTER_CLASSES = FORMATTERS.map((name) => `com.mongodb.kafka.connect.source.json.formatter.${name}`)
 
 export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
-  'connection.uri': uriKey,
+  'connection.uri': uriSetting,
   database: string('The database to watch. Default: all.', { default: '' }),
   collection: string('The collection to watch. Default: all.', { default: '' }),
-  pipeline: json(
+  pipeline: jsonSetting(
     'Aggregation stages that filter or modify change events, such as `[{"$match": {"operationType": "insert"}}]`.',
     '[',
   ),
@@ -63,7 +63,7 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
   }),
   'topic.suffix': string('The topic name suffix.', { default: '' }),
   'topic.separator': string('The separator between the parts of a topic name.', { default: '.' }),
-  'topic.namespace.map': json(
+  'topic.namespace.map': jsonSetting(
     'Maps databases and collections to topic names, such as `{"shop.orders": "orders"}`.',
     '{',
   ),
@@ -72,14 +72,14 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
     oneOf: ['', 'latest', 'copy_existing'],
   }),
   'copy.existing': boolean('The legacy form of `startup.mode=copy_existing`.', { default: false, importance: 'LOW' }),
-  'startup.mode.copy.existing.pipeline': json('Aggregation stages that select the documents to copy.', '['),
+  'startup.mode.copy.existing.pipeline': jsonSetting('Aggregation stages that select the documents to copy.', '['),
   'startup.mode.copy.existing.namespace.regex': string(
     'A pattern for the collections to copy, matched against `DATABASE.COLLECTION`.',
     {
       default: '',
     },
   ),
-  'copy.existing.pipeline': json('The legacy name of `startup.mode.copy.existing.pipeline`.', '['),
+  'copy.existing.pipeline': jsonSetting('The legacy name of `startup.mode.copy.existing.pipeline`.', '['),
   'copy.existing.namespace.regex': string('The legacy name of `startup.mode.copy.existing.namespace.regex`.', {
     default: '',
   }),
@@ -109,8 +109,8 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
       default: false,
     },
   ),
-  'output.format.key': format('keys'),
-  'output.format.value': format('values'),
+  'output.format.key': formatSetting('keys'),
+  'output.format.value': formatSetting('values'),
   'output.json.formatter': className('How JSON represents types such as dates and ids.', {
     default: FORMATTER_CLASSES[0]!,
     oneOf: FORMATTER_CLASSES,

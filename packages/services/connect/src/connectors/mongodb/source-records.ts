@@ -5,11 +5,11 @@ import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { type BsonDocument, encodeDocument } from './bson.ts'
 import { type Driver, parseUri } from './connection.ts'
-import { type Formatter, jsonOf } from './json.ts'
+import { type Formatter, formatJson } from './json.ts'
 import { type MongoSourceConfig, parseNamespaceMap } from './source-config.ts'
 
-const TEXT: Schema = { type: 'string' }
-const BYTES: Schema = { type: 'bytes' }
+const TEXT_SCHEMA: Schema = { type: 'string' }
+const BYTES_SCHEMA: Schema = { type: 'bytes' }
 
 export class MongoRecords {
   /** The source partition. */
@@ -29,7 +29,7 @@ export class MongoRecords {
 
   /** `token` is the change stream's resume token. */
   progress(token: unknown, isCopy = false): SourceProgress {
-    const _id = jsonOf(this.#driver, token, 'DefaultJson')
+    const _id = formatJson(this.#driver, token, 'DefaultJson')
     return { source: this.source, offset: isCopy ? { _id, copy: 'true' } : { _id } }
   }
 
@@ -54,8 +54,11 @@ export class MongoRecords {
   }
 
   #serialize(document: BsonDocument, format: string): readonly [unknown, Schema] {
-    if (format === 'bson') return [encodeDocument(this.#driver, document), BYTES]
-    return [jsonOf(this.#driver, document, this.#config['output.json.formatter'].split('.').at(-1) as Formatter), TEXT]
+    if (format === 'bson') return [encodeDocument(this.#driver, document), BYTES_SCHEMA]
+    return [
+      formatJson(this.#driver, document, this.#config['output.json.formatter'].split('.').at(-1) as Formatter),
+      TEXT_SCHEMA,
+    ]
   }
 
   /** Empty if the event belongs to no database. */

@@ -21,13 +21,13 @@ import { MongoRecords } from './source-records.ts'
 type Records = readonly (SourceRecord | SourceProgress)[]
 
 /** A change stream cannot return raw BSON, except for the elements of an array. */
-const WRAP_EVENT = { $replaceRoot: { newRoot: { _id: '$_id', event: ['$$ROOT'] } } }
+const WRAP_EVENT_STAGE = { $replaceRoot: { newRoot: { _id: '$_id', event: ['$$ROOT'] } } }
 /** Bounds how long a stopping task waits for the server. */
 const MAX_AWAIT_MS = 1000
-const HISTORY_LOST = 286
+const HISTORY_LOST_CODE = 286
 const SYSTEM_DATABASES: readonly string[] = ['admin', 'config', 'local']
 
-export const NO_REPLICA_SET =
+export const NO_REPLICA_SET_CODE =
   'MongoDB supports change streams only in a replica set. Start the server with --replSet rs0, and run rs.initiate() once'
 
 export const mongoSource: Connector = sourceConnector({
@@ -70,7 +70,7 @@ class ChangeReader {
     try {
       if (this.#start === null) {
         const { operationTime } = await client.db('admin').command({ hello: 1 })
-        if (!(operationTime instanceof this.#driver.Timestamp)) throw new ConfigError(NO_REPLICA_SET)
+        if (!(operationTime instanceof this.#driver.Timestamp)) throw new ConfigError(NO_REPLICA_SET_CODE)
         if (this.#config['startup.mode'] === 'copy_existing' || this.#config['copy.existing']) yield* this.#copy(client)
         // Start just after `operationTime`, because the initial copy already includes that change.
         this.#start = {
@@ -79,7 +79,7 @@ class ChangeReader {
       }
       while (!this.#signal.aborted) yield* this.#follow(client)
     } catch (error) {
-      if (Number((error as { code?: unknown }).code) !== HISTORY_LOST) throw error
+      if (Number((error as { code?: unknown }).code) !== HISTORY_LOST_CODE) throw error
       throw new ConfigError(
         'the change stream history at the stored offset is no longer available. Set a new offset.partition.name to start over',
       )
@@ -95,14 +95,17 @@ class ChangeReader {
     const after = config['change.stream.full.document'] || (config['publish.full.document.only'] ? 'updateLookup' : '')
     const watched =
       database === '' ? client : collection === '' ? client.db(database) : client.db(database).collection(collection)
-    const stream = watched.watch<Document, { event: [Uint8Array] }>([...this.#stages(config.pipeline), WRAP_EVENT], {
-      fieldsAsRaw: { event: true },
-      ...this.#start,
-      ...(after === '' ? {} : { fullDocument: after }),
-      ...(before === '' ? {} : { fullDocumentBeforeChange: before }),
-      batchSize: config['poll.max.batch.size'],
-      maxAwaitTimeMS: Math.min(config['poll.await.time.ms'], MAX_AWAIT_MS),
-    })
+    const stream = watched.watch<Document, { event: [Uint8Array] }>(
+      [...this.#stages(config.pipeline), WRAP_EVENT_STAGE],
+      {
+        fieldsAsRaw: { event: true },
+        ...this.#start,
+        ...(after === '' ? {} : { fullDocument: after }),
+        ...(before === '' ? {} : { fullDocumentBeforeChange: before }),
+        batchSize: config['poll.max.batch.size'],
+        maxAwaitTimeMS: Math.min(config['poll.await.time.ms'], MAX_AWAIT_MS),
+      },
+    )
     try {
       while (!this.#signal.aborted && !stream.closed) {
         const events: BsonDocument[] = []
@@ -157,7 +160,7 @@ class ChangeReader {
       database === '' ? (await client.db().admin().listDatabases({ nameOnly: true })).databases : [{ name: database }]
     const found: [string, string][] = []
     for (const { name: db } of all.filter(({ name }) => !SYSTEM_DATABASES.includes(name))) {
-      for (const name of await collectionsOf(client, db)) {
+      for (const name of await listCollections(client, db)) {
         if (pattern.isFoundIn(`${db}.${name}`)) found.push([db, name])
       }
     }
@@ -170,7 +173,7 @@ class ChangeReader {
   }
 }
 
-export async function collectionsOf(client: MongoClient, database: string): Promise<readonly string[]> {
+export async function listCollections(client: MongoClient, database: string): Promise<readonly string[]> {
   const all = await client
     .db(database)
     .listCollections({ type: 'collection' }, { nameOnly: true, authorizedCollections: true })

@@ -65,7 +65,7 @@ export async function connectMqtt(
 ): Promise<mqtt.MqttClient> {
   const { connect } = (await importOptional('mqtt', 'MQTT')) as typeof mqtt
   const client = connect({
-    servers: config['mqtt.server.uri'].map(serverOf),
+    servers: config['mqtt.server.uri'].map(parseServerUri),
     clientId,
     // A broker also refuses logins while it starts, or while its authentication backend is down.
     reconnectOnConnackError: true,
@@ -92,7 +92,7 @@ export async function connectMqtt(
   return client
 }
 
-function serverOf(uri: string): { protocol: 'mqtt'; host: string; port: number } {
+function parseServerUri(uri: string): { protocol: 'mqtt'; host: string; port: number } {
   const { protocol, hostname, port } = new URL(uri.replace(/^tcp:/, 'mqtt:').replace(/^ssl:/, 'mqtts:'))
   return {
     protocol: protocol.slice(0, -1) as 'mqtt',

@@ -7,7 +7,7 @@ import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.t
 import { Subscriptions } from './subscriptions.ts'
 
 /** Reading from the socket pauses while this many messages or bytes are buffered. */
-const MAX_BUFFERED = 1000
+const MAX_BUFFERED_MESSAGES = 1000
 const MAX_BUFFERED_BYTES = 4 * 2 ** 20
 /** How long a stopping task waits for its last acknowledgements. Unacknowledged messages are redelivered. */
 const CLOSE_TIMEOUT_MS = 2000
@@ -104,7 +104,7 @@ class Inbox {
     this.#bytes += payload.length
     this.wake()
     if (qos === 2) return
-    if (this.#records.length < MAX_BUFFERED && this.#bytes < MAX_BUFFERED_BYTES) done(DEFER_ACK)
+    if (this.#records.length < MAX_BUFFERED_MESSAGES && this.#bytes < MAX_BUFFERED_BYTES) done(DEFER_ACK)
     else this.#resumeReading = () => done(DEFER_ACK)
   }
 

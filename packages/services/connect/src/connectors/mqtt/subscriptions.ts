@@ -1,7 +1,7 @@
 import type { MqttClient } from 'mqtt'
 import type { SourceContext, SourceProgress } from '../../connector.ts'
 
-const SOURCE = { session: 'subscriptions' }
+const SOURCE_PARTITION = { session: 'subscriptions' }
 
 /**
  * Keeps a session's subscriptions equal to the configured topic filters. A persistent session retains those of earlier
@@ -15,7 +15,7 @@ export class Subscriptions {
   #failure: Error | null = null
 
   constructor(filters: readonly string[], offsetOf: SourceContext<never>['offsetOf'], onChange: () => void) {
-    const stored = offsetOf(SOURCE)?.['filters']
+    const stored = offsetOf(SOURCE_PARTITION)?.['filters']
     this.#filters = filters
     this.#onChange = onChange
     this.#obsolete = typeof stored === 'string' ? stored.split(',').filter((filter) => !filters.includes(filter)) : []
@@ -46,6 +46,6 @@ export class Subscriptions {
     if (this.#failure !== null) throw this.#failure
     if (!this.#hasChanged) return null
     this.#hasChanged = false
-    return { source: SOURCE, offset: { filters: [...this.#filters, ...this.#obsolete].join(',') } }
+    return { source: SOURCE_PARTITION, offset: { filters: [...this.#filters, ...this.#obsolete].join(',') } }
   }
 }

@@ -46,7 +46,7 @@ export const otherRedisSettings: readonly OtherSettings[] = [
 export type ReplyError = Error & { readonly name: 'ReplyError' }
 
 /** Error replies that indicate temporary unavailability. */
-const RETRIABLE =
+const RETRIABLE_REPLIES =
   /^(?:EXECABORT [^:]*: )?(LOADING|BUSY|READONLY|MASTERDOWN|TRYAGAIN|CLUSTERDOWN|OOM|NOREPLICAS|MISCONF) /
 
 export type Command = readonly [name: string, ...parameters: readonly (string | Uint8Array | number)[]]
@@ -109,7 +109,7 @@ export class RedisConnection {
         })
       })
       const responses = await Promise.all(calls)
-      const busy = responses.find((response) => isReplyError(response) && RETRIABLE.test(response.message))
+      const busy = responses.find((response) => isReplyError(response) && RETRIABLE_REPLIES.test(response.message))
       if (busy !== undefined) throw busy as ReplyError
       return responses
     } catch (error) {

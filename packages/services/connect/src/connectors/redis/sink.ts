@@ -5,7 +5,7 @@ import { noEffect, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
-import { fieldsOf, kindOf } from '../../data/values.ts'
+import { kindOf, requireFields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import { inBatches } from '../batches.ts'
 import {
@@ -109,7 +109,7 @@ function commandsOf(settings: SinkConfig, record: SinkRecord): readonly Command[
   const [name, key, ...operands] = command
   const commands = operands.length > 0 ? [command] : []
   if (name === 'HSET') {
-    const fields = fieldsOf(record.value, 'Redis')
+    const fields = requireFields(record.value, 'Redis')
     const names = record.valueSchema?.fields?.map((field) => field.name) ?? Object.keys(fields)
     const nulls = names.filter((field) => (fields[field] ?? null) === null)
     if (nulls.length > 0) commands.push(['HDEL', key!, ...nulls])
@@ -133,7 +133,7 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
   const keyspace = (settings['redis.keyspace'] ?? settings['redis.key']).replaceAll('${topic}', record.topic)
   const separator = keyspace === '' ? '' : settings['redis.separator']
   const { key, value, valueSchema } = record
-  if (command === 'XADD') return value === null ? null : ['XADD', keyspace, '*', ...pairsOf(record)]
+  if (command === 'XADD') return value === null ? null : ['XADD', keyspace, '*', ...fieldValuePairs(record)]
   if (key === null) throw new DataError(`the record has no key, and ${command} requires one`)
   const own = key instanceof Uint8Array ? key : textOf(record.keySchema, key)
   const full = Buffer.concat([Buffer.from(keyspace + separator), Buffer.from(own)])
@@ -142,7 +142,7 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
       if (value === null) return ['DEL', full]
       return ['SET', full, value instanceof Uint8Array ? value : textOf(valueSchema, value)]
     case 'HSET':
-      return value === null ? ['DEL', full] : ['HSET', full, ...pairsOf(record)]
+      return value === null ? ['DEL', full] : ['HSET', full, ...fieldValuePairs(record)]
     case 'SADD':
       return value === null ? ['SREM', keyspace, own] : ['SADD', keyspace, own]
     case 'ZADD':
@@ -155,8 +155,8 @@ export function commandOf(settings: SinkConfig, record: SinkRecord): Command | n
 }
 
 /** Fields without a value are omitted, because Redis has no null. */
-function pairsOf({ value, valueSchema }: SinkRecord): (string | Uint8Array)[] {
-  const fields = Object.entries(fieldsOf(value, 'Redis')).filter(([, item]) => (item ?? null) !== null)
+function fieldValuePairs({ value, valueSchema }: SinkRecord): (string | Uint8Array)[] {
+  const fields = Object.entries(requireFields(value, 'Redis')).filter(([, item]) => (item ?? null) !== null)
   return fields.flatMap(([name, item]) => {
     const schema = valueSchema?.fields?.find((field) => field.name === name)?.schema ?? valueSchema?.values ?? null
     return [name, item instanceof Uint8Array ? item : textOf(schema, item)]

@@ -10,7 +10,7 @@ import { withReconnect } from '../reconnect.ts'
 import { connectionConfig, hasErrorCode, otherRedisSettings, RedisConnection } from './connection.ts'
 import { offsetOfEntry, type StreamEntry, StreamReader } from './stream-reader.ts'
 
-const TEXT: Schema = { type: 'string' }
+const TEXT_SCHEMA: Schema = { type: 'string' }
 
 export const redisStreamSource: Connector = sourceConnector({
   class: 'com.redis.kafka.connect.RedisStreamSourceConnector',
@@ -44,7 +44,11 @@ export const redisStreamSource: Connector = sourceConnector({
     const topic = config.topic.replaceAll('${stream}', stream)
     const source = { stream, group, consumer }
     const type = config['ottla.stream.value.type'] as 'string' | 'bytes'
-    const valueSchema = struct({ id: TEXT, stream: TEXT, body: { type: 'map', keys: TEXT, values: { type } } })
+    const valueSchema = struct({
+      id: TEXT_SCHEMA,
+      stream: TEXT_SCHEMA,
+      body: { type: 'map', keys: TEXT_SCHEMA, values: { type } },
+    })
     const options = {
       ...source,
       startId: config['redis.stream.offset'],
@@ -68,7 +72,7 @@ export const redisStreamSource: Connector = sourceConnector({
       const progress = { source, offset: offsetOfEntry(entry) }
       try {
         const value = { id: entry.id, stream, body: bodyOf(entry, type) }
-        return { ...progress, topic, key: entry.id, keySchema: TEXT, value, valueSchema }
+        return { ...progress, topic, key: entry.id, keySchema: TEXT_SCHEMA, value, valueSchema }
       } catch (error) {
         if (!(error instanceof DataError) || props['errors.tolerance'] !== 'all') throw error
         logger.log('warn', 'a stream entry was dropped', { connector: name, error: error.message })

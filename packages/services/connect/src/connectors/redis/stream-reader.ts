@@ -25,7 +25,7 @@ type RawEntry = readonly [id: Buffer, fields: readonly Buffer[] | null]
 /** null if there are no new entries. */
 type ReadReply = readonly [readonly [stream: Buffer, entries: readonly RawEntry[]]] | null
 
-const NEW_ENTRIES = '>'
+const NEW_ENTRIES_ID = '>'
 
 export class StreamReader {
   readonly #redis: RedisConnection
@@ -64,9 +64,9 @@ export class StreamReader {
     const { stream, group, consumer, count, blockMs, isAtMostOnce } = this.#options
     const request = ['GROUP', group, consumer, 'COUNT', count, 'BLOCK', blockMs, 'STREAMS', stream, this.#cursor]
     const response = (await this.#redis.run(['XREADGROUP', ...request])) as ReadReply
-    let entries = (response?.[0][1] ?? []).map(entryOf)
-    if (this.#cursor !== NEW_ENTRIES) {
-      this.#cursor = entries.at(-1)?.id ?? NEW_ENTRIES
+    let entries = (response?.[0][1] ?? []).map(parseEntry)
+    if (this.#cursor !== NEW_ENTRIES_ID) {
+      this.#cursor = entries.at(-1)?.id ?? NEW_ENTRIES_ID
       // A trimmed entry stays pending without its fields, so only its id can be compared.
       const isStored = ({ id, fields }: StreamEntry): boolean => {
         const lastId = fields.length === 0 ? this.#storedOffset?.['offset'] : this.#storedId
@@ -124,7 +124,7 @@ export class StreamReader {
 
   async #entriesFrom(id: string, count: number): Promise<StreamEntry[]> {
     return ((await this.#redis.run(['XRANGE', this.#options.stream, id, '+', 'COUNT', count])) as RawEntry[]).map(
-      entryOf,
+      parseEntry,
     )
   }
 }
@@ -133,7 +133,7 @@ export function offsetOfEntry({ id, fingerprint }: StreamEntry): Fields {
   return { offset: id, ottla_fingerprint: fingerprint }
 }
 
-function entryOf([id, fields]: RawEntry): StreamEntry {
+function parseEntry([id, fields]: RawEntry): StreamEntry {
   return { id: String(id), fields: fields ?? [], fingerprint: digestOf(fields ?? []) }
 }
 

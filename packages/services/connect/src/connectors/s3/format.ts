@@ -6,7 +6,7 @@ import { DataError, SettingError } from '../../errors.ts'
 import type { S3Config } from './config.ts'
 import { avroFile } from './formats/avro.ts'
 import { parquetFile } from './formats/parquet.ts'
-import { shortClass } from './partitioner.ts'
+import { shortClassName } from './partitioner.ts'
 
 /** The records of one file. */
 export interface FileContent {
@@ -80,7 +80,7 @@ const FORMATS: Readonly<Record<string, FileFormat>> = {
 /** Throws a SettingError. */
 export function fileFormatOf(config: S3Config): FileFormat {
   const name = config['format.class']
-  const format = FORMATS[shortClass(name)]
+  const format = FORMATS[shortClassName(name)]
   if (format === FORMATS['ByteArrayFormat']) return { ...format!, extension: config['format.bytearray.extension'] }
   if (format !== undefined) return format
   throw new SettingError('format.class', `unknown format ${name}. Known formats: ${Object.keys(FORMATS).join(', ')}`)

@@ -5,7 +5,7 @@ import { textOf } from '../../converters/simple.ts'
 import { integerTimeOf, parseIsoNanos } from '../../data/times.ts'
 import { DataError, SettingError } from '../../errors.ts'
 import { type DateFormat, dateFormat } from '../../transforms/date-format.ts'
-import { fieldAt, stepsOf, valueAt } from '../../transforms/field-path.ts'
+import { fieldAt, parseFieldPath, valueAt } from '../../transforms/field-path.ts'
 import { floorDiv } from '../debezium/times.ts'
 import type { S3Config } from './config.ts'
 
@@ -22,21 +22,21 @@ export interface Partitioner {
 
 const DAY_MS = 86_400_000
 const HOUR_MS = 3_600_000
-const DAILY = "'year'=YYYY/'month'=MM/'day'=dd"
+const DAILY_PATH_FORMAT = "'year'=YYYY/'month'=MM/'day'=dd"
 
-const BY_RECORD = { isTimeBased: false, isWallClock: false, timeOf: recordTime }
+const NOT_TIME_BASED = { isTimeBased: false, isWallClock: false, timeOf: recordTime }
 
-export function shortClass(name: string): string {
+export function shortClassName(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1)
 }
 
 /** Throws a SettingError. */
-export function partitionerOf(config: S3Config): Partitioner {
-  const name = shortClass(config['partitioner.class'])
+export function createPartitioner(config: S3Config): Partitioner {
+  const name = shortClassName(config['partitioner.class'])
   const delimiter = config['directory.delim']
   switch (name) {
     case 'DefaultPartitioner':
-      return { ...BY_RECORD, folderOf: ({ partition }) => `partition=${partition}` }
+      return { ...NOT_TIME_BASED, folderOf: ({ partition }) => `partition=${partition}` }
     case 'FieldPartitioner': {
       const fields = config['partition.field.name']
       if (fields.length === 0) {
@@ -44,27 +44,27 @@ export function partitionerOf(config: S3Config): Partitioner {
       }
       const folderOf = (record: SinkRecord): string =>
         fields.map((field) => `${field}=${fieldText(record, field)}`).join(delimiter)
-      return { ...BY_RECORD, folderOf }
+      return { ...NOT_TIME_BASED, folderOf }
     }
     case 'DailyPartitioner':
-      return timeBased(config, DAILY, DAY_MS)
+      return createTimeBasedPartitioner(config, DAILY_PATH_FORMAT, DAY_MS)
     case 'HourlyPartitioner':
-      return timeBased(config, `${DAILY}/'hour'=HH`, HOUR_MS)
+      return createTimeBasedPartitioner(config, `${DAILY_PATH_FORMAT}/'hour'=HH`, HOUR_MS)
     case 'TimeBasedPartitioner': {
       const { 'path.format': format, 'partition.duration.ms': duration } = config
       if (format === null) throw new SettingError('path.format', 'TimeBasedPartitioner requires a format')
       if (duration <= 0) throw new SettingError('partition.duration.ms', 'TimeBasedPartitioner requires a duration')
-      return timeBased(config, format, duration)
+      return createTimeBasedPartitioner(config, format, duration)
     }
     default:
       throw new SettingError('partitioner.class', `unknown partitioner ${name}`)
   }
 }
 
-function timeBased(config: S3Config, pattern: string, duration: number): Partitioner {
-  const format = formatOf(pattern.replaceAll('/', config['directory.delim']))
+function createTimeBasedPartitioner(config: S3Config, pattern: string, duration: number): Partitioner {
+  const format = parsePathFormat(pattern.replaceAll('/', config['directory.delim']))
   const zone = zoneOf(config)
-  const timeOf = extractorOf(config)
+  const timeOf = createTimestampExtractor(config)
   return {
     isTimeBased: true,
     isWallClock: timeOf === wallClock,
@@ -77,7 +77,7 @@ function timeBased(config: S3Config, pattern: string, duration: number): Partiti
 }
 
 /** In these patterns, `Y` is the calendar year, like `y`. */
-function formatOf(pattern: string): DateFormat {
+function parsePathFormat(pattern: string): DateFormat {
   try {
     return dateFormat(pattern.replaceAll(/'[^']*'|Y/g, (part) => (part === 'Y' ? 'y' : part)))
   } catch (error) {
@@ -85,8 +85,11 @@ function formatOf(pattern: string): DateFormat {
   }
 }
 
-function extractorOf({ 'timestamp.extractor': extractor, 'timestamp.field': field }: S3Config): Partitioner['timeOf'] {
-  const name = shortClass(extractor).replace(/TimestampExtractor$/, '')
+function createTimestampExtractor({
+  'timestamp.extractor': extractor,
+  'timestamp.field': field,
+}: S3Config): Partitioner['timeOf'] {
+  const name = shortClassName(extractor).replace(/TimestampExtractor$/, '')
   if (name === 'Wallclock') return wallClock
   if (name === 'Record') return recordTime
   if (name !== 'RecordField') throw new SettingError('timestamp.extractor', 'must be Wallclock, Record or RecordField')
@@ -102,7 +105,10 @@ function extractorOf({ 'timestamp.extractor': extractor, 'timestamp.field': fiel
 /** In epoch milliseconds. NaN if the field is not a point in time. */
 function fieldTime(record: SinkRecord, path: string): number {
   const value = fieldValue(record, path)
-  const typed = integerTimeOf(record.valueSchema && fieldAt(record.valueSchema, stepsOf(path, 'V2'))?.schema, value)
+  const typed = integerTimeOf(
+    record.valueSchema && fieldAt(record.valueSchema, parseFieldPath(path, 'V2'))?.schema,
+    value,
+  )
   if (typed !== null) return typed.isTimeOfDay ? Number.NaN : Number(floorDiv(typed.nanos, 1_000_000n))
   if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Date) return Number(value)
   const nanos = typeof value === 'string' ? parseIsoNanos(value) : undefined
@@ -126,7 +132,7 @@ export function zoneOf({ timezone }: S3Config): TimeZone {
 }
 
 function fieldValue({ value, valueSchema }: SinkRecord, path: string): unknown {
-  const steps = stepsOf(path, 'V2')
+  const steps = parseFieldPath(path, 'V2')
   if (valueSchema !== null && fieldAt(valueSchema, steps) === undefined) throw missingFieldError(path)
   const found = valueAt(value, valueSchema, steps, true)
   if (found === null) throw missingFieldError(path)

@@ -9,7 +9,7 @@ import { type S3Config, s3Config } from './config.ts'
 import { fileFormatOf } from './format.ts'
 import { otherS3Settings } from './other-settings.ts'
 import { type FileSettings, PartitionFiles } from './partition-files.ts'
-import { partitionerOf } from './partitioner.ts'
+import { createPartitioner } from './partitioner.ts'
 import { upload } from './upload.ts'
 
 export const s3Sink: Connector = sinkConnector({
@@ -24,7 +24,7 @@ export const s3Sink: Connector = sinkConnector({
     const settings: FileSettings = {
       config,
       format: fileFormatOf(config),
-      partitioner: partitionerOf(config),
+      partitioner: createPartitioner(config),
       store: (file, bytes) => upload(store, file, bytes, context).catch(throwConnectorError),
       now: () => Date.now(),
     }
@@ -113,7 +113,7 @@ function validateConfig(config: S3Config): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
   const hasNames = /MMM|[EaGz]/.test((config['path.format'] ?? '').replaceAll(/'[^']*'/g, ''))
   if (hasNames && !/^(en|us)/i.test(config.locale)) problems['locale'] = 'Use numbers in path.format, or English names'
-  for (const check of [() => partitionerOf(config), () => fileFormatOf(config)]) {
+  for (const check of [() => createPartitioner(config), () => fileFormatOf(config)]) {
     try {
       check()
     } catch (error) {

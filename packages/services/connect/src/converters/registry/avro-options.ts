@@ -2,11 +2,11 @@
 import { UNION } from '@ottla/schema/connect-schema'
 import type { Schema } from '../../data/schema.ts'
 import { entriesOf, type Fields, mapOf } from '../../data/values.ts'
-import type { Typed } from './typed.ts'
+import type { TypedReader } from './typed.ts'
 
 /** `enhanced.avro.schema.support=true`: the members of a union have the full names of their types. */
-export function withFullNames(schema: Schema): Typed {
-  const orNull = (changed: Schema, read: Typed['read']): Typed => ({
+export function withFullNames(schema: Schema): TypedReader {
+  const orNull = (changed: Schema, read: TypedReader['read']): TypedReader => ({
     schema: changed,
     read: (value) => (value === null ? null : read(value)),
   })

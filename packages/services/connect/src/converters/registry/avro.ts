@@ -17,7 +17,7 @@ import { withFullNames } from './avro-options.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
 import { otherAvroSettings } from './other-settings.ts'
-import { MAX_TYPES, type Typed, typedOf } from './typed.ts'
+import { createTypedReader, MAX_TYPES, type TypedReader } from './typed.ts'
 
 const avroConfig = {
   ...registryConfig,
@@ -40,7 +40,7 @@ export const avroConverter: ConverterType = {
   },
 }
 
-const typeOf = ({ schema }: KnownSchema): Avro => (schema as AvroSchema).type
+const avroTypeOf = ({ schema }: KnownSchema): Avro => (schema as AvroSchema).type
 
 function avroFormat(config: Config<typeof avroConfig>): Format {
   const keepsNull = config['ignore.default.for.nullables']
@@ -48,12 +48,14 @@ function avroFormat(config: Config<typeof avroConfig>): Format {
     schemaType: 'AVRO',
     textOf: (schema) => avroSchemaOf(schema, config['connect.meta.data']),
     writer: (schema, known) => {
-      const type = typeOf(known)
+      const type = avroTypeOf(known)
       checkUnits(parseAvro(avroSchemaOf(schema)), type)
       return { indexes: null, encode: (value) => encodeAvroRecord(type, toAvro(schema, value, keepsNull)) }
     },
     reader: ({ known }) => {
-      const { schema, read } = withDataErrors(() => typedOf(fromAvro(typeOf(known), MAX_TYPES), withLogicalValues))
+      const { schema, read } = withDataErrors(() =>
+        createTypedReader(fromAvro(avroTypeOf(known), MAX_TYPES), withLogicalValues),
+      )
       if (!config['enhanced.avro.schema.support']) return (value) => ({ schema, value: read(decodeValue(value)) })
       const enhanced = withFullNames(schema)
       return (value) => ({ schema: enhanced.schema, value: enhanced.read(read(decodeValue(value))) })
@@ -61,7 +63,7 @@ function avroFormat(config: Config<typeof avroConfig>): Format {
   }
 }
 
-function withLogicalValues({ schema, read }: Typed): Typed {
+function withLogicalValues({ schema, read }: TypedReader): TypedReader {
   const { name } = schema
   if (name === LogicalType.date) return { schema, read: (days) => new Date((days as number) * MS_PER_DAY) }
   if (name === LogicalType.time || name === LogicalType.timestamp) return { schema, read: (ms) => new Date(Number(ms)) }

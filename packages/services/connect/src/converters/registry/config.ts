@@ -17,14 +17,14 @@ export interface RegistryConfig {
   readonly 'value.subject.name.strategy': string
 }
 
-const STRATEGIES = ['TopicNameStrategy', 'RecordNameStrategy', 'TopicRecordNameStrategy'].map(
+const SUBJECT_NAME_STRATEGIES = ['TopicNameStrategy', 'RecordNameStrategy', 'TopicRecordNameStrategy'].map(
   (name) => `io.confluent.kafka.serializers.subject.${name}`,
 )
 
-const strategy = (what: string): ConfigKey<string> =>
+const strategySetting = (what: string): ConfigKey<string> =>
   className(`How to name the subjects for ${what}: after the topic, the schema, or both.`, {
-    default: STRATEGIES[0]!,
-    oneOf: STRATEGIES,
+    default: SUBJECT_NAME_STRATEGIES[0]!,
+    oneOf: SUBJECT_NAME_STRATEGIES,
   })
 
 export const registryConfig: ConfigDefOf<RegistryConfig> = {
@@ -54,12 +54,12 @@ export const registryConfig: ConfigDefOf<RegistryConfig> = {
     default: -1,
   }),
   'dlq.topics': list('The topics to which rules with the action `DLQ` may write.', { default: [] }),
-  'key.subject.name.strategy': strategy('keys'),
-  'value.subject.name.strategy': strategy('values'),
+  'key.subject.name.strategy': strategySetting('keys'),
+  'value.subject.name.strategy': strategySetting('values'),
 }
 
 /** The registry URLs, including credentials. */
-export function addressesOf(config: RegistryConfig): readonly string[] {
+export function registryUrls(config: RegistryConfig): readonly string[] {
   const login = config['basic.auth.user.info'] ?? config['schema.registry.basic.auth.user.info']
   if (login === null) return config['schema.registry.url']
   const [name, ...secret] = login.split(':')
@@ -68,7 +68,7 @@ export function addressesOf(config: RegistryConfig): readonly string[] {
 }
 
 export function usesTopicSubject(config: RegistryConfig, part: 'key' | 'value'): boolean {
-  return config[`${part}.subject.name.strategy`] === STRATEGIES[0]
+  return config[`${part}.subject.name.strategy`] === SUBJECT_NAME_STRATEGIES[0]
 }
 
 export function subjectOf(
@@ -77,7 +77,7 @@ export function subjectOf(
   topic: string,
   { name }: { readonly name?: Schema['name'] | undefined },
 ): string {
-  const chosen = STRATEGIES.indexOf(config[`${part}.subject.name.strategy`])
+  const chosen = SUBJECT_NAME_STRATEGIES.indexOf(config[`${part}.subject.name.strategy`])
   if (chosen === 0) return `${topic}-${part}`
   if (name === undefined) {
     throw new DataError(

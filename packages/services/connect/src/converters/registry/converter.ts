@@ -2,18 +2,17 @@
 import { readFailureCause } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 import {
-  type Framed,
+  encodePrefix,
+  type FramedValue,
   formats,
-  framed,
   headerName,
   isSensitive,
   type KnownSchema,
+  loadMigration,
   type Migration,
   messageAt,
-  migrationOf,
   namedSchema,
   type ProtobufSchema,
-  prefix,
   RegistryClient,
   type RuleContext,
   RuleError,
@@ -22,12 +21,13 @@ import {
   SchemaError,
   schemaForWriter,
   throttleRules,
+  toFramedValue,
   writerVersion,
 } from '@ottla/schema'
-import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
+import { type Data, NULL_DATA, type Schema } from '../../data/schema.ts'
 import { ConfigError, DataError, RetriableError, RuleFailedError } from '../../errors.ts'
 import type { Converter } from '../converter.ts'
-import { addressesOf, type RegistryConfig, subjectOf, usesTopicSubject } from './config.ts'
+import { type RegistryConfig, registryUrls, subjectOf, usesTopicSubject } from './config.ts'
 
 /** Avro, JSON Schema or Protobuf. */
 export interface Format {
@@ -41,7 +41,7 @@ export interface Format {
    */
   readonly writer: (schema: Schema, known: KnownSchema) => Writer
   /** Returns a decoder for all values with the same schema as `first`. */
-  readonly reader: (first: Framed) => (value: Framed) => Data
+  readonly reader: (first: FramedValue) => (value: FramedValue) => Data
 }
 
 interface Writer {
@@ -62,7 +62,7 @@ export class RegistryConverter implements Converter {
   /** Keyed by schema and topic. */
   readonly #writers = new WeakMap<Schema, Map<string, Write>>()
   /** Keyed by registry schema, or by Protobuf message. */
-  readonly #readers = new WeakMap<object, (value: Framed) => Data>()
+  readonly #readers = new WeakMap<object, (value: FramedValue) => Data>()
   /** Keyed by writer schema and subject. */
   readonly #migrations = new WeakMap<KnownSchema, Map<string, Migration | null>>()
 
@@ -70,7 +70,7 @@ export class RegistryConverter implements Converter {
     this.#format = format
     this.#config = config
     this.#part = part
-    this.#client = new RegistryClient(addressesOf(config).join())
+    this.#client = new RegistryClient(registryUrls(config).join())
   }
 
   toBytes(topic: string, { schema, value }: Data): Buffer | null | Promise<Buffer> {
@@ -86,7 +86,7 @@ export class RegistryConverter implements Converter {
   }
 
   async fromBytes(topic: string, bytes: Buffer | null, headers: ConsumerRecord['headers'] = {}): Promise<Data> {
-    if (bytes === null) return NOTHING
+    if (bytes === null) return NULL_DATA
     const named = namedSchema(bytes, headers[headerName(this.#part)])
     if (named === null) {
       throw new DataError(
@@ -104,14 +104,14 @@ export class RegistryConverter implements Converter {
       }),
     )
     this.#checkType(known)
-    const stored = framed(named, known)
+    const stored = toFramedValue(named, known)
     this.hasSecrets ||= isSensitive(known)
     const hasRules = known.ruleSet !== undefined || this.#config['use.latest.version']
     const value = hasRules ? await this.#withRegistry((client) => this.#applyRules(client, topic, stored)) : stored
     return this.#toData(value)
   }
 
-  #toData(value: Framed): Data {
+  #toData(value: FramedValue): Data {
     const key = value.message ?? value.known
     const read = this.#readers.get(key) ?? this.#format.reader(value)
     this.#readers.set(key, read)
@@ -119,7 +119,7 @@ export class RegistryConverter implements Converter {
   }
 
   /** With `use.latest.version`, the migration rules turn each record into the latest version. */
-  async #applyRules(client: RegistryClient, topic: string, stored: Framed): Promise<Framed> {
+  async #applyRules(client: RegistryClient, topic: string, stored: FramedValue): Promise<FramedValue> {
     const subject = subjectOf(this.#config, this.#part, topic, { name: recordNameOf(stored) })
     const context = this.#context(topic, subject)
     const plain = await throttleRules(stored.known, () => client.contracts.read(stored, context))
@@ -127,7 +127,7 @@ export class RegistryConverter implements Converter {
     if (latest === null) return plain
     const bySubject = this.#migrations.get(stored.known) ?? new Map<string, Migration | null>()
     this.#migrations.set(stored.known, bySubject)
-    if (!bySubject.has(subject)) bySubject.set(subject, await migrationOf(client, subject, stored.known, latest))
+    if (!bySubject.has(subject)) bySubject.set(subject, await loadMigration(client, subject, stored.known, latest))
     const message = stored.message && messageAt(latest.schema as ProtobufSchema, [0])
     return (await bySubject.get(subject)?.(plain, { known: latest, message }, context)) ?? plain
   }
@@ -149,7 +149,7 @@ export class RegistryConverter implements Converter {
     this.#checkType(known)
     this.hasSecrets ||= isSensitive(known)
     const { indexes, encode } = this.#format.writer(schema, known)
-    const before = prefix({ id }, indexes)
+    const before = encodePrefix({ id }, indexes)
     const message = indexes && messageAt(known.schema as ProtobufSchema, indexes)
     const withRules = async (value: unknown): Promise<Buffer> => {
       let data: Buffer

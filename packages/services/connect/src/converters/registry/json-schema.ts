@@ -12,7 +12,7 @@ import { fromJson, type JsonOptions, toJson } from '../json-value.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
 import { otherJsonSchemaSettings } from './other-settings.ts'
-import { MAX_TYPES, typedOf } from './typed.ts'
+import { createTypedReader, MAX_TYPES } from './typed.ts'
 
 const jsonSchemaConfig = {
   ...registryConfig,
@@ -62,7 +62,7 @@ function connectSchemaOf({ document }: JsonSchema): Schema | null {
     // A struct drops undeclared properties and fixes a sink's column types, whereas a schemaless value keeps
     // everything.
     const type = fromJsonSchema(document, MAX_TYPES, 'conservative')
-    return typedOf(type, ({ schema }) => ({ schema, read: (json) => fromJson(schema, json) })).schema
+    return createTypedReader(type, ({ schema }) => ({ schema, read: (json) => fromJson(schema, json) })).schema
   } catch (error) {
     // This includes a default that does not match its type, which JSON Schema allows.
     if (error instanceof DataError) return null

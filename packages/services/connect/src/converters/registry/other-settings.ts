@@ -4,12 +4,12 @@ import { noEffect, type OtherSettings, refused } from '../../config/other-settin
 /** The client of the registry takes its settings with and without this prefix. */
 const clientSettings = (...names: readonly string[]): string[] =>
   names.flatMap((name) => [name, `schema.registry.${name}`])
-const IDS = 'io.confluent.kafka.serializers.schema.id'
+const SCHEMA_ID_PACKAGE = 'io.confluent.kafka.serializers.schema.id'
 
 /** Many configs set this regardless of the converter. */
 export const JSON_ONLY_SETTINGS: OtherSettings = noEffect('Applies only to JsonConverter.', ['schemas.enable'])
 
-const SHARED: readonly OtherSettings[] = [
+const SHARED_SETTINGS: readonly OtherSettings[] = [
   JSON_ONLY_SETTINGS,
   noEffect('The converter manages its own caches and timeouts, and retries until the registry responds.', [
     'converter.type',
@@ -52,32 +52,32 @@ const SHARED: readonly OtherSettings[] = [
   refused(
     'The converter writes the id before the value. It also reads ids in headers.',
     ['key.schema.id.*', 'value.schema.id.*'],
-    [`${IDS}.PrefixSchemaIdSerializer`, `${IDS}.DualSchemaIdDeserializer`],
+    [`${SCHEMA_ID_PACKAGE}.PrefixSchemaIdSerializer`, `${SCHEMA_ID_PACKAGE}.DualSchemaIdDeserializer`],
   ),
   refused('A union is represented with one field per member type.', ['generalized.sum.type.support'], ['false']),
 ]
 
-const SCRUB = refused(
+const SCRUB_NAMES_SETTING = refused(
   'Rename the fields with ReplaceField, or with field.name.adjustment.mode of the source.',
   ['scrub.invalid.names'],
   ['false'],
 )
-const SINGLETONS = refused(
+const SINGLETON_UNIONS_SETTING = refused(
   'A single-member union is always flattened to its member type.',
   ['flatten.singleton.unions'],
   ['true'],
 )
 
 export const otherAvroSettings: readonly OtherSettings[] = [
-  ...SHARED,
+  ...SHARED_SETTINGS,
   noEffect('These settings apply only to Java classes.', [
     'specific.avro.*',
     'avro.reflection.allow.null',
     'avro.use.logical.type.converters',
     'avro.remove.java.properties',
   ]),
-  SCRUB,
-  SINGLETONS,
+  SCRUB_NAMES_SETTING,
+  SINGLETON_UNIONS_SETTING,
   refused(
     'The converter always behaves as if this were false.',
     ['allow.optional.map.keys', 'discard.type.doc.default', 'avro.fail.on.trailing.data'],
@@ -86,7 +86,7 @@ export const otherAvroSettings: readonly OtherSettings[] = [
 ]
 
 export const otherJsonSchemaSettings: readonly OtherSettings[] = [
-  ...SHARED,
+  ...SHARED_SETTINGS,
   noEffect('These settings apply only to Java classes.', [
     'json.fail.unknown.properties',
     'json.key.type',
@@ -99,7 +99,7 @@ export const otherJsonSchemaSettings: readonly OtherSettings[] = [
     'json.schema.spec.version',
     'type.property',
   ]),
-  SINGLETONS,
+  SINGLETON_UNIONS_SETTING,
   refused(
     'Use broker-side validation for the topic.',
     ['json.fail.invalid.schema', 'json.validate.before.domain.rules'],
@@ -114,10 +114,10 @@ export const otherJsonSchemaSettings: readonly OtherSettings[] = [
 ]
 
 export const otherProtobufSettings: readonly OtherSettings[] = [
-  ...SHARED,
+  ...SHARED_SETTINGS,
   noEffect('These settings apply only to Java classes.', ['specific.protobuf.*', 'derive.type']),
   noEffect('Generated schemas import only well-known types.', ['reference.*', 'skip.known.types']),
-  SCRUB,
+  SCRUB_NAMES_SETTING,
   refused('Each member of a oneof becomes a separate field.', ['flatten.unions'], ['true']),
   refused(
     'The converter always behaves as if this were true.',

@@ -5,40 +5,40 @@ import { entryFields } from '@ottla/schema/connect-schema'
 import { type DataType, fromProtobuf, timeMessage } from '@ottla/schema/type-mapping'
 import { decimalToBytes, decimalToText, scaleOf } from '../../data/decimal.ts'
 import { type Field, LogicalType, type Schema } from '../../data/schema.ts'
-import { entriesOf, type Fields, fieldsOf, itemsOf, msOf, valueOf } from '../../data/values.ts'
+import { entriesOf, type Fields, itemsOf, requireFields, toEpochMs, valueOf } from '../../data/values.ts'
 import { DataError, withDataErrors } from '../../errors.ts'
 import { exactNumber } from '../simple.ts'
-import { MAX_TYPES, type Typed, typedOf } from './typed.ts'
+import { createTypedReader, MAX_TYPES, type TypedReader } from './typed.ts'
 
 type Numbers = Readonly<Record<string, number>>
 
-const WRAPPER = /^(?:Double|Float|U?Int32|U?Int64|Bool|String|Bytes)Value$/
-const GOOGLE = 'google.protobuf.'
-const TIMES = ['date', 'time', 'timestamp'] as const
+const WRAPPER_TYPE_PATTERN = /^(?:Double|Float|U?Int32|U?Int64|Bool|String|Bytes)Value$/
+const GOOGLE_PACKAGE = 'google.protobuf.'
+const TIME_KINDS = ['date', 'time', 'timestamp'] as const
 
 /** With `unwraps`, fields such as google.protobuf.StringValue are primitives. A whole record of that type always is. */
-export function typedProto(parsed: ParsedProto, message: ProtoMessage, unwraps: boolean): Typed {
+export function createProtobufReader(parsed: ParsedProto, message: ProtoMessage, unwraps: boolean): TypedReader {
   const root = withDataErrors(() => fromProtobuf(parsed, message, MAX_TYPES))
-  return typedOf(root, (typed, type) => {
+  return createTypedReader(root, (typed, type) => {
     const { name = '', fields } = typed.schema
     const isWrapper =
       type === root
-        ? WRAPPER.test(message.name)
-        : unwraps && name.startsWith(GOOGLE) && WRAPPER.test(name.slice(GOOGLE.length))
+        ? WRAPPER_TYPE_PATTERN.test(message.name)
+        : unwraps && name.startsWith(GOOGLE_PACKAGE) && WRAPPER_TYPE_PATTERN.test(name.slice(GOOGLE_PACKAGE.length))
     return isWrapper && fields?.length === 1 ? unwrap(typed) : withProtobufValues(typed, type)
   })
 }
 
-function unwrap({ schema, read }: Typed): Typed {
+function unwrap({ schema, read }: TypedReader): TypedReader {
   const inner = schema.fields![0]!.schema
-  return { schema: inner, read: (value) => (read(value) as Fields)['value'] ?? emptyOf(inner) }
+  return { schema: inner, read: (value) => (read(value) as Fields)['value'] ?? emptyValueOf(inner) }
 }
 
-function emptyOf({ type }: Schema): unknown {
+function emptyValueOf({ type }: Schema): unknown {
   return type === 'string' ? '' : type === 'bytes' ? Buffer.alloc(0) : type !== 'boolean' && 0
 }
 
-function withProtobufValues({ schema, read }: Typed, { logical }: DataType): Typed {
+function withProtobufValues({ schema, read }: TypedReader, { logical }: DataType): TypedReader {
   if (logical?.kind === 'decimal') {
     return {
       schema,
@@ -65,7 +65,7 @@ function epochMs(kind: TimeKind, parts: Numbers): number {
 
 /** The message for the schema that `toProtobufSchema` has generated. With `wraps`, optional primitives are wrapped. */
 export function toMessage(schema: Schema, value: unknown, wraps: boolean): unknown {
-  if (schema.type === 'struct') return messageOf(schema.fields!, fieldsOf(value, 'a struct'), wraps)
+  if (schema.type === 'struct') return messageOf(schema.fields!, requireFields(value, 'a struct'), wraps)
   return messageOf([{ name: 'value', schema: { ...schema, optional: false } }], { value }, wraps)
 }
 
@@ -89,7 +89,7 @@ function fieldValue(schema: Schema, value: unknown, wraps: boolean): unknown {
   if (name === LogicalType.decimal) {
     return { value: decimalToBytes(value as string, scaleOf(schema)), scale: scaleOf(schema) }
   }
-  const time = TIMES.find((kind) => LogicalType[kind] === name)
-  if (time !== undefined) return timeMessage(time, new Date(msOf(LogicalType[time], value)))
+  const time = TIME_KINDS.find((kind) => LogicalType[kind] === name)
+  if (time !== undefined) return timeMessage(time, new Date(toEpochMs(LogicalType[time], value)))
   return wraps && schema.optional === true ? { value } : value
 }

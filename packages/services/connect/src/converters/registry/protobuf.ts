@@ -1,7 +1,7 @@
 /** Confluent's ProtobufConverter. */
 
 import { decodeValue, encodeProto, type KnownSchema, type ParsedProto, type ProtobufSchema } from '@ottla/schema'
-import { type Nulls, toProtobufSchema } from '@ottla/schema/type-mapping'
+import { type NullEncoding, toProtobufSchema } from '@ottla/schema/type-mapping'
 import { boolean } from '../../config/key.ts'
 import { readConfig } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
@@ -10,7 +10,7 @@ import type { ConverterType } from '../converter.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
 import { otherProtobufSettings } from './other-settings.ts'
-import { toMessage, typedProto } from './protobuf-values.ts'
+import { createProtobufReader, toMessage } from './protobuf-values.ts'
 
 const protobufConfig = {
   ...registryConfig,
@@ -34,21 +34,21 @@ export const protobufConverter: ConverterType = {
   },
 }
 
-const parsedOf = ({ schema }: KnownSchema): ParsedProto => (schema as ProtobufSchema).parsed
+const parsedProtoOf = ({ schema }: KnownSchema): ParsedProto => (schema as ProtobufSchema).parsed
 
-function protoOf(schema: Schema, nulls: Nulls): { text: string; name: string } {
+function protoOf(schema: Schema, nulls: NullEncoding): { text: string; name: string } {
   if (schema.type !== 'array' && schema.type !== 'map') return withDataErrors(() => toProtobufSchema(schema, { nulls }))
   throw new DataError(
     `cannot write a value of type ${schema.type} as a Protobuf message. Wrap it in a struct with the HoistField transformation`,
   )
 }
 
-function protobufFormat(nulls: Nulls): Format {
+function protobufFormat(nulls: NullEncoding): Format {
   return {
     schemaType: 'PROTOBUF',
     textOf: (schema) => protoOf(schema, nulls).text,
     writer: (schema, known) => {
-      const parsed = parsedOf(known)
+      const parsed = parsedProtoOf(known)
       const { name } = protoOf(schema, nulls)
       // A file that somebody else has registered may have several messages.
       const at = Math.max(
@@ -62,7 +62,7 @@ function protobufFormat(nulls: Nulls): Format {
       }
     },
     reader: ({ known, message }) => {
-      const { schema, read } = typedProto(parsedOf(known), message!, nulls === 'wrapper')
+      const { schema, read } = createProtobufReader(parsedProtoOf(known), message!, nulls === 'wrapper')
       return (value) => ({ schema, value: read(decodeValue(value)) })
     },
   }

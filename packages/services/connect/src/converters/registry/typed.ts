@@ -7,17 +7,17 @@ import { DataError } from '../../errors.ts'
 
 export const MAX_TYPES = 200_000
 
-export interface Typed {
+export interface TypedReader {
   readonly schema: Schema
   readonly read: (decoded: unknown) => unknown
 }
 
 /** Applies what is specific to a format, such as the representation of times. It sees every type, innermost first. */
-type Refine = (typed: Typed, type: DataType) => Typed
+type Refine = (typed: TypedReader, type: DataType) => TypedReader
 
-export function typedOf(type: DataType, refine: Refine): Typed {
+export function createTypedReader(type: DataType, refine: Refine): TypedReader {
   const { default: fallback, ...annotations } = type.annotations ?? {}
-  const plain = structureOf(type, refine)
+  const plain = structureReader(type, refine)
   const { schema, read } = refine({ schema: { ...plain.schema, ...annotations }, read: plain.read }, type)
   const readNullable = (value: unknown): unknown => (value === null || value === undefined ? null : read(value))
   return {
@@ -26,16 +26,16 @@ export function typedOf(type: DataType, refine: Refine): Typed {
   }
 }
 
-function structureOf(type: DataType, refine: Refine): Typed {
+function structureReader(type: DataType, refine: Refine): TypedReader {
   if (type.kind === 'any' || (type.kind === 'struct' && type.isPartial === true)) {
     throw new DataError('Connect does not support recursive schemas')
   }
-  if (type.kind === 'struct' || type.kind === 'union') return structOf(type, refine)
-  if (type.kind === 'array') return arrayOf(typedOf(type.items, refine), type.isMap)
+  if (type.kind === 'struct' || type.kind === 'union') return structReader(type, refine)
+  if (type.kind === 'array') return arrayReader(createTypedReader(type.items, refine), type.isMap)
   if (type.kind === 'null') return { schema: { type: 'string', optional: true }, read: () => null }
   if (type.kind !== 'map') return { schema: { type: type.kind }, read: (value) => value }
-  const keys = typedOf(type.keys, refine)
-  const values = typedOf(type.values, refine)
+  const keys = createTypedReader(type.keys, refine)
+  const values = createTypedReader(type.values, refine)
   const readEntry = ([key, value]: [string, unknown]) =>
     [keys.read(parseKey(key, keys.schema)), values.read(value)] as const
   return {
@@ -50,7 +50,7 @@ function parseKey(key: string, { type }: Schema): unknown {
   return type === 'boolean' ? key === 'true' : BigInt(key)
 }
 
-function arrayOf(items: Typed, isMap: boolean): Typed {
+function arrayReader(items: TypedReader, isMap: boolean): TypedReader {
   const read = (array: unknown): unknown[] => (array as unknown[]).map(items.read)
   const [keys, values] = items.schema.fields?.map(({ schema }) => schema) ?? []
   if (!isMap || keys === undefined || values === undefined) {
@@ -60,8 +60,8 @@ function arrayOf(items: Typed, isMap: boolean): Typed {
   return { schema: { type: 'map', keys, values }, read: (array) => mapOf(keys, entries(array)) }
 }
 
-function structOf(type: DataType & { readonly kind: 'struct' | 'union' }, refine: Refine): Typed {
-  const fields = type.fields.map((field) => ({ name: field.name, ...typedOf(field.type, refine) }))
+function structReader(type: DataType & { readonly kind: 'struct' | 'union' }, refine: Refine): TypedReader {
+  const fields = type.fields.map((field) => ({ name: field.name, ...createTypedReader(field.type, refine) }))
   const schema: Schema = { type: 'struct', fields: fields.map((field) => ({ name: field.name, schema: field.schema })) }
   if (type.kind === 'struct') {
     return {

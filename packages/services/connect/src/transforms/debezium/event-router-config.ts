@@ -22,7 +22,7 @@ export interface OutboxConfig {
   readonly 'route.tombstone.on.empty.payload': boolean
 }
 
-const choice = (doc: string, ...oneOf: readonly string[]) => string(doc, { default: oneOf[0]!, oneOf })
+const choiceSetting = (doc: string, ...oneOf: readonly string[]) => string(doc, { default: oneOf[0]!, oneOf })
 
 export const outboxConfig: ConfigDefOf<OutboxConfig> = {
   'table.field.event.id': string('The column that supplies the `id` header.', { default: 'id' }),
@@ -47,7 +47,7 @@ export const outboxConfig: ConfigDefOf<OutboxConfig> = {
           : 'Expected COLUMN:PLACE or COLUMN:PLACE:NAME, where PLACE is header, envelope or partition',
     },
   ),
-  'table.field.additional.missing': choice(
+  'table.field.additional.missing': choiceSetting(
     'How to handle an additional column that is missing from the table.',
     'error',
     'ignore',
@@ -56,24 +56,24 @@ export const outboxConfig: ConfigDefOf<OutboxConfig> = {
     default: true,
     importance: 'LOW',
   }),
-  'table.op.invalid.behavior': choice(
+  'table.op.invalid.behavior': choiceSetting(
     'How to handle updates to the outbox table. `warn` and `error` log and skip the update, and `fatal` raises an error.',
     'warn',
     'error',
     'fatal',
   ),
   'table.expand.json.payload': boolean('Whether to expand a JSON payload into a struct.', { default: false }),
-  'table.json.payload.null.behavior': choice(
+  'table.json.payload.null.behavior': choiceSetting(
     'How to represent nulls in an expanded payload.',
     'ignore',
     'optional_bytes',
   ),
-  'table.json.payload.empty.array.behavior': choice(
+  'table.json.payload.empty.array.behavior': choiceSetting(
     'How to represent empty arrays in an expanded payload.',
     'ignore',
     'optional_string',
   ),
-  'field.name.adjustment.mode': choice(
+  'field.name.adjustment.mode': choiceSetting(
     'How to adjust the field names of an expanded payload for Avro.',
     'none',
     'avro',

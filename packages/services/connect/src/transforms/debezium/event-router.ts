@@ -1,18 +1,18 @@
 /** Debezium's outbox router: each new row of the outbox table becomes an event in the topic of its aggregate. */
 import { type Logger, LruCache } from '@ottla/base'
 import { readConfig } from '../../config/read.ts'
-import { type Data, fieldOf, LogicalType, NOTHING, type Schema } from '../../data/schema.ts'
-import { type Fields, fieldsOf, valueOf } from '../../data/values.ts'
+import { type Data, findField, LogicalType, NULL_DATA, type Schema } from '../../data/schema.ts'
+import { type Fields, requireFields, valueOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import type { ConnectRecord } from '../../record.ts'
-import { replacer } from '../routers.ts'
+import { createReplacer } from '../routers.ts'
 import type { TransformationType } from '../transformation.ts'
 import { isEnvelope } from './envelope.ts'
 import { type OutboxConfig, otherOutboxSettings, outboxConfig } from './event-router-config.ts'
 import { expandJson } from './expand-json.ts'
 
 /** Payloads are untrusted, and each may have a different schema. */
-const MAX_SCHEMAS = 1000
+const MAX_CACHED_SCHEMAS = 1000
 
 const UNITS_PER_MS: Readonly<Record<string, bigint>> = {
   'io.debezium.time.Timestamp': 1n,
@@ -20,7 +20,7 @@ const UNITS_PER_MS: Readonly<Record<string, bigint>> = {
   'io.debezium.time.NanoTimestamp': 1_000_000n,
 }
 
-type Column = (name: string) => Data
+type ColumnReader = (name: string) => Data
 
 export const eventRouter: TransformationType = {
   class: 'io.debezium.transforms.outbox.EventRouter',
@@ -38,12 +38,12 @@ class EventRouter {
   readonly #topicOf: (aggregate: string) => string | null
   readonly #additionalFields: readonly { readonly column: string; readonly placement: string; readonly name: string }[]
   /** Equal schemas share one object, because converters use it as the key of their caches. */
-  readonly #schemas = new LruCache<string, Schema>({ maxSize: MAX_SCHEMAS })
+  readonly #schemas = new LruCache<string, Schema>({ maxSize: MAX_CACHED_SCHEMAS })
 
   constructor(config: OutboxConfig, logger: Logger) {
     this.#config = config
     this.#logger = logger
-    this.#topicOf = replacer(config['route.topic.regex'], config['route.topic.replacement'])
+    this.#topicOf = createReplacer(config['route.topic.regex'], config['route.topic.replacement'])
     this.#additionalFields = config['table.fields.additional.placement'].map((text) => {
       const [column = '', placement = '', name = column] = text.split(':')
       return { column, placement: placement.toLowerCase(), name }
@@ -58,9 +58,9 @@ class EventRouter {
     if (op === 'u') this.#onUpdate(record.topic)
     // An application may delete its events, or truncate the table.
     if (op === 'u' || op === 'd' || op === 't') return null
-    const schema = fieldOf(change.schema, 'after')?.schema
+    const schema = findField(change.schema, 'after')?.schema
     if (schema === undefined) throw new DataError('EventRouter requires a change event with an `after` field')
-    return { ...record, ...this.#event(record, schema, fieldsOf(after, 'an outbox event'), change.value['ts_ms']) }
+    return { ...record, ...this.#event(record, schema, requireFields(after, 'an outbox event'), change.value['ts_ms']) }
   }
 
   #onUpdate(topic: string): void {
@@ -73,8 +73,8 @@ class EventRouter {
 
   #event({ headers }: ConnectRecord, table: Schema, row: Fields, changedAt: unknown): ConnectRecord {
     const config = this.#config
-    const column: Column = (name) => {
-      const schema = fieldOf(table, name)?.schema
+    const column: ColumnReader = (name) => {
+      const schema = findField(table, name)?.schema
       if (schema === undefined) throw new DataError(`the outbox table has no column ${name}`)
       return { schema, value: valueOf(row, name, schema, true) }
     }
@@ -82,7 +82,7 @@ class EventRouter {
       config['table.field.additional.missing'] === 'error' && config['table.fields.additional.error.on.missing']
     const fieldsPlacedIn = (placement: string): { key: string; data: Data }[] =>
       this.#additionalFields
-        .filter((field) => field.placement === placement && (isStrict || fieldOf(table, field.column) !== undefined))
+        .filter((field) => field.placement === placement && (isStrict || findField(table, field.column) !== undefined))
         .map((field) => ({ key: field.name, data: column(field.column) }))
     const aggregate = column(config['route.by.field']).value
     if (typeof aggregate !== 'string') {
@@ -92,13 +92,13 @@ class EventRouter {
     const isEmpty = payload.value === null || (typeof payload.value === 'string' && payload.value.trim() === '')
     const parts = [{ key: 'payload', data: payload }, ...fieldsPlacedIn('envelope')]
     const hasEnvelope = this.#additionalFields.some(({ placement }) => placement === 'envelope')
-    const value = hasEnvelope ? this.#envelope(parts, nameOf(table, aggregate), column) : payload
+    const value = hasEnvelope ? this.#envelope(parts, schemaNameOf(table, aggregate), column) : payload
     const time = config['table.field.event.timestamp']
     return {
       topic: this.#topicOf(aggregate) ?? aggregate,
-      partition: integerOf(fieldsPlacedIn('partition').at(-1)?.data ?? NOTHING, 'the partition'),
+      partition: integerOf(fieldsPlacedIn('partition').at(-1)?.data ?? NULL_DATA, 'the partition'),
       key: column(config['table.field.event.key']),
-      value: isEmpty && config['route.tombstone.on.empty.payload'] ? NOTHING : value,
+      value: isEmpty && config['route.tombstone.on.empty.payload'] ? NULL_DATA : value,
       headers: [...headers, { key: 'id', data: column(config['table.field.event.id']) }, ...fieldsPlacedIn('header')],
       timestamp: (time === null ? null : millisOf(column(time))) ?? (changedAt as number | undefined) ?? null,
     }
@@ -118,7 +118,7 @@ class EventRouter {
     }
   }
 
-  #envelope(parts: ConnectRecord['headers'], name: string, column: Column): Data {
+  #envelope(parts: ConnectRecord['headers'], name: string, column: ColumnReader): Data {
     const versionColumn = this.#config['table.field.event.schema.version']
     const version = versionColumn === null ? null : integerOf(column(versionColumn), 'the version')
     const fields = parts.map(({ key, data }) => ({ name: key, schema: data.schema! }))
@@ -135,7 +135,7 @@ class EventRouter {
 }
 
 /** `shop.outbox.Value` becomes `shop.outbox.order.Value`. */
-function nameOf({ name }: Schema, aggregate: string): string {
+function schemaNameOf({ name }: Schema, aggregate: string): string {
   if (name === undefined) return aggregate
   const end = name.lastIndexOf('.') + 1
   return `${name.slice(0, end)}${aggregate}.${name.slice(end)}`

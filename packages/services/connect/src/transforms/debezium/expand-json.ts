@@ -18,7 +18,7 @@ type Reviver = (key: string, value: unknown, context?: { readonly source: string
 
 const keepDigits: Reviver = (_key, value, context) =>
   typeof value === 'number' ? new NumberLiteral(context!.source) : value
-const typed = (type: Schema['type'], value: unknown, more: Partial<Schema> = {}): Data => ({
+const typedData = (type: Schema['type'], value: unknown, more: Partial<Schema> = {}): Data => ({
   schema: { type, optional: true, ...more },
   value,
 })
@@ -26,50 +26,50 @@ const typed = (type: Schema['type'], value: unknown, more: Partial<Schema> = {})
 /** Throws if the string is not a JSON object or array, or if no schema can describe it. */
 export function expandJson(text: string, config: OutboxConfig): Data {
   const data = /^[[{]/.test(text)
-    ? dataOf(JSON.parse(text, keepDigits), config['table.field.event.payload'], config)
+    ? inferData(JSON.parse(text, keepDigits), config['table.field.event.payload'], config)
     : null
   if (data === null) throw new DataError('the payload is not a JSON object or a non-empty array')
   return data
 }
 
 /** Returns null to omit the value. `name` names the schema of a struct. */
-function dataOf(json: unknown, name: string, config: OutboxConfig): Data | null {
-  if (json === null) return config['table.json.payload.null.behavior'] === 'ignore' ? null : typed('bytes', null)
-  if (typeof json !== 'object') return typed(typeof json as 'string' | 'boolean', json)
-  if (json instanceof NumberLiteral) return numberOf(json.text)
-  if (Array.isArray(json)) return arrayOf(json, name, config)
+function inferData(json: unknown, name: string, config: OutboxConfig): Data | null {
+  if (json === null) return config['table.json.payload.null.behavior'] === 'ignore' ? null : typedData('bytes', null)
+  if (typeof json !== 'object') return typedData(typeof json as 'string' | 'boolean', json)
+  if (json instanceof NumberLiteral) return inferNumberData(json.text)
+  if (Array.isArray(json)) return inferArrayData(json, name, config)
   const parts = Object.entries(json).flatMap(([key, item]) => {
     const field = fieldName(key, config['field.name.adjustment.mode'])
-    const data = dataOf(item, name === '' ? field : `${name}.${field}`, config)
+    const data = inferData(item, name === '' ? field : `${name}.${field}`, config)
     return data === null ? [] : [{ name: field, schema: data.schema!, value: data.value }]
   })
   const value = Object.fromEntries(parts.map((part) => [part.name, part.value]))
   if (Object.keys(value).length < parts.length) throw new DataError('two fields would have the same name')
   const fields = parts.map((part) => ({ name: part.name, schema: part.schema }))
-  return typed('struct', value, name === '' ? { fields } : { name, fields })
+  return typedData('struct', value, name === '' ? { fields } : { name, fields })
 }
 
-function numberOf(text: string): Data {
-  if (/[.eE]/.test(text)) return typed('double', Number(text))
+function inferNumberData(text: string): Data {
+  if (/[.eE]/.test(text)) return typedData('double', Number(text))
   const value = text.length > 20 ? null : BigInt(text)
   if (value === null || BigInt.asIntN(64, value) !== value) throw new DataError('an integer has more than 64 bits')
-  return typed(BigInt.asIntN(32, value) === value ? 'int32' : 'int64', exactNumber(value))
+  return typedData(BigInt.asIntN(32, value) === value ? 'int32' : 'int64', exactNumber(value))
 }
 
-function arrayOf(json: readonly unknown[], name: string, config: OutboxConfig): Data | null {
+function inferArrayData(json: readonly unknown[], name: string, config: OutboxConfig): Data | null {
   if (json.length === 0) {
     const isKept = config['table.json.payload.empty.array.behavior'] === 'optional_string'
-    return isKept ? typed('array', [], { items: { type: 'string', optional: true } }) : null
+    return isKept ? typedData('array', [], { items: { type: 'string', optional: true } }) : null
   }
   // In Debezium, the structs in an array of arrays have no name.
-  const items = json.map((item) => dataOf(item, Array.isArray(item) ? '' : name, config))
+  const items = json.map((item) => inferData(item, Array.isArray(item) ? '' : name, config))
   if (items.some((item, index) => item === null && json[index] !== null)) {
     throw new DataError('an array contains an empty array')
   }
   const schemas = items.flatMap((item) => item?.schema ?? [])
   if (schemas.length === 0) throw new DataError('an array contains only nulls')
   const values = items.map((item) => item?.value ?? null)
-  return typed('array', values, { items: mergeSchemas(schemas) })
+  return typedData('array', values, { items: mergeSchemas(schemas) })
 }
 
 /** Merges the schemas of array items. `bytes` represents null, so it is compatible with every type. */

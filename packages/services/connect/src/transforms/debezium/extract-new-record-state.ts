@@ -4,10 +4,10 @@ import { boolean, list, string } from '../../config/key.ts'
 import { noEffect, refused } from '../../config/other-settings.ts'
 import type { Config, ConfigDef } from '../../config/read.ts'
 import { readConfig } from '../../config/read.ts'
-import { type Field, fieldOf, optional, type Schema } from '../../data/schema.ts'
+import { type Field, findField, optional, type Schema } from '../../data/schema.ts'
 import { type Fields, isFields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
-import { structFields, USE_DEFAULTS, useDefaults } from '../fields.ts'
+import { structFields, USE_DEFAULTS_CONFIG, useDefaultsSetting } from '../fields.ts'
 import { oncePerSchema, type TransformationType } from '../transformation.ts'
 import { isEnvelope } from './envelope.ts'
 
@@ -37,8 +37,8 @@ const config = {
   }),
   'add.headers.prefix': string('The name prefix for added headers.', { default: '__' }),
   'route.by.field': string('The row field that names the destination topic.', { default: '' }),
-  [USE_DEFAULTS]: {
-    ...useDefaults[USE_DEFAULTS],
+  [USE_DEFAULTS_CONFIG]: {
+    ...useDefaultsSetting[USE_DEFAULTS_CONFIG],
     doc: "With `rewrite`, whether to replace null with the schema's default value.",
   },
 } satisfies ConfigDef
@@ -46,12 +46,12 @@ const config = {
 /** The fields of a record that are not in `source`. */
 const TOP_LEVEL_FIELDS: ReadonlySet<string> = new Set(['op', 'ts_ms', 'ts_us', 'ts_ns'])
 
-const DELETED: Field = { name: '__deleted', schema: { type: 'string', optional: true } }
+const DELETED_FIELD: Field = { name: '__deleted', schema: { type: 'string', optional: true } }
 
-const DELETE = { schema: { type: 'string' }, value: 'd' } as const
+const DELETE_OPERATION = { schema: { type: 'string' }, value: 'd' } as const
 
 /** A field of the change event, and its new name. */
-interface Reference {
+interface FieldReference {
   readonly path: readonly string[]
   readonly name: string
 }
@@ -65,9 +65,9 @@ export const extractNewRecordState: TransformationType = {
   ],
   create: (props) => {
     const values = readConfig(config, props)
-    const { mode, keepsTombstones } = deletionsOf(values)
-    const fields = referencesOf(values['add.fields'], values['add.fields.prefix'])
-    const headers = referencesOf(values['add.headers'], values['add.headers.prefix'])
+    const { mode, keepsTombstones } = resolveDeleteHandling(values)
+    const fields = parseFieldReferences(values['add.fields'], values['add.fields.prefix'])
+    const headers = parseFieldReferences(values['add.headers'], values['add.headers.prefix'])
     const route = values['route.by.field']
     const isMarked = mode.startsWith('rewrite')
     const schemas = new Map(
@@ -75,14 +75,16 @@ export const extractNewRecordState: TransformationType = {
     )
 
     function unwrapSchema(envelope: Schema, part: string): Schema {
-      const { optional: _optional, ...row } = fieldOf(envelope, part)!.schema
+      const { optional: _optional, ...row } = findField(envelope, part)!.schema
       const added: Field[] = fields.map(({ path, name }) => ({ name, schema: schemaAt(envelope, path) }))
-      return { ...row, fields: [...row.fields!, ...(isMarked ? [DELETED] : []), ...added] }
+      return { ...row, fields: [...row.fields!, ...(isMarked ? [DELETED_FIELD] : []), ...added] }
     }
 
     return (record) => {
       if (record.value.value === null) {
-        const op = headers.filter(({ path }) => path[0] === 'op').map(({ name }) => ({ key: name, data: DELETE }))
+        const op = headers
+          .filter(({ path }) => path[0] === 'op')
+          .map(({ name }) => ({ key: name, data: DELETE_OPERATION }))
         return keepsTombstones ? { ...record, headers: [...record.headers, ...op] } : null
       }
       // As in Java, other records and those without a schema stay as they are.
@@ -95,7 +97,12 @@ export const extractNewRecordState: TransformationType = {
       const part = isDeleted ? 'before' : 'after'
       // Debezium adds `__deleted` with InsertField, which replaces nulls with defaults.
       const row = isMarked
-        ? structFields(fieldOf(schema, part)!.schema, value[part], 'ExtractNewRecordState', values[USE_DEFAULTS])
+        ? structFields(
+            findField(schema, part)!.schema,
+            value[part],
+            'ExtractNewRecordState',
+            values[USE_DEFAULTS_CONFIG],
+          )
         : (value[part] as Fields)
       const added = headers.map(({ path, name }) => ({
         key: name,
@@ -107,18 +114,18 @@ export const extractNewRecordState: TransformationType = {
         headers: [...record.headers, ...added],
       }
       if (isDeleted && !isMarked) {
-        const left = mode === 'tombstone' ? fieldOf(schema, 'after')!.schema : null
+        const left = mode === 'tombstone' ? findField(schema, 'after')!.schema : null
         return { ...changedRecord, value: { schema: left, value: null } }
       }
       const more = Object.fromEntries(fields.map(({ path, name }) => [name, valueAt(value, path)]))
-      const mark = isMarked ? { [DELETED.name]: String(isDeleted) } : {}
+      const mark = isMarked ? { [DELETED_FIELD.name]: String(isDeleted) } : {}
       return { ...changedRecord, value: { schema: schemas.get(part)!(schema), value: { ...row, ...mark, ...more } } }
     }
   },
 }
 
 /** Debezium 3 ignores the legacy settings. They are honoured here, because the user set them deliberately. */
-function deletionsOf(values: Config<typeof config>): { mode: string; keepsTombstones: boolean } {
+function resolveDeleteHandling(values: Config<typeof config>): { mode: string; keepsTombstones: boolean } {
   const { 'delete.tombstone.handling.mode': mode, 'delete.handling.mode': old, 'drop.tombstones': drops } = values
   if (mode !== null || (old === null && drops === null)) {
     return { mode: mode ?? 'tombstone', keepsTombstones: mode === 'rewrite-with-tombstone' }
@@ -133,7 +140,7 @@ function topicOf(row: Fields, field: string): string | null {
 }
 
 /** An unqualified name refers to a top-level envelope field, or else to a field of `source`. */
-function referencesOf(texts: readonly string[], prefix: string): Reference[] {
+function parseFieldReferences(texts: readonly string[], prefix: string): FieldReference[] {
   return texts.map((text) => {
     const [from, name] = text.split(':') as [string, string | undefined]
     const steps = from.split('.')
@@ -145,7 +152,7 @@ function referencesOf(texts: readonly string[], prefix: string): Reference[] {
 function schemaAt(envelope: Schema, path: readonly string[]): Schema {
   let schema = envelope
   for (const name of path) {
-    const field = fieldOf(schema, name)
+    const field = findField(schema, name)
     if (field === undefined) throw new DataError(`the record has no field ${path.join('.')}`)
     schema = field.schema
   }

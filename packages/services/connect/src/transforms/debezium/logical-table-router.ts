@@ -3,14 +3,14 @@ import { boolean, string } from '../../config/key.ts'
 import { noEffect } from '../../config/other-settings.ts'
 import { type Config, readConfig } from '../../config/read.ts'
 import { schemaName } from '../../connectors/debezium/names.ts'
-import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
-import { fieldsOf } from '../../data/values.ts'
+import { type Data, NULL_DATA, type Schema } from '../../data/schema.ts'
+import { requireFields } from '../../data/values.ts'
 import { ConfigError, DataError } from '../../errors.ts'
-import { replacer } from '../routers.ts'
+import { createReplacer } from '../routers.ts'
 import { oncePerSchema, type Transform, type TransformationType } from '../transformation.ts'
 import { isEnvelope } from './envelope.ts'
 
-const configOf = (field: string) => ({
+const routerConfigDef = (field: string) => ({
   'topic.regex': string('A regular expression for the topics to reroute. It must match the entire name.'),
   'topic.replacement': string('The new topic name. `$1` refers to the first capture group.'),
   'key.enforce.uniqueness': boolean('Whether to add a key field that identifies the source table.', { default: true }),
@@ -30,24 +30,24 @@ const configOf = (field: string) => ({
 
 /** ToLogicalTopicRouter is the newer name of ByLogicalTableRouter. */
 export const logicalTableRouters: readonly TransformationType[] = Object.entries({
-  ByLogicalTableRouter: configOf('__dbz__physicalTableIdentifier'),
-  ToLogicalTopicRouter: configOf('__dbz__sourceIdentifier'),
+  ByLogicalTableRouter: routerConfigDef('__dbz__physicalTableIdentifier'),
+  ToLogicalTopicRouter: routerConfigDef('__dbz__sourceIdentifier'),
 }).map(([name, config]) => ({
   class: `io.debezium.transforms.${name}`,
   config,
   otherSettings: [
     noEffect('The caches have no fixed size.', ['logical.destination.cache.size', 'logical.table.cache.size']),
   ],
-  create: (props) => router(readConfig(config, props)),
+  create: (props) => createRouter(readConfig(config, props)),
 }))
 
-function router(config: Config<ReturnType<typeof configOf>>): Transform {
+function createRouter(config: Config<ReturnType<typeof routerConfigDef>>): Transform {
   const { 'key.field.name': field, 'key.enforce.uniqueness': isUnique } = config
   const regex = config['key.field.regex'].trim()
   const replacement = config['key.field.replacement']
   if (regex !== '' && replacement.trim() === '') throw new ConfigError('key.field.regex requires key.field.replacement')
-  const topicOf = replacer(config['topic.regex'], config['topic.replacement'])
-  const tableOf = regex === '' ? () => null : replacer(regex, replacement)
+  const topicOf = createReplacer(config['topic.regex'], config['topic.replacement'])
+  const tableOf = regex === '' ? () => null : createReplacer(regex, replacement)
   const named = (schema: Schema, name: string): Schema => ({
     ...schema,
     name: schemaName(name, config['schema.name.adjustment.mode']),
@@ -65,10 +65,10 @@ function router(config: Config<ReturnType<typeof configOf>>): Transform {
     return named({ ...schema, fields }, `${topic}.Envelope`)
   })
   const keyOf = ({ schema, value }: Data, from: string, to: string): Data => {
-    if (value === null) return NOTHING
+    if (value === null) return NULL_DATA
     if (schema?.type !== 'struct') throw new DataError('ByLogicalTableRouter requires a struct key with a schema')
     const more = isUnique ? { [field]: tableOf(from) ?? from } : {}
-    return { schema: keySchema(schema, to), value: { ...fieldsOf(value, 'the router'), ...more } }
+    return { schema: keySchema(schema, to), value: { ...requireFields(value, 'the router'), ...more } }
   }
   return (record) => {
     const topic = topicOf(record.topic) ?? ''

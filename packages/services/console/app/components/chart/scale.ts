@@ -1,5 +1,5 @@
 /** Chooses round tick values for the axes of a chart. */
-import { day, timeOfDay, zoneOffsetMs } from '../../format.ts'
+import { formatDay, timeOfDay, zoneOffsetMs } from '../../format.ts'
 
 export interface Tick {
   /** From 0 at the start of the axis to 1 at its end. */
@@ -83,7 +83,7 @@ export function timeTicks(from: number, to: number): Tick[] {
     .map((wallTime) => {
       // The offset can change within the range, with daylight saving time.
       const time = wallTime - zoneOffsetMs(wallTime - zoneOffsetMs(wallTime))
-      const label = wallTime % DAY_MS === 0 ? day(time) : timeOfDay(time, hasSeconds)
+      const label = wallTime % DAY_MS === 0 ? formatDay(time) : timeOfDay(time, hasSeconds)
       return { position: positionBetween(time, from, to), label }
     })
     .filter(({ position }) => position >= 0 && position <= 1)

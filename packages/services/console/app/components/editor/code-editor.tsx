@@ -58,7 +58,7 @@ export function CodeEditor(props: CodeEditorProps): VNode {
     if (doc.toString() === value) return
     view.current!.dispatch({ changes: { from: 0, to: doc.length, insert: value }, annotations: setByPage.of(true) })
   }, [value])
-  useLayoutEffect(() => underline(view.current!, error), [error?.message, error?.from, error?.to])
+  useLayoutEffect(() => underlineError(view.current!, error), [error?.message, error?.from, error?.to])
   const showError = (): void => {
     view.current!.focus()
     nextDiagnostic(view.current!)
@@ -126,7 +126,7 @@ function typeOverSelection({ inputType, data }: InputEvent, view: EditorView): b
   return true
 }
 
-function underline(view: EditorView, error: EditorError | null): void {
+function underlineError(view: EditorView, error: EditorError | null): void {
   const { state } = view
   if (error === null) return view.dispatch(setDiagnostics(state, []))
   const from = Math.min(error.from, state.doc.length)

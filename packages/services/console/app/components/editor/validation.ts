@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { connect } from '../../state/api.ts'
+import { sendRequest } from '../../state/api.ts'
 
 const DEBOUNCE_MS = 300
 
@@ -22,7 +22,7 @@ export function useValidation<T>(path: string | null, body: object, revision = '
     const validate = async (): Promise<void> => {
       try {
         // `call` would treat the POST as a change, and reload the page's data.
-        const response = await connect(path, { method: 'POST', body, signal: superseded.signal })
+        const response = await sendRequest(path, { method: 'POST', body, signal: superseded.signal })
         latest.value = { request, result: (await response.json()) as T, failure: null }
       } catch (error) {
         if (!superseded.signal.aborted) latest.value = { request, result: null, failure: (error as Error).message }

@@ -2,10 +2,10 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { AclRow } from '../../../src/api-types.ts'
-import { Failure } from '../../components/notice.tsx'
-import { call } from '../../state/api.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
-import { describeAcl, kind, OPERATIONS, onResourceTypeChange } from './labels.ts'
+import { FailureNotice } from '../../components/notice.tsx'
+import { callApi } from '../../state/api.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
+import { describeAcl, OPERATIONS, onResourceTypeChange, resourceLabel } from './labels.ts'
 
 interface Preset {
   readonly id: string
@@ -21,44 +21,44 @@ const presets: readonly Preset[] = [
 
 /** The ACLs that the URL describes. */
 function aclsFromQuery(): AclRow[] {
-  const principal = `User:${query('user') || '…'}`
-  const pattern = query('begins') === '' ? 'literal' : 'prefixed'
-  const resource = query('for') === 'other' ? query('resource') || 'topic' : 'topic'
-  const name = resource === 'cluster' ? 'kafka-cluster' : query('name') || '…'
+  const principal = `User:${queryParam('user') || '…'}`
+  const pattern = queryParam('begins') === '' ? 'literal' : 'prefixed'
+  const resource = queryParam('for') === 'other' ? queryParam('resource') || 'topic' : 'topic'
+  const name = resource === 'cluster' ? 'kafka-cluster' : queryParam('name') || '…'
   const rule = (operation: string): AclRow => ({
     principal,
     host: '*',
-    permission: query('deny') === '' ? 'allow' : 'deny',
+    permission: queryParam('deny') === '' ? 'allow' : 'deny',
     operation,
     resource,
     pattern: resource === 'cluster' ? 'literal' : pattern,
     name,
   })
-  if (query('for') === 'other') return [rule(query('operation') || OPERATIONS[resource]![0]![0])]
-  if (query('for') === 'write') return [rule('write'), rule('create')]
-  return [rule('read'), { ...rule('read'), resource: 'group', pattern: 'literal', name: query('group') || '…' }]
+  if (queryParam('for') === 'other') return [rule(queryParam('operation') || OPERATIONS[resource]![0]![0])]
+  if (queryParam('for') === 'write') return [rule('write'), rule('create')]
+  return [rule('read'), { ...rule('read'), resource: 'group', pattern: 'literal', name: queryParam('group') || '…' }]
 }
 
-export function AddRules(): VNode {
+export function AddAcls(): VNode {
   const error = useSignal<string | null>(null)
   const rules = aclsFromQuery()
   const add = async (event: Event): Promise<void> => {
     event.preventDefault()
     try {
-      await call('/api/acls', { method: 'POST', body: { acls: rules } })
-      navigate(`/access?filter=${encodeURIComponent(query('user'))}`)
+      await callApi('/api/acls', { method: 'POST', body: { acls: rules } })
+      navigate(`/access?filter=${encodeURIComponent(queryParam('user'))}`)
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
-  const isOther = query('for') === 'other'
-  const resource = query('resource') || 'topic'
+  const isOther = queryParam('for') === 'other'
+  const resource = queryParam('resource') || 'topic'
   return (
     <>
       <div class="head">
         <h1>Add a permission</h1>
       </div>
-      {error.value !== null && <Failure text={error.value} />}
+      {error.value !== null && <FailureNotice text={error.value} />}
       <form class="form" onSubmit={(event) => void add(event)}>
         <TextField name="user" label="User" />
         <fieldset>
@@ -68,7 +68,7 @@ export function AddRules(): VNode {
               <input
                 type="radio"
                 name="for"
-                checked={id === query('for')}
+                checked={id === queryParam('for')}
                 onInput={() => navigate(withQuery({ for: id }), true)}
               />
               <b>{label}</b>
@@ -79,11 +79,11 @@ export function AddRules(): VNode {
         {isOther && <CustomAclFields resource={resource} />}
         {(!isOther || resource !== 'cluster') && (
           <div class="line">
-            <TextField name="name" label={isOther ? `Name of the ${kind(resource)}` : 'Topic'} />
+            <TextField name="name" label={isOther ? `Name of the ${resourceLabel(resource)}` : 'Topic'} />
             <Checkbox name="begins" label="Match as a prefix" />
           </div>
         )}
-        {query('for') === '' && <TextField name="group" label="Consumer group" />}
+        {queryParam('for') === '' && <TextField name="group" label="Consumer group" />}
         <div>
           <p class="soft">ACLs to create:</p>
           <ul>
@@ -112,7 +112,7 @@ function CustomAclFields({ resource }: { readonly resource: string }): VNode {
         <select value={resource} onChange={onResourceTypeChange}>
           {Object.keys(OPERATIONS).map((resourceType) => (
             <option key={resourceType} value={resourceType}>
-              {kind(resourceType)}
+              {resourceLabel(resourceType)}
             </option>
           ))}
         </select>
@@ -120,12 +120,12 @@ function CustomAclFields({ resource }: { readonly resource: string }): VNode {
       <label class="line">
         Permission
         <select
-          value={query('operation') || OPERATIONS[resource]![0]![0]}
+          value={queryParam('operation') || OPERATIONS[resource]![0]![0]}
           onChange={({ currentTarget }) => navigate(withQuery({ operation: currentTarget.value }), true)}
         >
           {OPERATIONS[resource]!.map(([operation, words]) => (
             <option key={operation} value={operation}>
-              {words} the {kind(resource)}
+              {words} the {resourceLabel(resource)}
             </option>
           ))}
         </select>
@@ -144,7 +144,7 @@ function TextField({ name, label }: { readonly name: string; readonly label: str
         required
         autocomplete="off"
         spellcheck={false}
-        value={query(name)}
+        value={queryParam(name)}
         onInput={({ currentTarget }) => navigate(withQuery({ [name]: currentTarget.value }), true)}
       />
     </label>
@@ -156,7 +156,7 @@ function Checkbox({ name, label }: { readonly name: string; readonly label: stri
     <label class="check">
       <input
         type="checkbox"
-        checked={query(name) !== ''}
+        checked={queryParam(name) !== ''}
         onInput={({ currentTarget }) => navigate(withQuery({ [name]: currentTarget.checked ? '1' : '' }), true)}
       />
       {label}

@@ -2,30 +2,30 @@
 import type { VNode } from 'preact'
 import type { AccessResponse } from '../../../src/api-types.ts'
 import { useLive } from '../../state/live.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
-import { AccessFailure, AccessHead } from './head.tsx'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
+import { AccessFailure, AccessHeader } from './head.tsx'
 import {
   describeAcl,
   describePermission,
   describeResource,
-  kind,
   OPERATIONS,
   onResourceTypeChange,
-  user as userOf,
+  resourceLabel,
+  userLabel as userOf,
 } from './labels.ts'
 
 export function CheckAccess(): VNode {
-  const resource = query('resource') || 'topic'
-  const operation = query('operation') || OPERATIONS[resource]![0]![0]
-  const user = query('user')
-  const name = resource === 'cluster' ? 'kafka-cluster' : query('name')
+  const resource = queryParam('resource') || 'topic'
+  const operation = queryParam('operation') || OPERATIONS[resource]![0]![0]
+  const user = queryParam('user')
+  const name = resource === 'cluster' ? 'kafka-cluster' : queryParam('name')
   const set =
     (field: string) =>
     ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>
       navigate(withQuery({ [field]: currentTarget.value }), true)
   return (
     <>
-      <AccessHead />
+      <AccessHeader />
       <form class="bar tools" onSubmit={(event) => event.preventDefault()}>
         <label>
           Can <input class="field" aria-label="User" placeholder="user" value={user} onInput={set('user')} />
@@ -40,7 +40,7 @@ export function CheckAccess(): VNode {
         <select aria-label="Resource type" value={resource} onChange={onResourceTypeChange}>
           {Object.keys(OPERATIONS).map((resourceType) => (
             <option key={resourceType} value={resourceType}>
-              the {kind(resourceType)}
+              the {resourceLabel(resourceType)}
             </option>
           ))}
         </select>

@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact'
-import { type FailedCall, Failure } from '../../components/notice.tsx'
+import { type FailedCall, FailureNotice } from '../../components/notice.tsx'
 import { Tabs } from '../../components/tabs.tsx'
 
 const TABS = [
@@ -9,7 +9,7 @@ const TABS = [
 ]
 
 export function AccessFailure({ text, code }: FailedCall): VNode {
-  if (code !== 'CLUSTER_AUTHORIZATION_FAILED') return <Failure text={text} />
+  if (code !== 'CLUSTER_AUTHORIZATION_FAILED') return <FailureNotice text={text} />
   return (
     <section class="empty">
       <h2>You are not authorized to view users and ACLs</h2>
@@ -19,7 +19,7 @@ export function AccessFailure({ text, code }: FailedCall): VNode {
 }
 
 /** `children` are the header's buttons. */
-export function AccessHead({ children }: { readonly children?: ComponentChildren }): VNode {
+export function AccessHeader({ children }: { readonly children?: ComponentChildren }): VNode {
   return (
     <>
       <div class="head">

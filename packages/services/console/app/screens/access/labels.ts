@@ -1,6 +1,6 @@
 /** Kafka's ACLs as sentences: "alice may read the topic orders". */
 import type { AclRow } from '../../../src/api-types.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 
 type OperationLabels = readonly (readonly [operation: string, words: string])[]
 
@@ -41,7 +41,7 @@ const RESOURCE_LABELS: Readonly<Record<string, string>> = {
   'transactional-id': 'transactional id',
 }
 
-export function kind(resource: string): string {
+export function resourceLabel(resource: string): string {
   return RESOURCE_LABELS[resource] ?? resource
 }
 
@@ -51,12 +51,12 @@ export function onResourceTypeChange({
 }: {
   readonly currentTarget: HTMLSelectElement
 }): void {
-  const operation = query('operation')
+  const operation = queryParam('operation')
   const isKept = OPERATIONS[value]!.some(([candidate]) => candidate === operation)
   navigate(withQuery({ resource: value, operation: isKept ? operation : '' }), true)
 }
 
-export function user({ principal }: Pick<AclRow, 'principal'>): string {
+export function userLabel({ principal }: Pick<AclRow, 'principal'>): string {
   return principal === 'User:*' ? 'everyone' : principal.replace(/^User:/, '')
 }
 
@@ -69,11 +69,13 @@ export function describePermission({ permission, operation, resource }: AclRow):
 /** `the topic orders` */
 export function describeResource({ resource, pattern, name }: AclRow): string {
   if (resource === 'cluster') return 'the cluster'
-  if (name === '*') return `all ${kind(resource)}s`
-  return pattern === 'prefixed' ? `all ${kind(resource)}s with the prefix ${name}` : `the ${kind(resource)} ${name}`
+  if (name === '*') return `all ${resourceLabel(resource)}s`
+  return pattern === 'prefixed'
+    ? `all ${resourceLabel(resource)}s with the prefix ${name}`
+    : `the ${resourceLabel(resource)} ${name}`
 }
 
 export function describeAcl(acl: AclRow): string {
   const from = acl.host === '*' ? '' : ` from ${acl.host}`
-  return `${user(acl)} ${describePermission(acl)} ${describeResource(acl)}${from}`
+  return `${userLabel(acl)} ${describePermission(acl)} ${describeResource(acl)}${from}`
 }

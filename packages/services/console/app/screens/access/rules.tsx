@@ -2,15 +2,15 @@
 import type { VNode } from 'preact'
 import type { AclList, AclRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { Filter, pageFilter } from '../../components/filter.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { call } from '../../state/api.ts'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { AccessFailure, AccessHead } from './head.tsx'
-import { describeAcl, describePermission, describeResource, user } from './labels.ts'
+import { AccessFailure, AccessHeader } from './head.tsx'
+import { describeAcl, describePermission, describeResource, userLabel } from './labels.ts'
 
 const columns: readonly Column<AclRow>[] = [
-  { id: 'user', head: 'User', sortKey: user, cell: (acl) => <span class="name">{user(acl)}</span> },
+  { id: 'user', head: 'User', sortKey: userLabel, cell: (acl) => <span class="name">{userLabel(acl)}</span> },
   { id: 'may', head: 'Permission', sortKey: describePermission, cell: (acl) => <Permission acl={acl} /> },
   { id: 'what', head: 'Resource', sortKey: describeResource, cell: describeResource },
   { id: 'host', head: 'Host', kind: 'soft wide', cell: ({ host }) => (host === '*' ? 'any host' : host) },
@@ -29,7 +29,7 @@ function Permission({ acl }: { readonly acl: AclRow }): VNode {
 
 function DeleteAclButton({ acl }: { readonly acl: AclRow }): VNode {
   const run = async (): Promise<void> => {
-    await call('/api/acls', { method: 'DELETE', body: acl })
+    await callApi('/api/acls', { method: 'DELETE', body: acl })
   }
   return (
     <Action label="Delete" kind="small" title="Delete this ACL?" run={run}>
@@ -40,29 +40,30 @@ function DeleteAclButton({ acl }: { readonly acl: AclRow }): VNode {
 
 const keyOf = (acl: AclRow): string => Object.values(acl).join(' ')
 
-export function Rules(): VNode {
+export function AclsPage(): VNode {
   const { data, error, errorCode } = useLive<AclList>('/api/acls').value
   const acls = data?.acls ?? null
   const isSelected = pageFilter()
   const matching = acls?.filter((acl) => isSelected(describeAcl(acl))) ?? null
   // Group the ACLs by user.
   const shown =
-    matching?.toSorted((a, b) => (user(a) + describeResource(a) < user(b) + describeResource(b) ? -1 : 1)) ?? null
+    matching?.toSorted((a, b) => (userLabel(a) + describeResource(a) < userLabel(b) + describeResource(b) ? -1 : 1)) ??
+    null
   return (
     <>
-      <AccessHead>
+      <AccessHeader>
         {acls !== null && (
           <a class="button main" href="/access/add">
             Add permission
           </a>
         )}
-      </AccessHead>
+      </AccessHeader>
       {error !== null && <AccessFailure text={error} code={errorCode} />}
       {data !== null && acls === null && <NoAuthorizer />}
       {(acls !== null || (data === null && error === null)) && (
         <>
           <div class="bar tools">
-            <Filter placeholder="Filter by user or resource" />
+            <FilterInput placeholder="Filter by user or resource" />
           </div>
           <Table label="ACLs" kind="rules" columns={columns} rows={shown} keyOf={keyOf} />
           {shown?.length === 0 && <EmptyState hasRules={acls!.length > 0} />}

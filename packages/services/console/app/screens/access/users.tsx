@@ -2,11 +2,11 @@
 import type { VNode } from 'preact'
 import type { UserList, UserRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { Filter, pageFilter } from '../../components/filter.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { call } from '../../state/api.ts'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { AccessFailure, AccessHead } from './head.tsx'
+import { AccessFailure, AccessHeader } from './head.tsx'
 
 const columns: readonly Column<UserRow>[] = [
   { id: 'name', head: 'Name', sortKey: ({ name }) => name, cell: ({ name }) => <span class="name">{name}</span> },
@@ -26,7 +26,7 @@ const columns: readonly Column<UserRow>[] = [
 
 function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
   const remove = async (): Promise<void> => {
-    await call(`/api/users/${encodeURIComponent(name)}`, { method: 'DELETE', body: {} })
+    await callApi(`/api/users/${encodeURIComponent(name)}`, { method: 'DELETE', body: {} })
   }
   return (
     <>
@@ -43,7 +43,7 @@ function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
 }
 
 async function setPassword(fields: FormData): Promise<void> {
-  await call('/api/users', { method: 'POST', body: { name: fields.get('name'), password: fields.get('password') } })
+  await callApi('/api/users', { method: 'POST', body: { name: fields.get('name'), password: fields.get('password') } })
 }
 
 function PasswordField(): VNode {
@@ -61,7 +61,7 @@ export function Users(): VNode {
   const users = data?.users.filter(({ name }) => isSelected(name)) ?? null
   return (
     <>
-      <AccessHead>
+      <AccessHeader>
         {data !== null && (
           <Action label="Add user" kind="main" title="Add a user" run={setPassword}>
             <label class="line">
@@ -71,12 +71,12 @@ export function Users(): VNode {
             <PasswordField />
           </Action>
         )}
-      </AccessHead>
+      </AccessHeader>
       {error !== null && <AccessFailure text={error} code={errorCode} />}
       {(data !== null || error === null) && (
         <>
           <div class="bar tools">
-            <Filter placeholder="Filter by name" />
+            <FilterInput placeholder="Filter by name" />
           </div>
           <Table label="Users" kind="users" columns={columns} rows={users} keyOf={({ name }) => name} />
         </>

@@ -1,16 +1,16 @@
 /** The audit log: logins, changes, exports and denied requests. */
 import type { VNode } from 'preact'
 import type { AuditEntry, AuditList } from '../../../src/operation-types.ts'
-import { Choice } from '../../components/choice.tsx'
-import { Filter, pageFilter } from '../../components/filter.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { ChoiceLinks } from '../../components/choice.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { count, formatTimestamp, plural, UNKNOWN } from '../../format.ts'
+import { formatCount, formatTimestamp, plural, UNKNOWN } from '../../format.ts'
 import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { Entry } from './entry.tsx'
-import { actionOf, keyOf, RESULTS, userOf } from './labels.ts'
+import { actionLabel, keyOf, RESULT_BADGES, userOf } from './labels.ts'
 
 const columns: readonly Column<AuditEntry>[] = [
   { id: 'time', head: 'Time', kind: 'time soft wide', cell: ({ time }) => formatTimestamp(time) },
@@ -21,7 +21,7 @@ const columns: readonly Column<AuditEntry>[] = [
     kind: 'action',
     cell: (entry) => (
       <a class="name" href={withQuery({ entry: keyOf(entry) })}>
-        {actionOf(entry)} <span class="narrow soft">{entry.names[0]}</span>
+        {actionLabel(entry)} <span class="narrow soft">{entry.names[0]}</span>
       </a>
     ),
   },
@@ -38,14 +38,14 @@ const columns: readonly Column<AuditEntry>[] = [
     kind: 'result',
     cell: ({ result, count: times }) => (
       <>
-        <span class={`is ${RESULTS[result][0]}`}>{RESULTS[result][1]}</span>
-        {times > 1 && <small class="wide"> {count(times)} times</small>}
+        <span class={`is ${RESULT_BADGES[result][0]}`}>{RESULT_BADGES[result][1]}</span>
+        {times > 1 && <small class="wide"> {formatCount(times)} times</small>}
       </>
     ),
   },
 ]
 
-const KINDS = [
+const RESULT_TABS = [
   { id: '', label: 'All' },
   { id: 'done', label: 'Changes' },
   { id: 'failed', label: 'Errors' },
@@ -56,7 +56,7 @@ const KINDS = [
 ]
 
 /** Results that are listed under a tab with a different name. */
-const TABS: Readonly<Record<string, string>> = { access: 'read', export: 'read', dropped: 'failed' }
+const TAB_BY_RESULT: Readonly<Record<string, string>> = { access: 'read', export: 'read', dropped: 'failed' }
 
 export function Audit(): VNode {
   const { data, error, errorCode } = useLive<AuditList>('/api/audit').value
@@ -79,7 +79,7 @@ export function Audit(): VNode {
       ) : (
         <>
           <Summary data={data} />
-          {error !== null && <Failure text={error} />}
+          {error !== null && <FailureNotice text={error} />}
           {data?.entries.length === 0 ? (
             <EmptyState
               title="No audit events yet"
@@ -123,21 +123,21 @@ function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode
   const found =
     all?.filter(
       (entry) =>
-        ['', userOf(entry)].includes(query('user')) &&
-        isSelected(actionOf(entry), entry.api, entry.principal, entry.host, entry.details, ...entry.names),
+        ['', userOf(entry)].includes(queryParam('user')) &&
+        isSelected(actionLabel(entry), entry.api, entry.principal, entry.host, entry.details, ...entry.names),
     ) ?? null
   const withResult = (id: string): AuditEntry[] | null =>
-    found?.filter(({ result }) => id === '' || (TABS[result] ?? result) === id) ?? null
-  const shown = withResult(query('result'))
-  const chosen = all?.find((entry) => keyOf(entry) === query('entry'))
-  const users = [...new Set([query('user'), ...(all ?? []).map(userOf)])].filter(Boolean).sort()
+    found?.filter(({ result }) => id === '' || (TAB_BY_RESULT[result] ?? result) === id) ?? null
+  const shown = withResult(queryParam('result'))
+  const chosen = all?.find((entry) => keyOf(entry) === queryParam('entry'))
+  const users = [...new Set([queryParam('user'), ...(all ?? []).map(userOf)])].filter(Boolean).sort()
   return (
     <>
       <div class="bar tools">
-        <Filter placeholder="Filter by action, name or address" />
+        <FilterInput placeholder="Filter by action, name or address" />
         <select
           aria-label="User"
-          value={query('user')}
+          value={queryParam('user')}
           onChange={({ currentTarget }) => navigate(withQuery({ user: currentTarget.value }))}
         >
           <option value="">All users</option>
@@ -145,10 +145,10 @@ function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode
             <option key={user}>{user}</option>
           ))}
         </select>
-        <Choice
+        <ChoiceLinks
           label="Result"
           name="result"
-          options={KINDS.map((kind) => ({ ...kind, amount: withResult(kind.id)?.length ?? null }))}
+          options={RESULT_TABS.map((kind) => ({ ...kind, amount: withResult(kind.id)?.length ?? null }))}
         />
         <button
           class="button quiet small end wide"
@@ -167,7 +167,7 @@ function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode
             columns={chosen === undefined ? columns : columns.filter(({ id }) => id !== 'host')}
             rows={shown}
             keyOf={keyOf}
-            current={query('entry')}
+            current={queryParam('entry')}
           />
           {shown?.length === 0 && (
             <section class="empty">

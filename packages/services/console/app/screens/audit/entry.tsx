@@ -1,17 +1,17 @@
 /** One entry of the audit log, beside the list. */
 import type { VNode } from 'preact'
 import type { AuditEntry } from '../../../src/operation-types.ts'
-import { Close } from '../../components/close.tsx'
+import { CloseButton } from '../../components/close.tsx'
 import { JsonTree } from '../../components/json-tree.tsx'
-import { count, formatTimestamp } from '../../format.ts'
+import { formatCount, formatTimestamp } from '../../format.ts'
 import { parseJson } from '../../json.ts'
-import { actionOf } from './labels.ts'
+import { actionLabel } from './labels.ts'
 
 export function Entry({ entry }: { readonly entry: AuditEntry }): VNode {
   const { time, firstTime, count: times, principal, host, broker, api, names, errors, details } = entry
   const properties = [
     ['Time', formatTimestamp(time)],
-    ['Repeated', times > 1 ? `${count(times)} times since ${formatTimestamp(firstTime)}` : ''],
+    ['Repeated', times > 1 ? `${formatCount(times)} times since ${formatTimestamp(firstTime)}` : ''],
     ['User', principal],
     ['Address', host],
     ['Resource', names.join(', ')],
@@ -21,9 +21,9 @@ export function Entry({ entry }: { readonly entry: AuditEntry }): VNode {
   return (
     <aside class="detail" aria-label="Selected entry">
       <div class="bar">
-        <h2>{actionOf(entry)}</h2>
+        <h2>{actionLabel(entry)}</h2>
         <span class="end" />
-        <Close parameter="entry" />
+        <CloseButton parameter="entry" />
       </div>
       <ul class="tree">
         {properties.map(([name, value]) => (

@@ -1,6 +1,6 @@
 import type { AuditEntry, AuditResult } from '../../../src/operation-types.ts'
 
-export const RESULTS: Readonly<Record<AuditResult, readonly [shape: string, word: string]>> = {
+export const RESULT_BADGES: Readonly<Record<AuditResult, readonly [shape: string, word: string]>> = {
   done: ['ok', 'Succeeded'],
   checked: ['idle', 'Dry run'],
   failed: ['warn', 'Failed'],
@@ -12,7 +12,7 @@ export const RESULTS: Readonly<Record<AuditResult, readonly [shape: string, word
   dropped: ['warn', 'Dropped'],
 }
 
-const ACTIONS: Readonly<Record<string, string>> = {
+const ACTION_LABELS: Readonly<Record<string, string>> = {
   '': 'Too many events',
   SaslAuthenticate: 'Log in',
   TLS: 'Log in with a certificate',
@@ -42,8 +42,8 @@ const ACTIONS: Readonly<Record<string, string>> = {
 }
 
 /** `CreateTopics` becomes `Create topics`. */
-export function actionOf({ api }: AuditEntry): string {
-  return ACTIONS[api] ?? api.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
+export function actionLabel({ api }: AuditEntry): string {
+  return ACTION_LABELS[api] ?? api.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
 }
 
 /** Empty for an unauthenticated request. */

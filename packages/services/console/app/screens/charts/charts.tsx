@@ -5,16 +5,16 @@ import type { Charts as ChartsData } from '../../../src/operation-types.ts'
 import { TimeAxis } from '../../components/chart/axes.tsx'
 import { evenPositions, useChartCursor } from '../../components/chart/cursor.ts'
 import { Plot } from '../../components/chart/plot.tsx'
-import { Choice } from '../../components/choice.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { ChoiceLinks } from '../../components/choice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { timeOfDay, UNKNOWN } from '../../format.ts'
 import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
 import { overview } from '../../state/overview.ts'
-import { query } from '../../state/route.ts'
+import { queryParam } from '../../state/route.ts'
 import { brokerPanels, clientPanels, type Panel } from './panels.ts'
 
-const SPANS = [
+const TIME_SPANS = [
   { id: '', label: '10 min' },
   { id: '1h', label: '1 hour' },
   { id: '6h', label: '6 hours' },
@@ -24,7 +24,9 @@ const TEN_MINUTES = 600_000
 
 export function Charts(): VNode {
   const parameters = new URLSearchParams(
-    ['span', 'broker'].flatMap((parameter) => (query(parameter) === '' ? [] : [[parameter, query(parameter)]])),
+    ['span', 'broker'].flatMap((parameter) =>
+      queryParam(parameter) === '' ? [] : [[parameter, queryParam(parameter)]],
+    ),
   )
   const { data, error } = useLive<ChartsData>(`/api/charts?${parameters.toString()}`).value
   return (
@@ -51,13 +53,13 @@ function BrokerCharts({ data, error }: { readonly data: ChartsData | null; reado
         <UnresponsiveBrokers brokers={data?.silent ?? []} />
       </p>
       <div class="bar tools">
-        <Choice label="Time" name="span" options={SPANS} />
+        <ChoiceLinks label="Time" name="span" options={TIME_SPANS} />
         <span class="end" />
-        {(brokers.length > 1 || query('broker') !== '') && (
-          <Choice label="Broker" name="broker" options={[{ id: '', label: 'All brokers' }, ...brokers]} />
+        {(brokers.length > 1 || queryParam('broker') !== '') && (
+          <ChoiceLinks label="Broker" name="broker" options={[{ id: '', label: 'All brokers' }, ...brokers]} />
         )}
       </div>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       <Panels
         panels={brokerPanels}
         series={data?.series ?? null}
@@ -79,7 +81,7 @@ function ClientCharts(): VNode {
           ? 'The built-in console of an Ottla broker also shows broker metrics.'
           : `To view broker metrics, ${user} needs DESCRIBE on the cluster.`}
       </p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       <Panels panels={clientPanels} series={data?.load ?? null} now={data?.time ?? Date.now()} spanMs={TEN_MINUTES} />
     </>
   )

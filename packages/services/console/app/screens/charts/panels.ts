@@ -1,6 +1,6 @@
 import type { Load } from '../../../src/api-types.ts'
 import type { BrokerSeries } from '../../../src/operation-types.ts'
-import { bytes, count, rate } from '../../format.ts'
+import { formatBytes, formatCount, formatRate } from '../../format.ts'
 
 export interface Panel<T> {
   readonly title: string
@@ -13,22 +13,22 @@ export interface Panel<T> {
   readonly indicatesProblem?: boolean
 }
 
-const whole = { format: count, minScale: 2 }
-const perSecond = { format: (value: number) => `${rate(value)}/s`, minScale: 1 }
-const size = { format: (value: number) => bytes(Math.round(value)), minScale: 1000 }
-const share = { format: (value: number) => `${Math.round(value * 100)} %`, minScale: 1 }
-const time = { format: (value: number) => `${rate(value)} ms`, minScale: 1 }
+const countUnit = { format: formatCount, minScale: 2 }
+const rateUnit = { format: (value: number) => `${formatRate(value)}/s`, minScale: 1 }
+const sizeUnit = { format: (value: number) => formatBytes(Math.round(value)), minScale: 1000 }
+const percentUnit = { format: (value: number) => `${Math.round(value * 100)} %`, minScale: 1 }
+const timeUnit = { format: (value: number) => `${formatRate(value)} ms`, minScale: 1 }
 
 export const brokerPanels: readonly Panel<BrokerSeries>[] = [
-  { title: 'Throughput in records', lines: [['recordsIn', 'written']], ...perSecond },
+  { title: 'Throughput in records', lines: [['recordsIn', 'written']], ...rateUnit },
   {
     title: 'Throughput in bytes',
     lines: [
       ['bytesIn', 'written'],
       ['bytesOut', 'read'],
     ],
-    ...size,
-    format: (value) => `${size.format(value)}/s`,
+    ...sizeUnit,
+    format: (value) => `${sizeUnit.format(value)}/s`,
   },
   {
     title: 'Produce latency',
@@ -36,7 +36,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
       ['slowWriteMs', 'p99'],
       ['writeMs', 'p50'],
     ],
-    ...time,
+    ...timeUnit,
   },
   {
     title: 'Failed requests',
@@ -44,7 +44,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
       ['failedWrites', 'writes'],
       ['failedReads', 'reads'],
     ],
-    ...perSecond,
+    ...rateUnit,
     indicatesProblem: true,
   },
   {
@@ -53,7 +53,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
       ['underReplicated', 'under-replicated'],
       ['underMinIsr', 'under min ISR'],
     ],
-    ...whole,
+    ...countUnit,
     indicatesProblem: true,
   },
   {
@@ -62,12 +62,12 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
       ['damagedReplicas', 'need repair'],
       ['repairedReplicas', 'repaired since startup'],
     ],
-    ...whole,
+    ...countUnit,
     indicatesProblem: true,
   },
-  { title: 'Connections', lines: [['connections', 'open']], ...whole },
-  { title: 'Event loop', lines: [['busy', 'busy']], ...share },
-  { title: 'Memory', lines: [['memory', 'resident']], ...size },
+  { title: 'Connections', lines: [['connections', 'open']], ...countUnit },
+  { title: 'Event loop', lines: [['busy', 'busy']], ...percentUnit },
+  { title: 'Memory', lines: [['memory', 'resident']], ...sizeUnit },
 ]
 
 /** Metrics that are available through the Kafka protocol. */
@@ -78,9 +78,9 @@ export const clientPanels: readonly Panel<Load>[] = [
       ['written', 'written'],
       ['read', 'read by groups'],
     ],
-    ...perSecond,
+    ...rateUnit,
   },
-  { title: 'Consumer lag', lines: [['unread', 'records']], ...whole },
-  { title: 'Storage', lines: [['stored', 'across all replicas']], ...size },
-  { title: 'Request latency', lines: [['latencyMs', 'for a small request']], ...time },
+  { title: 'Consumer lag', lines: [['unread', 'records']], ...countUnit },
+  { title: 'Storage', lines: [['stored', 'across all replicas']], ...sizeUnit },
+  { title: 'Request latency', lines: [['latencyMs', 'for a small request']], ...timeUnit },
 ]

@@ -7,8 +7,8 @@ import { ConnectorState } from '../../components/status.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Tabs } from '../../components/tabs.tsx'
 import { TopicLinks } from '../../components/topic-links.tsx'
-import { capitalize, count, exact, rate } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { capitalize, formatCount, formatExact, formatRate } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { navigate } from '../../state/route.ts'
 import { SettingsTable } from '../settings/table.tsx'
@@ -60,14 +60,14 @@ export function ConnectorSettings({ name }: { readonly name: string }): VNode {
   )
 }
 
-const STATES: Readonly<Record<string, string>> = { running: 'ok', failed: 'bad' }
+const STATE_CLASSES: Readonly<Record<string, string>> = { running: 'ok', failed: 'bad' }
 
 const taskColumns: readonly Column<ConnectorTaskRow>[] = [
   { id: 'task', head: 'Task', cell: ({ id }) => id },
   {
     id: 'state',
     head: 'State',
-    cell: ({ state }) => <span class={`is ${STATES[state] ?? 'idle'}`}>{capitalize(state)}</span>,
+    cell: ({ state }) => <span class={`is ${STATE_CLASSES[state] ?? 'idle'}`}>{capitalize(state)}</span>,
   },
   { id: 'worker', head: 'Worker', kind: 'data', cell: ({ worker }) => worker },
 ]
@@ -145,13 +145,13 @@ function Summary({
       <TopicLinks verb={type === 'sink' ? 'reads' : 'writes'} topics={topics} />
       {perSecond !== null && (
         <span>
-          <b>{rate(perSecond)}</b> records/s
+          <b>{formatRate(perSecond)}</b> records/s
         </span>
       )}
       {unread !== null && (
         <span>
-          <a class="link" title={exact(unread)} href={`/groups/${encodeURIComponent(group ?? '')}`}>
-            {Number(unread) === 0 ? 'no lag' : `a lag of ${count(unread)} records`}
+          <a class="link" title={formatExact(unread)} href={`/groups/${encodeURIComponent(group ?? '')}`}>
+            {Number(unread) === 0 ? 'no lag' : `a lag of ${formatCount(unread)} records`}
           </a>
           {lagMs !== null && Number(unread) > 0 && (
             <>
@@ -167,10 +167,10 @@ function Summary({
 function Actions({ of: { name, status } }: { readonly of: ConnectorRow }): VNode {
   const path = `/api/connectors/${encodeURIComponent(name)}`
   const change = (action: string) => async (): Promise<void> => {
-    await call(path, { method: 'POST', body: { do: action } })
+    await callApi(path, { method: 'POST', body: { do: action } })
   }
   const remove = async (): Promise<void> => {
-    await call(path, { method: 'DELETE', body: {} })
+    await callApi(path, { method: 'DELETE', body: {} })
     navigate('/connectors')
   }
   const isPausedOrStopped = status === 'paused' || status === 'stopped'

@@ -1,10 +1,10 @@
 /** Creates a connector: the user selects a plugin, then fills in a form that the worker defines and validates. */
 import type { VNode } from 'preact'
 import type { ConnectorKind, ConnectorKinds } from '../../../src/api-types.ts'
-import { Filter, pageFilter } from '../../components/filter.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { useLive } from '../../state/live.ts'
-import { query, withQuery } from '../../state/route.ts'
+import { queryParam, withQuery } from '../../state/route.ts'
 import { ConnectFailure } from './failure.tsx'
 import { ConnectorForm } from './form.tsx'
 import { explanationOf } from './kinds.ts'
@@ -30,7 +30,7 @@ const columns: readonly Column<ConnectorKind>[] = [
 ]
 
 export function CreateConnector(): VNode {
-  const kind = query('kind')
+  const kind = queryParam('kind')
   return kind === '' ? <PluginList /> : <ConnectorForm key={kind} kind={kind} />
 }
 
@@ -48,7 +48,7 @@ function PluginList(): VNode {
       {(data !== null || error === null) && (
         <>
           <div class="bar tools">
-            <Filter placeholder="Filter by system" />
+            <FilterInput placeholder="Filter by system" />
           </div>
           <Table
             label="Connector plugins"

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
-import { Command } from '../../components/command.tsx'
-import { type FailedCall, Failure } from '../../components/notice.tsx'
+import { CopyableCommand } from '../../components/command.tsx'
+import { type FailedCall, FailureNotice } from '../../components/notice.tsx'
 import { capitalize } from '../../format.ts'
 import { overview } from '../../state/overview.ts'
 
@@ -15,12 +15,12 @@ export function ConnectFailure({ text, code }: FailedCall): VNode {
       </section>
     )
   }
-  if (code !== 'NO_WORKER') return <Failure text={text} />
+  if (code !== 'NO_WORKER') return <FailureNotice text={text} />
   return (
     <section class="empty">
       <h2>Kafka Connect is not running</h2>
       <p>{capitalize(text)}. To start a worker, run:</p>
-      <Command text={`${command} connect start -b ${bootstrap}`} />
+      <CopyableCommand text={`${command} connect start -b ${bootstrap}`} />
     </section>
   )
 }

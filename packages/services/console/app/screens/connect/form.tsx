@@ -3,9 +3,9 @@ import { type Signal, useComputed, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { FormField, ConnectorForm as FormState } from '../../../src/api-types.ts'
-import { Command, shellQuote } from '../../components/command.tsx'
-import { Failure } from '../../components/notice.tsx'
-import { call, errorCodeOf } from '../../state/api.ts'
+import { CopyableCommand, shellQuote } from '../../components/command.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
+import { callApi, errorCodeOf } from '../../state/api.ts'
 import { overview } from '../../state/overview.ts'
 import { navigate } from '../../state/route.ts'
 import { ConnectFailure } from './failure.tsx'
@@ -14,8 +14,8 @@ import { MoreSettings, parseSettings } from './more-settings.tsx'
 
 const DEBOUNCE_MS = 300
 
-const TEXT = { type: 'text', autocomplete: 'off' } as const
-const SECRET = { type: 'password', autocomplete: 'new-password' } as const
+const TEXT_INPUT_PROPS = { type: 'text', autocomplete: 'off' } as const
+const SECRET_INPUT_PROPS = { type: 'password', autocomplete: 'new-password' } as const
 
 type Values = Readonly<Record<string, string>>
 
@@ -36,12 +36,12 @@ function useValidation(kind: string, settings: Values, error: Signal<Error | nul
   const untouched = useSignal<ReadonlySet<string>>(new Set())
   const check = async (signal: AbortSignal): Promise<readonly FormField[]> => {
     const path = `/api/connector-kinds/${encodeURIComponent(kind)}/check`
-    const response = await call<FormState>(path, { method: 'POST', body: { settings }, signal })
+    const response = await callApi<FormState>(path, { method: 'POST', body: { settings }, signal })
     const found = response.fields.filter((field) => field.name !== 'connector.class')
     if (signal.aborted) return found
     if (fields.value === null) untouched.value = namesOf(found.filter(({ errors }) => errors.length > 0))
     fields.value = found
-    seen.value = new Set([...seen.value, ...namesOf(found.filter(isMain))])
+    seen.value = new Set([...seen.value, ...namesOf(found.filter(isMainField))])
     return found
   }
 
@@ -70,7 +70,7 @@ async function createIfValid(kind: string, values: Values, fields: readonly Form
   }
   const connector = values['name']!
   const settings = { 'connector.class': kind, ...values }
-  await call('/api/connectors', { method: 'POST', body: { name: connector, settings } })
+  await callApi('/api/connectors', { method: 'POST', body: { name: connector, settings } })
   navigate(`/connectors/${encodeURIComponent(connector)}`)
 }
 
@@ -117,7 +117,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
       {error.value !== null && fields.value === null && (
         <ConnectFailure text={error.value.message} code={errorCodeOf(error.value)} />
       )}
-      {error.value !== null && fields.value !== null && <Failure text={error.value.message} />}
+      {error.value !== null && fields.value !== null && <FailureNotice text={error.value.message} />}
       {fields.value !== null && (
         <>
           <form class="form" noValidate onSubmit={(event) => void create(event)}>
@@ -135,7 +135,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
             </p>
           </form>
           <p class="soft">From the command line:</p>
-          <Command text={commandFor(kind, values.value, fields.value)} />
+          <CopyableCommand text={commandFor(kind, values.value, fields.value)} />
         </>
       )}
     </>
@@ -166,7 +166,7 @@ function namesOf(fields: readonly FormField[]): ReadonlySet<string> {
   return new Set(fields.map(({ name }) => name))
 }
 
-function isMain({ name, isRequired, isImportant, errors, warning }: FormField): boolean {
+function isMainField({ name, isRequired, isImportant, errors, warning }: FormField): boolean {
   return name === 'name' || isRequired || isImportant || errors.length > 0 || warning !== null
 }
 
@@ -181,7 +181,7 @@ interface FieldProps {
 function Field({ of: field, value, hidesErrors, set }: FieldProps): VNode {
   const { name, type, isRequired, byDefault, explanation, errors, warning } = field
   const isEmpty = value === ''
-  const problem = isEmpty && isRequired ? 'This field is required.' : withoutName(errors[0] ?? '', name)
+  const problem = isEmpty && isRequired ? 'This field is required.' : stripErrorPrefix(errors[0] ?? '', name)
   const shown = errors.length > 0 && !hidesErrors ? problem : null
   const choices = type === 'boolean' ? ['true', 'false'] : field.choices
   const common = { id: name, 'aria-invalid': shown !== null, 'aria-describedby': `${name}-about` }
@@ -205,7 +205,7 @@ function Field({ of: field, value, hidesErrors, set }: FieldProps): VNode {
         <input
           {...common}
           class="field"
-          {...(type === 'password' ? SECRET : TEXT)}
+          {...(type === 'password' ? SECRET_INPUT_PROPS : TEXT_INPUT_PROPS)}
           spellcheck={false}
           placeholder={byDefault ?? ''}
           value={value}
@@ -222,7 +222,7 @@ function Field({ of: field, value, hidesErrors, set }: FieldProps): VNode {
 }
 
 /** Strips `Invalid value x for configuration tasks.max: `, which is redundant below the field. */
-function withoutName(text: string, name: string): string {
+function stripErrorPrefix(text: string, name: string): string {
   const start = `for configuration ${name}: `
   const at = text.indexOf(start)
   const short = at < 0 ? text : text.slice(at + start.length)

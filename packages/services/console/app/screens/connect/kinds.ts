@@ -1,5 +1,5 @@
 /** Descriptions of well-known connectors. Workers report only class names. */
-const KINDS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
+const CONNECTOR_DESCRIPTIONS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [/^FileStreamSource$/, 'Reads each line of a file as a record'],
   [/^FileStreamSink$/, 'Appends each record to a file as a line'],
   [/^JdbcSource$/, 'Polls tables in PostgreSQL, SQLite and other databases for new rows'],
@@ -27,5 +27,5 @@ const KINDS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
 ]
 
 export function explanationOf(kind: string): string {
-  return KINDS.find(([pattern]) => pattern.test(kind))?.[1] ?? ''
+  return CONNECTOR_DESCRIPTIONS.find(([pattern]) => pattern.test(kind))?.[1] ?? ''
 }

@@ -1,11 +1,11 @@
 /** All connectors, with their status and lag. */
 import type { VNode } from 'preact'
 import type { ConnectorList, ConnectorRow } from '../../../src/api-types.ts'
-import { Filter, pageFilter } from '../../components/filter.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { TimeLag } from '../../components/lag.tsx'
 import { ConnectorState } from '../../components/status.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { plural, rate } from '../../format.ts'
+import { formatRate, plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { summarizeTopics } from '../overview.tsx'
 import { ConnectFailure } from './failure.tsx'
@@ -37,7 +37,7 @@ const columns: readonly Column<ConnectorRow>[] = [
     head: 'Records/s',
     kind: 'n wide',
     sortKey: ({ perSecond }) => perSecond,
-    cell: ({ perSecond }) => rate(perSecond),
+    cell: ({ perSecond }) => formatRate(perSecond),
   },
   {
     id: 'behind',
@@ -80,7 +80,7 @@ export function Connectors(): VNode {
       {connectors?.length !== 0 && (connectors !== null || error === null) && (
         <>
           <div class="bar tools">
-            <Filter placeholder="Filter by name, plugin or topic" />
+            <FilterInput placeholder="Filter by name, plugin or topic" />
           </div>
           <Table label="Connectors" kind="connectors" columns={columns} rows={shown} keyOf={({ name }) => name} />
           {shown?.length === 0 && <p class="more">No connector matches the filter.</p>}

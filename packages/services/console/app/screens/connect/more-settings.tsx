@@ -3,13 +3,13 @@ import type { Signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { FormField } from '../../../src/api-types.ts'
 
-interface MoreProps {
+interface MoreSettingsProps {
   readonly lines: Signal<string>
   /** The worker's validation results for these settings. */
   readonly fields: readonly FormField[]
 }
 
-export function MoreSettings({ lines, fields }: MoreProps): VNode {
+export function MoreSettings({ lines, fields }: MoreSettingsProps): VNode {
   return (
     <div class="line">
       <label for="more-settings">More settings</label>

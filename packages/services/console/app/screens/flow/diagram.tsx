@@ -1,18 +1,18 @@
 import type { VNode } from 'preact'
-import { query, withQuery } from '../../state/route.ts'
+import { queryParam, withQuery } from '../../state/route.ts'
 import { connectedComponents, type FlowNode, type Graph } from './graph.ts'
 import { computeLayout, type Point } from './layout.ts'
 
 /** Wide enough for typical status texts, so that nodes do not move when the text changes. */
-const MIN_WIDTH = 120
-const MAX_WIDTH = 560
+const MIN_NODE_WIDTH = 120
+const MAX_NODE_WIDTH = 560
 /** The border and the padding of a node. */
 const PADDING = 22
 /** The width of the sidebar and the margins. */
 const PAGE_CHROME_PX = 276
-const ARROW = 8
+const ARROW_PX = 8
 
-const ruler = document.createElement('canvas').getContext('2d')!
+const textMeasurer = document.createElement('canvas').getContext('2d')!
 
 /** Each connected component has its own columns, so its edges do not cross those of the others. */
 export function Diagram({ graph }: { readonly graph: Graph }): VNode {
@@ -27,9 +27,9 @@ export function Diagram({ graph }: { readonly graph: Graph }): VNode {
 
 function ConnectedComponent({ graph }: { readonly graph: Graph }): VNode {
   const { fontSize, fontFamily } = getComputedStyle(document.body)
-  ruler.font = `500 ${fontSize} ${fontFamily}`
+  textMeasurer.font = `500 ${fontSize} ${fontFamily}`
   const widthOf = ({ name }: FlowNode): number =>
-    Math.min(MAX_WIDTH, Math.max(MIN_WIDTH, Math.ceil(ruler.measureText(name).width) + PADDING))
+    Math.min(MAX_NODE_WIDTH, Math.max(MIN_NODE_WIDTH, Math.ceil(textMeasurer.measureText(name).width) + PADDING))
   const { positions, links, width, height } = computeLayout(graph, widthOf, window.innerWidth - PAGE_CHROME_PX)
   const nodes = new Map(graph.nodes.map((node) => [node.key, node]))
   return (
@@ -38,14 +38,14 @@ function ConnectedComponent({ graph }: { readonly graph: Graph }): VNode {
         {links.map(({ from, to, points }) => {
           const source = nodes.get(from)!
           const target = nodes.get(to)!
-          const strokeWidth = `${thickness(source.speed + target.speed)}px`
+          const strokeWidth = `${edgeThickness(source.speed + target.speed)}px`
           const isDashed = graph.edges.some(
             (edge) => edge.from === from && edge.to === to && edge.isUnconfirmed === true,
           )
           return (
             <g key={`${from} ${to}`} class={target.isBad ? 'late' : isDashed ? 'possible' : ''}>
-              <path d={curve(points)} style={{ strokeWidth }} />
-              <path class="arrow" d={arrow(points)} />
+              <path d={curvePath(points)} style={{ strokeWidth }} />
+              <path class="arrow" d={arrowPath(points)} />
             </g>
           )
         })}
@@ -54,10 +54,10 @@ function ConnectedComponent({ graph }: { readonly graph: Graph }): VNode {
         {positions.map(({ node: { key, kind, name, note, isBad, isUnconfirmed }, x, y, width: boxWidth }) => (
           <li key={key} style={{ left: `${x}px`, top: `${y}px`, width: `${boxWidth}px` }}>
             <a
-              href={focusOn(key)}
+              href={focusHref(key)}
               class={isUnconfirmed === true ? `${kind} possible` : kind}
               title={name}
-              aria-current={key === query('focus') ? 'true' : undefined}
+              aria-current={key === queryParam('focus') ? 'true' : undefined}
             >
               <b>{name}</b> <span class={isBad ? 'warn-text' : ''}>{note}</span>
             </a>
@@ -69,22 +69,22 @@ function ConnectedComponent({ graph }: { readonly graph: Graph }): VNode {
 }
 
 /** The URL that shows only this node and what is upstream and downstream of it. */
-export function focusOn(key: string): string {
+export function focusHref(key: string): string {
   return withQuery({ focus: key, filter: '', of: '', tag: '' })
 }
 
 /** 1 record per second is 1.5 pixels, and each factor of ten adds 1. */
-function thickness(perSecond: number): number {
+function edgeThickness(perSecond: number): number {
   return 1.5 + Math.log10(Math.max(1, perSecond))
 }
 
 /** How far the tip of the arrow is to the right of its base. */
 function arrowLength(points: readonly Point[]): number {
-  return Math.sign(points[1]![0] - points[0]![0]) * ARROW
+  return Math.sign(points[1]![0] - points[0]![0]) * ARROW_PX
 }
 
 /** The line ends at the base of its arrow. */
-function curve(points: readonly Point[]): string {
+function curvePath(points: readonly Point[]): string {
   const parts = points.map(([endX, y], index) => {
     if (index % 2 === 0) return `${index === 0 ? 'M' : 'L'}${endX} ${y}`
     const x = index === points.length - 1 ? endX - arrowLength(points) : endX
@@ -95,6 +95,6 @@ function curve(points: readonly Point[]): string {
   return parts.join('')
 }
 
-function arrow(points: readonly Point[]): string {
+function arrowPath(points: readonly Point[]): string {
   return `M${points.at(-1)!.join(' ')}l${-arrowLength(points)} -5v10z`
 }

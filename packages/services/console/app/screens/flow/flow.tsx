@@ -3,20 +3,25 @@
 import type { VNode } from 'preact'
 import type { Flow as FlowData } from '../../../src/api-types.ts'
 import { hrefOf } from '../../../src/http/group-path.ts'
-import { Choice } from '../../components/choice.tsx'
-import { Filter, pageFilter } from '../../components/filter.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { ChoiceLinks } from '../../components/choice.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { overview } from '../../state/overview.ts'
-import { query, withQuery } from '../../state/route.ts'
+import { queryParam, withQuery } from '../../state/route.ts'
 import { Diagram } from './diagram.tsx'
 import { buildGraph, type FlowNode, type Graph, MAX_NODES, selectSubgraph } from './graph.ts'
 import { FlowList } from './list.tsx'
 import { TaggedFields } from './tags.tsx'
 
-const PAGES = { producer: '/clients?filter=', connector: '/connectors/', topic: '/topics/', group: '/groups/' } as const
-const SUBJECTS = [
+const PAGE_BY_NODE_KIND = {
+  producer: '/clients?filter=',
+  connector: '/connectors/',
+  topic: '/topics/',
+  group: '/groups/',
+} as const
+const FLOW_MODES = [
   { id: '', label: 'Records' },
   { id: 'tags', label: 'Tagged fields' },
 ]
@@ -31,10 +36,10 @@ export function Flow(): VNode {
       <div class="head">
         <h1>Flow</h1>
         <div class="end">
-          <Choice label="Flow type" name="of" options={SUBJECTS} />
+          <ChoiceLinks label="Flow type" name="of" options={FLOW_MODES} />
         </div>
       </div>
-      {query('of') === 'tags' ? <TaggedFields /> : <RecordFlowView />}
+      {queryParam('of') === 'tags' ? <TaggedFields /> : <RecordFlowView />}
     </>
   )
 }
@@ -50,10 +55,10 @@ function RecordFlowView(): VNode {
             ? `From topics to consumer groups. ${isUser ? 'You are not authorized to view producers.' : 'Producers appear only in the built-in console of an Ottla broker.'}`
             : 'From applications through topics to consumer groups.'}{' '}
           Select a name to trace its records.
-          {query('view') !== 'list' && <span class="wide"> Thicker lines mean higher throughput.</span>}
+          {queryParam('view') !== 'list' && <span class="wide"> Thicker lines mean higher throughput.</span>}
         </span>
       </p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {data?.gaps.map((gap) => (
         <p key={gap} class="warn-text">
           {gap}
@@ -75,20 +80,20 @@ function RecordFlowView(): VNode {
 }
 
 function FilteredGraph({ graph }: { readonly graph: Graph }): VNode {
-  const focus = query('focus')
+  const focus = queryParam('focus')
   const isSelected = pageFilter()
   const part = selectSubgraph(graph, ({ key, name }) => (focus === '' ? isSelected(name) : key === focus), MAX_NODES)
-  const isList = query('view') === 'list'
+  const isList = queryParam('view') === 'list'
   return (
     <>
       <div class="bar tools">
         {focus === '' ? (
-          <Filter placeholder="Filter by topic, group or client" />
+          <FilterInput placeholder="Filter by topic, group or client" />
         ) : (
           <FocusedNode node={graph.nodes.find(({ key }) => key === focus)} />
         )}
         <div class="end wide">
-          <Choice label="View" name="view" options={VIEWS} />
+          <ChoiceLinks label="View" name="view" options={VIEWS} />
         </div>
       </div>
       {part.omitted.length > 0 && (
@@ -111,7 +116,7 @@ function FocusedNode({ node }: { readonly node: FlowNode | undefined }): VNode {
     <>
       <span class="flow-focus">
         {node === undefined ? (
-          `The ${query('focus').replace(':', ' ')} is not currently part of the flow.`
+          `The ${queryParam('focus').replace(':', ' ')} is not currently part of the flow.`
         ) : (
           <>
             Upstream and downstream of <b>{node.name}</b>
@@ -119,7 +124,7 @@ function FocusedNode({ node }: { readonly node: FlowNode | undefined }): VNode {
         )}
       </span>
       {node !== undefined && (
-        <a class="button" href={hrefOf(PAGES[node.kind], node.name)}>
+        <a class="button" href={hrefOf(PAGE_BY_NODE_KIND[node.kind], node.name)}>
           Open the {node.kind}
         </a>
       )}

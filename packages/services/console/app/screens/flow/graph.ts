@@ -1,6 +1,6 @@
 /** The graph of a cluster's applications and topics, and the selection of a subgraph to display. */
 import type { Flow, FlowProducer } from '../../../src/api-types.ts'
-import { duration, rate } from '../../format.ts'
+import { formatDuration, formatRate } from '../../format.ts'
 
 export interface FlowNode {
   /** `topic:orders`, `group:billing`, `producer:shop` */
@@ -29,7 +29,7 @@ export interface Graph {
 
 /** Larger graphs are unreadable. */
 export const MAX_NODES = 36
-const NOTES = { consumer: '', sink: 'sink, ', streams: 'Streams, ', sql: 'SQL, ' } as const
+const GROUP_KIND_LABELS = { consumer: '', sink: 'sink, ', streams: 'Streams, ', sql: 'SQL, ' } as const
 
 export function buildGraph({ producers, topics, groups }: Flow): Graph {
   const node = (kind: FlowNode['kind'], name: string, note: string, isBad = false, speed = 0): FlowNode => ({
@@ -42,12 +42,14 @@ export function buildGraph({ producers, topics, groups }: Flow): Graph {
   })
   const nodes = [
     ...producers.map(({ id, kind }) => node(kindOf(kind), id, kind === 'client' ? 'client' : 'source')),
-    ...topics.map(({ name, perSecond }) => node('topic', name, `${rate(perSecond)} records/s`, false, perSecond ?? 0)),
+    ...topics.map(({ name, perSecond }) =>
+      node('topic', name, `${formatRate(perSecond)} records/s`, false, perSecond ?? 0),
+    ),
     ...groups.map(({ id, status, lagMs, kind }) =>
       node(
         'group',
         id,
-        NOTES[kind] + (status === 'behind' ? `${duration(lagMs)} behind` : status),
+        GROUP_KIND_LABELS[kind] + (status === 'behind' ? `${formatDuration(lagMs)} behind` : status),
         status === 'behind' || status === 'stopped',
       ),
     ),

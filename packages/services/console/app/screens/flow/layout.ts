@@ -48,7 +48,7 @@ interface Slot {
 
 /** `space` is the width of the page. The gaps grow to fill it. */
 export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number, space: number): Layout {
-  const columnOf = columnsOf(graph)
+  const columnOf = assignColumns(graph)
   const columns = Array.from({ length: Math.max(-1, ...columnOf.values()) + 1 }, (): Slot[] => [])
   const add = (node: FlowNode | null, column: number): Slot => {
     const slot = { node, column, left: [], right: [], middle: 0 }
@@ -68,9 +68,9 @@ export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number,
     }
     return path
   })
-  for (const column of columns) stack(column, 'left')
-  for (const column of columns.toReversed()) stack(column, 'right')
-  for (const column of columns) stack(column, 'left')
+  for (const column of columns) stackSlots(column, 'left')
+  for (const column of columns.toReversed()) stackSlots(column, 'right')
+  for (const column of columns) stackSlots(column, 'left')
 
   const widths = columns.map((column) => Math.max(0, ...column.map(({ node }) => (node === null ? 0 : widthOf(node)))))
   const before = (column: number): number => widths.slice(0, column).reduce((sum, width) => sum + width, 0)
@@ -99,7 +99,7 @@ export function computeLayout(graph: Graph, widthOf: (node: FlowNode) => number,
 }
 
 /** Places each slot as close as possible to its neighbours on one side, to reduce edge crossings. */
-function stack(column: Slot[], side: 'left' | 'right'): void {
+function stackSlots(column: Slot[], side: 'left' | 'right'): void {
   for (const slot of column) {
     const others = slot[side]
     if (others.length > 0) slot.middle = others.reduce((sum, { middle }) => sum + middle, 0) / others.length
@@ -117,7 +117,7 @@ function stack(column: Slot[], side: 'left' | 'right'): void {
 }
 
 /** The length of the longest path to each node, ignoring edges that close a cycle. */
-function columnsOf({ nodes, edges }: Graph): ReadonlyMap<string, number> {
+function assignColumns({ nodes, edges }: Graph): ReadonlyMap<string, number> {
   const targets = Map.groupBy(edges, ({ from }) => from)
   const seen = new Set<string>()
   const order: string[] = []

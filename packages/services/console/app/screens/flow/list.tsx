@@ -1,6 +1,6 @@
 /** The flow as text, for phones and screen readers. */
 import type { VNode } from 'preact'
-import { focusOn } from './diagram.tsx'
+import { focusHref } from './diagram.tsx'
 import { connectedComponents, type FlowNode, type Graph } from './graph.ts'
 import { computeLayout } from './layout.ts'
 
@@ -14,7 +14,7 @@ export function FlowList({ graph, kind: classes }: { readonly graph: Graph; read
     <ul class={`flow-list ${classes}`} aria-label="Flow list">
       {nodes.map(({ key, kind, name, note, isBad }) => (
         <li key={key} class={kind}>
-          <a class="name" href={focusOn(key)}>
+          <a class="name" href={focusHref(key)}>
             {name}
           </a>{' '}
           <span class={isBad ? 'warn-text' : 'soft'}>
@@ -42,7 +42,7 @@ function NodeNames({ words, nodes }: { readonly words: string; readonly nodes: r
       {nodes.map(({ key, name }, index) => (
         <span key={key}>
           {index > 0 ? ', ' : ' '}
-          <a class="link" href={focusOn(key)}>
+          <a class="link" href={focusHref(key)}>
             {name}
           </a>
         </span>

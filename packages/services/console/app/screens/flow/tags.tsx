@@ -3,14 +3,19 @@ import type { VNode } from 'preact'
 import type { FlowGroup } from '../../../src/api-types.ts'
 import type { LineageNode, TagFlow } from '../../../src/flow-types.ts'
 import { hrefOf } from '../../../src/http/group-path.ts'
-import { Choice } from '../../components/choice.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { ChoiceLinks } from '../../components/choice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { useLive } from '../../state/live.ts'
-import { query } from '../../state/route.ts'
+import { queryParam } from '../../state/route.ts'
 import { Diagram } from './diagram.tsx'
 import { buildGraph, MAX_NODES } from './graph.ts'
 
-const ROLES = { consumer: 'group', sink: 'sink connector', streams: 'Streams application', sql: 'SQL query' } as const
+const ROLE_LABELS = {
+  consumer: 'group',
+  sink: 'sink connector',
+  streams: 'Streams application',
+  sql: 'SQL query',
+} as const
 
 export function TaggedFields(): VNode {
   const { data, error } = useLive<TagFlow>('/api/flow/tags').value
@@ -27,7 +32,7 @@ export function TaggedFields(): VNode {
           <b>Not shown:</b> consumers without a group, and records that a group produces under a different client id.
         </span>
       </p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {data?.flow.gaps.map((gap) => (
         <p key={gap} class="warn-text">
           {gap}
@@ -47,7 +52,7 @@ export function TaggedFields(): VNode {
 }
 
 function TagPath({ flow, paths }: TagFlow): VNode {
-  const { tag, stops } = paths.find((path) => path.tag === query('tag')) ?? paths[0]!
+  const { tag, stops } = paths.find((path) => path.tag === queryParam('tag')) ?? paths[0]!
   const byKey = new Map(stops.map((stop) => [`${stop.kind}:${stop.name}`, stop]))
   const groups = new Map(flow.groups.map((group) => [group.id, group]))
   const whole = buildGraph(flow)
@@ -63,7 +68,7 @@ function TagPath({ flow, paths }: TagFlow): VNode {
   return (
     <>
       <div class="bar tools tag-choice">
-        <Choice
+        <ChoiceLinks
           label="Tag"
           name="tag"
           options={paths.map((path, index) => ({ id: index === 0 ? '' : path.tag, label: path.tag }))}
@@ -94,6 +99,6 @@ function describeTopic({ isKnown, fields, from }: LineageNode): string {
 }
 
 function describeGroup({ from }: LineageNode, { kind, connector }: FlowGroup): string {
-  const reads = `this ${ROLES[kind]} reads ${from.join(', ')}.`
+  const reads = `this ${ROLE_LABELS[kind]} reads ${from.join(', ')}.`
   return connector === null ? reads : `${reads} Through ${connector}, the fields may leave Kafka.`
 }

@@ -1,5 +1,5 @@
 import type { GroupRow } from '../../../src/api-types.ts'
-import { duration, UNKNOWN } from '../../format.ts'
+import { formatDuration, UNKNOWN } from '../../format.ts'
 
 /** Describes when the group's lag will reach zero. Shown below "Catches up". */
 export function describeCatchUp(
@@ -10,7 +10,7 @@ export function describeCatchUp(
   if (unread === '0') return 'caught up'
   if (members === 0) return 'no active members'
   if (trend === null) return 'not measured yet'
-  if (inMs !== null) return `in ${duration(inMs)}`
+  if (inMs !== null) return `in ${formatDuration(inMs)}`
   if (trend === 'grows') return 'never at this rate'
-  return lagMs === null ? 'not yet' : `stays about ${duration(lagMs)} behind`
+  return lagMs === null ? 'not yet' : `stays about ${formatDuration(lagMs)} behind`
 }

@@ -4,7 +4,7 @@ import { GroupFrame } from './head.tsx'
 import { isShareGroup } from './is-shared.ts'
 import { GroupLag } from './lag.tsx'
 import { Members } from './members.tsx'
-import { Positions } from './positions.tsx'
+import { GroupOffsets } from './positions.tsx'
 import { Rebalances } from './rebalances.tsx'
 import { Settings } from './settings.tsx'
 import { ShareGroupProgress } from './share-group.tsx'
@@ -21,7 +21,7 @@ export function Group({ name }: TabProps): VNode {
       {(data) => (
         <>
           <GroupLag data={data} />
-          {isShareGroup(data) ? <ShareGroupProgress data={data} /> : <Positions data={data} />}
+          {isShareGroup(data) ? <ShareGroupProgress data={data} /> : <GroupOffsets data={data} />}
         </>
       )}
     </GroupFrame>

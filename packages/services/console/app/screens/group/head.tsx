@@ -4,12 +4,12 @@ import type { ComponentChildren, VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { Action } from '../../components/action.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { GroupState } from '../../components/status.tsx'
 import { Tabs } from '../../components/tabs.tsx'
 import { TopicLinks } from '../../components/topic-links.tsx'
 import { plural } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { currentUrl, navigate } from '../../state/route.ts'
 
@@ -50,11 +50,11 @@ export function GroupFrame({ id, children }: GroupFrameProps): VNode {
       />
       {error !== null && (
         <section>
-          <Failure text={error}>
+          <FailureNotice text={error}>
             <a class="button small" href="/groups">
               All groups
             </a>
-          </Failure>
+          </FailureNotice>
         </section>
       )}
       {data !== null && children?.(data)}
@@ -91,7 +91,7 @@ function Summary({ data }: { readonly data: GroupPage | null }): VNode {
 
 function DeleteGroupButton({ id }: { readonly id: string }): VNode {
   const run = async (): Promise<void> => {
-    await call(`/api/groups/${encodeGroupSegment(id)}`, { method: 'DELETE', body: {} })
+    await callApi(`/api/groups/${encodeGroupSegment(id)}`, { method: 'DELETE', body: {} })
     navigate('/groups')
   }
   return (

@@ -3,26 +3,26 @@ import type { GroupPage } from '../../../src/api-types.ts'
 import { Plot } from '../../components/chart/plot.tsx'
 import { Duration } from '../../components/duration.tsx'
 import { RecentCharts } from '../../components/recent-charts.tsx'
-import { count, duration, exact, exactDuration, rate } from '../../format.ts'
+import { formatCount, formatDuration, formatExact, formatExactDuration, formatRate } from '../../format.ts'
 import { describeCatchUp } from './caught-up.ts'
 
 /** The current lag and its history. */
 export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
   const { group } = data
-  const [number, ...unit] = duration(group.lagMs).split(' ')
+  const [number, ...unit] = formatDuration(group.lagMs).split(' ')
   const isLate = group.lagMs !== null && group.lagMs >= group.lateMs && group.members > 0
   return (
     <div class="answer">
       <dl>
         <div class={`hero ${isLate ? 'warn-text' : ''}`}>
           <dt>Time lag</dt>
-          <dd title={exactDuration(group.lagMs)}>
+          <dd title={formatExactDuration(group.lagMs)}>
             {number} <small>{unit.join(' ')}</small>
           </dd>
         </div>
         <div>
           <dt>Lag in records</dt>
-          <dd title={exact(group.unread)}>{count(group.unread)}</dd>
+          <dd title={formatExact(group.unread)}>{formatCount(group.unread)}</dd>
         </div>
         <div>
           <dt>Catches up</dt>
@@ -66,7 +66,7 @@ function LagCharts({ data, isLate }: { readonly data: GroupPage; readonly isLate
             label={`${valueOf(behind)} seconds behind ${timeLabel}`}
             lines={[{ kind: isLate ? 'behind' : 'written', values: behind }]}
             height={64}
-            format={rate}
+            format={formatRate}
             highlightedIndex={highlightedIndex}
           />
         </figure>

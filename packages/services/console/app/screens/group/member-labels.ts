@@ -1,5 +1,5 @@
 import type { ClientRow, MemberRow, MemberSample, Rebalance } from '../../../src/api-types.ts'
-import { count, duration, UNKNOWN } from '../../format.ts'
+import { formatCount, formatDuration, UNKNOWN } from '../../format.ts'
 
 /** `0–3, 7`. The numbers are sorted. */
 export function formatRanges(numbers: readonly number[]): string {
@@ -27,7 +27,7 @@ function describeMembers({ count: amount, names }: MemberSample, verb: string): 
   const shown = [...Map.groupBy(names, (name) => name)].slice(0, MAX_NAMES)
   const rest = amount - shown.flatMap(([, all]) => all).length
   const list = shown.map(([name, { length }]) => `${name || 'a member'}${length > 1 ? ` (${length})` : ''}`).join(', ')
-  return [`${list}${rest > 0 ? ` and ${count(rest)} more` : ''} ${verb}`]
+  return [`${list}${rest > 0 ? ` and ${formatCount(rest)} more` : ''} ${verb}`]
 }
 
 /** `billing-2 joined; billing-1 left` */
@@ -41,10 +41,10 @@ export function describeDuration({
   atLeastMs,
   atMostMs,
 }: Pick<Rebalance, 'isOver' | 'atLeastMs' | 'atMostMs'>): string {
-  const lowerBound = atLeastMs < 1000 ? null : duration(Math.floor(atLeastMs / 1000) * 1000)
+  const lowerBound = atLeastMs < 1000 ? null : formatDuration(Math.floor(atLeastMs / 1000) * 1000)
   if (!isOver) return lowerBound === null ? 'Running' : `Running for ${lowerBound}`
   if (atMostMs === null) return lowerBound === null ? UNKNOWN : `over ${lowerBound}`
-  const upperBound = duration(Math.ceil(atMostMs / 1000) * 1000)
+  const upperBound = formatDuration(Math.ceil(atMostMs / 1000) * 1000)
   return lowerBound === null
     ? `under ${upperBound}`
     : lowerBound === upperBound

@@ -1,21 +1,21 @@
 /** The members of a group, with their client libraries and assignments. */
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow, GroupPage, MemberRow } from '../../../src/api-types.ts'
-import { Filter, pageFilter } from '../../components/filter.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
 import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
 import { formatRanges, libraryOf } from './member-labels.ts'
 
-function assignedOf({ assigned }: MemberRow): string {
+function formatAssignment({ assigned }: MemberRow): string {
   return assigned.map(({ topic, partitions }) => `${topic}: ${formatRanges(partitions)}`).join('; ')
 }
 
 function columnsOf(clients: readonly ClientRow[], isRebalancing: boolean): Column<MemberRow>[] {
   const library = (member: MemberRow): string => libraryOf(member, clients) || UNKNOWN
   const assigned = (member: MemberRow): VNode => {
-    if (member.partitions > 0) return <span title={assignedOf(member)}>{assignedOf(member)}</span>
+    if (member.partitions > 0) return <span title={formatAssignment(member)}>{formatAssignment(member)}</span>
     return <span class="is idle">{isRebalancing ? 'Awaiting rebalance' : 'Idle'}</span>
   }
   return [
@@ -60,12 +60,12 @@ export function Members({ data: { members, group } }: { readonly data: GroupPage
   const isRebalancing = group.status === 'rebalancing'
   const isSelected = pageFilter()
   const shown = members
-    .filter((member) => isSelected(member.clientId, member.instanceId ?? '', member.host, assignedOf(member)))
+    .filter((member) => isSelected(member.clientId, member.instanceId ?? '', member.host, formatAssignment(member)))
     .sort((a, b) => (`${a.clientId} ${a.id}` < `${b.clientId} ${b.id}` ? -1 : 1))
   return (
     <>
       <div class="bar tools">
-        <Filter placeholder="Filter by name, address or topic" />
+        <FilterInput placeholder="Filter by name, address or topic" />
       </div>
       <Table
         label="Members"

@@ -9,7 +9,7 @@ import { NextRecords } from './next-records.tsx'
 
 const AXIS_TICKS_MS = [300_000, 60_000, 10_000, 1000]
 
-export function Positions({ data }: { readonly data: GroupPage }): VNode {
+export function GroupOffsets({ data }: { readonly data: GroupPage }): VNode {
   if (data.parts.length === 0) {
     return (
       <section class="empty">
@@ -41,7 +41,7 @@ function TopicOffsets({ topic, data }: TopicProps): VNode {
     <section aria-label={topic}>
       <div class="bar">
         <h2>{topic}</h2>
-        <span class="soft">{summary(topicPartitions, members, lateMs)}</span>
+        <span class="soft">{summarizeLag(topicPartitions, members, lateMs)}</span>
         <NextRecords group={data.group.id} topic={topic} />
       </div>
       <table class="parts">
@@ -73,7 +73,7 @@ function TopicOffsets({ topic, data }: TopicProps): VNode {
 }
 
 /** Summarizes the lag, and names the member if one alone is responsible. */
-function summary(parts: readonly GroupPartition[], members: readonly MemberRow[], lateMs: number): string {
+function summarizeLag(parts: readonly GroupPartition[], members: readonly MemberRow[], lateMs: number): string {
   const late = parts.filter(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   const unread = parts.reduce((sum, part) => sum + Number(part.unread), 0)
   if (late.length === 0) return `${plural(parts.length, 'partition')}, a lag of ${plural(unread, 'record')}`

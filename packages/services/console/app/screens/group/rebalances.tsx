@@ -3,9 +3,9 @@
 import type { VNode } from 'preact'
 import type { Rebalance, RebalanceList } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { count, formatTimestamp, plural } from '../../format.ts'
+import { formatCount, formatTimestamp, plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { describeChange, describeDuration } from './member-labels.ts'
 
@@ -21,8 +21,8 @@ const columns: readonly Column<Rebalance>[] = [
     head: 'Change',
     cell: (rebalance) => <span title={describeChange(rebalance)}>{describeChange(rebalance)}</span>,
   },
-  { id: 'members', head: 'Members after', kind: 'n wide', cell: ({ members }) => count(members) },
-  { id: 'moved', head: 'Partitions moved', kind: 'n wide', cell: ({ moved }) => count(moved) },
+  { id: 'members', head: 'Members after', kind: 'n wide', cell: ({ members }) => formatCount(members) },
+  { id: 'moved', head: 'Partitions moved', kind: 'n wide', cell: ({ moved }) => formatCount(moved) },
   {
     id: 'duration',
     head: 'Duration',
@@ -33,7 +33,7 @@ const columns: readonly Column<Rebalance>[] = [
 
 export function Rebalances({ id }: { readonly id: string }): VNode | null {
   const { data, error } = useLive<RebalanceList>(`/api/groups/${encodeGroupSegment(id)}/rebalances`).value
-  if (error !== null) return <Failure text={error} />
+  if (error !== null) return <FailureNotice text={error} />
   if (data === null) return null
   const { since, rebalances, time } = data
   if (since === null) {

@@ -1,9 +1,9 @@
 /** The offset reset form. Its state is in the URL, so a colleague can review it before the change. */
 import type { VNode } from 'preact'
 import { parseDateTimeInput } from '../../format.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 
-const TARGETS = [
+const RESET_TARGETS = [
   ['start', 'the earliest offset'],
   ['end', 'the latest offset'],
   ['time', 'a timestamp'],
@@ -12,31 +12,31 @@ const TARGETS = [
   ['group', 'the offsets of another group'],
 ] as const
 
-function target(): string {
-  return query('to') === '' ? 'start' : query('to')
+function selectedTarget(): string {
+  return queryParam('to') === '' ? 'start' : queryParam('to')
 }
 
 /** False until the reset target has a valid value. */
 export function isComplete(): boolean {
-  const to = target()
-  const value = query('value')
+  const to = selectedTarget()
+  const value = queryParam('value')
   if (to === 'start' || to === 'end') return true
   if (to === 'group') return value !== ''
   return to === 'time' ? !Number.isNaN(parseDateTimeInput(value)) : /^-?\d+$/.test(value)
 }
 
 /** The request fields for the reset target. */
-export function targetOf(): object {
-  const to = target()
-  const value = query('value')
+export function targetRequestFields(): object {
+  const to = selectedTarget()
+  const value = queryParam('value')
   if (to === 'time') return { time: parseDateTimeInput(value) }
   return to === 'offset' || to === 'shift' || to === 'group' ? { [to]: value } : { to }
 }
 
 /** The reset target as the `--to` value of `ottla group reset`. null if the command does not support it. */
 export function toOption(): string | null {
-  const to = target()
-  const value = query('value')
+  const to = selectedTarget()
+  const value = queryParam('value')
   if (to === 'group') return null
   if (to === 'time') return `@${new Date(parseDateTimeInput(value)).toISOString()}`
   if (to === 'shift') return value.startsWith('-') ? value : `+${value}`
@@ -44,7 +44,7 @@ export function toOption(): string | null {
 }
 
 export function ResetForm({ topics }: { readonly topics: readonly string[] }): VNode {
-  const to = target()
+  const to = selectedTarget()
   const set =
     (name: string) =>
     ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>
@@ -53,7 +53,7 @@ export function ResetForm({ topics }: { readonly topics: readonly string[] }): V
     <form class="bar tools" onSubmit={(event) => event.preventDefault()}>
       <label>
         Topic{' '}
-        <select value={query('topic')} onChange={set('topic')}>
+        <select value={queryParam('topic')} onChange={set('topic')}>
           <option value="">all topics</option>
           {topics.map((topic) => (
             <option key={topic}>{topic}</option>
@@ -63,7 +63,7 @@ export function ResetForm({ topics }: { readonly topics: readonly string[] }): V
       <label>
         Reset to{' '}
         <select value={to} onChange={set('to')}>
-          {TARGETS.map(([id, words]) => (
+          {RESET_TARGETS.map(([id, words]) => (
             <option key={id} value={id}>
               {words}
             </option>
@@ -75,7 +75,7 @@ export function ResetForm({ topics }: { readonly topics: readonly string[] }): V
           class="field"
           aria-label="Group id"
           placeholder="Group id"
-          value={query('value')}
+          value={queryParam('value')}
           onInput={set('value')}
         />
       )}
@@ -87,7 +87,7 @@ export function ResetForm({ topics }: { readonly topics: readonly string[] }): V
           step={to === 'time' ? 1 : undefined}
           min={to === 'offset' ? 0 : undefined}
           placeholder={to === 'shift' ? '-100' : undefined}
-          value={query('value')}
+          value={queryParam('value')}
           onInput={set('value')}
         />
       )}

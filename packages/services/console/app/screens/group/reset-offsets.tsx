@@ -7,13 +7,13 @@ import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-typ
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
 import { shellQuote } from '../../components/command.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { count, plural, UNKNOWN } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { formatCount, plural, UNKNOWN } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { currentUrl, navigate, query } from '../../state/route.ts'
-import { isComplete, ResetForm, targetOf, toOption } from './reset-form.tsx'
+import { currentUrl, navigate, queryParam } from '../../state/route.ts'
+import { isComplete, ResetForm, targetRequestFields, toOption } from './reset-form.tsx'
 
 const DEBOUNCE_MS = 200
 const MAX_LISTED_MEMBERS = 5
@@ -38,7 +38,7 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
   const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
   const plan = useSignal<ResetPlan | null>(null)
   const failure = useSignal<string | null>(null)
-  const topics = query('topic') === '' ? data?.group.topics.join(' ') : query('topic')
+  const topics = queryParam('topic') === '' ? data?.group.topics.join(' ') : queryParam('topic')
   const isReady = topics !== undefined && isComplete()
   useEffect(() => {
     // The button submits the plan, so a stale plan must be cleared.
@@ -46,8 +46,8 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
     if (!isReady) return undefined
     const controller = new AbortController()
     const preview = async (): Promise<void> => {
-      const body = { topics: topics.split(' '), ...targetOf() }
-      plan.value = await call<ResetPlan>(`/api/groups/${path}/plan`, {
+      const body = { topics: topics.split(' '), ...targetRequestFields() }
+      plan.value = await callApi<ResetPlan>(`/api/groups/${path}/plan`, {
         method: 'POST',
         body,
         signal: controller.signal,
@@ -67,7 +67,7 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
   }, [isReady, topics, currentUrl.value.search])
   const move = async (): Promise<void> => {
     try {
-      await call(`/api/groups/${path}/offsets`, { method: 'POST', body: plan.value! })
+      await callApi(`/api/groups/${path}/offsets`, { method: 'POST', body: plan.value! })
       navigate(`/groups/${path}`)
     } catch (error) {
       failure.value = (error as Error).message
@@ -79,9 +79,9 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
         <h1>Reset offsets of {id}</h1>
       </div>
       <p class="facts">The group will resume from the new offsets. Records are not changed.</p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {data !== null && <ResetForm topics={data.group.topics} />}
-      {failure.value !== null && <Failure text={failure.value} />}
+      {failure.value !== null && <FailureNotice text={failure.value} />}
       {data !== null && isReady && plan.value !== null && (
         <Preview data={data} plan={plan.value} move={() => void move()} />
       )}
@@ -100,20 +100,21 @@ function describeMembers(members: GroupPage['members']): string {
   const names = members
     .slice(0, MAX_LISTED_MEMBERS)
     .map(({ id, clientId, instanceId, host }) => `${instanceId ?? (clientId || id)} at ${host}`)
-  const more = members.length > MAX_LISTED_MEMBERS ? ` and ${count(members.length - MAX_LISTED_MEMBERS)} more` : ''
+  const more =
+    members.length > MAX_LISTED_MEMBERS ? ` and ${formatCount(members.length - MAX_LISTED_MEMBERS)} more` : ''
   return `The ${members.length === 1 ? 'member' : 'members'} ${names.join(', ')}${more}`
 }
 
 function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode {
   const changed = plan.offsets.filter(({ before, offset }) => before !== offset)
   const option = toOption()
-  const topic = query('topic') === '' ? '' : ` --topic ${query('topic')}`
+  const topic = queryParam('topic') === '' ? '' : ` --topic ${queryParam('topic')}`
   return (
     <section>
       <div class="bar">
         <h2>Preview</h2>
         <span class="soft">
-          {count(changed.length)} of {plural(plan.offsets.length, 'partition')} will change
+          {formatCount(changed.length)} of {plural(plan.offsets.length, 'partition')} will change
         </span>
       </div>
       {members.length > 0 && (

@@ -4,9 +4,9 @@ import type { Deliveries, GroupPage, GroupPartition } from '../../../src/api-typ
 import { Count } from '../../components/amount.tsx'
 import { TimeLag } from '../../components/lag.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { count, plural, UNKNOWN } from '../../format.ts'
+import { formatCount, plural, UNKNOWN } from '../../format.ts'
 
-const partColumns: readonly Column<GroupPartition>[] = [
+const partitionColumns: readonly Column<GroupPartition>[] = [
   {
     id: 'topic',
     head: 'Topic',
@@ -25,7 +25,7 @@ const partColumns: readonly Column<GroupPartition>[] = [
     head: 'In flight',
     kind: 'n',
     sortKey: ({ inFlight }) => inFlight,
-    cell: ({ inFlight }) => count(inFlight),
+    cell: ({ inFlight }) => formatCount(inFlight),
   },
   {
     id: 'open',
@@ -49,8 +49,8 @@ const deliveryColumns: readonly Column<Deliveries>[] = [
     head: 'Delivered',
     cell: ({ deliveryCount }) => (deliveryCount === 1 ? 'once' : `${deliveryCount} times`),
   },
-  { id: 'acquired', head: 'In flight', kind: 'n', cell: ({ acquired }) => count(acquired) },
-  { id: 'waiting', head: 'Awaiting retry', kind: 'n', cell: ({ waiting }) => count(waiting) },
+  { id: 'acquired', head: 'In flight', kind: 'n', cell: ({ acquired }) => formatCount(acquired) },
+  { id: 'waiting', head: 'Awaiting retry', kind: 'n', cell: ({ waiting }) => formatCount(waiting) },
 ]
 
 function DeliveryCounts({ deliveries }: Pick<GroupPage, 'deliveries'>): VNode {
@@ -98,7 +98,7 @@ export function ShareGroupProgress({ data }: { readonly data: GroupPage }): VNod
           <Table
             label="Progress"
             kind="shared"
-            columns={partColumns}
+            columns={partitionColumns}
             rows={parts}
             keyOf={({ topic, partition }) => `${topic} ${partition}`}
           />
@@ -132,5 +132,5 @@ function summary(parts: readonly GroupPartition[]): string {
   const open = parts.reduce((sum, { unread }) => sum + Number(unread), 0)
   if (parts.some(({ inFlight }) => inFlight === null)) return `${plural(open, 'record')} unacknowledged`
   const taken = parts.reduce((sum, { inFlight }) => sum + inFlight!, 0)
-  return `${plural(open, 'record')} unacknowledged, ${count(taken)} of them in flight`
+  return `${plural(open, 'record')} unacknowledged, ${formatCount(taken)} of them in flight`
 }

@@ -37,7 +37,7 @@ const STEP_LABELS: Readonly<Record<string, string>> = {
 }
 
 /** The three nodes of a repartition. */
-const REPARTITION: Readonly<Record<string, string>> = {
+const REPARTITION_NODE_PATTERN: Readonly<Record<string, string>> = {
   filter: 'Drop records without a key',
   sink: 'Write',
   source: 'Read',
@@ -46,7 +46,7 @@ const REPARTITION: Readonly<Record<string, string>> = {
 /** `KSTREAM-KEY-SELECT-0000000001` becomes `Choose a new key`. User-defined names are unchanged. */
 export function stepName(name: string): string {
   const repartitionStep = /-repartition-(filter|sink|source)$/.exec(name)?.[1]
-  if (repartitionStep !== undefined) return REPARTITION[repartitionStep]!
+  if (repartitionStep !== undefined) return REPARTITION_NODE_PATTERN[repartitionStep]!
   const [, family, kind = '', rest] = /^((?:COGROUP)?KSTREAM|KTABLE)-([A-Z-]+)-\d{10}(.*)$/.exec(name) ?? []
   if (family === undefined) return name
   if (kind === 'BRANCH' && rest !== '') return `Branch ${rest!}`

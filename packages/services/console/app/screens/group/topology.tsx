@@ -3,8 +3,8 @@
 import type { VNode } from 'preact'
 import type { Step, Topology as TopologyData } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
-import { Failure } from '../../components/notice.tsx'
-import { count, exact, plural, rate, UNKNOWN } from '../../format.ts'
+import { FailureNotice } from '../../components/notice.tsx'
+import { formatCount, formatExact, formatRate, plural, UNKNOWN } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { assignLanes, orderByBranch } from './lanes.ts'
 import { stepName } from './step-name.ts'
@@ -12,7 +12,7 @@ import { stepName } from './step-name.ts'
 const ROW_PX = 34
 const LANE_PX = 16
 /** A backlog is highlighted if it exceeds this many seconds of work. */
-const LATE_SECONDS = 15
+const LAG_THRESHOLD_SECONDS = 15
 const STALE_LAG_HINT = 'More records may be waiting, because a partition has not been fetched recently'
 
 export function Topology({ group }: { readonly group: string }): VNode {
@@ -45,7 +45,7 @@ export function Topology({ group }: { readonly group: string }): VNode {
           <code>{"{ name: 'large-orders' }"}</code>.
         </p>
       )}
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {parts.map((steps) => (
         <SubTopology
           key={steps[0]!.subTopology}
@@ -93,17 +93,17 @@ function SubTopology({ steps, width, isRunning }: SubTopologyProps): VNode {
               <td class="wide soft">
                 <StepResources step={step} />
               </td>
-              <td class="n">{known(rate(step.rate))}</td>
-              <td class="n wide soft" title={known(exact(step.records))}>
-                {known(count(step.records))}
+              <td class="n">{known(formatRate(step.rate))}</td>
+              <td class="n wide soft" title={known(formatExact(step.records))}>
+                {known(formatCount(step.records))}
               </td>
-              <td class={`n wide ${step.dropped > 0 ? '' : 'dim'}`}>{known(count(step.dropped))}</td>
+              <td class={`n wide ${step.dropped > 0 ? '' : 'dim'}`}>{known(formatCount(step.dropped))}</td>
               <td
                 class={`n ${step.lag > 0 ? '' : 'dim'}`}
-                title={known(step.isLagStale ? STALE_LAG_HINT : exact(step.lag))}
+                title={known(step.isLagStale ? STALE_LAG_HINT : formatExact(step.lag))}
               >
-                <span class={step.lag > Math.max(1, step.rate) * LATE_SECONDS ? 'is warn' : ''}>
-                  {known(`${step.isLagStale ? '≥ ' : ''}${count(step.lag)}`)}
+                <span class={step.lag > Math.max(1, step.rate) * LAG_THRESHOLD_SECONDS ? 'is warn' : ''}>
+                  {known(`${step.isLagStale ? '≥ ' : ''}${formatCount(step.lag)}`)}
                 </span>
               </td>
             </tr>

@@ -2,10 +2,10 @@
 import type { VNode } from 'preact'
 import type { MoveJob, MoveList, MovingPartition } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { bytes, exact, exactBytes, plural, UNKNOWN } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { formatBytes, formatExact, formatExactBytes, plural, UNKNOWN } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 
 const columns: readonly Column<MovingPartition>[] = [
@@ -22,7 +22,7 @@ function percent(share: number | null): string {
 
 export function Reassignments(): VNode | null {
   const { data, error } = useLive<MoveList>('/api/moves').value
-  if (error !== null) return <Failure text={error} />
+  if (error !== null) return <FailureNotice text={error} />
   if (data === null || (data.moves.length === 0 && data.job === null)) return null
   const isMoving = data.moves.length > 0 || data.job?.state === 'runs'
   return (
@@ -31,13 +31,15 @@ export function Reassignments(): VNode | null {
         <h2 id="moves">Reassignments</h2>
         <span
           class="soft"
-          title={data.job === null ? undefined : `${exact(data.job.copied)} of ${exactBytes(data.job.bytes)}`}
+          title={
+            data.job === null ? undefined : `${formatExact(data.job.copied)} of ${formatExactBytes(data.job.bytes)}`
+          }
         >
           {data.job === null ? `${plural(data.moves.length, 'partition')} in progress` : describeJob(data.job)}
         </span>
         {isMoving && (
           <span class="end">
-            <Action label="Stop" kind="small" title="Stop all reassignments?" run={stop}>
+            <Action label="Stop" kind="small" title="Stop all reassignments?" run={stopReassignments}>
               <p>
                 Completed reassignments are kept. The remaining partitions stay on their original brokers, and no data
                 is lost.
@@ -46,7 +48,7 @@ export function Reassignments(): VNode | null {
           </span>
         )}
       </div>
-      {data.job?.error != null && <Failure text={data.job.error} />}
+      {data.job?.error != null && <FailureNotice text={data.job.error} />}
       {data.moves.length > 0 && (
         <Table
           label="Reassignments"
@@ -64,16 +66,18 @@ function describeJob({ state, partitions, bytes: all, copied }: MoveJob): string
   const moved = plural(partitions, 'partition')
   switch (state) {
     case 'runs':
-      return all === '0' ? `${moved} in progress` : `${moved} in progress: ${bytes(copied)} of ${bytes(all)} copied`
+      return all === '0'
+        ? `${moved} in progress`
+        : `${moved} in progress: ${formatBytes(copied)} of ${formatBytes(all)} copied`
     case 'done':
       return `Done: ${moved} moved`
     case 'stopped':
-      return `Stopped after ${bytes(copied)} of ${bytes(all)}`
+      return `Stopped after ${formatBytes(copied)} of ${formatBytes(all)}`
     case 'failed':
-      return `Failed after ${bytes(copied)} of ${bytes(all)}`
+      return `Failed after ${formatBytes(copied)} of ${formatBytes(all)}`
   }
 }
 
-async function stop(): Promise<void> {
-  await call('/api/moves', { method: 'DELETE', body: {} })
+async function stopReassignments(): Promise<void> {
+  await callApi('/api/moves', { method: 'DELETE', body: {} })
 }

@@ -5,13 +5,13 @@ import { useEffect } from 'preact/hooks'
 import type { BrokerLoad, MovePlan, PlannedBroker, PlannedMove } from '../../../src/api-types.ts'
 import { Size } from '../../components/amount.tsx'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { bytes, count, exact, exactBytes, plural } from '../../format.ts'
-import { call } from '../../state/api.ts'
-import { navigate, query } from '../../state/route.ts'
+import { formatBytes, formatCount, formatExact, formatExactBytes, plural } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
+import { navigate, queryParam } from '../../state/route.ts'
 
-const DEFAULT_MB = '50'
+const DEFAULT_THROTTLE_MB = '50'
 
 function renderChange(old: string, next: string): VNode {
   if (old === next) return <span class="dim">{old}</span>
@@ -22,22 +22,22 @@ function renderChange(old: string, next: string): VNode {
   )
 }
 
-const change =
+const changeCell =
   (valueOf: (load: BrokerLoad) => string) =>
   ({ before, after }: PlannedBroker): VNode =>
     renderChange(valueOf(before), valueOf(after))
 
 const brokerColumns: readonly Column<PlannedBroker>[] = [
   { id: 'broker', head: 'Broker', cell: ({ id }) => <span class="name">{id}</span> },
-  { id: 'leads', head: 'Leaders', kind: 'n', cell: change(({ leads }) => count(leads)) },
-  { id: 'replicas', head: 'Replicas', kind: 'n', cell: change(({ replicas }) => count(replicas)) },
+  { id: 'leads', head: 'Leaders', kind: 'n', cell: changeCell(({ leads }) => formatCount(leads)) },
+  { id: 'replicas', head: 'Replicas', kind: 'n', cell: changeCell(({ replicas }) => formatCount(replicas)) },
   {
     id: 'bytes',
     head: 'Size',
     kind: 'n',
     cell: ({ before, after }) => (
-      <span title={`${exact(before.bytes)} → ${exactBytes(after.bytes)}`}>
-        {renderChange(bytes(before.bytes), bytes(after.bytes))}
+      <span title={`${formatExact(before.bytes)} → ${formatExactBytes(after.bytes)}`}>
+        {renderChange(formatBytes(before.bytes), formatBytes(after.bytes))}
       </span>
     ),
   },
@@ -61,12 +61,12 @@ const moveColumns: readonly Column<PlannedMove>[] = [
 ]
 
 export function PlanReassignment(): VNode {
-  const drain = query('drain')
+  const drain = queryParam('drain')
   const plan = useSignal<MovePlan | null>(null)
   const error = useSignal<string | null>(null)
   useEffect(() => {
     const path = drain === '' ? '/api/moves/plan' : `/api/moves/plan?drain=${encodeURIComponent(drain)}`
-    call<MovePlan>(path).then(
+    callApi<MovePlan>(path).then(
       (found) => {
         plan.value = found
       },
@@ -79,7 +79,10 @@ export function PlanReassignment(): VNode {
     event.preventDefault()
     const limit = new FormData(event.currentTarget as HTMLFormElement).get('limit')
     try {
-      await call('/api/moves', { method: 'POST', body: { moves: plan.value!.moves, megabytesPerSecond: limit || '0' } })
+      await callApi('/api/moves', {
+        method: 'POST',
+        body: { moves: plan.value!.moves, megabytesPerSecond: limit || '0' },
+      })
       navigate('/cluster')
     } catch (failure) {
       error.value = (failure as Error).message
@@ -93,11 +96,11 @@ export function PlanReassignment(): VNode {
       <p class="facts">Partitions stay available during the reassignment, and keep their replication factor.</p>
       {error.value !== null && (
         <section>
-          <Failure text={error.value}>
+          <FailureNotice text={error.value}>
             <a class="button small end" href="/cluster">
               Back to the cluster
             </a>
-          </Failure>
+          </FailureNotice>
         </section>
       )}
       {plan.value === null && error.value === null && (
@@ -155,7 +158,7 @@ function Plan({ plan, drain, start }: PlanProps): VNode {
             name="limit"
             type="number"
             min={0}
-            value={DEFAULT_MB}
+            value={DEFAULT_THROTTLE_MB}
             aria-label="MB per second"
           />{' '}
           MB/s per broker

@@ -1,8 +1,8 @@
 /** Fields of the values that the list shows as columns. */
-import { query, withQuery } from '../../state/route.ts'
+import { queryParam, withQuery } from '../../state/route.ts'
 
 export function chosenColumns(): string[] {
-  return query('columns').split(',').filter(Boolean)
+  return queryParam('columns').split(',').filter(Boolean)
 }
 
 /** The current URL with this column toggled. */

@@ -5,18 +5,18 @@ import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { sqlString } from '../../../src/filter/syntax.ts'
 import type { Payload, RecordRow, WholeRecord } from '../../../src/record-types.ts'
-import { Close } from '../../components/close.tsx'
-import { Copy } from '../../components/copy.tsx'
+import { CloseButton } from '../../components/close.tsx'
+import { CopyButton } from '../../components/copy.tsx'
 import { restoreFocus } from '../../components/focus.ts'
 import { unmaskParameter } from '../../components/masked.tsx'
-import { Failure } from '../../components/notice.tsx'
-import { bytes, count, formatTimestamp } from '../../format.ts'
-import { call } from '../../state/api.ts'
-import { currentUrl, fullUrl, navigate, query, withQuery } from '../../state/route.ts'
+import { FailureNotice } from '../../components/notice.tsx'
+import { formatBytes, formatCount, formatTimestamp } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
+import { currentUrl, fullUrl, navigate, queryParam, withQuery } from '../../state/route.ts'
 import { describeWindow } from './key-window.tsx'
 import { displayText, isTruncated, PayloadView } from './payload.tsx'
 import { recordPosition } from './search.ts'
-import { TRANSACTIONS } from './transaction.tsx'
+import { TRANSACTION_LABELS } from './transaction.tsx'
 
 interface DetailProps {
   /** The path of the topic in the API. */
@@ -35,21 +35,21 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
     try {
       const parameters = new URLSearchParams(whole)
       for (const name of ['keyWindow', 'unmask']) {
-        if (query(name) !== '') parameters.set(name, query(name))
+        if (queryParam(name) !== '') parameters.set(name, queryParam(name))
       }
-      record.value = await call<WholeRecord>(parameters.size === 0 ? source : `${source}?${parameters.toString()}`)
+      record.value = await callApi<WholeRecord>(parameters.size === 0 ? source : `${source}?${parameters.toString()}`)
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
   useEffect(() => void load(''), [])
   const wholeValue = async (): Promise<string> =>
-    displayText((await call<WholeRecord>(`${source}?whole=1${unmaskParameter('&')}`)).value!)
+    displayText((await callApi<WholeRecord>(`${source}?whole=1${unmaskParameter('&')}`)).value!)
   const panel = useRef<HTMLElement>(null)
   useLayoutEffect(() => {
     panel.current!.focus({ preventScroll: true })
-    linkOf(position)?.scrollIntoView({ block: 'nearest' })
-    return () => restoreFocus(() => linkOf(position))
+    findRecordLink(position)?.scrollIntoView({ block: 'nearest' })
+    return () => restoreFocus(() => findRecordLink(position))
   }, [])
   const index = records.findIndex((record) => recordPosition(record) === position)
   const neighbour = (step: number): string | undefined => {
@@ -64,11 +64,11 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
         <span class="end" />
         <NavigationLink label="Previous record" sign="↑" keys="k ArrowUp" href={neighbour(-1)} />
         <NavigationLink label="Next record" sign="↓" keys="j ArrowDown" href={neighbour(1)} />
-        <Close parameter="record" />
+        <CloseButton parameter="record" />
       </div>
       {error.value !== null && (
         <div class="gap">
-          <Failure text={error.value}>
+          <FailureNotice text={error.value}>
             <button
               class="button small"
               type="button"
@@ -76,7 +76,7 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
             >
               Try again
             </button>
-          </Failure>
+          </FailureNotice>
         </div>
       )}
       {record.value !== null && (
@@ -87,7 +87,7 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
 }
 
 /** A record's link in the list, if its row is rendered. */
-function linkOf(position: string): HTMLElement | undefined {
+function findRecordLink(position: string): HTMLElement | undefined {
   const links = [...document.querySelectorAll<HTMLAnchorElement>('.records a.name')]
   return links.find(({ search }) => new URLSearchParams(search).get('record') === position)
 }
@@ -124,7 +124,7 @@ interface ContentProps {
 /** The filter is part of the URL, whose length servers limit. */
 const MAX_KEY_LENGTH = 1000
 
-function SameKey({ payload }: { readonly payload: Payload }): VNode | null {
+function SameKeyLink({ payload }: { readonly payload: Payload }): VNode | null {
   const text = displayText(payload, '0x')
   if (text.length > MAX_KEY_LENGTH) return null
   // Binary keys are shown in hex.
@@ -135,7 +135,7 @@ function SameKey({ payload }: { readonly payload: Payload }): VNode | null {
 
 function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
   const { key, value, headers, readers, transaction } = record
-  const part = query('part')
+  const part = queryParam('part')
   const parts = [
     ['', 'Value'],
     ['key', 'Key'],
@@ -150,10 +150,10 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
             {title}
           </a>
         ))}
-        {key !== null && key.isMasked !== true && <SameKey payload={key} />}
+        {key !== null && key.isMasked !== true && <SameKeyLink payload={key} />}
       </nav>
       {transaction !== null && (
-        <p class={transaction === 'committed' ? 'soft gap' : 'warn-text gap'}>{TRANSACTIONS[transaction]}</p>
+        <p class={transaction === 'committed' ? 'soft gap' : 'warn-text gap'}>{TRANSACTION_LABELS[transaction]}</p>
       )}
       {record.window !== undefined && <p class="soft gap">{describeWindow(record.window, key?.isMasked === true)}</p>}
       {part === 'headers' ? (
@@ -169,7 +169,7 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
               <li key={group}>
                 <span class={`is ${before === null ? 'ok' : 'idle'}`}>{group}</span>
                 <span class="soft">
-                  {before === null ? 'consumed' : before === '0' ? 'next to consume' : `≈ ${count(before)} to go`}
+                  {before === null ? 'consumed' : before === '0' ? 'next to consume' : `≈ ${formatCount(before)} to go`}
                 </span>
               </li>
             ))}
@@ -178,12 +178,12 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
       )}
       <p class="bar">
         {value !== null && (
-          <Copy
+          <CopyButton
             label={value.isMasked === true ? 'Copy masked value' : 'Copy value'}
             text={() => (isTruncated(value) ? wholeValue() : displayText(value))}
           />
         )}
-        <Copy label="Copy link" text={() => fullUrl()} />
+        <CopyButton label="Copy link" text={() => fullUrl()} />
         <a
           class="button"
           href={`${currentUrl.value.pathname}/write?from=${record.partition}:${record.offset}${unmaskParameter('&')}`}
@@ -206,7 +206,7 @@ function Headers({ headers, loadAll }: Pick<WholeRecord, 'headers'> & Pick<Conte
             {value === null ? <span class="dim">null</span> : displayText(value)}
             {value !== null && isTruncated(value) && (
               <button class="button small" type="button" onClick={loadAll}>
-                Load all {bytes(value.size)}
+                Load all {formatBytes(value.size)}
               </button>
             )}
           </span>

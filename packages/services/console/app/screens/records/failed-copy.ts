@@ -1,8 +1,8 @@
-import { failureOf, isDeadLetterTopic, withoutFailure } from '@ottla/client/dead-letter-headers'
+import { failureOf, isDeadLetterTopic, withoutFailureHeaders } from '@ottla/client/dead-letter-headers'
 import type { WholeRecord } from '../../../src/record-types.ts'
 import { displayText } from './payload.tsx'
 
-export interface FailedCopy {
+export interface DeadLetterCopy {
   /** The headers that the record had before it failed. */
   readonly headers: WholeRecord['headers']
   /** The original topic. Empty if no header names it. */
@@ -11,7 +11,7 @@ export interface FailedCopy {
 }
 
 /** Prepares a dead letter for resending. Returns null unless the topic is a dead letter topic. */
-export function failedCopyOf(topic: string, { headers, partition, offset }: WholeRecord): FailedCopy | null {
+export function copyDeadLetter(topic: string, { headers, partition, offset }: WholeRecord): DeadLetterCopy | null {
   if (!isDeadLetterTopic(topic)) return null
   const texts = headers.map((header) => ({
     key: header.name,
@@ -19,7 +19,7 @@ export function failedCopyOf(topic: string, { headers, partition, offset }: Whol
     header,
   }))
   return {
-    headers: withoutFailure(texts).map(({ header }) => header),
+    headers: withoutFailureHeaders(texts).map(({ header }) => header),
     origin: failureOf(texts).origin ?? '',
     position: { topic, partition, offset },
   }

@@ -2,15 +2,15 @@ import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { splitFilter } from '../../../src/filter/syntax.ts'
 import type { RecordRow } from '../../../src/record-types.ts'
-import { Choice } from '../../components/choice.tsx'
-import { Highlighted } from '../../components/highlighted.tsx'
+import { ChoiceLinks } from '../../components/choice.tsx'
+import { HighlightedCode } from '../../components/highlighted.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { count, exact, formatTimestamp, plural, rate, timestampChars, UNKNOWN } from '../../format.ts'
+import { formatCount, formatExact, formatRate, formatTimestamp, plural, timestampChars, UNKNOWN } from '../../format.ts'
 import { compactPreview } from '../../json.ts'
-import { query, withQuery } from '../../state/route.ts'
+import { queryParam, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
 import { KeyWindowChoice, windowColumns } from './key-window.tsx'
-import { recordPosition, type Search, type SearchControl } from './search.ts'
+import { recordPosition, type SearchControl, type SearchState } from './search.ts'
 import { TransactionMark } from './transaction.tsx'
 
 const columns = (
@@ -74,21 +74,23 @@ function fieldColumns(): Column<RecordRow>[] {
   }))
 }
 
-const phone = window.matchMedia('(max-width: 760px)')
-const isPhone = signal(phone.matches)
-phone.addEventListener('change', () => {
-  isPhone.value = phone.matches
+const phoneMediaQuery = window.matchMedia('(max-width: 760px)')
+const isPhone = signal(phoneMediaQuery.matches)
+phoneMediaQuery.addEventListener('change', () => {
+  isPhone.value = phoneMediaQuery.matches
 })
 /** On a phone, a row has two lines. `records.css` has the same height. */
 const PHONE_ROW_PX = 48
 
 const NARROWEST_LETTER_PX = 7
 /** The minimum width of the page frame and the other columns, on narrow and wide screens. */
-const OTHER_PX = { narrow: 32, wide: 620 }
+const RESERVED_WIDTH_PX = { narrow: 32, wide: 620 }
 
 /** Browsers also lay out clipped text, which slows scrolling, so values are truncated to about the cell width. */
 function charsPerCell(): number {
-  return Math.ceil((window.innerWidth - (isPhone.value ? OTHER_PX.narrow : OTHER_PX.wide)) / NARROWEST_LETTER_PX)
+  return Math.ceil(
+    (window.innerWidth - (isPhone.value ? RESERVED_WIDTH_PX.narrow : RESERVED_WIDTH_PX.wide)) / NARROWEST_LETTER_PX,
+  )
 }
 
 function Value({
@@ -104,7 +106,7 @@ function Value({
   // In the compact form, an unterminated object would look valid.
   const isBroken = size === value.length && !value.trimEnd().endsWith('}')
   const text = (isBroken ? value : compactPreview(value)).slice(0, maxChars)
-  return !isBroken && /^\s*\{/.test(value) ? <Highlighted text={text} language="json" /> : <>{text}</>
+  return !isBroken && /^\s*\{/.test(value) ? <HighlightedCode text={text} language="json" /> : <>{text}</>
 }
 
 interface ListProps {
@@ -154,7 +156,7 @@ function RecordTable({ records, isLive, selectedPosition }: RecordTableProps): V
   return (
     <Table
       label="Records"
-      kind={`records data${hasJsonKeys && query('keyWindow') === '' ? ' json-keys' : ''}`}
+      kind={`records data${hasJsonKeys && queryParam('keyWindow') === '' ? ' json-keys' : ''}`}
       columns={columns(records ?? [], charsPerCell(), hasJsonKeys)}
       rows={records}
       keyOf={recordPosition}
@@ -172,25 +174,25 @@ function openRow({ target }: MouseEvent): void {
   clicked.closest('tbody tr')?.querySelector('a')?.click()
 }
 
-const ISOLATIONS = [
+const ISOLATION_LEVELS = [
   { id: '', label: 'All' },
   { id: 'committed', label: 'Only committed' },
 ]
 
 function isCommitted(): boolean {
-  return query('isolation') === 'committed'
+  return queryParam('isolation') === 'committed'
 }
 
 function Progress({ control, isLive, file }: Omit<ListProps, 'selectedPosition'>): VNode {
   const { search, stop, loadMore, showPending } = control
   const { records, isRunning, next } = search.value
-  const isFiltered = query('filter') !== ''
-  const isPaused = query('paused') !== ''
+  const isFiltered = queryParam('filter') !== ''
+  const isPaused = queryParam('paused') !== ''
   return (
     <div class="bar progress">
       <ResultCount search={search.value} isLive={isLive} />
       {(isCommitted() || search.value.hasTransactions) && (
-        <Choice label="Transactions" name="isolation" options={ISOLATIONS} />
+        <ChoiceLinks label="Transactions" name="isolation" options={ISOLATION_LEVELS} />
       )}
       <KeyWindowChoice records={records} />
       {isLive && (
@@ -226,11 +228,11 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'selectedPosition'>
   )
 }
 
-function ResultCount({ search, isLive }: { readonly search: Search; readonly isLive: boolean }): VNode {
+function ResultCount({ search, isLive }: { readonly search: SearchState; readonly isLive: boolean }): VNode {
   const { records, searched, perSecond, skipped, isRunning, next } = search
-  const isFiltered = query('filter') !== ''
+  const isFiltered = queryParam('filter') !== ''
   const hasMore = !isFiltered && next !== '' && !isLive && records.length > 0
-  const found = `${count(records.length)}${hasMore ? '+' : ''}`
+  const found = `${formatCount(records.length)}${hasMore ? '+' : ''}`
   const noun = isFiltered ? { one: 'match', many: 'matches' } : { one: 'record', many: 'records' }
   const word = records.length === 1 && !hasMore ? noun.one : noun.many
   return (
@@ -239,12 +241,12 @@ function ResultCount({ search, isLive }: { readonly search: Search; readonly isL
         {found} {word}
       </b>{' '}
       {isFiltered && (
-        <span class="soft" title={exact(searched)}>
+        <span class="soft" title={formatExact(searched)}>
           in {plural(searched, 'record')}
-          {isRunning && !isLive && <span class="wide">, {rate(perSecond)} per second</span>}
+          {isRunning && !isLive && <span class="wide">, {formatRate(perSecond)} per second</span>}
         </span>
       )}
-      {skipped > 0 && <span class="warn-text"> {count(skipped)} skipped to keep up</span>}
+      {skipped > 0 && <span class="warn-text"> {formatCount(skipped)} skipped to keep up</span>}
     </p>
   )
 }
@@ -253,7 +255,7 @@ function EmptyState({
   search: { searched, next },
   isLive,
 }: {
-  readonly search: Search
+  readonly search: SearchState
   readonly isLive: boolean
 }): VNode {
   if (isLive) {
@@ -265,8 +267,8 @@ function EmptyState({
     )
   }
   if (next !== '') return <p class="more">Nothing found so far.</p>
-  const isWhole = ['start', 'partition', 'isolation'].every((parameter) => query(parameter) === '')
-  const none = `No ${isCommitted() ? 'committed ' : ''}records${query('start') + query('partition') === '' ? '' : ' from this position'}`
+  const isWhole = ['start', 'partition', 'isolation'].every((parameter) => queryParam(parameter) === '')
+  const none = `No ${isCommitted() ? 'committed ' : ''}records${queryParam('start') + queryParam('partition') === '' ? '' : ' from this position'}`
   return (
     <section class="empty">
       <h2>{searched > 0 ? 'No matching records' : none}</h2>
@@ -275,12 +277,12 @@ function EmptyState({
           ? `${plural(searched, 'record')} searched.`
           : isWhole && 'Nothing has been produced yet, or all records have expired or been deleted.'}
       </p>
-      {searched > 0 && splitFilter(query('filter')).text.includes('=') && (
+      {searched > 0 && splitFilter(queryParam('filter')).text.includes('=') && (
         <p>
           The filter was treated as plain text. To compare a field, write <code>currency = 'EUR'</code>.
         </p>
       )}
-      {(!isWhole || query('filter') !== '') && (
+      {(!isWhole || queryParam('filter') !== '') && (
         <p>
           <a class="button" href={withQuery({ filter: '', start: '', at: '', partition: '', isolation: '' })}>
             Show all records

@@ -4,8 +4,8 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { MaskNotice } from '../../components/masked.tsx'
-import { Failure } from '../../components/notice.tsx'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { FailureNotice } from '../../components/notice.tsx'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
 import { omitPartitionsParameter, SkippedPartitionsNotice, UndecodedNotice } from './left-out.tsx'
 import { RecordList } from './list.tsx'
@@ -25,22 +25,22 @@ const PROMPTS = new Map([
 export function Messages({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`
   const parameters = new URLSearchParams(
-    PARAMETERS.flatMap((parameter) => (query(parameter) === '' ? [] : [[parameter, query(parameter)]])),
+    PARAMETERS.flatMap((parameter) => (queryParam(parameter) === '' ? [] : [[parameter, queryParam(parameter)]])),
   )
-  const isLive = query('start') === 'live'
+  const isLive = queryParam('start') === 'live'
   const list = useRef<HTMLDivElement>(null)
   const isReading = (): boolean =>
-    query('paused') !== '' || query('record') !== '' || (list.current?.getBoundingClientRect().top ?? 0) < 0
+    queryParam('paused') !== '' || queryParam('record') !== '' || (list.current?.getBoundingClientRect().top ?? 0) < 0
   // Incremented to change the URL, which repeats the search.
   const again = useSignal(0)
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`
-  const prompt = query('at') === '' ? PROMPTS.get(query('start')) : undefined
+  const prompt = queryParam('at') === '' ? PROMPTS.get(queryParam('start')) : undefined
   const control = useSearch(prompt === undefined ? searched : null, isLive, isReading)
   const { search, loadMore } = control
   const { records, error, reached, isRunning } = search.value
   useInfiniteScroll(loadMore, searched, isRunning)
-  const chosen = query('record')
-  const detailKey = `${chosen} ${query('unmask')} ${query('keyWindow')}`
+  const chosen = queryParam('record')
+  const detailKey = `${chosen} ${queryParam('unmask')} ${queryParam('keyWindow')}`
   return (
     <>
       <QueryBar topic={name} />
@@ -52,7 +52,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
       )}
       {error !== null && error.code !== 'INVALID_FILTER' && (
         <div class="gap">
-          <Failure text={error.message}>
+          <FailureNotice text={error.message}>
             <button
               class="button small"
               type="button"
@@ -62,7 +62,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
             >
               Search again
             </button>
-          </Failure>
+          </FailureNotice>
         </div>
       )}
       <MaskNotice isMasked={search.value.isMasked} text="Tagged fields are masked, including in filters and exports." />

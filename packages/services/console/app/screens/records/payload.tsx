@@ -4,9 +4,9 @@ import { addCondition, sqlString } from '../../../src/filter/syntax.ts'
 import type { Payload } from '../../../src/record-types.ts'
 import { bytesOf, decodeFixedWidth, hexOf, hexRows, textOf } from '../../bytes.ts'
 import { JsonTree } from '../../components/json-tree.tsx'
-import { bytes as sizeInWords } from '../../format.ts'
+import { formatBytes as sizeInWords } from '../../format.ts'
 import { type Json, parseJson } from '../../json.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
 import { useUnpacked } from './unpacked.ts'
 
@@ -63,7 +63,8 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | 
   const detectedFormat = Object.keys(fixed).length === 0 ? unpacked.detectedFormat : null
   const decodings = { ...content, ...unpacked, payload, fixed, detectedFormat }
   const formats = availableFormats(decodings)
-  const format = formats.find((candidate) => candidate.toLowerCase() === query('format')) ?? defaultFormat(decodings)
+  const format =
+    formats.find((candidate) => candidate.toLowerCase() === queryParam('format')) ?? defaultFormat(decodings)
   return (
     <>
       <p class="bar formats">
@@ -171,7 +172,7 @@ function filterActions(path: string, value: Json & { readonly text: string }): V
   const literal = value.kind === 'text' ? sqlString(value.text) : value.text
   const [same, other] = literal === 'null' ? ['is', 'is not'] : ['=', 'is distinct from']
   const add = (operator: string): void =>
-    navigate(withQuery({ filter: addCondition(query('filter'), `${path} ${operator} ${literal}`) }))
+    navigate(withQuery({ filter: addCondition(queryParam('filter'), `${path} ${operator} ${literal}`) }))
   return (
     <span class="acts">
       <button type="button" onClick={() => add(same)}>

@@ -3,9 +3,9 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { GroupList } from '../../../src/api-types.ts'
 import { parseDateTimeInput, toDateTimeInput } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 
-const STARTS = [
+const START_POSITIONS = [
   ['', 'Newest first'],
   ['oldest', 'Oldest first'],
   ['time', 'From a timestamp'],
@@ -15,20 +15,20 @@ const STARTS = [
 
 /** Records take priority, so the histogram appears only on request, or for selecting a start time. */
 export function hasChart(): boolean {
-  return query('chart') === '' ? query('start') === 'time' : query('chart') === 'on'
+  return queryParam('chart') === '' ? queryParam('start') === 'time' : queryParam('chart') === 'on'
 }
 
 /** The search controls. All their state is stored in the URL. */
 export function QueryBar({ topic }: { readonly topic: string }): VNode {
-  const start = query('start')
+  const start = queryParam('start')
   const isLive = start === 'live'
   const search = (changes: Readonly<Record<string, string>>): void =>
     navigate(withQuery({ record: '', paused: '', ...changes }))
   const field = useRef<HTMLInputElement>(null)
   // A saved filter and the back button change the text, too.
   useLayoutEffect(() => {
-    field.current!.value = query('filter')
-  }, [query('filter')])
+    field.current!.value = queryParam('filter')
+  }, [queryParam('filter')])
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
@@ -41,7 +41,7 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
         value={isLive ? '' : start}
         onChange={({ currentTarget }) => search({ start: currentTarget.value, at: '' })}
       >
-        {STARTS.map(([value, label]) => (
+        {START_POSITIONS.map(([value, label]) => (
           <option key={value} value={value}>
             {label}
           </option>
@@ -81,7 +81,7 @@ interface PositionProps {
 }
 
 function PositionInput({ topic, start, search }: PositionProps): VNode | null {
-  const at = query('at')
+  const at = queryParam('at')
   if (start === 'time') {
     return (
       <input
@@ -118,7 +118,7 @@ function PartitionField({ search }: Pick<PositionProps, 'search'>): VNode {
       inputMode="numeric"
       aria-label="Partition"
       placeholder="Partition"
-      defaultValue={query('partition')}
+      defaultValue={queryParam('partition')}
       onChange={({ currentTarget }) => search({ partition: currentTarget.value.trim() })}
     />
   )
@@ -130,7 +130,7 @@ function GroupField({ topic, search }: Omit<PositionProps, 'start'>): VNode {
   return (
     <select
       aria-label="Group"
-      value={query('at')}
+      value={queryParam('at')}
       onChange={({ currentTarget }) => search({ at: currentTarget.value })}
     >
       <option value="">

@@ -5,15 +5,15 @@ import { useEffect } from 'preact/hooks'
 import { MAX_NAME_LENGTH } from '../../../src/team/filter-limits.ts'
 import type { NamedFilter, SharedFilters } from '../../../src/team-types.ts'
 import { Action } from '../../components/action.tsx'
-import { call } from '../../state/api.ts'
-import { query, withQuery } from '../../state/route.ts'
+import { callApi } from '../../state/api.ts'
+import { queryParam, withQuery } from '../../state/route.ts'
 import { ownFilters, setOwnFilters } from './own-filters.ts'
 
 export function SavedFilters({ topic }: { readonly topic: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(topic)}/filters`
   const shared = useSignal<SharedFilters | null>(null)
   useEffect(() => {
-    void call<SharedFilters>(path)
+    void callApi<SharedFilters>(path)
       .catch((error: Error) => ({ filters: [], problem: error.message }))
       .then((response) => (shared.value ??= response))
   }, [])
@@ -22,13 +22,13 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
     ...own.map((filter) => ({ ...filter, isShared: false })),
     ...(shared.value?.filters ?? []).map((filter) => ({ ...filter, isShared: true })),
   ]
-  const now = query('filter')
+  const now = queryParam('filter')
   const chosen = all.find(({ filter }) => filter === now)
   const save = async (added: NamedFilter, isShared: boolean): Promise<void> => {
     // Sharing a filter removes it from the local list.
     const others = own.filter(({ filter }) => filter !== now)
     if (isShared) {
-      shared.value = await call<SharedFilters>(path, { method: 'POST', body: added })
+      shared.value = await callApi<SharedFilters>(path, { method: 'POST', body: added })
     } else if (others.some(({ name }) => name === added.name)) {
       throw new Error(`You already have a filter named "${added.name}". Choose another name.`)
     }
@@ -37,7 +37,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
   const remove = async (): Promise<void> => {
     const { name, isShared } = chosen!
     const others = own.filter((filter) => filter.name !== name)
-    if (isShared) shared.value = await call<SharedFilters>(path, { method: 'DELETE', body: { name } })
+    if (isShared) shared.value = await callApi<SharedFilters>(path, { method: 'DELETE', body: { name } })
     else setOwnFilters(topic, others)
   }
   const problem = shared.value?.problem ?? null

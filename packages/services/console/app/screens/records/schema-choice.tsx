@@ -2,8 +2,8 @@ import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { TopicSchema } from '../../../src/record-types.ts'
-import { Highlighted } from '../../components/highlighted.tsx'
-import { call } from '../../state/api.ts'
+import { HighlightedCode } from '../../components/highlighted.tsx'
+import { callApi } from '../../state/api.ts'
 
 interface ChosenSchema {
   /** The id of the schema for the value. null writes the text as it is. */
@@ -25,7 +25,7 @@ export function useSchema(topic: string, first: number | null | 'newest'): Chose
       return
     }
     isLoading.value = true
-    found.value = await call<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch(
+    found.value = await callApi<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch(
       ({ message }: Error) => ({ id: null, text: '', problem: message }),
     )
     id.value = found.value.id
@@ -71,7 +71,7 @@ function SchemaLookupResult({
     <details>
       <summary>View schema</summary>
       <pre class="data schema">
-        <Highlighted text={found.text} />
+        <HighlightedCode text={found.text} />
       </pre>
     </details>
   )

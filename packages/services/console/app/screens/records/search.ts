@@ -6,7 +6,7 @@ import { mergeSkipped } from '../../../src/records/left-out.ts'
 import type { CallError } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 
-export interface Search {
+export interface SearchState {
   /** In display order. */
   readonly records: readonly RecordRow[]
   /** New records, held back while the user reads older ones. */
@@ -27,7 +27,7 @@ export interface Search {
 }
 
 export interface SearchControl {
-  readonly search: ReadonlySignal<Search>
+  readonly search: ReadonlySignal<SearchState>
   readonly stop: () => void
   readonly loadMore: () => void
   readonly showPending: () => void
@@ -37,7 +37,7 @@ export function recordPosition({ partition, offset }: Pick<RecordRow, 'partition
   return `${partition}:${offset}`
 }
 
-const INITIAL_STATE: Search = {
+const INITIAL_STATE: SearchState = {
   records: [],
   pending: [],
   isRunning: true,
@@ -53,7 +53,7 @@ const INITIAL_STATE: Search = {
   error: null,
 }
 /** The maximum number of records retained while tailing. */
-const MAX_LIVE = 50_000
+const MAX_LIVE_RECORDS = 50_000
 const FIRST_PAGE_SIZE = 200
 const PAGE_SIZE = 5000
 
@@ -62,7 +62,7 @@ const PAGE_SIZE = 5000
  * true, new records are held back so that the page does not move.
  */
 export function useSearch(path: string | null, isLive: boolean, isReading: () => boolean): SearchControl {
-  const search = useSignal<Search>(INITIAL_STATE)
+  const search = useSignal<SearchState>(INITIAL_STATE)
   const activeController = useRef(new AbortController())
 
   const run = async (after: string): Promise<void> => {
@@ -71,7 +71,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
     activeController.current = controller
     const before = after === '' ? INITIAL_STATE : search.value
     const begin = performance.now()
-    const change = (part: Partial<Search>): void => {
+    const change = (part: Partial<SearchState>): void => {
       if (activeController.current === controller) search.value = { ...search.value, ...part }
     }
     search.value = { ...before, isRunning: true, error: null }
@@ -129,7 +129,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
   }
 }
 
-function applyOutcomes(search: Search, decided: readonly RecordOutcome[]): Search {
+function applyOutcomes(search: SearchState, decided: readonly RecordOutcome[]): SearchState {
   if (decided.length === 0) return search
   const states = new Map(decided.map((record) => [recordPosition(record), record.transaction]))
   const renew = (record: RecordRow): RecordRow => {
@@ -139,9 +139,13 @@ function applyOutcomes(search: Search, decided: readonly RecordOutcome[]): Searc
   return { ...search, records: search.records.map(renew), pending: search.pending.map(renew) }
 }
 
-function withNewest({ records, pending }: Search, found: readonly RecordRow[], isReading: boolean): Partial<Search> {
-  const waiting = [...found.toReversed(), ...pending].slice(0, MAX_LIVE)
+function withNewest(
+  { records, pending }: SearchState,
+  found: readonly RecordRow[],
+  isReading: boolean,
+): Partial<SearchState> {
+  const waiting = [...found.toReversed(), ...pending].slice(0, MAX_LIVE_RECORDS)
   return isReading
     ? { pending: waiting, records }
-    : { pending: [], records: [...waiting, ...records].slice(0, MAX_LIVE) }
+    : { pending: [], records: [...waiting, ...records].slice(0, MAX_LIVE_RECORDS) }
 }

@@ -4,9 +4,9 @@ import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { SampleValue } from '../../../src/record-types.ts'
 import { textOf } from '../../bytes.ts'
-import { Failure } from '../../components/notice.tsx'
-import { bytes } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { FailureNotice } from '../../components/notice.tsx'
+import { formatBytes } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
 
 /** Requests are limited to 8 MB, and JSON escaping adds to the size. */
 const MAX_FILE_BYTES = 5_000_000
@@ -27,7 +27,7 @@ function useExample({ topic, text, schemaId }: ValueProps): Example {
   const problem = useSignal<string | null>(null)
   const generate = async (): Promise<void> => {
     try {
-      const value = await call<SampleValue>(`/api/topics/${encodeURIComponent(topic)}/made-up-value`)
+      const value = await callApi<SampleValue>(`/api/topics/${encodeURIComponent(topic)}/made-up-value`)
       text.value = value.text
       schemaId.value = value.schemaId
       problem.value = null
@@ -75,7 +75,7 @@ export function OneValue(props: ValueProps & { readonly isDisabled: boolean }): 
         </button>
         <span class="soft">Replaces the text with a sample that matches the topic's schema.</span>
       </div>
-      {problem !== null && <Failure text={problem} />}
+      {problem !== null && <FailureNotice text={problem} />}
     </div>
   )
 }
@@ -89,11 +89,11 @@ export function SampleValues({ topic, schemaId }: Omit<ValueProps, 'text'>): VNo
       {problem === null ? (
         <ValueText label="Example" text={text} isReadOnly />
       ) : (
-        <Failure text={problem}>
+        <FailureNotice text={problem}>
           <a class="button small" href={`/topics/${encodeURIComponent(topic)}/schema`}>
             Schema
           </a>
-        </Failure>
+        </FailureNotice>
       )}
       <div class="bar">
         <button class="button small" type="button" onClick={() => void generate()}>
@@ -136,14 +136,14 @@ export function ValueLines({ text }: Pick<ValueProps, 'text'>): VNode {
         </label>
         <span class="soft">Or drop it on the field. Empty lines are skipped.</span>
       </div>
-      {problem.value !== null && <Failure text={problem.value} />}
+      {problem.value !== null && <FailureNotice text={problem.value} />}
     </div>
   )
 }
 
 async function textOfFile(file: File): Promise<string> {
   if (file.size > MAX_FILE_BYTES) {
-    throw new Error(`${file.name} is larger than ${bytes(MAX_FILE_BYTES)}. Write it with “ottla produce”.`)
+    throw new Error(`${file.name} is larger than ${formatBytes(MAX_FILE_BYTES)}. Write it with “ottla produce”.`)
   }
   const text = textOf(new Uint8Array(await file.arrayBuffer()))
   if (text === null) throw new Error(`${file.name} is not UTF-8 text.`)

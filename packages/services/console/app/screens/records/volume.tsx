@@ -5,9 +5,9 @@ import type { RecordRow, Volume } from '../../../src/record-types.ts'
 import { TimeAxis, YAxis } from '../../components/chart/axes.tsx'
 import { useChartCursor } from '../../components/chart/cursor.ts'
 import { valueScale } from '../../components/chart/scale.ts'
-import { count, duration, formatTimestamp, plural, timeOfDay } from '../../format.ts'
+import { formatCount, formatDuration, formatTimestamp, plural, timeOfDay } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
-import { query } from '../../state/route.ts'
+import { queryParam } from '../../state/route.ts'
 
 interface VolumeProps {
   readonly path: string
@@ -30,7 +30,7 @@ export function VolumeChart({ path, ...histogram }: VolumeProps): VNode {
   const since = useSignal<number | null>(null)
   const { data } = useLive<Volume>(`${path}/volume${since.value === null ? '' : `?since=${since.value}`}`).value
   useEffect(() => {
-    if (data !== null && reached !== null && reached < data.from && query('filter') !== '') since.value = reached
+    if (data !== null && reached !== null && reached < data.from && queryParam('filter') !== '') since.value = reached
   }, [data, reached])
   if (data === null) return <figure class="volume" />
   return <Histogram data={data} {...histogram} />
@@ -46,16 +46,16 @@ function Histogram({
   const { from, barMs, bars } = data
   const end = from + bars.length * barMs
   const maxCount = Math.max(...bars)
-  const { ticks, positionOf } = valueScale(bars, { intervals: 2, format: count })
+  const { ticks, positionOf } = valueScale(bars, { intervals: 2, format: formatCount })
   const { index, handlers } = useChartCursor(bars.map((_, index) => (index + 0.5) / bars.length))
   const barAt = (time: number): number => Math.floor((time - from) / barMs)
   const bar = (value: number, index: number): string =>
     value === 0
       ? ''
       : `M${index * BAR_WIDTH + 2} ${HEIGHT}v-${Math.max(1, positionOf(value) * HEIGHT).toFixed(1)}h${BAR_WIDTH - 4}V${HEIGHT}z`
-  const isFiltered = query('filter') !== ''
+  const isFiltered = queryParam('filter') !== ''
   // Only a backward search from the newest record shows an unsearched region.
-  const isSearching = isFiltered && reached !== null && query('start') === ''
+  const isSearching = isFiltered && reached !== null && queryParam('start') === ''
   const seenFrom = isSearching ? barAt(reached) : 0
   const record =
     selectedPosition === ''
@@ -88,7 +88,7 @@ function Histogram({
           viewBox={`0 0 ${bars.length * BAR_WIDTH} 84`}
           preserveAspectRatio="none"
           role="img"
-          aria-label={`Records per ${duration(barMs)} since ${formatTimestamp(from)}. The peak is ${maxCount}.`}
+          aria-label={`Records per ${formatDuration(barMs)} since ${formatTimestamp(from)}. The peak is ${maxCount}.`}
         >
           <path class="unseen" d={draw((index) => index < seenFrom)} />
           <path class="seen" d={draw((index) => index >= seenFrom && index !== selectedBar)} />
@@ -109,7 +109,7 @@ function captionOf({ from, barMs, bars }: Volume, index: number | null): string 
     return `≈ ${plural(Math.round(bars[index]!), 'record')} from ${formatTimestamp(from + index * barMs)}`
   }
   return bars.some((value) => value > 0)
-    ? `≈ records per ${duration(barMs)}`
+    ? `≈ records per ${formatDuration(barMs)}`
     : `No records since ${formatTimestamp(from)}`
 }
 

@@ -5,14 +5,14 @@ import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import type { Payload, WholeRecord, WrittenRecords } from '../../../src/record-types.ts'
 import { bytesOf, schemaIdOf, textOf } from '../../bytes.ts'
-import { Choice } from '../../components/choice.tsx'
+import { ChoiceLinks } from '../../components/choice.tsx'
 import { MaskNotice, unmaskParameter } from '../../components/masked.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { ReadersWarning } from '../../components/readers.tsx'
-import { count, duration } from '../../format.ts'
-import { call } from '../../state/api.ts'
-import { query } from '../../state/route.ts'
-import { type FailedCopy, failedCopyOf } from './failed-copy.ts'
+import { formatCount, formatDuration } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
+import { queryParam } from '../../state/route.ts'
+import { copyDeadLetter, type DeadLetterCopy } from './failed-copy.ts'
 import { SchemaChoice, useSchema } from './schema-choice.tsx'
 import { OneValue, SampleValues, ValueLines, ValueText } from './values.tsx'
 
@@ -32,7 +32,7 @@ interface Draft {
   /** For a copy whose value the form shows as JSON: its schema, and its bytes in base64. */
   readonly decoded: { readonly id: number; readonly base64: string } | null
   /** For the copy of a record in a dead letter topic. */
-  readonly failed: FailedCopy | null
+  readonly failed: DeadLetterCopy | null
 }
 
 const EMPTY_DRAFT: Draft = {
@@ -46,17 +46,17 @@ const EMPTY_DRAFT: Draft = {
   failed: null,
 }
 
-const SOURCES = [
+const VALUE_SOURCES = [
   { id: '', label: 'One value' },
   { id: 'lines', label: 'Multiple lines' },
   { id: 'made-up', label: 'Generated values' },
 ] as const
 
-type Source = (typeof SOURCES)[number]['id']
+type Source = (typeof VALUE_SOURCES)[number]['id']
 
 export function WriteRecord({ name }: { readonly name: string }): VNode {
   const path = recordsPath(name)
-  const from = query('from')
+  const from = queryParam('from')
   const draft = useSignal<Draft | null>(from === '' ? EMPTY_DRAFT : null)
   const error = useSignal<string | null>(null)
   const isMasked = useSignal(false)
@@ -64,7 +64,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
     if (from === '') return
     draft.value = null
     error.value = null
-    call<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1${unmaskParameter('&')}`).then(
+    callApi<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1${unmaskParameter('&')}`).then(
       (record) => {
         isMasked.value = record.key?.isMasked === true || record.value?.isMasked === true
         draft.value = isMasked.value ? null : draftOf(name, record)
@@ -73,7 +73,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
         error.value = failure.message
       },
     )
-  }, [query('unmask')])
+  }, [queryParam('unmask')])
   return (
     <>
       <div class="head">
@@ -85,7 +85,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
         </p>
       )}
       <MaskNotice isMasked={isMasked.value} text="This record has masked fields. Unmask them to copy it." />
-      {error.value !== null && <Failure text={error.value} />}
+      {error.value !== null && <FailureNotice text={error.value} />}
       {draft.value !== null && <WriteForm topic={name} initial={draft.value} isCopy={from !== ''} />}
     </>
   )
@@ -96,13 +96,13 @@ function recordsPath(topic: string): string {
 }
 
 function draftOf(topic: string, record: WholeRecord): Draft {
-  const failed = failedCopyOf(topic, record)
+  const failed = copyDeadLetter(topic, record)
   const { key, value } = record
   const { headers } = failed ?? record
   const all = headers.map((header) => header.value)
   const isBytes = (payloads: readonly (Payload | null)[]): boolean =>
     payloads.some((payload) => payload !== null && textOf(bytesOf(payload)) === null)
-  const decoded = decodedOf(value)
+  const decoded = decodedValueOf(value)
   const parts = { key: [key], value: decoded === null ? [value] : [], headers: all }
   const base64 = (['key', 'value', 'headers'] as const).filter((part) => isBytes(parts[part]))
   const show = (part: keyof typeof parts, payload: Payload | null): string =>
@@ -119,7 +119,7 @@ function draftOf(topic: string, record: WholeRecord): Draft {
   }
 }
 
-function decodedOf(value: Payload | null): Draft['decoded'] {
+function decodedValueOf(value: Payload | null): Draft['decoded'] {
   if (value === null || value.decoded === null || !value.decoded.text.startsWith('{')) return null
   const bytes = bytesOf(value)
   // The console can only write the first message of a Protobuf file.
@@ -175,10 +175,10 @@ interface FormState {
 }
 
 function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
-  const source = isCopy ? '' : (SOURCES.find(({ id }) => id === query('values'))?.id ?? '')
+  const source = isCopy ? '' : (VALUE_SOURCES.find(({ id }) => id === queryParam('values'))?.id ?? '')
   const headers = useSignal(initial.headers)
   const hasValue = useSignal(initial.hasValue)
-  const shown = pretty(initial.value, isCopy)
+  const shown = prettyPrint(initial.value, isCopy)
   const value = useSignal(shown)
   const lines = useSignal('')
   const destination = useSignal(initial.failed?.origin ?? topic)
@@ -199,7 +199,7 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
     isBusy.value = true
     const to = destination.value
     try {
-      result.value = await call<WrittenRecords>(recordsPath(to), {
+      result.value = await callApi<WrittenRecords>(recordsPath(to), {
         method: 'POST',
         body: {
           // An empty key would put all such records into one partition.
@@ -228,7 +228,7 @@ function WriteForm(props: FormProps): VNode {
   const { source, headers, destination, schema, sampleId, target, isBusy, result, submit } = form
   return (
     <form class="form write" onSubmit={(event) => void submit(event)}>
-      {!isCopy && <Choice label="Record source" name="values" options={SOURCES} />}
+      {!isCopy && <ChoiceLinks label="Record source" name="values" options={VALUE_SOURCES} />}
       {isCopy && <DestinationField topic={topic} destination={destination} failed={initial.failed} />}
       <label class="line">
         Key{initial.base64.includes('key') && ' in base64'}
@@ -277,7 +277,7 @@ function WriteForm(props: FormProps): VNode {
 interface DestinationFieldProps {
   readonly topic: string
   readonly destination: Signal<string>
-  readonly failed: FailedCopy | null
+  readonly failed: DeadLetterCopy | null
 }
 
 function DestinationField({ topic, destination, failed }: DestinationFieldProps): VNode {
@@ -361,11 +361,11 @@ function WriteResult({
   const position = `${partition}:${offset}`
   return (
     <span role="status" ref={shown}>
-      {records === 1 ? 'Written to ' : `${count(records)} records written, starting at `}
+      {records === 1 ? 'Written to ' : `${formatCount(records)} records written, starting at `}
       <a class="link data" href={`/topics/${encodeURIComponent(topic)}?record=${position}`}>
         {position}
       </a>{' '}
-      <span class="soft">in {ms < 1000 ? `${Math.ceil(ms)} ms` : duration(ms)}</span>
+      <span class="soft">in {ms < 1000 ? `${Math.ceil(ms)} ms` : formatDuration(ms)}</span>
       {notStored !== undefined && (
         <span class="warn-text">
           {' '}
@@ -422,7 +422,7 @@ function Headers({ headers, isBytes, change }: HeadersProps): VNode {
 }
 
 /** Pretty-prints JSON for editing, but only if it round-trips, so that numbers keep their digits. */
-function pretty(text: string, isCopy: boolean): string {
+function prettyPrint(text: string, isCopy: boolean): string {
   if (!isCopy || !/^\s*[{[]/.test(text)) return text
   try {
     const value = JSON.parse(text) as unknown

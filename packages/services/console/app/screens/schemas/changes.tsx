@@ -2,11 +2,11 @@
 
 import type { VNode } from 'preact'
 import type { SchemaChanges, SchemaLine, SchemaProblem, SubjectPage } from '../../../src/schema-types.ts'
-import { Highlighted } from '../../components/highlighted.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { HighlightedCode } from '../../components/highlighted.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
-import { query } from '../../state/route.ts'
+import { queryParam } from '../../state/route.ts'
 import { detectLanguage } from '../../tokens.ts'
 import { SubjectFrame } from './head.tsx'
 import { Problems } from './problems.tsx'
@@ -27,7 +27,7 @@ export function SchemaChangesPage({ name }: { readonly name: string }): VNode {
 function Changes({ page }: { readonly page: SubjectPage }): VNode {
   const { versions } = page
   const to = chosenVersion(page)
-  const from = Number(query('from')) || (versions.findLast((version) => version < to) ?? to)
+  const from = Number(queryParam('from')) || (versions.findLast((version) => version < to) ?? to)
   const { data, error } = useLive<SchemaChanges>(`${versionPath(page)}/changes?from=${from}`).value
   return (
     <>
@@ -36,7 +36,7 @@ function Changes({ page }: { readonly page: SubjectPage }): VNode {
         to
         <VersionChoice label="To" name="version" value={to} versions={versions} />
       </div>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {error === null && data !== null && (
         <>
           <Compatibility direction="Backward" reader={data.to} writer={data.from} problems={data.backward} />
@@ -83,7 +83,7 @@ function DiffLines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode 
       const Line = ({ same: 'span', removed: 'del', added: 'ins' } as const)[change]
       shown.push(
         <Line>
-          <Highlighted text={text || ' '} language={language} />
+          <HighlightedCode text={text || ' '} language={language} />
         </Line>,
       )
     } else {

@@ -4,10 +4,10 @@ import type { SubjectPage } from '../../../src/schema-types.ts'
 import { Action } from '../../components/action.tsx'
 import { Tabs } from '../../components/tabs.tsx'
 import { plural } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { navigate } from '../../state/route.ts'
-import { LEVELS, subjectPath, TYPES } from './labels.ts'
+import { COMPATIBILITY_DESCRIPTIONS, SCHEMA_TYPE_LABELS, subjectPath } from './labels.ts'
 import { RegistryFailure } from './problems.tsx'
 
 interface FrameProps {
@@ -50,10 +50,10 @@ function Summary({ of: { subject, versions, ownLevel, defaultLevel } }: { readon
   return (
     <p class="facts">
       <span>
-        <b>{TYPES[type]}</b>
+        <b>{SCHEMA_TYPE_LABELS[type]}</b>
       </span>
       <span>{plural(versions.length, 'version')}</span>
-      <span title={LEVELS[ownLevel ?? defaultLevel]}>
+      <span title={COMPATIBILITY_DESCRIPTIONS[ownLevel ?? defaultLevel]}>
         compatibility: <b>{ownLevel ?? defaultLevel}</b>
         {ownLevel === null && ' (global default)'}
       </span>
@@ -74,15 +74,15 @@ function Actions({ of: { subject, ownLevel, defaultLevel } }: { readonly of: Sub
   const { name, isEnforced } = subject
   const path = `/api${subjectPath(name)}`
   const setLevel = async (fields: FormData): Promise<void> => {
-    await call(path, { method: 'PATCH', body: { level: fields.get('level') || null } })
+    await callApi(path, { method: 'PATCH', body: { level: fields.get('level') || null } })
   }
   const remove = async (): Promise<void> => {
-    await call(path, { method: 'DELETE', body: {} })
+    await callApi(path, { method: 'DELETE', body: {} })
     navigate('/schemas')
   }
   const options = [
     ['', `Use the global compatibility level, currently ${defaultLevel}.`] as const,
-    ...Object.entries(LEVELS),
+    ...Object.entries(COMPATIBILITY_DESCRIPTIONS),
   ]
   return (
     <span class="bar">

@@ -1,9 +1,13 @@
 import type { SchemaType } from '../../../src/schema-types.ts'
 
-export const TYPES: Readonly<Record<SchemaType, string>> = { AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' }
+export const SCHEMA_TYPE_LABELS: Readonly<Record<SchemaType, string>> = {
+  AVRO: 'Avro',
+  JSON: 'JSON Schema',
+  PROTOBUF: 'Protobuf',
+}
 
 /** What each compatibility level requires of a new version. */
-export const LEVELS: Readonly<Record<string, string>> = {
+export const COMPATIBILITY_DESCRIPTIONS: Readonly<Record<string, string>> = {
   BACKWARD: 'The new schema can read data written with the previous version. Upgrade consumers first.',
   BACKWARD_TRANSITIVE: 'The new schema can read data written with any earlier version.',
   FORWARD: 'The previous version can read data written with the new schema. Upgrade producers first.',

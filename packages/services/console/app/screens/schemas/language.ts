@@ -16,7 +16,7 @@ interface JsonVocabulary {
 const words = (list: string): string[] => list.split(/\s+/)
 
 const AVRO_TYPES = words('null boolean int long float double bytes string')
-const AVRO: JsonVocabulary = {
+const AVRO_VOCABULARY: JsonVocabulary = {
   keys: words(
     'type name namespace doc aliases fields default order symbols items values size logicalType precision scale',
   ),
@@ -33,7 +33,7 @@ const AVRO: JsonVocabulary = {
   ]),
 }
 
-const JSON_SCHEMA: JsonVocabulary = {
+const JSON_SCHEMA_VOCABULARY: JsonVocabulary = {
   keys: words(`$schema $id $ref $defs definitions title description default examples type enum const format pattern
     minLength maxLength minimum maximum exclusiveMinimum exclusiveMaximum multipleOf properties required
     additionalProperties patternProperties propertyNames minProperties maxProperties dependentRequired items
@@ -91,14 +91,14 @@ const protobufHighlighting = EditorView.decorations.compute(['doc'], ({ doc }) =
   return marks.finish()
 })
 
-function jsonWith(vocabulary: JsonVocabulary): Extension {
+function jsonLanguageWith(vocabulary: JsonVocabulary): Extension {
   const autocomplete = (context: CompletionContext): CompletionResult | null => completeJson(context, vocabulary)
   return [jsonLanguage, jsonLanguage.data.of({ autocomplete })]
 }
 
 export const SCHEMA_LANGUAGES: Readonly<Record<SchemaType, Extension>> = {
-  AVRO: jsonWith(AVRO),
-  JSON: jsonWith(JSON_SCHEMA),
+  AVRO: jsonLanguageWith(AVRO_VOCABULARY),
+  JSON: jsonLanguageWith(JSON_SCHEMA_VOCABULARY),
   PROTOBUF: [
     protobufHighlighting,
     EditorState.languageData.of(() => [{ autocomplete: completeProtobuf, commentTokens: { line: '//' } }]),

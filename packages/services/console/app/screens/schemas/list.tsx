@@ -1,11 +1,11 @@
 /** All subjects of the registry. */
 import type { VNode } from 'preact'
 import type { SubjectList, SubjectRow } from '../../../src/schema-types.ts'
-import { Filter, pageFilter } from '../../components/filter.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
-import { subjectPath, TYPES } from './labels.ts'
+import { SCHEMA_TYPE_LABELS, subjectPath } from './labels.ts'
 import { RegistryFailure } from './problems.tsx'
 
 const columns: readonly Column<SubjectRow>[] = [
@@ -19,7 +19,7 @@ const columns: readonly Column<SubjectRow>[] = [
       </a>
     ),
   },
-  { id: 'type', head: 'Type', sortKey: ({ type }) => type, cell: ({ type }) => TYPES[type] },
+  { id: 'type', head: 'Type', sortKey: ({ type }) => type, cell: ({ type }) => SCHEMA_TYPE_LABELS[type] },
   {
     id: 'topic',
     head: 'Topic',
@@ -45,7 +45,7 @@ const columns: readonly Column<SubjectRow>[] = [
 export function Subjects(): VNode {
   const { data, error, errorCode } = useLive<SubjectList>('/api/schemas').value
   const isSelected = pageFilter()
-  const shown = data?.subjects.filter(({ name, type }) => isSelected(name, TYPES[type])) ?? null
+  const shown = data?.subjects.filter(({ name, type }) => isSelected(name, SCHEMA_TYPE_LABELS[type])) ?? null
   const hasTable = data === null ? error === null : data.subjects.length > 0
   return (
     <>
@@ -81,7 +81,7 @@ export function Subjects(): VNode {
       {hasTable && (
         <>
           <div class="bar tools">
-            <Filter placeholder="Filter by subject or type" />
+            <FilterInput placeholder="Filter by subject or type" />
           </div>
           <Table label="Subjects" kind="subjects" columns={columns} rows={shown} keyOf={({ name }) => name} />
           {shown?.length === 0 && <p class="more">No subjects match the filter.</p>}

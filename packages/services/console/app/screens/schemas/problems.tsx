@@ -2,8 +2,8 @@
 
 import type { VNode } from 'preact'
 import type { SchemaProblem } from '../../../src/schema-types.ts'
-import { Command } from '../../components/command.tsx'
-import { type FailedCall, Failure } from '../../components/notice.tsx'
+import { CopyableCommand } from '../../components/command.tsx'
+import { type FailedCall, FailureNotice } from '../../components/notice.tsx'
 import { capitalize } from '../../format.ts'
 import { overview } from '../../state/overview.ts'
 
@@ -44,12 +44,12 @@ export function RegistryFailure({ text, code }: FailedCall): VNode {
       </section>
     )
   }
-  if (code !== 'REGISTRY_UNREACHABLE') return <Failure text={text} />
+  if (code !== 'REGISTRY_UNREACHABLE') return <FailureNotice text={text} />
   return (
     <section class="empty">
       <h2>The schema registry is unreachable</h2>
       <p>{capitalize(text)}. To start a registry, run:</p>
-      <Command text={`${command} registry -b ${bootstrap}`} />
+      <CopyableCommand text={`${command} registry -b ${bootstrap}`} />
     </section>
   )
 }

@@ -12,13 +12,13 @@ import type {
 } from '../../../src/schema-types.ts'
 import { CodeEditor } from '../../components/editor/code-editor.tsx'
 import { useValidation } from '../../components/editor/validation.ts'
-import { Failure } from '../../components/notice.tsx'
-import { call } from '../../state/api.ts'
+import { FailureNotice } from '../../components/notice.tsx'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { errorRange } from './error-range.ts'
 import { SubjectFrame } from './head.tsx'
-import { LEVELS, subjectPath, TYPES } from './labels.ts'
+import { COMPATIBILITY_DESCRIPTIONS, SCHEMA_TYPE_LABELS, subjectPath } from './labels.ts'
 import { SCHEMA_LANGUAGES } from './language.ts'
 import { Problems } from './problems.tsx'
 import { chosenVersion, versionPath } from './version.tsx'
@@ -34,7 +34,7 @@ const EXAMPLES: Readonly<Record<SchemaType, string>> = {
 }
 
 export function NewSubject(): VNode {
-  const type = Object.hasOwn(TYPES, query('type')) ? (query('type') as SchemaType) : 'AVRO'
+  const type = Object.hasOwn(SCHEMA_TYPE_LABELS, queryParam('type')) ? (queryParam('type') as SchemaType) : 'AVRO'
   const set = ({ currentTarget: { name, value } }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>
     navigate(withQuery({ [name]: value }), true)
   return (
@@ -50,7 +50,7 @@ export function NewSubject(): VNode {
             name="subject"
             autocomplete="off"
             spellcheck={false}
-            value={query('subject')}
+            value={queryParam('subject')}
             onInput={set}
           />
           <span class="soft">By default, serializers use the subjects TOPIC-value and TOPIC-key.</span>
@@ -58,7 +58,7 @@ export function NewSubject(): VNode {
         <label class="line">
           Type
           <select name="type" value={type} onChange={set}>
-            {Object.entries(TYPES).map(([id, words]) => (
+            {Object.entries(SCHEMA_TYPE_LABELS).map(([id, words]) => (
               <option key={id} value={id}>
                 {words}
               </option>
@@ -66,7 +66,7 @@ export function NewSubject(): VNode {
           </select>
         </label>
       </div>
-      <Editor subject={query('subject').trim()} type={type} start={EXAMPLES[type]} references={[]} mayChange />
+      <Editor subject={queryParam('subject').trim()} type={type} start={EXAMPLES[type]} references={[]} mayChange />
     </>
   )
 }
@@ -77,7 +77,7 @@ export function NewVersion({ name }: { readonly name: string }): VNode {
 
 function FromVersion({ page }: { readonly page: SubjectPage }): VNode | null {
   const { data, error } = useLive<SchemaVersion>(versionPath(page)).value
-  if (data === null) return error === null ? null : <Failure text={error} />
+  if (data === null) return error === null ? null : <FailureNotice text={error} />
   const level = page.ownLevel ?? page.defaultLevel
   const { type, text, references } = data
   return (
@@ -90,7 +90,7 @@ function FromVersion({ page }: { readonly page: SubjectPage }): VNode | null {
       rules={`${level} ${chosenVersion(page)}`}
     >
       <p class="soft">
-        {level}: {LEVELS[level]}
+        {level}: {COMPATIBILITY_DESCRIPTIONS[level]}
       </p>
     </Editor>
   )
@@ -122,7 +122,7 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
   const register = async (event: Event): Promise<void> => {
     event.preventDefault()
     try {
-      await call(`${path}/versions`, { method: 'POST', body })
+      await callApi(`${path}/versions`, { method: 'POST', body })
       navigate(subjectPath(subject))
     } catch (rejection) {
       error.value = (rejection as Error).message
@@ -147,7 +147,7 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
           {subject === '' && <p class="is idle">Enter a subject to validate the schema</p>}
           {verdict !== null && <CompatibilityVerdict of={verdict} />}
         </div>
-        {errorText !== null && <Failure text={errorText} />}
+        {errorText !== null && <FailureNotice text={errorText} />}
         {mayChange ? (
           <button class="button main" disabled={!isAccepted}>
             Register

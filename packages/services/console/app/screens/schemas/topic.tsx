@@ -2,11 +2,11 @@
 
 import type { VNode } from 'preact'
 import type { SchemaVersion, TopicSubjects } from '../../../src/schema-types.ts'
-import { Copy } from '../../components/copy.tsx'
-import { Highlighted } from '../../components/highlighted.tsx'
+import { CopyButton } from '../../components/copy.tsx'
+import { HighlightedCode } from '../../components/highlighted.tsx'
 import { useLive } from '../../state/live.ts'
 import { TopicFrame } from '../topic/head.tsx'
-import { subjectPath, TYPES } from './labels.ts'
+import { SCHEMA_TYPE_LABELS, subjectPath } from './labels.ts'
 import { RegistryFailure } from './problems.tsx'
 import { References } from './version.tsx'
 
@@ -74,16 +74,16 @@ function SubjectSection({ title, subject, newest, mayChange }: SubjectSectionPro
               {subject}
             </a>
             <span class="soft">
-              {TYPES[newest.type]}, version {newest.version}, schema ID {newest.id}
+              {SCHEMA_TYPE_LABELS[newest.type]}, version {newest.version}, schema ID {newest.id}
             </span>
             <References of={newest} />
-            <Copy label="Copy" kind="quiet small" text={() => newest.text} />
+            <CopyButton label="Copy" kind="quiet small" text={() => newest.text} />
           </>
         )}
       </div>
       {newest !== null && (
         <pre class="data source">
-          <Highlighted text={newest.text} />
+          <HighlightedCode text={newest.text} />
         </pre>
       )}
     </section>

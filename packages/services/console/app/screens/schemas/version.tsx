@@ -2,11 +2,11 @@
 
 import type { ComponentChildren, VNode } from 'preact'
 import type { SchemaTypeScript, SchemaVersion, SubjectPage } from '../../../src/schema-types.ts'
-import { Copy } from '../../components/copy.tsx'
-import { Highlighted } from '../../components/highlighted.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { CopyButton } from '../../components/copy.tsx'
+import { HighlightedCode } from '../../components/highlighted.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { useLive } from '../../state/live.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { SubjectFrame } from './head.tsx'
 import { subjectPath } from './labels.ts'
 
@@ -20,7 +20,7 @@ export function SchemaTypes({ name }: { readonly name: string }): VNode {
 
 /** The version in the URL, or the latest. */
 export function chosenVersion({ subject }: SubjectPage): number {
-  return Number(query('version')) || subject.version
+  return Number(queryParam('version')) || subject.version
 }
 
 export function versionPath(page: SubjectPage): string {
@@ -95,12 +95,12 @@ function Source({ page, text, error, children }: SourceProps): VNode {
       <div class="bar tools">
         <VersionChoice label="Version" name="version" value={chosenVersion(page)} versions={page.versions} />
         {error === null && children}
-        {error === null && text !== null && <Copy label="Copy" kind="quiet" text={() => text} />}
+        {error === null && text !== null && <CopyButton label="Copy" kind="quiet" text={() => text} />}
       </div>
       {error === null ? (
-        <pre class="data source">{text !== null && <Highlighted text={text} />}</pre>
+        <pre class="data source">{text !== null && <HighlightedCode text={text} />}</pre>
       ) : (
-        <Failure text={error} />
+        <FailureNotice text={error} />
       )}
     </>
   )

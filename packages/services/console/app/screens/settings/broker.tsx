@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import type { BrokerRow, ClusterPage } from '../../../src/api-types.ts'
 import { Size } from '../../components/amount.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { currentUrl } from '../../state/route.ts'
@@ -32,7 +32,7 @@ export function BrokerSettings({ name }: { readonly name: string }): VNode {
         )}
       </div>
       <p class="facts">{broker !== undefined && <BrokerSummary of={broker} />}</p>
-      {shown === undefined && error !== null && <Failure text={error} />}
+      {shown === undefined && error !== null && <FailureNotice text={error} />}
       {shown !== undefined && (
         <SettingsTable path={`/api/brokers/${encodeURIComponent(shown)}/settings`} hasCategories />
       )}

@@ -15,9 +15,9 @@ const CATEGORIES: readonly (readonly [title: string, names: RegExp])[] = [
   ['Topics', /topics?\.enable|^num\.partitions/],
   ['Network', /listener|connection|socket|request|fetch|network|quota/],
 ]
-const REST = 'Other'
+const DEFAULT_CATEGORY = 'Other'
 /** Most frequently used first. */
-const ORDER = [
+const CATEGORY_ORDER = [
   'Retention',
   'Topics',
   'Replication',
@@ -30,18 +30,18 @@ const ORDER = [
   'Security',
   'Controllers',
   'Remote storage',
-  REST,
+  DEFAULT_CATEGORY,
 ]
 
 export function categoryOf(name: string): string {
-  return CATEGORIES.find(([, names]) => names.test(name))?.[0] ?? REST
+  return CATEGORIES.find(([, names]) => names.test(name))?.[0] ?? DEFAULT_CATEGORY
 }
 
 /** Omits empty categories. */
 export function groupByCategory<T extends { readonly name: string }>(
   settings: readonly T[],
 ): [area: string, settings: T[]][] {
-  const areas = new Map(ORDER.map((title): [string, T[]] => [title, []]))
+  const areas = new Map(CATEGORY_ORDER.map((title): [string, T[]] => [title, []]))
   for (const setting of settings) areas.get(categoryOf(setting.name))!.push(setting)
   return [...areas].filter(([, some]) => some.length > 0)
 }

@@ -3,7 +3,7 @@ import type { Setting } from '../../../src/api-types.ts'
 
 type Entry = Pick<Setting, 'name' | 'value' | 'origin'>
 
-const ORIGINS: Readonly<Record<string, string>> = {
+const ORIGIN_LABELS: Readonly<Record<string, string>> = {
   topic: 'this topic',
   group: 'this group',
   connector: 'this connector',
@@ -24,5 +24,5 @@ export function isChanged(setting: Entry): boolean {
 
 export function originOf(setting: Entry): string {
   if (isStoredByCluster(setting)) return isChanged(setting) ? 'all brokers' : 'default'
-  return ORIGINS[setting.origin] ?? setting.origin
+  return ORIGIN_LABELS[setting.origin] ?? setting.origin
 }

@@ -4,13 +4,13 @@ import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { Setting, Settings } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { Choice } from '../../components/choice.tsx'
-import { Filter, pageFilter } from '../../components/filter.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { ChoiceLinks } from '../../components/choice.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
-import { call } from '../../state/api.ts'
-import { query } from '../../state/route.ts'
+import { callApi } from '../../state/api.ts'
+import { queryParam } from '../../state/route.ts'
 import { categoryOf, groupByCategory } from './categories.ts'
 import { isChanged, originOf } from './origin.ts'
 import { formatWithUnit, parseWithUnit, unitsHint } from './units.ts'
@@ -28,7 +28,7 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
   const settings = useSignal<Settings | null>(null)
   const error = useSignal<string | null>(null)
   useEffect(() => {
-    call<Settings>(path).then(
+    callApi<Settings>(path).then(
       (found) => {
         settings.value = found
       },
@@ -38,17 +38,17 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
     )
   }, [path])
   const change = async (body: object): Promise<void> => {
-    settings.value = await call<Settings>(path, { method: 'PATCH', body })
+    settings.value = await callApi<Settings>(path, { method: 'PATCH', body })
   }
   const all = settings.value?.entries.filter(({ name }) => nameFilter?.test(name) ?? true) ?? null
-  const onlyChanged = query('show') === 'changed'
+  const onlyChanged = queryParam('show') === 'changed'
   const isSelected = pageFilter()
   const shown =
     all?.filter(
       (setting) =>
         (!onlyChanged || isChanged(setting)) && isSelected(setting.name, hasCategories ? categoryOf(setting.name) : ''),
     ) ?? null
-  if (error.value !== null) return <Failure text={error.value} />
+  if (error.value !== null) return <FailureNotice text={error.value} />
   return (
     <>
       {all
@@ -60,8 +60,8 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
           </div>
         ))}
       <div class="bar tools">
-        <Filter placeholder="Filter by name" />
-        <Choice
+        <FilterInput placeholder="Filter by name" />
+        <ChoiceLinks
           label="Settings to show"
           name="show"
           options={[
@@ -82,7 +82,7 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
       ))}
       {shown?.length === 0 && (
         <p class="more">
-          {onlyChanged && query('filter') === ''
+          {onlyChanged && queryParam('filter') === ''
             ? 'All settings use their defaults.'
             : 'No setting matches the filter.'}
         </p>

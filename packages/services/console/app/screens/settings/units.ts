@@ -1,6 +1,6 @@
 /** Kafka's settings are plain numbers of milliseconds or bytes. People read and write them with units. */
 import { configValueOf } from '@ottla/base/units'
-import { bytes, duration } from '../../format.ts'
+import { formatBytes, formatDuration } from '../../format.ts'
 
 /** Describes the units that a config accepts. null if it accepts none. */
 export function unitsHint(name: string): string | null {
@@ -14,8 +14,8 @@ export function formatWithUnit(name: string, value: string): string | null {
   const number = Number(value)
   if (!/^\d+$/.test(value) || number < 1000) return null
   if (number > Number.MAX_SAFE_INTEGER) return 'no limit'
-  if (name.endsWith('.ms')) return duration(number)
-  return name.endsWith('.bytes') ? bytes(value) : null
+  if (name.endsWith('.ms')) return formatDuration(number)
+  return name.endsWith('.bytes') ? formatBytes(value) : null
 }
 
 /** Converts `3 days` to `259200000` for a `.ms` config. Throws for an invalid unit. Other text is unchanged. */

@@ -5,8 +5,8 @@ import type { SqlQueryRow, SqlSourceRow } from '../../../src/sql-types.ts'
 import { Action } from '../../components/action.tsx'
 import { TimeLag } from '../../components/lag.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { count, rate } from '../../format.ts'
-import { changes } from '../../state/api.ts'
+import { formatCount, formatRate } from '../../format.ts'
+import { clusterChanges } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 
 const topicLinks = (topics: readonly string[]): VNode[] =>
@@ -24,23 +24,23 @@ async function controlQuery(action: 'pause' | 'resume' | 'terminate', id: string
     signal: new AbortController().signal,
   } as const
   await readLines('/api/sql', request, () => {})
-  changes.dispatchEvent(new Event('change'))
+  clusterChanges.dispatchEvent(new Event('change'))
 }
 
 /** A query that keeps up is only a few commits behind. */
 const CATCH_UP_LAG_MS = 10_000
 
-function status({ isPaused, failure, lagMs }: SqlQueryRow): VNode {
+function statusCell({ isPaused, failure, lagMs }: SqlQueryRow): VNode {
   if (isPaused) return <span class="is warn">Paused</span>
   if (failure !== null) return <span class="is bad">Failed</span>
   return (lagMs ?? 0) > CATCH_UP_LAG_MS ? <span class="is warn">Catching up</span> : <span class="is ok">Running</span>
 }
 
-const dropped = (records: number | null): VNode => (
-  <span class={records ? 'warn-text' : undefined}>{count(records)}</span>
+const droppedCell = (records: number | null): VNode => (
+  <span class={records ? 'warn-text' : undefined}>{formatCount(records)}</span>
 )
 
-function actions({ id, statement, isPaused }: SqlQueryRow): VNode {
+function actionsCell({ id, statement, isPaused }: SqlQueryRow): VNode {
   return (
     <>
       {isPaused ? (
@@ -70,15 +70,15 @@ const queryColumns: readonly Column<SqlQueryRow>[] = [
       </a>
     ),
   },
-  { id: 'status', head: 'Status', cell: status },
+  { id: 'status', head: 'Status', cell: statusCell },
   { id: 'reads', head: 'Source topics', kind: 'wide cut', cell: ({ reads }) => topicLinks(reads) },
   { id: 'writes', head: 'Sink topic', kind: 'wide cut', cell: ({ writes }) => topicLinks(writes) },
-  { id: 'speed', head: 'Records/s', kind: 'n wide', cell: ({ perSecond }) => rate(perSecond) },
-  { id: 'unread', head: 'Lag', kind: 'n', cell: ({ unread }) => count(unread) },
+  { id: 'speed', head: 'Records/s', kind: 'n wide', cell: ({ perSecond }) => formatRate(perSecond) },
+  { id: 'unread', head: 'Lag', kind: 'n', cell: ({ unread }) => formatCount(unread) },
   { id: 'behind', head: 'Time lag', kind: 'n wide', cell: ({ lagMs }) => <TimeLag ms={lagMs} /> },
-  { id: 'late', head: 'Late', kind: 'n wide', cell: ({ lateRecords }) => dropped(lateRecords) },
-  { id: 'skipped', head: 'Skipped', kind: 'n wide', cell: ({ skippedRecords }) => dropped(skippedRecords) },
-  { id: 'end', head: 'Actions', kind: 'n wide', cell: actions },
+  { id: 'late', head: 'Late', kind: 'n wide', cell: ({ lateRecords }) => droppedCell(lateRecords) },
+  { id: 'skipped', head: 'Skipped', kind: 'n wide', cell: ({ skippedRecords }) => droppedCell(skippedRecords) },
+  { id: 'end', head: 'Actions', kind: 'n wide', cell: actionsCell },
 ]
 
 export function Queries({ queries }: { readonly queries: readonly SqlQueryRow[] }): VNode {

@@ -51,7 +51,7 @@ export function measuresOf({ columns }: SqlResult): string[] {
 }
 
 /** Uses lines for streams and for rows with a time, and bars otherwise. */
-export function chartOf(result: SqlResult, measure: string): BarChart | LineChart {
+export function buildChart(result: SqlResult, measure: string): BarChart | LineChart {
   const { columns, rows, kind, isTable, total } = result
   const measureIndex = columns.findIndex(({ name }) => name === measure)
   // In a changelog, a deletion repeats the last values of its row.
@@ -93,7 +93,7 @@ export function chartOf(result: SqlResult, measure: string): BarChart | LineChar
     type: 'lines',
     timeColumn: axis?.name ?? null,
     totalSeries: groups.size,
-    ...align(largest(groups), isWindowed),
+    ...alignSeries(largestGroups(groups), isWindowed),
   }
 }
 
@@ -144,7 +144,7 @@ function parseTime(cell: string | null, isEpochMs: boolean): number {
 type Group = readonly [name: string, points: readonly Point[]]
 
 /** The result is sorted by name, so that live series keep their colors when they overtake each other. */
-function largest(groups: Iterable<Group>): Group[] {
+function largestGroups(groups: Iterable<Group>): Group[] {
   const magnitude = ([, points]: Group): number => points.reduce((sum, { value }) => sum + Math.abs(value ?? 0), 0)
   return [...groups]
     .sort((a, b) => magnitude(b) - magnitude(a))
@@ -153,7 +153,7 @@ function largest(groups: Iterable<Group>): Group[] {
 }
 
 /** Puts all series on shared x values. Null values and empty windows interrupt a line. */
-function align(groups: readonly Group[], isWindowed: boolean): Pick<LineChart, 'xs' | 'series'> {
+function alignSeries(groups: readonly Group[], isWindowed: boolean): Pick<LineChart, 'xs' | 'series'> {
   // A series can have several rows with the same timestamp, and each needs a slot.
   const slots = new Map<number, number>()
   for (const [, points] of groups) {

@@ -14,7 +14,7 @@ export interface CompletionCatalog {
 
 const withArrow = (signature: string): string => signature.replaceAll('->', '→')
 
-const functions = CATEGORIES.flatMap(({ entries }) => Object.entries(entries)).map(
+const functionCompletions = CATEGORIES.flatMap(({ entries }) => Object.entries(entries)).map(
   ([name, { signatures, description }]): Completion => ({
     label: name,
     detail: withArrow(signatures[0]!),
@@ -25,17 +25,17 @@ const functions = CATEGORIES.flatMap(({ entries }) => Object.entries(entries)).m
   }),
 )
 
-const builtIns: readonly Completion[] = [
+const builtInCompletions: readonly Completion[] = [
   ...KEYWORDS.map((label) => ({ label, boost: 1 })),
   ...TYPE_NAMES.map((label) => ({ label, detail: 'type' })),
   ...PSEUDO_COLUMN_NAMES.map((label) => ({ label, detail: 'pseudocolumn', boost: -1 })),
-  ...functions,
+  ...functionCompletions,
 ]
 
 const { language } = SQLDialect.define({
   keywords: KEYWORDS.join(' '),
   types: TYPE_NAMES.join(' '),
-  builtin: functions.flatMap(({ label }) => (KEYWORDS.includes(label) ? [] : label)).join(' '),
+  builtin: functionCompletions.flatMap(({ label }) => (KEYWORDS.includes(label) ? [] : label)).join(' '),
   identifierQuotes: '`"',
 })
 
@@ -84,7 +84,7 @@ async function complete(context: CompletionContext, catalog: CompletionCatalog):
   if (isUnwanted && !explicit) return null
   const fields = await fieldsAt(qualifier.match(new RegExp(NAME, 'gu')) ?? [], statement, catalog)
   const options = fields.map(({ name, type }) => nameOption(name, type, quote !== ''))
-  if (qualifier === '' && quote === '') options.push(...builtIns)
+  if (qualifier === '' && quote === '') options.push(...builtInCompletions)
   return { from: pos - typed.length, options, validFor: PLAIN_NAME }
 }
 

@@ -6,31 +6,31 @@ import { percent, XAxis } from '../../components/chart/axes.tsx'
 import { useChartCursor } from '../../components/chart/cursor.ts'
 import { Plot } from '../../components/chart/plot.tsx'
 import { integerTicks, positionBetween, timeTicks, valueScale } from '../../components/chart/scale.ts'
-import { exact, formatTimestamp, UNKNOWN } from '../../format.ts'
-import { type BarChart, chartOf, type LineChart, measuresOf, shownPart } from './chart.ts'
+import { formatExact, formatTimestamp, UNKNOWN } from '../../format.ts'
+import { type BarChart, buildChart, type LineChart, measuresOf, shownPart } from './chart.ts'
 
-const SCIENTIFIC = new Intl.NumberFormat('en', { notation: 'scientific' })
-const COMPACT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
-const DETAILED = new Intl.NumberFormat('en', {
+const SCIENTIFIC_FORMAT = new Intl.NumberFormat('en', { notation: 'scientific' })
+const COMPACT_FORMAT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
+const DETAILED_FORMAT = new Intl.NumberFormat('en', {
   maximumFractionDigits: 2,
   maximumSignificantDigits: 4,
   roundingPriority: 'morePrecision',
 })
 
-function formatValue(value: number | null, format = DETAILED): string {
+function formatValue(value: number | null, format = DETAILED_FORMAT): string {
   if (value === null) return UNKNOWN
   const isExtreme = value !== 0 && (Math.abs(value) < 1e-4 || Math.abs(value) >= 1e15)
-  return (isExtreme ? SCIENTIFIC : format).format(value)
+  return (isExtreme ? SCIENTIFIC_FORMAT : format).format(value)
 }
 
-const formatTick = (value: number): string => formatValue(value, COMPACT)
+const formatTick = (value: number): string => formatValue(value, COMPACT_FORMAT)
 
 export function ResultChart({ result }: { readonly result: SqlResult }): VNode | null {
   const chosen = useSignal('')
   const measures = measuresOf(result)
   const measure = measures.includes(chosen.value) ? chosen.value : measures.at(-1)
   if (measure === undefined) return null
-  const chart = chartOf(result, measure)
+  const chart = buildChart(result, measure)
   return (
     <div class="result-chart">
       <div class="bar">
@@ -56,9 +56,9 @@ export function ResultChart({ result }: { readonly result: SqlResult }): VNode |
 function describeOmissions(chart: BarChart | LineChart, result: SqlResult): string {
   const charted = chart.type === 'bars' ? chart.bars.length : result.rows.length
   const notes: string[] = []
-  if (charted < result.total) notes.push(`Only the ${shownPart(result)} ${exact(charted)} rows are charted.`)
+  if (charted < result.total) notes.push(`Only the ${shownPart(result)} ${formatExact(charted)} rows are charted.`)
   if (chart.type === 'lines' && chart.totalSeries > chart.series.length) {
-    notes.push(`Showing the ${chart.series.length} largest of ${exact(chart.totalSeries)} series.`)
+    notes.push(`Showing the ${chart.series.length} largest of ${formatExact(chart.totalSeries)} series.`)
   }
   return notes.join(' ')
 }
@@ -70,7 +70,7 @@ function LineChartView({ chart, measure }: { readonly chart: LineChart; readonly
   const positions = xs.map((x) => positionBetween(x, from, to))
   const cursor = useChartCursor(positions)
   const shownIndex = cursor.index ?? xs.length - 1
-  const formatX = timeColumn === null ? (row: number): string => `Row ${exact(row)}` : formatTimestamp
+  const formatX = timeColumn === null ? (row: number): string => `Row ${formatExact(row)}` : formatTimestamp
   const lines = series.map((line, index) => ({ ...line, kind: `series-${index}` }))
   return (
     <div role="group" aria-label="Chart. Use the arrow keys to read its values" tabIndex={0} {...cursor.handlers}>
@@ -84,7 +84,7 @@ function LineChartView({ chart, measure }: { readonly chart: LineChart; readonly
           format={formatTick}
           highlightedIndex={cursor.index}
         />
-        <XAxis ticks={timeColumn === null ? integerTicks(from, to, exact) : timeTicks(from, to)} />
+        <XAxis ticks={timeColumn === null ? integerTicks(from, to, formatExact) : timeTicks(from, to)} />
         <figcaption aria-live={cursor.index === null ? 'off' : 'polite'} aria-atomic="true">
           <span>
             {timeColumn} <b>{formatX(xs[shownIndex]!)}</b>

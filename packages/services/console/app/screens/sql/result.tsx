@@ -1,21 +1,21 @@
 /** The rows of a query, and a chart of one of its numbers. */
 import type { VNode } from 'preact'
 import type { SqlResult } from '../../../src/sql-types.ts'
-import { exact, plural } from '../../format.ts'
+import { formatExact, plural } from '../../format.ts'
 import { shownPart } from './chart.ts'
 import { ResultChart } from './result-chart.tsx'
 
 export function Result({ result, isRunning }: { readonly result: SqlResult; readonly isRunning: boolean }): VNode {
   const { columns, rows, total, kind, isCaughtUp } = result
   const part = `the ${shownPart(result)}`
-  const amount = kind === 'first' ? `Showing ${part} ${exact(rows.length)} rows` : plural(total, 'row')
+  const amount = kind === 'first' ? `Showing ${part} ${formatExact(rows.length)} rows` : plural(total, 'row')
   return (
     <section aria-labelledby="result">
       <div class="bar">
         <h2 id="result">Result</h2>
         <span class="soft">
           {amount}
-          {kind !== 'first' && total > rows.length && `, showing ${part} ${exact(rows.length)}`}
+          {kind !== 'first' && total > rows.length && `, showing ${part} ${formatExact(rows.length)}`}
         </span>
         {isRunning && <span class="is ok">{isCaughtUp ? 'Live' : 'Catching up'}</span>}
       </div>

@@ -6,11 +6,11 @@ import { useEffect, useRef } from 'preact/hooks'
 import type { TopicList } from '../../../src/api-types.ts'
 import type { SqlPage, SqlProgress, SqlResult } from '../../../src/sql-types.ts'
 import { Action } from '../../components/action.tsx'
-import { Failure } from '../../components/notice.tsx'
-import { type CallError, changes } from '../../state/api.ts'
+import { FailureNotice } from '../../components/notice.tsx'
+import { type CallError, clusterChanges } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 import { useLive } from '../../state/live.ts'
-import { navigate, query, withQuery } from '../../state/route.ts'
+import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { Queries, Sources } from './catalog.tsx'
 import { Result } from './result.tsx'
 import { StatementEditor } from './statement-editor.tsx'
@@ -63,7 +63,7 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
       update({ error: failure as CallError })
     }
     update({ isRunning: false })
-    changes.dispatchEvent(new Event('change'))
+    clusterChanges.dispatchEvent(new Event('change'))
   }
   return { run: run.value, start, stop: () => running.current?.abort() }
 }
@@ -71,7 +71,7 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
 export function Sql(): VNode {
   const { data, error } = useLive<SqlPage>('/api/sql').value
   // A link only fills the editor. Running it automatically could drop a table.
-  const text = useSignal(query('q').replaceAll(/\r\n?/g, '\n'))
+  const text = useSignal(queryParam('q').replaceAll(/\r\n?/g, '\n'))
   const unmask = useSignal(false)
   const { run, start, stop } = useExecution(text, unmask)
   const runExample = (statement: string): void => {
@@ -86,7 +86,7 @@ export function Sql(): VNode {
       <div class="head">
         <h1>SQL</h1>
       </div>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       <StatementEditor
         value={text.value}
         runError={run.statements === text.value ? failure : null}
@@ -108,7 +108,7 @@ export function Sql(): VNode {
       {failure?.code === 'DELETES_TOPIC' ? (
         <ConfirmDeletion warning={failure.message} confirm={() => void start(true)} />
       ) : (
-        failure !== null && <Failure text={failure.message} />
+        failure !== null && <FailureNotice text={failure.message} />
       )}
       {notes.length > 0 && (
         <p class="notes soft" role="status">

@@ -5,11 +5,11 @@ import type { TopicList } from '../../../src/api-types.ts'
 import type { SqlCheck, SqlFields, SqlPage } from '../../../src/sql-types.ts'
 import { CodeEditor } from '../../components/editor/code-editor.tsx'
 import { useValidation } from '../../components/editor/validation.ts'
-import { type CallError, call, changes } from '../../state/api.ts'
+import { type CallError, callApi, clusterChanges } from '../../state/api.ts'
 import { type CompletionCatalog, sqlLanguage } from './language.ts'
 
 /** Describing an undeclared topic samples its records, which is too expensive for every keystroke. */
-const CACHE_MS = 30_000
+const CACHE_TTL_MS = 30_000
 const LOOKUP_TIMEOUT_MS = 5000
 
 type ResponseCache = Map<string, Promise<unknown>>
@@ -19,9 +19,9 @@ function cachedCatalog(cache: ResponseCache): CompletionCatalog {
     if (!cache.has(path)) {
       cache.set(
         path,
-        call(path, { signal: AbortSignal.timeout(LOOKUP_TIMEOUT_MS) }).catch(() => null),
+        callApi(path, { signal: AbortSignal.timeout(LOOKUP_TIMEOUT_MS) }).catch(() => null),
       )
-      setTimeout(() => cache.delete(path), CACHE_MS)
+      setTimeout(() => cache.delete(path), CACHE_TTL_MS)
     }
     return cache.get(path) as Promise<T | null>
   }
@@ -51,8 +51,8 @@ export function StatementEditor({ runError, ...editor }: StatementEditorProps): 
   const language = useMemo(() => sqlLanguage(cachedCatalog(cache)), [])
   useEffect(() => {
     const clear = (): void => cache.clear()
-    changes.addEventListener('change', clear)
-    return () => changes.removeEventListener('change', clear)
+    clusterChanges.addEventListener('change', clear)
+    return () => clusterChanges.removeEventListener('change', clear)
   }, [])
   const { result, isCurrent } = useValidation<SqlCheck>('/api/sql/check', { statements: editor.value })
   const { message = '', offset = null } = (isCurrent ? result?.syntaxError : null) ?? runError ?? {}

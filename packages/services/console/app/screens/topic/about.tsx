@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import type { Catalog } from '../../../src/team-types.ts'
 import { Action } from '../../components/action.tsx'
-import { call } from '../../state/api.ts'
+import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 
 export function About({ name }: { readonly name: string }): VNode {
@@ -13,7 +13,7 @@ export function About({ name }: { readonly name: string }): VNode {
   const { owner = '', description = '', tags = [] } = data.entries.find(({ topic }) => topic === name) ?? {}
   const save = async (fields: FormData): Promise<void> => {
     const body = { ...Object.fromEntries(fields), tags: (fields.get('tags') as string).split(/[\s,]+/).filter(Boolean) }
-    await call(`/api/topics/${encodeURIComponent(name)}/catalog`, { method: 'POST', body })
+    await callApi(`/api/topics/${encodeURIComponent(name)}/catalog`, { method: 'POST', body })
   }
   return (
     <div class="about">
@@ -23,13 +23,13 @@ export function About({ name }: { readonly name: string }): VNode {
       ) : (
         <span>
           Owner:{' '}
-          <a class="link" href={searchFor(owner)}>
+          <a class="link" href={searchHref(owner)}>
             {owner}
           </a>
         </span>
       )}
       {tags.map((tag) => (
-        <a key={tag} class="topic-tag" href={searchFor(tag)}>
+        <a key={tag} class="topic-tag" href={searchHref(tag)}>
           {tag}
         </a>
       ))}
@@ -52,6 +52,6 @@ export function About({ name }: { readonly name: string }): VNode {
   )
 }
 
-function searchFor(text: string): string {
+function searchHref(text: string): string {
   return `/topics?filter=${encodeURIComponent(text)}`
 }

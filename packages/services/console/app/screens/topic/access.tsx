@@ -4,7 +4,7 @@ import type { TopicAccess as Access, AclRow, UserAccess, Verdict } from '../../.
 import { type Column, Table } from '../../components/table.tsx'
 import { useLive } from '../../state/live.ts'
 import { AccessFailure } from '../access/head.tsx'
-import { describeAcl, user } from '../access/labels.ts'
+import { describeAcl, userLabel } from '../access/labels.ts'
 import { NoAuthorizer } from '../access/rules.tsx'
 import { TopicFrame } from './head.tsx'
 
@@ -57,14 +57,14 @@ function Permissions({ topic }: { readonly topic: string }): VNode | null {
               <span class="dim">ACL {index + 1}</span> <span>{describeAcl(rule)}</span>
             </li>
           ))}
-          {rules.length === 0 && <li class="soft">This topic has no ACLs. {withoutRules(data)}</li>}
+          {rules.length === 0 && <li class="soft">This topic has no ACLs. {describeDefaultAccess(data)}</li>}
         </ol>
       </section>
     </>
   )
 }
 
-function withoutRules({ users, knowsSuperUsers }: Access): string {
+function describeDefaultAccess({ users, knowsSuperUsers }: Access): string {
   if (!knowsSuperUsers) {
     return 'Only super users can access the topic, unless the brokers set allow.everyone.if.no.acl.found=true. That setting is not visible to clients.'
   }
@@ -77,7 +77,8 @@ function columnsOf(users: readonly UserAccess[], rules: readonly AclRow[]): Colu
   const numbers = new Map(rules.map((rule, index) => [JSON.stringify(rule), index + 1]))
   const withHosts = new Set(users.filter(({ host }) => host !== '*').map(({ principal }) => principal))
   const isAlone = users.every(({ principal }) => principal === 'User:*')
-  const nameOf = (row: UserAccess): string => (row.principal === 'User:*' && !isAlone ? 'everyone else' : user(row))
+  const nameOf = (row: UserAccess): string =>
+    row.principal === 'User:*' && !isAlone ? 'everyone else' : userLabel(row)
   const noteOf = ({ principal, host, read }: UserAccess): string => {
     if (read.reason === 'super user') return 'super user'
     return host !== '*' ? `from ${host}` : withHosts.has(principal) ? 'from other addresses' : ''

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact'
 import type { TopicRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { count } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { formatCount } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
 import { navigate } from '../../state/route.ts'
 import { PurgeTopic } from './purge.tsx'
 
@@ -12,10 +12,10 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
   if (isInternal) return null
   const path = `/api/topics/${encodeURIComponent(name)}`
   const addPartitions = async (fields: FormData): Promise<void> => {
-    await call(path, { method: 'PATCH', body: { partitions: fields.get('partitions') as string } })
+    await callApi(path, { method: 'PATCH', body: { partitions: fields.get('partitions') as string } })
   }
   const remove = async (): Promise<void> => {
-    await call(path, { method: 'DELETE', body: {} })
+    await callApi(path, { method: 'DELETE', body: {} })
     navigate('/topics')
   }
   const readers =
@@ -23,7 +23,7 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
   const deletion = (
     <Action label="Delete" title={`Delete the topic ${name}`} typed={name} run={remove}>
       <p>
-        The topic and about {count(records)} records will be permanently deleted.{readers}
+        The topic and about {formatCount(records)} records will be permanently deleted.{readers}
       </p>
     </Action>
   )

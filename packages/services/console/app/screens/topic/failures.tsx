@@ -6,13 +6,13 @@ import { useEffect, useRef } from 'preact/hooks'
 import type { FailureReason, Failures, RedriveProgress } from '../../../src/record-types.ts'
 import { MASKED } from '../../../src/records/masked.ts'
 import { Action } from '../../components/action.tsx'
-import { Ago } from '../../components/duration.tsx'
+import { TimeAgo } from '../../components/duration.tsx'
 import { MaskNotice, unmaskParameter } from '../../components/masked.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { ReadersWarning } from '../../components/readers.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { count, plural } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { formatCount, plural } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 import { TopicFrame } from './head.tsx'
 
@@ -22,7 +22,7 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`
   const load = async (): Promise<void> => {
     try {
-      failures.value = await call<Failures>(`${path}/failures${unmaskParameter('?')}`)
+      failures.value = await callApi<Failures>(`${path}/failures${unmaskParameter('?')}`)
       error.value = null
     } catch (failure) {
       error.value = (failure as Error).message
@@ -31,7 +31,7 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
   useEffect(() => void load(), [unmaskParameter('?')])
   const shared = { path, done: load }
   const reasons = failures.value?.reasons ?? null
-  const waiting = waitingOf(reasons ?? [])
+  const waiting = countWaiting(reasons ?? [])
   return (
     <TopicFrame name={name}>
       {() => (
@@ -42,7 +42,7 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
           />
           {error.value !== null && (
             <section>
-              <Failure text={error.value} />
+              <FailureNotice text={error.value} />
             </section>
           )}
           {reasons?.length === 0 && (
@@ -73,7 +73,7 @@ function nameOf({ group, origin, reason }: FailureReason): string {
   return JSON.stringify([group, origin, reason])
 }
 
-function waitingOf(reasons: readonly FailureReason[]): number {
+function countWaiting(reasons: readonly FailureReason[]): number {
   return reasons.reduce((total, { waiting }) => total + waiting, 0)
 }
 
@@ -96,10 +96,15 @@ function columnsOf(shared: Pick<RedriveProps, 'path' | 'done'>): readonly Column
       head: 'Pending',
       kind: 'n',
       sortKey: ({ waiting }) => waiting,
-      cell: ({ waiting }) => count(waiting),
+      cell: ({ waiting }) => formatCount(waiting),
     },
-    { id: 'redriven', head: 'Redriven', kind: 'n wide soft', cell: ({ redriven }) => count(redriven) },
-    { id: 'newest', head: 'Newest', kind: 'n wide soft', cell: ({ newest }) => <Ago time={newest} now={Date.now()} /> },
+    { id: 'redriven', head: 'Redriven', kind: 'n wide soft', cell: ({ redriven }) => formatCount(redriven) },
+    {
+      id: 'newest',
+      head: 'Newest',
+      kind: 'n wide soft',
+      cell: ({ newest }) => <TimeAgo time={newest} now={Date.now()} />,
+    },
     {
       id: 'action',
       head: <span class="hidden">Action</span>,
@@ -118,7 +123,7 @@ interface RedriveProps {
 }
 
 function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
-  const records = waitingOf(reasons)
+  const records = countWaiting(reasons)
   const progress = useSignal<RedriveProgress | null>(null)
   const stop = useRef(new AbortController())
   const run = async (fields: FormData): Promise<void> => {
@@ -221,5 +226,5 @@ interface ProgressProps {
 
 function Progress({ progress: { value }, closed }: ProgressProps): VNode {
   useEffect(() => closed, [])
-  return <p role="status">{value === null ? '' : `${count(value.redriven)} redriven`}</p>
+  return <p role="status">{value === null ? '' : `${formatCount(value.redriven)} redriven`}</p>
 }

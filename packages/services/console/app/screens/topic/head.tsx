@@ -1,9 +1,9 @@
 /** The header shared by all pages of a topic. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { TopicPage, TopicRow } from '../../../src/api-types.ts'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { Tabs } from '../../components/tabs.tsx'
-import { bytes, count, exact, exactBytes, plural, rate } from '../../format.ts'
+import { formatBytes, formatCount, formatExact, formatExactBytes, formatRate, plural } from '../../format.ts'
 import { type Live, useLive } from '../../state/live.ts'
 import { describeRetention } from '../retention.ts'
 import { About } from './about.tsx'
@@ -49,11 +49,11 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
       />
       {live.error !== null && (
         <section>
-          <Failure text={live.error}>
+          <FailureNotice text={live.error}>
             <a class="button small" href="/topics">
               All topics
             </a>
-          </Failure>
+          </FailureNotice>
         </section>
       )}
       {children(live)}
@@ -75,17 +75,17 @@ function Summary({ topic }: { readonly topic: TopicRow | null }): VNode {
   return (
     <p class="facts">
       <span>
-        <b>{rate(topic.written)}</b> records/s
+        <b>{formatRate(topic.written)}</b> records/s
       </span>
       {topic.records === null ? (
         <span title="Some partition leaders are unavailable">record count unknown</span>
       ) : (
-        <span title={exact(topic.records)}>
-          <b>≈ {count(topic.records)}</b> {topic.records === '1' ? 'record' : 'records'}
+        <span title={formatExact(topic.records)}>
+          <b>≈ {formatCount(topic.records)}</b> {topic.records === '1' ? 'record' : 'records'}
         </span>
       )}
-      <span title={exactBytes(topic.bytes)}>
-        <b>{bytes(topic.bytes)}</b>
+      <span title={formatExactBytes(topic.bytes)}>
+        <b>{formatBytes(topic.bytes)}</b>
       </span>
       <span>{plural(topic.partitions, 'partition')}</span>
       <span>{`replication factor ${topic.replicas}`}</span>

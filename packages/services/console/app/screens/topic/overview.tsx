@@ -1,9 +1,9 @@
 /** A topic's throughput, partition load, producers and consumers. */
 import type { VNode } from 'preact'
 import type { TopicPage } from '../../../src/api-types.ts'
-import { Ago } from '../../components/duration.tsx'
+import { TimeAgo } from '../../components/duration.tsx'
 import { RecentCharts } from '../../components/recent-charts.tsx'
-import { bytes, plural, UNKNOWN } from '../../format.ts'
+import { formatBytes, plural, UNKNOWN } from '../../format.ts'
 import { VolumeChart } from '../records/volume.tsx'
 import { TopicFrame } from './head.tsx'
 import { PartitionStrip } from './strip.tsx'
@@ -55,16 +55,16 @@ function Summary({ page: { topic, parts, time, backup } }: { readonly page: Topi
   const leaders = [...new Set(parts.flatMap(({ leader }) => leader ?? []))].sort((a, b) => a - b)
   // The sizes are some seconds older than the offsets, so a new topic has records without a size.
   const about = (value: number | null): string =>
-    value === null || size === 0 ? UNKNOWN : `≈ ${bytes(Math.round(value))}`
+    value === null || size === 0 ? UNKNOWN : `≈ ${formatBytes(Math.round(value))}`
   return (
     <dl>
       <div>
         <dt>Last write</dt>
-        <dd>{topic.lastWrite === null ? UNKNOWN : <Ago time={topic.lastWrite} now={time} />}</dd>
+        <dd>{topic.lastWrite === null ? UNKNOWN : <TimeAgo time={topic.lastWrite} now={time} />}</dd>
       </div>
       <div>
         <dt>Last backup</dt>
-        <dd title={backup?.url}>{backup === null ? 'none known' : <Ago time={backup.atMs} now={time} />}</dd>
+        <dd title={backup?.url}>{backup === null ? 'none known' : <TimeAgo time={backup.atMs} now={time} />}</dd>
       </div>
       <div>
         <dt>Average record size</dt>
@@ -78,7 +78,7 @@ function Summary({ page: { topic, parts, time, backup } }: { readonly page: Topi
         <>
           <div>
             <dt>Local, remote</dt>
-            <dd>{`${bytes(topic.bytes)}, ${bytes(sum('remoteBytes'))}`}</dd>
+            <dd>{`${formatBytes(topic.bytes)}, ${formatBytes(sum('remoteBytes'))}`}</dd>
           </div>
           <div>
             <dt>Upload lag</dt>

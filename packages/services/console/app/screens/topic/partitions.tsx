@@ -5,7 +5,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
 import { TopicFrame } from './head.tsx'
 
-export function recordsOf({ start, end }: PartitionRow): number | null {
+export function recordCount({ start, end }: PartitionRow): number | null {
   return start === null || end === null ? null : Number(BigInt(end) - BigInt(start))
 }
 
@@ -25,7 +25,13 @@ const columns: readonly Column<PartitionRow>[] = [
   { id: 'replicas', head: 'Replicas', cell: (part) => <Replicas part={part} /> },
   { id: 'start', head: 'Start offset', kind: 'n data wide', cell: ({ start }) => start ?? UNKNOWN },
   { id: 'end', head: 'End offset', kind: 'n data wide', cell: ({ end }) => end ?? UNKNOWN },
-  { id: 'records', head: 'Records ≈', kind: 'n', sortKey: recordsOf, cell: (part) => <Count of={recordsOf(part)} /> },
+  {
+    id: 'records',
+    head: 'Records ≈',
+    kind: 'n',
+    sortKey: recordCount,
+    cell: (part) => <Count of={recordCount(part)} />,
+  },
   {
     id: 'size',
     head: 'Size',

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import type { ClientList } from '../../../src/api-types.ts'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { Table } from '../../components/table.tsx'
 import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
@@ -19,7 +19,7 @@ function Producers({ topic }: { readonly topic: string }): VNode {
     <>
       {error !== null && (
         <section>
-          <Failure text={error} />
+          <FailureNotice text={error} />
         </section>
       )}
       {rows?.length === 0 ? (

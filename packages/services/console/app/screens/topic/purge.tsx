@@ -2,8 +2,8 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { TopicRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { count } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { formatCount } from '../../format.ts'
+import { callApi } from '../../state/api.ts'
 
 /**
  * Deletes all records of a topic, or the old ones of one partition. `readers` is a sentence about the groups that read
@@ -12,7 +12,7 @@ import { call } from '../../state/api.ts'
 export function PurgeTopic({ topic, readers }: { readonly topic: TopicRow; readonly readers: string }): VNode {
   const run = async (fields: FormData): Promise<void> => {
     const body = fields.has('before') ? { partition: fields.get('partition'), before: fields.get('before') } : {}
-    await call(`/api/topics/${encodeURIComponent(topic.name)}/records`, { method: 'DELETE', body })
+    await callApi(`/api/topics/${encodeURIComponent(topic.name)}/records`, { method: 'DELETE', body })
   }
   return (
     <Action label="Purge" title={`Delete records from ${topic.name}`} typed={topic.name} run={run}>
@@ -41,7 +41,7 @@ function PurgeAmount({ topic: { records, partitions } }: { readonly topic: Topic
     <>
       <fieldset>
         <legend class="hidden">Records to delete</legend>
-        {option(true, `All records, about ${count(records)}`)}
+        {option(true, `All records, about ${formatCount(records)}`)}
         {option(false, 'Records before an offset in one partition')}
       </fieldset>
       {!isAll.value && (

@@ -1,10 +1,10 @@
 /** One bar for each partition, so that a partition with too much load stands out. */
 import type { VNode } from 'preact'
 import type { PartitionRow, TopicLoad } from '../../../src/api-types.ts'
-import { Choice } from '../../components/choice.tsx'
-import { bytes, count, exact, exactBytes, timeOfDay } from '../../format.ts'
-import { query } from '../../state/route.ts'
-import { recordsOf } from './partitions.tsx'
+import { ChoiceLinks } from '../../components/choice.tsx'
+import { formatBytes, formatCount, formatExact, formatExactBytes, timeOfDay } from '../../format.ts'
+import { queryParam } from '../../state/route.ts'
+import { recordCount } from './partitions.tsx'
 import { skewOf } from './skew.ts'
 
 /** With more partitions, the bars are narrow and have no text. */
@@ -20,20 +20,22 @@ interface StripProps {
   readonly load: TopicLoad
 }
 
-interface Measured {
+interface Measurement {
   readonly title: string
   readonly values: readonly (number | null)[]
   readonly format: (value: number | null) => string
 }
 
-function measure({ parts, load }: StripProps): Measured {
-  if (query('load') === 'records') return { title: 'All records.', values: parts.map(recordsOf), format: count }
-  if (query('load') === 'size') {
+function measure({ parts, load }: StripProps): Measurement {
+  if (queryParam('load') === 'records') {
+    return { title: 'All records.', values: parts.map(recordCount), format: formatCount }
+  }
+  if (queryParam('load') === 'size') {
     const values = parts.map((part) => (part.bytes === null ? null : Number(part.bytes)))
-    return { title: 'Bytes on disk.', values, format: bytes }
+    return { title: 'Bytes on disk.', values, format: formatBytes }
   }
   const values = parts.map(({ partition }) => load.byPartition[partition] ?? null)
-  return { title: `Records since ${timeOfDay(load.since)}.`, values, format: count }
+  return { title: `Records since ${timeOfDay(load.since)}.`, values, format: formatCount }
 }
 
 export function PartitionStrip(props: StripProps): VNode {
@@ -46,7 +48,7 @@ export function PartitionStrip(props: StripProps): VNode {
       <div class="bar">
         <h2 id="load">Partition load</h2>
         <span class="end" />
-        <Choice label="Load metric" name="load" options={MEASURES} />
+        <ChoiceLinks label="Load metric" name="load" options={MEASURES} />
       </div>
       <p class="strip-words soft">
         {title} <span class={hot === null ? '' : 'warn-text'}>{text}</span>
@@ -56,7 +58,7 @@ export function PartitionStrip(props: StripProps): VNode {
           <li
             key={index}
             class={index === hot ? 'hot' : ''}
-            title={`Partition ${index}: ${(format === bytes ? exactBytes : exact)(value)}`}
+            title={`Partition ${index}: ${(format === formatBytes ? formatExactBytes : formatExact)(value)}`}
           >
             <i class={value === null ? 'unknown' : ''} style={{ '--at': `${((value ?? 0) / maxValue) * 100}%` }} />
             <span class={isDense ? 'hidden' : ''}>

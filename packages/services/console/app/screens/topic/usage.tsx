@@ -4,17 +4,17 @@ import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { TopicUsage as Usage, UsageRow } from '../../../src/operation-types.ts'
 import { Size } from '../../components/amount.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatTimestamp, UNKNOWN } from '../../format.ts'
-import { call } from '../../state/api.ts'
+import { callApi } from '../../state/api.ts'
 import type { Live } from '../../state/live.ts'
 import { TopicFrame } from './head.tsx'
 
-const DAYS = [1, 7, 30, 365]
+const PERIOD_DAYS = [1, 7, 30, 365]
 const SHOWN_PARTITIONS = 3
 
-function offsets({ partitions }: UsageRow): VNode {
+function offsetsCell({ partitions }: UsageRow): VNode {
   const texts = partitions.map(({ partition, from, to }) => `${partition}: ${from}–${to - 1}`)
   const more = texts.length > SHOWN_PARTITIONS ? ', …' : ''
   return <span title={texts.join('\n')}>{texts.slice(0, SHOWN_PARTITIONS).join(', ') + more}</span>
@@ -25,7 +25,7 @@ const columns: readonly Column<UsageRow>[] = [
   { id: 'action', head: 'Action', sortKey: (row) => row.action, cell: (row) => row.action },
   { id: 'client', head: 'Client', sortKey: (row) => row.clientId, cell: (row) => row.clientId || UNKNOWN },
   { id: 'hosts', head: 'Address', kind: 'data wide', cell: (row) => row.hosts.join(', ') },
-  { id: 'offsets', head: 'Partition: offsets', kind: 'data wide', cell: offsets },
+  { id: 'offsets', head: 'Partition: offsets', kind: 'data wide', cell: offsetsCell },
   { id: 'bytes', head: 'Size', kind: 'n', sortKey: (row) => row.bytes, cell: (row) => <Size of={row.bytes} /> },
   {
     id: 'first',
@@ -49,7 +49,7 @@ function UsageTable({ topic }: { readonly topic: string }): VNode {
   useEffect(() => {
     const end = new AbortController()
     loaded.value = { data: null, error: null }
-    call<Usage>(path, { signal: end.signal }).then(
+    callApi<Usage>(path, { signal: end.signal }).then(
       (data) => (loaded.value = { data, error: null }),
       (error: Error) => end.signal.aborted || (loaded.value = { data: null, error: error.message }),
     )
@@ -77,7 +77,7 @@ function UsageTable({ topic }: { readonly topic: string }): VNode {
           value={days.value}
           onChange={({ currentTarget }) => (days.value = Number(currentTarget.value))}
         >
-          {DAYS.map((day) => (
+          {PERIOD_DAYS.map((day) => (
             <option key={day} value={day}>
               {day === 1 ? 'Last day' : `Last ${day} days`}
             </option>
@@ -85,7 +85,7 @@ function UsageTable({ topic }: { readonly topic: string }): VNode {
         </select>
       </div>
       {error !== null ? (
-        <Failure text={error} />
+        <FailureNotice text={error} />
       ) : (
         <Table
           label="Usage"

@@ -4,9 +4,9 @@ import type { ComponentChildren, VNode } from 'preact'
 import type { ClientList, GroupRow, TopicPage } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { TimeLag } from '../../components/lag.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { GroupState } from '../../components/status.tsx'
-import { count, UNKNOWN } from '../../format.ts'
+import { formatCount, UNKNOWN } from '../../format.ts'
 import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
 import { clientKey } from '../clients.tsx'
@@ -34,7 +34,7 @@ export function Writers({ topic, path }: { readonly topic: string; readonly path
       emptyText={data === null ? '' : emptyText}
     >
       <UnresponsiveBrokers brokers={data?.silent ?? []} />
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
     </PreviewList>
   )
 }
@@ -78,7 +78,7 @@ function PreviewList({ title, rows, all, emptyText, children }: PreviewListProps
         <h2>{title}</h2>
         {rows.length > MAX_PREVIEW_ROWS && (
           <a class="link end" href={all}>
-            Show all {count(rows.length)}
+            Show all {formatCount(rows.length)}
           </a>
         )}
       </div>

@@ -4,11 +4,11 @@ import type { TransactionPage, TransactionPartition, TransactionRow } from '../.
 import { Count } from '../../components/amount.tsx'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
 import { shellQuote } from '../../components/command.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
-import { query } from '../../state/route.ts'
+import { queryParam } from '../../state/route.ts'
 import { summarizeTopics } from '../overview.tsx'
 import { TransactionAge } from './age.tsx'
 
@@ -49,7 +49,7 @@ const columns: readonly Column<TransactionPartition>[] = [
 ]
 
 export function Transaction(): VNode {
-  return <TransactionDetail key={query('id')} id={query('id')} />
+  return <TransactionDetail key={queryParam('id')} id={queryParam('id')} />
 }
 
 function TransactionDetail({ id }: { readonly id: string }): VNode {
@@ -60,7 +60,7 @@ function TransactionDetail({ id }: { readonly id: string }): VNode {
         <h1>Transaction {id}</h1>
       </div>
       <p class="facts">{data !== null && <Summary of={data.transaction} />}</p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {data !== null && (
         <>
           <BlockedPartitions page={data} />

@@ -1,10 +1,10 @@
 import type { VNode } from 'preact'
 import type { TransactionList, TransactionRow } from '../../../src/transaction-types.ts'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
-import { Filter, pageFilter } from '../../components/filter.tsx'
-import { Failure } from '../../components/notice.tsx'
+import { FilterInput, pageFilter } from '../../components/filter.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { count, plural, UNKNOWN } from '../../format.ts'
+import { formatCount, plural, UNKNOWN } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { summarizeTopics } from '../overview.tsx'
 import { TransactionAge } from './age.tsx'
@@ -29,7 +29,7 @@ const columns: readonly Column<TransactionRow>[] = [
     head: 'Partitions',
     kind: 'n wide',
     sortKey: ({ partitionCount }) => partitionCount,
-    cell: ({ partitionCount }) => count(partitionCount),
+    cell: ({ partitionCount }) => formatCount(partitionCount),
   },
   {
     id: 'age',
@@ -52,10 +52,10 @@ export function Transactions(): VNode {
       <p class="facts">
         {data !== null && <span>{plural(data.total, 'open transaction')}</span>}
         {data !== null && data.total > data.transactions.length && (
-          <span>showing the oldest {count(data.transactions.length)}</span>
+          <span>showing the oldest {formatCount(data.transactions.length)}</span>
         )}
       </p>
-      {error !== null && <Failure text={error} />}
+      {error !== null && <FailureNotice text={error} />}
       {data !== null && data.failures.length > 0 && (
         <div class="notice" role="status">
           <span class="is warn">Incomplete</span>
@@ -67,7 +67,7 @@ export function Transactions(): VNode {
       )}
       {/* Short transactions empty the list between polls, which must not take the focus from the filter. */}
       <div class="bar tools">
-        <Filter placeholder="Filter by id, state, producer or topic" />
+        <FilterInput placeholder="Filter by id, state, producer or topic" />
       </div>
       {(data !== null || error === null) && (
         <Table label="Open transactions" kind="fitted" columns={columns} rows={shown} keyOf={({ id }) => id} />

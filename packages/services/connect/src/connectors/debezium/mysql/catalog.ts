@@ -5,12 +5,12 @@ import type { MySql } from '../../jdbc/mysql.ts'
 import type { TableFilter, TableId } from '../table-filter.ts'
 import type { QueryEvent } from './binlog/events.ts'
 import { binlogEvents } from './binlog/stream.ts'
-import { decoderOf } from './charsets.ts'
-import { SchemaHistory, SEQUENCE, type Statement } from './ddl/history.ts'
+import { createDecoder } from './charsets.ts'
+import { SchemaHistory, SEQUENCE_TABLE, type Statement } from './ddl/history.ts'
 import type { TableDefinition } from './ddl/table.ts'
 import { SqlMode } from './ddl/tokens.ts'
 import { FIRST_POSITION, type MySqlPosition } from './position.ts'
-import { endOfLog, resumesByGtid, type Server } from './server.ts'
+import { endOfLog, resumesByGtid, type ServerInfo } from './server.ts'
 
 const SYSTEM_DATABASES = ['mysql', 'information_schema', 'performance_schema', 'sys']
 const TABLES_QUERY = `
@@ -18,8 +18,8 @@ SELECT table_schema AS "database", table_name AS "table", table_type AS "type" F
 WHERE table_type <> 'VIEW' AND table_schema NOT IN ('${SYSTEM_DATABASES.join("', '")}') ORDER BY 1, 2`
 const DATABASES_QUERY =
   'SELECT schema_name AS "name", default_character_set_name AS "charset" FROM information_schema.schemata'
-const NO_DATABASE = 1049
-const NO_TABLE = 1146
+const ER_BAD_DB_ERROR = 1049
+const ER_NO_SUCH_TABLE = 1146
 
 export interface CurrentTable {
   readonly name: TableId
@@ -29,14 +29,14 @@ export interface CurrentTable {
 }
 
 export class MySqlCatalog {
-  readonly server: Server
+  readonly server: ServerInfo
   readonly #database: MySql
   readonly #filter: TableFilter
   readonly #openConnection: () => MySql
   readonly #signal: AbortSignal
 
   /** `open` creates an additional connection, for reading the binary log. */
-  constructor(database: MySql, server: Server, chosen: TableFilter, open: () => MySql, signal: AbortSignal) {
+  constructor(database: MySql, server: ServerInfo, chosen: TableFilter, open: () => MySql, signal: AbortSignal) {
     this.server = server
     this.#database = database
     this.#filter = chosen
@@ -64,7 +64,7 @@ export class MySqlCatalog {
     const rows = await this.#database
       .query(`SHOW CREATE TABLE ${name.map(quoteIdentifier).join('.')}`)
       .catch((error: unknown) => {
-        if ([NO_DATABASE, NO_TABLE].includes((error as { errno: number }).errno)) return []
+        if ([ER_BAD_DB_ERROR, ER_NO_SUCH_TABLE].includes((error as { errno: number }).errno)) return []
         throw error
       })
     if (rows.length === 0) return null
@@ -91,9 +91,11 @@ export class MySqlCatalog {
     const isNew = history.isEmpty
     const found: (readonly [TableId, TableDefinition | null])[] = []
     for (const { name, charset } of await this.#database.query(DATABASES_QUERY)) {
-      found.push([[String(name), ''], { ...SEQUENCE, charset: String(charset) }])
+      found.push([[String(name), ''], { ...SEQUENCE_TABLE, charset: String(charset) }])
     }
-    for (const { name, type } of await this.#listTables()) found.push([name, type === 'SEQUENCE' ? SEQUENCE : null])
+    for (const { name, type } of await this.#listTables()) {
+      found.push([name, type === 'SEQUENCE' ? SEQUENCE_TABLE : null])
+    }
     for (const { name, definition } of current ?? (await this.tables())) found.push([name, definition])
     const changed = await this.#changedAfter(position)
     for (const [name, definition] of found) {
@@ -138,7 +140,7 @@ export class MySqlCatalog {
   }
 }
 
-export function statementOf({ sql, collations, ...rest }: QueryEvent, { charsets }: Server): Statement {
-  const decode = decoderOf(charsets.get(collations?.client ?? 0) ?? '') ?? String
+export function statementOf({ sql, collations, ...rest }: QueryEvent, { charsets }: ServerInfo): Statement {
+  const decode = createDecoder(charsets.get(collations?.client ?? 0) ?? '') ?? String
   return { ...rest, sql: decode(sql), serverCharset: charsets.get(collations?.server ?? 0) }
 }

@@ -36,8 +36,8 @@ const ENCODINGS: Readonly<Record<string, string>> = {
 }
 
 /** null if the character set cannot be read. */
-export function decoderOf(charset: string): ((bytes: Buffer) => string) | null {
-  if (charset === 'utf32') return utf32
+export function createDecoder(charset: string): ((bytes: Buffer) => string) | null {
+  if (charset === 'utf32') return decodeUtf32
   const encoding = ENCODINGS[charset]
   if (encoding === undefined) return null
   const decoder = new TextDecoder(encoding, { ignoreBOM: true })
@@ -45,7 +45,7 @@ export function decoderOf(charset: string): ((bytes: Buffer) => string) | null {
   return (bytes) => decoder.decode(bytes, { stream: charset === 'latin1' })
 }
 
-function utf32(bytes: Buffer): string {
+function decodeUtf32(bytes: Buffer): string {
   return Array.from({ length: bytes.length / 4 }, (_none, index) =>
     String.fromCodePoint(bytes.readUInt32BE(index * 4)),
   ).join('')

@@ -3,14 +3,14 @@ import type { Schema } from '../../../data/schema.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { CapturedColumn } from '../envelope.ts'
 import type { ColumnType } from '../types.ts'
-import { BINARY_TEXTS } from './binlog/mariadb-types.ts'
+import { BINARY_TYPE_FORMATS } from './binlog/mariadb-types.ts'
 import type { Literal, MySqlColumn } from './ddl/table.ts'
-import { type MySqlModes, typeOf } from './types.ts'
+import { type MySqlModes, resolveColumnType } from './types.ts'
 
 export function capturedColumn(column: MySqlColumn, modes: MySqlModes): CapturedColumn {
-  const type = typeOf(column, modes)
+  const type = resolveColumnType(column, modes)
   const isRequired = column.isRequired === true
-  const fallback = column.default === undefined ? null : defaultOf(column, column.default, type)
+  const fallback = column.default === undefined ? null : parseDefault(column, column.default, type)
   const schema: Schema = {
     ...type.schema,
     ...(isRequired ? {} : { optional: true }),
@@ -29,7 +29,7 @@ const NUMERIC_TYPES = /int$|^(?:boolean|float|double|decimal|year|enum|set)$/
 const DATE_TYPES = /^(?:date|datetime|timestamp)$/
 
 /** null: no default. A default that the connector does not understand is omitted, because it could replace NULL. */
-function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: ColumnType): unknown {
+function parseDefault(column: MySqlColumn, literal: Literal, { read, empty }: ColumnType): unknown {
   const { type, labels, charset } = column
   const { kind, text } = literal
   try {
@@ -37,7 +37,7 @@ function defaultOf(column: MySqlColumn, literal: Literal, { read, empty }: Colum
       return kind === 'string' ? (labels.find((label) => label.toLowerCase() === text.toLowerCase()) ?? text) : null
     }
     if (charset !== undefined && kind !== 'bytes') return kind === 'now' ? null : text
-    if (type in BINARY_TEXTS) return kind === 'string' ? text : null
+    if (type in BINARY_TYPE_FORMATS) return kind === 'string' ? text : null
     const stored = storedText(column, literal)
     if (stored === null) return null
     return read(stored) ?? (column.isRequired === true ? empty : null)
@@ -86,7 +86,7 @@ function roundDecimal(text: string, scale: number): string | null {
 /** The SELECT expression that yields the same string as the log. */
 export function selectExpression({ name, type, charset }: MySqlColumn): string {
   const column = quoteIdentifier(name)
-  const size = BINARY_TEXTS[type]?.size
+  const size = BINARY_TYPE_FORMATS[type]?.size
   // The log strips trailing zeros from fixed-size values.
   if (size !== undefined) return `TRIM(TRAILING x'00' FROM CAST(${column} AS BINARY(${size})))`
   if (type === 'binary') return `TRIM(TRAILING x'00' FROM ${column})`
@@ -98,9 +98,9 @@ export function selectExpression({ name, type, charset }: MySqlColumn): string {
 }
 
 /** Formats a selected value as an SQL literal. */
-export function literalOf({ type, charset, length = 0 }: MySqlColumn, text: string): string {
+export function formatSqlLiteral({ type, charset, length = 0 }: MySqlColumn, text: string): string {
   const hex = (bytes: string): string => `x'${Buffer.from(bytes, 'latin1').toString('hex')}'`
-  const binary = BINARY_TEXTS[type]
+  const binary = BINARY_TYPE_FORMATS[type]
   if (binary !== undefined) return `'${binary.read(Buffer.from(text.padEnd(binary.size, '\0'), 'latin1'))}'`
   if (charset !== undefined) return `_${charset} ${hex(text)}`
   if (type === 'bit') return String(BigInt(`0x0${hex(text).slice(2, -1)}`))

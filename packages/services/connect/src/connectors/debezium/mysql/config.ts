@@ -1,7 +1,14 @@
 import { between } from '@ottla/base/config-def'
 import { boolean, int, long, password, string } from '../../../config/key.ts'
 import type { ConfigDefOf, Props } from '../../../config/read.ts'
-import { type CaptureConfig, captureConfig, mode, patterns, SNAPSHOT_MODES, validateCaptureConfig } from '../config.ts'
+import {
+  type CaptureConfig,
+  captureConfig,
+  modeSetting,
+  patternsSetting,
+  SNAPSHOT_MODES,
+  validateCaptureConfig,
+} from '../config.ts'
 
 export interface MySqlConfig extends CaptureConfig {
   readonly 'database.hostname': string
@@ -32,7 +39,7 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   'database.server.id': long('A server id that is unique among all servers and replication clients.', {
     check: between(1, 2 ** 32 - 1),
   }),
-  'database.ssl.mode': mode("The TLS mode. Only the verify modes validate the server's certificate.", [
+  'database.ssl.mode': modeSetting("The TLS mode. Only the verify modes validate the server's certificate.", [
     'preferred',
     'disabled',
     'required',
@@ -46,21 +53,21 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   'database.initial.statements': string('SQL statements to run on each new connection, separated by `;`.', {
     default: '',
   }),
-  'database.include.list': patterns('databases to read'),
-  'database.exclude.list': patterns('databases to exclude'),
-  'snapshot.mode': mode(
+  'database.include.list': patternsSetting('databases to read'),
+  'database.exclude.list': patternsSetting('databases to exclude'),
+  'snapshot.mode': modeSetting(
     `${captureConfig['snapshot.mode'].doc} recovery: rebuilds the schema history from the server.`,
     [...SNAPSHOT_MODES, ...RECOVERY_MODES],
   ),
-  'snapshot.locking.mode': mode(
+  'snapshot.locking.mode': modeSetting(
     'How long a snapshot blocks writers. minimal: while it reads the table definitions. extended: until it completes. none: never, so a change may appear in both the snapshot and the stream.',
     ['minimal', 'minimal_percona', 'minimal_percona_no_table_locks', 'extended', 'none'],
   ),
-  'bigint.unsigned.handling.mode': mode(
+  'bigint.unsigned.handling.mode': modeSetting(
     'How to represent BIGINT UNSIGNED: as int64, where values of 2^63 and above become negative, or as a decimal.',
     ['long', 'precise'],
   ),
-  'inconsistent.schema.handling.mode': mode(
+  'inconsistent.schema.handling.mode': modeSetting(
     'How to handle a change whose columns are unknown. fail stops the task, and the other modes skip the change.',
     ['fail', 'warn', 'skip', 'ignore'],
   ),

@@ -14,26 +14,26 @@ import { isRecovery, type MySqlConfig, mySqlConfig, validateMySqlConfig } from '
 import { findGap } from './continuity.ts'
 import { MySqlLog } from './log.ts'
 import { otherMySqlSettings } from './other-settings.ts'
-import { type MySqlPosition, mySqlOffsetOf, mySqlPositionOf } from './position.ts'
+import { type MySqlPosition, mySqlOffsetOf, parseMySqlPosition } from './position.ts'
 import { inspectServer, resumesByGtid } from './server.ts'
 import { readMySqlSnapshot, snapshotDatabase } from './snapshot.ts'
-import { type ConnectorName, MYSQL_VERSION, sourceSchemaOf } from './source-info.ts'
+import { type ConnectorName, MYSQL_CONNECTOR_VERSION, sourceSchemaOf } from './source-info.ts'
 import { MySqlTables } from './tables.ts'
 
 const CANNOT_READ_BINLOG = 1236
 
-export const mySqlChanges: Connector = defineConnector('mysql', 'MySqlConnector')
-export const mariaDbChanges: Connector = defineConnector('mariadb', 'MariaDbConnector')
+export const mySqlCdcSource: Connector = defineConnector('mysql', 'MySqlConnector')
+export const mariaDbCdcSource: Connector = defineConnector('mariadb', 'MariaDbConnector')
 
 function defineConnector(connector: ConnectorName, name: string): Connector {
   return sourceConnector({
     class: `io.debezium.connector.${connector}.${name}`,
-    version: MYSQL_VERSION,
+    version: MYSQL_CONNECTOR_VERSION,
     config: mySqlConfig,
     otherSettings: otherMySqlSettings,
     validate: validateMySqlConfig,
     read: (context) => {
-      const capture = new Capture(connector, context)
+      const capture = new CaptureTask(connector, context)
       return withReconnect(
         context,
         () => capture.read(),
@@ -43,7 +43,7 @@ function defineConnector(connector: ConnectorName, name: string): Connector {
   })
 }
 
-class Capture {
+class CaptureTask {
   readonly #connector: ConnectorName
   readonly #signal: AbortSignal
   readonly #logger: Logger
@@ -65,7 +65,7 @@ class Capture {
     this.#filter = new TableFilter(context, sourceSchemaOf(connector), ...databases)
     const stored = context.offsetOf({ server: config['topic.prefix'] })
     this.#stream = new ChangeStream(context, stored)
-    this.#position = snapshotPlan(config).isRepeated ? null : mySqlPositionOf(stored)
+    this.#position = snapshotPlan(config).isRepeated ? null : parseMySqlPosition(stored)
     if (!isRecovery(config)) return
     if (this.#position === null) {
       throw new ConfigError('snapshot.mode=recovery requires a stored offset. Use initial or no_data')

@@ -20,7 +20,7 @@ SELECT @@global.server_id AS id, @@global.server_uuid AS uuid,
 /** Resolves to null if reading can resume at `position`. */
 export async function findGap(database: MySql, catalog: MySqlCatalog, position: MySqlPosition): Promise<Gap | null> {
   const { file, fileId, gtid, gtids } = position
-  const state = await fileStateOf(database, catalog, position)
+  const state = await queryBinlogFileState(database, catalog, position)
   const purged = { reason: `the server has purged its log after ${file}:${position.position}, so changes are missing` }
   const diverged = {
     reason: `the server's log is not the one that was read up to ${file}:${position.position}. The server was reset, restored or replaced`,
@@ -44,7 +44,7 @@ export async function findGap(database: MySql, catalog: MySqlCatalog, position: 
 }
 
 /** A server starts a new file whenever it starts, so a restored file keeps its id but never grows again. */
-async function fileStateOf(
+async function queryBinlogFileState(
   database: MySql,
   catalog: MySqlCatalog,
   { file, fileId, position, event }: MySqlPosition,

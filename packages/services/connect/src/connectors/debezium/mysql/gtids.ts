@@ -21,7 +21,7 @@ export class Gtids {
       this.#domains.set(gtid.split('-')[0]!, gtid)
       return
     }
-    const all = [...(this.#servers.get(server) ?? []), ...ranges.map(rangeOf)].sort(([a], [b]) => a - b)
+    const all = [...(this.#servers.get(server) ?? []), ...ranges.map(parseRange)].sort(([a], [b]) => a - b)
     const joined: Range[] = []
     for (const [first, last] of all) {
       const before = joined.at(-1)
@@ -56,7 +56,7 @@ export class Gtids {
 
 export const TAGGED_GTIDS_MESSAGE = 'the server has tagged GTIDs, which the connector does not support'
 
-function rangeOf(text: string): Range {
+function parseRange(text: string): Range {
   const [first, last = first] = text.split('-').map(Number) as [number, number?]
   if (Number.isNaN(first)) throw new ConfigError(TAGGED_GTIDS_MESSAGE)
   return [first, last]

@@ -5,12 +5,12 @@ import type { Fields } from '../../../data/values.ts'
 import { contextOf } from '../capture.test-support.ts'
 import { TableFilter } from '../table-filter.ts'
 import type { BinlogBody, BinlogEvent } from './binlog/events.ts'
-import { Type } from './binlog/values.ts'
+import { BinlogType } from './binlog/values.ts'
 import { mySqlConfig } from './config.ts'
 import { SchemaHistory } from './ddl/history.ts'
 import { Gtids } from './gtids.ts'
 import { MySqlLog } from './log.ts'
-import { mySqlPositionOf } from './position.ts'
+import { parseMySqlPosition } from './position.ts'
 import { sourceSchemaOf } from './source-info.ts'
 import { MySqlTables } from './tables.ts'
 
@@ -29,7 +29,7 @@ const event = (position: number, body: BinlogBody | null): BinlogEvent => ({ sec
 const insert = (position: number, ...ids: string[]): BinlogEvent =>
   event(position, { kind: 'insert', table: 1, changes: ids.map((id) => ({ before: null, after: [id] })) })
 
-const mapped = (position: number, types: readonly number[] = [Type.varchar], metadata = '00'): BinlogEvent => {
+const mapped = (position: number, types: readonly number[] = [BinlogType.varchar], metadata = '00'): BinlogEvent => {
   const formats = types.map((type) => ({ type, meta: 9 }))
   return event(position, {
     kind: 'table',
@@ -73,7 +73,7 @@ type Sent = SourceRecord | SourceProgress
 
 /** Reads as the server sends it: from the transaction of the offset on. The server can tell no definition. */
 async function read(offset: Fields, events = LOG, settings: Props = {}): Promise<Sent[]> {
-  const start = mySqlPositionOf(offset)!
+  const start = parseMySqlPosition(offset)!
   const context = contextOf(mySqlConfig, { 'include.schema.changes': 'false', ...settings })
   const chosen = new TableFilter(context, sourceSchemaOf('mariadb'), [], [])
   const catalog = { server, isCaptured: ([owner]: readonly string[]) => owner === 'shop', complete: async () => {} }
@@ -95,9 +95,9 @@ const rowsOf = (all: readonly Sent[]): unknown[] =>
 it('decodes each row with its historical columns, even after a restart at any offset', async () => {
   const events = [
     [begin(10), statement(11, `ALTER TABLE goods ADD state enum('open', 'paid') FIRST`)],
-    [begin(20), mapped(21, [Type.enum, Type.varchar]), row(22, '2', 'a')],
+    [begin(20), mapped(21, [BinlogType.enum, BinlogType.varchar]), row(22, '2', 'a')],
     [begin(30), statement(31, `ALTER TABLE goods CHANGE state id enum('draft', 'open'), CHANGE id state varchar(9)`)],
-    [begin(40), mapped(41, [Type.enum, Type.varchar]), row(42, '2', 'b')],
+    [begin(40), mapped(41, [BinlogType.enum, BinlogType.varchar]), row(42, '2', 'b')],
     [begin(50), statement(51, 'DROP TABLE goods')],
   ].flat()
   const all = await read(START, events)
@@ -111,7 +111,7 @@ it('decodes each row with its historical columns, even after a restart at any of
 })
 
 it('does not guess if the log has other columns than the history, or if the offset was moved', async () => {
-  const events = [begin(10), mapped(11, [Type.long]), row(12, '1'), begin(20), mapped(21), row(22, 'a')]
+  const events = [begin(10), mapped(11, [BinlogType.long]), row(12, '1'), begin(20), mapped(21), row(22, 'a')]
   await expect(read(START, events)).rejects.toThrow('has different columns for shop.goods than the schema history')
   await expect(read({ ...START, pos: 20 }, events)).rejects.toThrow(
     'the columns that shop.goods had at log.1:20 are unknown',
@@ -137,7 +137,11 @@ it('continues after a statement that changes the rows of another table', async (
 it('takes the columns from the log if the server writes them', async () => {
   // Unsigned, the names n and e, the labels x and y, their collation, and the key.
   const metadata = ['00', '010180', '0404016e0165', '06050201780179', '0a0108', '080100'].join('')
-  const all = await read(START, [begin(10), mapped(11, [Type.tiny, Type.enum], metadata), row(12, '200', '2')])
+  const all = await read(START, [
+    begin(10),
+    mapped(11, [BinlogType.tiny, BinlogType.enum], metadata),
+    row(12, '200', '2'),
+  ])
   expect(all).toMatchObject([{ key: { n: 200 }, value: { after: { n: 200, e: 'y' } } }])
 })
 

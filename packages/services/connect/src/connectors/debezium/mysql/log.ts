@@ -5,7 +5,7 @@ import type { CapturedTable, Checkpoint, StreamItem } from '../envelope.ts'
 import type { BinlogEvent, QueryEvent, RowsEvent } from './binlog/events.ts'
 import { statementOf } from './catalog.ts'
 import type { MySqlConfig } from './config.ts'
-import { SEQUENCE, type Statement } from './ddl/history.ts'
+import { SEQUENCE_TABLE, type Statement } from './ddl/history.ts'
 import { writtenTables } from './ddl/written-tables.ts'
 import { Gtids } from './gtids.ts'
 import { FIRST_POSITION, type MySqlPosition, mySqlOffsetOf } from './position.ts'
@@ -189,7 +189,7 @@ export class MySqlLog {
     return this.#emitUnsent(event, tables.apply(statement), (change, origin, checkpoint) => {
       const schemaChangeRecords = tables.schemaChangeRecords(change, statement.sql, origin, checkpoint)
       if (change.type !== 'TRUNCATE') return [...schemaChangeRecords, checkpoint]
-      const table = tables.captured(change.name, tables.history.get(change.name) ?? SEQUENCE)
+      const table = tables.captured(change.name, tables.history.get(change.name) ?? SEQUENCE_TABLE)
       const source = tables.source(change.name, origin)
       return [...schemaChangeRecords, ...table.logged({ op: 't', before: null, after: null, source }, checkpoint)]
     })

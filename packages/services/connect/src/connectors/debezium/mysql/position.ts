@@ -30,7 +30,7 @@ const HISTORY_FIELD = 'ottla_schema_history'
 const IDENTITY_FIELD = 'ottla_binlog'
 
 /** null if no snapshot was completed. */
-export function mySqlPositionOf(offset: Fields | null): MySqlPosition | null {
+export function parseMySqlPosition(offset: Fields | null): MySqlPosition | null {
   if (offset === null || (offset['snapshot'] ?? null) !== null) return null
   const positionPrefix = `${String(offset['file'])}:${Number(offset['pos'])}:`
   const extension = (field: string): string => {

@@ -4,14 +4,14 @@ import type { Fields } from '../../../data/values.ts'
 import type { TableId } from '../table-filter.ts'
 import { declaredType } from './columns.ts'
 import type { SchemaChange } from './ddl/history.ts'
-import { keyOf, type MySqlColumn, type TableDefinition } from './ddl/table.ts'
+import { keyColumnsOf, type MySqlColumn, type TableDefinition } from './ddl/table.ts'
 import { type ConnectorName, sourceSchemaOf } from './source-info.ts'
 
 const [TEXT, INT, FLAG] = [{ type: 'string' }, { type: 'int32' }, { type: 'boolean', optional: true }] as const
-const named = (name: string) => ({ name: `io.debezium.connector.${name}`, version: 1 })
-const list = (items: Schema): Schema => ({ type: 'array', items })
+const schemaNameOptions = (name: string) => ({ name: `io.debezium.connector.${name}`, version: 1 })
+const arraySchema = (items: Schema): Schema => ({ type: 'array', items })
 
-const COLUMN = struct(
+const COLUMN_SCHEMA = struct(
   {
     name: TEXT,
     jdbcType: INT,
@@ -27,20 +27,20 @@ const COLUMN = struct(
     generated: FLAG,
     comment: optional(TEXT),
     defaultValueExpression: optional(TEXT),
-    enumValues: optional(list(TEXT)),
+    enumValues: optional(arraySchema(TEXT)),
   },
-  named('schema.Column'),
+  schemaNameOptions('schema.Column'),
 )
-const TABLE = struct(
+const TABLE_SCHEMA = struct(
   {
     defaultCharsetName: optional(TEXT),
-    primaryKeyColumnNames: optional(list(TEXT)),
-    columns: list(COLUMN),
+    primaryKeyColumnNames: optional(arraySchema(TEXT)),
+    columns: arraySchema(COLUMN_SCHEMA),
     comment: optional(TEXT),
   },
-  { ...named('schema.Table'), optional: true },
+  { ...schemaNameOptions('schema.Table'), optional: true },
 )
-const CHANGE = struct({ type: TEXT, id: TEXT, table: TABLE }, named('schema.Change'))
+const CHANGE_SCHEMA = struct({ type: TEXT, id: TEXT, table: TABLE_SCHEMA }, schemaNameOptions('schema.Change'))
 
 /** The `java.sql.Types` codes. The first matching pattern wins. */
 const JDBC_TYPES: readonly (readonly [RegExp, number])[] = [
@@ -62,7 +62,7 @@ const JDBC_TYPES: readonly (readonly [RegExp, number])[] = [
   [/^varbinary/, -3],
   [/blob$/, 2004],
 ]
-const OTHER = 1111
+const JDBC_TYPE_OTHER = 1111
 
 export function schemaChangeContent(
   connector: ConnectorName,
@@ -74,33 +74,33 @@ export function schemaChangeContent(
   const idOf = (table: TableId): string => table.map((part) => `"${part}"`).join('.')
   const id = (oldName === undefined ? [name] : [name, oldName]).map(idOf).join(',')
   const isListed = name[1] !== '' && type !== 'TRUNCATE'
-  const tableChanges = isListed ? [{ type, id, table: table === null ? null : tableOf(table) }] : []
+  const tableChanges = isListed ? [{ type, id, table: table === null ? null : toTableStruct(table) }] : []
   const fields = {
     source: sourceSchemaOf(connector),
     ts_ms: { type: 'int64' },
     databaseName: optional(TEXT),
     schemaName: optional(TEXT),
     ddl: optional(TEXT),
-    tableChanges: list(CHANGE),
+    tableChanges: arraySchema(CHANGE_SCHEMA),
   } as const
   return {
     key: { databaseName: name[0] },
-    keySchema: struct({ databaseName: TEXT }, named(`${connector}.SchemaChangeKey`)),
+    keySchema: struct({ databaseName: TEXT }, schemaNameOptions(`${connector}.SchemaChangeKey`)),
     value: { source, ts_ms: Date.now(), databaseName: name[0], schemaName: null, ddl, tableChanges },
-    valueSchema: struct(fields, named(`${connector}.SchemaChangeValue`)),
+    valueSchema: struct(fields, schemaNameOptions(`${connector}.SchemaChangeValue`)),
   }
 }
 
-function tableOf(table: TableDefinition): Fields {
-  const columns = table.columns.map(columnOf)
-  return { defaultCharsetName: table.charset, primaryKeyColumnNames: keyOf(table), columns, comment: null }
+function toTableStruct(table: TableDefinition): Fields {
+  const columns = table.columns.map(toColumnStruct)
+  return { defaultCharsetName: table.charset, primaryKeyColumnNames: keyColumnsOf(table), columns, comment: null }
 }
 
-function columnOf(column: MySqlColumn, index: number): Fields {
+function toColumnStruct(column: MySqlColumn, index: number): Fields {
   const typeName = declaredType(column).toUpperCase()
   return {
     name: column.name,
-    jdbcType: JDBC_TYPES.find(([pattern]) => pattern.test(column.type))?.[1] ?? OTHER,
+    jdbcType: JDBC_TYPES.find(([pattern]) => pattern.test(column.type))?.[1] ?? JDBC_TYPE_OTHER,
     nativeType: null,
     typeName,
     typeExpression: typeName,

@@ -4,7 +4,7 @@ import type { MySql } from '../../jdbc/mysql.ts'
 import type { HistoryOptions } from './ddl/history.ts'
 import type { MySqlPosition } from './position.ts'
 
-export interface Server extends HistoryOptions {
+export interface ServerInfo extends HistoryOptions {
   /** The character set of each collation, by its id. */
   readonly charsets: ReadonlyMap<number, string>
   /** Whether the connector resumes by GTID instead of file position, which survives a failover. */
@@ -14,7 +14,7 @@ export interface Server extends HistoryOptions {
 }
 
 /** Throws a ConfigError if the log of the server does not have what the connector needs. */
-export async function inspectServer(database: Pick<MySql, 'query'>): Promise<Server> {
+export async function inspectServer(database: Pick<MySql, 'query'>): Promise<ServerInfo> {
   const names =
     'version log_bin binlog_format binlog_row_image binlog_row_value_options binlog_transaction_compression gtid_mode lower_case_table_names binlog_alter_two_phase'
   const rows = await database.query(`SHOW GLOBAL VARIABLES WHERE Variable_name IN ('${names.replaceAll(' ', "', '")}')`)
@@ -53,7 +53,7 @@ async function queryCharsets(database: Pick<MySql, 'query'>): Promise<ReadonlyMa
   return new Map(rows.filter((row) => row['ID']).map((row) => [Number(row['ID']), String(row['CHARACTER_SET_NAME'])]))
 }
 
-export async function endOfLog(database: MySql, { isMariaDb, logStatusQuery }: Server): Promise<MySqlPosition> {
+export async function endOfLog(database: MySql, { isMariaDb, logStatusQuery }: ServerInfo): Promise<MySqlPosition> {
   const [status] = await database.query(logStatusQuery)
   const [found] = await database.query(`SELECT @@global.${isMariaDb ? 'gtid_binlog_pos' : 'gtid_executed'} AS gtids`)
   const gtids = String(found!['gtids']).replaceAll('\n', '')
@@ -70,6 +70,6 @@ export async function endOfLog(database: MySql, { isMariaDb, logStatusQuery }: S
 }
 
 /** Whether the server finds this position by its GTIDs. The set is empty during a server's first transaction. */
-export function resumesByGtid(server: Server, { gtid, gtids }: MySqlPosition): boolean {
+export function resumesByGtid(server: ServerInfo, { gtid, gtids }: MySqlPosition): boolean {
   return server.resumesByGtid && (gtids !== '' || gtid !== '')
 }

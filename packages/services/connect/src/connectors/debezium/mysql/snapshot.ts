@@ -7,7 +7,7 @@ import type { CapturedTable, TextRow } from '../envelope.ts'
 import type { SnapshotDatabase } from '../snapshot/chunks.ts'
 import { columnReorderer, snapshotPlan, withSnapshotMarkers } from '../snapshot/plan.ts'
 import type { CurrentTable, MySqlCatalog } from './catalog.ts'
-import { literalOf, selectExpression } from './columns.ts'
+import { formatSqlLiteral, selectExpression } from './columns.ts'
 import type { MySqlConfig } from './config.ts'
 import type { MySqlColumn } from './ddl/table.ts'
 import { type MySqlPosition, mySqlOffsetOf } from './position.ts'
@@ -24,7 +24,7 @@ export async function* readMySqlSnapshot(
 ): AsyncGenerator<Records, MySqlPosition> {
   const locking = readsRows ? config['snapshot.locking.mode'] : 'none'
   // Briefly blocks writers, so that the log position is exact.
-  if (locking !== 'none') await lock(database)
+  if (locking !== 'none') await acquireReadLock(database)
   const end = await endOfLog(database, catalog.server)
   await database.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ')
   await database.query('START TRANSACTION WITH CONSISTENT SNAPSHOT')
@@ -56,13 +56,13 @@ export async function* readMySqlSnapshot(
   return position
 }
 
-const ACCESS_DENIED = [1045, 1227]
+const ACCESS_DENIED_ERRORS = [1045, 1227]
 
-async function lock(database: MySql): Promise<void> {
+async function acquireReadLock(database: MySql): Promise<void> {
   try {
     await database.query('FLUSH TABLES WITH READ LOCK')
   } catch (error) {
-    if (!ACCESS_DENIED.includes((error as { errno: number }).errno)) throw error
+    if (!ACCESS_DENIED_ERRORS.includes((error as { errno: number }).errno)) throw error
     throw new ConfigError(
       'the user is not permitted to lock the tables. Grant RELOAD, or set snapshot.locking.mode=none',
       {
@@ -92,12 +92,12 @@ async function* readRows(
       `SELECT ${selectList.join(', ')} FROM ${from}`,
       config['snapshot.fetch.size'],
     )) {
-      yield rows.map((row) => ({ table, values: textsOf(row) }))
+      yield rows.map((row) => ({ table, values: toTextRow(row) }))
     }
   }
 }
 
-function textsOf(row: readonly unknown[]): TextRow {
+function toTextRow(row: readonly unknown[]): TextRow {
   return row.map((value) => (value === null ? null : (value as Buffer).toString('latin1')))
 }
 
@@ -130,13 +130,13 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
         columns: columns.map((column) => ({
           name: column.name,
           selected: selectExpression(column),
-          literal: (text) => literalOf(column, text),
+          literal: (text) => formatSqlLiteral(column, text),
         })),
       }
     },
     rows: async (sql) => {
       const all: TextRow[] = []
-      for await (const { rows } of database.pages(sql, 1000)) all.push(...rows.map(textsOf))
+      for await (const { rows } of database.pages(sql, 1000)) all.push(...rows.map(toTextRow))
       return all
     },
     execute: async (sql) => void (await database.query(sql)),

@@ -1,11 +1,11 @@
 /** The field `source` of the records of MySQL and MariaDB. */
 import { type Schema, struct } from '../../../data/schema.ts'
 import type { Fields } from '../../../data/values.ts'
-import { COMMON_SOURCE, timestampFields } from '../envelope.ts'
+import { COMMON_SOURCE_FIELDS, timestampFields } from '../envelope.ts'
 import type { TableId } from '../table-filter.ts'
 import type { MySqlConfig } from './config.ts'
 
-export const MYSQL_VERSION = '1.0.0'
+export const MYSQL_CONNECTOR_VERSION = '1.0.0'
 
 /** Which of Debezium's two connectors the user has named. Both work with both servers. */
 export type ConnectorName = 'mysql' | 'mariadb'
@@ -13,7 +13,7 @@ export type ConnectorName = 'mysql' | 'mariadb'
 export const sourceSchemaOf = (connector: ConnectorName): Schema =>
   struct(
     {
-      ...COMMON_SOURCE,
+      ...COMMON_SOURCE_FIELDS,
       table: { type: 'string', optional: true },
       server_id: { type: 'int64' },
       gtid: { type: 'string', optional: true },
@@ -39,14 +39,14 @@ export interface MySqlOrigin {
   readonly query: string | null
 }
 
-export function mySqlSource(
+export function mySqlSourceInfo(
   config: MySqlConfig,
   connector: ConnectorName,
   [db, table]: TableId,
   origin: MySqlOrigin,
 ): Fields {
   return {
-    version: MYSQL_VERSION,
+    version: MYSQL_CONNECTOR_VERSION,
     connector,
     name: config['topic.prefix'],
     ...timestampFields(origin.micros),

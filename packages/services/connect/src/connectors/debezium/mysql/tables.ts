@@ -5,16 +5,16 @@ import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
 import type { CapturedTable, Checkpoint } from '../envelope.ts'
 import type { TableFilter, TableId } from '../table-filter.ts'
-import { definitionAt } from './binlog/columns.ts'
+import { resolveTableDefinition } from './binlog/columns.ts'
 import type { TableMap } from './binlog/events.ts'
 import type { MySqlCatalog } from './catalog.ts'
 import { capturedColumn } from './columns.ts'
 import type { MySqlConfig } from './config.ts'
 import { type SchemaChange, SchemaHistory, type Statement } from './ddl/history.ts'
-import { keyOf, type TableDefinition } from './ddl/table.ts'
+import { keyColumnsOf, type TableDefinition } from './ddl/table.ts'
 import type { MySqlPosition } from './position.ts'
 import { schemaChangeContent } from './schema-changes.ts'
-import { type ConnectorName, type MySqlOrigin, mySqlSource } from './source-info.ts'
+import { type ConnectorName, type MySqlOrigin, mySqlSourceInfo } from './source-info.ts'
 
 export type Catalog = Pick<MySqlCatalog, 'server' | 'isCaptured' | 'complete'>
 
@@ -40,11 +40,13 @@ export class MySqlTables {
   }
 
   source(name: TableId, origin: MySqlOrigin): Fields {
-    return mySqlSource(this.#config, this.#connector, name, origin)
+    return mySqlSourceInfo(this.#config, this.#connector, name, origin)
   }
 
   captured(name: TableId, table: TableDefinition): CapturedTable {
-    return this.tableFilter.capture(name, table.columns, keyOf(table), (column) => capturedColumn(column, this.#config))
+    return this.tableFilter.capture(name, table.columns, keyColumnsOf(table), (column) =>
+      capturedColumn(column, this.#config),
+    )
   }
 
   /** Returns the changes of the captured tables and their databases. */
@@ -81,7 +83,7 @@ export class MySqlTables {
     if ((this.history.get(name) ?? null) === null) await this.catalog.complete(this.history, position)
     const known = this.history.get(name) ?? null
     if (known?.columns.length === 0) return null
-    const definition = definitionAt(map, known, this.catalog.server)
+    const definition = resolveTableDefinition(map, known, this.catalog.server)
     if (definition !== null) return this.captured(name, definition)
     const problem =
       known === null

@@ -6,13 +6,13 @@ import { readValue } from './binlog/values.ts'
 import { capturedColumn } from './columns.ts'
 import { mySqlConfig } from './config.ts'
 import { parseColumnClause } from './ddl/column.ts'
-import { Tokens } from './ddl/tokens.ts'
-import { typeOf } from './types.ts'
+import { TokenCursor } from './ddl/tokens.ts'
+import { resolveColumnType } from './types.ts'
 
 const MODES = contextOf(mySqlConfig).config
 
 function read(type: string, charset: string | null, hex: string): unknown {
-  return typeOf({ name: 'value', type, charset: charset ?? undefined }, MODES).read(
+  return resolveColumnType({ name: 'value', type, charset: charset ?? undefined }, MODES).read(
     Buffer.from(hex, 'hex').toString('latin1'),
   )
 }
@@ -41,11 +41,11 @@ it('reads all 64 members of a set', () => {
   const labels = Array.from({ length: 64 }, (_none, at) => `m${at}`)
   const column = { name: 'value', type: 'set', labels }
   const log = new BinlogCursor(Buffer.from('0100000000000480', 'hex'))
-  expect(typeOf(column, MODES).read(readValue({ type: 248, meta: 8 }, log))).toBe('m0,m50,m63')
+  expect(resolveColumnType(column, MODES).read(readValue({ type: 248, meta: 8 }, log))).toBe('m0,m50,m63')
 })
 
 function columnOf(definition: string, settings: Record<string, string> = {}): CapturedColumn {
-  const { column } = parseColumnClause(Tokens.partsOf(`a ${definition}`, 0)[0]!, { isMariaDb: false, mode: 0 })
+  const { column } = parseColumnClause(TokenCursor.partsOf(`a ${definition}`, 0)[0]!, { isMariaDb: false, mode: 0 })
   return capturedColumn(column, contextOf(mySqlConfig, settings).config)
 }
 

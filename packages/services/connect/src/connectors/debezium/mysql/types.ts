@@ -2,11 +2,11 @@
 import { exactNumber } from '../../../converters/simple.ts'
 import { decimalSchema, type Schema } from '../../../data/schema.ts'
 import { ConfigError, DataError } from '../../../errors.ts'
-import { GEOMETRY, POINT } from '../postgres/geometry.ts'
-import { DAY_US, microsOf, timeUs } from '../times.ts'
+import { GEOMETRY_SCHEMA, POINT_SCHEMA } from '../postgres/geometry.ts'
+import { DAY_US, parseEpochMicros, timeUs } from '../times.ts'
 import { binaryType, type ColumnType, type TypeModes, temporalType } from '../types.ts'
-import { BINARY_TEXTS } from './binlog/mariadb-types.ts'
-import { decoderOf } from './charsets.ts'
+import { BINARY_TYPE_FORMATS } from './binlog/mariadb-types.ts'
+import { createDecoder } from './charsets.ts'
 import type { MySqlColumn } from './ddl/table.ts'
 
 export interface MySqlModes extends TypeModes {
@@ -15,7 +15,7 @@ export interface MySqlModes extends TypeModes {
 }
 
 /** The width of each integer type, and its signed and unsigned schema types. */
-const INTEGERS: Readonly<Record<string, readonly [bits: number, Schema['type'], unsigned: Schema['type']]>> = {
+const INTEGER_TYPES: Readonly<Record<string, readonly [bits: number, Schema['type'], unsigned: Schema['type']]>> = {
   tinyint: [8, 'int8', 'int16'],
   smallint: [16, 'int16', 'int32'],
   mediumint: [24, 'int32', 'int32'],
@@ -24,7 +24,7 @@ const INTEGERS: Readonly<Record<string, readonly [bits: number, Schema['type'], 
 }
 
 /** Indexed by their type codes in the log. */
-export const GEOMETRIES: readonly string[] = [
+export const GEOMETRY_TYPES: readonly string[] = [
   'geometry',
   'point',
   'linestring',
@@ -35,18 +35,18 @@ export const GEOMETRIES: readonly string[] = [
   'geometrycollection',
 ]
 
-const named = (type: Schema['type'], name: string): Schema => ({ type, name, version: 1 })
+const namedSchema = (type: Schema['type'], name: string): Schema => ({ type, name, version: 1 })
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
 
 /** Input values are Latin-1 strings. A zero date is read as null. */
-export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
+export function resolveColumnType(column: MySqlColumn, modes: MySqlModes): ColumnType {
   const { type, length, labels = [] } = column
-  const integer = INTEGERS[type]
+  const integer = INTEGER_TYPES[type]
   if (type === 'bigint' && column.isUnsigned === true && modes['bigint.unsigned.handling.mode'] === 'precise') {
     return decimalType({ ...column, length: 20, scale: 0 }, 'precise')
   }
-  if (integer !== undefined) return integerOf(integer, column.isUnsigned === true)
-  if (GEOMETRIES.includes(type)) return geometryType(type === 'point')
+  if (integer !== undefined) return integerType(integer, column.isUnsigned === true)
+  if (GEOMETRY_TYPES.includes(type)) return geometryType(type === 'point')
   switch (type) {
     case 'boolean':
       return { schema: { type }, read: (text) => Number(text) !== 0 }
@@ -58,14 +58,14 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
     case 'decimal':
       return decimalType(column, modes['decimal.handling.mode'])
     case 'year':
-      return { schema: named('int32', 'io.debezium.time.Year'), read: Number, empty: 0 }
+      return { schema: namedSchema('int32', 'io.debezium.time.Year'), read: Number, empty: 0 }
     case 'date':
     case 'time':
     case 'datetime':
       return timeType(type, length ?? 0, modes)
     case 'timestamp':
       return {
-        schema: named('string', 'io.debezium.time.ZonedTimestamp'),
+        schema: namedSchema('string', 'io.debezium.time.ZonedTimestamp'),
         read: (text) => (hasZeros(text) ? null : `${text.replace(' ', 'T')}Z`),
         empty: '1970-01-01T00:00:00Z',
       }
@@ -80,22 +80,25 @@ export function typeOf(column: MySqlColumn, modes: MySqlModes): ColumnType {
           .flatMap((bit, index) => (bit === '1' ? [index] : [])),
       )
     case 'json':
-      return { ...stringType(column, column.charset ?? 'utf8mb4'), schema: named('string', 'io.debezium.data.Json') }
+      return {
+        ...stringType(column, column.charset ?? 'utf8mb4'),
+        schema: namedSchema('string', 'io.debezium.data.Json'),
+      }
     case 'bit':
       return bitsType(length ?? 1)
     case 'vector':
       return {
-        schema: { ...named('array', 'io.debezium.data.FloatVector'), items: { type: 'float' } },
+        schema: { ...namedSchema('array', 'io.debezium.data.FloatVector'), items: { type: 'float' } },
         read: parseVector,
       }
     default:
-      return stringOrBytes(column, modes)
+      return stringOrBytesType(column, modes)
   }
 }
 
-function stringOrBytes(column: MySqlColumn, modes: TypeModes): ColumnType {
+function stringOrBytesType(column: MySqlColumn, modes: TypeModes): ColumnType {
   const { type, length = 0, charset } = column
-  const binary = BINARY_TEXTS[type]
+  const binary = BINARY_TYPE_FORMATS[type]
   if (binary !== undefined) {
     return { schema: { type: 'string' }, read: (text) => binary.read(zeroPadder(binary.size)(text)) }
   }
@@ -105,7 +108,7 @@ function stringOrBytes(column: MySqlColumn, modes: TypeModes): ColumnType {
 }
 
 function stringType(column: MySqlColumn, charset: string): ColumnType {
-  const decode = decoderOf(charset)
+  const decode = createDecoder(charset)
   if (decode === null) throw unsupportedColumnError(column, `the character set ${charset}`)
   return { schema: { type: 'string' }, read: (text) => decode(bytesOf(text)) }
 }
@@ -117,7 +120,7 @@ function unsupportedColumnError({ name }: MySqlColumn, what: string): Error {
 }
 
 /** Logged integers are read as unsigned. Values from 2^63 wrap to negative, as in Debezium. */
-function integerOf([bits, signed, unsigned]: (typeof INTEGERS)[string], isUnsigned: boolean): ColumnType {
+function integerType([bits, signed, unsigned]: (typeof INTEGER_TYPES)[string], isUnsigned: boolean): ColumnType {
   const isWide = bits === 64
   const read = (text: string): number | bigint => {
     const value = BigInt(text)
@@ -150,13 +153,13 @@ function timeType(type: 'date' | 'time' | 'datetime', digits: number, modes: MyS
   const mode = modes['time.precision.mode']
   // A MySQL TIME in milliseconds can overflow an int32.
   const wide = mode === 'adaptive' ? 'adaptive_time_microseconds' : mode
-  if (type === 'time') return temporalType(type, digits, wide, (text) => clockUs(text, mode === 'connect'))
-  const micros = (text: string): bigint => dateUs(text, modes['enable.time.adjuster'])
+  if (type === 'time') return temporalType(type, digits, wide, (text) => parseTimeUs(text, mode === 'connect'))
+  const micros = (text: string): bigint => parseDateUs(text, modes['enable.time.adjuster'])
   const plain = temporalType(type === 'date' ? type : 'timestamp', digits, wide, micros)
   return { ...plain, read: (text) => (hasZeros(text) ? null : plain.read(text)) }
 }
 
-function clockUs(text: string, isTimeOfDay: boolean): bigint {
+function parseTimeUs(text: string, isTimeOfDay: boolean): bigint {
   const us = text.startsWith('-') ? -timeUs(text.slice(1)) : timeUs(text)
   if (isTimeOfDay && (us < 0n || us > DAY_US)) {
     throw new DataError('the value is not a time of day. Set a different time.precision.mode')
@@ -165,14 +168,14 @@ function clockUs(text: string, isTimeOfDay: boolean): bigint {
 }
 
 /** With `adjusts`, the years up to 99 stand for 1970 to 2069. */
-function dateUs(text: string, adjusts: boolean): bigint {
+function parseDateUs(text: string, adjusts: boolean): bigint {
   const [given, month, day] = text.slice(0, 10).split('-').map(Number) as [number, number, number]
   const year = adjusts && given < 100 ? given + (given < 70 ? 2000 : 1900) : given
   // The mode ALLOW_INVALID_DATES lets the server store 31 February.
   if (day > 28 && new Date(Date.UTC(2000 + (year % 400), month - 1, day)).getUTCDate() !== day) {
     throw new DataError('the date does not exist')
   }
-  return microsOf(`${year}${text.slice(4)}`)
+  return parseEpochMicros(`${year}${text.slice(4)}`)
 }
 
 function enumType(
@@ -188,7 +191,7 @@ function enumType(
     )
   }
   return {
-    schema: { ...named('string', name), parameters: { allowed } },
+    schema: { ...namedSchema('string', name), parameters: { allowed } },
     read: (text) => labelIndexes(text).map(labelAt).join(','),
   }
 }
@@ -196,7 +199,7 @@ function enumType(
 /** The BIT(n) type. Values are little-endian. */
 function bitsType(length: number): ColumnType {
   if (length === 1) return { schema: { type: 'boolean' }, read: (text) => text !== '\0' }
-  const schema = { ...named('bytes', 'io.debezium.data.Bits'), parameters: { length: String(length) } }
+  const schema = { ...namedSchema('bytes', 'io.debezium.data.Bits'), parameters: { length: String(length) } }
   return {
     schema,
     read: (text) =>
@@ -217,7 +220,7 @@ function geometryType(isPoint: boolean): ColumnType {
     return isPoint ? { x: wkb.readDoubleLE(5), y: wkb.readDoubleLE(13), wkb, srid } : { wkb, srid, extensions: null }
   }
   const nothing = `\0\0\0\0\x01${isPoint ? '\x01'.padEnd(20, '\0') : '\x07'.padEnd(8, '\0')}`
-  return { schema: isPoint ? POINT : GEOMETRY, read, empty: read(nothing) }
+  return { schema: isPoint ? POINT_SCHEMA : GEOMETRY_SCHEMA, read, empty: read(nothing) }
 }
 
 function parseVector(text: string): number[] {

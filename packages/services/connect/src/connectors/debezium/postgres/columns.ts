@@ -20,7 +20,7 @@ export interface PostgresColumn {
 
 export function capturedColumn(column: PostgresColumn, type: ColumnType, placeholder: string): CapturedColumn {
   const schema = column.isRequired ? type.schema : optional(type.schema)
-  const fallback = defaultOf(column, type)
+  const fallback = parseDefault(column, type)
   const marker = unavailablePlaceholder(schema, placeholder)
   const isHstore = (column.type.element ?? column.type).name === 'hstore'
   const pair = `${JSON.stringify(placeholder)}=>${JSON.stringify(placeholder)}`
@@ -61,16 +61,16 @@ const ZERO_LITERALS: ReadonlyMap<string, string> = new Map(
   }).flatMap(([zero, types]) => types.split(' ').map((type) => [type, zero] as const)),
 )
 
-const LITERAL = /^(?:'((?:[^']|'')*)'|\(?(-?[\d.]+)\)?|(true|false))(?:::[^']*)?$/s
-const FUNCTION = /^(?:\(?[\w.]+\(|(?:current_(?:date|time|timestamp)|localtime|localtimestamp)$)/i
+const LITERAL_PATTERN = /^(?:'((?:[^']|'')*)'|\(?(-?[\d.]+)\)?|(true|false))(?:::[^']*)?$/s
+const FUNCTION_PATTERN = /^(?:\(?[\w.]+\(|(?:current_(?:date|time|timestamp)|localtime|localtimestamp)$)/i
 
 /** The value of an expression such as `'none'::text`. undefined: no default. */
-function defaultOf({ default: expression, type, typeName }: PostgresColumn, { schema, read }: ColumnType): unknown {
+function parseDefault({ default: expression, type, typeName }: PostgresColumn, { schema, read }: ColumnType): unknown {
   const zero = ZERO_LITERALS.get(typeName)
   if (expression === null || schema.type === 'struct' || (zero === undefined && type.labels === null)) return undefined
-  const [, quoted, number, boolean] = LITERAL.exec(expression) ?? []
+  const [, quoted, number, boolean] = LITERAL_PATTERN.exec(expression) ?? []
   const literal = quoted?.replaceAll("''", "'") ?? number ?? boolean?.charAt(0)
-  const text = literal ?? (FUNCTION.test(expression) ? zero : undefined)
+  const text = literal ?? (FUNCTION_PATTERN.test(expression) ? zero : undefined)
   if (text === undefined || (typeName.startsWith('int') && text.includes('.') && schema.name === undefined)) {
     return undefined
   }
@@ -135,19 +135,19 @@ const TIME_LENGTHS: ReadonlyMap<string | null, number> = new Map([
   ['timestamp', 22],
   ['timestamptz', 28],
 ])
-const SERIALS: ReadonlyMap<string, string> = new Map([
+const SERIAL_TYPES: ReadonlyMap<string, string> = new Map([
   ['int2', 'smallserial'],
   ['int4', 'serial'],
   ['int8', 'bigserial'],
 ])
 
 function declaredType({ type, typeName, default: expression }: PostgresColumn): CapturedColumn['declared'] {
-  const [length, scale] = sizeOf(type.element ?? type)
-  const serial = expression?.startsWith('nextval(') === true ? SERIALS.get(typeName) : undefined
+  const [length, scale] = lengthAndScaleOf(type.element ?? type)
+  const serial = expression?.startsWith('nextval(') === true ? SERIAL_TYPES.get(typeName) : undefined
   return { type: serial ?? typeName, length, scale }
 }
 
-function sizeOf({ name, modifier }: TypeName): readonly [length: number, scale: number] {
+function lengthAndScaleOf({ name, modifier }: TypeName): readonly [length: number, scale: number] {
   const time = TIME_LENGTHS.get(name)
   const digits = modifier < 0 ? 6 : modifier
   if (time !== undefined) return [time + (digits === 0 ? 0 : digits + 1), digits]

@@ -1,6 +1,6 @@
 import { boolean, int, password, string } from '../../../config/key.ts'
 import type { ConfigDefOf, Props } from '../../../config/read.ts'
-import { type CaptureConfig, captureConfig, mode, patterns, validateCaptureConfig } from '../config.ts'
+import { type CaptureConfig, captureConfig, modeSetting, patternsSetting, validateCaptureConfig } from '../config.ts'
 import { validatePatterns } from '../patterns.ts'
 
 export interface PostgresConfig extends CaptureConfig {
@@ -90,8 +90,8 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
       return validatePatterns(rules.map(({ pattern }) => pattern))
     },
   }),
-  'hstore.handling.mode': mode('How to represent hstore values: as JSON strings or as maps.', ['json', 'map']),
-  'interval.handling.mode': mode(
+  'hstore.handling.mode': modeSetting('How to represent hstore values: as JSON strings or as maps.', ['json', 'map']),
+  'interval.handling.mode': modeSetting(
     'How to represent intervals: in microseconds, assuming 30.4375 days per month, or as strings.',
     ['numeric', 'string'],
   ),
@@ -102,10 +102,10 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
       default: false,
     },
   ),
-  'message.prefix.include.list': patterns('prefixes of `pg_logical_emit_message` to read'),
-  'message.prefix.exclude.list': patterns('prefixes of `pg_logical_emit_message` to exclude'),
-  'schema.include.list': patterns('schemas to read'),
-  'schema.exclude.list': patterns('schemas to exclude'),
+  'message.prefix.include.list': patternsSetting('prefixes of `pg_logical_emit_message` to read'),
+  'message.prefix.exclude.list': patternsSetting('prefixes of `pg_logical_emit_message` to exclude'),
+  'schema.include.list': patternsSetting('schemas to read'),
+  'schema.exclude.list': patternsSetting('schemas to exclude'),
   'unavailable.value.placeholder': string('The placeholder for an unchanged TOAST value, which the log omits.', {
     default: '__debezium_unavailable_value',
   }),

@@ -12,24 +12,32 @@ import { type PostgresConfig, postgresConfig, validatePostgresConfig } from './c
 import { PostgresConnection } from './connection.ts'
 import { PostgresLog } from './log.ts'
 import { otherPostgresSettings } from './other-settings.ts'
-import { offsetOf, type Position, positionOf } from './position.ts'
+import { offsetOf, type Position, parsePosition } from './position.ts'
 import { preparePublication } from './publication.ts'
-import { Replication } from './replication.ts'
-import { createSlot, dropSlot, dropTemporarySlot, endsBefore, isSlotAhead, slotState, temporarySlot } from './slot.ts'
+import { ReplicationStream } from './replication.ts'
+import {
+  createSlot,
+  createTemporarySlot,
+  dropSlot,
+  dropTemporarySlot,
+  isSlotAhead,
+  querySlotState,
+  walEndsBefore,
+} from './slot.ts'
 import { readSnapshot, snapshotDatabase } from './snapshot.ts'
-import { VERSION } from './source-info.ts'
+import { CONNECTOR_VERSION } from './source-info.ts'
 import { PostgresTables } from './tables.ts'
 
 type Context = SourceContext<typeof postgresConfig> & Partial<ReadContext>
 
-export const postgresChanges: Connector = sourceConnector({
+export const postgresCdcSource: Connector = sourceConnector({
   class: 'io.debezium.connector.postgresql.PostgresConnector',
-  version: VERSION,
+  version: CONNECTOR_VERSION,
   config: postgresConfig,
   otherSettings: otherPostgresSettings,
   validate: validatePostgresConfig,
   read: (context) => {
-    const capture = new Capture(context)
+    const capture = new CaptureTask(context)
     return withReconnect(
       context,
       () => capture.read(),
@@ -38,7 +46,7 @@ export const postgresChanges: Connector = sourceConnector({
   },
 })
 
-class Capture {
+class CaptureTask {
   readonly #context: Context
   readonly #config: PostgresConfig
   readonly #stream: ChangeStream
@@ -47,7 +55,7 @@ class Capture {
   /** The last offset passed to the worker, and the last one that it committed. */
   #sentOffset: Fields | null = null
   #committedOffset: Fields | null = null
-  #replication: Replication | null = null
+  #replication: ReplicationStream | null = null
   readonly #clusterId: string | null
   /** True until an offset that was committed in another Kafka cluster has been checked against the slot. */
   #isForeignOffset: boolean
@@ -56,13 +64,13 @@ class Capture {
     this.#context = context
     this.#config = context.config
     const stored = context.offsetOf({ server: context.config['topic.prefix'] })
-    this.#position = snapshotPlan(context.config).isRepeated ? null : positionOf(stored)
+    this.#position = snapshotPlan(context.config).isRepeated ? null : parsePosition(stored)
     this.#clusterId = context.kafka?.engine.metadata.clusterId ?? null
     this.#isForeignOffset = (stored?.['ottla_cluster_id'] ?? this.#clusterId) !== this.#clusterId
     this.#stream = new ChangeStream(context, stored)
     context.onStored((_source, offset) => {
       this.#committedOffset = offset
-      const position = positionOf(offset)
+      const position = parsePosition(offset)
       if (position !== null) this.#replication?.confirm(position.commit)
     })
   }
@@ -96,12 +104,12 @@ class Capture {
     const { readsRows, recovers, followsLog } = snapshotPlan(config)
     if (!followsLog) {
       if (this.#position === null && readsRows) {
-        yield* readSnapshot(connection, config, tables, await temporarySlot(replication, config))
+        yield* readSnapshot(connection, config, tables, await createTemporarySlot(replication, config))
       }
       return
     }
     await preparePublication(connection, config, tables)
-    const state = await slotState(connection, config)
+    const state = await querySlotState(connection, config)
     const gap = await this.#findGap(connection, state === 'ready')
     const isLost = gap !== null
     if (isLost) {
@@ -117,7 +125,7 @@ class Capture {
       if (!readsRows && !isLost) {
         this.#position = { commit: slot?.lsn ?? 0n, change: null }
       } else {
-        const start = slot ?? (await temporarySlot(replication, config))
+        const start = slot ?? (await createTemporarySlot(replication, config))
         yield* readSnapshot(connection, config, tables, start)
         if (slot === null) await dropTemporarySlot(replication, config)
         this.#position = { commit: start.lsn, change: null }
@@ -133,7 +141,7 @@ class Capture {
     const slot = this.#config['slot.name']
     if (this.#position === null) return null
     if (!isSlotReady) return `the database no longer retains the WAL for the slot ${slot}, so changes are missing`
-    if (await endsBefore(connection, this.#position.commit)) {
+    if (await walEndsBefore(connection, this.#position.commit)) {
       return "the database's log ends before the offset, so it was restored or replaced, and new changes would be skipped"
     }
     // Within one cluster, a slot is ahead only if it has skipped changes of other tables.
@@ -151,7 +159,7 @@ class Capture {
     const log = new PostgresLog(this.#config, tables, start)
     const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
     const hasMessages = Number(server!.server_version_num) >= 140_000
-    this.#replication = new Replication(
+    this.#replication = new ReplicationStream(
       slot,
       publication,
       start.commit,

@@ -2,26 +2,34 @@
 import { optional, type Schema, struct } from '../../../data/schema.ts'
 import type { ColumnType } from '../types.ts'
 
-const DOUBLE: Schema = { type: 'double' }
-const BYTES: Schema = { type: 'bytes' }
-const TEXT: Schema = { type: 'string' }
-const SRID: Schema = { type: 'int32', optional: true }
+const DOUBLE_SCHEMA: Schema = { type: 'double' }
+const BYTES_SCHEMA: Schema = { type: 'bytes' }
+const TEXT_SCHEMA: Schema = { type: 'string' }
+const SRID_SCHEMA: Schema = { type: 'int32', optional: true }
 
-const shape = (name: string, doc: string, fields: Readonly<Record<string, Schema>>, version: number = 1): Schema =>
-  struct(fields, { name: `io.debezium.data.geometry.${name}`, version, doc })
+const shapeSchema = (
+  name: string,
+  doc: string,
+  fields: Readonly<Record<string, Schema>>,
+  version: number = 1,
+): Schema => struct(fields, { name: `io.debezium.data.geometry.${name}`, version, doc })
 
-export const POINT: Schema = shape('Point', 'Geometry (POINT)', {
-  x: DOUBLE,
-  y: DOUBLE,
-  wkb: optional(BYTES),
-  srid: SRID,
+export const POINT_SCHEMA: Schema = shapeSchema('Point', 'Geometry (POINT)', {
+  x: DOUBLE_SCHEMA,
+  y: DOUBLE_SCHEMA,
+  wkb: optional(BYTES_SCHEMA),
+  srid: SRID_SCHEMA,
 })
-const CIRCLE = optional(shape('Circle', 'Geometry (CIRCLE)', { center: POINT, radius: DOUBLE }))
-const LINE = optional(shape('Line', 'Geometry (LINE)', { a: DOUBLE, b: DOUBLE, c: DOUBLE }))
-const GEOGRAPHY = shape('Geography', 'Geography', { wkb: BYTES, srid: SRID })
-const EXTENSIONS: Schema = { type: 'map', keys: TEXT, values: TEXT, optional: true }
-export const GEOMETRY: Schema = optional(
-  shape('Geometry', 'Geometry', { wkb: BYTES, srid: SRID, extensions: EXTENSIONS }, 2),
+const CIRCLE_SCHEMA = optional(
+  shapeSchema('Circle', 'Geometry (CIRCLE)', { center: POINT_SCHEMA, radius: DOUBLE_SCHEMA }),
+)
+const LINE_SCHEMA = optional(
+  shapeSchema('Line', 'Geometry (LINE)', { a: DOUBLE_SCHEMA, b: DOUBLE_SCHEMA, c: DOUBLE_SCHEMA }),
+)
+const GEOGRAPHY_SCHEMA = shapeSchema('Geography', 'Geography', { wkb: BYTES_SCHEMA, srid: SRID_SCHEMA })
+const EXTENSIONS_SCHEMA: Schema = { type: 'map', keys: TEXT_SCHEMA, values: TEXT_SCHEMA, optional: true }
+export const GEOMETRY_SCHEMA: Schema = optional(
+  shapeSchema('Geometry', 'Geometry', { wkb: BYTES_SCHEMA, srid: SRID_SCHEMA, extensions: EXTENSIONS_SCHEMA }, 2),
 )
 
 /** `read` receives the coordinates parsed from a string such as `((1,2),(3,4))`. */
@@ -29,37 +37,37 @@ function coordinateType(schema: Schema, read: (numbers: number[], text: string) 
   return { schema, read: (text) => read((text.match(/[^()[\]{}<>,]+/g) ?? []).map(Number), text) }
 }
 
-const geometry = (wkb: Buffer, extensions: object): unknown => ({ wkb, srid: null, extensions })
+const geometryValue = (wkb: Buffer, extensions: object): unknown => ({ wkb, srid: null, extensions })
 
-export const GEOMETRIES: Readonly<Record<string, ColumnType>> = {
-  point: { ...coordinateType(POINT, point), empty: point([0, 0]) },
-  circle: coordinateType(CIRCLE, ([x, y, radius]) => ({ center: point([x!, y!]), radius })),
-  line: coordinateType(LINE, ([a, b, c]) => ({ a, b, c })),
-  lseg: coordinateType(GEOMETRY, (ends) => geometry(lineString(ends), { type: 'lseg' })),
-  path: coordinateType(GEOMETRY, (points, text) =>
-    geometry(lineString(points), { type: 'path', closed: String(text.startsWith('(')) }),
+export const GEOMETRY_TYPES: Readonly<Record<string, ColumnType>> = {
+  point: { ...coordinateType(POINT_SCHEMA, pointValue), empty: pointValue([0, 0]) },
+  circle: coordinateType(CIRCLE_SCHEMA, ([x, y, radius]) => ({ center: pointValue([x!, y!]), radius })),
+  line: coordinateType(LINE_SCHEMA, ([a, b, c]) => ({ a, b, c })),
+  lseg: coordinateType(GEOMETRY_SCHEMA, (ends) => geometryValue(encodeLineString(ends), { type: 'lseg' })),
+  path: coordinateType(GEOMETRY_SCHEMA, (points, text) =>
+    geometryValue(encodeLineString(points), { type: 'path', closed: String(text.startsWith('(')) }),
   ),
-  box: coordinateType(GEOMETRY, ([x1, y1, x2, y2]) =>
-    geometry(polygon([x1!, y1!, x1!, y2!, x2!, y2!, x2!, y1!, x1!, y1!]), { type: 'box' }),
+  box: coordinateType(GEOMETRY_SCHEMA, ([x1, y1, x2, y2]) =>
+    geometryValue(encodePolygon([x1!, y1!, x1!, y2!, x2!, y2!, x2!, y1!, x1!, y1!]), { type: 'box' }),
   ),
-  polygon: coordinateType(GEOMETRY, (ring) => {
+  polygon: coordinateType(GEOMETRY_SCHEMA, (ring) => {
     const isClosed = ring[0] === ring.at(-2) && ring[1] === ring.at(-1)
-    return geometry(polygon(isClosed ? ring : [...ring, ring[0]!, ring[1]!]), { type: 'polygon' })
+    return geometryValue(encodePolygon(isClosed ? ring : [...ring, ring[0]!, ring[1]!]), { type: 'polygon' })
   }),
-  geometry: { schema: GEOMETRY, read: (text) => ({ ...parseExtendedWkb(text), extensions: null }) },
+  geometry: { schema: GEOMETRY_SCHEMA, read: (text) => ({ ...parseExtendedWkb(text), extensions: null }) },
   // An empty collection.
-  geography: { schema: GEOGRAPHY, read: parseExtendedWkb, empty: parseExtendedWkb('010700000000000000') },
+  geography: { schema: GEOGRAPHY_SCHEMA, read: parseExtendedWkb, empty: parseExtendedWkb('010700000000000000') },
 }
 
-function point([x, y]: number[]): unknown {
+function pointValue([x, y]: number[]): unknown {
   return { x, y, wkb: encodeWkb([1], [x!, y!]), srid: null }
 }
 
-function lineString(coordinates: readonly number[]): Buffer {
+function encodeLineString(coordinates: readonly number[]): Buffer {
   return encodeWkb([2, coordinates.length / 2], coordinates)
 }
 
-function polygon(ring: readonly number[]): Buffer {
+function encodePolygon(ring: readonly number[]): Buffer {
   return encodeWkb([3, 1, ring.length / 2], ring)
 }
 

@@ -5,7 +5,7 @@ import { contextOf, goodsOf } from '../capture.test-support.ts'
 import { postgresConfig } from './config.ts'
 import { PostgresLog } from './log.ts'
 import type { LogMessage } from './pgoutput.ts'
-import { positionOf } from './position.ts'
+import { parsePosition } from './position.ts'
 import { SOURCE_SCHEMA } from './source-info.ts'
 import type { PostgresTables } from './tables.ts'
 
@@ -37,7 +37,7 @@ const LOG: readonly { readonly lsn: bigint; readonly message: LogMessage }[] = [
 ]
 
 async function read(offset: Fields): Promise<SourceRecord[]> {
-  const log = new PostgresLog(config, tables, positionOf(offset)!)
+  const log = new PostgresLog(config, tables, parsePosition(offset)!)
   const found: SourceRecord[] = []
   for (const entry of LOG) found.push(...((await log.records(entry)) as SourceRecord[]))
   return found
@@ -56,5 +56,5 @@ it('resumes from any stored offset without loss or duplicates', async () => {
 })
 
 it('starts over if the snapshot was not completed', () => {
-  expect(positionOf({ lsn: 5, snapshot: 'INITIAL', snapshot_completed: false })).toBeNull()
+  expect(parsePosition({ lsn: 5, snapshot: 'INITIAL', snapshot_completed: false })).toBeNull()
 })

@@ -6,7 +6,7 @@ import { type MessageRecords, messageRecords } from './messages.ts'
 import type { EmittedMessage, Relation, RowChange } from './pgoutput.ts'
 import { isSent, offsetOf, type Position } from './position.ts'
 import type { LogEntry } from './replication.ts'
-import { type Origin, sourceOf } from './source-info.ts'
+import { type Origin, sourceInfoOf } from './source-info.ts'
 import type { PostgresTable, PostgresTables, TableName } from './tables.ts'
 
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
@@ -137,7 +137,7 @@ export class PostgresLog {
   }
 
   #source(table: TableName, lsn: bigint): Fields {
-    return sourceOf(this.#config, table, {
+    return sourceInfoOf(this.#config, table, {
       snapshot: 'false',
       lastCommit: this.#lastCommit,
       lsn,

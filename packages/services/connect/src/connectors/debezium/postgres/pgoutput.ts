@@ -51,8 +51,8 @@ export type LogMessage =
   | RowChange
 
 /** 2000-01-01 in epoch microseconds. */
-const EPOCH_US = 946_684_800_000_000n
-const CHANGES = { I: 'insert', U: 'update', D: 'delete' } as const
+const POSTGRES_EPOCH_US = 946_684_800_000_000n
+const CHANGE_KINDS = { I: 'insert', U: 'update', D: 'delete' } as const
 
 /** null for a message that no connector needs. */
 export function readMessage(bytes: Buffer): LogMessage | null {
@@ -61,7 +61,7 @@ export function readMessage(bytes: Buffer): LogMessage | null {
   switch (type) {
     case 'B':
       cursor.int64()
-      return { kind: 'begin', commitUs: cursor.int64() + EPOCH_US, transaction: cursor.uint32() }
+      return { kind: 'begin', commitUs: cursor.int64() + POSTGRES_EPOCH_US, transaction: cursor.uint32() }
     case 'O':
       return { kind: 'origin', lsn: cursor.int64(), name: cursor.text() }
     case 'C':
@@ -78,7 +78,7 @@ export function readMessage(bytes: Buffer): LogMessage | null {
     case 'I':
     case 'U':
     case 'D':
-      return readChange(CHANGES[type], cursor)
+      return readChange(CHANGE_KINDS[type], cursor)
     case 'T': {
       const count = cursor.uint32()
       cursor.letter()

@@ -15,7 +15,7 @@ export interface Position {
 }
 
 /** null if no snapshot was completed. */
-export function positionOf(offset: Fields | null): Position | null {
+export function parsePosition(offset: Fields | null): Position | null {
   if (offset === null) return null
   const {
     snapshot,

@@ -1,7 +1,7 @@
 /** The publication of a connector, and the replica identities of its tables. They decide what is in the log. */
 import { ConfigError } from '../../../errors.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
-import { anyOf } from '../patterns.ts'
+import { createNameMatcher } from '../patterns.ts'
 import { type PostgresConfig, parseIdentityRules } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import { type ListedTable, type PostgresTables, sqlName } from './tables.ts'
@@ -12,8 +12,8 @@ export async function preparePublication(
   tables: PostgresTables,
 ): Promise<void> {
   const chosen = await tables.list()
-  await setIdentities(connection, config, chosen)
-  await publish(connection, config, chosen)
+  await setReplicaIdentities(connection, config, chosen)
+  await publishTables(connection, config, chosen)
   const listed = await tables.list()
   const published = listed.filter(({ isPublished }) => isPublished)
   const isCovered = ({ id, ancestors, isPublished }: ListedTable): boolean =>
@@ -32,7 +32,7 @@ export function distinctTables(chosen: readonly ListedTable[], viaRoot: boolean)
   return chosen.filter(({ id }) => !chosen.some(({ ancestors }) => ancestors.includes(id)))
 }
 
-async function publish(
+async function publishTables(
   connection: PostgresConnection,
   config: PostgresConfig,
   chosen: readonly ListedTable[],
@@ -77,13 +77,13 @@ async function checkPartitions(connection: PostgresConnection, tables: readonly 
   }
 }
 
-async function setIdentities(
+async function setReplicaIdentities(
   connection: PostgresConnection,
   config: PostgresConfig,
   tables: readonly ListedTable[],
 ): Promise<void> {
   const rules = parseIdentityRules(config['replica.identity.autoset.values'])!
-  const matchers = rules.map(({ pattern }) => anyOf([pattern]))
+  const matchers = rules.map(({ pattern }) => createNameMatcher([pattern]))
   for (const table of tables) {
     const name = `${table.schema}.${table.table}`
     const [rule, other] = rules.filter((_rule, index) => matchers[index]!(name))

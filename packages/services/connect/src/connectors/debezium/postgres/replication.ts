@@ -7,7 +7,7 @@ import { EventQueue, type FlowControl } from '../event-queue.ts'
 import { type LogMessage, readMessage } from './pgoutput.ts'
 
 /** 2000-01-01 in epoch milliseconds. */
-const EPOCH_MS = 946_684_800_000
+const POSTGRES_EPOCH_MS = 946_684_800_000
 /** The type byte of a replication message. */
 const XLOG_DATA = 0x77
 
@@ -24,7 +24,7 @@ interface DriverConnection {
   readonly stream: FlowControl
 }
 
-export class Replication {
+export class ReplicationStream {
   readonly #queue = new EventQueue<LogEntry>()
   #connection: DriverConnection | null = null
   /** The server has sent everything before this position. */
@@ -72,7 +72,7 @@ export class Replication {
     status.writeBigInt64BE(this.#confirmedLsn, 1)
     status.writeBigInt64BE(this.#confirmedLsn, 9)
     status.writeBigInt64BE(this.#confirmedLsn, 17)
-    status.writeBigInt64BE(BigInt(Date.now() - EPOCH_MS) * 1000n, 25)
+    status.writeBigInt64BE(BigInt(Date.now() - POSTGRES_EPOCH_MS) * 1000n, 25)
     this.#connection?.sendCopyFromChunk(status)
   }
 

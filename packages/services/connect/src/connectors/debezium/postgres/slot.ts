@@ -12,7 +12,7 @@ export interface SlotSnapshot {
 }
 
 /** `lost`: the database has removed the log that the slot needs. */
-export async function slotState(
+export async function querySlotState(
   connection: PostgresConnection,
   config: PostgresConfig,
 ): Promise<'ready' | 'missing' | 'lost'> {
@@ -38,7 +38,7 @@ export async function isSlotAhead(
 }
 
 /** Whether the server's log ends before `lsn`. A standby does not count, because it may only be lagging. */
-export async function endsBefore(connection: PostgresConnection, lsn: bigint): Promise<boolean> {
+export async function walEndsBefore(connection: PostgresConnection, lsn: bigint): Promise<boolean> {
   const rows = await connection.query(
     'SELECT 1 WHERE CASE WHEN pg_is_in_recovery() THEN false ELSE pg_current_wal_insert_lsn() < $1::pg_lsn END',
     [formatLsn(lsn)],
@@ -48,7 +48,7 @@ export async function endsBefore(connection: PostgresConnection, lsn: bigint): P
 
 /** The slot outlives the connection, and makes the server retain WAL. */
 export async function createSlot(replication: PostgresConnection, name: string): Promise<SlotSnapshot> {
-  return await create(replication, `"${name}"`)
+  return await createReplicationSlot(replication, `"${name}"`)
 }
 
 const DROP_SLOT_SQL =
@@ -56,15 +56,18 @@ const DROP_SLOT_SQL =
 
 /** The server needs a moment to release the slot of a closed connection. */
 export async function dropSlot(connection: PostgresConnection, config: PostgresConfig): Promise<void> {
-  for (let tries = 0; (await slotState(connection, config)) !== 'missing'; tries++) {
+  for (let tries = 0; (await querySlotState(connection, config)) !== 'missing'; tries++) {
     if (tries === 100) throw new Error(`cannot drop replication slot ${config['slot.name']}: it is in use`)
     if ((await connection.query(DROP_SLOT_SQL, [config['slot.name']])).length === 0) await pause(50)
   }
 }
 
 /** Exports a snapshot when the connector's own slot already exists. */
-export async function temporarySlot(replication: PostgresConnection, config: PostgresConfig): Promise<SlotSnapshot> {
-  return await create(replication, `"${temporaryName(config)}" TEMPORARY`)
+export async function createTemporarySlot(
+  replication: PostgresConnection,
+  config: PostgresConfig,
+): Promise<SlotSnapshot> {
+  return await createReplicationSlot(replication, `"${temporaryName(config)}" TEMPORARY`)
 }
 
 /** The temporary slot would otherwise retain WAL too. */
@@ -76,7 +79,7 @@ function temporaryName(config: PostgresConfig): string {
   return `${config['slot.name'].slice(0, 50)}_snapshot`
 }
 
-async function create(replication: PostgresConnection, slot: string): Promise<SlotSnapshot> {
+async function createReplicationSlot(replication: PostgresConnection, slot: string): Promise<SlotSnapshot> {
   const [created] = await replication.query<{ consistent_point: string; snapshot_name: string }>(
     `CREATE_REPLICATION_SLOT ${slot} LOGICAL pgoutput EXPORT_SNAPSHOT`,
   )

@@ -10,7 +10,7 @@ import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import { distinctTables } from './publication.ts'
 import type { SlotSnapshot } from './slot.ts'
-import { sourceOf } from './source-info.ts'
+import { sourceInfoOf } from './source-info.ts'
 import { type ListedTable, type PostgresTable, type PostgresTables, sqlName } from './tables.ts'
 
 interface Row {
@@ -33,7 +33,7 @@ export async function* readSnapshot(
   const commitUs = BigInt(now!.us)
   const transaction = Number(BigInt(now!.id) & 0xffff_ffffn)
   const recordsOf = ({ table, values }: Row, mark: string): SourceRecord[] => {
-    const source = sourceOf(config, table, {
+    const source = sourceInfoOf(config, table, {
       snapshot: mark,
       lastCommit: null,
       lsn,

@@ -2,15 +2,15 @@
 import { exactNumber } from '../../../converters/simple.ts'
 import { type Schema, struct } from '../../../data/schema.ts'
 import type { Fields } from '../../../data/values.ts'
-import { COMMON_SOURCE, timestampFields } from '../envelope.ts'
+import { COMMON_SOURCE_FIELDS, timestampFields } from '../envelope.ts'
 import type { PostgresConfig } from './config.ts'
 import type { TableName } from './tables.ts'
 
-export const VERSION = '1.0.0'
+export const CONNECTOR_VERSION = '1.0.0'
 
 export const SOURCE_SCHEMA: Schema = struct(
   {
-    ...COMMON_SOURCE,
+    ...COMMON_SOURCE_FIELDS,
     schema: { type: 'string' },
     table: { type: 'string' },
     txId: { type: 'int64', optional: true },
@@ -34,10 +34,10 @@ export interface Origin {
   readonly replicated: { readonly name: string; readonly lsn: bigint } | null
 }
 
-export function sourceOf(config: PostgresConfig, { schema, table }: TableName, origin: Origin): Fields {
+export function sourceInfoOf(config: PostgresConfig, { schema, table }: TableName, origin: Origin): Fields {
   const { snapshot, lastCommit, lsn, transaction, commitUs, replicated } = origin
   return {
-    version: VERSION,
+    version: CONNECTOR_VERSION,
     connector: 'postgresql',
     name: config['topic.prefix'],
     ...timestampFields(commitUs),

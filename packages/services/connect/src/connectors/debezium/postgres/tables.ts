@@ -11,7 +11,7 @@ import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import type { Relation, RelationColumn } from './pgoutput.ts'
 import { SOURCE_SCHEMA } from './source-info.ts'
-import { type TypeName, typeOf } from './types.ts'
+import { resolveColumnType, type TypeName } from './types.ts'
 
 interface ColumnRow {
   readonly name: string
@@ -122,7 +122,7 @@ export class PostgresTables {
   /** A captured table as it is now. */
   async current(name: TableName): Promise<PostgresTable> {
     const columns = await this.#connection.query<ColumnRow>(COLUMNS_QUERY, [sqlName(name), null])
-    return await this.#describe(name, columns, keyOf(columns))
+    return await this.#describe(name, columns, keyColumnsOf(columns))
   }
 
   /**
@@ -143,7 +143,7 @@ export class PostgresTables {
         lacksOldValue: !column.isIdentity,
       }
     })
-    return await this.#describe(relation, columns, keyColumnsFromWal(relation, keyOf(now)))
+    return await this.#describe(relation, columns, keyColumnsFromWal(relation, keyColumnsOf(now)))
   }
 
   async #describe(
@@ -168,7 +168,7 @@ export class PostgresTables {
 
   #captureColumn(name: string, column: PostgresColumn, isKey: boolean, moneyScale: number): CapturedColumn | null {
     const config = this.#config
-    const type = typeOf(column.type, { ...config, moneyScale })
+    const type = resolveColumnType(column.type, { ...config, moneyScale })
     if (type !== null) return capturedColumn(column, type, config['unavailable.value.placeholder'])
     const advice = 'With include.unknown.datatypes=true, the connector sends its text representation as bytes'
     if (isKey) throw new ConfigError(`the key column ${name} has the unknown type ${column.typeName}. ${advice}`)
@@ -188,7 +188,7 @@ export class PostgresTables {
   }
 }
 
-function keyOf(columns: readonly ColumnRow[]): string[] {
+function keyColumnsOf(columns: readonly ColumnRow[]): string[] {
   const keys = columns.filter(({ key }) => key !== null).sort((a, b) => a.key! - b.key!)
   return keys.map(({ name }) => name)
 }

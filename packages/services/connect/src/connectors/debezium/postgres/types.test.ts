@@ -5,7 +5,7 @@ import type { CapturedColumn } from '../envelope.ts'
 import { NotFiniteError } from '../types.ts'
 import { capturedColumn } from './columns.ts'
 import { postgresConfig } from './config.ts'
-import { type TypeName, typeOf } from './types.ts'
+import { resolveColumnType, type TypeName } from './types.ts'
 
 const modesOf = (settings: Props = {}) => ({ ...contextOf(postgresConfig, settings).config, moneyScale: 2 })
 
@@ -19,7 +19,7 @@ function named(type: string): TypeName {
 function columnOf(typeName: string, settings: Props = {}, expression: string | null = null): CapturedColumn {
   const type = named(typeName)
   const column = { name: 'a', type, typeName: type.name!, isRequired: false, default: expression, lacksOldValue: false }
-  return capturedColumn(column, typeOf(type, modesOf(settings))!, 'ab')
+  return capturedColumn(column, resolveColumnType(type, modesOf(settings))!, 'ab')
 }
 
 const PRICE = `numeric(${(10 << 16) + 2 + 4})`
@@ -73,7 +73,7 @@ it('refuses values that their schema cannot hold', () => {
 })
 
 it('does not guess a type', () => {
-  for (const type of ['tsquery', 'cube[]', 'constructor']) expect(typeOf(named(type), modesOf())).toBeNull()
+  for (const type of ['tsquery', 'cube[]', 'constructor']) expect(resolveColumnType(named(type), modesOf())).toBeNull()
 })
 
 it.each([

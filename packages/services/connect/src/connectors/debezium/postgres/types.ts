@@ -3,9 +3,18 @@ import { exactNumber } from '../../../converters/simple.ts'
 import { decimalToBytes, decimalToText } from '../../../data/decimal.ts'
 import { decimalSchema, optional, type Schema, struct } from '../../../data/schema.ts'
 import { DataError } from '../../../errors.ts'
-import { DAY_US, dayOf, durationUs, isoDuration, isoTime, isoTimestamp, microsOf, timeUs } from '../times.ts'
+import {
+  DAY_US,
+  isoDuration,
+  isoTime,
+  isoTimestamp,
+  parseDurationUs,
+  parseEpochDay,
+  parseEpochMicros,
+  timeUs,
+} from '../times.ts'
 import { binaryType, type ColumnType, integerOf, NotFiniteError, type TypeModes, temporalType } from '../types.ts'
-import { GEOMETRIES } from './geometry.ts'
+import { GEOMETRY_TYPES } from './geometry.ts'
 
 /** A type with its domains resolved. */
 export interface TypeName {
@@ -28,58 +37,58 @@ export interface PostgresModes extends TypeModes {
   readonly moneyScale: number
 }
 
-const STRING: ColumnType = { schema: { type: 'string' }, read: (text) => text }
-const number = (type: 'int16' | 'int32' | 'float' | 'double'): ColumnType => ({ schema: { type }, read: Number })
-const named = (schema: Schema, name: string): Schema => ({ ...schema, name: `io.debezium.${name}`, version: 1 })
-const text = (name: string, read = (value: string): unknown => value, empty: string = ''): ColumnType => ({
-  schema: named({ type: 'string' }, name),
+const STRING_TYPE: ColumnType = { schema: { type: 'string' }, read: (text) => text }
+const numberType = (type: 'int16' | 'int32' | 'float' | 'double'): ColumnType => ({ schema: { type }, read: Number })
+const withName = (schema: Schema, name: string): Schema => ({ ...schema, name: `io.debezium.${name}`, version: 1 })
+const textType = (name: string, read = (value: string): unknown => value, empty: string = ''): ColumnType => ({
+  schema: withName({ type: 'string' }, name),
   read,
   empty,
 })
-const LONG: ColumnType = { schema: { type: 'int64' }, read: (value) => exactNumber(BigInt(value)) }
+const LONG_TYPE: ColumnType = { schema: { type: 'int64' }, read: (value) => exactNumber(BigInt(value)) }
 /** `[1,2.5]` of the extension pgvector. */
-const vector = (type: 'float' | 'double', name: string): ColumnType => ({
-  schema: named({ type: 'array', items: { type } }, name),
+const vectorType = (type: 'float' | 'double', name: string): ColumnType => ({
+  schema: withName({ type: 'array', items: { type } }, name),
   read: (value) => value.slice(1, -1).split(',').map(Number),
 })
 
-const STRINGS = `text varchar bpchar char name citext isbn inet cidr macaddr macaddr8
+const STRING_TYPE_NAMES = `text varchar bpchar char name citext isbn inet cidr macaddr macaddr8
   int4range int8range numrange tsrange tstzrange daterange`.split(/\s+/)
 
-const TYPES: ReadonlyMap<string, ColumnType> = new Map(
+const TYPES_BY_NAME: ReadonlyMap<string, ColumnType> = new Map(
   Object.entries({
-    ...Object.fromEntries(STRINGS.map((name) => [name, STRING])),
-    ...GEOMETRIES,
+    ...Object.fromEntries(STRING_TYPE_NAMES.map((name) => [name, STRING_TYPE])),
+    ...GEOMETRY_TYPES,
     bool: { schema: { type: 'boolean' }, read: (value) => value === 't' },
-    int2: number('int16'),
-    int4: number('int32'),
-    int8: LONG,
-    oid: LONG,
-    float4: number('float'),
-    float8: number('double'),
-    uuid: text('data.Uuid'),
-    json: text('data.Json'),
-    jsonb: text('data.Json'),
-    xml: text('data.Xml'),
-    ltree: text('data.Ltree'),
-    tsvector: text('data.Tsvector'),
-    timetz: text('time.ZonedTime', isoTime, '00:00:00Z'),
-    vector: vector('double', 'data.DoubleVector'),
-    halfvec: vector('float', 'data.FloatVector'),
+    int2: numberType('int16'),
+    int4: numberType('int32'),
+    int8: LONG_TYPE,
+    oid: LONG_TYPE,
+    float4: numberType('float'),
+    float8: numberType('double'),
+    uuid: textType('data.Uuid'),
+    json: textType('data.Json'),
+    jsonb: textType('data.Json'),
+    xml: textType('data.Xml'),
+    ltree: textType('data.Ltree'),
+    tsvector: textType('data.Tsvector'),
+    timetz: textType('time.ZonedTime', isoTime, '00:00:00Z'),
+    vector: vectorType('double', 'data.DoubleVector'),
+    halfvec: vectorType('float', 'data.FloatVector'),
   } satisfies Record<string, ColumnType>),
 )
 
 /** null if the connector does not know this type, and leaves it out. */
-export function typeOf(type: TypeName, modes: PostgresModes): ColumnType | null {
+export function resolveColumnType(type: TypeName, modes: PostgresModes): ColumnType | null {
   const { element } = type
-  if (element !== null) return arrayOf(typeOf(element, modes), element.name === 'box' ? ';' : ',')
+  if (element !== null) return arrayType(resolveColumnType(element, modes), element.name === 'box' ? ';' : ',')
   const unknown = modes['include.unknown.datatypes'] ? binaryType((value) => Buffer.from(value), modes) : null
   return knownType(type, modes) ?? unknown
 }
 
 function knownType({ name, modifier, labels }: TypeName, modes: PostgresModes): ColumnType | null {
   if (labels !== null) {
-    return { ...STRING, schema: { ...text('data.Enum').schema, parameters: { allowed: labels.join(',') } } }
+    return { ...STRING_TYPE, schema: { ...textType('data.Enum').schema, parameters: { allowed: labels.join(',') } } }
   }
   const digits = modifier < 0 ? 6 : modifier
   switch (name) {
@@ -90,13 +99,13 @@ function knownType({ name, modifier, labels }: TypeName, modes: PostgresModes): 
     case 'money':
       return moneyType(modes)
     case 'date':
-      return temporalType(name, 0, modes['time.precision.mode'], (value) => dayOf(value) * DAY_US)
+      return temporalType(name, 0, modes['time.precision.mode'], (value) => parseEpochDay(value) * DAY_US)
     case 'time':
       return temporalType(name, digits, modes['time.precision.mode'], timeUs)
     case 'timestamp':
       return timestampType(digits, modes['time.precision.mode'])
     case 'timestamptz':
-      return text('time.ZonedTimestamp', (value) => isoTimestamp(value, digits), '1970-01-01T00:00:00Z')
+      return textType('time.ZonedTimestamp', (value) => isoTimestamp(value, digits), '1970-01-01T00:00:00Z')
     case 'interval':
       return intervalType(modes['interval.handling.mode'])
     case 'bit':
@@ -107,7 +116,7 @@ function knownType({ name, modifier, labels }: TypeName, modes: PostgresModes): 
     case 'hstore':
       return hstoreType(modes['hstore.handling.mode'])
     default:
-      return TYPES.get(name) ?? null
+      return TYPES_BY_NAME.get(name) ?? null
   }
 }
 
@@ -116,14 +125,14 @@ export function digitsOfNumeric(modifier: number): { precision: number; scale: n
   return modifier < 4 ? null : { precision: (modifier - 4) >> 16, scale: ((modifier - 4) << 21) >> 21 }
 }
 
-const NOT_FINITE: ReadonlyMap<string, string> = new Map([
+const NON_FINITE_VALUES: ReadonlyMap<string, string> = new Map([
   ['NaN', 'NAN'],
   ['Infinity', 'POSITIVE_INFINITY'],
   ['-Infinity', 'NEGATIVE_INFINITY'],
 ])
 
 function requireFinite(value: string): string {
-  if (NOT_FINITE.has(value)) throw new NotFiniteError(`${value} requires decimal.handling.mode=string or double`)
+  if (NON_FINITE_VALUES.has(value)) throw new NotFiniteError(`${value} requires decimal.handling.mode=string or double`)
   return value
 }
 
@@ -144,8 +153,8 @@ const VARIABLE_DECIMAL: ColumnType = {
 function numericType(modifier: number, mode: string): ColumnType {
   const digits = digitsOfNumeric(modifier)
   const empty = decimalToText(Buffer.alloc(1), digits?.scale ?? 0)
-  if (mode === 'string') return { ...STRING, read: (value) => NOT_FINITE.get(value) ?? value, empty }
-  if (mode === 'double') return number('double')
+  if (mode === 'string') return { ...STRING_TYPE, read: (value) => NON_FINITE_VALUES.get(value) ?? value, empty }
+  if (mode === 'double') return numberType('double')
   if (digits === null) return VARIABLE_DECIMAL
   const parameters = { scale: String(digits.scale), 'connect.decimal.precision': String(digits.precision) }
   return { schema: { ...decimalSchema(digits.scale), parameters }, read: requireFinite, empty }
@@ -162,31 +171,34 @@ function moneyType({
     return decimalToText(decimalToBytes(units, 0), moneyScale)
   }
   if (mode === 'double') return { schema: { type: 'double' }, read: (value) => Number(read(value)) }
-  return { schema: mode === 'string' ? STRING.schema : decimalSchema(scale), read, empty: read('0') }
+  return { schema: mode === 'string' ? STRING_TYPE.schema : decimalSchema(scale), read, empty: read('0') }
 }
 
 /** Debezium's values for infinity and -infinity. In ms and µs, they are the numbers of PostgreSQL's JDBC driver. */
 const INFINITIES: Readonly<Record<string, readonly [unknown, unknown]>> = {
-  'io.debezium.time.Timestamp': [microsOf('infinity'), microsOf('-infinity')],
+  'io.debezium.time.Timestamp': [parseEpochMicros('infinity'), parseEpochMicros('-infinity')],
   'io.debezium.time.NanoTimestamp': [2n ** 63n - 1n, -(2n ** 63n)],
   'io.debezium.time.IsoTimestamp': ['+292278994-08-16T23:00:00Z', '-292275055-05-16T23:00:00Z'],
 }
 
 function timestampType(digits: number, mode: string): ColumnType {
-  const type = temporalType('timestamp', digits, mode, microsOf)
+  const type = temporalType('timestamp', digits, mode, parseEpochMicros)
   const ends = INFINITIES[type.schema.name!]
   return { ...type, read: (value) => ends?.[['infinity', '-infinity'].indexOf(value)] ?? type.read(value) }
 }
 
 function intervalType(mode: string): ColumnType {
-  if (mode === 'string') return text('time.Interval', isoDuration, isoDuration('P'))
-  return { schema: named({ type: 'int64' }, 'time.MicroDuration'), read: (value) => integerOf(durationUs(value), 64) }
+  if (mode === 'string') return textType('time.Interval', isoDuration, isoDuration('P'))
+  return {
+    schema: withName({ type: 'int64' }, 'time.MicroDuration'),
+    read: (value) => integerOf(parseDurationUs(value), 64),
+  }
 }
 
 /** Little-endian, without leading zero bytes. */
 function bitsType(length: number): ColumnType {
   if (length === 1) return { schema: { type: 'boolean' }, read: (value) => value === '1' }
-  const schema = named({ type: 'bytes' }, 'data.Bits')
+  const schema = withName({ type: 'bytes' }, 'data.Bits')
   const read = (value: string): Buffer => {
     const hex = value.includes('1') ? BigInt(`0b${value}`).toString(16) : ''
     return Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex').reverse()
@@ -204,8 +216,8 @@ function hstoreType(mode: string): ColumnType {
     const members = inJavaOrder(pairs(value)).map((pair) => pair.map((part) => JSON.stringify(part)).join(':'))
     return `{${members.join(',')}}`
   }
-  if (mode === 'json') return text('data.Json', json, '{}')
-  const schema: Schema = { type: 'map', keys: STRING.schema, values: optional(STRING.schema) }
+  if (mode === 'json') return textType('data.Json', json, '{}')
+  const schema: Schema = { type: 'map', keys: STRING_TYPE.schema, values: optional(STRING_TYPE.schema) }
   return { schema, read: (value) => Object.fromEntries(pairs(value)), empty: {} }
 }
 
@@ -220,7 +232,7 @@ function inJavaOrder<P extends readonly [string, unknown]>(pairs: readonly P[]):
 }
 
 /** Parses values such as `{1,NULL,"a \"b\""}`. */
-function arrayOf(element: ColumnType | null, delimiter: string): ColumnType | null {
+function arrayType(element: ColumnType | null, delimiter: string): ColumnType | null {
   if (element === null) return null
   const read = (array: string): unknown[] => {
     const inside = array.slice(array.indexOf('{') + 1, -1)

@@ -18,14 +18,14 @@ const TABLES_FIELD = 'incremental_snapshot_collections'
 /** Debezium stores keys with Java serialization, so switching implementations restarts the current table. */
 const PROGRESS_FIELD = 'ottla_incremental_snapshot'
 
-interface Job {
+interface SnapshotJob {
   readonly table: string
   readonly filter: string
   readonly surrogateKey: string
 }
 
-interface State {
-  readonly jobs: readonly Job[]
+interface SnapshotState {
+  readonly jobs: readonly SnapshotJob[]
   /** Signals received but not yet executed. */
   readonly signals: readonly Signal[]
   /** For the first job: the last key that was sent, and the one at which it ends. */
@@ -34,11 +34,11 @@ interface State {
   readonly isPaused: boolean
 }
 
-const IDLE: State = { jobs: [], signals: [], after: null, last: null, isPaused: false }
+const IDLE_STATE: SnapshotState = { jobs: [], signals: [], after: null, last: null, isPaused: false }
 
 export class IncrementalSnapshots {
   readonly #context: CaptureContext
-  #state: State = IDLE
+  #state: SnapshotState = IDLE_STATE
   #offsetFields: Fields = {}
   /** The buffered chunk, and the id of the signal table row whose arrival in the log releases it. */
   #pending: { readonly chunk: Chunk; readonly watermark: string } | null = null
@@ -131,7 +131,7 @@ export class IncrementalSnapshots {
     }
   }
 
-  async #readChunk({ table, filter, surrogateKey }: Job, database: SnapshotDatabase): Promise<void> {
+  async #readChunk({ table, filter, surrogateKey }: SnapshotJob, database: SnapshotDatabase): Promise<void> {
     const { config } = this.#context
     const names = await database.names()
     const name = names.find((candidate) => candidate.join('.') === table)
@@ -167,13 +167,13 @@ export class IncrementalSnapshots {
     this.#updateState({ jobs, after: null, last: null, isPaused: this.#state.isPaused && jobs.length > 0 })
   }
 
-  #updateState(change: Partial<State>): void {
+  #updateState(change: Partial<SnapshotState>): void {
     this.#state = { ...this.#state, ...change }
     this.#offsetFields = serializeState(this.#state)
   }
 }
 
-function serializeState({ jobs, ...progress }: State): Fields {
+function serializeState({ jobs, ...progress }: SnapshotState): Fields {
   if (jobs.length === 0 && progress.signals.length === 0) return {}
   const tables = jobs.map(({ table, filter, surrogateKey }) => ({
     [`${TABLES_FIELD}_id`]: table,
@@ -183,12 +183,16 @@ function serializeState({ jobs, ...progress }: State): Fields {
   return { [TABLES_FIELD]: JSON.stringify(tables), [PROGRESS_FIELD]: JSON.stringify(progress) }
 }
 
-function parseState(offset: Fields): State {
+function parseState(offset: Fields): SnapshotState {
   const tables = JSON.parse((offset[TABLES_FIELD] as string | undefined) ?? '[]') as Record<string, string | null>[]
   const jobs = tables.map((table) => ({
     table: table[`${TABLES_FIELD}_id`]!,
     filter: table[`${TABLES_FIELD}_additional_condition`] ?? '',
     surrogateKey: table[`${TABLES_FIELD}_surrogate_key`] ?? '',
   }))
-  return { ...IDLE, ...(JSON.parse((offset[PROGRESS_FIELD] as string | undefined) ?? '{}') as Partial<State>), jobs }
+  return {
+    ...IDLE_STATE,
+    ...(JSON.parse((offset[PROGRESS_FIELD] as string | undefined) ?? '{}') as Partial<SnapshotState>),
+    jobs,
+  }
 }

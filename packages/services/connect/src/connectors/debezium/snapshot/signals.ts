@@ -1,7 +1,7 @@
 /** The rows that users insert into the signal table. */
 import { isFields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
-import { anyOf, validatePatterns } from '../patterns.ts'
+import { createNameMatcher, validatePatterns } from '../patterns.ts'
 
 export interface Signal {
   readonly id: string
@@ -19,25 +19,25 @@ export interface SnapshotRequest {
   readonly surrogateKey: string
 }
 
-const FIELDS = ['type', 'data-collections', 'additional-conditions', 'additional-condition', 'surrogate-key']
+const SIGNAL_FIELDS = ['type', 'data-collections', 'additional-conditions', 'additional-condition', 'surrogate-key']
 
 export function parseSnapshotRequest({ data }: Signal): SnapshotRequest {
   const fields: unknown = JSON.parse(data === null || data.trim() === '' ? '{}' : data)
   if (!isFields(fields)) throw new ConfigError('the signal data must be a JSON object')
   // A misspelled condition would copy too many rows.
-  const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name))
+  const unknown = Object.keys(fields).find((name) => !SIGNAL_FIELDS.includes(name))
   if (unknown !== undefined) {
-    throw new ConfigError(`unknown signal field ${unknown}. Valid fields: ${FIELDS.join(', ')}`)
+    throw new ConfigError(`unknown signal field ${unknown}. Valid fields: ${SIGNAL_FIELDS.join(', ')}`)
   }
   if (requireString(fields['type'] ?? 'incremental', 'type').toLowerCase() !== 'incremental') {
     throw new ConfigError('only incremental snapshots are supported')
   }
   const tables = requireArray(fields['data-collections'], 'data-collections').map((pattern) =>
-    matcherOf(pattern, 'data-collections'),
+    createTableMatcher(pattern, 'data-collections'),
   )
   const conditions = requireArray(fields['additional-conditions'], 'additional-conditions').map((condition) => {
     const { 'data-collection': table, filter } = isFields(condition) ? condition : {}
-    return { matches: matcherOf(table, 'data-collection'), filter: requireString(filter, 'filter') }
+    return { matches: createTableMatcher(table, 'data-collection'), filter: requireString(filter, 'filter') }
   })
   const common = requireString(fields['additional-condition'] ?? '', 'additional-condition')
   return {
@@ -59,10 +59,10 @@ function requireArray(value: unknown, name: string): readonly unknown[] {
 }
 
 /** A pattern, or a name with quotes such as `"public"."My Table"`. */
-function matcherOf(value: unknown, name: string): (table: string) => boolean {
+function createTableMatcher(value: unknown, name: string): (table: string) => boolean {
   const text = requireString(value, name)
   if (/["`]/.test(text)) return (table) => table === text.replaceAll(/["`]/g, '')
   const problem = validatePatterns([text])
   if (problem !== null) throw new ConfigError(problem)
-  return anyOf([text])
+  return createNameMatcher([text])
 }

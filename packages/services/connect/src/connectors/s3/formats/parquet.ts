@@ -5,13 +5,13 @@ import { decimalPrecision } from '@ottla/schema/connect-schema'
 import type { SchemaElement } from 'hyparquet'
 import { decimalToInteger, scaleOf } from '../../../data/decimal.ts'
 import { LogicalType, type Schema } from '../../../data/schema.ts'
-import { fieldsOf, kindOf, MS_PER_DAY, valueOf } from '../../../data/values.ts'
+import { kindOf, MS_PER_DAY, requireFields, valueOf } from '../../../data/values.ts'
 import { DataError } from '../../../errors.ts'
 import type { FileContent } from '../format.ts'
 
 /** The highest precision that most warehouses support. */
-const MAX_DIGITS = 38
-/** Enough for `MAX_DIGITS`. */
+const MAX_DECIMAL_PRECISION = 38
+/** Enough for `MAX_DECIMAL_PRECISION`. */
 const DECIMAL_BYTES = 16
 
 const CODECS: Readonly<Record<string, 'UNCOMPRESSED' | 'SNAPPY' | 'GZIP' | 'ZSTD'>> = {
@@ -27,7 +27,7 @@ export const COMPRESSORS: Readonly<Record<'GZIP' | 'ZSTD', (bytes: Uint8Array) =
 
 type Type = Pick<SchemaElement, 'type' | 'converted_type'>
 
-const TYPES: Readonly<Record<string, Type>> = {
+const PARQUET_TYPES: Readonly<Record<string, Type>> = {
   int8: { type: 'INT32', converted_type: 'INT_8' },
   int16: { type: 'INT32', converted_type: 'INT_16' },
   int32: { type: 'INT32' },
@@ -55,7 +55,7 @@ export function parquetFile(schema: Schema, codec: string): FileContent {
     bytes: async () => {
       const { parquetWriteBuffer } = await import('hyparquet-writer')
       const root = { name: 'schema', num_children: columns.length }
-      const elements = schema.fields!.flatMap((field) => elementsOf(field.name, field.schema))
+      const elements = schema.fields!.flatMap((field) => toParquetElements(field.name, field.schema))
       const file = parquetWriteBuffer({
         columnData: columns,
         schema: [root, ...elements],
@@ -69,7 +69,7 @@ export function parquetFile(schema: Schema, codec: string): FileContent {
 }
 
 /** The Parquet schema elements of a field, parents first. */
-function elementsOf(name: string, schema: Schema): SchemaElement[] {
+function toParquetElements(name: string, schema: Schema): SchemaElement[] {
   const element: SchemaElement = { name, repetition_type: schema.optional === true ? 'OPTIONAL' : 'REQUIRED' }
   const group = (children: readonly SchemaElement[], count: number, more: Partial<SchemaElement>): SchemaElement[] => [
     { ...element, ...more, num_children: count },
@@ -81,22 +81,25 @@ function elementsOf(name: string, schema: Schema): SchemaElement[] {
     num_children: count,
   })
   if (schema.type === 'struct') {
-    const fields = schema.fields!.flatMap((field) => elementsOf(field.name, field.schema))
+    const fields = schema.fields!.flatMap((field) => toParquetElements(field.name, field.schema))
     return group(fields, schema.fields!.length, {})
   }
   if (schema.type === 'array') {
-    return group([repeated('list', 1), ...elementsOf('element', schema.items!)], 1, { converted_type: 'LIST' })
+    return group([repeated('list', 1), ...toParquetElements('element', schema.items!)], 1, { converted_type: 'LIST' })
   }
   if (schema.type === 'map') {
-    const entry = [...elementsOf('key', { ...schema.keys!, optional: false }), ...elementsOf('value', schema.values!)]
+    const entry = [
+      ...toParquetElements('key', { ...schema.keys!, optional: false }),
+      ...toParquetElements('value', schema.values!),
+    ]
     return group([repeated('key_value', 2), ...entry], 1, { converted_type: 'MAP' })
   }
   if (schema.name === LogicalType.decimal) {
-    const precision = Math.min(decimalPrecision(schema, MAX_DIGITS), MAX_DIGITS)
+    const precision = Math.min(decimalPrecision(schema, MAX_DECIMAL_PRECISION), MAX_DECIMAL_PRECISION)
     const size = { type: 'FIXED_LEN_BYTE_ARRAY', type_length: DECIMAL_BYTES, converted_type: 'DECIMAL' } as const
     return [{ ...element, ...size, precision, scale: scaleOf(schema) }]
   }
-  return [{ ...element, ...(TYPES[schema.name ?? ''] ?? TYPES[schema.type]!) }]
+  return [{ ...element, ...(PARQUET_TYPES[schema.name ?? ''] ?? PARQUET_TYPES[schema.type]!) }]
 }
 
 /** Checks the value, so that one bad record does not spoil a file. */
@@ -112,7 +115,7 @@ function columnValue(schema: Schema, given: unknown, path: string): unknown {
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct': {
-      const fields = fieldsOf(value, path)
+      const fields = requireFields(value, path)
       const values = schema.fields!.map((field) => {
         const item = valueOf(fields, field.name, undefined, false)
         return [field.name, columnValue(field.schema, item, `${path}.${field.name}`)]
@@ -124,7 +127,7 @@ function columnValue(schema: Schema, given: unknown, path: string): unknown {
       return value.map((item) => columnValue(schema.items!, item, path))
     case 'map': {
       const entries =
-        value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, path))
+        value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(requireFields(value, path))
       return entries.map(([key, item]) => ({
         key: columnValue(schema.keys!, key, path),
         value: columnValue(schema.values!, item, path),
@@ -151,10 +154,10 @@ function columnValue(schema: Schema, given: unknown, path: string): unknown {
 function logicalValue(schema: Schema, value: unknown, path: string): bigint | number | null {
   if (schema.name === LogicalType.decimal) {
     const integer = decimalToInteger(String(value), scaleOf(schema))
-    if (String(integer).replace('-', '').length <= MAX_DIGITS) return integer
-    throw new DataError(`${path} has more than ${MAX_DIGITS} digits`)
+    if (String(integer).replace('-', '').length <= MAX_DECIMAL_PRECISION) return integer
+    throw new DataError(`${path} has more than ${MAX_DECIMAL_PRECISION} digits`)
   }
-  if (schema.name === undefined || !(schema.name in TYPES)) return null
+  if (schema.name === undefined || !(schema.name in PARQUET_TYPES)) return null
   if (!(value instanceof Date)) throw new DataError(`${path} must be a time, not ${kindOf(value)}`)
   if (schema.name === LogicalType.date) return Math.floor(value.getTime() / MS_PER_DAY)
   return schema.name === LogicalType.time ? value.getTime() : BigInt(value.getTime())

@@ -1,58 +1,58 @@
 /** Derives column definitions from the table map events of the binary log. */
 import { DataError } from '../../../../errors.ts'
-import { decoderOf } from '../charsets.ts'
+import { createDecoder } from '../charsets.ts'
 import { withCharset } from '../ddl/column.ts'
 import { isSameName, type MySqlColumn, PRIMARY, type TableDefinition } from '../ddl/table.ts'
-import type { Server } from '../server.ts'
-import { GEOMETRIES } from '../types.ts'
+import type { ServerInfo } from '../server.ts'
+import { GEOMETRY_TYPES } from '../types.ts'
 import { BinlogCursor } from './cursor.ts'
 import type { TableMap } from './events.ts'
-import { BINARY_TEXTS } from './mariadb-types.ts'
-import { type ColumnFormat, Type } from './values.ts'
+import { BINARY_TYPE_FORMATS } from './mariadb-types.ts'
+import { BinlogType, type ColumnFormat } from './values.ts'
 
 const TYPE_NAMES: Readonly<Record<number, string>> = {
-  [Type.tiny]: 'tinyint',
-  [Type.short]: 'smallint',
-  [Type.int24]: 'mediumint',
-  [Type.long]: 'int',
-  [Type.longLong]: 'bigint',
-  [Type.float]: 'float',
-  [Type.double]: 'double',
-  [Type.decimal]: 'decimal',
-  [Type.year]: 'year',
-  [Type.date]: 'date',
-  [Type.time2]: 'time',
-  [Type.dateTime2]: 'datetime',
-  [Type.timestamp2]: 'timestamp',
-  [Type.bit]: 'bit',
-  [Type.json]: 'json',
-  [Type.enum]: 'enum',
-  [Type.set]: 'set',
-  [Type.varchar]: 'varchar',
-  [Type.varString]: 'varchar',
-  [Type.string]: 'char',
-  [Type.geometry]: 'geometry',
-  [Type.vector]: 'vector',
+  [BinlogType.tiny]: 'tinyint',
+  [BinlogType.short]: 'smallint',
+  [BinlogType.int24]: 'mediumint',
+  [BinlogType.long]: 'int',
+  [BinlogType.longLong]: 'bigint',
+  [BinlogType.float]: 'float',
+  [BinlogType.double]: 'double',
+  [BinlogType.decimal]: 'decimal',
+  [BinlogType.year]: 'year',
+  [BinlogType.date]: 'date',
+  [BinlogType.time2]: 'time',
+  [BinlogType.dateTime2]: 'datetime',
+  [BinlogType.timestamp2]: 'timestamp',
+  [BinlogType.bit]: 'bit',
+  [BinlogType.json]: 'json',
+  [BinlogType.enum]: 'enum',
+  [BinlogType.set]: 'set',
+  [BinlogType.varchar]: 'varchar',
+  [BinlogType.varString]: 'varchar',
+  [BinlogType.string]: 'char',
+  [BinlogType.geometry]: 'geometry',
+  [BinlogType.vector]: 'vector',
 }
 const TEXT_TYPES = ['tinytext', 'text', 'mediumtext', 'longtext']
 
 /** Without a character set, strings and bytes look the same. */
-function typeOf({ type, meta }: ColumnFormat): Omit<MySqlColumn, 'name'> {
-  const name = TYPE_NAMES[type] ?? (type === Type.blob ? TEXT_TYPES[meta - 1]! : `type ${type}`)
+function inferColumnType({ type, meta }: ColumnFormat): Omit<MySqlColumn, 'name'> {
+  const name = TYPE_NAMES[type] ?? (type === BinlogType.blob ? TEXT_TYPES[meta - 1]! : `type ${type}`)
   if (name === 'decimal') return { type: name, length: meta & 0xff, scale: meta >> 8 }
   if (name === 'bit') return { type: name, length: (meta >> 8) * 8 + (meta & 0xff) }
   return /time|char/.test(name) ? { type: name, length: meta } : { type: name }
 }
 
 function matchesFormat(column: MySqlColumn, format: ColumnFormat): boolean {
-  const { type, length, scale } = typeOf(format)
+  const { type, length, scale } = inferColumnType(format)
   if (type === 'decimal') return column.type === type && column.length === length && column.scale === scale
   if (/^bit|time/.test(type)) return column.type === type && (column.length ?? 0) === length
   // The server may choose a larger type for long strings.
   if (type.endsWith('text')) return /text$|blob$|^json$|^var/.test(column.type)
-  if (type === 'char') return ['char', 'binary'].includes(column.type) || column.type in BINARY_TEXTS
+  if (type === 'char') return ['char', 'binary'].includes(column.type) || column.type in BINARY_TYPE_FORMATS
   if (type === 'varchar') return ['varchar', 'varbinary', 'vector'].includes(column.type)
-  if (type === 'geometry') return GEOMETRIES.includes(column.type)
+  if (type === 'geometry') return GEOMETRY_TYPES.includes(column.type)
   return column.type === type || (type === 'tinyint' && column.type === 'boolean')
 }
 
@@ -60,13 +60,13 @@ function matchesFormat(column: MySqlColumn, format: ColumnFormat): boolean {
 function matchesFormats(
   { columns, indexes }: TableDefinition,
   formats: readonly ColumnFormat[],
-  server: Server,
+  server: ServerInfo,
 ): boolean {
   const hidden = formats.slice(columns.length)
   const hashes = server.isMariaDb ? indexes.filter(({ isUnique }) => isUnique).length : 0
   if (formats.length < columns.length || hidden.length > hashes) return false
   return (
-    hidden.every(({ type }) => type === Type.longLong) &&
+    hidden.every(({ type }) => type === BinlogType.longLong) &&
     columns.every((column, index) => matchesFormat(column, formats[index]!))
   )
 }
@@ -75,8 +75,12 @@ function matchesFormats(
  * The definition for decoding the rows after `map`, or null if it cannot be determined. Logged metadata takes
  * precedence over `known`, which comes from the schema history.
  */
-export function definitionAt(map: TableMap, known: TableDefinition | null, server: Server): TableDefinition | null {
-  const logged = loggedTable(map, server)
+export function resolveTableDefinition(
+  map: TableMap,
+  known: TableDefinition | null,
+  server: ServerInfo,
+): TableDefinition | null {
+  const logged = parseLoggedTable(map, server)
   const isRequired = (columnIndex: number): boolean =>
     ((map.metadata[columnIndex >> 3]! >> (columnIndex & 7)) & 1) === 0
   const hasNames = known?.columns.every(({ name }, index) => isSameName(name, logged?.columns[index]?.name ?? name))
@@ -104,7 +108,7 @@ const MetadataField = {
 } as const
 
 /** null if the server has not logged the names of the columns, which it does with `binlog_row_metadata=FULL`. */
-function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefinition | null {
+function parseLoggedTable({ formats, metadata }: TableMap, server: ServerInfo): TableDefinition | null {
   const fields = new Map<number, Buffer>()
   const from = new BinlogCursor(metadata.subarray(Math.ceil(formats.length / 8)))
   while (!from.isAtEnd) fields.set(from.uint(1), from.bytes(from.length()))
@@ -119,8 +123,12 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
   const strings = (cursor: BinlogCursor): Buffer[] =>
     Array.from({ length: cursor.length() }, () => cursor.bytes(cursor.length()))
   // Each field has entries only for the columns of some types.
-  const textCharset = charsetReader(numbers(MetadataField.defaultCharset), numbers(MetadataField.charsets), server)
-  const labelCharset = charsetReader(
+  const textCharset = createCharsetReader(
+    numbers(MetadataField.defaultCharset),
+    numbers(MetadataField.charsets),
+    server,
+  )
+  const labelCharset = createCharsetReader(
     numbers(MetadataField.defaultLabelCharset),
     numbers(MetadataField.labelCharsets),
     server,
@@ -130,7 +138,7 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
   let numeric = 0
   const columns = listOf(MetadataField.names, (cursor) => cursor.bytes(cursor.length()).toString()).map(
     (name, index) => {
-      const column: MySqlColumn = { name, ...typeOf(formats[index]!) }
+      const column: MySqlColumn = { name, ...inferColumnType(formats[index]!) }
       const { type } = column
       if (/int$|float|double|decimal|year/.test(type)) {
         const ordinal = numeric++
@@ -140,12 +148,12 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
         }
       }
       if (type === 'enum' || type === 'set') {
-        const decode = decoderOf(labelCharset()) ?? String
+        const decode = createDecoder(labelCharset()) ?? String
         return { ...column, labels: labels[type].shift()!.map((label) => decode(label)) }
       }
       if (/char$|text$/.test(type)) return withCharset(column, textCharset())
       if (type === 'vector' || (type === 'geometry' && server.isMariaDb)) textCharset()
-      return type === 'geometry' ? { ...column, type: GEOMETRIES[shapes.shift()!]! } : column
+      return type === 'geometry' ? { ...column, type: GEOMETRY_TYPES[shapes.shift()!]! } : column
     },
   )
   const key = [
@@ -158,7 +166,11 @@ function loggedTable({ formats, metadata }: TableMap, server: Server): TableDefi
 }
 
 /** The log lists either all collations, or a default plus (index, collation) exceptions. Each call returns the next. */
-function charsetReader([defaultId, ...pairs]: number[], all: readonly number[], { charsets }: Server): () => string {
+function createCharsetReader(
+  [defaultId, ...pairs]: number[],
+  all: readonly number[],
+  { charsets }: ServerInfo,
+): () => string {
   let ordinal = -1
   return () => {
     ordinal++

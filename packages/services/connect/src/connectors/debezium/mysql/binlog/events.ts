@@ -80,7 +80,7 @@ const UNSUPPORTED_EVENTS: Readonly<Record<number, string>> = {
 }
 
 /** With `log_bin_compress`, large events have these types. */
-const COMPRESSED_ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
+const COMPRESSED_ROW_EVENTS: Readonly<Record<number, RowsEvent['kind']>> = {
   166: 'insert',
   167: 'update',
   168: 'delete',
@@ -88,7 +88,7 @@ const COMPRESSED_ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
 
 const CHECKSUM_SIZE = 4
 /** The event that begins each file. */
-const FORMAT_DESCRIPTION = 15
+const FORMAT_DESCRIPTION_EVENT = 15
 
 export class BinlogReader {
   /** null if the rows are not needed. */
@@ -104,7 +104,7 @@ export class BinlogReader {
 
   read(event: Buffer): BinlogEvent {
     // The format description always has a checksum. The preceding byte says whether the other events do.
-    if (event[4] === FORMAT_DESCRIPTION) this.#hasChecksums = event.at(-CHECKSUM_SIZE - 1) !== 0
+    if (event[4] === FORMAT_DESCRIPTION_EVENT) this.#hasChecksums = event.at(-CHECKSUM_SIZE - 1) !== 0
     const cursor = new BinlogCursor(event.subarray(0, event.length - (this.#hasChecksums ? CHECKSUM_SIZE : 0)))
     const second = cursor.uint(4)
     const type = cursor.uint(1)
@@ -113,7 +113,7 @@ export class BinlogReader {
     const next = cursor.uint(4)
     cursor.skip(2)
     const body: BinlogBody | null =
-      type === FORMAT_DESCRIPTION
+      type === FORMAT_DESCRIPTION_EVENT
         ? { kind: 'format', fileId: `${server}@${second}` }
         : this.#readBody(type, server, cursor)
     return { second, server, position: next - size, body }
@@ -122,7 +122,7 @@ export class BinlogReader {
   #readBody(type: number, server: number, cursor: BinlogCursor): BinlogBody | null {
     const kind = ROW_EVENT_KINDS[type]
     if (kind !== undefined) return this.#readRows(kind, cursor, type >= FIRST_V2_ROW_EVENT ? 'extra' : 'plain')
-    const compressed = COMPRESSED_ROWS[type]
+    const compressed = COMPRESSED_ROW_EVENTS[type]
     if (compressed !== undefined) return this.#readRows(compressed, cursor, 'compressed')
     if (type in UNSUPPORTED_EVENTS) throw new ConfigError(UNSUPPORTED_EVENTS[type])
     switch (type) {
@@ -185,10 +185,10 @@ export class BinlogReader {
 }
 
 /** The sizes of the status variables that precede the collations. */
-const STATUS_SIZES: Readonly<Record<number, number>> = { 0: 4, 3: 4 }
-const SQL_MODE = 1
-const COLLATIONS = 4
-const CATALOG = 6
+const STATUS_VAR_SIZES: Readonly<Record<number, number>> = { 0: 4, 3: 4 }
+const STATUS_VAR_SQL_MODE = 1
+const STATUS_VAR_COLLATIONS = 4
+const STATUS_VAR_CATALOG = 6
 
 function readQuery(cursor: BinlogCursor, isCompressed: boolean): BinlogBody {
   const [thread, , nameSize, error] = [cursor.uint(4), cursor.uint(4), cursor.uint(1), cursor.uint(2)]
@@ -201,15 +201,15 @@ function readQuery(cursor: BinlogCursor, isCompressed: boolean): BinlogBody {
   let collations: QueryEvent['collations'] = null
   while (!status.isAtEnd && collations === null) {
     const code = status.uint(1)
-    if (code === SQL_MODE) {
+    if (code === STATUS_VAR_SQL_MODE) {
       mode = status.bytes(8).readUInt32LE()
-    } else if (code === CATALOG) {
+    } else if (code === STATUS_VAR_CATALOG) {
       status.skip(status.uint(1))
-    } else if (code === COLLATIONS) {
+    } else if (code === STATUS_VAR_COLLATIONS) {
       const [client, , server] = [status.uint(2), status.uint(2), status.uint(2)]
       collations = { client, server }
     } else {
-      status.skip(STATUS_SIZES[code] ?? Number.POSITIVE_INFINITY)
+      status.skip(STATUS_VAR_SIZES[code] ?? Number.POSITIVE_INFINITY)
     }
   }
   return { kind: 'statement', thread, database, sql, mode, collations, hasFailed: error !== 0 }

@@ -23,10 +23,10 @@ const LITERALS = ['null', 'true', 'false']
 
 export function binaryJsonText(bytes: Buffer, opaque: OpaqueFormatter): string {
   // The server stores no bytes if a statement has not given a value to a required column.
-  return bytes.length === 0 ? 'null' : textOf(bytes[0]!, bytes.subarray(1), opaque)
+  return bytes.length === 0 ? 'null' : formatJsonValue(bytes[0]!, bytes.subarray(1), opaque)
 }
 
-function textOf(type: number, bytes: Buffer, opaque: OpaqueFormatter): string {
+function formatJsonValue(type: number, bytes: Buffer, opaque: OpaqueFormatter): string {
   switch (type) {
     case OBJECT:
     case LARGE_OBJECT:
@@ -74,7 +74,9 @@ function formatMembers(bytes: Buffer, size: number, hasKeys: boolean, opaque: Op
     const type = from.uint(1)
     const valueOrOffset = from.bytes(size)
     const isInlined = type >= LITERAL && type <= (size === 2 ? UINT16 : UINT32)
-    return key + textOf(type, isInlined ? valueOrOffset : bytes.subarray(valueOrOffset.readUIntLE(0, size)), opaque)
+    return (
+      key + formatJsonValue(type, isInlined ? valueOrOffset : bytes.subarray(valueOrOffset.readUIntLE(0, size)), opaque)
+    )
   })
   return texts.join(',')
 }

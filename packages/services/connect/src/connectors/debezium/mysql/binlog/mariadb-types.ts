@@ -1,12 +1,12 @@
 /** MariaDB types that are bytes in the binary log, but strings in query results. */
 
 /** The full size of each type. The log strips trailing zeros. */
-export const BINARY_TEXTS: Readonly<
+export const BINARY_TYPE_FORMATS: Readonly<
   Record<string, { readonly size: number; readonly read: (bytes: Buffer) => string }>
 > = {
   uuid: { size: 16, read: formatUuid },
   inet4: { size: 4, read: (bytes) => bytes.join('.') },
-  inet6: { size: 16, read: inet6 },
+  inet6: { size: 16, read: formatInet6 },
 }
 
 function formatUuid(bytes: Buffer): string {
@@ -14,7 +14,7 @@ function formatUuid(bytes: Buffer): string {
 }
 
 /** The longest run of zeros becomes `::`. Embedded IPv4 addresses keep their dotted form. */
-function inet6(bytes: Buffer): string {
+function formatInet6(bytes: Buffer): string {
   const words = Array.from({ length: 8 }, (_none, index) => bytes.readUInt16BE(index * 2))
   let start = 0
   let length = 0

@@ -10,9 +10,9 @@ import { type BinlogEvent, BinlogReader } from './events.ts'
 const BINLOG_DUMP = 0x12
 const BINLOG_DUMP_GTID = 0x1e
 /** Dump request flags. The second makes MariaDB send the statements behind row events. */
-const UNTIL_END = 1
-const SEND_ANNOTATE_ROWS = 2
-const THROUGH_GTID = 4
+const UNTIL_END_FLAG = 1
+const SEND_ANNOTATE_ROWS_FLAG = 2
+const THROUGH_GTID_FLAG = 4
 const EOF_PACKET = 0xfe
 
 export interface BinlogPosition {
@@ -77,7 +77,7 @@ class BinlogStream {
   #isRequestSent = false
 
   constructor({ start, server, isRead, includesQueries }: BinlogRequest, hasChecksums: boolean) {
-    this.#flags = (server === 0 ? UNTIL_END : 0) | (includesQueries ? SEND_ANNOTATE_ROWS : 0)
+    this.#flags = (server === 0 ? UNTIL_END_FLAG : 0) | (includesQueries ? SEND_ANNOTATE_ROWS_FLAG : 0)
     this.#start = start
     this.#reader = new BinlogReader(hasChecksums, isRead)
     this.#serverId = server
@@ -150,7 +150,7 @@ class BinlogStream {
     const { bytes } = new Gtids(gtids)
     const head = Buffer.alloc(27)
     head.writeUInt8(BINLOG_DUMP_GTID, 4)
-    head.writeUInt16LE(THROUGH_GTID | this.#flags, 5)
+    head.writeUInt16LE(THROUGH_GTID_FLAG | this.#flags, 5)
     head.writeUInt32LE(this.#serverId, 7)
     head.writeUInt32LE(4, 15)
     head.writeUInt32LE(bytes.length, 23)

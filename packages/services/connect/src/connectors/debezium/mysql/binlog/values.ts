@@ -9,7 +9,7 @@ export interface ColumnFormat {
   readonly meta: number
 }
 
-export const Type = {
+export const BinlogType = {
   tiny: 1,
   short: 2,
   long: 3,
@@ -41,28 +41,28 @@ export const Type = {
 } as const
 
 const META_SIZES: Readonly<Record<number, number>> = {
-  [Type.float]: 1,
-  [Type.double]: 1,
-  [Type.varchar]: 2,
-  [Type.bit]: 2,
-  [Type.timestamp2]: 1,
-  [Type.dateTime2]: 1,
-  [Type.time2]: 1,
-  [Type.compressedBlob]: 1,
-  [Type.compressedVarchar]: 2,
-  [Type.vector]: 1,
-  [Type.json]: 1,
-  [Type.decimal]: 2,
-  [Type.blob]: 1,
-  [Type.varString]: 2,
-  [Type.string]: 2,
-  [Type.geometry]: 1,
+  [BinlogType.float]: 1,
+  [BinlogType.double]: 1,
+  [BinlogType.varchar]: 2,
+  [BinlogType.bit]: 2,
+  [BinlogType.timestamp2]: 1,
+  [BinlogType.dateTime2]: 1,
+  [BinlogType.time2]: 1,
+  [BinlogType.compressedBlob]: 1,
+  [BinlogType.compressedVarchar]: 2,
+  [BinlogType.vector]: 1,
+  [BinlogType.json]: 1,
+  [BinlogType.decimal]: 2,
+  [BinlogType.blob]: 1,
+  [BinlogType.varString]: 2,
+  [BinlogType.string]: 2,
+  [BinlogType.geometry]: 1,
 }
 
 export function readFormats(types: Buffer, cursor: BinlogCursor): readonly ColumnFormat[] {
   return Array.from(types, (type) => {
     const size = META_SIZES[type] ?? 0
-    if (type !== Type.string) return { type, meta: cursor.uint(size) }
+    if (type !== BinlogType.string) return { type, meta: cursor.uint(size) }
     // ENUM, SET and CHAR share a type code. The first byte holds the real type and the high bits of the length.
     const first = cursor.uint(1)
     const length = cursor.uint(1)
@@ -72,10 +72,10 @@ export function readFormats(types: Buffer, cursor: BinlogCursor): readonly Colum
 }
 
 const INTEGER_SIZES: Readonly<Record<number, number>> = {
-  [Type.tiny]: 1,
-  [Type.short]: 2,
-  [Type.int24]: 3,
-  [Type.long]: 4,
+  [BinlogType.tiny]: 1,
+  [BinlogType.short]: 2,
+  [BinlogType.int24]: 3,
+  [BinlogType.long]: 4,
 }
 
 /** Integers are read as unsigned, because only the table definition has their signedness. */
@@ -83,46 +83,46 @@ export function readValue({ type, meta }: ColumnFormat, cursor: BinlogCursor): s
   const size = INTEGER_SIZES[type]
   if (size !== undefined) return String(cursor.uint(size))
   switch (type) {
-    case Type.longLong:
+    case BinlogType.longLong:
       return String(cursor.bytes(8).readBigUInt64LE())
-    case Type.float:
+    case BinlogType.float:
       return String(cursor.bytes(4).readFloatLE())
-    case Type.double:
+    case BinlogType.double:
       return String(cursor.bytes(8).readDoubleLE())
-    case Type.year: {
+    case BinlogType.year: {
       const year = cursor.uint(1)
       return year === 0 ? '0000' : String(year + 1900)
     }
-    case Type.date: {
+    case BinlogType.date: {
       const bits = cursor.uint(3)
       return dateText(bits >> 9, (bits >> 5) & 15, bits & 31)
     }
-    case Type.time2:
+    case BinlogType.time2:
       return readTime(meta, cursor)
-    case Type.dateTime2:
+    case BinlogType.dateTime2:
       return readDateTime(meta, cursor)
-    case Type.timestamp2: {
+    case BinlogType.timestamp2: {
       const ms = cursor.uintBE(4) * 1000
       const second = ms === 0 ? '0000-00-00 00:00:00' : new Date(ms).toISOString().slice(0, 19).replace('T', ' ')
       return second + readFraction(meta, cursor)
     }
-    case Type.decimal:
+    case BinlogType.decimal:
       return readDecimal(meta & 0xff, meta >> 8, cursor)
-    case Type.enum:
+    case BinlogType.enum:
       return String(cursor.uint(meta))
-    case Type.set:
+    case BinlogType.set:
       return meta === 8 ? String(cursor.bytes(meta).readBigUInt64LE()) : String(cursor.uint(meta))
-    case Type.bit:
+    case BinlogType.bit:
       return cursor.bytes((meta >> 8) + ((meta & 0xff) === 0 ? 0 : 1)).toString('latin1')
-    case Type.varchar:
-    case Type.varString:
-    case Type.string:
+    case BinlogType.varchar:
+    case BinlogType.varString:
+    case BinlogType.string:
       return cursor.bytes(cursor.uint(meta > 255 ? 2 : 1)).toString('latin1')
-    case Type.blob:
-    case Type.vector:
-    case Type.geometry:
+    case BinlogType.blob:
+    case BinlogType.vector:
+    case BinlogType.geometry:
       return cursor.bytes(cursor.uint(meta)).toString('latin1')
-    case Type.json:
+    case BinlogType.json:
       return Buffer.from(binaryJsonText(cursor.bytes(cursor.uint(meta)), formatOpaque)).toString('latin1')
     default:
       throw new DataError(
@@ -133,15 +133,22 @@ export function readValue({ type, meta }: ColumnFormat, cursor: BinlogCursor): s
 
 /** Decimals and times inside JSON. A time is one number, with the microseconds in its lowest 24 bits. */
 function formatOpaque(type: number, bytes: Buffer): string | null {
-  if (type === Type.decimal) return readDecimal(bytes[0]!, bytes[1]!, new BinlogCursor(bytes.subarray(2)))
-  if (type !== Type.date && type !== Type.time && type !== Type.dateTime && type !== Type.timestamp) return null
+  if (type === BinlogType.decimal) return readDecimal(bytes[0]!, bytes[1]!, new BinlogCursor(bytes.subarray(2)))
+  if (
+    type !== BinlogType.date &&
+    type !== BinlogType.time &&
+    type !== BinlogType.dateTime &&
+    type !== BinlogType.timestamp
+  ) {
+    return null
+  }
   const packed = bytes.readBigInt64LE()
   const size = packed < 0n ? -packed : packed
   const bits = Number(size >> 24n)
   const micros = Number(size & 0xff_ffffn)
   const rest = micros === 0 ? '' : `.${pad(micros, 6).replace(/0+$/, '')}`
-  if (type === Type.time) return `"${packed < 0n ? '-' : ''}${formatTime(bits)}${rest}"`
-  return `"${type === Type.date ? dateTimeText(bits).slice(0, 10) : dateTimeText(bits) + rest}"`
+  if (type === BinlogType.time) return `"${packed < 0n ? '-' : ''}${formatTime(bits)}${rest}"`
+  return `"${type === BinlogType.date ? dateTimeText(bits).slice(0, 10) : dateTimeText(bits) + rest}"`
 }
 
 const pad = (number: number, digits: number = 2): string => String(number).padStart(digits, '0')

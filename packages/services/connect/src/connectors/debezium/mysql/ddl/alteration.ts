@@ -9,7 +9,7 @@ import {
   withCharset,
 } from './column.ts'
 import { type Index, isSameName, type MySqlColumn, PRIMARY, type TableDefinition } from './table.ts'
-import type { Tokens } from './tokens.ts'
+import type { TokenCursor } from './tokens.ts'
 
 const INDEX_KEYWORDS = [
   'CONSTRAINT',
@@ -26,7 +26,7 @@ const INDEX_KEYWORDS = [
 const IGNORED_CLAUSES = ['FOREIGN', 'CHECK', 'PARTITION', 'PERIOD FOR']
 
 /** Clauses name the columns as they were before the statement, so nothing changes until `result`. */
-export class Alteration {
+export class TableAlteration {
   readonly #oldTable: TableDefinition
   readonly #dialect: Dialect
   readonly #databaseCharset: () => string
@@ -49,7 +49,7 @@ export class Alteration {
   }
 
   /** Throws a DataError if the clause does not fit the table. */
-  clause(tokens: Tokens): void {
+  clause(tokens: TokenCursor): void {
     if (tokens.isAt('ADD SYSTEM VERSIONING', 'DROP SYSTEM VERSIONING')) throw new DataError('it has hidden columns')
     if (tokens.take('ADD')) {
       this.add(tokens)
@@ -72,7 +72,7 @@ export class Alteration {
     }
   }
 
-  options(tokens: Tokens): void {
+  options(tokens: TokenCursor): void {
     while (!tokens.isAtEnd) {
       if (tokens.isAt('SELECT')) throw new DataError('its columns come from a query')
       const charset = parseCharset(tokens)
@@ -82,7 +82,7 @@ export class Alteration {
   }
 
   /** Parses and adds a column, an index, or a parenthesized list of them. */
-  add(tokens: Tokens): void {
+  add(tokens: TokenCursor): void {
     if (tokens.isAt(...IGNORED_CLAUSES)) return
     if (tokens.isAt(...INDEX_KEYWORDS)) return this.#addIndex(tokens)
     tokens.take('COLUMN')
@@ -100,7 +100,7 @@ export class Alteration {
     }
   }
 
-  addIndex(name: string, parts: readonly Tokens[], isUnique: boolean, ifNotExists: boolean): void {
+  addIndex(name: string, parts: readonly TokenCursor[], isUnique: boolean, ifNotExists: boolean): void {
     const columns = parts.filter((part) => part.peek()?.kind !== 'group').map((part) => part.name())
     if (ifNotExists && this.#oldIndexes.some((index) => isSameName(index.name, name || (columns[0] ?? '')))) return
     this.#newIndexes.push({ name, columns, isUnique: isUnique && columns.length === parts.length })
@@ -110,7 +110,7 @@ export class Alteration {
     this.#oldIndexes = this.#oldIndexes.filter((index) => !isSameName(index.name, name))
   }
 
-  #addIndex(tokens: Tokens): void {
+  #addIndex(tokens: TokenCursor): void {
     const isNamed = tokens.take('CONSTRAINT') && !tokens.isAt(...INDEX_KEYWORDS, ...IGNORED_CLAUSES)
     let ifNotExists = tokens.take('IF NOT EXISTS')
     let name = isNamed ? tokens.name() : ''
@@ -125,7 +125,7 @@ export class Alteration {
     this.addIndex(isPrimary ? PRIMARY : name, tokens.group()!, isUnique, ifNotExists)
   }
 
-  #drop(tokens: Tokens): void {
+  #drop(tokens: TokenCursor): void {
     if (tokens.isAt(...IGNORED_CLAUSES)) return
     if (tokens.take('PRIMARY KEY')) return this.dropIndex(PRIMARY)
     if (tokens.take('INDEX', 'KEY', 'CONSTRAINT')) {
@@ -136,7 +136,7 @@ export class Alteration {
     if (old !== null) this.#changedColumns.set(old, null)
   }
 
-  #replace(tokens: Tokens, hasOldName: boolean): void {
+  #replace(tokens: TokenCursor, hasOldName: boolean): void {
     const old = this.#readExistingColumn(tokens, hasOldName)
     if (old === null) return
     const clause = parseColumnClause(tokens, this.#dialect)
@@ -145,7 +145,7 @@ export class Alteration {
     this.#newIndexes.push(...clause.indexes)
   }
 
-  #rename(tokens: Tokens): void {
+  #rename(tokens: TokenCursor): void {
     if (tokens.take('INDEX', 'KEY')) {
       tokens.take('IF EXISTS')
       const [old, , name] = [tokens.name(), tokens.take('TO'), tokens.name()]
@@ -157,7 +157,7 @@ export class Alteration {
     if (old !== null) this.#changedColumns.set(old, { ...old, name: tokens.name() })
   }
 
-  #setDefault(tokens: Tokens): void {
+  #setDefault(tokens: TokenCursor): void {
     if (tokens.isAt('INDEX', 'KEY', 'CHECK', 'CONSTRAINT')) return
     const old = this.#readExistingColumn(tokens)
     if (old === null || !tokens.isAt('SET DEFAULT', 'DROP DEFAULT')) return
@@ -166,7 +166,7 @@ export class Alteration {
   }
 
   /** Reads a name and returns that existing column, or null if it is missing and the clause has IF EXISTS. */
-  #readExistingColumn(tokens: Tokens, takesName: boolean = true): MySqlColumn | null {
+  #readExistingColumn(tokens: TokenCursor, takesName: boolean = true): MySqlColumn | null {
     tokens.take('COLUMN')
     const ifExists = tokens.take('IF EXISTS')
     const name = takesName ? tokens.name() : tokens.peek()!.text

@@ -1,6 +1,6 @@
 /** Reads the definition of a column. */
 import { type Index, type Literal, type MySqlColumn, PRIMARY } from './table.ts'
-import { SqlMode, type Tokens } from './tokens.ts'
+import { SqlMode, type TokenCursor } from './tokens.ts'
 
 export interface Dialect {
   readonly isMariaDb: boolean
@@ -16,16 +16,21 @@ export interface ColumnClause {
   readonly after: string | null | undefined
 }
 
-const VARYING = ['CHAR VARYING', 'CHARACTER VARYING', 'VARCHAR', 'VARCHARACTER']
-const NATIONAL_VARYING = ['NVARCHAR', 'NCHAR VARCHAR', 'NCHAR VARYING', ...VARYING.map((name) => `NATIONAL ${name}`)]
-const NATIONAL = ['NCHAR', 'NATIONAL CHAR', 'NATIONAL CHARACTER']
+const VARCHAR_SYNONYMS = ['CHAR VARYING', 'CHARACTER VARYING', 'VARCHAR', 'VARCHARACTER']
+const NVARCHAR_SYNONYMS = [
+  'NVARCHAR',
+  'NCHAR VARCHAR',
+  'NCHAR VARYING',
+  ...VARCHAR_SYNONYMS.map((name) => `NATIONAL ${name}`),
+]
+const NCHAR_SYNONYMS = ['NCHAR', 'NATIONAL CHAR', 'NATIONAL CHARACTER']
 
 /** Longer phrases come first. */
-const SYNONYMS: readonly (readonly [type: string, phrases: readonly string[]])[] = [
-  ['varchar', [...VARYING, ...NATIONAL_VARYING]],
-  ['char', ['CHARACTER', ...NATIONAL]],
+const TYPE_SYNONYMS: readonly (readonly [type: string, phrases: readonly string[]])[] = [
+  ['varchar', [...VARCHAR_SYNONYMS, ...NVARCHAR_SYNONYMS]],
+  ['char', ['CHARACTER', ...NCHAR_SYNONYMS]],
   ['mediumblob', ['LONG VARBINARY']],
-  ['mediumtext', [...VARYING.map((name) => `LONG ${name}`), 'LONG']],
+  ['mediumtext', [...VARCHAR_SYNONYMS.map((name) => `LONG ${name}`), 'LONG']],
   ['tinyint', ['INT1']],
   ['smallint', ['INT2']],
   ['mediumint', ['INT3', 'MIDDLEINT']],
@@ -38,14 +43,14 @@ const SYNONYMS: readonly (readonly [type: string, phrases: readonly string[]])[]
   ['geometrycollection', ['GEOMCOLLECTION']],
 ]
 
-type Draft = { -readonly [K in keyof MySqlColumn]: MySqlColumn[K] }
+type ColumnDraft = { -readonly [K in keyof MySqlColumn]: MySqlColumn[K] }
 
-export function parseColumnClause(tokens: Tokens, dialect: Dialect): ColumnClause {
+export function parseColumnClause(tokens: TokenCursor, dialect: Dialect): ColumnClause {
   const name = tokens.name()
   const indexes: Index[] = []
   const index = (indexName: string): void => void indexes.push({ name: indexName, columns: [name], isUnique: true })
   const isSerial = tokens.isAt('SERIAL')
-  const column: Draft = { name, ...parseType(tokens, dialect) }
+  const column: ColumnDraft = { name, ...parseType(tokens, dialect) }
   const makeSerial = (): void => {
     Object.assign(column, { isRequired: true, isAutoIncremented: true })
     index('')
@@ -66,8 +71,8 @@ export function parseColumnClause(tokens: Tokens, dialect: Dialect): ColumnClaus
   return { column, indexes, after }
 }
 
-function parseType(tokens: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColumn, 'name'> {
-  const isNational = tokens.isAt(...NATIONAL, ...NATIONAL_VARYING)
+function parseType(tokens: TokenCursor, { isMariaDb, mode }: Dialect): Omit<MySqlColumn, 'name'> {
+  const isNational = tokens.isAt(...NCHAR_SYNONYMS, ...NVARCHAR_SYNONYMS)
   const type = parseTypeName(tokens, mode)
   const items = tokens.group() ?? []
   // The server strips trailing spaces.
@@ -83,18 +88,18 @@ function parseType(tokens: Tokens, { isMariaDb, mode }: Dialect): Omit<MySqlColu
   return { type, length: length ?? (isSized ? 1 : undefined), scale, ...(isNational ? { charset: 'utf8mb3' } : {}) }
 }
 
-function parseTypeName(tokens: Tokens, mode: number): string {
+function parseTypeName(tokens: TokenCursor, mode: number): string {
   if (tokens.take('REAL')) return (mode & SqlMode.realAsFloat) === 0 ? 'double' : 'float'
-  return SYNONYMS.find(([, phrases]) => tokens.take(...phrases))?.[0] ?? tokens.name().toLowerCase()
+  return TYPE_SYNONYMS.find(([, phrases]) => tokens.take(...phrases))?.[0] ?? tokens.name().toLowerCase()
 }
 
-function parseLabel(tokens: Tokens): string {
+function parseLabel(tokens: TokenCursor): string {
   const { kind, text } = parseLiteral(tokens)!
   return kind === 'bytes' ? Buffer.from(text, 'latin1').toString() : text
 }
 
 /** Attributes that change no value are skipped. */
-function readAttribute(tokens: Tokens, column: Draft): void {
+function readAttribute(tokens: TokenCursor, column: ColumnDraft): void {
   const charset = parseCharset(tokens)
   if (charset !== null) {
     column.charset = charset === '' ? column.charset : charset
@@ -122,7 +127,7 @@ function readAttribute(tokens: Tokens, column: Draft): void {
 }
 
 /** Parses a character set or collation, or returns null. Empty if the collation applies to several character sets. */
-export function parseCharset(tokens: Tokens): string | null {
+export function parseCharset(tokens: TokenCursor): string | null {
   const isCollation = tokens.take('COLLATE')
   if (!isCollation && !tokens.take('CHARACTER SET', 'CHAR SET', 'CHARSET')) return null
   tokens.take('=')
@@ -130,11 +135,11 @@ export function parseCharset(tokens: Tokens): string | null {
   return isCollation && (name === 'default' || name.startsWith('uca')) ? '' : name
 }
 
-const NOW = ['CURRENT_TIMESTAMP', 'NOW', 'LOCALTIME', 'LOCALTIMESTAMP']
+const NOW_SYNONYMS = ['CURRENT_TIMESTAMP', 'NOW', 'LOCALTIME', 'LOCALTIMESTAMP']
 
 /** undefined: NULL or an expression. */
-export function parseLiteral(tokens: Tokens): Literal | undefined {
-  if (tokens.take(...NOW)) return { kind: 'now', text: '' }
+export function parseLiteral(tokens: TokenCursor): Literal | undefined {
+  if (tokens.take(...NOW_SYNONYMS)) return { kind: 'now', text: '' }
   if (tokens.take('TRUE')) return { kind: 'number', text: '1' }
   if (tokens.take('FALSE')) return { kind: 'number', text: '0' }
   const sign = tokens.take('-') ? '-' : ''

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { SchemaHistory } from './history.ts'
-import { keyOf } from './table.ts'
+import { keyColumnsOf } from './table.ts'
 import { SqlMode } from './tokens.ts'
 
 const OPTIONS = { isMariaDb: false, ignoresCase: false }
@@ -17,7 +17,7 @@ function after(statements: readonly string[], mode = 0, options = OPTIONS): stri
   const columns = table.columns.map(({ name, type, charset, labels }) =>
     [name, type, charset, labels?.join('|')].filter(Boolean).join(' '),
   )
-  return `${columns.join(', ')}; ${keyOf(table).join()}`
+  return `${columns.join(', ')}; ${keyColumnsOf(table).join()}`
 }
 
 it.each([

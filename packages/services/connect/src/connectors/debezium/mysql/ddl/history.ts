@@ -2,10 +2,10 @@
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import { ConfigError, DataError } from '../../../../errors.ts'
 import type { TableId } from '../../table-filter.ts'
-import { Alteration } from './alteration.ts'
+import { TableAlteration } from './alteration.ts'
 import { parseCharset } from './column.ts'
 import type { TableDefinition } from './table.ts'
-import { flatTokens, SqlMode, Tokens } from './tokens.ts'
+import { flatTokens, SqlMode, TokenCursor } from './tokens.ts'
 
 /** A statement, with the state of its session. */
 export interface Statement {
@@ -33,7 +33,7 @@ export interface HistoryOptions {
 }
 
 /** The log represents a MariaDB sequence as a table, but it holds no user data. */
-export const SEQUENCE: TableDefinition = { charset: 'binary', columns: [], indexes: [] }
+export const SEQUENCE_TABLE: TableDefinition = { charset: 'binary', columns: [], indexes: [] }
 
 const DDL_KEYWORDS: ReadonlySet<string> = new Set(['CREATE', 'ALTER', 'DROP', 'RENAME', 'TRUNCATE', 'SET'])
 const MAX_JSON_BYTES = 256 * 1024 ** 2
@@ -85,7 +85,7 @@ export class SchemaHistory {
   apply(statement: Statement): readonly SchemaChange[] {
     const [first] = flatTokens(statement.sql, statement.mode)
     if (!DDL_KEYWORDS.has(first?.text.toUpperCase() ?? '')) return []
-    const parts = Tokens.partsOf(statement.sql, statement.mode)
+    const parts = TokenCursor.partsOf(statement.sql, statement.mode)
     // MariaDB's `SET STATEMENT a = 1, b = 2 FOR ...`
     if (parts[0]!.take('SET STATEMENT')) {
       while (parts.length > 0 && !parts[0]!.take('FOR')) {
@@ -102,7 +102,7 @@ export class SchemaHistory {
     return changes
   }
 
-  #applyDdl(parts: readonly Tokens[], statement: Statement): readonly SchemaChange[] {
+  #applyDdl(parts: readonly TokenCursor[], statement: Statement): readonly SchemaChange[] {
     const tokens = parts[0]!
     const verb = tokens.next()?.text.toUpperCase()
     const isReplaced = tokens.take('OR REPLACE')
@@ -138,7 +138,7 @@ export class SchemaHistory {
 
   #applyDatabaseDdl(
     type: SchemaChange['type'],
-    tokens: Tokens,
+    tokens: TokenCursor,
     isReplaced: boolean,
     statement: Statement,
   ): SchemaChange {
@@ -159,21 +159,21 @@ export class SchemaHistory {
       if (found === null) tokens.next()
       else if (found !== '') charset = found === 'default' ? statement.serverCharset : found
     }
-    this.set(name, charset === undefined ? null : { ...SEQUENCE, charset })
+    this.set(name, charset === undefined ? null : { ...SEQUENCE_TABLE, charset })
     return { type, name }
   }
 
-  #create([tokens, ...options]: readonly Tokens[], isSequence: boolean, statement: Statement): SchemaChange {
+  #create([tokens, ...options]: readonly TokenCursor[], isSequence: boolean, statement: Statement): SchemaChange {
     const ifNotExists = tokens!.take('IF NOT EXISTS')
     const name = this.#parseName(tokens!, statement)
     // MySQL logs this statement even if the table exists.
     if (ifNotExists && !this.#options.isMariaDb && this.get(name) !== undefined) return { type: 'CREATE', name }
     this.#updateDefinition(name, () => {
-      if (isSequence) return SEQUENCE
+      if (isSequence) return SEQUENCE_TABLE
       const items = tokens!.group() ?? [tokens!]
       if (items[0]!.take('LIKE')) return this.get(this.#parseName(items[0]!, statement)) ?? null
       if (items[0] === tokens) return null
-      const table = this.#alteration({ ...SEQUENCE, charset: '' }, name, statement)
+      const table = this.#alteration({ ...SEQUENCE_TABLE, charset: '' }, name, statement)
       for (const item of items) table.add(item)
       for (const part of [tokens!, ...options]) table.options(part)
       return table.result()
@@ -181,7 +181,7 @@ export class SchemaHistory {
     return { type: 'CREATE', name }
   }
 
-  #alter(parts: readonly Tokens[], statement: Statement): SchemaChange {
+  #alter(parts: readonly TokenCursor[], statement: Statement): SchemaChange {
     const tokens = parts[0]!
     const name = this.#parseName(tokens, statement)
     if (tokens.take('WAIT')) tokens.next()
@@ -199,7 +199,7 @@ export class SchemaHistory {
     return this.#rename(name, this.#parseName(last, statement))
   }
 
-  #applyIndexDdl(isDropped: boolean, tokens: Tokens, statement: Statement): SchemaChange {
+  #applyIndexDdl(isDropped: boolean, tokens: TokenCursor, statement: Statement): SchemaChange {
     const isUnique = tokens.isAt('UNIQUE')
     while (!tokens.isAtEnd && !tokens.take('INDEX')) tokens.next()
     const ifNotExists = tokens.take('IF NOT EXISTS')
@@ -221,7 +221,7 @@ export class SchemaHistory {
     return { type: 'ALTER', name, oldName }
   }
 
-  #change(name: TableId, statement: Statement, change: (table: Alteration) => void): void {
+  #change(name: TableId, statement: Statement, change: (table: TableAlteration) => void): void {
     const old = this.get(name) ?? null
     if (old === null) return
     this.#updateDefinition(name, () => {
@@ -240,15 +240,15 @@ export class SchemaHistory {
     }
   }
 
-  #alteration(old: TableDefinition, [database]: TableId, { mode }: Statement): Alteration {
-    return new Alteration(old, { isMariaDb: this.#options.isMariaDb, mode }, () => {
+  #alteration(old: TableDefinition, [database]: TableId, { mode }: Statement): TableAlteration {
+    return new TableAlteration(old, { isMariaDb: this.#options.isMariaDb, mode }, () => {
       const charset = this.get([database, ''])?.charset
       if (charset === undefined) throw new DataError(`the character set of ${database} is unknown`)
       return charset
     })
   }
 
-  #parseName(tokens: Tokens, { database }: Statement): TableId {
+  #parseName(tokens: TokenCursor, { database }: Statement): TableId {
     const cased = (name: string): string => (this.#options.ignoresCase ? name.toLowerCase() : name)
     const first = cased(tokens.name())
     return tokens.take('.') ? [first, cased(tokens.name())] : [cased(database), first]

@@ -48,7 +48,7 @@ export function isSameName(a: string, b: string): boolean {
 }
 
 /** The key columns: the primary key, or else a unique index, preferably one without nullable columns. */
-export function keyOf({ columns, indexes }: TableDefinition): readonly string[] {
+export function keyColumnsOf({ columns, indexes }: TableDefinition): readonly string[] {
   const keys = indexes
     .filter(({ isUnique }) => isUnique)
     .sort((a, b) => Number(b.name === PRIMARY) - Number(a.name === PRIMARY))

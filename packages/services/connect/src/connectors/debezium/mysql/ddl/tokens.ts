@@ -34,7 +34,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 export function* flatTokens(sql: string, mode: number): Iterable<Token> {
   for (let at = 0; at < sql.length; ) {
     const [kind, text, end] = `'"\``.includes(sql[at]!) ? scanQuoted(sql, at, mode) : scanPlain(sql, at)
-    if (kind !== null) yield { kind, text: kind === 'bytes' ? bytesOf(text) : text }
+    if (kind !== null) yield { kind, text: kind === 'bytes' ? decodeBytesLiteral(text) : text }
     at = end
   }
 }
@@ -62,14 +62,14 @@ function scanQuoted(sql: string, start: number, mode: number): TokenMatch {
   return [isName ? 'name' : 'string', text, at + 1]
 }
 
-function bytesOf(literal: string): string {
+function decodeBytesLiteral(literal: string): string {
   const digits = literal.slice(2).replace("'", '')
   const hex = /^0?x/i.test(literal) ? digits : BigInt(`0b0${digits}`).toString(16)
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex').toString('latin1')
 }
 
 /** A cursor over a list of tokens. */
-export class Tokens {
+export class TokenCursor {
   readonly #tokens: readonly Token[]
   #position = 0
 
@@ -78,7 +78,7 @@ export class Tokens {
   }
 
   /** Splits a statement at its top-level commas. */
-  static partsOf(sql: string, mode: number): Tokens[] {
+  static partsOf(sql: string, mode: number): TokenCursor[] {
     const open: Token[][][] = [[[]]]
     for (const token of flatTokens(sql, mode)) {
       const symbol = token.kind === 'symbol' ? token.text : ''
@@ -91,7 +91,7 @@ export class Tokens {
         open.at(-1)!.at(-1)!.push(next)
       }
     }
-    return open[0]!.map((part) => new Tokens(part))
+    return open[0]!.map((part) => new TokenCursor(part))
   }
 
   get isAtEnd(): boolean {
@@ -130,7 +130,7 @@ export class Tokens {
   }
 
   /** Consumes a parenthesized list and returns its items, or null if the next token is not a list. */
-  group(): Tokens[] | null {
-    return this.peek()?.kind === 'group' ? this.next()!.items!.map((item) => new Tokens(item)) : null
+  group(): TokenCursor[] | null {
+    return this.peek()?.kind === 'group' ? this.next()!.items!.map((item) => new TokenCursor(item)) : null
   }
 }
