@@ -1,5 +1,5 @@
-import { DIRECTORY_UNVERIFIED } from '@ottla/metadata'
-import { encodeReplicaLogEnd } from '@ottla/protocol'
+import { DIRECTORY_LOST, DIRECTORY_UNVERIFIED, directoryOf } from '@ottla/metadata'
+import { BrokerRegistrationRequestType, encodeReplicaLogEnd } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { DIRECTORY, registration } from './host.test-support.ts'
 import { epochOf, partitionOf, partitionOn } from './partition.test-support.ts'
@@ -55,4 +55,17 @@ it('rejects the assignments of an earlier process, and of a broker without a rep
   const { host, assign, report } = await setUp()
   expect(await assign(1, DIRECTORY, null, epochOf(host, 1) - 1)).toEqual(['STALE_BROKER_EPOCH'])
   expect(await report(3, 99)).toEqual(['NOT_LEADER_OR_FOLLOWER'])
+})
+
+it.for([
+  ['the same disk', DIRECTORY, DIRECTORY_UNVERIFIED],
+  ['a new disk', 'AAAAAAAAAAAAAAAAAnew1A', DIRECTORY_LOST],
+] as const)('marks an unverified replica as lost only if its disk was replaced (%s)', async ([, logDir, expected]) => {
+  const { host } = await setUp()
+  host.advance(30_000)
+  await host.controller.send(BrokerRegistrationRequestType, {
+    ...registration(1, { incarnation: 'AAAAAAAAAAAAAAAAAAAA1A' }),
+    logDirs: [logDir],
+  })
+  expect(directoryOf(partitionOf(host), 1)).toBe(expected)
 })

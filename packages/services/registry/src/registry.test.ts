@@ -1,7 +1,7 @@
 import { CpuQuota } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
 import { expect, it } from 'vitest'
-import { Registry } from './registry.ts'
+import { type Log, Registry } from './registry.ts'
 import { changedSettings, parseSchemaRequest, parseSettingsRequest } from './requests.ts'
 import { State } from './state.ts'
 
@@ -33,4 +33,23 @@ it('limits unknown settings, also across requests, because every later request c
   expect(() => changedSettings(settingsOf('a', 600), parseSettingsRequest(settingsOf('b', 600)))).toThrow(
     'at most 1000',
   )
+})
+
+it('does not let a producer bring back a removed field without its tag', async () => {
+  const state = new State()
+  const append: Log['append'] = (records) => {
+    for (const { key, value } of records) state.apply(JSON.stringify(key), value && JSON.stringify(value), 0)
+    return Promise.resolve()
+  }
+  const registry = new Registry(state, { catchUp: async () => {}, append }, '_schemas')
+  const field = (name: string) => ({ name, type: 'string', default: '' })
+  const tagged = (name: string) => ({ ...field(name), 'confluent:tags': ['PII'] })
+  const register = (permission: 'any' | 'producer', ...fields: object[]) => {
+    const request = parseSchemaRequest({ schema: JSON.stringify({ type: 'record', name: 'User', fields }) })
+    return registry.register('users-value', request, false, permission, new CpuQuota(new SimClock()))
+  }
+  await register('any', tagged('email'), tagged('phone'))
+  await register('any', tagged('email'))
+  await expect(register('producer', tagged('email'), field('phone'))).rejects.toMatchObject({ code: 40301 })
+  expect(await register('producer', tagged('email'), field('city'))).toMatchObject({ version: 3 })
 })

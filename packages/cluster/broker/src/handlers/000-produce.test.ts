@@ -12,7 +12,7 @@ import {
   type ProduceResponsePartitionProduceResponse,
   ProduceResponseType,
 } from '@ottla/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { TestNode } from '../handler.test-support.ts'
 import { batch } from '../replication/partition.test-support.ts'
 import { ACKS_ALL } from '../replication/partition.ts'
@@ -135,6 +135,16 @@ describe('Produce', () => {
     const refused = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
     expect(codes(await produce(node, { orders: records }, 12))).toEqual([refused])
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(0)
+  })
+
+  it('rejects a transactional request with two producer ids, because the coordinator verifies only one', async () => {
+    const node = await started('a', 'b')
+    vi.spyOn(node.broker.addPartitionsToTxnManager, 'join').mockResolvedValue(() => ErrorCode.NONE)
+    const from = (producerId: number): Buffer =>
+      batch(['x'], { transactional: true, producerId, producerEpoch: 0, baseSequence: 0 })
+    const responses = await produce(node, { a: from(7), b: from(8) }, 12, { transactionalId: 'id' })
+    expect(codes(responses)).toEqual([ErrorCode.INVALID_PRODUCER_ID_MAPPING, ErrorCode.INVALID_PRODUCER_ID_MAPPING])
+    expect(partitionOf(node, 'b').log!.endOffset).toBe(0)
   })
 
   it.each([1, ACKS_ALL])('does not count its own write against the timeout with acks=%i', async (acks) => {

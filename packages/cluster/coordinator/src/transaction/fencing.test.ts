@@ -4,15 +4,17 @@ import { ErrorCode } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { defaultTransactionConfig } from './config.ts'
 import { type Delivery, MarkerDelivery } from './marker-delivery.ts'
-import { TransactionShard } from './shard.ts'
+import { TransactionShard, type TransactionShardOptions } from './shard.ts'
 import { MAX_EPOCH, type Transaction } from './transaction.ts'
 import { newTransaction } from './transitions.ts'
 
 const PRODUCER = { producerId: 7, producerEpoch: 3 }
 const PARTITIONS = new Map([['orders', [0]]])
 
-function shardWith(state: Partial<Transaction>): TransactionShard {
-  const timers = { schedule: () => {}, cancel: () => {} }
+type Schedule = TransactionShardOptions['timers']['schedule']
+
+function shardWith(state: Partial<Transaction>, schedule: Schedule = () => {}): TransactionShard {
+  const timers = { schedule, cancel: () => {} }
   const shard = new TransactionShard({
     config: defaultTransactionConfig,
     timers,
@@ -84,3 +86,15 @@ it.for([
     expect([write.mock.calls.length, complete.mock.calls.length]).toEqual([markers, completions])
   },
 )
+
+it.for([
+  ['Ongoing', []],
+  ['PrepareCommit', []],
+  ['PrepareAbort', []],
+  ['CompleteCommit', [{ transactionalId: 'id', value: null }]],
+] as const)('expires an idle transactional id only if its transaction is complete (%s)', ([status, records]) => {
+  const schedule = vi.fn<Schedule>()
+  shardWith({ status }, schedule).loaded()
+  const [, , expire] = schedule.mock.calls.find(([key]) => key === 'expire-ids')!
+  expect(expire(defaultTransactionConfig.idExpirationMs).records).toEqual(records)
+})

@@ -1,6 +1,7 @@
 import { BatchBuilder, type BatchOptions, ControlRecordType, readRecords } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { BatchFilter, type BatchFilterOptions } from './batch-filter.ts'
+import { UncleanableError } from './batch-windows.ts'
 import { CleanedTransactions } from './cleaned-transactions.ts'
 
 const DELETE_RETENTION_MS = 1000
@@ -66,4 +67,11 @@ it.each([
 ])('keeps the header of a superseded batch only if it is the last of its producer (%i)', (lastOffset, expected) => {
   const producers = new Map([[7, { lastOffset }]])
   expect(clean([record('value', PRODUCER)], { newestOffset: 3, producers }).at(-1)).toEqual(expected)
+})
+
+it('refuses to compact a batch with an unreadable record instead of dropping it', () => {
+  const batch = record('value')
+  // The key length now exceeds the record.
+  batch[batch.indexOf('key') - 1] = 0x7e
+  expect(() => clean([batch])).toThrow(UncleanableError)
 })
