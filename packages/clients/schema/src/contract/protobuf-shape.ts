@@ -18,12 +18,12 @@ export function protobufShape(parsed: ParsedProto, message: ProtoMessage): Shape
   const { package: own, messageType } = parsed.file
   const all = cache.has(message)
     ? []
-    : messageType.map((message) => ({ message, name: own === '' ? message.name : `${own}.${message.name}` }))
-  for (const { message, name } of all) {
-    if (message === message) {
+    : messageType.map((type) => ({ type, name: own === '' ? type.name : `${own}.${type.name}` }))
+  for (const { type, name } of all) {
+    if (type === message) {
       cache.set(message, messageShape(parsed, name))
     } else {
-      for (const nested of message.nestedType) all.push({ message: nested, name: `${name}.${nested.name}` })
+      for (const nested of type.nestedType) all.push({ type: nested, name: `${name}.${nested.name}` })
     }
   }
   return cache.get(message)!
