@@ -14,7 +14,7 @@ const LOOKUP_WORK = 100
  * To index one field again. V8 stores sparse field numbers in a slower dictionary. Dense ones are charged a third of
  * their cost, so that generated messages with 3,000 fields fit the budget.
  */
-const INDEX_WORK = { dense: 3, sparse: 50, none: 0 }
+const INDEX_WORK = { dense: 3, sparse: 25, none: 0 }
 /** A package or message name is repeated in the full name of everything inside it. */
 const MAX_NAME_LENGTH = 500
 
