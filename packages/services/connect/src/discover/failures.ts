@@ -22,6 +22,8 @@ export function explainFailure(error: unknown, connection: Props): Error {
       `database ${decodeURIComponent(pathname.slice(1))} does not exist at ${host}. Correct the database name in the address`,
     )
   }
-  if (code !== undefined) return new ConfigError(`the database at ${host} returned an error: ${message}`)
+  if (code !== undefined && code !== 'RETRIABLE') {
+    return new ConfigError(`the database at ${host} returned an error: ${message}`)
+  }
   return new ConfigError(`cannot reach a database at ${host}: ${message}. Start it, or correct the address`)
 }

@@ -39,7 +39,7 @@ export function withoutSecrets(error: StageError): StageError {
   const isRegistryOutage = isRetriable && (stage === 'KEY_CONVERTER' || stage === 'VALUE_CONVERTER')
   if (reason instanceof ConfigError || reason instanceof RuleFailedError || isRegistryOutage) return error
   const { code, cause } = reason as { readonly code?: unknown; readonly cause?: { readonly code?: unknown } }
-  const shownCode = isRetriable ? cause?.code : (code ?? cause?.code)
+  const shownCode = code === undefined || code === 'RETRIABLE' ? cause?.code : code
   const hint = typeof shownCode === 'string' ? ` (${shownCode})` : ''
   const hidden = isRetriable
     ? new RetriableError(
