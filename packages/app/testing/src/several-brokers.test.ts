@@ -78,7 +78,7 @@ describe('startKafka with several brokers', () => {
   })
 
   it('reports invalid usage', async () => {
-    await expect(startKafka({ brokers: 0 })).rejects.toThrow('brokers: 0')
+    await expect(startKafka({ brokers: 0 })).rejects.toThrow('a positive integer, but is 0')
     await expect(startKafka({ brokers: 2, topics: ['no such name!'] })).rejects.toThrow('topic no such name!')
     await using server = await startKafka({ brokers: 2 })
     expect(() => server.broker(3)).toThrow('broker 3 does not exist. Valid ids are 1 to 2')

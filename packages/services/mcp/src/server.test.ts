@@ -96,11 +96,11 @@ it('omits control topics and the groups of services', async () => {
   for (const topic of ['connect-offsets', 'connect-status', '_sql-commands', 'jobs']) {
     await expect(call('produce_record', { topic, value: '{}' })).rejects.toThrow('internal topic')
     await expect(call('search_records', { topic })).rejects.toThrow('internal topic')
-    await expect(call('describe_topic', { topic })).rejects.toThrow('omits')
+    await expect(call('describe_topic', { topic })).rejects.toThrow('does not expose')
   }
   expect(await call('list_topics', { internal: true })).not.toContain('_schemas')
   expect(await call('list_groups')).not.toContain('schema-registry')
-  await expect(call('describe_group', { group: 'schema-registry' })).rejects.toThrow('omits')
+  await expect(call('describe_group', { group: 'schema-registry' })).rejects.toThrow('does not expose')
 })
 
 it('reads the streams of the SQL server, but not those over internal topics', { tags: 'long' }, async () => {

@@ -41,11 +41,12 @@ it('includes edges for connectors, topologies, retry topics and dead letters', a
   void kafka
     .consumer({ groupId: 'pay', topics: ['orders'], autoOffsetReset: 'earliest', retry })
     .run(() => Promise.reject(new NonRetriableError('card is blocked')))
+  const running = { connector: { state: 'RUNNING', worker_id: 'worker:8083' }, tasks: [] }
   const responses: Readonly<Record<string, unknown>> = {
     '/connectors': {
-      pg: { status: { type: 'source' }, info: { config: {} } },
+      pg: { status: { ...running, name: 'pg', type: 'source' }, info: { config: {} } },
       file: {
-        status: { type: 'sink' },
+        status: { ...running, name: 'file', type: 'sink' },
         info: { config: { topics: 'orders', 'errors.deadletterqueue.topic.name': 'file.dlq' } },
       },
     },

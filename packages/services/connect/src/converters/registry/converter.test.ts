@@ -212,7 +212,7 @@ describe('AvroConverter', () => {
 
   it.each([
     [decimalSchema(2), '17.13', { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 4 }, 'the scale 4'],
-    [timestampSchema, new Date(5), { type: 'long', logicalType: 'timestamp-micros' }, 'has timestamp-micros'],
+    [timestampSchema, new Date(5), { type: 'long', logicalType: 'timestamp-micros' }, 'expects timestamp-micros'],
   ])('refuses a latest version with another unit, case %#', async (schema, value, type, message) => {
     const avro = converter(AVRO, (await startRegistry(row(['null', type]))).url, LATEST)
     await expect(avro.toBytes('t', { schema: struct({ it: schema }), value: { it: value } })).rejects.toThrow(message)
