@@ -331,7 +331,7 @@ export class Cluster {
   }
 }
 
-/** @internal Queries the active controller through the broker `to`. */
+/** Queries the active controller through the broker `to`. */
 export async function describeQuorum(
   engine: Engine,
   to: Destination,
