@@ -55,12 +55,16 @@ it('a write is not refused after Kafka has stored it', async () => {
   const { token } = (await ask(`POST ${url}/tokens`, { write: ['a'] })).json
   const path = `/topics/a/records?token=${token}`
   const size = 8 * 1024 * 1024
-  // The body fits into the rest of the token's share, and its response does not.
-  for (const bytes of [size - 1, size - 200_000]) {
-    await new Promise((done) =>
-      send(url, head(`POST ${path}`, `Content-Length: ${size}\r\n`)).write(' '.repeat(bytes), done),
-    )
+  // If the probe below takes the last free bytes first, the upload is rejected instead and must be repeated.
+  const holdMemory = (bytes: number): void => {
+    const start = head(`POST ${path}`, `Content-Length: ${size}\r\n`)
+    send(url, start + ' '.repeat(bytes)).once('data', (response) => {
+      if (response.includes('HTTP/1.1 429')) holdMemory(bytes)
+    })
   }
+  // The body fits into the rest of the token's share, and its response does not.
+  holdMemory(size - 1)
+  holdMemory(size - 200_000)
   const padded = JSON.stringify({ records: [] }).padEnd(250_000)
   await expect.poll(async () => (await ask(`POST ${url}${path}`, padded)).status, WAIT).toBe(429)
   const records = Array.from({ length: 10_000 }, () => ({ value: 1 }))
