@@ -54,7 +54,7 @@ describe.each([1, 3])('advance with %i brokers', (brokers) => {
     expect(await valuesIn(cluster)).toEqual([])
     await cluster.clock.advance('1m')
     expect(await valuesIn(cluster)).toEqual(['1', '2', '3', null])
-    await expect(transaction.commit()).rejects.toThrow('INVALID_TXN_STATE')
+    await expect(transaction.commit()).rejects.toThrow('PRODUCER_FENCED')
     await cluster.clock.advance('14d')
     expect(await valuesIn(cluster)).toEqual(['3', null])
   })

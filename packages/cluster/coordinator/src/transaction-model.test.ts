@@ -47,7 +47,7 @@ class Model {
   end(epoch: number, commits: boolean): string | number {
     const isEnding = this.#undelivered.length > 0
     if (epoch === this.epoch - 1 && this.#decision !== null) {
-      if (commits !== this.#decision) return 'INVALID_TXN_STATE'
+      if (commits !== this.#decision) return commits ? 'PRODUCER_FENCED' : 'INVALID_TXN_STATE'
       return isEnding ? 'CONCURRENT_TRANSACTIONS' : this.epoch
     }
     if (epoch !== this.epoch) return 'PRODUCER_FENCED'

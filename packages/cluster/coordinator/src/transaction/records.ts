@@ -1,4 +1,4 @@
-/** Records of `__transaction_state`, with the same bytes as Apache Kafka's. */
+/** Records of `__transaction_state`, in Apache Kafka's format. */
 import {
   createTransactionLogValue,
   createTransactionLogValuePartitionsSchema,
@@ -8,6 +8,9 @@ import {
 } from '@ottla/protocol'
 import type { RecordCodec } from '../coordinator.ts'
 import { TRANSACTION_STATUSES, type Transaction } from './transaction.ts'
+
+/** An int16 that Apache Kafka skips. Its own field for this value (KAFKA-20357) is not part of Kafka 4.4. */
+const LAST_PRODUCER_EPOCH_TAG = 20_350
 
 /** A null value deletes the transactional id. */
 export interface TransactionStateRecord {
@@ -66,8 +69,16 @@ function toLogValue(transaction: Transaction, version: number): TransactionLogVa
           previousProducerId: transaction.previousProducerId,
           nextProducerId: transaction.nextProducerId,
           clientTransactionVersion: transaction.clientVersion,
+          unknownTags: lastProducerEpochTags(transaction),
         }),
   })
+}
+
+function lastProducerEpochTags({ lastProducerEpoch }: Transaction): TransactionLogValue['unknownTags'] {
+  if (lastProducerEpoch < 0) return null
+  const data = Buffer.alloc(2)
+  data.writeInt16BE(lastProducerEpoch)
+  return [{ tag: LAST_PRODUCER_EPOCH_TAG, data }]
 }
 
 function fromLogValue(value: TransactionLogValue): Transaction {
@@ -81,7 +92,7 @@ function fromLogValue(value: TransactionLogValue): Transaction {
     producerEpoch: value.producerEpoch,
     previousProducerId: value.previousProducerId,
     nextProducerId: value.nextProducerId,
-    lastProducerEpoch: -1,
+    lastProducerEpoch: value.unknownTags?.find(({ tag }) => tag === LAST_PRODUCER_EPOCH_TAG)?.data.readInt16BE() ?? -1,
     timeoutMs: value.transactionTimeoutMs,
     partitions: new Map(value.transactionPartitions?.map(({ topic, partitionIds }) => [topic, partitionIds])),
     startMs: value.transactionStartTimestampMs,

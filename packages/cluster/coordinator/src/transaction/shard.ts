@@ -105,12 +105,13 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     }
     if (expected !== null && !isSameProducer(current, expected)) return refuse(ErrorCode.PRODUCER_FENCED)
     if (isPrepared(current)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS)
+    const { producerId, producerEpoch, lastProducerEpoch } = current
+    const isCurrent = expected === null || expected.producerEpoch === producerEpoch
     if (current.status === 'Ongoing') {
+      if (!isCurrent) return refuse(ErrorCode.PRODUCER_FENCED)
       const aborted = prepareFence(current, this.#options.transactionVersion(), now)
       return this.#writePrepared(id, aborted, failure(ErrorCode.CONCURRENT_TRANSACTIONS))
     }
-    const { producerId, producerEpoch, lastProducerEpoch } = current
-    const isCurrent = expected === null || expected.producerEpoch === producerEpoch
     // The producer is retrying because the response was lost.
     const isRetry = expected !== null && expected.producerEpoch === lastProducerEpoch
     if (!isCurrent && !isRetry) return refuse(ErrorCode.PRODUCER_FENCED)
@@ -346,6 +347,9 @@ function resultAfterEnd(
   if (current.status === (committed ? 'PrepareCommit' : 'PrepareAbort')) {
     return failure(ErrorCode.CONCURRENT_TRANSACTIONS)
   }
+  // The coordinator has aborted the transaction that the producer tries to commit. Clients recover from being fenced,
+  // whereas INVALID_TXN_STATE is fatal (KAFKA-20785).
+  if (isRetry && committed && !isSameDecision) return failure(ErrorCode.PRODUCER_FENCED)
   if (!isSameDecision || (hasNewEpoch && !isRetry)) return failure(ErrorCode.INVALID_TXN_STATE)
   if (!hasNewEpoch) return failure(ErrorCode.NONE)
   return current.producerEpoch === MAX_EPOCH ? failure(ErrorCode.PRODUCER_FENCED) : success(current)

@@ -27,8 +27,8 @@ export interface Transaction {
   /** The producer id after this transaction, if the epochs of the current one are exhausted. -1 otherwise. */
   readonly nextProducerId: number
   /**
-   * The previous epoch if its producer may retry the bump, and -1 otherwise. It is not persisted, so such a producer is
-   * fenced after the coordinator moves.
+   * The previous epoch if its producer may retry the bump, and -1 otherwise. With `transaction.version` 0 it is
+   * not persisted, so such a producer is fenced after the coordinator moves.
    */
   readonly lastProducerEpoch: number
   readonly timeoutMs: number
