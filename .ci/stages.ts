@@ -289,6 +289,11 @@ export const stages: readonly Stage[] = [
     covers: ['packages/app/playground/'],
     relatedTo: [...CLUSTER, 'packages/app/playground/', 'tools/site/'],
   }),
+  interop('kafka-suite/selection', 300, {
+    requiredBy: ['packages/cluster/'],
+    covers: ['interop/kafka-suite/'],
+    relatedTo: BROKER,
+  }),
   interop('operations/admin-tools', 50, { covers: ['packages/cluster/controller/'], relatedTo: BROKER }),
   interop('operations/chart', 10, { requiredBy: ['deploy/'] }),
   interop('operations/containers', 300, {

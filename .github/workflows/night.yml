@@ -41,6 +41,22 @@ jobs:
         with:
           name: storage-campaign
           path: storage-campaign.tgz
+  kafka-suite:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    steps:
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+      - uses: ./.github/actions/set-up
+      - run: sudo -E env "PATH=$PATH" npm run kafka-suite -- --shard ${{ matrix.shard }}/4 --jobs 3 --results /tmp/kafka-suite
+      - if: always()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: kafka-suite-${{ matrix.shard }}
+          path: /tmp/kafka-suite
   mutation:
     runs-on: ubuntu-24.04
     timeout-minutes: 350

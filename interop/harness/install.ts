@@ -2,9 +2,18 @@
 // hash of its pinned files, and is skipped while the marker is up to date.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
-import { baseImageArchive, cacheDir, classes, condaFolder, jars, jsonSchemaSuite, rootDir } from './cache.ts'
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, delimiter, join } from 'node:path'
+import {
+  baseImageArchive,
+  cacheDir,
+  classes,
+  condaFolder,
+  interopDir,
+  jars,
+  jsonSchemaSuite,
+  rootDir,
+} from './cache.ts'
 import { OutsideProgramError } from './process.ts'
 
 const pinned = (...path: string[]): string => join(import.meta.dirname, 'pinned', ...path)
@@ -18,11 +27,15 @@ function run(command: string, args: readonly string[], cwd: string = cacheDir): 
   }
 }
 
+function hashOf(files: readonly string[]): string {
+  const hash = createHash('sha256')
+  for (const file of files) hash.update(readFileSync(file))
+  return hash.digest('hex')
+}
+
 /** Empties `into` and runs `work`, unless the marker of `name` shows that it was done with the same `pins`. */
 function once(name: string, pins: readonly string[], into: string, work: (into: string) => void): void {
-  const hash = createHash('sha256')
-  for (const file of pins) hash.update(readFileSync(file))
-  const wanted = hash.digest('hex')
+  const wanted = hashOf(pins)
   const marker = join(cacheDir, 'markers', name)
   if (existsSync(marker) && readFileSync(marker, 'utf8') === wanted) return
   console.log(`installing ${name} ...`)
@@ -49,6 +62,35 @@ function maven(set: string, ...programs: string[]): void {
   const sources = [...programs, 'Json'].map((name) => join(import.meta.dirname, 'java', `${name}.java`))
   once(`classes-${set}`, [pom, ...sources], classes(set), (into) => {
     run('javac', ['-nowarn', '-cp', jars(set), '-d', into, ...sources])
+  })
+}
+
+function bridgeSources(): string[] {
+  return globSync(join(interopDir, 'kafka-suite', 'bridge', '*.java')).sort()
+}
+
+/** The compiled bridge to Kafka's tests. Its name depends on its sources, so an edit cannot disturb a run of hours. */
+export function bridgeDir(set: string): string {
+  return classes(`${set}-${hashOf([pinned('jars', set, 'pom.xml'), ...bridgeSources()]).slice(0, 12)}`)
+}
+
+/** Kafka's test jars, the bridge, and the patched classes and catalog that the bridge derives from the jars. */
+function kafkaTests(set: string, artifactPattern: string): void {
+  maven(set)
+  once(`classes-${basename(bridgeDir(set))}`, [], bridgeDir(set), (into) => {
+    run('javac', [
+      '-J-XX:TieredStopAtLevel=1',
+      '-nowarn',
+      '-proc:none',
+      '-cp',
+      jars(set),
+      '-d',
+      into,
+      ...bridgeSources(),
+    ])
+    const options = ['-XX:TieredStopAtLevel=1', '-cp', [into, jars(set)].join(delimiter)]
+    run('java', [...options, 'ottla.Patches', into])
+    run('java', [...options, 'ottla.Catalog', into, artifactPattern])
   })
 }
 
@@ -184,6 +226,8 @@ const INSTALLERS = {
   'aiven-tiering': (): void => maven('aiven-tiering-1.0.0'),
   'kafka-3.9.2': (): void => maven('server-3.9.2'),
   'kafka-2.1.1': (): void => maven('server-2.1.1'),
+  'kafka-tests-4.4.0': (): void => kafkaTests('tests-4.4.0', 'kafka.*'),
+  'kafka-tests-4.3.1': (): void => kafkaTests('tests-4.3.1', '.*-integration-tests'),
   'kafka-streams': (): void => maven('streams-4.4.0', 'WordCount', 'Topologies'),
   'kafka-connect': (): void => maven('connect-4.4.0', 'Transforms', 'AppInfoParser'),
   'mirror-maker': (): void => maven('mirror-4.3.1', 'Checkpoints'),

@@ -79,6 +79,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'docs/site': ['npm', 'chromium'],
   'gateway/playground': ['npm', 'chromium'],
   'gateway/mqtt': ['mosquitto'],
+  'kafka-suite/selection': ['kafka-tests-4.4.0', 'kafka-tests-4.3.1'],
   'operations/admin-tools': ['kafka'],
   'registry/json-schema-suite': ['json-schema-suite'],
   'operations/chart': ['helm', 'python-kubernetes'],

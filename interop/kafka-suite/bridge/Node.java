@@ -1,0 +1,173 @@
+package ottla;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.*;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import kafka.server.*;
+import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.metadata.FeatureLevelRecord;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.security.auth.*;
+import org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder;
+import org.apache.kafka.image.*;
+import org.apache.kafka.metadata.*;
+import org.apache.kafka.server.common.KRaftVersion;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** The Ottla node behind a SharedServer and its BrokerServer, its ControllerServer, or both. */
+public final class Node {
+    private static final AtomicInteger NEXT_HANDLE = new AtomicInteger();
+
+    final KafkaConfig config;
+    /** Identifies the node to the host. Node ids are not unique, because a test may start several clusters. */
+    private final int handle = NEXT_HANDLE.incrementAndGet();
+    private final SharedServer shared;
+    private final Map<String, Integer> ports = new ConcurrentHashMap<>();
+    private final KRaftMetadataCache cache;
+    private long cachedOffset = -1;
+    private ControllerServer controller;
+    private volatile BrokerState state = BrokerState.NOT_RUNNING;
+
+    public Node(SharedServer shared, KafkaConfig config) {
+        this.shared = shared;
+        this.config = config;
+        cache = new KRaftMetadataCache(config.nodeId(), this::kraftVersion);
+    }
+
+    public Node attach(Object server) {
+        if (server instanceof ControllerServer controllerServer) controller = controllerServer;
+        return this;
+    }
+
+    /** Patches.java routes the servers' methods here. */
+    public Object invoke(Object server, String name, Class<?>[] signature, Object[] args) throws Throwable {
+        return new ServerInternals(this).server().invoke(server.getClass().getMethod(name, signature), args);
+    }
+
+    /** Calls a method of this node's `HostedNode`. */
+    JsonNode call(String method, Object... args) {
+        return Host.call(handle, method, args);
+    }
+
+    BrokerState state() {
+        return state;
+    }
+
+    int port(String listener) {
+        return ports.get(listener.toUpperCase(Locale.ROOT));
+    }
+
+    KRaftVersion kraftVersion() {
+        return KRaftVersion.fromFeatureLevel(call("quorum").get("kraftVersion").shortValue());
+    }
+
+    /** Idempotent, because both servers of a combined node call it. */
+    synchronized Void start() throws Exception {
+        if (state == BrokerState.RUNNING) return null;
+        Map<String, String> properties = new TreeMap<>();
+        config.originals().forEach((name, value) -> {
+            if (value != null) properties.put(name, format(value));
+        });
+        takeOverPorts(properties);
+        String voters = staticVoters();
+        if (!voters.isEmpty()) properties.put("controller.quorum.voters", voters);
+        Map<String, String> principals = principalsByListener();
+        if (principals.size() == ports.size()) properties.remove("principal.builder.class");
+        String jaasFile = System.getProperty("java.security.auth.login.config", "");
+        call("start", Map.of("properties", properties, "principals", principals, "jaasFile", jaasFile, "features", bootstrapFeatures()));
+        state = BrokerState.RUNNING;
+        if (controller != null) controller.socketServerFirstBoundPortFuture().complete(controllerPort());
+        return null;
+    }
+
+    /** Not synchronized, because it must be able to abort a startup. */
+    Void stop() {
+        call("stop");
+        state = BrokerState.SHUTTING_DOWN;
+        return null;
+    }
+
+    private static String format(Object value) {
+        if (value instanceof Collection<?> list) return list.stream().map(Node::format).collect(Collectors.joining(","));
+        if (value instanceof Password password) return password.value();
+        return value instanceof Class<?> type ? type.getName() : value.toString();
+    }
+
+    private List<Endpoint> listeners() {
+        return CollectionConverters.asJava(config.listeners());
+    }
+
+    /** The test kit binds the ports in advance. Releases them, and writes their numbers in place of port 0. */
+    private void takeOverPorts(Map<String, String> properties) throws IOException {
+        for (Endpoint endpoint : listeners()) {
+            String name = endpoint.listener();
+            var address = new InetSocketAddress("localhost", endpoint.port());
+            try (var channel = shared.socketFactory().openServerSocket(name, address, 50, -1)) {
+                ports.put(name, channel.socket().getLocalPort());
+            }
+            for (String key : List.of("listeners", "advertised.listeners")) {
+                properties.computeIfPresent(key, (unused, list) -> list.replaceAll("(?i)(\\b" + name + "://[^,]*):0\\b", "$1:" + port(name)));
+            }
+        }
+    }
+
+    private int controllerPort() {
+        return port(config.controllerListenerNames().get(0));
+    }
+
+    /** Empty for a dynamic quorum. QuorumTestHarness completes the future only once its single controller listens. */
+    private String staticVoters() {
+        var voters = shared.controllerQuorumVotersFuture().getNow(null);
+        if (voters == null) return config.nodeId() + "@localhost:" + controllerPort();
+        return voters.entrySet().stream()
+            .map(voter -> voter.getKey() + "@localhost:" + voter.getValue().getPort())
+            .collect(Collectors.joining(","));
+    }
+
+    /** On a plaintext listener, a test's principal builder can only go by the listener's name, so one call suffices. */
+    private Map<String, String> principalsByListener() throws ReflectiveOperationException {
+        Map<String, String> principals = new HashMap<>();
+        Class<?> builderClass = config.getClass("principal.builder.class");
+        if (builderClass == null || builderClass == DefaultKafkaPrincipalBuilder.class) return principals;
+        for (Endpoint endpoint : listeners()) {
+            if (endpoint.securityProtocol() != SecurityProtocol.PLAINTEXT) continue;
+            var builder = (KafkaPrincipalBuilder) builderClass.getConstructor().newInstance();
+            var context = new PlaintextAuthenticationContext(InetAddress.getLoopbackAddress(), endpoint.listener());
+            principals.put(endpoint.listener(), builder.build(context).toString());
+        }
+        return principals;
+    }
+
+    /** The test kit of 4.3 passes the feature levels to the controller, instead of formatting the directory with them. */
+    private Map<String, Short> bootstrapFeatures() {
+        Map<String, Short> features = new LinkedHashMap<>();
+        if (controller == null || !Runner.KAFKA_VERSION.startsWith("4.3.")) return features;
+        for (var record : controller.bootstrapMetadata().records()) {
+            if (record.message() instanceof FeatureLevelRecord feature) features.put(feature.name(), feature.featureLevel());
+        }
+        return features;
+    }
+
+    /** Kafka's own cache class, filled with the image that this node shows to its clients. */
+    KRaftMetadataCache metadataCache() throws IOException {
+        synchronized (cache) {
+            JsonNode snapshot = call("metadataIfChanged", cachedOffset);
+            if (snapshot.isNull()) return cache;
+            MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
+            for (JsonNode record : snapshot.get("records")) {
+                byte[] bytes = record.binaryValue();
+                delta.replay(MetadataRecordSerde.INSTANCE.read(new ByteBufferAccessor(ByteBuffer.wrap(bytes)), bytes.length).message());
+            }
+            cachedOffset = snapshot.get("offset").asLong();
+            cache.setImage(delta.apply(new MetadataProvenance(cachedOffset, 0, 0, true)));
+            return cache;
+        }
+    }
+}

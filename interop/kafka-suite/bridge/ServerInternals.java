@@ -1,0 +1,130 @@
+package ottla;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.util.*;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.acl.*;
+import org.apache.kafka.common.message.*;
+import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.requests.*;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.controller.ResultOrError;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.BrokerState;
+import org.apache.kafka.raft.LeaderAndEpoch;
+import org.apache.kafka.raft.LogOffsetMetadata;
+import org.apache.kafka.server.authorizer.*;
+
+/** The parts of a Kafka server that tests reach into. Any state that a test asserts must come from the Ottla node. */
+record ServerInternals(Node node) {
+    /** SharedServer, BrokerServer and ControllerServer. */
+    StandIn server() {
+        StorageInternals storage = new StorageInternals(node);
+        return component()
+            .on("startup", node::start)
+            .on("shutdown", node::stop)
+            .on("awaitShutdown", () -> null)
+            .on("isShutdown", () -> node.state() != BrokerState.RUNNING)
+            .on("brokerState", node::state)
+            .on("socketServer controllerApis", this::component)
+            .on("dataPlaneRequestProcessor", this::kafkaApis)
+            .on("lifecycleManager", () -> new StandIn().on("brokerEpoch", () -> node.call("brokerEpoch")))
+            .on("loader", () -> new StandIn().on("lastAppliedOffset", () -> node.call("metadataOffset")))
+            .on("registrationsPublisher", () -> new StandIn().on("controllers", () -> image().cluster().controllers()))
+            .on("raftManager", this::raftManager)
+            .on("controller", this::controller)
+            .on("tokenCache", this::tokenCache)
+            .on("groupCoordinator", () -> coordinator("offsets.topic.num.partitions"))
+            .on("transactionCoordinator", () -> coordinator("transaction.state.log.num.partitions"))
+            .on("logManager", storage::logManager)
+            .on("replicaManager", storage::replicaManager);
+    }
+
+    /** The accessors that many of Kafka's components have in common. */
+    StandIn component() {
+        return new StandIn()
+            .on("config", () -> node.config)
+            .on("brokerId", () -> node.config.nodeId())
+            .on("boundPort", args -> node.port(((ListenerName) args[0]).value()))
+            .on("metadataCache", () -> StandIn.forwardingTo(node::metadataCache))
+            .on("authorizerPlugin", () -> node.config.getString("authorizer.class.name").isEmpty() ? null : authorizer());
+    }
+
+    private MetadataImage image() throws IOException {
+        return node.metadataCache().currentImage();
+    }
+
+    private StandIn kafkaApis() {
+        return component()
+            .on("isConsumerGroupProtocolEnabled", () -> image().features().finalizedVersions().containsKey("group.version"));
+    }
+
+    private StandIn raftManager() {
+        StandIn log = new StandIn().on("endOffset", () -> new LogOffsetMetadata(node.call("committedMetadataOffset").asLong() + 1));
+        StandIn client = new StandIn().on("leaderAndEpoch", this::leaderAndEpoch).on("kraftVersion", node::kraftVersion);
+        return new StandIn().on("raftLog replicatedLog", () -> log).on("client", () -> client);
+    }
+
+    private LeaderAndEpoch leaderAndEpoch() {
+        JsonNode quorum = node.call("quorum");
+        int leaderId = quorum.get("leaderId").asInt();
+        return new LeaderAndEpoch(leaderId < 0 ? OptionalInt.empty() : OptionalInt.of(leaderId), quorum.get("epoch").asInt());
+    }
+
+    private StandIn controller() {
+        return new StandIn()
+            .on("isActive", () -> node.call("isActiveController"))
+            .on("curClaimEpoch", () -> node.call("isActiveController").asBoolean() ? leaderAndEpoch().epoch() : -1)
+            .on("findAllTopicIds", () -> completedFuture(new HashMap<>(image().topics().topicNameToIdView())))
+            .on("findTopicIds", args -> {
+                var cache = node.metadataCache();
+                return completedFuture(((Collection<?>) args[1]).stream()
+                    .collect(Collectors.toMap(name -> name, name -> ResultOrError.of(cache.getTopicId((String) name)))));
+            })
+            .on("waitForReadyBrokers", args -> {
+                while (image().cluster().brokers().values().stream().filter(broker -> !broker.fenced()).count() < (int) args[0]) {
+                    Thread.sleep(20);
+                }
+                return completedFuture(null);
+            });
+    }
+
+    private StandIn tokenCache() {
+        return new StandIn()
+            .on("tokens", () -> image().delegationTokens().tokens().values().stream().map(token -> token.tokenInformation()).toList());
+    }
+
+    /** Tests use these methods only to create the coordinator's topic, and to pick a broker. */
+    private StandIn coordinator(String partitionCountKey) {
+        return new StandIn()
+            .on("groupMetadataTopicConfigs transactionTopicConfigs transactionStateTopicConfigs",
+                () -> Utils.mkProperties(Map.of("cleanup.policy", "compact")))
+            .on("partitionFor", args -> Utils.abs(args[0].hashCode()) % node.call("config", partitionCountKey).asInt());
+    }
+
+    private StandIn authorizer() {
+        return new StandIn()
+            .on("acls", args -> image().acls().acls().values().stream()
+                .map(acl -> acl.toBinding())
+                .filter(((AclBindingFilter) args[0])::matches)
+                .toList())
+            .on("createAcls", args -> ((List<?>) args[1]).stream().map(acl -> createAcl((AclBinding) acl)).toList())
+            .on("deleteAcls", args -> ((List<?>) args[1]).stream().map(filter -> deleteAcls((AclBindingFilter) filter)).toList());
+    }
+
+    private CompletableFuture<AclCreateResult> createAcl(AclBinding acl) {
+        var creation = CreateAclsRequest.aclCreation(acl);
+        Host.call(null, "createAcl", CreateAclsRequestDataJsonConverter.AclCreationJsonConverter.write(creation, (short) 3));
+        return completedFuture(AclCreateResult.SUCCESS);
+    }
+
+    private CompletableFuture<AclDeleteResult> deleteAcls(AclBindingFilter acls) {
+        var filter = DeleteAclsRequest.deleteAclsFilter(acls);
+        Host.call(null, "deleteAcls", DeleteAclsRequestDataJsonConverter.DeleteAclsFilterJsonConverter.write(filter, (short) 3));
+        return completedFuture(new AclDeleteResult(List.of()));
+    }
+}
