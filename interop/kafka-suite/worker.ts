@@ -37,7 +37,7 @@ function javaCommand(server: Server, version: TestsVersion, scratch: string): st
     ...['lang', 'util', 'io', 'time'].map((name) => `--add-opens=java.base/java.${name}=ALL-UNNAMED`),
     `-Djava.io.tmpdir=${scratch}`,
     `-Dottla.kafka.version=${version}`,
-    `-Dorg.slf4j.simpleLogger.defaultLogLevel=${process.env['KAFKA_SUITE_LOG'] ?? 'off'}`,
+    `-Dlog4j2.configurationFile=${join(import.meta.dirname, 'bridge', 'log4j2.properties')}`,
     '-cp',
     [...patches.map((name) => join(bridge, name)), bridge, jars(`tests-${version}`)].join(delimiter),
     'ottla.Runner',
