@@ -6,7 +6,7 @@
  * - v3: the member of the group and its generation, so that a member which has lost its partitions cannot commit.
  * - v4: the response can be TRANSACTION_ABORTABLE.
  * - v5: this request also adds the group to the transaction. Below v5 the client must send AddOffsetsToTxn first.
- * - v6: topics by id.
+ * - v6: topics by id, and the errors STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND instead of ILLEGAL_GENERATION.
  */
 import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import { isAllowed } from '@ottla/dispatch'

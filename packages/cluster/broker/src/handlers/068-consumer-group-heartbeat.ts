@@ -46,7 +46,8 @@ function requestError({ groupId, subscribedTopicNames }: ConsumerGroupHeartbeatR
   return names.every((name) => allowed.has(name)) ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED
 }
 
-/** True if the cluster's features allow groups of KIP-848. */
+/** True if the broker's config and the cluster's features allow groups of KIP-848. */
 export function hasConsumerGroups({ broker }: Call): boolean {
+  if (!broker.config.list('group.coordinator.rebalance.protocols').includes('consumer')) return false
   return (broker.metadata.image.features.finalized.get('group.version') ?? 0) >= 1
 }

@@ -110,7 +110,8 @@ function addToStatus({ status }: StreamsGroupHeartbeatResponse, reason: string |
   if (missing !== undefined && reason !== null) missing.statusDetail += `; ${reason}`
 }
 
-/** True if the cluster's features allow groups of KIP-1071. */
+/** True if the broker's config and the cluster's features allow groups of KIP-1071. */
 export function hasStreamsGroups({ broker }: Call): boolean {
+  if (!broker.config.list('group.coordinator.rebalance.protocols').includes('streams')) return false
   return (broker.metadata.image.features.finalized.get('streams.version') ?? 0) >= 1
 }

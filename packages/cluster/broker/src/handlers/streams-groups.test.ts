@@ -1,5 +1,6 @@
 /** The part of streams groups that needs a broker. The package coordinator tests the behavior of groups. */
 import {
+  createConsumerGroupHeartbeatRequest,
   createFeatureLevelRecord,
   createStreamsGroupHeartbeatRequest,
   createStreamsGroupHeartbeatRequestKeyValue,
@@ -13,12 +14,14 @@ import {
 import { describe, expect, it } from 'vitest'
 import { TestNode } from '../handler.test-support.ts'
 import { makeTopic } from '../topics.test-support.ts'
+import { consumerGroupHeartbeatHandler } from './068-consumer-group-heartbeat.ts'
 import { streamsGroupHeartbeatHandler } from './088-streams-group-heartbeat.ts'
 
-async function start(streamsVersion = 1): Promise<TestNode> {
+async function start(streamsVersion = 1, configs: Record<string, string> = {}): Promise<TestNode> {
   const node = await TestNode.start({
     'group.streams.initial.rebalance.delay.ms': '0',
     'group.streams.assignment.interval.ms': '0',
+    ...configs,
   })
   const record = createFeatureLevelRecord({ name: 'streams.version', featureLevel: streamsVersion })
   await node.replay({ type: 'FeatureLevelRecord', version: 0, record })
@@ -86,4 +89,13 @@ describe('StreamsGroupHeartbeat', () => {
     expect(await join(old)).toMatchObject({ errorCode: ErrorCode.UNSUPPORTED_VERSION })
     expect(old.notServed).toMatchObject([{ feature: 'the streams group protocol' }])
   })
+})
+
+it('refuses the protocols that group.coordinator.rebalance.protocols omits', async () => {
+  const node = await start(1, { 'group.coordinator.rebalance.protocols': 'classic' })
+  const record = createFeatureLevelRecord({ name: 'group.version', featureLevel: 1 })
+  await node.replay({ type: 'FeatureLevelRecord', version: 0, record })
+  const refused = { errorCode: ErrorCode.UNSUPPORTED_VERSION }
+  expect(await join(node)).toMatchObject(refused)
+  expect(await node.ask(consumerGroupHeartbeatHandler, createConsumerGroupHeartbeatRequest(), 1)).toMatchObject(refused)
 })

@@ -32,6 +32,8 @@ export interface ConsumerGroupConfig {
   readonly migrationPolicy: string
   /** `group.consumer.assignors`: names of assignors. The first one is the default. */
   readonly assignors: readonly string[]
+  /** `group.consumer.regex.refresh.interval.ms`: how often patterns are resolved again, to follow ACL changes. */
+  readonly regexRefreshIntervalMs: number
 }
 
 /** Settings for groups of Kafka Streams applications (KIP-1071). */
@@ -111,6 +113,7 @@ export const defaultGroupConfig: GroupConfig = {
     maxSize: 2_147_483_647,
     migrationPolicy: 'bidirectional',
     assignors: ['uniform', 'range'],
+    regexRefreshIntervalMs: 600_000,
   },
   streams: { maxSize: 2_147_483_647, settings: () => DEFAULT_STREAMS_SETTINGS },
   share: { maxSize: 200, settings: () => DEFAULT_TIMEOUTS },

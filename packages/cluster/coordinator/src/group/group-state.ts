@@ -6,14 +6,8 @@ import { Timeline, TimelineMap } from '@ottla/base'
 import type { GroupMetadataValue } from '@ottla/protocol'
 import { StoredConsumerGroup } from './consumer/stored-group.ts'
 import type { GroupType } from './group.ts'
-import { OffsetTable } from './offset-table.ts'
-import {
-  type ConsumerGroupRecord,
-  type GroupRecord,
-  type OffsetRecord,
-  type ShareGroupRecord,
-  type StreamsGroupRecord,
-} from './records.ts'
+import { OffsetTable, offsetKey } from './offset-table.ts'
+import { type GroupRecord, type OffsetRecord } from './records.ts'
 import { StoredShareGroup } from './share/stored-group.ts'
 import { StoredStreamsGroup } from './streams/stored-group.ts'
 
@@ -32,6 +26,8 @@ export class GroupState {
   readonly offsets: OffsetTable = new OffsetTable(this.timeline)
   /** By producer id. Not visible until the marker of the transaction. */
   readonly #pending: TimelineMap<number, PendingOffsets> = new TimelineMap(this.timeline)
+  /** By `offsetKey`: the number of open transactions that have written the offset. */
+  readonly #pendingCounts: TimelineMap<string, number> = new TimelineMap(this.timeline)
 
   /** null if the group does not exist. If the id exists under several types, a newer protocol takes precedence. */
   typeOf(groupId: string): GroupType | null {
@@ -55,13 +51,13 @@ export class GroupState {
         else this.classic.set(record.group, record.value)
         return
       case 'consumer':
-        this.#replayConsumer(record)
+        this.#replayInto(this.consumer, record, () => new StoredConsumerGroup(this.timeline))
         return
       case 'streams':
-        this.#replayStreams(record)
+        this.#replayInto(this.streams, record, () => new StoredStreamsGroup(this.timeline))
         return
       case 'share':
-        this.#replayShare(record)
+        this.#replayInto(this.share, record, () => new StoredShareGroup(this.timeline))
         return
     }
   }
@@ -70,8 +66,9 @@ export class GroupState {
     const pending = this.#pending.get(producerId)
     if (pending === undefined) return
     this.#pending.delete(producerId)
-    if (!committed) return
     for (const { group, topic, partition, committed: offset } of pending.table.entries()) {
+      this.#countPending(offsetKey(group, topic, partition), -1)
+      if (!committed) continue
       // A plain commit that is later in the log is newer, even if the marker comes after it.
       const current = this.offsets.get(group, topic, partition)
       if (current === undefined || current.recordOffset < offset.recordOffset) {
@@ -82,10 +79,7 @@ export class GroupState {
 
   /** True if an open transaction has written an offset for this partition. */
   hasPendingOffset(group: string, topic: string, partition: number): boolean {
-    for (const pending of this.#pending.values()) {
-      if (pending.table.get(group, topic, partition) !== undefined) return true
-    }
-    return false
+    return this.#pendingCounts.has(offsetKey(group, topic, partition))
   }
 
   /** True if an open transaction has written an offset for this group. */
@@ -104,6 +98,7 @@ export class GroupState {
     const { group, topic, partition, value } = record
     if (value === null) {
       this.offsets.delete(group, topic, partition)
+      if (!this.#pendingCounts.delete(offsetKey(group, topic, partition))) return
       for (const pending of this.#pending.values()) pending.table.delete(group, topic, partition)
       return
     }
@@ -118,39 +113,37 @@ export class GroupState {
       pending = { table: new OffsetTable(this.timeline) }
       this.#pending.set(producerId, pending)
     }
+    if (pending.table.get(group, topic, partition) === undefined) {
+      this.#countPending(offsetKey(group, topic, partition), 1)
+    }
     pending.table.set(group, topic, partition, committed)
   }
 
-  #replayConsumer({ group: groupId, record }: ConsumerGroupRecord): void {
-    replayInto(this.consumer, groupId, record, () => new StoredConsumerGroup(this.timeline))
+  #countPending(key: string, change: number): void {
+    const count = (this.#pendingCounts.get(key) ?? 0) + change
+    if (count === 0) this.#pendingCounts.delete(key)
+    else this.#pendingCounts.set(key, count)
   }
 
-  #replayShare({ group: groupId, record }: ShareGroupRecord): void {
-    replayInto(this.share, groupId, record, () => new StoredShareGroup(this.timeline))
-  }
-
-  #replayStreams({ group: groupId, record }: StreamsGroupRecord): void {
-    replayInto(this.streams, groupId, record, () => new StoredStreamsGroup(this.timeline))
+  #replayInto<R extends { readonly value: unknown }, G extends StoredGroup<R>>(
+    groups: TimelineMap<string, G>,
+    { group: groupId, record }: { readonly group: string; readonly record: R },
+    create: () => G,
+  ): void {
+    let group = groups.get(groupId)
+    if (group === undefined) {
+      if (record.value === null) return
+      group = create()
+      groups.set(groupId, group)
+      // In a compacted log, offsets can precede the records of their group, which then looked like a classic one.
+      if (this.classic.get(groupId) === null) this.classic.delete(groupId)
+    }
+    group.replay(record)
+    if (group.isDeleted) groups.delete(groupId)
   }
 }
 
 interface StoredGroup<R> {
   readonly isDeleted: boolean
   replay(record: R): void
-}
-
-function replayInto<R extends { readonly value: unknown }, G extends StoredGroup<R>>(
-  groups: TimelineMap<string, G>,
-  groupId: string,
-  record: R,
-  create: () => G,
-): void {
-  let group = groups.get(groupId)
-  if (group === undefined) {
-    if (record.value === null) return
-    group = create()
-    groups.set(groupId, group)
-  }
-  group.replay(record)
-  if (group.isDeleted) groups.delete(groupId)
 }

@@ -8,6 +8,9 @@ import type { DescribeGroupsResponse, OffsetCommitRequest } from '@ottla/protoco
 import type { CommittedOffset } from './offset-table.ts'
 import type { GroupRecord } from './records.ts'
 
+/** OffsetCommit can return STALE_MEMBER_EPOCH since this version. */
+export const FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH = 9
+
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
 /**

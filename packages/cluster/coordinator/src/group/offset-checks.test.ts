@@ -66,7 +66,9 @@ it.for([
       ].map(errorOf)
     expect(errors(member.memberId!, member.memberEpoch)).toEqual([NONE, NONE, NONE])
     for (const epoch of [-1, member.memberEpoch - 1, member.memberEpoch + 1]) {
-      expect(errors(member.memberId!, epoch)).toEqual([staleCommit, ILLEGAL_GENERATION, staleFetch])
+      expect(errors(member.memberId!, epoch)).toEqual([staleCommit, staleCommit, staleFetch])
+      const request = commitRequest(member.memberId!, epoch)
+      expect(shard.commitInTransaction(request, 8, PRODUCER, now).reply).toBe(ILLEGAL_GENERATION)
     }
     expect(errors('zombie', member.memberEpoch)).toEqual([UNKNOWN_MEMBER_ID, UNKNOWN_MEMBER_ID, unknownFetch])
     // Producers from before KIP-447 name no member.

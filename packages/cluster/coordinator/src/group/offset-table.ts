@@ -77,3 +77,8 @@ export class OffsetTable {
     return true
   }
 }
+
+/** Unique, because only the group id can contain a slash. */
+export function offsetKey(group: string, topic: string, partition: number): string {
+  return `${topic}/${partition}/${group}`
+}

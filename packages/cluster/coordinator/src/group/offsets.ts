@@ -21,7 +21,7 @@ import {
 import type { GroupConfig } from './config.ts'
 import type { TopicResolver } from './context.ts'
 import type { GroupState } from './group-state.ts'
-import type { CommittedOffset } from './offset-table.ts'
+import { type CommittedOffset, offsetKey } from './offset-table.ts'
 import { type GroupRecord, NO_EXPIRY, offsetRecord, offsetTombstone } from './records.ts'
 
 const NO_OFFSET = -1n
@@ -206,7 +206,7 @@ export function deleteOffsetsOfTopics(
   for (const offsets of [state.offsets.entries(), state.pendingOffsets()]) {
     for (const { group, topic, partition, committed } of offsets) {
       if (!topics.has(topic)) continue
-      const key = `${topic}/${partition}/${group}`
+      const key = offsetKey(group, topic, partition)
       if (committed.value.topicId === resolver.newestIdOf(topic)) retainedKeys.add(key)
       else tombstones.set(key, offsetTombstone(group, topic, partition))
     }

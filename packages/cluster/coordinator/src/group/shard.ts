@@ -53,7 +53,7 @@ import { preferredAssignor } from './consumer/target.ts'
 import { upgrade } from './consumer/upgrade.ts'
 import type { GroupRequestContext, TopicCatalog } from './context.ts'
 import { expireGroup } from './expiry.ts'
-import type { Group } from './group.ts'
+import { FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH, type Group } from './group.ts'
 import { GroupError } from './group-error.ts'
 import { GroupState } from './group-state.ts'
 import type { GroupObserver } from './observer.ts'
@@ -109,7 +109,7 @@ export class GroupShard implements Shard<GroupRecord> {
   constructor(options: GroupShardOptions) {
     this.#scope = {
       ...options,
-      checkedTopicVersions: new WeakMap(),
+      subscriptionChecks: new WeakMap(),
       joinSyncTimers: new Set(),
       onDowngrade: (groupId) => this.#rebalanceSoon(groupId),
       find: (groupId) => this.classicGroup(groupId),
@@ -254,7 +254,7 @@ export class GroupShard implements Shard<GroupRecord> {
   consumerHeartbeat(call: ConsumerHeartbeat, now: number): Reply<ConsumerGroupHeartbeatResponse> {
     const { request } = call
     try {
-      checkHeartbeat(request, this.#scope.config.consumer.assignors)
+      checkHeartbeat(call, this.#scope.config.consumer.assignors)
       const { group, before } = this.#consumerGroupFor(request.groupId, request.memberEpoch === 0)
       if (request.memberEpoch < 0) {
         const { records, response } = leaveConsumerGroup(this.#scope, group, request, now)
@@ -292,6 +292,9 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   describeConsumerGroup(groupId: string): DescribedConsumerGroup {
+    if (groupId === '') {
+      return createConsumerGroupDescribeResponseDescribedGroup({ errorCode: ErrorCode.INVALID_GROUP_ID })
+    }
     const group = this.#modernGroup(groupId)
     if (group instanceof ConsumerGroup) {
       return group.describeMembers(preferredAssignor(this.#scope, this.state.consumer.get(groupId)!.members))
@@ -395,6 +398,9 @@ export class GroupShard implements Shard<GroupRecord> {
     let error: number = ErrorCode.NONE
     if (group === null) error = commitWithoutGroup(request, apiVersion)
     else if (hasMember || !group.hasOffsets) error = group.checkTransactionalCommit(request)
+    if (error === ErrorCode.STALE_MEMBER_EPOCH && apiVersion < FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH) {
+      error = ErrorCode.ILLEGAL_GENERATION
+    }
     if (error !== ErrorCode.NONE) return { records: [], reply: error }
     const { records, topics } = commitOffsets(this.#scope.config, this.#scope.topics, request, now)
     this.#scope.observer.offsetsCommitted(records.length)
@@ -593,5 +599,7 @@ function catchGroupError<T>(work: () => T, refused: (errorCode: number) => T): T
 /** A consumer without a group may commit, which creates the group. Members of unknown groups get an error. */
 function commitWithoutGroup({ generationIdOrMemberEpoch: epoch }: OffsetCommitRequest, apiVersion: number): number {
   if (epoch < 0) return ErrorCode.NONE
-  return apiVersion >= 9 ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION
+  return apiVersion >= FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH
+    ? ErrorCode.GROUP_ID_NOT_FOUND
+    : ErrorCode.ILLEGAL_GENERATION
 }

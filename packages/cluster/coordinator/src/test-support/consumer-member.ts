@@ -13,11 +13,12 @@ const EVERYTHING = { has: () => true }
 export function beat(
   world: ShardWorld,
   request: Partial<ConsumerGroupHeartbeatRequest>,
+  describableTopics: { has(topic: string): boolean } = EVERYTHING,
 ): ConsumerGroupHeartbeatResponse {
   const fullRequest = createConsumerGroupHeartbeatRequest({ groupId: 'g', ...request })
   const context = { apiVersion: 1, clientId: 'c', clientHost: '/127.0.0.1' }
   return world.execute((shard, now) =>
-    shard.consumerHeartbeat({ request: fullRequest, context, describable: () => EVERYTHING }, now),
+    shard.consumerHeartbeat({ request: fullRequest, context, describable: () => describableTopics }, now),
   )
 }
 

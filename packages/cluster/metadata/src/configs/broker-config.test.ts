@@ -119,3 +119,20 @@ describe('BrokerConfig', () => {
     expect(() => config(changes as Record<string, string | null>)).toThrow(message)
   })
 })
+
+describe('group configs', () => {
+  it('accept the class names of built-in assignors, and refuse other consumer assignors', () => {
+    const key = 'group.consumer.assignors'
+    const { consumerAssignors } = config({ [key]: 'org.apache.kafka.coordinator.group.assignor.RangeAssignor,uniform' })
+    expect(consumerAssignors).toEqual(['range', 'uniform'])
+    expect(() => config({ [key]: 'range,com.example.Assignor' })).toThrow(`${key} contains com.example.Assignor`)
+  })
+
+  it.for(['group.share.assignors', 'group.streams.assignors'])('report a custom class in %s as ignored', (key) => {
+    expect(config({ [key]: 'com.example.Assignor' }).jvmOnlyKeys).toEqual([key])
+  })
+
+  it('cannot disable the classic protocol', () => {
+    expect(() => config({ 'group.coordinator.rebalance.protocols': 'consumer' })).toThrow('must include classic')
+  })
+})

@@ -1,3 +1,4 @@
+import { consumerAssignorName } from './assignors.ts'
 import type { ConfigDefinition, ConfigValue } from './definition.ts'
 import { ConfigError } from './definition.ts'
 import { brokerConfigOf, brokerConfigs } from './definitions.ts'
@@ -52,6 +53,8 @@ export class BrokerConfig {
    * other, and `ottla.remote.storage` sets `remote.log.storage.system.enable`.
    */
   readonly describedProperties: ReadonlyMap<string, string>
+  /** The short names of `group.consumer.assignors`. Empty on a node that is only a controller. */
+  readonly consumerAssignors: readonly string[]
   readonly #values = new Map<string, ConfigValue>()
 
   /** Throws ConfigError for the first invalid config. */
@@ -76,6 +79,7 @@ export class BrokerConfig {
     this.logDirs = logDirs.length > 0 ? logDirs : this.list('log.dir')
     this.metadataLogDir = this.text('metadata.log.dir') ?? this.logDirs[0]!
     this.describedProperties = withDerivedConfigs(this.properties)
+    this.consumerAssignors = this.isBroker ? this.list('group.consumer.assignors').map(consumerAssignorName) : []
     checkConsistency(this)
   }
 
@@ -200,6 +204,9 @@ function checkConsistency(config: BrokerConfig): void {
   checkIds(config)
   checkListeners(config)
   checkQuorum(config)
+  if (!config.list('group.coordinator.rebalance.protocols').includes('classic')) {
+    throw new ConfigError('group.coordinator.rebalance.protocols must include classic, which cannot be disabled')
+  }
   for (const [lower, upper] of ORDERED_PAIRS) {
     if (config.number(lower) > config.number(upper)) {
       throw new ConfigError(

@@ -17,6 +17,8 @@ const OBSOLETE_KEYS: ReadonlySet<string> = new Set([
 /** Keys that name Java classes or configure Java libraries, with the values that need no custom code. */
 const JVM_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ['client.quota.callback.class', []],
+  ['group.share.assignors', ['simple', 'org.apache.kafka.coordinator.group.assignor.SimpleAssignor']],
+  ['group.streams.assignors', ['sticky', 'org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor']],
   ['group.streams.topology.description.plugin.class', []],
   ['kafka.metrics.reporters', []],
   ['metric.reporters', ['org.apache.kafka.common.metrics.JmxReporter']],

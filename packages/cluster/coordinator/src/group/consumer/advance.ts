@@ -13,12 +13,12 @@ import {
   targetRecord,
 } from './consumer-records.ts'
 import { type PartitionKey, topicOf } from './partitions.ts'
-import { type MemberAssignment, MemberState, reconcile } from './reconcile.ts'
+import { type MemberAssignment, MemberState, reconcile, revokeUnsubscribed } from './reconcile.ts'
 import { resolvePatterns } from './resolve-patterns.ts'
 import type { ConsumerHeartbeat, ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 import { type Members, metadataHash, type ResolvedPatterns, topicIdsOf } from './subscriptions.ts'
-import { computeTarget } from './target.ts'
+import { computeTarget, preferredAssignor } from './target.ts'
 
 /** A member's stored state before the request is applied. */
 export interface FoundMember {
@@ -64,24 +64,25 @@ export function reconcileMember(
   let { epoch } = group
   let members: Members = group.members
   let patterns: ResolvedPatterns = new Map([...group.patterns].map(([pattern, { topics }]) => [pattern, topics]))
-  const haveTopicsChanged = scope.checkedTopicVersions.get(group) !== scope.topics.version
-  if (hasTopicChanges || haveTopicsChanged || records.length > 0) {
+  const mustCheck = hasTopicChanges || isCheckDue(scope, group, now)
+  if (mustCheck || records.length > 0) {
     const changed = new Map(group.members)
     if (replaces !== null) changed.delete(replaces)
     members = changed.set(memberId, member)
   }
-  if (hasTopicChanges || haveTopicsChanged) {
+  const hasNewAssignor =
+    request.hasChanged && preferredAssignor(scope, members) !== preferredAssignor(scope, group.members)
+  if (mustCheck || hasNewAssignor) {
     const resolved = resolvePatterns(scope, group, members, request, now)
     records.push(...resolved.records)
     patterns = resolved.patterns
     const hash = metadataHash(members, patterns, scope.topics)
-    if (hasTopicChanges || resolved.records.length > 0 || hash !== group.metadataHash) {
+    if (hasTopicChanges || hasNewAssignor || resolved.records.length > 0 || hash !== group.metadataHash) {
       epoch++
       records.push(epochRecord(groupId, epoch, hash))
-    } else if (resolved.isComplete) {
-      // Store the version only if nothing has changed. The records of a change can be lost, and then the next heartbeat
-      // must check again.
-      scope.checkedTopicVersions.set(group, scope.topics.version)
+    }
+    if (resolved.isComplete) {
+      scope.subscriptionChecks.set(group, { topicsVersion: scope.topics.version, metadataHash: hash, timestamp: now })
     }
   }
 
@@ -91,13 +92,22 @@ export function reconcileMember(
   let assignment = before
   if (before.state !== MemberState.STABLE || before.epoch !== target.epoch || hasTopicChanges) {
     const topicIds = topicIdsOf(member, patterns, scope.topics)
-    const partitions = new Set([...target.partitions].filter((partition) => topicIds.has(topicOf(partition))))
+    const isSubscribed = (partition: PartitionKey): boolean => topicIds.has(topicOf(partition))
+    const partitions = new Set([...target.partitions].filter(isSubscribed))
     const isTaken = (partition: PartitionKey): boolean => group.hasOwner(partition)
     assignment = reconcile(before, { epoch: target.epoch, partitions }, owned, isTaken)
+    assignment = revokeUnsubscribed(assignment, isSubscribed)
   }
   if (assignment !== before) records.push(assignmentRecord(groupId, memberId, assignment))
   const isWaiting = assignment.state === MemberState.UNRELEASED_PARTITIONS || epoch > target.epoch
   return { records, assignment, isWaiting }
+}
+
+function isCheckDue(scope: ConsumerScope, group: StoredConsumerGroup, now: number): boolean {
+  const last = scope.subscriptionChecks.get(group)
+  if (last?.topicsVersion !== scope.topics.version || last.metadataHash !== group.metadataHash) return true
+  // The difference is negative if the clock was set back.
+  return group.patterns.size > 0 && Math.abs(now - last.timestamp) >= scope.config.consumer.regexRefreshIntervalMs
 }
 
 /** The new process of a static member takes over the partitions of the old one. */

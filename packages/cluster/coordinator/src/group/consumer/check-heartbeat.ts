@@ -1,12 +1,14 @@
-import { type ConsumerGroupHeartbeatRequest, ErrorCode } from '@ottla/protocol'
+import { ErrorCode } from '@ottla/protocol'
 import { isBlank } from '../blank-id.ts'
 import { GroupError } from '../group-error.ts'
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './heartbeat.ts'
+import type { ConsumerHeartbeat } from './scope.ts'
 
-const LEAVE_GROUP_MEMBER_EPOCH = -1
+/** Since this version, the client generates its member id (KIP-1082). */
+const FIRST_VERSION_WITH_CLIENT_MEMBER_ID = 1
 
 /** Checks everything that does not depend on the group. Throws GroupError. */
-export function checkHeartbeat(request: ConsumerGroupHeartbeatRequest, assignors: readonly string[]): void {
+export function checkHeartbeat({ request, context }: ConsumerHeartbeat, assignors: readonly string[]): void {
   const { groupId, memberId, memberEpoch, instanceId, rackId, topicPartitions, serverAssignor } = request
   const requireValid = (isValid: boolean, message: string): void => {
     if (!isValid) throw new GroupError(ErrorCode.INVALID_REQUEST, message)
@@ -18,7 +20,7 @@ export function checkHeartbeat(request: ConsumerGroupHeartbeatRequest, assignors
     memberEpoch >= LEAVE_GROUP_STATIC_MEMBER_EPOCH,
     `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`,
   )
-  if (memberEpoch > 0 || memberEpoch === LEAVE_GROUP_MEMBER_EPOCH || memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
+  if (memberEpoch !== 0 || context.apiVersion >= FIRST_VERSION_WITH_CLIENT_MEMBER_ID) {
     requireValid(!isBlank(memberId), "MemberId can't be empty.")
   }
   if (memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) requireValid(instanceId !== null, "InstanceId can't be null.")

@@ -23,8 +23,15 @@ import { GroupError } from '../group-error.ts'
 import { requireMember } from '../member-of.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { type FoundMember, reconcileMember } from './advance.ts'
+import { downgrade } from './downgrade.ts'
 import { encodeAssignment, partitionsOf, readSubscription } from './embedded-protocol.ts'
-import { cancelJoinSyncTimeout, removeMembers, scheduleJoinSyncTimeout, scheduleSessionTimeout } from './expiry.ts'
+import {
+  cancelJoinSyncTimeout,
+  cancelRebalanceTimers,
+  removeMembers,
+  scheduleJoinSyncTimeout,
+  scheduleSessionTimeout,
+} from './expiry.ts'
 import { checkSize, isSameSubscription } from './heartbeat.ts'
 import { type MemberAssignment, MemberState, NEW_MEMBER } from './reconcile.ts'
 import type { ConsumerScope } from './scope.ts'
@@ -44,14 +51,29 @@ export function join(
   if (scope.config.consumer.migrationPolicy === 'disabled') throw inconsistentProtocol(operation.memberId)
   const isUnknown = operation.memberId === ''
   const memberId = isUnknown ? generateMemberId('', scope.random).slice(1) : operation.memberId
-  checkSize(scope, group, memberId)
+  checkSize(scope, group, memberId, operation.groupInstanceId)
   const member = classicMemberMetadata({ ...operation, ...context })
   if (member === null || !supportsProtocols(group, operation)) throw inconsistentProtocol(memberId)
   if (isUnknown && member.instanceId === null && context.apiVersion >= FIRST_VERSION_THAT_REQUIRES_MEMBER_ID) {
     throw new GroupError(ErrorCode.MEMBER_ID_REQUIRED, '', memberId)
   }
   const found = findMember(group, groupId, memberId, member.instanceId, isUnknown)
-  const { metadata } = found
+  const { metadata, replaces } = found
+  if (replaces !== null) {
+    const members = new Map(group.members).set(memberId, member)
+    members.delete(replaces)
+    // The group rebalances even if its assignment is current. Otherwise no member would know that it is the leader,
+    // whose task it is to notice new partitions.
+    const classic = downgrade(scope, groupId, group, members, now)
+    if (classic !== null) {
+      for (const id of group.members.keys()) cancelRebalanceTimers(scope, groupId, id)
+      const response = joinResponse(memberId, group.epoch, classic.protocolName)
+      return {
+        records: classic.records,
+        settled: (errorCode) => reply(errorCode === ErrorCode.NONE ? response : joinError(errorCode, '')),
+      }
+    }
+  }
   const { records, assignment } = reconcileMember(
     scope,
     group,

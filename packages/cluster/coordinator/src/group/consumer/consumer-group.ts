@@ -10,7 +10,7 @@ import {
 } from '@ottla/protocol'
 import { describeMissingGroup } from '../admin.ts'
 import type { TopicResolver } from '../context.ts'
-import type { Group, RetentionStart } from '../group.ts'
+import { FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH, type Group, type RetentionStart } from '../group.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { groupByTopic, type PartitionKey, partitionKey } from './partitions.ts'
 import { MemberState, NEW_MEMBER } from './reconcile.ts'
@@ -19,8 +19,6 @@ import { isClassic, topicsOf } from './subscriptions.ts'
 
 export type DescribedConsumerGroup = ConsumerGroupDescribeResponse['groups'][number]
 
-/** OffsetCommit can return STALE_MEMBER_EPOCH since this version. */
-const FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH = 9
 const CLASSIC_MEMBER = 0
 const CONSUMER_MEMBER = 1
 
@@ -76,10 +74,8 @@ export class ConsumerGroup implements Group {
     return isCurrent ? ErrorCode.NONE : ErrorCode.STALE_MEMBER_EPOCH
   }
 
-  /** Transactional producers do not know STALE_MEMBER_EPOCH. */
   checkTransactionalCommit(request: OffsetCommitRequest): number {
-    const error = this.checkCommit(request, FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH)
-    return error === ErrorCode.STALE_MEMBER_EPOCH ? ErrorCode.ILLEGAL_GENERATION : error
+    return this.checkCommit(request, FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH)
   }
 
   checkFetch(memberId: string | null, memberEpoch: number): number {
@@ -138,7 +134,7 @@ export class ConsumerGroup implements Group {
           clientHost: member.clientHost,
           subscribedTopicNames: [...member.subscribedTopicNames],
           subscribedTopicRegex: member.subscribedTopicRegex ?? '',
-          assignment: this.#describeAssignment(assignment.assigned.keys()),
+          assignment: this.#describeAssignment([...assignment.assigned.keys(), ...assignment.revoking.keys()]),
           targetAssignment: this.#describeAssignment(this.#stored.targetOf(memberId)),
           memberType: isClassic(member) ? CLASSIC_MEMBER : CONSUMER_MEMBER,
         })

@@ -18,7 +18,7 @@ export function downgrade(
   group: StoredConsumerGroup,
   remaining: Members & { readonly size: number },
   now: number,
-): GroupRecord[] | null {
+): { readonly records: GroupRecord[]; readonly protocolName: string } | null {
   const { config, topics } = scope
   const { migrationPolicy } = config.consumer
   if (remaining.size === 0 || remaining.size > config.maxSize) return null
@@ -56,7 +56,8 @@ export function downgrade(
     members,
   })
   scope.onDowngrade(groupId)
-  return [...consumerRecords(group.tombstones(groupId)), classicGroupRecord(classic, assignments)]
+  const records = [...consumerRecords(group.tombstones(groupId)), classicGroupRecord(classic, assignments)]
+  return { records, protocolName }
 }
 
 /**

@@ -2,7 +2,7 @@
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
 import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED_REASON } from '../member-timers.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
-import { epochRecord, memberTombstones, patternTombstone } from './consumer-records.ts'
+import { epochRecord, memberTombstones, patternTombstone, targetEpochRecord } from './consumer-records.ts'
 import { downgrade } from './downgrade.ts'
 import { type MemberAssignment, MemberState, NEW_MEMBER } from './reconcile.ts'
 import type { ConsumerScope } from './scope.ts'
@@ -100,7 +100,7 @@ export function removeMembers(
   const classic = downgrade(scope, groupId, group, members, now)
   if (classic !== null) {
     for (const memberId of members.keys()) cancelRebalanceTimers(scope, groupId, memberId)
-    return classic
+    return classic.records
   }
   const used = new Set([...members.values()].map(({ subscribedTopicRegex }) => subscribedTopicRegex))
   const unused = [...group.patterns.keys()].filter((pattern) => !used.has(pattern))
@@ -109,6 +109,8 @@ export function removeMembers(
     ...memberIds.flatMap((memberId) => memberTombstones(groupId, memberId)),
     ...unused.map((pattern) => patternTombstone(groupId, pattern)),
     epochRecord(groupId, group.epoch + 1, metadataHash(members, patterns, scope.topics)),
+    // An empty group's assignment is trivially current. Timestamp 0 exempts the next member from the interval.
+    ...(members.size === 0 ? [targetEpochRecord(groupId, group.epoch + 1, 0)] : []),
   ])
 }
 
@@ -122,7 +124,7 @@ export function scheduleAllTimeouts(scope: ConsumerScope, groupId: string, group
   }
 }
 
-function cancelRebalanceTimers(scope: ConsumerScope, groupId: string, memberId: string): void {
+export function cancelRebalanceTimers(scope: ConsumerScope, groupId: string, memberId: string): void {
   scope.timers.cancel(rebalanceKey(groupId, memberId))
   cancelJoinSyncTimeout(scope, groupId, memberId)
 }

@@ -60,10 +60,12 @@ export function heartbeat(
   scheduleSessionTimeout(scope, groupId, memberId, member)
 
   const { heartbeatIntervalMs } = scope.config.consumer.settings(groupId)
+  // Classic members set the pace of a mixed group's rebalance, and the broker cannot shorten their interval.
+  const isFast = isWaiting && ![...group.members.values()].some(isClassic)
   const response = createConsumerGroupHeartbeatResponse({
     memberId,
     memberEpoch: assignment.epoch,
-    heartbeatIntervalMs: isWaiting ? Math.min(heartbeatIntervalMs, FAST_HEARTBEAT_INTERVAL_MS) : heartbeatIntervalMs,
+    heartbeatIntervalMs: isFast ? Math.min(heartbeatIntervalMs, FAST_HEARTBEAT_INTERVAL_MS) : heartbeatIntervalMs,
   })
   if (
     request.memberEpoch === 0 ||
@@ -87,7 +89,7 @@ function findMember(
   request: ConsumerGroupHeartbeatRequest,
 ): FoundMember {
   const { groupId, memberEpoch, instanceId } = request
-  checkSize(scope, group, request.memberId)
+  checkSize(scope, group, request.memberId, instanceId)
   const memberId = request.memberId === '' ? generateMemberId('', scope.random).slice(1) : request.memberId
   const staticMemberId = instanceId === null ? null : group.staticMember(instanceId)
   if (memberEpoch === 0) {
@@ -104,9 +106,15 @@ function findMember(
 }
 
 /** Throws GroupError if the member is new and the group is full. */
-export function checkSize({ config }: ConsumerScope, group: StoredConsumerGroup, memberId: string): void {
+export function checkSize(
+  { config }: ConsumerScope,
+  group: StoredConsumerGroup,
+  memberId: string,
+  instanceId: string | null,
+): void {
   const { maxSize } = config.consumer
   if (group.members.size < maxSize || group.members.has(memberId)) return
+  if (instanceId !== null && group.staticMember(instanceId) !== null) return
   throw new GroupError(
     ErrorCode.GROUP_MAX_SIZE_REACHED,
     `The consumer group has reached its maximum capacity of ${maxSize} members.`,

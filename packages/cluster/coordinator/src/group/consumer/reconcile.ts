@@ -67,3 +67,14 @@ export function reconcile(
   if (isSame && revoking.size === 0) return member
   return member.epoch === next.epoch ? { ...next, previousEpoch: member.previousEpoch } : next
 }
+
+/** Extends a revocation in progress to the topics from which the member has unsubscribed since (KAFKA-19431). */
+export function revokeUnsubscribed(
+  member: MemberAssignment,
+  isSubscribed: (partition: PartitionKey) => boolean,
+): MemberAssignment {
+  const unsubscribed = [...member.assigned].filter(([partition]) => !isSubscribed(partition))
+  if (unsubscribed.length === 0) return member
+  const assigned = new Map([...member.assigned].filter(([partition]) => isSubscribed(partition)))
+  return { ...member, assigned, revoking: new Map([...member.revoking, ...unsubscribed]) }
+}

@@ -7,6 +7,14 @@ import type { GroupObserver } from '../observer.ts'
 import type { GroupRecord } from '../records.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 
+/** The last comparison of a group's subscriptions with the topics. */
+interface SubscriptionCheck {
+  readonly topicsVersion: number
+  /** The result. The group has another hash if the records of that result were lost. */
+  readonly metadataHash: bigint
+  readonly timestamp: number
+}
+
 /** The dependencies of operations on a consumer group. */
 export interface ConsumerScope {
   readonly config: GroupConfig
@@ -15,8 +23,7 @@ export interface ConsumerScope {
   readonly logger: Logger
   readonly observer: GroupObserver
   readonly topics: TopicCatalog
-  /** The `TopicCatalog.version` against which a group's subscriptions were last checked. */
-  readonly checkedTopicVersions: WeakMap<StoredConsumerGroup, number>
+  readonly subscriptionChecks: WeakMap<StoredConsumerGroup, SubscriptionCheck>
   /** Timer keys of members with the classic protocol that must send JoinGroup or SyncGroup. */
   readonly joinSyncTimers: Set<string>
   /**

@@ -119,7 +119,8 @@ export class StoredConsumerGroup extends StoredGroup<
       if (!has(next, partition) && this.#owners.get(partition) === memberId) this.#owners.delete(partition)
     }
     for (const partition of partitionsOf(next)) {
-      if (!has(before, partition)) this.#owners.set(partition, memberId)
+      // `before` may be outdated, because compaction can remove the records in between while the log is being loaded.
+      if (this.#owners.get(partition) !== memberId) this.#owners.set(partition, memberId)
     }
     setOrDelete(this.assignments, memberId, next)
   }

@@ -46,7 +46,11 @@ export function upgrade(scope: ConsumerScope, group: ClassicGroup): ConsumerReco
     const metadata = classicMemberMetadata(member)
     if (metadata === null) return refuse('the embedded consumer protocol is malformed')
     const partitions = readAssignment(member.assignment, scope.topics)
-    if (partitions === null) return refuse('an unsupported custom assignor is in use')
+    if (partitions === null) {
+      return refuse(
+        'an unsupported custom assignor is in use. Please refer to the documentation or switch to a default assignor before re-attempting the upgrade',
+      )
+    }
     members.set(member.memberId, metadata)
     assigned.set(member.memberId, partitions)
   }

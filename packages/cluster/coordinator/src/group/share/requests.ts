@@ -59,6 +59,7 @@ export class ShareGroupRequests {
   }
 
   describe(groupId: string): DescribedShareGroup {
+    if (groupId === '') return createShareGroupDescribeResponseDescribedGroup({ errorCode: ErrorCode.INVALID_GROUP_ID })
     const { reply } = catchGroupError(() => ({ records: [], reply: { group: this.#find(groupId, false) } }))
     if ('errorCode' in reply) return createShareGroupDescribeResponseDescribedGroup({ groupId, ...reply })
     return new ShareGroup(groupId, reply.group).describeMembers(this.#scope.topics)

@@ -2,6 +2,7 @@ import { ErrorCode, type StreamsGroupHeartbeatRequest } from '@ottla/protocol'
 import { isBlank } from '../blank-id.ts'
 import { GroupError } from '../group-error.ts'
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './members.ts'
+import { taskOffsets } from './tasks.ts'
 
 /** Checks everything that does not depend on the group. Throws GroupError. */
 export function checkHeartbeat(request: StreamsGroupHeartbeatRequest): void {
@@ -27,6 +28,9 @@ export function checkHeartbeat(request: StreamsGroupHeartbeatRequest): void {
     tasks.every((each) => each === null) || tasks.every((each) => each !== null),
     'If one task-type is non-null, all must be non-null.',
   )
+  for (const offsets of [request.taskOffsets ?? [], request.taskEndOffsets ?? []]) {
+    requireValid(taskOffsets(offsets).size === offsets.length, 'Task offsets contain a duplicate entry.')
+  }
 }
 
 function checkJoin({ rebalanceTimeoutMs, topology, ...tasks }: StreamsGroupHeartbeatRequest): void {

@@ -49,11 +49,11 @@ function partitionsOf(
 ): StreamsGroupHeartbeatResponseTopicPartition[] {
   return groupBySubtopology(tasks).flatMap(({ subtopologyId, partitions }) => {
     const subtopology = subtopologies.find((candidate) => candidate.subtopologyId === subtopologyId)
-    return (subtopology === undefined ? [] : sourcesOf(subtopology)).map((topic) =>
-      createStreamsGroupHeartbeatResponseTopicPartition({
-        topic,
-        partitions: partitions.filter((partition) => partition < (topics.partitionCountOf(topic) ?? 0)),
-      }),
-    )
+    return (subtopology === undefined ? [] : sourcesOf(subtopology)).flatMap((topic) => {
+      const existing = partitions.filter((partition) => partition < (topics.partitionCountOf(topic) ?? 0))
+      return existing.length === 0
+        ? []
+        : createStreamsGroupHeartbeatResponseTopicPartition({ topic, partitions: existing })
+    })
   })
 }

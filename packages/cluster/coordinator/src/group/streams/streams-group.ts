@@ -13,7 +13,7 @@ import {
   type StreamsGroupTopologyValueTopicInfo as TopicInfo,
 } from '@ottla/protocol'
 import { describeMissingGroup } from '../admin.ts'
-import type { Group, RetentionStart } from '../group.ts'
+import { FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH, type Group, type RetentionStart } from '../group.ts'
 import { type GroupRecord, streamsRecords } from '../records.ts'
 import { sourcesOf } from './partition-counts.ts'
 import { MemberState, NEW_MEMBER } from './reconcile.ts'
@@ -23,9 +23,6 @@ import type { ConfiguredTopology } from './topology.ts'
 
 export type DescribedStreamsGroup = StreamsGroupDescribeResponse['groups'][number]
 type Topology = NonNullable<DescribedStreamsGroup['topology']>
-
-/** OffsetCommit can return STALE_MEMBER_EPOCH since this version. */
-const FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH = 9
 
 export class StreamsGroup implements Group {
   readonly type = 'streams'
@@ -75,10 +72,8 @@ export class StreamsGroup implements Group {
     return isCurrent ? ErrorCode.NONE : ErrorCode.STALE_MEMBER_EPOCH
   }
 
-  /** Transactional producers do not know STALE_MEMBER_EPOCH. */
   checkTransactionalCommit(request: OffsetCommitRequest): number {
-    const error = this.checkCommit(request, FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH)
-    return error === ErrorCode.STALE_MEMBER_EPOCH ? ErrorCode.ILLEGAL_GENERATION : error
+    return this.checkCommit(request, FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH)
   }
 
   checkFetch(memberId: string | null, memberEpoch: number): number {
