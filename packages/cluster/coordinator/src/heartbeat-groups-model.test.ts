@@ -76,7 +76,7 @@ const KINDS: readonly Kind[] = [
       })
       const call = { request, context: { apiVersion: 1, clientId: 'c', clientHost: '/127.0.0.1' } }
       const { response, uninitialized } = world.execute((shard, now) => shard.shares.heartbeat(call, now))
-      if (uninitialized.length > 0) world.execute((shard) => shard.shares.initialized('g', uninitialized))
+      if (uninitialized.size > 0) world.execute((shard) => shard.shares.initialized('g', [...uninitialized.keys()]))
       return { ...response, work: response.assignment && partitionSet(response.assignment.topicPartitions) }
     },
     members: (world) => world.shard.shares.describe('g').members,

@@ -6,7 +6,7 @@
  *   describe                    offsets [TOPIC]               alter TOPIC-PARTITION=OFFSET ...                         forget TOPIC
  *   consume TOPIC-PARTITION start=N done=N (as the leader of the partition reports it)     end TOPIC-PARTITION=OFFSET
  *   delete                      list                          tick TIME                    move (the group coordinator)
- *   refuse (the share coordinator does not answer)            accept
+ *   refuse [PARTITION] (the share coordinator does not answer)           accept           hide-records
  *
  * A command after `& ` runs at the same time as the next one.
  */
@@ -77,7 +77,8 @@ class Player {
   })
   readonly #groupHost = new MovingCoordinator(this.#clock, this.#groups, (record) => this.#noteRecord(record))
   readonly #shareHost = new MovingCoordinator(this.#clock, this.#shares, () => {})
-  #refuses = false
+  #refuses: (key: SharePartitionKey) => boolean = () => false
+  #showsRecords = true
   #trace: string[] = []
 
   async start(): Promise<void> {
@@ -118,7 +119,10 @@ class Player {
         return
       case 'refuse':
       case 'accept':
-        this.#refuses = command === 'refuse'
+        this.#refuses = ({ partition }) => command === 'refuse' && (word === '' || partition === Number(word))
+        return
+      case 'hide-records':
+        this.#showsRecords = false
         return
       case 'join':
         return await this.#beat(word, 0, others)
@@ -234,12 +238,12 @@ class Player {
     const refused = failure(ErrorCode.COORDINATOR_NOT_AVAILABLE)
     return {
       initialize: async (key, stateEpoch, startOffset) => {
-        if (this.#refuses) return refused
+        if (this.#refuses(key)) return refused
         const asked = request(key, { partition: key.partition, stateEpoch, startOffset })
         return (await this.#shares.initialize(asked)).results[0]!.partitions[0]!
       },
       delete: async (key) => {
-        if (this.#refuses) return refused
+        if (this.#refuses(key)) return refused
         return (await this.#shares.delete(request(key, { partition: key.partition }))).results[0]!.partitions[0]!
       },
       summary: async (key) => {
@@ -262,7 +266,7 @@ class Player {
   }
 
   #noteRecord(record: GroupRecord): void {
-    if (record.kind !== 'share') return
+    if (record.kind !== 'share' || !this.#showsRecords) return
     const { type, key, value } = record.record
     const member = 'memberId' in key ? ` of ${key.memberId}` : ''
     this.#trace.push(`  ${type.replace('ShareGroup', '')}${member}${value === null ? ' deleted' : ''}`)

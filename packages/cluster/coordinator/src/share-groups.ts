@@ -78,7 +78,7 @@ export class ShareGroups {
     const result = await this.#write(groupId, (shard, now) => shard.shares.heartbeat(call, now))
     if ('error' in result) return createShareGroupHeartbeatResponse({ errorCode: result.error })
     const { response, uninitialized, groupEpoch } = result.reply
-    if (uninitialized.length > 0 && !this.#initializing.has(groupId)) {
+    if (uninitialized.size > 0 && !this.#initializing.has(groupId)) {
       // The member does not wait for this. It gets the partitions with one of its next heartbeats.
       this.#whileInitializing(groupId, () => this.#initialize(groupId, uninitialized, groupEpoch)).catch(
         (error: unknown) => {
@@ -160,7 +160,7 @@ export class ShareGroups {
     const intent = await this.#write(groupId, (shard) => shard.shares.alterOffsets(groupId, partitionKeys))
     if ('error' in intent) return createAlterShareGroupOffsetsResponse(failure(intent.error))
     if ('errorCode' in intent.reply) return createAlterShareGroupOffsetsResponse(intent.reply)
-    const outcomes = await this.#initialize(groupId, partitionKeys, intent.reply.stateEpoch, offsets)
+    const outcomes = await this.#initialize(groupId, offsets, intent.reply.stateEpoch)
     return createAlterShareGroupOffsetsResponse({
       responses: topics.map(({ topicName, partitions }) => {
         const topicId = this.#options.topics.idOf(topicName) ?? ZERO_UUID
@@ -244,20 +244,20 @@ export class ShareGroups {
     return 'error' in ended ? failure(ended.error) : outcomes
   }
 
-  /** Initializes partitions in the share coordinator. Without an offset, the group's reset config applies. */
+  /** Initializes partitions in the share coordinator. With the offset -1, the group's reset config applies. */
   async #initialize(
     groupId: string,
-    partitions: readonly PartitionKey[],
+    offsets: ReadonlyMap<PartitionKey, number>,
     stateEpoch: number,
-    offsets: ReadonlyMap<PartitionKey, number> = new Map(),
   ): Promise<Map<PartitionKey, Outcome>> {
     const { store, logger } = this.#options
+    const partitions = [...offsets.keys()]
     const outcomes = new Map(
       await Promise.all(
         partitions.map(
           async (key): Promise<[PartitionKey, Outcome]> => [
             key,
-            await store.initialize(stateKey(groupId, key), stateEpoch, offsets.get(key) ?? UNKNOWN),
+            await store.initialize(stateKey(groupId, key), stateEpoch, offsets.get(key)!),
           ],
         ),
       ),
@@ -267,7 +267,12 @@ export class ShareGroups {
       const fields = { groupId, error: errorInfo(failed.errorCode).name }
       logger.log('warn', "the share coordinator failed to initialize a share group's partitions; retrying", fields)
     }
-    const done = partitions.filter((key) => outcomes.get(key)!.errorCode === ErrorCode.NONE)
+    const hasFailed = (key: PartitionKey): boolean => outcomes.get(key)!.errorCode !== ErrorCode.NONE
+    // A new topic is confirmed as a whole. Otherwise the retry would take its remaining partitions for added ones.
+    const incompleteTopics = new Set(partitions.filter(hasFailed).map(topicOf))
+    const done = partitions.filter((key) =>
+      offsets.get(key) === UNKNOWN ? !incompleteTopics.has(topicOf(key)) : !hasFailed(key),
+    )
     if (done.length === 0) return outcomes
     const confirmation = await this.#write(groupId, (shard) => shard.shares.initialized(groupId, done))
     if ('error' in confirmation) {

@@ -35,7 +35,7 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 import { type AcknowledgeResult, acknowledgeAll } from '../share/acknowledging.ts'
 import { CurrentLeaders, checkMember, type FindPartition, findPartitionFor } from '../share/member-request.ts'
 import { MAX_WAIT_MS, ShareFetchOperation, type ShareFetchResult } from '../share/share-fetch-operation.ts'
-import { FINAL_EPOCH, INITIAL_EPOCH, type ShareSession } from '../share/share-sessions.ts'
+import { FINAL_EPOCH, INITIAL_EPOCH, type SessionPartition, type ShareSession } from '../share/share-sessions.ts'
 
 export const shareFetchHandler: AnyHandler = handler<ShareFetchRequest, ShareFetchResponse>({
   request: ShareFetchRequestType,
@@ -53,6 +53,7 @@ async function shareFetch(request: ShareFetchRequest, call: Call): Promise<Share
     return createShareFetchResponse({ errorCode: session, errorMessage: errorInfo(session).text })
   }
   const { groupId, memberId } = session
+  const added = session.unreported.splice(0)
   const topicIds = [...request.topics, ...session.watchlist.pendingValues()].map(({ topicId }) => topicId)
   const find = findPartitionFor(topicIds, call)
   const member = { groupId, memberId, mayRenew: request.isRenewAck }
@@ -62,7 +63,7 @@ async function shareFetch(request: ShareFetchRequest, call: Call): Promise<Share
     isLast || request.isRenewAck ? [] : acquireRecords(request, session, find, call),
   ])
   if (isLast) void shares.end(session)
-  return records === null ? null : buildResponse(session, records, acknowledged, call)
+  return records === null ? null : buildResponse(session, added, records, acknowledged, call)
 }
 
 /** Returns the member's session, or the error for the whole request. */
@@ -106,9 +107,10 @@ async function acquireRecords(
   return await whileConnected(call.connection, Promise.resolve(delayedFetch.run()), () => delayedFetch.cancel())
 }
 
-/** The response contains only partitions with records, errors or acknowledgements. */
+/** The response contains only partitions that are new to the session, or have records, errors or acknowledgements. */
 function buildResponse(
   { groupId }: ShareSession,
+  added: readonly SessionPartition[],
   records: readonly ShareFetchResult[],
   acknowledged: readonly AcknowledgeResult[],
   call: Call,
@@ -122,6 +124,7 @@ function buildResponse(
     results.set(topicId, partitionIndex, data)
     return data
   }
+  for (const { topicId, partition } of added) dataOf(topicId, partition)
   for (const { topicId, partition, errorCode, records: bytes, acquired } of records) {
     if (errorCode === ErrorCode.NONE && acquired.length === 0) continue
     const data = dataOf(topicId, partition)

@@ -6,6 +6,7 @@ import { ACKS_ALL } from '../replication/partition.ts'
 import { configure, initialize, Member, startShareGroup } from '../share/share-group.test-support.ts'
 import { append, bumpEpoch, partitionOf } from '../topics.test-support.ts'
 
+const GAP = [0]
 const ACCEPT = [1]
 const RELEASE = [2]
 const RENEW = [4]
@@ -118,6 +119,54 @@ describe('ShareFetch', () => {
     await append(node, 'orders', batch(['b']))
     await bumpEpoch(node, 'orders')
     expect((await a.fetch())[0]).toBe('1-1 x1')
+  })
+
+  it('lists a partition without records only when it enters the session', async () => {
+    const member = new Member(await startShareGroup(), 'a')
+    const listed = async (changes = {}) => (await member.fetch(changes))[1].responses
+    const [first] = await listed()
+    expect(first?.partitions).toMatchObject([{ partitionIndex: 0, errorCode: 0, acquiredRecords: [] }])
+    expect(await listed()).toEqual([])
+    await listed({ topics: [], forgottenTopicsData: [{ ...first, partitions: [0] }] })
+    expect(await listed()).toEqual([first])
+  })
+
+  it('delivers the marker of an aborted transaction, whose acknowledgement stores the progress', async () => {
+    const node = await startShareGroup({ 'share.isolation.level': 'read_committed' })
+    const producer = { producerId: 7, producerEpoch: 0 }
+    await append(node, 'orders', batch(['a', 'b'], { ...producer, baseSequence: 0, transactional: true }))
+    partitionOf(node, 'orders').appendMarker({
+      ...producer,
+      committed: false,
+      coordinatorEpoch: 0,
+      transactionVersion: 0,
+    })
+    const a = new Member(node, 'a')
+    expect((await a.fetch())[0]).toBe('2-2 x1')
+    expect(await a.acknowledge({ '2-2': GAP })).toBe(0)
+    await configure(node, { 'share.isolation.level': 'read_uncommitted' })
+    await bumpEpoch(node, 'orders')
+    expect((await a.fetch())[0]).toBe('')
+  })
+
+  it('keeps a new session when the connection of the previous one closes (KAFKA-19950)', async () => {
+    const node = await startShareGroup()
+    await append(node, 'orders', batch(['a']))
+    const [before, after] = [new Member(node, 'a'), new Member(node, 'a')]
+    await before.fetch()
+    await after.fetch()
+    await before.disconnect()
+    expect(await after.acknowledge({ '0-0': ACCEPT })).toBe(0)
+  })
+
+  it('makes progress with fewer bytes than partitions (KAFKA-19823)', async () => {
+    const node = await startShareGroup({}, 0, 2)
+    const a = new Member(node, 'a')
+    await a.subscribe()
+    for (const index of [0, 1]) partitionOf(node, 'orders', index).append(batch(['a']), ACKS_ALL, null)
+    await node.settle()
+    expect((await a.fetch({ maxBytes: 1 }))[0]).toBe('0-0 x1')
+    expect((await a.fetch({ maxBytes: 1 }))[0]).toBe('0-0 x1')
   })
 
   it('uses new offsets when the group had no members', async () => {

@@ -5,7 +5,7 @@ import { RecordState } from './record-state.ts'
 import type { ShareLimits } from './share-partition-state.ts'
 
 export interface LogBatch extends OffsetRange {
-  /** True for aborted records and transaction markers, which are not delivered. */
+  /** True for aborted records, which are not delivered. */
   readonly isHidden: boolean
 }
 

@@ -41,7 +41,8 @@ export function batchesOf(chunks: readonly Buffer[], aborted: readonly AbortedTr
 
 function isHidden(chunk: Buffer, position: number, aborted: readonly AbortedTransaction[]): boolean {
   if (batchMagic(chunk, position) < 2 || !isTransactional(chunk, position)) return false
-  if (isControlBatch(chunk, position)) return true
+  // Members acknowledge a marker as a gap, which also stores the progress past the aborted records before it.
+  if (isControlBatch(chunk, position)) return false
   const offset = batchBaseOffset(chunk, position)
   const producerId = batchProducerId(chunk, position)
   return aborted.some((txn) => txn.producerId === producerId && txn.firstOffset <= offset && offset <= txn.lastOffset)

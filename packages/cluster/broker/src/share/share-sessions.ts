@@ -30,6 +30,8 @@ export interface ShareSession {
   /** The epoch of the next request. */
   epoch: number
   readonly partitions: TopicPartitionMap<ShareSessionEntry>
+  /** Added partitions that no response has listed yet. */
+  readonly unreported: SessionPartition[]
   readonly watchlist: Watchlist<SharePartition, SessionPartition>
 }
 
@@ -58,6 +60,7 @@ export class ShareSessions {
       sender,
       epoch: INITIAL_EPOCH + 1,
       partitions: new TopicPartitionMap(),
+      unreported: [],
       watchlist: new Watchlist(this.#purgatory),
     }
     let members = this.#byGroup.get(groupId)
@@ -99,14 +102,16 @@ export class ShareSessions {
   }
 
   changePartitions(
-    { partitions, watchlist }: ShareSession,
+    session: ShareSession,
     added: readonly SessionPartition[],
     removed: readonly SessionPartition[],
   ): void {
+    const { partitions, watchlist } = session
     const before = partitions.size
     for (const { topicId, partition } of added) {
       if (partitions.get(topicId, partition) !== undefined) continue
       partitions.set(topicId, partition, watchlist.add({ topicId, partition }))
+      session.unreported.push({ topicId, partition })
     }
     for (const { topicId, partition } of removed) {
       const entry = partitions.delete(topicId, partition)

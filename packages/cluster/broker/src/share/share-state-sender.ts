@@ -76,9 +76,16 @@ export class ShareStateSender implements ShareStatePersister {
     for (;;) {
       const response = await this.#attempt(api, request)
       const errorCode = response.results[0]!.partitions[0]!.errorCode
-      if (!RETRIABLE_ERRORS.has(errorCode) || clock.monotonic() >= deadline) return response
+      if (!this.#isRetriable(errorCode, request) || clock.monotonic() >= deadline) return response
       await sleep(clock, RETRY_BACKOFF_MS)
     }
+  }
+
+  #isRetriable(errorCode: number, { topics }: AnyRequest): boolean {
+    if (errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return RETRIABLE_ERRORS.has(errorCode)
+    // The coordinator's metadata may lag behind this broker's.
+    const { topicId, partitions } = topics[0]!
+    return this.#options.metadata.image.topics.partition(topicId, partitions[0]!.partition) !== undefined
   }
 
   async #attempt<Q extends AnyRequest, P extends FailedPartition, S extends AnyResponse>(

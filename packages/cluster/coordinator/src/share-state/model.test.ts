@@ -11,7 +11,7 @@ const STEPS = 150
 
 /** Knows the state of each single record, and nothing about logs and snapshots. */
 class SlowState {
-  leaderEpoch = -1
+  leaderEpoch = 0
   stateEpoch = 0
   startOffset = -1
   readonly records = new Map<number, string>()
@@ -85,7 +85,10 @@ it('has the same state as a slow model, also after lost records and moves', () =
       } else if (choice < 83) {
         const epoch = model.stateEpoch + random.below(2)
         expect(initialize(epoch, 5)).toBe(ErrorCode.NONE)
-        model = Object.assign(new SlowState(), { leaderEpoch: model.leaderEpoch, stateEpoch: epoch, startOffset: 5 })
+        const isDuplicate = epoch === model.stateEpoch && model.startOffset === 5
+        if (!isDuplicate) {
+          model = Object.assign(new SlowState(), { leaderEpoch: model.leaderEpoch, stateEpoch: epoch, startOffset: 5 })
+        }
       } else if (choice < 93) {
         committed = log.length
         safe = model.clone()

@@ -98,10 +98,13 @@ export class ShareStateShard implements Shard<ShareRecord> {
     const current = this.#partitions.get(shareCoordinatorKey(key))
     const error = validateKey(key) ?? checkStateEpoch(current, stateEpoch) ?? this.#checkExists(key)
     if (error !== null) return { records: [], reply: error }
+    const isDuplicate =
+      current?.value.stateEpoch === stateEpoch && (startOffset === UNKNOWN || startOffset === current.value.startOffset)
+    if (isDuplicate) return { records: [], reply: SUCCESS }
     const record = snapshotRecord(key, {
       snapshotEpoch: current === undefined ? 0 : current.value.snapshotEpoch + 1,
       stateEpoch,
-      leaderEpoch: UNKNOWN,
+      leaderEpoch: 0,
       startOffset,
       deliveryCompleteCount: startOffset === UNKNOWN ? UNKNOWN : 0,
       createTimestamp: now,

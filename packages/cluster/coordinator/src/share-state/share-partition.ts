@@ -52,14 +52,27 @@ export interface ShareChange {
 }
 
 /** Writes can arrive out of order, so the start offset never decreases here. Only a new snapshot can lower it. */
+function progressAfter(
+  before: ShareSnapshotValue,
+  change: ShareChange,
+): Pick<ShareChange, 'startOffset' | 'deliveryCompleteCount'> {
+  const { startOffset, deliveryCompleteCount } = change.startOffset > before.startOffset ? change : before
+  const isSameStart = change.startOffset === -1 || change.startOffset === before.startOffset
+  return {
+    startOffset,
+    deliveryCompleteCount: isSameStart
+      ? Math.max(deliveryCompleteCount, change.deliveryCompleteCount)
+      : deliveryCompleteCount,
+  }
+}
+
 export function applyChange(before: ShareSnapshotValue, change: ShareChange): ShareSnapshotValue {
-  const startOffset = Math.max(before.startOffset, change.startOffset)
-  const isLate = change.startOffset !== -1 && change.startOffset < before.startOffset
+  const { startOffset, deliveryCompleteCount } = progressAfter(before, change)
   return {
     ...before,
     startOffset,
     leaderEpoch: change.leaderEpoch === -1 ? before.leaderEpoch : change.leaderEpoch,
-    deliveryCompleteCount: isLate ? before.deliveryCompleteCount : change.deliveryCompleteCount,
+    deliveryCompleteCount,
     stateBatches: mergeStateBatches([...before.stateBatches, ...change.stateBatches], startOffset),
   }
 }
@@ -73,15 +86,18 @@ export function snapshotRecord(key: SharePartitionKey, value: Partial<ShareSnaps
   }
 }
 
+/** Apache Kafka replays the start offset of an update as it is, so the record must not contain an outdated one. */
 export function updateRecord({ key, value }: SharePartition, change: ShareChange): ShareRecord {
+  const progress = progressAfter(value, change)
   return {
     type: 'ShareUpdate',
     key: createShareUpdateKey(key),
     version: 0,
     value: createShareUpdateValue({
       ...change,
+      ...progress,
       snapshotEpoch: value.snapshotEpoch,
-      stateBatches: mergeStateBatches(change.stateBatches, change.startOffset),
+      stateBatches: mergeStateBatches(change.stateBatches, progress.startOffset),
     }),
   }
 }

@@ -31,7 +31,7 @@ import {
   targetEpochRecord,
   targetRecord,
 } from './share-records.ts'
-import { markInitializing } from './state-partitions.ts'
+import { markInitializing, startOffsets } from './state-partitions.ts'
 import type { StoredShareGroup } from './stored-group.ts'
 
 /** The shorter heartbeat interval of a member that awaits partitions, so that a group starts sooner. */
@@ -42,8 +42,8 @@ type Members = ReadonlyMap<string, ShareGroupMemberMetadataValue>
 
 export interface ShareReply {
   readonly response: ShareGroupHeartbeatResponse
-  /** The share coordinator must initialize the state of these partitions, with the epoch of the group. */
-  readonly uninitialized: readonly PartitionKey[]
+  /** The partitions that the share coordinator must initialize in the epoch of the group, with their start offsets. */
+  readonly uninitialized: ReadonlyMap<PartitionKey, number>
   readonly groupEpoch: number
 }
 
@@ -119,7 +119,10 @@ export function heartbeat(
   if (isFullRequest || !isSameSet(assigned.partitions, assignment.partitions)) {
     response.assignment = { topicPartitions: groupByTopic(assignment.partitions), unknownTags: null }
   }
-  return { records: shareRecords(records), reply: { response, uninitialized, groupEpoch: epoch } }
+  return {
+    records: shareRecords(records),
+    reply: { response, uninitialized: startOffsets(group.state, uninitialized), groupEpoch: epoch },
+  }
 }
 
 /** null if the member is new. */

@@ -13,7 +13,7 @@ import { checkHeartbeat, heartbeat, type ShareReply, unknownMember } from './hea
 import { removeMember } from './members.ts'
 import type { ShareHeartbeat, ShareScope } from './scope.ts'
 import { type DescribedShareGroup, ShareGroup } from './share-group.ts'
-import { type StatePartitions, stateRecord } from './share-records.ts'
+import { epochRecord, type StatePartitions, stateRecord } from './share-records.ts'
 import {
   markDeleted,
   markDeleting,
@@ -46,7 +46,11 @@ export class ShareGroupRequests {
   /** Handles ShareGroupHeartbeat (KIP-932). */
   heartbeat(call: ShareHeartbeat, now: number): Reply<ShareReply> {
     const { groupId, memberId, memberEpoch } = call.request
-    const toReply = (response: ShareReply['response']): ShareReply => ({ response, uninitialized: [], groupEpoch: 0 })
+    const toReply = (response: ShareReply['response']): ShareReply => ({
+      response,
+      uninitialized: new Map(),
+      groupEpoch: 0,
+    })
     const { records, reply } = catchGroupError<ShareReply>(() => {
       checkHeartbeat(call.request)
       const group = this.#find(groupId, memberEpoch === 0)
@@ -79,8 +83,13 @@ export class ShareGroupRequests {
   alterOffsets(groupId: string, partitions: readonly PartitionKey[]): Reply<{ stateEpoch: number } | ErrorReply> {
     return catchGroupError(() => {
       const group = this.#findEmpty(groupId, true)
-      const record = stateRecord(groupId, markInitializing(group.state, partitions), this.#scope.topics)
-      return { records: shareRecords([record]), reply: { stateEpoch: group.epoch } }
+      // A new epoch fences the partition leaders that still hold the previous state.
+      const stateEpoch = group.epoch + 1
+      const records = shareRecords([
+        epochRecord(groupId, stateEpoch, group.metadataHash),
+        stateRecord(groupId, markInitializing(group.state, partitions), this.#scope.topics),
+      ])
+      return { records, reply: { stateEpoch } }
     })
   }
 

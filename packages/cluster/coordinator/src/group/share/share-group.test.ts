@@ -57,7 +57,7 @@ function beat(world: ShardWorld, request: Partial<ShareGroupHeartbeatRequest>): 
     context: { apiVersion: 1, clientId: 'c', clientHost: '/127.0.0.1' },
   }
   const { response, uninitialized } = world.execute((shard, now) => shard.shares.heartbeat(call, now))
-  if (uninitialized.length > 0) world.execute((shard) => shard.shares.initialized(GROUP, uninitialized))
+  if (uninitialized.size > 0) world.execute((shard) => shard.shares.initialized(GROUP, [...uninitialized.keys()]))
   return response
 }
 

@@ -8,6 +8,16 @@ import { type PartitionKey, partitionKey, topicOf } from '../consumer/partitions
 import type { TopicResolver } from '../context.ts'
 import type { StatePartitions } from './share-records.ts'
 
+/**
+ * Where the group starts to read new partitions. -1 applies `share.auto.offset.reset`, which is meant for a new
+ * subscription. In a partition that was added to a known topic, it would skip the first records (KAFKA-20742).
+ */
+export function startOffsets(state: StatePartitions, partitions: readonly PartitionKey[]): Map<PartitionKey, number> {
+  if (partitions.length === 0) return new Map()
+  const knownTopics = new Set(Array.from(state.initialized, topicOf))
+  return new Map(partitions.map((partition) => [partition, knownTopics.has(topicOf(partition)) ? 0 : -1]))
+}
+
 /** Records the intent to initialize these partitions. */
 export function markInitializing(state: StatePartitions, partitions: readonly PartitionKey[]): StatePartitions {
   return {
