@@ -272,11 +272,11 @@ export class TopicControl {
 
   /**
    * The brokers for new replicas: without those that are shutting down, and those whose directories are all cordoned
-   * (KIP-1066).
+   * (KIP-1066). A broker that has completed its shutdown is fenced, but keeps the flag until it registers again.
    */
   #usableBrokers(): UsableBroker[] {
     return [...this.#state.brokers.values()]
-      .filter((broker) => !broker.inControlledShutdown && !isCordoned(broker))
+      .filter((broker) => (broker.fenced || !broker.inControlledShutdown) && !isCordoned(broker))
       .map(({ id, rack, fenced }) => ({ id, rack, fenced }))
   }
 
