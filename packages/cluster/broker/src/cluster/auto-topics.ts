@@ -177,7 +177,7 @@ export class AutoTopics {
 
   #toCreatableTopic(name: string): NewTopic {
     if (!INTERNAL_TOPICS.has(name)) {
-      return createCreateTopicsRequestCreatableTopic({ name, numPartitions: -1, replicationFactor: -1 })
+      return createCreateTopicsRequestCreatableTopic({ name, ...topicDefaults(this.#options.metadata) })
     }
     const { partitions, replicas, configs } = internalSettings(this.#options, name)
     return createCreateTopicsRequestCreatableTopic({
@@ -188,6 +188,15 @@ export class AutoTopics {
         createCreateTopicsRequestCreatableTopicConfig({ name: key, value }),
       ),
     })
+  }
+}
+
+/** The size of a topic that a broker creates. If its server.properties has no value, -1 selects the controller's. */
+export function topicDefaults(metadata: MetadataView): Pick<NewTopic, 'numPartitions' | 'replicationFactor'> {
+  const { staticBroker } = metadata.configLayers()
+  return {
+    numPartitions: Number(staticBroker.get('num.partitions') ?? -1),
+    replicationFactor: Number(staticBroker.get('default.replication.factor') ?? -1),
   }
 }
 

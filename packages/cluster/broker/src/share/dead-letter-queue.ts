@@ -19,6 +19,7 @@ import {
   errorInfo,
   type RecordHeader,
 } from '@ottla/protocol'
+import { topicDefaults } from '../cluster/auto-topics.ts'
 import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { StateBatch } from './share-partition-state.ts'
@@ -87,8 +88,7 @@ export class DeadLetterQueue {
     )
     const newTopic = createCreateTopicsRequestCreatableTopic({
       name: topic,
-      numPartitions: -1,
-      replicationFactor: -1,
+      ...topicDefaults(metadata),
       configs,
     })
     const request = createCreateTopicsRequest({ topics: [newTopic], timeoutMs: CREATE_TIMEOUT_MS })

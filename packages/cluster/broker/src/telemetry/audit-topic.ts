@@ -11,6 +11,7 @@ import {
   ErrorCode,
   errorInfo,
 } from '@ottla/protocol'
+import { topicDefaults } from '../cluster/auto-topics.ts'
 import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
 import { AuditQueue } from './audit-queue.ts'
 
@@ -66,8 +67,7 @@ export class AuditTopic {
     if (metadata.image.topics.topic(this.name) !== undefined) return
     const newTopic = createCreateTopicsRequestCreatableTopic({
       name: this.name,
-      numPartitions: -1,
-      replicationFactor: -1,
+      ...topicDefaults(metadata),
     })
     const request = createCreateTopicsRequest({ topics: [newTopic], timeoutMs: CREATE_TIMEOUT_MS })
     const { errorCode, errorMessage } = (await controller.send(CreateTopicsRequestType, request)).topics[0]!
