@@ -65,8 +65,10 @@ async function openRecords(
   const store = await SnapshotStore.open(disk, clock, dir)
   const { kraftVersion, voters } = store.latest === null ? newControlState() : (await store.read(store.latest)).control
   const end = store.latest?.offset ?? 0
+  // With --no-initial-controllers, Kafka 4.4 writes a kraft.version without voters. The leader's log provides both.
+  const isJoining = end === 0 && voters === null
   // The bootstrap snapshot ends at 0. Its voters get the offset -1, because they are not in the log yet.
-  const history = new VoterHistory({ offset: end - 1, kraftVersion, voters })
+  const history = new VoterHistory({ offset: end - 1, kraftVersion: isJoining ? 0 : kraftVersion, voters })
   // A crash while a leader's snapshot replaces the log leaves fewer records than were committed, but loses none.
   const log = await openLog(options, dir, committedOffset > end ? committedOffset : 0)
   try {
