@@ -1,8 +1,10 @@
-/** Spreads the work of the cleaner over time, so that requests are served meanwhile and disks are not overloaded. */
+/** Spreads background work over time, so that requests are served meanwhile and disks are not overloaded. */
 import { type Clock, sleep, TokenBucket } from '@ottla/base'
 
-/** Long pauses are split so that the cleaner notices a shutdown. */
+/** Long pauses are split so that a shutdown or a new rate takes effect. */
 const MAX_PAUSE_MS = 100
+/** A shorter remainder, such as a rounding error, carries over to the next call. */
+const MIN_PAUSE_MS = 1
 
 export class Throttler {
   readonly #clock: Clock
@@ -17,13 +19,16 @@ export class Throttler {
   /** Yields to the event loop, and sleeps as long as the byte rate requires. Returns early once `isAborted` is true. */
   async throttle(bytes: number, isAborted: () => boolean): Promise<void> {
     const clock = this.#clock
-    const nowMs = clock.monotonic()
-    this.#bucket.limit = { perSecond: Math.max(1, this.#bytesPerSecond()), burst: 0 }
-    this.#bucket.take(bytes, nowMs)
-    const resumeAtMs = nowMs + this.#bucket.throttleTimeMs(nowMs)
+    this.#updateLimit()
+    this.#bucket.take(bytes, clock.monotonic())
+    const remainingMs = (): number => this.#bucket.throttleTimeMs(clock.monotonic())
     do {
-      const waitMs = resumeAtMs - clock.monotonic()
-      await sleep(clock, Math.max(0, Math.min(waitMs, MAX_PAUSE_MS)))
-    } while (!isAborted() && resumeAtMs > clock.monotonic())
+      await sleep(clock, Math.min(remainingMs(), MAX_PAUSE_MS))
+      this.#updateLimit()
+    } while (!isAborted() && remainingMs() >= MIN_PAUSE_MS)
+  }
+
+  #updateLimit(): void {
+    this.#bucket.limit = { perSecond: Math.max(1, this.#bytesPerSecond()), burst: 0 }
   }
 }

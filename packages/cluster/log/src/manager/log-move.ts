@@ -31,7 +31,7 @@ export interface LogMoveOptions {
   /** The directory of the copy until it is complete. */
   readonly futureDir: string
   /** Called after each chunk. The move waits for it, so it can limit the speed. */
-  readonly copied: (bytes: number) => Promise<void>
+  readonly copied: (bytes: number, isAborted: () => boolean) => Promise<void>
   /** Called under the lease when the copy is complete, before it gets its final name. */
   readonly beforeSwitch: () => Promise<void>
   /**
@@ -173,7 +173,7 @@ export class LogMove {
       at += read
       this.#copiedSizes.set(segment, at)
       if (read === 0 || (isThrottled && !this.#isActive)) return true
-      if (isThrottled) await this.#options.copied(read)
+      if (isThrottled) await this.#options.copied(read, () => !this.#isActive)
     }
   }
 

@@ -2,7 +2,8 @@
  * Moves partitions between this broker's log directories, one at a time (AlterReplicaLogDirs). An interrupted move
  * starts over or is completed after a restart: see `move-markers.ts`.
  */
-import { DiskError, drained, Mutex, sleep } from '@ottla/base'
+import { DiskError, drained, Mutex } from '@ottla/base'
+import { Throttler } from '../cleaner/throttler.ts'
 import type { LogDir } from '../directory/log-dir.ts'
 import { isNoSpace } from '../directory/no-space.ts'
 import type { OffsetCheckpoints } from '../directory/offset-checkpoints.ts'
@@ -83,13 +84,11 @@ export class LogMover {
     if (current.dir === dir) return
     const unique = world.random.bytes(16).toString('hex')
     const futureDir = `${dir.path}/${suffixedDirName(log.topic, log.partition, unique, FUTURE_DIR_SUFFIX)}`
+    const throttler = new Throttler(world.clock, bytesPerSecond)
     const move = log.moveTo({
       target: logOptionsFor(dir, log),
       futureDir,
-      copied: async (bytes) => {
-        const pauseMs = Math.floor((bytes * 1000) / bytesPerSecond())
-        if (pauseMs > 0) await sleep(world.clock, pauseMs)
-      },
+      copied: (bytes, isAborted) => throttler.throttle(bytes, isAborted),
       beforeSwitch: () => this.#beforeSwitch(name, dir, unique),
       onSwitched: (failure) => this.#onSwitched(log, dir, failure),
     })

@@ -47,6 +47,7 @@ export class Fetchers {
   readonly #dispatch: Loop
   #refreshAfterMs = 0
   readonly #bandwidth = new TokenBucket({ perSecond: Infinity, burst: 0 })
+  /** When the source's own quota allows the next fetch. */
   #throttledUntilMs = 0
   #rotation = 0
 
@@ -113,7 +114,7 @@ export class Fetchers {
   async #fetchFrom(source: Kafka, brokerId: number): Promise<void> {
     this.#activeSourceBrokers.add(brokerId)
     for (let stored: Promise<unknown> = Promise.resolve(); !source.engine.closed; ) {
-      const waitMs = this.#throttledUntilMs - this.#clock.monotonic()
+      const waitMs = this.#throttleTimeMs()
       if (waitMs > 0) await sleep(this.#clock, Math.min(waitMs, MAX_WAIT_MS))
       const { targets, isComplete } = this.#nextTargets(source.engine, brokerId)
       if (targets.length === 0 && isComplete) break
@@ -200,8 +201,14 @@ export class Fetchers {
     const nowMs = this.#clock.monotonic()
     this.#bandwidth.limit = { perSecond: this.bytesPerSecond, burst: 0 }
     this.#bandwidth.take(bytes, nowMs)
-    const delayMs = Math.max(this.#bandwidth.throttleTimeMs(nowMs), Math.min(sourceThrottleTimeMs, 30_000))
-    this.#throttledUntilMs = Math.max(this.#throttledUntilMs, nowMs + delayMs)
+    this.#throttledUntilMs = Math.max(this.#throttledUntilMs, nowMs + Math.min(sourceThrottleTimeMs, 30_000))
+  }
+
+  /** Uses the current limit, so that raising it shortens a wait that has begun. */
+  #throttleTimeMs(): number {
+    const nowMs = this.#clock.monotonic()
+    this.#bandwidth.limit = { perSecond: this.bytesPerSecond, burst: 0 }
+    return Math.max(this.#bandwidth.throttleTimeMs(nowMs), this.#throttledUntilMs - nowMs)
   }
 }
 

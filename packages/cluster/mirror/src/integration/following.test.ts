@@ -116,6 +116,19 @@ describe('a mirror', () => {
     await two.mirror({ bytesPerSecond: 10_000 })
     expect(two.source.clock.monotonic() - startMs).toBeGreaterThan(19_000)
   })
+
+  it('resumes when its throttle is raised', async () => {
+    const two = await withOrders()
+    await two.mirror({ bytesPerSecond: 1024 })
+    const endOffset = (): number => two.target.node(11).broker.replicas.logs.get('orders', 0)!.endOffset
+    const before = endOffset()
+    // The first record exhausts the limit for several minutes.
+    for (const value of ['x'.repeat(500_000), 'second', 'third']) await two.write(two.a, 'orders', value)
+    await two.source.clock.runFor(5000)
+    expect(endOffset()).toBe(before + 1)
+    await two.run(new Mirrors(two.b).update('dr', { bytesPerSecond: 1_000_000 }))
+    await two.target.until(() => endOffset() === before + 3)
+  })
 })
 
 describe('a mirror keeps its records, and says why it has stopped,', () => {

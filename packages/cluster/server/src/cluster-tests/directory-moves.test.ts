@@ -19,6 +19,10 @@ async function start() {
   return {
     cluster,
     write,
+    throttle: (bytesPerSecond: number) => {
+      const set = { 'replica.alter.log.dirs.io.max.bytes.per.second': String(bytesPerSecond) }
+      return clock.drive(kafka.admin().configs.change({ type: 'broker', name: '1' }, { set }))
+    },
     move: () => clock.drive(kafka.admin().replicas.moveToDirectory(1, '/second', [{ topic: 'orders', partition: 0 }])),
     has: (pattern: RegExp) =>
       cluster
@@ -46,4 +50,34 @@ it('elects another leader if the target fails during the switch', async () => {
   await cluster.clock.runFor(10_000)
   expect(cluster.leaderOf('orders')).toBe(2)
   await write()
+})
+
+/** At one byte per second, the move would take about half an hour. */
+async function startThrottledMove() {
+  const fixture = await start()
+  for (let count = 0; count < 25; count++) await fixture.write()
+  // A restart writes the records from the write-ahead log to their segment.
+  await fixture.cluster.stop(1)
+  await fixture.cluster.clock.drive(fixture.cluster.start(1))
+  await fixture.throttle(1)
+  await fixture.move()
+  await fixture.cluster.clock.runFor(5000)
+  expect(fixture.has(/-future\//)).toBe(true)
+  return fixture
+}
+
+it('resumes a throttled move when its limit is raised', async () => {
+  const { cluster, throttle, has } = await startThrottledMove()
+  await throttle(1_000_000)
+  await cluster.until(() => has(/^\/second\/orders-0\//))
+})
+
+it('stops during a throttled move', async () => {
+  const { cluster } = await startThrottledMove()
+  let isStopped = false
+  void cluster
+    .node(1)
+    .stop()
+    .then(() => (isStopped = true))
+  await cluster.until(() => isStopped)
 })
