@@ -22,7 +22,7 @@ export async function readConfig(
 export async function resolveConfig(written: ReadonlyMap<string, string>): Promise<BrokerConfig> {
   const resolved = await resolveOwnReferences(written)
   try {
-    return new BrokerConfig(resolved)
+    return new BrokerConfig(resolved, process.cwd())
   } catch (error) {
     throw error instanceof ConfigError ? new ConfigError(redactResolvedValues(error.message, written, resolved)) : error
   }

@@ -340,7 +340,7 @@ function withBoundPort(config: BrokerConfig, http: HttpServer | null): BrokerCon
   const given = config.properties.get(HTTP_ADDRESS_CONFIG)?.trim()
   if (http === null || given === undefined) return config
   const bound = given.replace(/\d+$/, String(http.address.port))
-  return bound === given ? config : new BrokerConfig(new Map(config.properties).set(HTTP_ADDRESS_CONFIG, bound))
+  return bound === given ? config : config.withOverrides(new Map([[HTTP_ADDRESS_CONFIG, bound]]))
 }
 
 function kafkaPort(config: BrokerConfig, node: KafkaNode | null): number {

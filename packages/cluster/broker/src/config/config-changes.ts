@@ -92,7 +92,7 @@ export function validateBrokerConfigs(
     validateDynamicBrokerConfigs(after, name !== '')
     const changed = name === '' ? { dynamicDefault: after } : { dynamicBroker: after }
     const layers = { ...broker.metadata.configLayers(), ...changed }
-    checkDynamicChange(broker.metadata.configs, new ConfigResolver(() => layers), broker.config.logDirs)
+    checkDynamicChange(broker.metadata.configs, new ConfigResolver(() => layers), broker.config)
     checkDynamicListeners(broker.metadata.configs, layers)
     validateDynamicSecurityConfigs(broker.metadata.image.configs.of(ConfigResourceType.BROKER, name), after)
     if (name !== '') broker.checkSecurityConfigs(after)

@@ -2,6 +2,8 @@ import { ConfigResolver } from '@ottla/metadata'
 import { describe, expect, it } from 'vitest'
 import { checkDynamicChange, checkDynamicListeners } from './dynamic-config-checks.ts'
 
+const DIRS = { logDirs: ['/logs'], resolveDir: (path: string): string => path }
+
 const STATIC = {
   'process.roles': 'broker,controller',
   'controller.listener.names': 'CONTROLLER',
@@ -16,7 +18,7 @@ function values(dynamic: Readonly<Record<string, string>>): ConfigResolver {
 
 /** Checks a change from the default configs to these values. */
 function change(dynamic: Readonly<Record<string, string>>): void {
-  checkDynamicChange(values({}), values(dynamic), ['/logs'])
+  checkDynamicChange(values({}), values(dynamic), DIRS)
 }
 
 describe('a change of dynamic broker configs', () => {
@@ -68,10 +70,10 @@ describe('a change of dynamic broker configs', () => {
 
   it('is compared with the current value', () => {
     const before = values({ 'num.io.threads': '16' })
-    expect(() => checkDynamicChange(before, values({ 'num.io.threads': '32' }), [])).not.toThrow()
-    expect(() => checkDynamicChange(before, values({ 'num.io.threads': '7' }), [])).toThrow('must be between 8 and')
+    expect(() => checkDynamicChange(before, values({ 'num.io.threads': '32' }), DIRS)).not.toThrow()
+    expect(() => checkDynamicChange(before, values({ 'num.io.threads': '7' }), DIRS)).toThrow('must be between 8 and')
     // Without the config, the default of 8 is used again.
-    expect(() => checkDynamicChange(before, values({}), [])).not.toThrow()
+    expect(() => checkDynamicChange(before, values({}), DIRS)).not.toThrow()
   })
 })
 

@@ -41,7 +41,7 @@ const SAME_AS_TOTAL = -2
 export function checkDynamicChange(
   before: BrokerConfigValues,
   after: BrokerConfigValues,
-  logDirs: readonly string[],
+  config: Pick<BrokerConfig, 'logDirs' | 'resolveDir'>,
 ): void {
   const changed = (name: string): string | null => {
     const value = after.brokerValue(name)
@@ -63,7 +63,9 @@ export function checkDynamicChange(
   checkLocalRetention(after, 'bytes')
   checkConnections(after)
   checkListeners(after, changed)
-  const unknown = splitList(changed('cordoned.log.dirs')).filter((dir) => dir !== '*' && !logDirs.includes(dir))
+  const unknown = splitList(changed('cordoned.log.dirs')).filter(
+    (dir) => dir !== '*' && !config.logDirs.includes(config.resolveDir(dir)),
+  )
   requireConfig(unknown.length === 0, `cordoned.log.dirs contains ${unknown.join(', ')}, which is not in log.dirs`)
 }
 

@@ -42,9 +42,10 @@ function alterReplicaLogDirs(
   if (lossId !== undefined) return acceptLoss(lossId, isAllowed, call)
   const topics = new Map<string, Map<number, string>>()
   for (const { path, topics: requested } of request.dirs) {
+    const resolved = call.broker.config.resolveDir(path)
     for (const { name, partitions } of requested) {
       const paths = topics.get(name) ?? new Map<number, string>()
-      for (const partition of partitions) paths.set(partition, path)
+      for (const partition of partitions) paths.set(partition, resolved)
       if (paths.size > 0) topics.set(name, paths)
     }
   }

@@ -65,7 +65,7 @@ async function describeLogDir(
 ): Promise<DescribeLogDirsResponseDescribeLogDirsResult> {
   const result = createDescribeLogDirsResponseDescribeLogDirsResult({
     logDir: dir.path,
-    isCordoned: isCordoned(broker.metadata.configs, dir.path),
+    isCordoned: isCordoned(broker.config, broker.metadata.configs, dir.path),
   })
   if (!dir.online) {
     result.errorCode = ErrorCode.KAFKA_STORAGE_ERROR

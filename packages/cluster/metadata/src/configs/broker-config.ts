@@ -46,6 +46,7 @@ export class BrokerConfig {
   readonly securityProtocols: ReadonlyMap<string, string>
   readonly quorumVoters: readonly QuorumVoter[]
   readonly quorumBootstrapServers: readonly HostPort[]
+  /** As returned by `resolveDir`, like `metadataLogDir`. */
   readonly logDirs: readonly string[]
   readonly metadataLogDir: string
   /**
@@ -56,10 +57,12 @@ export class BrokerConfig {
   /** The short names of `group.consumer.assignors`. Empty on a node that is only a controller. */
   readonly consumerAssignors: readonly string[]
   readonly #values = new Map<string, ConfigValue>()
+  readonly #workingDir: string | undefined
 
-  /** Throws ConfigError for the first invalid config. */
-  constructor(properties: ReadonlyMap<string, string>) {
+  /** Relative directories are resolved against `workingDir`. Throws ConfigError for the first invalid config. */
+  constructor(properties: ReadonlyMap<string, string>, workingDir?: string) {
     this.properties = properties
+    this.#workingDir = workingDir
     this.unknownKeys = checkKeys(properties)
     this.obsoleteKeys = [...properties.keys()].filter(isObsolete)
     this.jvmOnlyKeys = [...properties].filter(([key, value]) => isJvmOnly(key, value)).map(([key]) => key)
@@ -75,12 +78,31 @@ export class BrokerConfig {
     this.advertisedListeners = this.#parseAdvertisedListeners()
     this.quorumVoters = parseQuorumVoters(this.list('controller.quorum.voters'))
     this.quorumBootstrapServers = parseBootstrapServers(this.list('controller.quorum.bootstrap.servers'))
-    const logDirs = this.list('log.dirs')
-    this.logDirs = logDirs.length > 0 ? logDirs : this.list('log.dir')
-    this.metadataLogDir = this.text('metadata.log.dir') ?? this.logDirs[0]!
+    const logDirs = this.list(this.list('log.dirs').length > 0 ? 'log.dirs' : 'log.dir')
+    this.logDirs = [...new Set(logDirs.map((dir) => this.resolveDir(dir)))]
+    const metadataLogDir = this.text('metadata.log.dir')
+    this.metadataLogDir = metadataLogDir === null ? this.logDirs[0]! : this.resolveDir(metadataLogDir)
     this.describedProperties = withDerivedConfigs(this.properties)
     this.consumerAssignors = this.isBroker ? this.list('group.consumer.assignors').map(consumerAssignorName) : []
     checkConsistency(this)
+  }
+
+  /** A copy with additional or replaced properties. Throws ConfigError. */
+  withOverrides(overrides: ReadonlyMap<string, string>): BrokerConfig {
+    return new BrokerConfig(new Map([...this.properties, ...overrides]), this.#workingDir)
+  }
+
+  /**
+   * The form in which directories are compared and reported: absolute, and without redundant slashes and dots. `..`
+   * stays, because it may follow a symbolic link.
+   */
+  resolveDir(path: string): string {
+    const isRelative = !/^([/\\]|[A-Za-z]:)/.test(path)
+    const base = isRelative ? this.#workingDir : undefined
+    // On Windows, two leading slashes begin a network path.
+    const root = /^\/{0,2}/.exec(base ?? path)![0]
+    const names = `${base ?? ''}/${path}`.split('/').filter((name) => name !== '' && name !== '.')
+    return root + names.join('/') || '.'
   }
 
   /** True if ACLs decide what clients may do. */

@@ -179,7 +179,8 @@ export class NodeBroker {
       // Without other brokers, fencing would only stop the reads that still work.
       wantFence: () => (describeHang(disk) !== null || log.isFull) && this.#hasOtherBrokers(),
       isQuorumLost: () => quorum.isLost(),
-      cordonedLogDirs: () => registered.filter((dir) => isCordoned(this.broker.metadata.configs, dir.path)).map(idOf),
+      cordonedLogDirs: () =>
+        registered.filter((dir) => isCordoned(config, this.broker.metadata.configs, dir.path)).map(idOf),
     })
     this.#lifecycle = lifecycle
     closers.add('heartbeats', () => lifecycle.close())
@@ -283,7 +284,7 @@ async function openLogs(
       return mayOpenLater(topic, registration, config.nodeId)
     },
     cleaner: () => cleanerSettingsOf(metadata.configs),
-    isCordoned: (dir) => isCordoned(metadata.configs, dir.path),
+    isCordoned: (dir) => isCordoned(config, metadata.configs, dir.path),
     world: logWorldOf(options),
     ...(tailBytes === undefined ? {} : { tailBytes }),
     walLimits: options.walLimits,

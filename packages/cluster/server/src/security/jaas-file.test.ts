@@ -33,6 +33,12 @@ it('skips comments and other sections, but keeps punctuation within quotes', asy
   expect(jaasOf(config, 'CLIENTS', 'PLAIN')).toEqual(new Map([['user_alice', 'a//b;}/*c*/']]))
 })
 
+it('accepts a SCRAM module that is repeated for each of its mechanisms', async () => {
+  const scram = 'org.apache.kafka.common.security.scram.ScramLoginModule required username="a" password="b";'
+  const config = await load(`KafkaServer { ${PLAIN}; ${scram}\n ${scram} };`)
+  expect(jaasOf(config, 'CLIENTS', 'SCRAM-SHA-512')?.get('username')).toBe('a')
+})
+
 it("prefers server.properties, then the listener's section", async () => {
   const file = `KafkaServer { ${PLAIN} user_a="x"; }; clients.KafkaServer { ${PLAIN} user_b="x"; };`
   expect(plainUsersOf(await load(file))).toEqual(['User:b'])

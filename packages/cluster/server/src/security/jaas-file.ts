@@ -25,7 +25,7 @@ export async function withJaasFile(
   if (sections === null) {
     throw new ConfigError(`${path} is malformed: write each section once, as NAME { MODULE required KEY="VALUE"; };`)
   }
-  const properties = new Map(config.properties)
+  const properties = new Map<string, string>()
   for (const { listener, mechanism } of missing) {
     const names = [`${listener.toLowerCase()}.KafkaServer`, 'KafkaServer']
     const name = names.find((candidate) => sections.has(candidate))
@@ -33,7 +33,7 @@ export async function withJaasFile(
     const entry = entryFor(mechanism, sections.get(name)!, `${name} in ${path}`)
     if (entry !== undefined) properties.set(jaasKey(listener, mechanism), entry)
   }
-  return new BrokerConfig(properties)
+  return config.withOverrides(properties)
 }
 
 function entryFor(mechanism: string, entries: readonly string[], section: string): string | undefined {
@@ -44,7 +44,10 @@ function entryFor(mechanism: string, entries: readonly string[], section: string
     if (problem !== null) throw new ConfigError(`${section} ${problem}`)
   }
   const family = mechanism.split('-')[0]!
-  const matching = entries.filter((entry) => entry.split(/\s/)[0]!.toUpperCase().endsWith(`${family}LOGINMODULE`))
+  // Both SCRAM mechanisms use the same module, so a file may repeat it.
+  const matching = [...new Set(entries)].filter((entry) =>
+    entry.split(/\s/)[0]!.toUpperCase().endsWith(`${family}LOGINMODULE`),
+  )
   // SCRAM credentials are in the metadata log, so that mechanism needs no module.
   if (matching.length === 1 || (matching.length === 0 && family === 'SCRAM')) return matching[0]
   throw new ConfigError(`${section} must have exactly one login module for the enabled mechanism ${mechanism}`)

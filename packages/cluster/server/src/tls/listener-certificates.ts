@@ -71,7 +71,7 @@ export class ListenerCertificates {
   }
 
   #withOverrides(overrides: readonly [string, string][]): BrokerConfig {
-    return new BrokerConfig(new Map([...this.#staticConfig.properties, ...overrides]))
+    return this.#staticConfig.withOverrides(new Map(overrides))
   }
 
   #read(config: BrokerConfig): SecureContextOptions {
