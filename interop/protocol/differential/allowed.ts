@@ -51,7 +51,7 @@ export const allowed: readonly Allowed[] = [
   },
   {
     request: 'IncrementalAlterConfigs: a `sasl.*` or `ssl.*` config other than a keystore or truststore',
-    label: /^IncrementalAlterConfigs v1 broker (sasl|ssl)\.(?!keystore|truststore)[a-z.]+=/,
+    label: /^IncrementalAlterConfigs v1 broker (sasl|ssl)\.(?!keystore|truststore|kerberos|login\.refresh)[a-z.]+=/,
     path: /\.errorCode$/,
     when: (reference, other) => reference === 0 && other === 42,
     reason:

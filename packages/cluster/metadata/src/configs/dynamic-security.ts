@@ -7,10 +7,12 @@ const STORE_CONFIG =
   /^listener\.name\.[^.A-Z]*\.ssl\.((key|trust)store\.(location|password|type)|key\.password|keystore\.(key|certificate\.chain)|truststore\.certificates)$/
 /** These only select a Java implementation, and have no effect in server.properties either. */
 const JVM_CONFIG = /ssl\.(protocol|secure\.random\.implementation)$/
+/** These tune Kerberos and the renewal of a node's own tokens. A node uses neither, so access is unaffected. */
+const UNUSED_LOGIN_CONFIG = /sasl\.(kerberos|login\.refresh)\./
 
 /** True if the config affects authentication or authorization, and a dynamic value for it would be ignored. */
 export function isStaticSecurityConfig(name: string): boolean {
-  if (STORE_CONFIG.test(name) || JVM_CONFIG.test(name)) return false
+  if (STORE_CONFIG.test(name) || JVM_CONFIG.test(name) || UNUSED_LOGIN_CONFIG.test(name)) return false
   return AUTHORIZER_KEYS.includes(name) || SECURITY_CONFIG.test(name)
 }
 

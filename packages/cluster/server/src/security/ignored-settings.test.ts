@@ -138,6 +138,14 @@ it('refuses to deny access by default without an authorizer', () => {
   expect(() => refuseIgnoredSecuritySettings(config)).toThrow('authorizer.class.name')
 })
 
+it('accepts dynamic configs that only tune a login that a node never performs', async () => {
+  await using node = await startSecured('SASL_PLAINTEXT', WITH_USERS)
+  await using kafka = loginAs(node, 'admin')
+  const set = { 'sasl.kerberos.min.time.before.relogin': '58000', 'sasl.login.refresh.buffer.seconds': '100' }
+  await kafka.admin().configs.change({ type: 'broker', name: '1' }, { set })
+  expect(() => refuseIgnoredStoredConfigs(node.config, new Map(Object.entries(set)))).not.toThrow()
+})
+
 it('rejects dynamic security configs that would be ignored', async () => {
   await using node = await startSecured('SASL_PLAINTEXT', WITH_USERS)
   await using kafka = loginAs(node, 'admin')
