@@ -418,7 +418,14 @@ export class TestCluster {
       onNodeContact: () => {},
       quorum: {
         leader: { leaderId: 100, epoch: 1 },
-        describe: () => ({ leaderId: 100, epoch: 1, highWatermark: this.#log.length, voters: [], observers: [] }),
+        describe: () => ({
+          leaderId: 100,
+          epoch: 1,
+          highWatermark: this.#log.length,
+          voters: [],
+          observers: [],
+          kraftVersion: 1,
+        }),
         handle: () => Promise.reject(new Error('this quorum answers no requests')),
         upgradeKRaftVersion: () => Promise.resolve(null),
       },

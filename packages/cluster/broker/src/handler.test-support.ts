@@ -117,7 +117,14 @@ export class TestNode {
       activeController: () => this.#activeController,
       quorum: {
         leader: { leaderId: BROKER_ID, epoch: 1 },
-        describe: () => ({ leaderId: BROKER_ID, epoch: 1, highWatermark: this.log.length, voters: [], observers: [] }),
+        describe: () => ({
+          leaderId: BROKER_ID,
+          epoch: 1,
+          highWatermark: this.log.length,
+          voters: [],
+          observers: [],
+          kraftVersion: 1,
+        }),
         handle: () => Promise.reject(new Error('this quorum answers no requests')),
         upgradeKRaftVersion: () => Promise.resolve(null),
       },

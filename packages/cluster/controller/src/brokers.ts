@@ -309,7 +309,10 @@ export class BrokerControl {
     }
     if (existing !== undefined && existing.incarnationId !== request.incarnationId) this.#checkDuplicate(existing)
     if (request.isMigratingZkBroker) {
-      throw new ControllerError(ErrorCode.UNSUPPORTED_VERSION, 'Brokers of ZooKeeper clusters cannot be registered.')
+      throw new ControllerError(
+        ErrorCode.BROKER_ID_NOT_REGISTERED,
+        'Brokers of ZooKeeper clusters cannot be registered.',
+      )
     }
     if (this.#state.metadataVersion >= DIRECTORIES_SINCE) this.#checkDirectories(request.brokerId, request.logDirs)
     this.#checkFeatures(request)
@@ -347,6 +350,12 @@ export class BrokerControl {
 
   /** A broker that does not support the cluster's features could not read the log. */
   #checkFeatures(request: BrokerRegistrationRequest): void {
+    if (!request.features.some((feature) => feature.name === METADATA_VERSION_FEATURE)) {
+      throw new ControllerError(
+        ErrorCode.INVALID_REGISTRATION,
+        `Unable to register because the broker does not advertise ${METADATA_VERSION_FEATURE}.`,
+      )
+    }
     for (const [name, level] of this.#state.features) {
       const range = request.features.find((feature) => feature.name === name)
       const min = range?.minSupportedVersion ?? 0
@@ -355,12 +364,6 @@ export class BrokerControl {
       throw new ControllerError(
         ErrorCode.UNSUPPORTED_VERSION,
         `Unable to register because the broker does not support finalized version ${level} of ${name}. The broker wants a version between ${min} and ${max}, inclusive.`,
-      )
-    }
-    if (!request.features.some((feature) => feature.name === METADATA_VERSION_FEATURE)) {
-      throw new ControllerError(
-        ErrorCode.UNSUPPORTED_VERSION,
-        `Unable to register because the broker does not advertise ${METADATA_VERSION_FEATURE}.`,
       )
     }
   }

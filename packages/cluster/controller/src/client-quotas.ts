@@ -82,9 +82,11 @@ function checkEntity(entity: ClientQuotaEntity): void {
   }
   const ip = entity.get('ip')
   if (ip === undefined) return
-  if (entity.size > 1) throw invalidRequest('A quota for ip cannot have a user or client-id')
+  if (entity.size > 1) {
+    throw invalidRequest('Invalid quota entity combination: ip cannot be combined with user or client-id')
+  }
   if (ip !== null && !isAddress(ip)) {
-    throw invalidRequest(`${ip} is not an IP address, and Ottla does not resolve host names`)
+    throw invalidRequest(`${ip} is not a valid IP address, and Ottla does not resolve host names`)
   }
 }
 

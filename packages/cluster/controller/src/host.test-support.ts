@@ -150,7 +150,7 @@ export function quorumLedBy(leaderId: () => number): ControllerQuorum {
     get leader() {
       return { leaderId: leaderId(), epoch: 1 }
     },
-    describe: () => ({ leaderId: leaderId(), epoch: 1, highWatermark: 0, voters: [], observers: [] }),
+    describe: () => ({ leaderId: leaderId(), epoch: 1, highWatermark: 0, voters: [], observers: [], kraftVersion: 1 }),
     handle: unexpected,
     upgradeKRaftVersion: unexpected,
   }

@@ -51,7 +51,8 @@ it.for<[string, Request, string]>([
   ['a quota of zero', quota('producer_byte_rate', 0), 'INVALID_REQUEST'],
   ['a quota that is not a number', quota('request_percentage', Number.NaN), 'INVALID_REQUEST'],
   ['an unknown quota', quota('typo', 1), 'INVALID_REQUEST'],
-  ['a ZooKeeper broker', broker({ isMigratingZkBroker: true }), 'UNSUPPORTED_VERSION'],
+  ['a ZooKeeper broker', broker({ isMigratingZkBroker: true }), 'BROKER_ID_NOT_REGISTERED'],
+  ['a broker without a metadata version', broker({ features: [] }), 'INVALID_REGISTRATION'],
   [
     'a broker with a copied directory',
     broker({ logDirs: [2, 2].flatMap((id) => registration(id).logDirs) }),

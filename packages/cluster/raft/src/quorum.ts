@@ -40,6 +40,7 @@ export interface QuorumListener {
 
 /** The fields of DescribeQuorum. */
 export interface QuorumDescription extends LeaderAndEpoch {
+  readonly kraftVersion: number
   readonly highWatermark: number
   readonly voters: readonly ReplicaDescription[]
   readonly observers: readonly ReplicaDescription[]

@@ -71,7 +71,8 @@ function logConfigOf(
     .map((policy) => policy.trim())
   return {
     ...DEFAULT_LOG_CONFIG,
-    segmentBytes: number('segment.bytes'),
+    // Tests use the internal config to get below the minimum of 1 MiB.
+    segmentBytes: number(number('internal.segment.bytes') > 0 ? 'internal.segment.bytes' : 'segment.bytes'),
     segmentMs: number('segment.ms'),
     segmentJitterMs: number('segment.jitter.ms'),
     segmentIndexBytes: number('segment.index.bytes'),

@@ -12,6 +12,7 @@
  * | 0 and above | 1 | first record that is not older |
  *
  * - The client needs DESCRIBE on each topic.
+ * - Only the leader responds, unless the request has the debugging replica id.
  * - The partition is UNSUPPORTED_VERSION for other negative timestamps, and for one of the table in an older version.
  * - If clients cannot fetch the record yet, the response is -1 without an error.
  * - If the request names a partition twice, the response contains it once, with INVALID_REQUEST.
@@ -56,6 +57,7 @@ const MIN_VERSION_BY_TIMESTAMP: ReadonlyMap<bigint, number> = new Map([
 const LEADER_EPOCH_SINCE = 4
 const OFFSET_NOT_AVAILABLE_SINCE = 5
 const CONSUMER_REPLICA_ID = -1
+const DEBUGGING_REPLICA_ID = -2
 const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
 const MAX_INT64 = 2n ** 63n - 1n
@@ -147,7 +149,7 @@ function lookUpOffset(
   }
   const partition = broker.replicas.findByName(topic, requested.partitionIndex)
   if (typeof partition === 'number') return refuse(partition)
-  const error = partition.checkLeader(currentLeaderEpoch)
+  const error = checkRole(partition, currentLeaderEpoch, request)
   if (error !== ErrorCode.NONE) return refuse(error)
   const log = partition.log!
   const start = offsetForSentinel(log, timestamp)
@@ -170,6 +172,10 @@ function lookUpOffset(
   if (unavailableError !== ErrorCode.NONE) return refuse(unavailableError)
   setResult(partitionResponse, -1, visibleEndOffset(log, request), partition.leaderEpoch, apiVersion)
   return null
+}
+
+function checkRole(partition: Partition, leaderEpoch: number, { replicaId }: ListOffsetsRequest): number {
+  return replicaId === DEBUGGING_REPLICA_ID ? partition.checkReplica(leaderEpoch) : partition.checkLeader(leaderEpoch)
 }
 
 /** Resolves the sentinel timestamps -2 and -4 to -6 to an offset, or -1. undefined for other timestamps. */
@@ -223,7 +229,7 @@ async function searchByTimestamp(
     return
   }
   // The broker may have lost the partition during the search.
-  partitionResponse.errorCode = partition.checkLeader(currentLeaderEpoch)
+  partitionResponse.errorCode = checkRole(partition, currentLeaderEpoch, request)
   if (partitionResponse.errorCode !== ErrorCode.NONE) return
   if (hit !== null && hit.offset < end) {
     setResult(partitionResponse, hit.timestamp, hit.offset, hit.leaderEpoch, apiVersion)

@@ -54,7 +54,10 @@ function describe({ components, strict }: DescribeClientQuotasRequest, call: Cal
     if (problem !== null) return refused(...problem)
   }
   if (types.has('ip') && types.size > 1) {
-    return refused(ErrorCode.INVALID_REQUEST, 'A filter for ip cannot have components for user or client-id.')
+    return refused(
+      ErrorCode.INVALID_REQUEST,
+      'Invalid entity filter component combination: ip cannot be combined with user or client-id.',
+    )
   }
   const entries = []
   for (const { entity, quotas } of call.broker.metadata.image.clientQuotas.entities.values()) {

@@ -54,7 +54,7 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
     buildResponse(errorCode, `The update failed for all features since the following feature had an error: ${message}`)
   const upgradeKRaft = async (isDryRun: boolean): Promise<string | null> => {
     if (kraft === undefined) return null
-    const refusal = validateKRaftUpgrade(kraft, call.nodeId)
+    const refusal = validateKRaftUpgrade(kraft, call.quorum.describe().kraftVersion, call.nodeId)
     if (refusal !== null) return `Invalid update version ${kraft.level} for feature ${KRAFT_VERSION}. ${refusal}`
     return await call.quorum.upgradeKRaftVersion(kraft.level, isDryRun)
   }
@@ -78,9 +78,13 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
 /** Validates against this controller only. The quorum checks the other voters. */
 function validateKRaftUpgrade(
   { level, upgradeType }: { readonly level: number; readonly upgradeType: number },
+  current: number,
   nodeId: number,
 ): string | null {
-  if (upgradeType !== UPGRADE) return "Can't downgrade the version of this feature."
+  // `kafka-features downgrade --release-version` names every feature, including those that keep their level.
+  if (upgradeType !== UPGRADE && level !== current) {
+    return level > current ? "Can't downgrade to a newer version." : "Can't downgrade the version of this feature."
+  }
   const { min, max } = supportedFeatures.find(
     ({ listener, name }) => listener === 'controller' && name === KRAFT_VERSION,
   )!

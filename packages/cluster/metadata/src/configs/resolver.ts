@@ -101,7 +101,7 @@ export class ConfigResolver {
    */
   createdTopicEntries(overrides: ReadonlyMap<string, string>): ConfigEntry[] {
     const layers = this.#layers()
-    return publicDefinitions(topicConfigs.values()).map((definition) => {
+    return visibleDefinitions(topicConfigs.values(), overrides).map((definition) => {
       const { value, source } = this.#resolve(definition, overrides, ConfigSource.DYNAMIC_TOPIC, layers)
       return entryOf(definition, overrides.get(definition.name) ?? value, source, [])
     })
@@ -128,7 +128,7 @@ export class ConfigResolver {
 
   /** DescribeConfigs of a client-metrics resource. */
   describeClientMetrics(overrides: ReadonlyMap<string, string>): ConfigEntry[] {
-    return publicDefinitions(clientMetricsConfigs.values()).map((definition) => {
+    return visibleDefinitions(clientMetricsConfigs.values()).map((definition) => {
       const configured = overrides.get(definition.name)
       const source = configured === undefined ? ConfigSource.DEFAULT : ConfigSource.DYNAMIC_CLIENT_METRICS
       const value =
@@ -141,7 +141,7 @@ export class ConfigResolver {
   /** DescribeConfigs of this broker: all defined configs, and all unknown configs that are set. */
   describeBroker(): ConfigEntry[] {
     const { staticBroker, dynamicBroker, dynamicDefault } = this.#layers()
-    const names = new Set(publicDefinitions(brokerConfigs.values()).map((definition) => definition.name))
+    const names = new Set(visibleDefinitions(brokerConfigs.values()).map((definition) => definition.name))
     for (const layer of [staticBroker, dynamicDefault, dynamicBroker]) {
       for (const name of layer.keys()) names.add(name)
     }
@@ -187,7 +187,7 @@ export class ConfigResolver {
     overrideSource: number,
   ): ConfigEntry[] {
     const layers = this.#layers()
-    return publicDefinitions(definitions).map((definition) => {
+    return visibleDefinitions(definitions, overrides).map((definition) => {
       const { value } = this.#resolve(definition, overrides, overrideSource, layers)
       const first = definition.synonyms[0]
       const synonyms = first === undefined ? [] : this.#brokerSynonyms(first.name, definition.type === 'password')
@@ -271,8 +271,12 @@ function firstOf(list: string): string | null {
   return list.split(',')[0]?.trim() || null
 }
 
-function publicDefinitions(definitions: Iterable<ConfigDefinition>): ConfigDefinition[] {
-  return [...definitions].filter((definition) => !definition.internal)
+/** Internal configs are described only if the resource sets them. */
+function visibleDefinitions(
+  definitions: Iterable<ConfigDefinition>,
+  overrides?: ReadonlyMap<string, string>,
+): ConfigDefinition[] {
+  return [...definitions].filter(({ name, internal }) => !internal || overrides?.has(name))
 }
 
 function entryOf(

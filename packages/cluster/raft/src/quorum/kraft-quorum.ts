@@ -219,7 +219,7 @@ export class KRaftQuorum implements Quorum {
   }
 
   describe(): QuorumDescription {
-    const { voters, voterStates, observerStates } = this.#machine.describe()
+    const { kraftVersion, voters, voterStates, observerStates } = this.#machine.describe()
     const { clock } = this.#options.world
     const wallMs = (monotonicMs: number): number =>
       monotonicMs === -Infinity ? -1 : Math.round(clock.now() - clock.monotonic() + monotonicMs)
@@ -243,6 +243,7 @@ export class KRaftQuorum implements Quorum {
       highWatermark: this.#log.highWatermark,
       voters: (voterStates.length > 0 ? voterStates : known).map(describeReplica),
       observers: observerStates.map(describeReplica),
+      kraftVersion,
     }
   }
 

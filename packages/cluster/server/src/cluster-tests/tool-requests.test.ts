@@ -1,0 +1,69 @@
+/** Requests that only Kafka's tools and test fixtures send. */
+import { PeerConnection } from '@ottla/net'
+import {
+  createListOffsetsRequest,
+  createListOffsetsRequestListOffsetsPartition,
+  createListOffsetsRequestListOffsetsTopic,
+  ErrorCode,
+  ListOffsetsRequestType,
+  ListOffsetsResponseType,
+} from '@ottla/protocol'
+import { expect, it } from 'vitest'
+import { hostOf, type Roles, SimCluster } from './cluster.test-support.ts'
+
+async function start() {
+  const cluster = await SimCluster.format(
+    1,
+    new Map<number, Roles>([
+      [1, 'broker,controller'],
+      [2, 'broker'],
+    ]),
+  )
+  await cluster.startAll()
+  const kafka = cluster.client()
+  return { cluster, clock: cluster.clock, kafka, admin: kafka.admin() }
+}
+
+it('lists the offsets of a follower only for the debugging replica id', async () => {
+  const { cluster, clock, kafka, admin } = await start()
+  await clock.drive(admin.topics.create({ name: 'orders', assignments: [[1, 2]] }))
+  await clock.drive(kafka.producer().send('orders', { value: 'order' }))
+  const network = cluster.network.host('tool')
+  const follower = await clock.drive(
+    PeerConnection.connect({ network, address: { host: hostOf(2), port: 9092 }, clock, clientId: 'tool' }),
+  )
+  const list = async (replicaId: number, timestamp: bigint) => {
+    const partitions = [createListOffsetsRequestListOffsetsPartition({ timestamp })]
+    const topics = [createListOffsetsRequestListOffsetsTopic({ name: 'orders', partitions })]
+    const request = createListOffsetsRequest({ replicaId, topics })
+    const response = await clock.drive(follower.request(ListOffsetsRequestType, ListOffsetsResponseType, 6, request))
+    return response.topics[0]!.partitions[0]
+  }
+  expect(await list(-2, -1n)).toMatchObject({ errorCode: ErrorCode.NONE, offset: 1 })
+  expect(await list(-2, 0n)).toMatchObject({ errorCode: ErrorCode.NONE, offset: 0 })
+  expect(await list(-1, -1n)).toMatchObject({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+})
+
+it('accepts a downgrade to a release that leaves kraft.version unchanged', async () => {
+  const { cluster, clock, admin } = await start()
+  const downgrade = (kraftVersion: number) =>
+    clock.drive(
+      admin.cluster.updateFeatures({ 'kraft.version': kraftVersion, 'streams.version': 0 }, { downgrade: 'safe' }),
+    )
+  await expect(downgrade(0)).rejects.toThrow("Can't downgrade")
+  await downgrade(1)
+  expect(new Map(cluster.node(1).metadataImage.features.all()).has('streams.version')).toBe(false)
+})
+
+it('applies and describes internal.segment.bytes if a topic sets it', async () => {
+  const { cluster, clock, kafka, admin } = await start()
+  const topic = { type: 'topic', name: 'orders' } as const
+  const described = async () => JSON.stringify(await clock.drive(admin.configs.describe(topic)))
+  await clock.drive(admin.topics.create({ name: 'orders', assignments: [[1]] }))
+  await clock.runFor(100)
+  expect(await described()).not.toContain('internal.segment.bytes')
+  await clock.drive(admin.configs.change(topic, { set: { 'internal.segment.bytes': '100' } }))
+  for (const value of ['a', 'b', 'c']) await clock.drive(kafka.producer().send('orders', { value }))
+  expect(cluster.node(1).broker.replicas.logs.get('orders', 0)!.segmentCount).toBe(3)
+  expect(await described()).toContain('internal.segment.bytes')
+})
