@@ -13,6 +13,7 @@ import kafka.server.*;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
+import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.security.auth.*;
 import org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder;
@@ -79,7 +80,7 @@ public final class Node {
         String voters = staticVoters();
         if (!voters.isEmpty()) properties.put("controller.quorum.voters", voters);
         Map<String, String> principals = principalsByListener();
-        if (principals.size() == ports.size()) properties.remove("principal.builder.class");
+        if (!principals.isEmpty()) properties.keySet().removeIf(key -> key.endsWith("principal.builder.class"));
         String jaasFile = System.getProperty("java.security.auth.login.config", "");
         call("start", Map.of("properties", properties, "principals", principals, "jaasFile", jaasFile, "features", bootstrapFeatures()));
         state = BrokerState.RUNNING;
@@ -134,10 +135,11 @@ public final class Node {
     /** On a plaintext listener, a test's principal builder can only go by the listener's name, so one call suffices. */
     private Map<String, String> principalsByListener() throws ReflectiveOperationException {
         Map<String, String> principals = new HashMap<>();
-        Class<?> builderClass = config.getClass("principal.builder.class");
-        if (builderClass == null || builderClass == DefaultKafkaPrincipalBuilder.class) return principals;
+        if (listeners().stream().anyMatch(endpoint -> endpoint.securityProtocol() != SecurityProtocol.PLAINTEXT)) return principals;
         for (Endpoint endpoint : listeners()) {
-            if (endpoint.securityProtocol() != SecurityProtocol.PLAINTEXT) continue;
+            var listenerConfigs = config.valuesWithPrefixOverride(new ListenerName(endpoint.listener()).configPrefix());
+            Class<?> builderClass = (Class<?>) listenerConfigs.get("principal.builder.class");
+            if (builderClass == null || builderClass == DefaultKafkaPrincipalBuilder.class) continue;
             var builder = (KafkaPrincipalBuilder) builderClass.getConstructor().newInstance();
             var context = new PlaintextAuthenticationContext(InetAddress.getLoopbackAddress(), endpoint.listener());
             principals.put(endpoint.listener(), builder.build(context).toString());

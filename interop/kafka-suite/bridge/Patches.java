@@ -3,6 +3,7 @@ package ottla;
 import java.util.List;
 import java.util.Set;
 import javassist.*;
+import javassist.expr.*;
 
 /**
  * `Patches DIRECTORY` writes patched copies of a few of Kafka's classes, which go first on the class path. Those in
@@ -17,7 +18,9 @@ public final class Patches {
     public static void main(String[] args) throws Exception {
         var ottlaPatches = List.of(
             routeSharedServer(), routeServer("BrokerServer"), routeServer("ControllerServer"),
-            allowStandIn("org.apache.kafka.raft.KafkaRaftClient"), useReleasedMetadataVersion(), useReleasedInitProducerId());
+            allowStandIn(POOL.get("org.apache.kafka.raft.KafkaRaftClient")),
+            allowStandIn(POOL.get("kafka.server.BrokerServer").getDeclaredMethod("quotaManagers").getReturnType()),
+            useReleasedMetadataVersion(), expectReleasedMetadataVersion(), useReleasedInitProducerId(), addKeyIdentifiers());
         for (CtClass patched : ottlaPatches) patched.writeFile(args[0] + "/ottla-patches");
         for (CtClass patched : List.of(runOneLayout(), reuseRsaKeys())) patched.writeFile(args[0] + "/common-patches");
     }
@@ -52,8 +55,7 @@ public final class Patches {
             "if (ottlaNode != null) return ($r) ottlaNode.invoke(this, \"" + method.getName() + "\", $sig, $args);");
     }
 
-    private static CtClass allowStandIn(String finalClass) throws Exception {
-        CtClass type = POOL.get(finalClass);
+    private static CtClass allowStandIn(CtClass type) {
         type.setModifiers(Modifier.clear(type.getModifiers(), Modifier.FINAL));
         return type;
     }
@@ -63,6 +65,25 @@ public final class Patches {
         formatter.getDeclaredMethod("setReleaseVersion").insertBefore(
             "if ($1 != null && !$1.isProduction()) $1 = org.apache.kafka.server.common.MetadataVersion.latestProduction();");
         return formatter;
+    }
+
+    private static CtClass expectReleasedMetadataVersion() throws Exception {
+        CtClass version = POOL.get("org.apache.kafka.server.common.MetadataVersion");
+        version.getDeclaredMethod("latestTesting").setBody("return latestProduction();");
+        return version;
+    }
+
+    private static CtClass addKeyIdentifiers() throws Exception {
+        CtClass builder = POOL.get("org.apache.kafka.test.TestSslUtils$CertificateBuilder");
+        ExprEditor editor = new ExprEditor() {
+            @Override
+            public void edit(MethodCall call) throws CannotCompileException {
+                if (!call.getClassName().endsWith("X509v3CertificateBuilder") || !call.getMethodName().equals("build")) return;
+                call.replace("{ ottla.KeyIdentifiers.addTo($0); $_ = $proceed($$); }");
+            }
+        };
+        for (CtMethod generate : builder.getDeclaredMethods("generate")) generate.instrument(editor);
+        return builder;
     }
 
     private static CtClass useReleasedInitProducerId() throws Exception {

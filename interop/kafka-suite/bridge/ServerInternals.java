@@ -4,16 +4,21 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.*;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.*;
 import org.apache.kafka.common.message.*;
+import org.apache.kafka.common.metrics.Quota;
 import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.protocol.*;
 import org.apache.kafka.common.requests.*;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.controller.ResultOrError;
 import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.BrokerRegistrationReply;
 import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.LogOffsetMetadata;
@@ -51,6 +56,7 @@ record ServerInternals(Node node) {
             .on("brokerId", () -> node.config.nodeId())
             .on("boundPort", args -> node.port(((ListenerName) args[0]).value()))
             .on("metadataCache", () -> StandIn.forwardingTo(node::metadataCache))
+            .on("quotas quotaManagers", this::quotaManagers)
             .on("authorizerPlugin", () -> node.config.getString("authorizer.class.name").isEmpty() ? null : authorizer());
     }
 
@@ -85,12 +91,31 @@ record ServerInternals(Node node) {
                 return completedFuture(((Collection<?>) args[1]).stream()
                     .collect(Collectors.toMap(name -> name, name -> ResultOrError.of(cache.getTopicId((String) name)))));
             })
+            .on("registerBroker", args -> {
+                var response = (BrokerRegistrationResponseData) sendToController((ApiMessage) args[1]);
+                return completedFuture(new BrokerRegistrationReply(response.brokerEpoch()));
+            })
             .on("waitForReadyBrokers", args -> {
                 while (image().cluster().brokers().values().stream().filter(broker -> !broker.fenced()).count() < (int) args[0]) {
                     Thread.sleep(20);
                 }
                 return completedFuture(null);
             });
+    }
+
+    private StandIn quotaManagers() {
+        return new StandIn()
+            .on("produce", () -> quotaManager("producer_byte_rate"))
+            .on("fetch", () -> quotaManager("consumer_byte_rate"))
+            .on("request", () -> quotaManager("request_percentage"));
+    }
+
+    private StandIn quotaManager(String key) {
+        return new StandIn().on("quota", args -> {
+            Object user = args[0] instanceof KafkaPrincipal principal ? principal.getName() : args[0];
+            JsonNode limit = node.call("clientQuota", key, user, args[1]);
+            return Quota.upperBound(limit.isNull() ? Long.MAX_VALUE : limit.asDouble());
+        });
     }
 
     private StandIn tokenCache() {
@@ -103,7 +128,7 @@ record ServerInternals(Node node) {
         return new StandIn()
             .on("groupMetadataTopicConfigs transactionTopicConfigs transactionStateTopicConfigs",
                 () -> Utils.mkProperties(Map.of("cleanup.policy", "compact")))
-            .on("partitionFor", args -> Utils.abs(args[0].hashCode()) % node.call("config", partitionCountKey).asInt());
+            .on("partitionFor", args -> Utils.abs(args[0].hashCode()) % node.config.getInt(partitionCountKey));
     }
 
     private StandIn authorizer() {
@@ -117,14 +142,24 @@ record ServerInternals(Node node) {
     }
 
     private CompletableFuture<AclCreateResult> createAcl(AclBinding acl) {
-        var creation = CreateAclsRequest.aclCreation(acl);
-        Host.call(null, "createAcl", CreateAclsRequestDataJsonConverter.AclCreationJsonConverter.write(creation, (short) 3));
+        sendToController(new CreateAclsRequestData().setCreations(List.of(CreateAclsRequest.aclCreation(acl))));
         return completedFuture(AclCreateResult.SUCCESS);
     }
 
     private CompletableFuture<AclDeleteResult> deleteAcls(AclBindingFilter acls) {
-        var filter = DeleteAclsRequest.deleteAclsFilter(acls);
-        Host.call(null, "deleteAcls", DeleteAclsRequestDataJsonConverter.DeleteAclsFilterJsonConverter.write(filter, (short) 3));
+        sendToController(new DeleteAclsRequestData().setFilters(List.of(DeleteAclsRequest.deleteAclsFilter(acls))));
         return completedFuture(new AclDeleteResult(List.of()));
+    }
+
+    /** Throws the first error in the response. */
+    private static ApiMessage sendToController(ApiMessage request) {
+        ApiKeys api = ApiKeys.forId(request.apiKey());
+        short version = api.latestVersion(false);
+        byte[] bytes = Utils.toArray(MessageUtil.toByteBufferAccessor(request, version).buffer());
+        String encoded = Host.call(null, "sendToController", api.name, version, bytes).asText();
+        var reader = new ByteBufferAccessor(ByteBuffer.wrap(Base64.getDecoder().decode(encoded)));
+        AbstractResponse response = AbstractResponse.parseResponse(api, reader, version);
+        response.errorCounts().keySet().forEach(Errors::maybeThrow);
+        return response.data();
     }
 }

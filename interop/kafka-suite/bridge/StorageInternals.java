@@ -5,12 +5,14 @@ import java.io.File;
 import java.util.*;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+import org.apache.kafka.storage.internals.log.LogConfig;
 
 /** Stand-ins for a broker's replicas and logs. Each call reads the current state, because tests poll them. */
 record StorageInternals(Node node) {
     StandIn logManager() {
         return new StandIn()
             .on("getLog", args -> args.length > 1 && (boolean) args[1] ? futureLog(args[0]) : log(args[0]))
+            .on("cleaner", () -> new StandIn().on("awaitCleaned", args -> awaitCleaned(args[0], (long) args[1], (long) args[2])))
             .on("liveLogDirs", () -> List.of(Host.JSON.convertValue(node.call("onlineLogDirs"), File[].class)));
     }
 
@@ -21,6 +23,15 @@ record StorageInternals(Node node) {
             .on("getPartitionOrException", args -> required(partition(args[0])))
             .on("localLog getLog", args -> log(args[0]))
             .on("localLogOrException", args -> required(log(args[0])));
+    }
+
+    private boolean awaitCleaned(Object name, long offset, long timeoutMs) throws InterruptedException {
+        long deadlineMs = System.currentTimeMillis() + timeoutMs;
+        while (call("cleanedOffset", name).asLong() < offset) {
+            if (System.currentTimeMillis() > deadlineMs) return false;
+            Thread.sleep(100);
+        }
+        return true;
     }
 
     private static StandIn required(StandIn replica) {
@@ -60,6 +71,7 @@ record StorageInternals(Node node) {
         if (log == null) return null;
         return log
             .on("dir", () -> new File(call("log", name).get("dir").asText()))
+            .on("config", () -> new LogConfig(Host.JSON.convertValue(node.call("topicConfigs", ((TopicPartition) name).topic()), Map.class)))
             .on("flush", () -> call("flushLog", name))
             .on("roll", () -> call("rollLog", name));
     }

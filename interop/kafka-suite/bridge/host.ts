@@ -1,15 +1,7 @@
 // The process that runs the Ottla nodes of one JVM. It serves Host.java over standard input and output, with one JSON
 // object per line. An uncaught error in a node ends the process, and so fails the current test.
 import { createInterface } from 'node:readline'
-import type { Broker } from '@ottla/broker'
-import {
-  type CreateAclsRequest,
-  CreateAclsRequestType,
-  createCreateAclsRequest,
-  createDeleteAclsRequest,
-  type DeleteAclsRequest,
-  DeleteAclsRequestType,
-} from '@ottla/protocol'
+import { decodeMessage, encodeMessage, type MessageType, messageTypeByName, type RequestType } from '@ottla/protocol'
 import { HostedNode } from './hosted-node.ts'
 
 interface Request {
@@ -28,13 +20,6 @@ function log(line: string): void {
   if (logLines.length < MAX_LOG_LINES) logLines.push(line)
 }
 
-/** Sends a request to the controller with a broker's privileges, and waits until all brokers have seen its effect. */
-async function changeMetadata(send: (controller: Broker['controller']) => Promise<unknown>): Promise<void> {
-  const brokers = [...nodes.values()].flatMap((node) => node.runningBroker ?? [])
-  await send(brokers[0]!.controller)
-  await Promise.all(brokers.map(({ metadata }) => metadata.caughtUp()))
-}
-
 const host = {
   hasNodes: (): boolean => nodes.size > 0,
   takeLog: (): string => logLines.splice(0).join(''),
@@ -46,14 +31,15 @@ const host = {
     logLines.length = 0
   },
 
-  async createAcl(creation: CreateAclsRequest['creations'][number]): Promise<void> {
-    const request = createCreateAclsRequest({ creations: [{ ...creation, unknownTags: null }] })
-    await changeMetadata((controller) => controller.send(CreateAclsRequestType, request))
-  },
-
-  async deleteAcls(filter: DeleteAclsRequest['filters'][number]): Promise<void> {
-    const request = createDeleteAclsRequest({ filters: [{ ...filter, unknownTags: null }] })
-    await changeMetadata((controller) => controller.send(DeleteAclsRequestType, request))
+  /** Sends a request with a broker's privileges, and waits until all brokers have seen its effect. Both are Base64. */
+  async sendToController(api: string, version: number, encoded: string): Promise<string> {
+    const requestType = messageTypeByName(`${api}Request`) as RequestType<object, object>
+    const responseType = messageTypeByName(`${api}Response`) as MessageType<object>
+    const request = decodeMessage(requestType, Buffer.from(encoded, 'base64'), version)
+    const brokers = [...nodes.values()].flatMap((node) => node.runningBroker ?? [])
+    const response = await brokers[0]!.controller.send(requestType, request)
+    await Promise.all(brokers.map(({ metadata }) => metadata.caughtUp()))
+    return encodeMessage(responseType, response, version).toString('base64')
   },
 }
 

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { MetricRegistry } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
-import { BrokerConfig, MetadataImage } from '@ottla/metadata'
+import { BrokerConfig, ConfigResourceType, limitOfClient, MetadataImage, type QuotaKey } from '@ottla/metadata'
 import { encodeMetadataRecord, metadataRecord } from '@ottla/protocol'
 import { writeBootstrapCheckpoint } from '@ottla/raft'
 import { schemaRules } from '@ottla/registry/enforcement'
@@ -64,7 +64,7 @@ export class HostedNode {
 
   async #open({ properties, principals, jaasFile, features }: StartOptions): Promise<KafkaNode> {
     const environment = jaasFile === '' ? {} : { KAFKA_OPTS: `-Djava.security.auth.login.config=${jaasFile}` }
-    const fileConfig = new BrokerConfig(adaptProperties(properties))
+    const fileConfig = new BrokerConfig(adaptProperties(properties, Object.values(principals)), process.cwd())
     const config = await withJaasFile(fileConfig, environment, (path) => readFile(path, 'utf8'))
     const logger = lineLogger(clock, 'info', (line) => this.#log(`node ${config.nodeId} ${line}`))
     const disk = new NodeDisk()
@@ -106,8 +106,15 @@ export class HostedNode {
     return this.#node.config.isBroker ? this.#broker.metadata.image : this.#node.metadataImage
   }
 
-  config(key: string): string | null {
-    return this.#broker.config.text(key)
+  /** The effective configs of a topic. */
+  topicConfigs(topic: string): Record<string, string | null> {
+    const values = this.#broker.metadata.configs.topicValues(this.#image.configs.of(ConfigResourceType.TOPIC, topic))
+    return Object.fromEntries([...values].filter(([, value]) => value !== null))
+  }
+
+  /** null if no quota applies. */
+  clientQuota(key: QuotaKey, user: string, clientId: string): number | null {
+    return limitOfClient(this.#image.clientQuotas.entities, key, user, clientId)?.limit ?? null
   }
 
   brokerEpoch(): number {
@@ -146,7 +153,7 @@ export class HostedNode {
 
   /** Kafka's `Partition`. */
   partition(topic: string, index: number): Getters | null {
-    const replicas = [...(this.#node?.broker.replicas.all() ?? [])]
+    const replicas = [...(this.runningBroker?.replicas.all() ?? [])]
     const partition = replicas.find((replica) => replica.topic === topic && replica.index === index)
     if (partition?.log == null) return null
     return {
@@ -179,6 +186,10 @@ export class HostedNode {
   futureLog(topic: string, index: number): Getters | null {
     const move = [...this.#broker.replicas.logs.moving()].find((log) => log.topic === topic && log.partition === index)
     return move === undefined ? null : { parentDir: move.dir.path, size: move.copiedBytes }
+  }
+
+  cleanedOffset(topic: string, index: number): number {
+    return this.#broker.replicas.logs.get(topic, index)?.cleanedOffset ?? -1
   }
 
   async flushLog(topic: string, index: number): Promise<void> {
