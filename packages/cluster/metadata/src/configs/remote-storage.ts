@@ -26,7 +26,7 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
   if (!isFlagSet(after, ENABLE_CONFIG)) {
     if (!isFlagSet(before, ENABLE_CONFIG) || isFlagSet(after, 'remote.log.delete.on.disable')) return
     throw new ConfigError(
-      `It is invalid to disable remote storage without deleting remote data. To keep the remote data and stop the uploads, set remote.log.copy.disable=true. To delete it, set ${ENABLE_CONFIG}=false together with remote.log.delete.on.disable=true.`,
+      'It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and turn to read only, please set `remote.storage.enable=true,remote.log.copy.disable=true`. If you want to disable remote storage and delete all remote data, please set `remote.storage.enable=false,remote.log.delete.on.disable=true`.',
     )
   }
   if (resolver.brokerValue('remote.log.storage.system.enable') !== 'true') {
@@ -50,11 +50,12 @@ export function validateRemoteStorage(topic: string, before: Configs, after: Con
     const total = value(totalName)
     const local = value(localName) === SAME_AS_TOTAL ? total : value(localName)
     if (total > UNLIMITED && (local === UNLIMITED || local > total)) {
-      throw ConfigError.invalid(localName, local, `Value must not exceed ${totalName}, which is ${total}.`)
+      throw ConfigError.invalid(localName, local, `Value must not be more than ${totalName} property value: ${total}`)
     }
     if (local !== total && isFlagSet(after, 'remote.log.copy.disable')) {
-      const fix = `With remote.log.copy.disable=true, new records are only local. Set it to ${totalName}, or to -2.`
-      throw ConfigError.invalid(localName, local, fix)
+      throw new ConfigError(
+        `When \`remote.log.copy.disable\` is set to true, the \`${localName}\` and \`${totalName}\` must be set to the identical value because there will be no more logs copied to the remote storage.`,
+      )
     }
     if (local > UNLIMITED && value(lagName) > local) {
       throw ConfigError.invalid(lagName, value(lagName), `Value must not exceed the local retention, ${local}.`)

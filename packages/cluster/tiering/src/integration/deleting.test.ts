@@ -93,8 +93,8 @@ it.for([false, true])('can be switched off, and on again (broker stopped meanwhi
 
 it.for([
   [{ 'cleanup.policy': 'compact,delete' }, 'cleanup.policy=delete'],
-  [{ 'retention.ms': '1000' }, 'not exceed retention.ms'],
-  [{ 'local.retention.ms': '-1' }, 'not exceed retention.ms'],
+  [{ 'retention.ms': '1000' }, 'not be more than retention.ms'],
+  [{ 'local.retention.ms': '-1' }, 'not be more than retention.ms'],
   [{ 'remote.copy.lag.ms': '3000' }, 'not exceed the local retention'],
 ] as const)('refuses %o', async ([configs, message]) => {
   const t = await TieredCluster.start()
