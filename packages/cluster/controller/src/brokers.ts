@@ -3,8 +3,9 @@
  * until it has read its own registration, after a shutdown, and if its heartbeats stop. Heartbeats are not written to
  * the log: a new controller gives every broker a new session.
  */
+
 import type { Uuid } from '@ottla/base'
-import { type BrokerRegistration, versionedRecord } from '@ottla/metadata'
+import { type BrokerRegistration, CORDONED_DIRECTORIES_SINCE, versionedRecord } from '@ottla/metadata'
 import {
   type BrokerHeartbeatRequest,
   type BrokerRegistrationRequest,
@@ -27,8 +28,6 @@ import type { ControllerState } from './state.ts'
 
 /** 3.7-IV2: brokers register with their directories. Records of older versions have no field for them. */
 const DIRECTORIES_SINCE = 17
-/** 4.3-IV0: brokers may have cordoned directories. */
-const CORDONED_DIRECTORIES_SINCE = 30
 /** 4.4-IV2: controllers can be unregistered (KIP-1312). */
 const UNREGISTER_CONTROLLER_SINCE = 33
 /** Directory ids below this number have a special meaning. */
@@ -237,6 +236,9 @@ export class BrokerControl {
 
   /** Throws ControllerError. */
   unregisterController(controllerId: number): MetadataRecord[] {
+    if (controllerId === this.#options.nodeId) {
+      throw new ControllerError(ErrorCode.INVALID_REQUEST, 'Controller cannot unregister itself while it is active.')
+    }
     if (this.#state.metadataVersion < UNREGISTER_CONTROLLER_SINCE) {
       throw new ControllerError(
         ErrorCode.UNSUPPORTED_VERSION,
@@ -246,7 +248,7 @@ export class BrokerControl {
     if (!this.#state.controllers.has(controllerId)) {
       throw new ControllerError(
         ErrorCode.CONTROLLER_ID_NOT_REGISTERED,
-        `Controller ID ${controllerId} is not currently registered`,
+        `Controller ID ${controllerId} is not currently registered.`,
       )
     }
     const record = createUnregisterControllerRecord({ controllerId })

@@ -50,7 +50,7 @@ function applyIncrementalChanges(
   request: IncrementalAlterConfigsRequest,
   access: Access,
 ): { records: MetadataRecord[]; response: IncrementalAlterConfigsResponse } {
-  const { records, results } = eachResource(request.resources, access, (resource) => {
+  const { records, results } = eachResource(configs, request.resources, access, (resource) => {
     const nulls = resource.configs.filter(
       ({ configOperation, value }) => value === null && configOperation !== ConfigOperation.DELETE,
     )
@@ -74,7 +74,7 @@ export function alterConfigs(
   request: AlterConfigsRequest,
   access: Access,
 ): { records: MetadataRecord[]; response: AlterConfigsResponse } {
-  const { records, results } = eachResource(request.resources, access, (resource) => {
+  const { records, results } = eachResource(configs, request.resources, access, (resource) => {
     checkUniqueKeys(resource.configs)
     const values = new Map<string, string>()
     for (const { name, value } of resource.configs) {
@@ -97,6 +97,7 @@ function checkUniqueKeys(configs: readonly { readonly name: string }[]): void {
 }
 
 function eachResource<R extends { readonly resourceType: number; readonly resourceName: string }>(
+  configs: ConfigControl,
   resources: readonly R[],
   access: Access,
   change: (resource: R) => MetadataRecord[],
@@ -118,7 +119,10 @@ function eachResource<R extends { readonly resourceType: number; readonly resour
     const denied = authorizationError(resource)
     if (denied !== ErrorCode.NONE) return result(denied, errorInfo(denied).text)
     return catchControllerError(() => {
-      records.push(...change(resource))
+      const changes = change(resource)
+      // A forwarded request has no connection to this node.
+      if ('connection' in access) configs.checkAddsNoCordon(changes)
+      records.push(...changes)
       return result(ErrorCode.NONE, null)
     }, result)
   })

@@ -1,10 +1,11 @@
 /** Changes of the configs of topics, brokers, groups and client metrics. */
 
-import { hasPlaceholder } from '@ottla/base'
+import { hasPlaceholder, splitList } from '@ottla/base'
 import {
   alterList,
   type BrokerConfigLayers,
   brokerConfigOf,
+  CORDONED_DIRECTORIES_SINCE,
   type ConfigDefinitions,
   ConfigError,
   ConfigResolver,
@@ -108,6 +109,23 @@ export class ConfigControl {
     return [this.#record(ConfigResourceType.BROKER, name, CORDONED_DIRS_CONFIG, null)]
   }
 
+  /**
+   * For changes that bypass the broker, which alone knows its directories. They may only lift a cordon, for example of
+   * a stopped broker. Throws ControllerError.
+   */
+  checkAddsNoCordon(records: readonly MetadataRecord[]): void {
+    for (const { type, record } of records) {
+      if (type !== 'ConfigRecord' || record.name !== CORDONED_DIRS_CONFIG) continue
+      const { resourceType, resourceName, value } = record
+      const current = splitList(this.#state.configs(resourceType, resourceName).get(CORDONED_DIRS_CONFIG))
+      if (splitList(value).every((dir) => current.includes(dir))) continue
+      throw new ControllerError(
+        ErrorCode.INVALID_CONFIG,
+        `A controller can only remove entries from ${CORDONED_DIRS_CONFIG}. To add one, send the change to broker ${resourceName}.`,
+      )
+    }
+  }
+
   #applyChange(type: number, name: string, change: ConfigChange): string | null {
     const current = this.#state.configs(type, name).get(change.name) ?? null
     switch (change.operation) {
@@ -148,6 +166,7 @@ export class ConfigControl {
     )
     checkDynamic(type, name, changed)
     this.#checkMinIsr(type, name, changed)
+    if (type === ConfigResourceType.BROKER) this.#checkCordon(changed)
     const all = new Map(current)
     for (const [key, value] of changed) {
       if (value === null) {
@@ -184,6 +203,16 @@ export class ConfigControl {
         `Cluster-level ${MIN_ISR_CONFIG} cannot be removed while ELR is enabled.`,
       )
     }
+  }
+
+  /** An older metadata version cannot record a cordon, so placement would ignore it. */
+  #checkCordon(newValues: readonly [string, string | null][]): void {
+    const isSet = newValues.some(([key, value]) => key === CORDONED_DIRS_CONFIG && value !== null)
+    if (!isSet || this.#state.metadataVersion >= CORDONED_DIRECTORIES_SINCE) return
+    throw new ControllerError(
+      ErrorCode.INVALID_CONFIG,
+      `${CORDONED_DIRS_CONFIG} requires metadata.version 4.3-IV0 or later.`,
+    )
   }
 
   #checkExists(type: number, name: string): void {

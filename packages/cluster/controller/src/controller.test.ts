@@ -476,7 +476,7 @@ describe('brokers', () => {
     expect(await register({ logDirs: [] })).toBe(ErrorCode.INVALID_REGISTRATION)
     expect(await register({ logDirs: ['AAAAAAAAAAAAAAAAAAAAAQ'] })).toBe(ErrorCode.INVALID_REGISTRATION)
     expect(await register({ logDirs: registration(1).logDirs })).toBe(ErrorCode.INVALID_REGISTRATION)
-    expect(await register({ features: [] })).toBe(ErrorCode.UNSUPPORTED_VERSION)
+    expect(await register({ features: [] })).toBe(ErrorCode.INVALID_REGISTRATION)
   })
 
   it('register without directories if metadata.version is too old for them', async () => {

@@ -1,6 +1,8 @@
+import { ConfigResourceType } from '@ottla/metadata'
 import { AclOperation, PatternType, PermissionType, ResourceType } from '@ottla/protocol'
 import { expect, it } from 'vitest'
-import { activated, registration } from './host.test-support.ts'
+import { bootstrapRecords } from './bootstrap.ts'
+import { activated, OPTIONS, registration } from './host.test-support.ts'
 import { type Api, errorsOf, forward } from './requests.test-support.ts'
 
 type Request = [Api, object]
@@ -51,6 +53,11 @@ it.for<[string, Request, string]>([
   ['a quota of zero', quota('producer_byte_rate', 0), 'INVALID_REQUEST'],
   ['a quota that is not a number', quota('request_percentage', Number.NaN), 'INVALID_REQUEST'],
   ['an unknown quota', quota('typo', 1), 'INVALID_REQUEST'],
+  [
+    'unregistering the active controller',
+    ['UnregisterController', { controllerId: OPTIONS.nodeId }],
+    'INVALID_REQUEST',
+  ],
   ['a ZooKeeper broker', broker({ isMigratingZkBroker: true }), 'BROKER_ID_NOT_REGISTERED'],
   ['a broker without a metadata version', broker({ features: [] }), 'INVALID_REGISTRATION'],
   [
@@ -115,4 +122,15 @@ it('rejects new partitions once the mutation quota is spent', async () => {
     ['THROTTLING_QUOTA_EXCEEDED'],
     ['THROTTLING_QUOTA_EXCEEDED'],
   ])
+})
+
+it.for<[string, string[]]>([
+  ['4.2-IV1', ['INVALID_CONFIG']],
+  ['4.3-IV0', []],
+])('responds to a cordon at metadata.version %s with %j', async ([release, errors]) => {
+  const host = await activated({ bootstrapRecords: bootstrapRecords(release)! })
+  await host.join(1)
+  const configs = [{ name: 'cordoned.log.dirs', configOperation: 0, value: '*' }]
+  const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: '1', configs }]
+  expect(errorsOf(await forward(host, 'IncrementalAlterConfigs', { resources }))).toEqual(errors)
 })

@@ -15,6 +15,8 @@ export {
   brokerRegistrationOf,
   ClusterDelta,
   ClusterImage,
+  CONTROLLER_REGISTRATIONS_SINCE,
+  CORDONED_DIRECTORIES_SINCE,
   type ControllerRegistration,
   changedBrokerRegistration,
   controllerRegistrationOf,

@@ -96,8 +96,10 @@ export class RegistrationError extends Error {
 export class BrokerLifecycle {
   readonly #options: BrokerLifecycleOptions
   readonly #incarnationId: Uuid
+  /** null during startup, and while a heartbeat is in flight. */
   #timer: Timer | null = null
   #heartbeat: Promise<void> = Promise.resolve()
+  #sentCordonedDirs: readonly Uuid[] = []
   #fenced = true
   #lastContactMs = -Infinity
   #wantsSafeShutdown = false
@@ -200,6 +202,13 @@ export class BrokerLifecycle {
     broker.logger.log('warn', 'the controller did not finish the controlled shutdown in time; stopping anyway')
   }
 
+  /** Sends the next heartbeat early if `cordoned.log.dirs` has changed, so that the next placement respects it. */
+  reportCordonedDirs(): void {
+    if (this.#timer === null || !this.#hasCordonChanged()) return
+    this.#timer.cancel()
+    this.#scheduleHeartbeat()
+  }
+
   /** Stops the heartbeats. Idempotent. */
   close(): void {
     this.#closed = true
@@ -277,10 +286,16 @@ export class BrokerLifecycle {
     })
   }
 
+  #hasCordonChanged(): boolean {
+    return this.#options.cordonedLogDirs().join() !== this.#sentCordonedDirs.join()
+  }
+
   #scheduleHeartbeat(): void {
     if (this.#stopping || this.#closed) return
     const { broker } = this.#options
-    this.#timer = broker.clock.schedule(broker.config.number('broker.heartbeat.interval.ms'), () => {
+    const delayMs = this.#hasCordonChanged() ? 0 : broker.config.number('broker.heartbeat.interval.ms')
+    this.#timer = broker.clock.schedule(delayMs, () => {
+      this.#timer = null
       this.#heartbeat = this.#sendHeartbeat(this.#wantsSafeShutdown).then(() => this.#scheduleHeartbeat())
     })
   }
@@ -292,6 +307,7 @@ export class BrokerLifecycle {
   async #sendHeartbeat(wantShutDown: boolean): Promise<boolean> {
     const { broker, offlineLogDirs, cordonedLogDirs } = this.#options
     const wantFence = this.#options.wantFence?.() ?? false
+    this.#sentCordonedDirs = cordonedLogDirs()
     try {
       const response = await broker.controller.send(
         BrokerHeartbeatRequestType,
@@ -302,7 +318,7 @@ export class BrokerLifecycle {
           wantFence,
           wantShutDown,
           offlineLogDirs: [...offlineLogDirs()],
-          cordonedLogDirs: [...cordonedLogDirs()],
+          cordonedLogDirs: [...this.#sentCordonedDirs],
           unknownTags: wantShutDown && !this.#stopping ? [SAFE_SHUTDOWN_FIELD] : null,
         }),
       )

@@ -6,7 +6,8 @@
  *   that. DescribeLogDirs shows the copy.
  * - If this broker does not have the partition yet, the response is REPLICA_NOT_AVAILABLE. When the broker gets the
  *   partition, it uses the directory.
- * - For an unknown directory the response is LOG_DIR_NOT_FOUND. For an offline directory it is KAFKA_STORAGE_ERROR.
+ * - For an unknown directory the response is LOG_DIR_NOT_FOUND. For an offline directory it is KAFKA_STORAGE_ERROR,
+ *   and for a cordoned one INVALID_REPLICA_ASSIGNMENT.
  * - If the name of the copy would be too long for a directory, the response is INVALID_TOPIC_EXCEPTION. The same
  *   applies if the name collides with another partition on a case-insensitive file system.
  * - If the request names a partition twice, the last directory wins.
@@ -26,6 +27,7 @@ import {
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
+import { isCordoned } from '../replication/cordoned-dirs.ts'
 
 export const alterReplicaLogDirsHandler: AnyHandler = handler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>({
   request: AlterReplicaLogDirsRequestType,
@@ -78,12 +80,13 @@ async function acceptLoss(lossId: string, isAllowed: boolean, call: Call): Promi
 const FUTURE_SUFFIX_LENGTH = 40
 const MAX_NAME_LENGTH = 255
 
-function moveReplica({ replicas }: Broker, topic: string, partition: number, path: string): number {
+function moveReplica({ replicas, config, metadata }: Broker, topic: string, partition: number, path: string): number {
   if (`${topic}-${partition}`.length + FUTURE_SUFFIX_LENGTH > MAX_NAME_LENGTH) return ErrorCode.INVALID_TOPIC_EXCEPTION
   if (replicas.logs.caseCollisionOf(topic, partition) !== null) return ErrorCode.INVALID_TOPIC_EXCEPTION
   const dir = replicas.logs.dirs.find((candidate) => candidate.path === path)
   if (dir === undefined) return ErrorCode.LOG_DIR_NOT_FOUND
   if (!dir.online) return ErrorCode.KAFKA_STORAGE_ERROR
+  if (isCordoned(config, metadata.configs, path)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT
   const replica = replicas.findByName(topic, partition)
   if (typeof replica !== 'number' && replica.log?.state !== 'online') return ErrorCode.KAFKA_STORAGE_ERROR
   replicas.logs.place({ topic, partition }, dir)

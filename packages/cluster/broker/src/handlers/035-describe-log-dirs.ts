@@ -12,9 +12,11 @@
  * - v3: an error of the whole response. v4: total and usable bytes of the file system, -1 if they are unknown.
  * - v5: whether the directory is cordoned, which means that it gets no new replicas.
  */
+
 import { DiskError } from '@ottla/base'
 import { isAllowedOnCluster } from '@ottla/dispatch'
 import type { LogDir, PartitionLog } from '@ottla/log'
+import { CORDONED_DIRECTORIES_SINCE } from '@ottla/metadata'
 import {
   createDescribeLogDirsResponse,
   createDescribeLogDirsResponseDescribeLogDirsPartition,
@@ -63,9 +65,10 @@ async function describeLogDir(
   dir: LogDir,
   topics: ReadonlyMap<string, DescribeLogDirsResponseDescribeLogDirsTopic> | undefined,
 ): Promise<DescribeLogDirsResponseDescribeLogDirsResult> {
+  const supportsCordons = (broker.metadata.image.features.metadataVersion ?? 0) >= CORDONED_DIRECTORIES_SINCE
   const result = createDescribeLogDirsResponseDescribeLogDirsResult({
     logDir: dir.path,
-    isCordoned: isCordoned(broker.config, broker.metadata.configs, dir.path),
+    isCordoned: supportsCordons && isCordoned(broker.config, broker.metadata.configs, dir.path),
   })
   if (!dir.online) {
     result.errorCode = ErrorCode.KAFKA_STORAGE_ERROR

@@ -7,6 +7,7 @@
  *   MISMATCHED_ENDPOINT_TYPE. For an unknown type it is UNSUPPORTED_ENDPOINT_TYPE.
  * - `controllerId` is the id of the active controller, or -1 if this node knows none.
  */
+
 import {
   type AnyHandler,
   allowedOperations,
@@ -14,6 +15,7 @@ import {
   isAllowedOnCluster,
   OPERATIONS_NOT_REQUESTED,
 } from '@ottla/dispatch'
+import { CONTROLLER_REGISTRATIONS_SINCE } from '@ottla/metadata'
 import {
   createDescribeClusterResponse,
   createDescribeClusterResponseDescribeClusterBroker,
@@ -49,6 +51,9 @@ function describeCluster(request: DescribeClusterRequest, call: ControllerCall):
   }
   if (endpointType !== CONTROLLER_ENDPOINT_TYPE) {
     return refused(ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, `Unsupported endpoint type ${endpointType}`)
+  }
+  if ((call.image().features.metadataVersion ?? 0) < CONTROLLER_REGISTRATIONS_SINCE) {
+    return refused(ErrorCode.UNSUPPORTED_VERSION, 'Describing controllers requires metadata.version 3.7-IV0 or later.')
   }
   const controllers = [...call.image().cluster.controllers.values()].flatMap(({ id, listeners }) => {
     // A controller can have several listeners. Clients can use any of them, so take the first one.

@@ -85,7 +85,9 @@ export class ClusterImage {
 /** 3.7-IV2: registrations have directories. */
 const DIRECTORIES_SINCE = 17
 /** 4.3-IV0: registrations have cordoned directories. */
-const CORDONED_DIRECTORIES_SINCE = 30
+export const CORDONED_DIRECTORIES_SINCE = 30
+/** 3.7-IV0: controllers register (KIP-919). */
+export const CONTROLLER_REGISTRATIONS_SINCE = 15
 
 export function brokerRegistrationOf(record: RegisterBrokerRecord): BrokerRegistration {
   return {

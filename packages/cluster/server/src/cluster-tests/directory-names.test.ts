@@ -20,6 +20,8 @@ it('describes, moves to and cordons a directory regardless of redundant slashes'
   await clock.drive(admin.configs.change(broker, { set: { 'cordoned.log.dirs': '/second/' } }))
   await clock.drive(admin.topics.create({ name: 'orders', partitions: 2 }))
   expect([dirOf(0), dirOf(1)]).toEqual(['/kafka', '/kafka'])
+  const refused = admin.replicas.moveToDirectory(1, '/second', [{ topic: 'orders', partition: 0 }])
+  await expect(clock.drive(refused)).rejects.toThrow('INVALID_REPLICA_ASSIGNMENT')
   await clock.drive(admin.configs.change(broker, { set: { 'cordoned.log.dirs': '' } }))
   for (const [partition, path] of ['/second', '/second/'].entries()) {
     await clock.drive(admin.replicas.moveToDirectory(1, path, [{ topic: 'orders', partition }]))

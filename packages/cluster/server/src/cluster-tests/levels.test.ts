@@ -3,7 +3,14 @@
  * version does not change.
  */
 import { bootstrapRecords } from '@ottla/controller'
-import { type MetadataRecord, metadataVersions } from '@ottla/protocol'
+import {
+  createDescribeClusterRequest,
+  DescribeClusterRequestType,
+  DescribeClusterResponseType,
+  ErrorCode,
+  type MetadataRecord,
+  metadataVersions,
+} from '@ottla/protocol'
 import { formatStorage, METADATA_LOG_DIR } from '@ottla/raft'
 import { describe, expect, it } from 'vitest'
 import { createTopics } from '../lifecycle/create-topics.ts'
@@ -72,4 +79,17 @@ it('a directory formatted by Apache Kafka 4.4 has its features in the snapshot a
     'transaction.version': 2,
   })
   await machine.clock.drive(node.stop())
+})
+
+it.for([
+  ['3.6-IV2', ErrorCode.UNSUPPORTED_VERSION],
+  ['3.7-IV0', ErrorCode.NONE],
+] as const)('describes the controllers only if they register: metadata.version %s', async ([name, errorCode]) => {
+  const machine = await formatted(1, bootstrapRecords(name)!)
+  const { clock } = machine
+  const node = await clock.drive(machine.start(CONFIG, { bindControllerListeners: true }))
+  const peer = await clock.drive(machine.connect(node.addresses.get('CONTROLLER')!.port))
+  const request = createDescribeClusterRequest({ endpointType: 2 })
+  const response = await clock.drive(peer.request(DescribeClusterRequestType, DescribeClusterResponseType, 1, request))
+  expect(response.errorCode).toBe(errorCode)
 })

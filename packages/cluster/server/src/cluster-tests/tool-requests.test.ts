@@ -1,10 +1,14 @@
 /** Requests that only Kafka's tools and test fixtures send. */
+import { ConfigResourceType } from '@ottla/metadata'
 import { PeerConnection } from '@ottla/net'
 import {
+  createIncrementalAlterConfigsRequest,
   createListOffsetsRequest,
   createListOffsetsRequestListOffsetsPartition,
   createListOffsetsRequestListOffsetsTopic,
   ErrorCode,
+  IncrementalAlterConfigsRequestType,
+  IncrementalAlterConfigsResponseType,
   ListOffsetsRequestType,
   ListOffsetsResponseType,
 } from '@ottla/protocol'
@@ -66,4 +70,28 @@ it('applies and describes internal.segment.bytes if a topic sets it', async () =
   for (const value of ['a', 'b', 'c']) await clock.drive(kafka.producer().send('orders', { value }))
   expect(cluster.node(1).broker.replicas.logs.get('orders', 0)!.segmentCount).toBe(3)
   expect(await described()).toContain('internal.segment.bytes')
+})
+
+it('lets a client of the controller lift a cordon, but not add one', async () => {
+  const { cluster, clock, admin } = await start()
+  await clock.drive(admin.configs.change({ type: 'broker', name: '2' }, { set: { 'cordoned.log.dirs': '/kafka' } }))
+  const network = cluster.network.host('tool')
+  const controller = await clock.drive(
+    PeerConnection.connect({ network, address: { host: hostOf(1), port: 9093 }, clock, clientId: 'tool' }),
+  )
+  const cordon = async (value: string): Promise<number> => {
+    const configs = [{ name: 'cordoned.log.dirs', configOperation: 0, value, unknownTags: null }]
+    const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: '2', configs, unknownTags: null }]
+    const request = createIncrementalAlterConfigsRequest({ resources })
+    const response = controller.request(
+      IncrementalAlterConfigsRequestType,
+      IncrementalAlterConfigsResponseType,
+      1,
+      request,
+    )
+    return (await clock.drive(response)).responses[0]!.errorCode
+  }
+  expect(await cordon('/kafka,/typo')).toBe(ErrorCode.INVALID_CONFIG)
+  expect(await cordon('/kafka')).toBe(ErrorCode.NONE)
+  expect(await cordon('')).toBe(ErrorCode.NONE)
 })

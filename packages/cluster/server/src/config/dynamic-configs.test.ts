@@ -121,13 +121,13 @@ describe('dynamic broker configs', () => {
     await machine.clock.drive(createTopics(node.broker, [{ name: 't', partitions: 4 }]))
     const dirs = [0, 1, 2, 3].map((partition) => node.broker.replicas.logs.dirOf('t', partition)?.path)
     expect(dirs).toEqual(['/b', '/b', '/b', '/b'])
-    // The next heartbeat tells the controller about it.
-    await machine.clock.runFor(2500)
+    // The controller learns of it without waiting for the next regular heartbeat.
+    await machine.clock.runFor(100)
     const { directories, cordonedDirectories } = node.broker.metadata.image.cluster.broker(1)!
     expect(cordonedDirectories).toHaveLength(1)
     expect(directories).toHaveLength(2)
     await set(machine, { 'cordoned.log.dirs': '*' })
-    await machine.clock.runFor(2500)
+    await machine.clock.runFor(100)
     const refused = machine.clock.drive(createTopics(node.broker, [{ name: 'u', partitions: 1 }]))
     await expect(refused).rejects.toThrow('have all their log directories cordoned')
     await machine.clock.drive(node.stop())

@@ -188,9 +188,13 @@ export class NodeBroker {
     closers.add('cluster membership', () => this.#leave())
     this.logs.start(() => this.broker.brokerEpoch)
     void this.broker.replicas.waiting.openAll()
-    const flushMarkerPublisher = { name: 'other brokers', onMetadataUpdate: () => void writeFlushMarkers(this.broker) }
-    loader.addPublisher(flushMarkerPublisher)
-    closers.add('other brokers', () => loader.removePublisher(flushMarkerPublisher))
+    for (const publisher of [
+      { name: 'other brokers', onMetadataUpdate: () => void writeFlushMarkers(this.broker) },
+      { name: 'cordoned directories', onMetadataUpdate: () => lifecycle.reportCordonedDirs() },
+    ]) {
+      loader.addPublisher(publisher)
+      closers.add(publisher.name, () => loader.removePublisher(publisher))
+    }
     const selfFencing = new SelfFencing({
       broker: this.broker,
       lifecycle,

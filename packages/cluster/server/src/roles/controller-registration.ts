@@ -2,7 +2,9 @@
  * Registers this node's controller with the active controller (KIP-919). The registration has its addresses and
  * supported features.
  */
+
 import { randomUuid, type Timer, type Uuid } from '@ottla/base'
+import { CONTROLLER_REGISTRATIONS_SINCE } from '@ottla/metadata'
 import {
   type ControllerRegistrationRequest,
   ControllerRegistrationRequestType,
@@ -20,9 +22,6 @@ import { protocolCodeOf } from '../security/listener-security.ts'
 import { controllerEndpoints } from '../storage/storage.ts'
 import type { NodeMetadata } from './metadata.ts'
 import type { NodeCluster } from './node-cluster.ts'
-
-/** 3.7-IV0: the first metadata.version with controller registrations. */
-const REGISTRATIONS_SINCE = 15
 
 const RETRY_BACKOFF_MS = 1000
 
@@ -44,7 +43,7 @@ export function registerController(
   const register = async (): Promise<string | null> => {
     await cluster.caughtUp()
     // With an older metadata.version, there is no record for the registration.
-    if (closed || (loader.image.features.metadataVersion ?? 0) < REGISTRATIONS_SINCE) return null
+    if (closed || (loader.image.features.metadataVersion ?? 0) < CONTROLLER_REGISTRATIONS_SINCE) return null
     const { errorCode, errorMessage } = await cluster.controller.send(ControllerRegistrationRequestType, request)
     return errorCode === ErrorCode.NONE ? null : (errorMessage ?? errorInfo(errorCode).name)
   }
