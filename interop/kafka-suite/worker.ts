@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { globSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -31,6 +31,8 @@ function javaCommand(server: Server, version: TestsVersion, scratch: string): st
   return [
     'java',
     '-ea',
+    // Mockito cannot attach its agent to a JVM in a namespace.
+    `-javaagent:${globSync(`${jars(`tests-${version}`)}byte-buddy-agent*`)[0]!}`,
     // The tests are short, so a quick start matters more than peak speed.
     ...['-Xmx1500m', '-Xmn200m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData'],
     ...['-XX:+UnlockDiagnosticVMOptions', '-XX:-BytecodeVerificationRemote'],

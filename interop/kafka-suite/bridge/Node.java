@@ -1,6 +1,7 @@
 package ottla;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.yammer.metrics.core.*;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -19,7 +20,9 @@ import org.apache.kafka.common.security.auth.*;
 import org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder;
 import org.apache.kafka.image.*;
 import org.apache.kafka.metadata.*;
+import org.apache.kafka.metadata.properties.PropertiesUtils;
 import org.apache.kafka.server.common.KRaftVersion;
+import org.apache.kafka.server.metrics.KafkaYammerMetrics;
 import scala.jdk.javaapi.CollectionConverters;
 
 /** The Ottla node behind a SharedServer and its BrokerServer, its ControllerServer, or both. */
@@ -76,6 +79,7 @@ public final class Node {
         config.originals().forEach((name, value) -> {
             if (value != null) properties.put(name, format(value));
         });
+        if (controller != null) writeDirectoryId();
         takeOverPorts(properties);
         String voters = staticVoters();
         if (!voters.isEmpty()) properties.put("controller.quorum.voters", voters);
@@ -84,7 +88,10 @@ public final class Node {
         String jaasFile = System.getProperty("java.security.auth.login.config", "");
         call("start", Map.of("properties", properties, "principals", principals, "jaasFile", jaasFile, "features", bootstrapFeatures()));
         state = BrokerState.RUNNING;
-        if (controller != null) controller.socketServerFirstBoundPortFuture().complete(controllerPort());
+        if (controller != null) {
+            exposeMeter("kafka.controller", "ControllerStats", "UncleanLeaderElectionsPerSec");
+            controller.socketServerFirstBoundPortFuture().complete(controllerPort());
+        }
         return null;
     }
 
@@ -93,6 +100,25 @@ public final class Node {
         call("stop");
         state = BrokerState.SHUTTING_DOWN;
         return null;
+    }
+
+    /** The test kit gives a controller its directory id in memory, but formats the directory with a random one. */
+    private void writeDirectoryId() throws IOException {
+        var directories = shared.metaPropsEnsemble();
+        String dir = directories.metadataLogDir().orElseThrow();
+        PropertiesUtils.writePropertiesFile(directories.logDirProps().get(dir).toProperties(), dir + "/meta.properties", false);
+    }
+
+    /** Adds one of the node's meters to the JVM's registry, where tests look for it. */
+    private void exposeMeter(String group, String type, String name) throws ReflectiveOperationException {
+        StandIn meter = new StandIn()
+            .on("count", () -> call("metric", Map.of("group", group, "type", type, "name", name)))
+            .on("stop processWith", () -> null);
+        MetricName metricName = new MetricName(group, type, name);
+        KafkaYammerMetrics.defaultRegistry().removeMetric(metricName);
+        var add = MetricsRegistry.class.getDeclaredMethod("getOrAdd", MetricName.class, Metric.class);
+        add.setAccessible(true);
+        add.invoke(KafkaYammerMetrics.defaultRegistry(), metricName, meter.proxy(Meter.class));
     }
 
     private static String format(Object value) {

@@ -18,6 +18,7 @@ public final class Patches {
     public static void main(String[] args) throws Exception {
         var ottlaPatches = List.of(
             routeSharedServer(), routeServer("BrokerServer"), routeServer("ControllerServer"),
+            allowStandIn(POOL.get("org.apache.kafka.controller.QuorumController")),
             allowStandIn(POOL.get("org.apache.kafka.raft.KafkaRaftClient")),
             allowStandIn(POOL.get("kafka.server.BrokerServer").getDeclaredMethod("quotaManagers").getReturnType()),
             useReleasedMetadataVersion(), expectReleasedMetadataVersion(), useReleasedInitProducerId(), addKeyIdentifiers());

@@ -16,6 +16,7 @@ import org.apache.kafka.common.protocol.*;
 import org.apache.kafka.common.requests.*;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.controller.QuorumController;
 import org.apache.kafka.controller.ResultOrError;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerRegistrationReply;
@@ -41,7 +42,7 @@ record ServerInternals(Node node) {
             .on("loader", () -> new StandIn().on("lastAppliedOffset", () -> node.call("metadataOffset")))
             .on("registrationsPublisher", () -> new StandIn().on("controllers", () -> image().cluster().controllers()))
             .on("raftManager", this::raftManager)
-            .on("controller", this::controller)
+            .on("controller", () -> controller().proxy(QuorumController.class))
             .on("tokenCache", this::tokenCache)
             .on("groupCoordinator", () -> coordinator("offsets.topic.num.partitions"))
             .on("transactionCoordinator", () -> coordinator("transaction.state.log.num.partitions"))
@@ -71,7 +72,10 @@ record ServerInternals(Node node) {
 
     private StandIn raftManager() {
         StandIn log = new StandIn().on("endOffset", () -> new LogOffsetMetadata(node.call("committedMetadataOffset").asLong() + 1));
-        StandIn client = new StandIn().on("leaderAndEpoch", this::leaderAndEpoch).on("kraftVersion", node::kraftVersion);
+        StandIn client = new StandIn()
+            .on("leaderAndEpoch", this::leaderAndEpoch)
+            .on("kraftVersion", node::kraftVersion)
+            .on("shutdown", () -> completedFuture(node.stop()));
         return new StandIn().on("raftLog replicatedLog", () -> log).on("client", () -> client);
     }
 
@@ -83,6 +87,7 @@ record ServerInternals(Node node) {
 
     private StandIn controller() {
         return new StandIn()
+            .on("nodeId", () -> node.config.nodeId())
             .on("isActive", () -> node.call("isActiveController"))
             .on("curClaimEpoch", () -> node.call("isActiveController").asBoolean() ? leaderAndEpoch().epoch() : -1)
             .on("findAllTopicIds", () -> completedFuture(new HashMap<>(image().topics().topicNameToIdView())))

@@ -82,7 +82,7 @@ final class StandIn {
         return isSet ? CollectionConverters.asScala(items).toSet() : CollectionConverters.asScala(items).toList();
     }
 
-    private Object proxy(Class<?> type) {
+    Object proxy(Class<?> type) {
         Object proxy = ObjenesisHelper.newInstance(PROXY_CLASSES.computeIfAbsent(type, StandIn::createProxyClass));
         ((javassist.util.proxy.Proxy) proxy).setHandler((self, method, original, args) -> switch (method.getName()) {
             case "toString" -> "Ottla's " + type.getSimpleName();

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { MetricRegistry } from '@ottla/base'
+import { type MetricId, MetricRegistry } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import { BrokerConfig, ConfigResourceType, limitOfClient, MetadataImage, type QuotaKey } from '@ottla/metadata'
 import { encodeMetadataRecord, metadataRecord } from '@ottla/protocol'
@@ -43,6 +43,7 @@ export class HostedNode {
   #starting: Promise<KafkaNode> | undefined
   /** Kept after a shutdown, because tests inspect stopped brokers. */
   #node: KafkaNode | undefined
+  #metrics = new MetricRegistry()
   #quorum = { leaderId: -1, epoch: 0, kraftVersion: 0 }
 
   constructor(log: (line: string) => void) {
@@ -51,6 +52,7 @@ export class HostedNode {
 
   async start(options: StartOptions): Promise<void> {
     this.#abort = new AbortController()
+    this.#metrics = new MetricRegistry()
     this.#starting = this.#open(options)
     this.#node = await this.#starting
   }
@@ -76,7 +78,7 @@ export class HostedNode {
     return await KafkaNode.start({
       config,
       world: { clock, logger, summarizer, disk, security, random: new NodeRandom(), network: new NodeNetwork({}) },
-      metrics: new MetricRegistry(),
+      metrics: this.#metrics,
       recordRules: schemaRules,
       hostname: 'localhost',
       signal: this.#abort.signal,
@@ -115,6 +117,10 @@ export class HostedNode {
   /** null if no quota applies. */
   clientQuota(key: QuotaKey, user: string, clientId: string): number | null {
     return limitOfClient(this.#image.clientQuotas.entities, key, user, clientId)?.limit ?? null
+  }
+
+  metric(id: MetricId): number {
+    return this.#metrics.sample(id)!.value
   }
 
   brokerEpoch(): number {
