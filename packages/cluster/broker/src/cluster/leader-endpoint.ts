@@ -1,6 +1,7 @@
 /** Finds the address of a broker for a client, on the same listener that the client uses. */
+import { parseIpAddress } from '@ottla/base'
 import type { ConnectionContext } from '@ottla/dispatch'
-import type { BrokerRegistration } from '@ottla/metadata'
+import type { BrokerConfig, BrokerRegistration } from '@ottla/metadata'
 import type { Broker } from '../broker.ts'
 
 export interface NodeEndpoint {
@@ -24,9 +25,17 @@ export function addressOf(
 ): NodeEndpoint | null {
   const { rack } = registration
   // If the broker advertises no address, return the one that the client has used, because it works.
-  if (registration.id === broker.id && broker.config.text('advertised.listeners') === null) {
+  if (registration.id === broker.id && !advertisesAddress(broker.config, connection.listenerName)) {
     return { host: connection.localHost, port: connection.localPort, rack }
   }
   const listener = registration.listeners.get(connection.listenerName)
   return listener === undefined ? null : { host: listener.host, port: listener.port, rack }
+}
+
+/** A host name in `listeners` counts, because a TLS certificate for that name does not cover its IP address. */
+function advertisesAddress(config: BrokerConfig, listenerName: string): boolean {
+  if (config.text('advertised.listeners') !== null) return true
+  return config.listeners.some(
+    ({ name, host }) => name === listenerName && host !== '' && parseIpAddress(host) === null,
+  )
 }

@@ -54,6 +54,13 @@ async function isServed(node: KafkaNode, tls: ConnectionOptions): Promise<boolea
 }
 
 describe('a listener with SSL', () => {
+  it('advertises the host name in `listeners`, which clients compare with the certificate', async () => {
+    const node = await start({ ...TLS, listeners: 'CLIENTS://localhost:0,CONTROLLER://127.0.0.1:9093' })
+    await using kafka = new Kafka({ brokers: [addressOf(node)], tls: { ca } })
+    const { brokers } = await kafka.admin().cluster.describe()
+    expect(brokers).toMatchObject([{ host: 'localhost', port: node.addresses.get('CLIENTS')!.port }])
+  })
+
   it('serves clients that trust its certificate, and no others', async () => {
     const node = await start(TLS)
     await sends(node, { ca })
