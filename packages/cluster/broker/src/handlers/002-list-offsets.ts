@@ -8,7 +8,7 @@
  * | -3 max timestamp | 7 | first record that has the largest timestamp |
  * | -4 earliest local | 8 | first offset on this broker's disk |
  * | -5 latest tiered | 9 | last offset in the object store, or -1 |
- * | -6 earliest pending upload | 11 | the offset after that one, or -1 |
+ * | -6 earliest pending upload | 11 | first offset that is not in the object store, or -1 without tiering |
  * | 0 and above | 1 | first record that is not older |
  *
  * - The client needs DESCRIBE on each topic.
@@ -184,8 +184,8 @@ function offsetForSentinel(log: PartitionLog, timestamp: bigint): number | undef
   if (timestamp === EARLIEST_LOCAL) return log.localStartOffset
   if (timestamp !== LATEST_TIERED && timestamp !== EARLIEST_PENDING_UPLOAD) return undefined
   const end = log.remote?.uploadedEnd(log.localStartOffset) ?? log.localStartOffset
-  if (end === log.logStartOffset) return -1
-  return timestamp === LATEST_TIERED ? end - 1 : end
+  if (timestamp === EARLIEST_PENDING_UPLOAD) return log.isTiered ? end : -1
+  return end === log.logStartOffset ? -1 : end - 1
 }
 
 /** The timeout starts now, even if the search is queued. */

@@ -15,37 +15,52 @@ import {
 import { expect, it } from 'vitest'
 import { hostOf, type Roles, SimCluster } from './cluster.test-support.ts'
 
-async function start() {
+async function start(properties: Record<string, string> = {}) {
   const cluster = await SimCluster.format(
     1,
     new Map<number, Roles>([
       [1, 'broker,controller'],
       [2, 'broker'],
     ]),
+    properties,
   )
   await cluster.startAll()
   const kafka = cluster.client()
-  return { cluster, clock: cluster.clock, kafka, admin: kafka.admin() }
-}
-
-it('lists the offsets of a follower only for the debugging replica id', async () => {
-  const { cluster, clock, kafka, admin } = await start()
-  await clock.drive(admin.topics.create({ name: 'orders', assignments: [[1, 2]] }))
-  await clock.drive(kafka.producer().send('orders', { value: 'order' }))
+  const { clock } = cluster
   const network = cluster.network.host('tool')
-  const follower = await clock.drive(
-    PeerConnection.connect({ network, address: { host: hostOf(2), port: 9092 }, clock, clientId: 'tool' }),
-  )
-  const list = async (replicaId: number, timestamp: bigint) => {
+  const connect = (nodeId: number, port: number) =>
+    clock.drive(PeerConnection.connect({ network, address: { host: hostOf(nodeId), port }, clock, clientId: 'tool' }))
+  /** Asks broker 2 about the first partition of `orders`. */
+  const listOffset = async (replicaId: number, timestamp: bigint) => {
     const partitions = [createListOffsetsRequestListOffsetsPartition({ timestamp })]
     const topics = [createListOffsetsRequestListOffsetsTopic({ name: 'orders', partitions })]
     const request = createListOffsetsRequest({ replicaId, topics })
-    const response = await clock.drive(follower.request(ListOffsetsRequestType, ListOffsetsResponseType, 6, request))
+    const broker = await connect(2, 9092)
+    const response = await clock.drive(broker.request(ListOffsetsRequestType, ListOffsetsResponseType, 11, request))
     return response.topics[0]!.partitions[0]
   }
-  expect(await list(-2, -1n)).toMatchObject({ errorCode: ErrorCode.NONE, offset: 1 })
-  expect(await list(-2, 0n)).toMatchObject({ errorCode: ErrorCode.NONE, offset: 0 })
-  expect(await list(-1, -1n)).toMatchObject({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+  return { cluster, clock, kafka, admin: kafka.admin(), connect, listOffset }
+}
+
+it('lists the offsets of a follower only for the debugging replica id', async () => {
+  const { clock, kafka, admin, listOffset } = await start()
+  await clock.drive(admin.topics.create({ name: 'orders', assignments: [[1, 2]] }))
+  await clock.drive(kafka.producer().send('orders', { value: 'order' }))
+  expect(await listOffset(-2, -1n)).toMatchObject({ errorCode: ErrorCode.NONE, offset: 1 })
+  expect(await listOffset(-2, 0n)).toMatchObject({ errorCode: ErrorCode.NONE, offset: 0 })
+  expect(await listOffset(-1, -1n)).toMatchObject({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+})
+
+it('lists the log start as pending upload once a topic is tiered', async () => {
+  const { clock, kafka, admin, listOffset } = await start({ 'remote.log.storage.system.enable': 'true' })
+  await clock.drive(admin.topics.create({ name: 'orders', assignments: [[2]] }))
+  await clock.drive(kafka.producer().send('orders', { value: 'order' }))
+  expect(await listOffset(-1, -6n)).toMatchObject({ errorCode: ErrorCode.NONE, offset: -1 })
+  await clock.drive(
+    admin.configs.change({ type: 'topic', name: 'orders' }, { set: { 'remote.storage.enable': 'true' } }),
+  )
+  await clock.runFor(100)
+  expect(await listOffset(-1, -6n)).toMatchObject({ errorCode: ErrorCode.NONE, offset: 0 })
 })
 
 it('accepts a downgrade to a release that leaves kraft.version unchanged', async () => {
@@ -73,12 +88,9 @@ it('applies and describes internal.segment.bytes if a topic sets it', async () =
 })
 
 it('lets a client of the controller lift a cordon, but not add one', async () => {
-  const { cluster, clock, admin } = await start()
+  const { clock, admin, connect } = await start()
   await clock.drive(admin.configs.change({ type: 'broker', name: '2' }, { set: { 'cordoned.log.dirs': '/kafka' } }))
-  const network = cluster.network.host('tool')
-  const controller = await clock.drive(
-    PeerConnection.connect({ network, address: { host: hostOf(1), port: 9093 }, clock, clientId: 'tool' }),
-  )
+  const controller = await connect(1, 9093)
   const cordon = async (value: string): Promise<number> => {
     const configs = [{ name: 'cordoned.log.dirs', configOperation: 0, value, unknownTags: null }]
     const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: '2', configs, unknownTags: null }]
