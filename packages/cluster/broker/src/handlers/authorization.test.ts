@@ -724,6 +724,13 @@ const cases: readonly Case[] = [
     asks: ['DESCRIBE GROUP readers'],
     answer: { groups: [{ groupId: 'readers', errorCode: GROUP, members: [] }] },
   },
+  {
+    key: ApiKey.StreamsGroupTopologyDescriptionUpdate,
+    version: 0,
+    request: () => protocol.createStreamsGroupTopologyDescriptionUpdateRequest({ groupId: 'readers' }),
+    asks: ['READ GROUP readers'],
+    answer: { errorCode: GROUP },
+  },
 ]
 
 describe('a client without permissions', () => {

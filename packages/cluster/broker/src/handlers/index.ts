@@ -76,6 +76,7 @@ import { streamsGroupDescribeHandler } from './089-streams-group-describe.ts'
 import { describeShareGroupOffsetsHandler } from './090-describe-share-group-offsets.ts'
 import { alterShareGroupOffsetsHandler } from './091-alter-share-group-offsets.ts'
 import { deleteShareGroupOffsetsHandler } from './092-delete-share-group-offsets.ts'
+import { streamsGroupTopologyDescriptionUpdateHandler } from './093-streams-group-topology-description-update.ts'
 import { unregisterControllerHandler } from './094-unregister-controller.ts'
 
 export const brokerHandlers: HandlerTable<BrokerServices> = new Map([
@@ -154,5 +155,6 @@ export const brokerHandlers: HandlerTable<BrokerServices> = new Map([
   [ApiKey.DescribeShareGroupOffsets, describeShareGroupOffsetsHandler],
   [ApiKey.AlterShareGroupOffsets, alterShareGroupOffsetsHandler],
   [ApiKey.DeleteShareGroupOffsets, deleteShareGroupOffsetsHandler],
+  [ApiKey.StreamsGroupTopologyDescriptionUpdate, streamsGroupTopologyDescriptionUpdateHandler],
   [ApiKey.UnregisterController, unregisterControllerHandler],
 ])
