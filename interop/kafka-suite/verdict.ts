@@ -8,7 +8,7 @@ export interface ExpectedFailure {
   readonly category: Category
   readonly reason: string
   /** What the error must match, so that the entry cannot hide another failure. */
-  readonly error?: RegExp
+  readonly error: RegExp
   /** Limits the entry to the invocations whose display name matches. The others must pass. */
   readonly variant?: RegExp
   /** Method names by class id. */
@@ -29,7 +29,7 @@ export function explanationOf(
   methodId: string,
   test: TestResult,
 ): ExpectedFailure | undefined {
-  return entriesFor(expected, methodId, test).find(({ error }) => error?.test(test.error ?? '') ?? true)
+  return entriesFor(expected, methodId, test).find(({ error }) => error.test(test.error ?? ''))
 }
 
 /** Describes each unexpected failure and each unexpected pass of a method. */

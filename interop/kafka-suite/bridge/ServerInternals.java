@@ -39,7 +39,7 @@ record ServerInternals(Node node) {
             .on("socketServer controllerApis", this::component)
             .on("dataPlaneRequestProcessor", this::kafkaApis)
             .on("lifecycleManager", () -> new StandIn().on("brokerEpoch", () -> node.call("brokerEpoch")))
-            .on("loader", () -> new StandIn().on("lastAppliedOffset", () -> node.call("metadataOffset")))
+            .on("loader", this::loader)
             .on("registrationsPublisher", () -> new StandIn().on("controllers", () -> image().cluster().controllers()))
             .on("raftManager", this::raftManager)
             .on("controller", () -> controller().proxy(QuorumController.class))
@@ -68,6 +68,11 @@ record ServerInternals(Node node) {
     private StandIn kafkaApis() {
         return component()
             .on("isConsumerGroupProtocolEnabled", () -> image().features().finalizedVersions().containsKey("group.version"));
+    }
+
+    private StandIn loader() {
+        if (node.state() != BrokerState.RUNNING) return null;
+        return new StandIn().on("lastAppliedOffset", () -> node.call("metadataOffset"));
     }
 
     private StandIn raftManager() {
