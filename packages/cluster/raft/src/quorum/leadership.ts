@@ -36,6 +36,11 @@ export interface DelayedFetch {
   readonly expiresAtMs: number
 }
 
+interface AddressCheck {
+  readonly address: string
+  state: 'pending' | 'unreachable' | 'reachable'
+}
+
 /** A change of the voters that a client waits for. */
 export interface PendingVoterChange {
   readonly api: 'AddRaftVoter' | 'RemoveRaftVoter'
@@ -71,6 +76,8 @@ export class Leadership {
    * With kraft.version 0: the voter details reported since this leader was elected. An upgrade writes them to the log.
    */
   reportedVoters: VoterSet
+  /** By voter id: the new address that it has asked for. */
+  readonly addressChecks: Map<number, AddressCheck> = new Map()
   /** The requested kraft.version, if an upgrade is appended. */
   requestedKRaftVersion: number | null = null
   /** The reason why the leader must resign, or null. */

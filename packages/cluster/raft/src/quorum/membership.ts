@@ -45,11 +45,13 @@ export function onAddVoter(core: Core, { id, body }: RequestOf<'AddRaftVoter'>):
   core.role.change = { api: 'AddRaftVoter', requestId: id, expiresAtMs, voter, ackWhenCommitted, offset: null }
 }
 
-/** Handles the response of the new voter. */
+/** Handles the response of a new voter, or of a voter at its new address. */
 export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf<'ApiVersions'>): ResponseOutcome {
   const { role: leader, log } = core
   const pending = leader.name === 'Leader' ? leader.change : null
   if (leader.name !== 'Leader' || pending === null || pending.voter?.id !== from || pending.offset !== null) {
+    const check = leader.name === 'Leader' ? leader.addressChecks.get(from) : undefined
+    if (check !== undefined && body.errorCode === ErrorCode.NONE) check.state = 'reachable'
     return 'done'
   }
   const { errorCode, supportedFeatures } = body
@@ -132,15 +134,44 @@ export function onUpdateVoter(core: Core, { id, listenerName, body }: RequestOf<
     // Static voters have no record in the log. Keep their data for the upgrade, which writes it.
     if (leader.requestedKRaftVersion !== null) return respond(ErrorCode.REQUEST_TIMED_OUT)
     if (voterOf(leader.reportedVoters, voter.id) === null) return respond(ErrorCode.VOTER_NOT_FOUND)
+    if (!checkAddress(core, leader, voter)) return respond(ErrorCode.REQUEST_TIMED_OUT)
     leader.reportedVoters = withVoter(leader.reportedVoters, voter)
   } else {
     if ((core.log.votersOffset ?? -1) >= leader.highWatermark) return respond(ErrorCode.REQUEST_TIMED_OUT)
     const known = voterOf(core.log.voters, voter.id)
     if (known === null || !isSameVoter(known, voter)) return respond(ErrorCode.VOTER_NOT_FOUND)
+    if (!checkAddress(core, leader, voter)) return respond(ErrorCode.REQUEST_TIMED_OUT)
     appendVoters(core, leader, withVoter(core.log.voters, voter))
   }
   leader.recordContact(voter, core.nowMs, checkQuorumTimeoutMs(core.options))
   respond(ErrorCode.NONE)
+}
+
+/**
+ * True if the voter's address is unchanged or has responded. Otherwise sends a request there, in time for the voter's
+ * next attempt. Unreachable addresses in the voter set would prevent every later election (KAFKA-20661).
+ */
+function checkAddress(core: Core, { addressChecks }: Leadership, { id, endpoints }: Voter): boolean {
+  const peer = core.peerAt(id, endpoints)!
+  const current = core.voterPeer(id)
+  if (current?.host === peer.host && current.port === peer.port) return true
+  const address = `${peer.host}:${peer.port}`
+  const check = addressChecks.get(id)
+  if (check?.address !== address) {
+    addressChecks.set(id, { address, state: 'pending' })
+  } else if (check.state === 'reachable') {
+    return true
+  } else if (check.state === 'pending') {
+    check.state = 'unreachable'
+    core.logMessage(
+      'warn',
+      `voter ${id} does not respond at ${address}, so it keeps its previous address: check its advertised.listeners`,
+    )
+  }
+  // A request to the previous address may still be waiting for its timeout.
+  core.peers.forget(id)
+  core.trySend(peer, () => ({ api: 'ApiVersions', body: createApiVersionsRequest() }))
+  return false
 }
 
 export function onUpdateVoterResponse(core: Core, body: ResponseOf<'UpdateRaftVoter'>): ResponseOutcome {

@@ -193,6 +193,7 @@ describe('a leader', () => {
       'INVALID_REQUEST',
     ],
     ['a download in an earlier epoch', download(5, 0), 'FENCED_LEADER_EPOCH'],
+    ['a download without a partition', changed(download(6, 0), { topics: [] }), 'INVALID_REQUEST'],
     ['a download before the start', download(6, -1), 'POSITION_OUT_OF_RANGE'],
     ['a download beyond the end', download(6, 100), 'POSITION_OUT_OF_RANGE'],
     ['the start of an earlier epoch', beginQuorumEpochRequest(sender(2, 5), voter(1), []), 'FENCED_LEADER_EPOCH'],
@@ -241,6 +242,22 @@ describe('a leader', () => {
         node.respond({ api: 'ApiVersions', body: createApiVersionsResponse({ errorCode, supportedFeatures }) }, 4),
       ),
     ).toEqual(expected)
+  })
+
+  it('records the new address of a voter only after reaching it there (KAFKA-20661)', () => {
+    const node = leader()
+    const moveTo = (host: string) => node.request(changed(update, { listeners: [{ ...fields(3).listeners[0], host }] }))
+    const respond = (errorCode: number) =>
+      node.respond({ api: 'ApiVersions', body: createApiVersionsResponse({ errorCode }) }, 3)
+    const first = moveTo('a')
+    expect([errorOf(first), effects(first)]).toEqual([ErrorCode.REQUEST_TIMED_OUT, []])
+    expect(first.find(({ type }) => type === 'send')).toMatchObject({ to: { host: 'a' } })
+    respond(ErrorCode.INVALID_REQUEST)
+    expect(effects(moveTo('a'))).toEqual([])
+    respond(ErrorCode.NONE)
+    expect(effects(moveTo('b'))).toEqual([])
+    respond(ErrorCode.NONE)
+    expect(effects(moveTo('b'))).toEqual(['appendControl'])
   })
 
   it('does not count the fetch offset of a diverged log as an acknowledgement', () => {

@@ -47,10 +47,15 @@ export function createBootstrapRecords(
  * machine. It is used for listeners that are open to other machines and have no advertised name.
  */
 export function controllerEndpoints(config: BrokerConfig, hostname = 'localhost'): ControllerEndpoint[] {
+  const voter = config.quorumVoters.find(({ id, host }) => id === config.nodeId && !isWildcardAddress(host))
   return config.advertisedListeners
     .filter(({ name }) => config.controllerListenerNames.includes(name))
     .map((listener) => {
       const { name, host, port } = listener
+      // The other voters are known to reach this address, whereas they may not resolve the host name (KAFKA-20380).
+      if (voter !== undefined && isWildcardAddress(host) && name === config.controllerListenerNames[0]) {
+        return { name, host: voter.host, port: voter.port }
+      }
       const own = allowsRemoteClients(listener, config) ? hostname : 'localhost'
       return { name, host: isWildcardAddress(host) ? own : host, port }
     })
