@@ -50,6 +50,14 @@ test('does not adopt the high watermark of a response whose records were rejecte
   expect(log.highWatermark).toBe(1)
 })
 
+test('fetches again before it accepts a batch from a later epoch than its fetch (KAFKA-18723)', async () => {
+  const { log, role } = await following(1)
+  const records = Buffer.concat([batchAt(4), batchAt(5, EPOCH + 1)])
+  expect(role.append(records, EPOCH, 6)).toBe(ErrorCode.UNKNOWN_LEADER_EPOCH)
+  expect(log).toMatchObject({ endOffset: 4, highWatermark: 1 })
+  expect(role.append(records, EPOCH, 6)).toBe(ErrorCode.NONE)
+})
+
 test('ignores late responses of the previous leader', async () => {
   const { clock, log, role } = await following(2)
   await role.end()

@@ -3,7 +3,7 @@
  * ignores all calls, because a response from the old leader may still arrive.
  */
 import type { PartitionLog, RemoteHistory } from '@ottla/log'
-import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
+import { batchBaseOffset, batchLeaderEpoch, batchMagic, ErrorCode, nextBatch } from '@ottla/protocol'
 import { isServing } from './leader-role.ts'
 
 /** The offset range that a truncation removed, and the path of its saved copy. */
@@ -21,6 +21,8 @@ export interface SavedRecords {
 export class FollowerRole {
   readonly #log: PartitionLog
   readonly #onOffsetsChanged: () => void
+  /** The leader epoch in which a response was last discarded because it had batches of a later one. */
+  #refetchedEpoch = -1
   #ended = false
   #leaderHighWatermark = 0
   /** After an unclean election, this replica may have committed records above its own high watermark. */
@@ -60,6 +62,13 @@ export class FollowerRole {
    */
   append(records: Buffer, leaderEpoch: number, leaderHighWatermark: number): number {
     if (this.#ended) return ErrorCode.NOT_LEADER_OR_FOLLOWER
+    // An Apache Kafka leader sends straight from its file, which it may truncate and refill once it is deposed
+    // (KAFKA-18723). It then refuses the next fetch. If it does not, the epoch is merely damaged, which must not stop
+    // replication.
+    if (this.#refetchedEpoch !== leaderEpoch && hasBatchAfterEpoch(records, leaderEpoch)) {
+      this.#refetchedEpoch = leaderEpoch
+      return ErrorCode.UNKNOWN_LEADER_EPOCH
+    }
     this.#leaderHighWatermark = leaderHighWatermark
     if (records.length > 0) {
       const { errorCode } = this.#log.append(records, { origin: 'replication', leaderEpoch })
@@ -165,4 +174,11 @@ export class FollowerRole {
     await truncating
     this.#onOffsetsChanged()
   }
+}
+
+function hasBatchAfterEpoch(records: Buffer, leaderEpoch: number): boolean {
+  for (let position = 0, size = 0; (size = nextBatch(records, position)) > 0; position += size) {
+    if (batchMagic(records, position) === 2 && batchLeaderEpoch(records, position) > leaderEpoch) return true
+  }
+  return false
 }

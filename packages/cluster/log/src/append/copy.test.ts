@@ -3,9 +3,19 @@
  * loses records to a full disk.
  */
 import { ErrorCode } from '@ottla/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { PartitionLog } from '../partition-log.ts'
-import { batch, CLIENT, makeWorld, openLog, readBatches, type TestWorld, written } from '../testkit.test-support.ts'
+import { OffsetIndex } from '../segment/offset-index.ts'
+import {
+  batch,
+  CLIENT,
+  config,
+  makeWorld,
+  openLog,
+  readBatches,
+  type TestWorld,
+  written,
+} from '../testkit.test-support.ts'
 import type { ReadResult } from '../types.ts'
 
 interface Pair {
@@ -81,4 +91,17 @@ describe('a copy of a log', () => {
     // Make sure that offsets were really reused.
     expect(reused).toBeGreaterThan(10)
   })
+})
+
+it('a follower stores a batch that exceeds a lowered segment.bytes (KAFKA-17375)', async () => {
+  const log = await openLog(makeWorld(0), { config: config({ segmentBytes: 100 }) })
+  expect(log.append(batch(['a'.repeat(200)]), { origin: 'replication', leaderEpoch: 0 }).errorCode).toBe(ErrorCode.NONE)
+})
+
+it('a follower indexes every interval of a large response (KAFKA-806)', async () => {
+  const log = await openLog(makeWorld(0), { config: config({ indexIntervalBytes: 1 }) })
+  const response = Buffer.concat([0, 1, 2, 3].map((baseOffset) => batch(['a'], { baseOffset })))
+  using entries = vi.spyOn(OffsetIndex.prototype, 'append')
+  log.append(response, { origin: 'replication', leaderEpoch: 0 })
+  expect(entries.mock.calls.map(([offset]) => offset)).toEqual([1, 2, 3])
 })
