@@ -397,6 +397,11 @@ export class PartitionLog {
     return this.#log.producers.has(producerId)
   }
 
+  /** True if the log has seen a later epoch of this producer. */
+  isProducerFenced(producerId: number, producerEpoch: number): boolean {
+    return this.#log.producers.isFenced(producerId, producerEpoch)
+  }
+
   /** Discards the producer state derived from batches below `offset`, which were written in another cluster. */
   forgetProducerBelow(producerId: number, offset: number): void {
     this.#log.producers.forgetBelow(producerId, offset)

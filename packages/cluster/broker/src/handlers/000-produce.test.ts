@@ -309,3 +309,19 @@ describe('Produce', () => {
     expect(response.responses.map(({ name }) => name)).toEqual(['orders'])
   })
 })
+
+it.for([
+  ['follows the marker of the previous transaction (KAFKA-18575)', 0, 1, ErrorCode.NONE],
+  ['is overtaken by its own abort marker (KAFKA-19690)', 0, 2, ErrorCode.INVALID_PRODUCER_EPOCH],
+  ['does not start at sequence 0 (KAFKA-18202)', 1, null, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER],
+] as const)('the first batch of a transaction %s', async ([, baseSequence, markerEpoch, errorCode]) => {
+  const node = await started('orders')
+  await produce(node, { orders: batch(['earlier']) })
+  vi.spyOn(node.broker.addPartitionsToTxnManager, 'join').mockImplementation(async () => {
+    const marker = { producerId: 9, committed: false, coordinatorEpoch: 0, transactionVersion: 2 }
+    if (markerEpoch !== null) partitionOf(node, 'orders').appendMarker({ ...marker, producerEpoch: markerEpoch })
+    return () => ErrorCode.NONE
+  })
+  const orders = batch(['a'], { producerId: 9, producerEpoch: 1, baseSequence, transactional: true })
+  expect(codes(await produce(node, { orders }, 13, { transactionalId: 'id' }))).toEqual([errorCode])
+})

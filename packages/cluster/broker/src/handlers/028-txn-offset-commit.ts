@@ -24,7 +24,7 @@ import {
 } from '@ottla/protocol'
 import { groupContext } from '../coordinators/group-context.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
-import { txnOffsetCommitError } from '../transactions/errors.ts'
+import { lateWriteError, txnOffsetCommitError } from '../transactions/errors.ts'
 
 const TOPIC_IDS_SINCE = 6
 const IMPLICIT_ADD_SINCE = 5
@@ -89,7 +89,8 @@ async function verifyTransaction(request: TxnOffsetCommitRequest, { broker, apiV
     addsPartitions,
   })
   const error = errorOf(GROUP_TOPIC, index)
-  return () => txnOffsetCommitError(isStillOpen() ? error : error || ErrorCode.INVALID_TXN_STATE, apiVersion)
+  return () =>
+    txnOffsetCommitError(isStillOpen() ? error : error || lateWriteError(partition.log, producer), apiVersion)
 }
 
 function errorResult(

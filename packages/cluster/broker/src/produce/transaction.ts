@@ -11,7 +11,7 @@ import {
 } from '@ottla/protocol'
 import type { Call } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
-import { produceError } from '../transactions/errors.ts'
+import { lateWriteError, produceError } from '../transactions/errors.ts'
 import { recordsError } from './checks.ts'
 import type { Stage, TransactionVerification } from './work.ts'
 
@@ -45,8 +45,12 @@ export const verifyTransaction: Stage = (work) => {
  */
 export function transactionEndedError(partition: Partition | undefined, records: Buffer, call: Call): number {
   return beginsTransaction(partition, records) && requiresVerification(call)
-    ? ErrorCode.INVALID_TXN_STATE
+    ? lateWriteError(partition.log, producerOf(records))
     : ErrorCode.NONE
+}
+
+function producerOf(records: Buffer): ProducerIdentity {
+  return { producerId: batchProducerId(records, 0), producerEpoch: batchProducerEpoch(records, 0) }
 }
 
 function beginsTransaction(partition: Partition | undefined, records: Buffer): partition is Partition {
@@ -65,8 +69,7 @@ function findFirstBatches(data: ProduceRequestTopicProduceData, topic: TopicImag
     if (records === null || recordsError(records, call.apiVersion) !== ErrorCode.NONE) return []
     const partition = call.broker.replicas.get(topic.id, index)
     if (!beginsTransaction(partition, records)) return []
-    const producer = { producerId: batchProducerId(records, 0), producerEpoch: batchProducerEpoch(records, 0) }
-    return [{ topic: topic.name, partition, producer, sequence: batchBaseSequence(records, 0) }]
+    return [{ topic: topic.name, partition, producer: producerOf(records), sequence: batchBaseSequence(records, 0) }]
   })
 }
 
@@ -95,7 +98,7 @@ async function verifyWithCoordinator(
       const { index } = partition
       const hasEnded = !isStillOpen()
       const error = result(topic, index)
-      const code = error === ErrorCode.NONE && hasEnded ? ErrorCode.INVALID_TXN_STATE : error
+      const code = error === ErrorCode.NONE && hasEnded ? lateWriteError(partition.log, producer) : error
       errors.set(`${index}:${topic}`, checkSequenceOrder(firstBatch, addsPartitions, produceError(code, apiVersion)))
     }
     return (topic, index) => errors.get(`${index}:${topic}`)

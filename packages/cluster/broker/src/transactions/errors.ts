@@ -1,5 +1,17 @@
 /** Maps transaction coordinator errors to those that each client version expects. */
+import type { ProducerIdentity } from '@ottla/coordinator'
+import type { PartitionLog } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
+
+/**
+ * The error for a write that its transaction's marker has overtaken. After a timeout it must be INVALID_PRODUCER_EPOCH,
+ * because INVALID_TXN_STATE is fatal to Kafka Streams (KAFKA-19690).
+ */
+export function lateWriteError(log: PartitionLog | null, { producerId, producerEpoch }: ProducerIdentity): number {
+  return log?.isProducerFenced(producerId, producerEpoch) === true
+    ? ErrorCode.INVALID_PRODUCER_EPOCH
+    : ErrorCode.INVALID_TXN_STATE
+}
 
 /** Old clients do not know PRODUCER_FENCED (KIP-588). */
 export function fencedError(errorCode: number, supportsProducerFenced: boolean): number {

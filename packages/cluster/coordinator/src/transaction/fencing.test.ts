@@ -117,3 +117,9 @@ it('fences an unrelated producer whose epoch is exhausted too', () => {
     shardWith({ producerEpoch }).initProducerId('id', 1000, { producerId: 6, producerEpoch }, 9, 0).records,
   ).toEqual([])
 })
+
+it('aborts a transaction that Apache Kafka began in the last epoch (KAFKA-20090)', () => {
+  const shard = shardWith({ status: 'Ongoing', producerEpoch: MAX_EPOCH })
+  const { records } = shard.initProducerId('id', 1000, null, null, 0)
+  expect(records).toMatchObject([{ value: { status: 'PrepareAbort', producerEpoch: MAX_EPOCH } }])
+})

@@ -89,7 +89,8 @@ export function prepareEnd(
 export function prepareFence(before: Transaction, serverVersion: number, now: number): Transaction {
   return {
     ...prepareEnd(before, false, serverVersion, NO_PRODUCER_ID, now),
-    producerEpoch: before.producerEpoch + 1,
+    // Apache Kafka could begin a transaction in the last epoch (KAFKA-20090).
+    producerEpoch: Math.min(before.producerEpoch + 1, MAX_EPOCH),
     lastProducerEpoch: serverVersion >= EPOCH_PER_TRANSACTION ? before.producerEpoch : NO_EPOCH,
   }
 }

@@ -49,6 +49,11 @@ it('does not let a late marker end the next transaction, but accepts a retried o
   expect(state.endTransaction(1, 6, 0, 2, 0, false)).toBeNull()
 })
 
+it('accepts a marker for a transaction in the last epoch, which cannot be bumped (KAFKA-20090)', () => {
+  const state = stateAfter(batchAt(0, { isTransactional: true, producerEpoch: 0x7fff }))
+  expect(state.checkMarker(1, 0x7fff, 0, 2, 't-0')).toBeNull()
+})
+
 it('keeps a transaction unstable from its first batch until its marker is replicated', () => {
   const state = stateAfter(transactional(0), transactional(1), transactional(2, 2))
   expect(state.endTransaction(1, 5, 0, 3, 0, true)).toMatchObject({ firstOffset: 0 })

@@ -9,6 +9,9 @@ import type { ActiveProducer, AppendOrigin } from '../types.ts'
 import type { ProducerSnapshotEntry } from './producer-snapshot.ts'
 import { MAX_SEQUENCE, type ProducerBatch, RecentBatches } from './recent-batches.ts'
 
+/** A transaction in this epoch ends without a bump (KAFKA-20090). */
+const MAX_PRODUCER_EPOCH = 0x7fff
+
 /** A transaction whose marker was appended. */
 export interface CompletedTransaction {
   readonly producerId: number
@@ -77,6 +80,11 @@ export class ProducerState {
 
   has(producerId: number): boolean {
     return this.#producers.has(producerId)
+  }
+
+  /** True if the partition has seen a later epoch of the producer. */
+  isFenced(producerId: number, producerEpoch: number): boolean {
+    return producerEpoch < (this.#producers.get(producerId)?.epoch ?? NO_PRODUCER_EPOCH)
   }
 
   /** True if the producer has written to an open transaction with this epoch. */
@@ -150,7 +158,8 @@ export class ProducerState {
     if (producer === undefined) return null
     // Since version 2 a marker has a newer epoch than the records of its transaction (KIP-890). If the epochs are the
     // same, the marker is late. It belongs to the previous transaction, and must not end the open one.
-    const isLate = transactionVersion >= 2 && producerEpoch === producer.epoch && producer.currentTxnFirstOffset >= 0
+    const isBumped = transactionVersion >= 2 && producerEpoch < MAX_PRODUCER_EPOCH
+    const isLate = isBumped && producerEpoch === producer.epoch && producer.currentTxnFirstOffset >= 0
     if (producerEpoch < producer.epoch || isLate) {
       return {
         errorCode: ErrorCode.INVALID_PRODUCER_EPOCH,

@@ -82,7 +82,10 @@ it('the threads do not read a batch that the broker rejects anyway', async () =>
   expect(summarize).not.toHaveBeenCalled()
 })
 
-it('a batch is rejected if its transaction is aborted while a thread reads it', async () => {
+it.for([
+  ['its producer', ErrorCode.INVALID_TXN_STATE],
+  ['a timeout', ErrorCode.INVALID_PRODUCER_EPOCH],
+] as const)('a batch is rejected if %s aborts its transaction while a thread reads it', async ([cause, errorCode]) => {
   const machine = new SimMachine(10)
   const { clock } = machine
   const pause = (): Promise<void> => clock.drive(new Promise((resolve) => clock.schedule(1000, resolve)))
@@ -94,7 +97,7 @@ it('a batch is rejected if its transaction is aborted while a thread reads it', 
   await clock.drive(control.request(FindCoordinatorRequestType, FindCoordinatorResponseType, 2, find))
   await pause()
   // With these old versions, the marker has the same epoch as the records.
-  const init = InitProducerIdRequestType.create({ transactionalId, transactionTimeoutMs: 60_000 })
+  const init = InitProducerIdRequestType.create({ transactionalId, transactionTimeoutMs: 5000 })
   const { producerId, producerEpoch } = await clock.drive(
     control.request(InitProducerIdRequestType, InitProducerIdResponseType, 1, init),
   )
@@ -119,8 +122,9 @@ it('a batch is rejected if its transaction is aborted while a thread reads it', 
   const late = write(CompressionCodec.ZSTD, 1)
   await pause()
   const abort = EndTxnRequestType.create({ transactionalId, producerId, producerEpoch, committed: false })
-  await clock.drive(control.request(EndTxnRequestType, EndTxnResponseType, 1, abort))
+  if (cause === 'a timeout') await clock.runFor(15_000)
+  else await clock.drive(control.request(EndTxnRequestType, EndTxnResponseType, 1, abort))
   await pause()
   reading.resolve(null)
-  expect((await clock.drive(late)).errorCode).toBe(ErrorCode.INVALID_TXN_STATE)
+  expect((await clock.drive(late)).errorCode).toBe(errorCode)
 })
