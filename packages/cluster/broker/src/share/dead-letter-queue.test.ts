@@ -36,11 +36,13 @@ describe('the dead letter queue of a share group', () => {
   it('gets rejected records, with the reason', async () => {
     const { node, member } = await started({ 'errors.deadletterqueue.copy.record.enable': 'true' })
     await makeTopic(node, QUEUE, { configs: { 'errors.deadletterqueue.group.enable': 'true' } })
+    const rejectedAtMs = Math.floor(node.clock.now())
     expect(await member.acknowledge({ '1-1': REJECT })).toBe(0)
     await node.settle()
     const from = { topic: 'orders', partition: '0', group: 'workers' }
     const message = 'Offset rejected by client.'
     expect(await deadLettersIn(node)).toEqual([['b', { ...from, offset: '1', 'delivery.count': '1', message }]])
+    expect(await partitionOf(node, QUEUE).log!.offsetForTimestamp(rejectedAtMs)).toMatchObject({ offset: 0 })
   })
 
   it('marks the copy of a corrupt record, and logs a warning', async () => {

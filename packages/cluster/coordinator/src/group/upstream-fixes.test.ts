@@ -230,7 +230,10 @@ describe('a classic member of a consumer group', () => {
   ] as const)('is refused if %s', ([, migrationPolicy, metadata]) => {
     const world = newWorld({ migrationPolicy })
     join(world, 'a')
-    expect(joinClassic(world, 'pod', metadata).errorCode).toBe(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    expect(joinClassic(world, 'pod', metadata)).toMatchObject({
+      errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+      memberId: '',
+    })
   })
 })
 

@@ -48,12 +48,12 @@ export function join(
   now: number,
 ): Outcome {
   const { context, protocols, reply } = operation
-  if (scope.config.consumer.migrationPolicy === 'disabled') throw inconsistentProtocol(operation.memberId)
+  if (scope.config.consumer.migrationPolicy === 'disabled') throw inconsistentProtocol()
   const isUnknown = operation.memberId === ''
   const memberId = isUnknown ? generateMemberId('', scope.random).slice(1) : operation.memberId
   checkSize(scope, group, memberId, operation.groupInstanceId)
   const member = classicMemberMetadata({ ...operation, ...context })
-  if (member === null || !supportsProtocols(group, operation)) throw inconsistentProtocol(memberId)
+  if (member === null || !supportsProtocols(group, operation)) throw inconsistentProtocol()
   if (isUnknown && member.instanceId === null && context.apiVersion >= FIRST_VERSION_THAT_REQUIRES_MEMBER_ID) {
     throw new GroupError(ErrorCode.MEMBER_ID_REQUIRED, '', memberId)
   }
@@ -104,8 +104,8 @@ function joinResponse(memberId: string, generationId: number, protocolName: stri
   return createJoinGroupResponse({ memberId, generationId, protocolType: CONSUMER_PROTOCOL_TYPE, protocolName })
 }
 
-function inconsistentProtocol(memberId: string): GroupError {
-  return new GroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '', memberId)
+function inconsistentProtocol(): GroupError {
+  return new GroupError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '')
 }
 
 /** All members with the classic protocol need a common protocol, in case the group becomes a classic group again. */

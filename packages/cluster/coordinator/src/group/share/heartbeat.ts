@@ -95,7 +95,7 @@ export function heartbeat(
   let assignment = assigned
   if (assigned.epoch !== targets.epoch) {
     assignment = { epoch: targets.epoch, previousEpoch: assigned.epoch, partitions: new Set(target) }
-  } else if (hasTopicChanges) {
+  } else if (hasTopicChanges || !isSameSet(assigned.partitions, new Set(target))) {
     assignment = { ...assigned, partitions: new Set(target) }
   }
   if (assignment !== assigned) records.push(assignmentRecord(groupId, memberId, assignment))
