@@ -26,3 +26,9 @@ it('discards a block if the floor rises during its allocation', async () => {
 it('takes no ids from a refused allocation', async () => {
   expect(await producerIds(() => 0, ErrorCode.STALE_BROKER_EPOCH).next()).toHaveProperty('errorCode')
 })
+
+it('returns a retriable error while no controller can be reached (KAFKA-19990)', async () => {
+  const send = () => Promise.reject(new Error('no active controller responded'))
+  const ids = new ProducerIds({ send } as never, () => ({ brokerId: 1, brokerEpoch: 1 }))
+  expect(await ids.next()).toEqual({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS })
+})

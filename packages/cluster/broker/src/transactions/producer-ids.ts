@@ -45,6 +45,9 @@ export class ProducerIds {
       this.#nextId = response.producerIdStart
       this.#blockEnd = response.producerIdStart + response.producerIdLen
       return ErrorCode.NONE
+    } catch {
+      // Producers retry after this error. The broker's heartbeats use the same controller, and log why it fails.
+      return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
     } finally {
       this.#allocating = null
     }
