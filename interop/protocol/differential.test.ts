@@ -23,6 +23,7 @@ import { fetchLives } from './differential/cases/fetch-lives.ts'
 import * as frames from './differential/cases/frames.ts'
 import { groupLives } from './differential/cases/group-lives.ts'
 import * as groups from './differential/cases/groups.ts'
+import { heartbeatGroups } from './differential/cases/heartbeat-groups.ts'
 import * as hostile from './differential/cases/hostile.ts'
 import { hostileFrames } from './differential/cases/hostile-frames.ts'
 import { mutations } from './differential/cases/mutations.ts'
@@ -125,6 +126,7 @@ const conversations: readonly Conversation[] = [
   ]),
   mutations('configs', ['DescribeConfigs', 'IncrementalAlterConfigs', 'AlterConfigs']),
   frames.defaults,
+  heartbeatGroups,
 ]
 
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAAAw'

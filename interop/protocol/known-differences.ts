@@ -21,6 +21,7 @@ export const onPurpose: readonly string[] = [
   'A request with more than 50,000 array elements closes its connection. Producer, consumer and replica requests that list partitions may contain 200,000.',
   'If stored records are damaged, Ottla sets the files aside and copies the partition again from another replica. Without one, it does not serve the partition. Apache Kafka truncates the log there and loses what follows.',
   'A consumer group whose members send unreadable metadata completes its join. In Apache Kafka it hangs.',
+  'In consumer and streams groups (KIP-848, KIP-1071), the offset of a quiet partition is renewed while a member subscribes to its topic. Apache Kafka counts its retention from the last commit, so it can expire during a short restart.',
   'After a crash a single node serves clients as soon as its log is recovered. Apache Kafka waits until its old registration expires.',
   'DescribeConfigs, DescribeGroups, DescribeProducers and OffsetFetch close the connection if one request repeats the same resources more than 64 times.',
   'All fetch sessions together hold at most 500,000 partitions. After that a client works without a session.',
@@ -32,6 +33,12 @@ export const onPurpose: readonly string[] = [
   'A client must authenticate within 30 s, with requests of at most 64 KiB. A listener has at most 1,000 connections that have not authenticated.',
   'At `max.connections`, a new connection replaces one that has not authenticated or is idle. In Apache Kafka it waits.',
   'The reported start offset of a share group includes its latest acknowledgements. In Apache Kafka it can lag behind them.',
+  'A share group stores its start offset as soon as it first fetches a partition. Apache Kafka stores it with the first acknowledgement, so an earlier leader change can skip records.',
+  'A regex subscription (KIP-848) is resolved within the heartbeat that brings it. Apache Kafka assigns its topics one heartbeat later.',
+  'A streams member that reports other tasks than it was assigned gets its assignment again, in case a response was lost.',
+  'A group always rebalances when it is downgraded to the classic protocol, so that one member knows that it is the leader.',
+  'A commit after a transaction timeout gets PRODUCER_FENCED, from which Kafka Streams recovers. Apache Kafka 4.4 responds with INVALID_TXN_STATE.',
+  'A fenced producer that asks for a new epoch does not abort the transaction of its successor.',
 ]
 
 /** How many of KafkaJS's tests pass with `ottla/kafkajs`. `kafkajs-suite.test.ts` runs them. */

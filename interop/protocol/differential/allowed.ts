@@ -74,11 +74,19 @@ export const allowed: readonly Allowed[] = [
     reason: 'Ottla stores the tag once.',
   },
   {
-    request: 'StreamsGroupHeartbeat',
-    label: /^StreamsGroupHeartbeat v\d /,
+    request: 'ConsumerGroupHeartbeat, ShareGroupHeartbeat and StreamsGroupHeartbeat',
+    label: /^(Consumer|Share|Streams)GroupHeartbeat v\d /,
     path: /^\.heartbeatIntervalMs$/,
     reason:
-      'A client that waits for tasks or internal topics may ask again sooner, so that its application starts sooner.',
+      'A member that waits for partitions, tasks or internal topics gets a heartbeat interval of 500 ms, so that a rebalance completes sooner.',
+  },
+  {
+    request: 'ShareGroupHeartbeat and ShareGroupDescribe after AlterShareGroupOffsets',
+    label: /^ShareGroup(Heartbeat|Describe) v1 workers-/,
+    path: /\.(group|assignment|member)Epoch$/,
+    when: (reference, value) => value === Number(reference) + 1,
+    reason:
+      'The epochs are one higher, because altering offsets bumps the group epoch. Apache Kafka adopted this after 4.4 (KAFKA-20910).',
   },
   {
     request: 'Metadata with an array length of 2^31 or more',

@@ -55,10 +55,10 @@ export class CurrentLeaders {
 
   of({ topicId, partition }: SessionPartition, errorCode: number): { leaderId: number; leaderEpoch: number } {
     const { broker, connection } = this.#call
-    const registration =
-      errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH
-        ? broker.metadata.image.topics.partition(topicId, partition)
-        : undefined
+    const hasMoved = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH
+    // Clients read the field only after these errors. Otherwise it keeps its default.
+    if (!hasMoved) return { leaderId: 0, leaderEpoch: 0 }
+    const registration = broker.metadata.image.topics.partition(topicId, partition)
     if (registration === undefined) return { leaderId: -1, leaderEpoch: -1 }
     const { leader: leaderId, leaderEpoch } = registration
     const node = liveEndpointOf(broker, leaderId, connection)

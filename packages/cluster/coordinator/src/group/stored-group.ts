@@ -2,7 +2,7 @@
 import { type Timeline, TimelineMap, TimelineValue } from '@ottla/base'
 
 /** The epoch of a new group that has no record yet. The first record of the group has the next epoch. */
-export const FIRST_EPOCH = 1
+const FIRST_EPOCH = 1
 
 interface GroupMetadata {
   readonly epoch: number
@@ -22,17 +22,15 @@ export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target
   protected readonly groupRecord: TimelineValue<Metadata | null>
   protected readonly targetRecord: TimelineValue<TargetMetadata | null>
   readonly #noTarget: Target
-  readonly #firstAssignmentEpoch: number
 
-  /** `noTarget` and `firstAssignmentEpoch` apply until there is a record. */
-  constructor(timeline: Timeline, noTarget: Target, firstAssignmentEpoch = 0) {
+  /** `noTarget` applies until there is a record. */
+  constructor(timeline: Timeline, noTarget: Target) {
     this.members = new TimelineMap(timeline)
     this.targets = new TimelineMap(timeline)
     this.assignments = new TimelineMap(timeline)
     this.groupRecord = new TimelineValue<Metadata | null>(timeline, null)
     this.targetRecord = new TimelineValue<TargetMetadata | null>(timeline, null)
     this.#noTarget = noTarget
-    this.#firstAssignmentEpoch = firstAssignmentEpoch
   }
 
   /** Grows with each change of members, subscriptions or topics. */
@@ -47,7 +45,7 @@ export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target
 
   /** The group epoch for which the target assignment was computed. */
   get assignmentEpoch(): number {
-    return this.targetRecord.value?.assignmentEpoch ?? this.#firstAssignmentEpoch
+    return this.targetRecord.value?.assignmentEpoch ?? FIRST_EPOCH
   }
 
   /** In ms since 1970. 0 if it is unknown. */

@@ -5,7 +5,7 @@ import type {
   StreamsGroupMetadataValue,
   StreamsGroupTopologyValue,
 } from '@ottla/protocol'
-import { FIRST_EPOCH, StoredGroup, setOrDelete } from '../stored-group.ts'
+import { StoredGroup, setOrDelete } from '../stored-group.ts'
 import type { MemberAssignment } from './reconcile.ts'
 import type { StreamsRecord } from './streams-records.ts'
 import { NO_TASKS, type Tasks, taskEpochs, taskSet } from './tasks.ts'
@@ -19,7 +19,7 @@ export class StoredStreamsGroup extends StoredGroup<
   readonly #topology: TimelineValue<StreamsGroupTopologyValue | null>
 
   constructor(timeline: Timeline) {
-    super(timeline, NO_TASKS, FIRST_EPOCH)
+    super(timeline, NO_TASKS)
     this.#topology = new TimelineValue<StreamsGroupTopologyValue | null>(timeline, null)
   }
 
