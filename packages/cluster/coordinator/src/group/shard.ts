@@ -103,6 +103,8 @@ export class GroupShard implements Shard<GroupRecord> {
   readonly #scope: ClassicScope & ConsumerScope & ShareScope & StreamsScope
   /** Groups in memory. Each of them is also in `state.classic` after the replay of its first record. */
   readonly #classicGroups = new Map<string, ClassicGroup>()
+  /** Downgraded groups whose rebalance begins as soon as they are in memory. */
+  readonly #awaitingRebalance = new Set<string>()
   /** null once the shard is loaded. */
   #downgrades: UnfinishedDowngrades | null = new UnfinishedDowngrades()
 
@@ -145,13 +147,11 @@ export class GroupShard implements Shard<GroupRecord> {
       const group = this.classicGroup(groupId)
       if (group === null) continue
       this.#startSessions(group)
-      if (group.size > this.#scope.config.maxSize) {
-        // The limit was lowered. The members that rejoin last are refused.
-        const { records } = prepareRebalance(this.#scope, group, now)
-        assert(records.length === 0, 'a group of members that have not rejoined has nothing to write')
+      // If the size limit was lowered, the members that rejoin last are refused.
+      if (group.size > this.#scope.config.maxSize || this.#downgrades?.groupIds.has(groupId) === true) {
+        this.#rebalanceLoaded(group, now)
       }
     }
-    for (const groupId of this.#downgrades?.groupIds ?? []) this.#rebalanceSoon(groupId)
     this.#downgrades = null
     for (const [groupId, group] of this.state.consumer) scheduleAllTimeouts(this.#scope, groupId, group)
     for (const [groupId, group] of this.state.streams) watchStreamsGroup(this.#scope, groupId, group)
@@ -176,6 +176,10 @@ export class GroupShard implements Shard<GroupRecord> {
     if (value === undefined) return null
     const group = loadGroup(groupId, value)
     this.#classicGroups.set(groupId, group)
+    if (this.#awaitingRebalance.delete(groupId) && group.state === 'Stable') {
+      this.#startSessions(group)
+      this.#rebalanceLoaded(group, group.stateTimestamp)
+    }
     return group
   }
 
@@ -556,14 +560,24 @@ export class GroupShard implements Shard<GroupRecord> {
     return records
   }
 
-  /** Schedules the rebalance that follows a downgrade, to run after the classic group's record is replayed. */
+  /**
+   * Arranges the rebalance that follows a downgrade. It begins once the classic group's record is replayed, with the
+   * first request or the timer, so that no request finds the group stable.
+   */
   #rebalanceSoon(groupId: string): void {
-    this.#scope.timers.schedule(`classic-again/${groupId}`, 0, (now) => {
-      const group = this.classicGroup(groupId)
-      if (group !== null && group.size > 0) this.#startSessions(group)
-      if (group?.state !== 'Stable') return { records: [], reply: undefined }
-      return { records: prepareRebalance(this.#scope, group, now).records, reply: undefined }
+    // A downgrade whose records were lost may have left its group in memory.
+    this.#unloadGroup(groupId)
+    this.#awaitingRebalance.add(groupId)
+    this.#scope.timers.schedule(`classic-again/${groupId}`, 0, () => {
+      this.classicGroup(groupId)
+      this.#awaitingRebalance.delete(groupId)
+      return { records: [], reply: undefined }
     })
+  }
+
+  #rebalanceLoaded(group: ClassicGroup, now: number): void {
+    const { records } = prepareRebalance(this.#scope, group, now)
+    assert(records.length === 0, 'a group of members that have not rejoined has nothing to write')
   }
 
   #startSessions(group: ClassicGroup): void {

@@ -203,11 +203,24 @@ describe('a classic member of a consumer group', () => {
     const { memberId } = joinClassic(world, 'pod', subscription(['u']))
     for (const proceed of [() => {}, () => world.reload()]) {
       proceed()
-      world.advance(0)
       expect(world.shard.describeGroups(['g'], 6)).toMatchObject([
         { groupState: 'PreparingRebalance', members: [{ memberId, groupInstanceId: 'pod' }] },
       ])
     }
+  })
+
+  it('downgrades the group afresh if the first downgrade was lost', () => {
+    const world = newWorld()
+    join(world, 'a')
+    joinClassic(world, 'first')
+    world.autoCommit = false
+    beat(world, { memberId: 'a', memberEpoch: -1 })
+    world.advance(0)
+    world.fail(ErrorCode.COORDINATOR_NOT_AVAILABLE)
+    world.autoCommit = true
+    joinClassic(world, 'second')
+    beat(world, { memberId: 'a', memberEpoch: -1 })
+    expect(world.shard.describeGroups(['g'], 6)[0]!.members).toHaveLength(2)
   })
 
   it('rejoins only once the new assignment exists (KAFKA-20272)', () => {
