@@ -35,6 +35,7 @@ export const OPTIONS: ControllerOptions = {
   sessionTimeoutMs: 9000,
   maxIdleIntervalMs: 500,
   leaderBalanceIntervalMs: 0,
+  uncleanElectionIntervalMs: 300_000,
   bootstrapRecords: bootstrapRecords('4.3-IV0')!,
 }
 

@@ -33,6 +33,8 @@ export interface ControllerOptions {
   readonly maxIdleIntervalMs: number
   /** The interval between automatic preferred leader elections. 0 means never. */
   readonly leaderBalanceIntervalMs: number
+  /** The interval between checks for offline partitions that allow an unclean election. */
+  readonly uncleanElectionIntervalMs: number
   /** The first records of an empty log, from bootstrap.checkpoint or from the function `bootstrapRecords`. */
   readonly bootstrapRecords: readonly MetadataRecord[]
 }
@@ -73,6 +75,7 @@ export function controllerOptionsOf(
           },
     sessionTimeoutMs: config.number('broker.session.timeout.ms'),
     maxIdleIntervalMs: config.number('metadata.max.idle.interval.ms'),
+    uncleanElectionIntervalMs: config.number('unclean.leader.election.interval.ms'),
     leaderBalanceIntervalMs: config.boolean('auto.leader.rebalance.enable')
       ? config.number('leader.imbalance.check.interval.seconds') * 1000
       : 0,

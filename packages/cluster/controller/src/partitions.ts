@@ -94,6 +94,14 @@ export class PartitionControl {
     return this.#changes(({ partition }) => partition.leader === LEADER_NONE, change)
   }
 
+  /** Returns the elections for offline partitions whose topics allow unclean ones. */
+  uncleanElections(): MetadataRecord[] {
+    return this.#changes(
+      ({ topic, partition }) => partition.leader === LEADER_NONE && this.allowsUncleanElection(topic),
+      {},
+    )
+  }
+
   /** Returns the changes of all partitions with a replica in one of these lost directories of the broker. */
   changesInDirectories(brokerId: number, directories: readonly Uuid[]): MetadataRecord[] {
     return this.#changes(

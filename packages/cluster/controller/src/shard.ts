@@ -102,6 +102,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
   readonly configs: ConfigControl
   readonly #options: ControllerOptions
   readonly #host: ControllerHost
+  readonly #partitions: PartitionControl
   readonly #brokers: BrokerControl
   readonly #topics: TopicRequests
   readonly #elections: ElectionControl
@@ -116,6 +117,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     this.#host = host
     this.configs = new ConfigControl(this.state, options)
     const partitions = new PartitionControl(this.state, this.configs)
+    this.#partitions = partitions
     this.#brokers = new BrokerControl(this.state, options, partitions, () => host.voters?.() ?? [])
     const topics = new TopicControl(this.state, options, { configs: this.configs, partitions, random })
     const quota = new MutationQuota(this.state, options.mutationBurstSeconds)
@@ -141,6 +143,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     for (const id of this.state.brokers.keys()) this.#extendSession(id)
     this.#scheduleNoOp()
     this.#scheduleTokenCheck()
+    this.#scheduleUncleanElections()
     this.#scheduleBalance(this.#options.leaderBalanceIntervalMs)
   }
 
@@ -148,6 +151,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     this.#host.timers.cancel('no-op')
     this.#host.timers.cancel('delegation-tokens')
     this.#host.timers.cancel('balance')
+    this.#host.timers.cancel('unclean-elections')
     for (const id of this.state.brokers.keys()) this.#host.timers.cancel(sessionKey(id))
   }
 
@@ -352,6 +356,14 @@ export class ControllerShard implements Shard<MetadataRecord> {
       const records = this.#elections.balanceLeaders()
       this.#scheduleBalance(records.length === MAX_BALANCED_PARTITIONS ? 0 : leaderBalanceIntervalMs)
       return { records, reply: undefined }
+    })
+  }
+
+  /** If unclean elections are enabled for a partition that is already offline, no broker event would trigger one. */
+  #scheduleUncleanElections(): void {
+    this.#host.timers.schedule('unclean-elections', this.#options.uncleanElectionIntervalMs, () => {
+      this.#scheduleUncleanElections()
+      return { records: this.#partitions.uncleanElections(), reply: undefined }
     })
   }
 
