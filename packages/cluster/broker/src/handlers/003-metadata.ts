@@ -230,7 +230,8 @@ function describePartition(
   const { cluster } = image
   const { listenerName } = connection
   const { leader, leaderEpoch } = partition
-  const isShown = (id: number) => apiVersion > 0 || hasListener(cluster, id, listenerName)
+  const isShown = (id: number) =>
+    apiVersion > 0 || (hasListener(cluster, id, listenerName) && !cluster.broker(id)!.fenced)
   const replicaNodes = partition.replicas.filter(isShown)
   const isrNodes = partition.isr.filter(isShown)
   const result = createMetadataResponsePartition({

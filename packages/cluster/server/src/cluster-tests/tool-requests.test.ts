@@ -6,11 +6,15 @@ import {
   createListOffsetsRequest,
   createListOffsetsRequestListOffsetsPartition,
   createListOffsetsRequestListOffsetsTopic,
+  createMetadataRequest,
+  createMetadataRequestTopic,
   ErrorCode,
   IncrementalAlterConfigsRequestType,
   IncrementalAlterConfigsResponseType,
   ListOffsetsRequestType,
   ListOffsetsResponseType,
+  MetadataRequestType,
+  MetadataResponseType,
 } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { hostOf, type Roles, SimCluster } from './cluster.test-support.ts'
@@ -106,4 +110,18 @@ it('lets a client of the controller lift a cordon, but not add one', async () =>
   expect(await cordon('/kafka,/typo')).toBe(ErrorCode.INVALID_CONFIG)
   expect(await cordon('/kafka')).toBe(ErrorCode.NONE)
   expect(await cordon('')).toBe(ErrorCode.NONE)
+})
+
+it('omits the replicas of a stopped broker from Metadata v0 only', async () => {
+  const { cluster, clock, admin, connect } = await start()
+  await clock.drive(admin.topics.create({ name: 'orders', assignments: [[1, 2]] }))
+  await cluster.stop(2)
+  const broker = await connect(1, 9092)
+  const partitionIn = async (version: number) => {
+    const request = createMetadataRequest({ topics: [createMetadataRequestTopic({ name: 'orders' })] })
+    const { topics } = await clock.drive(broker.request(MetadataRequestType, MetadataResponseType, version, request))
+    return topics[0]!.partitions[0]
+  }
+  expect(await partitionIn(0)).toMatchObject({ errorCode: ErrorCode.REPLICA_NOT_AVAILABLE, replicaNodes: [1] })
+  expect(await partitionIn(1)).toMatchObject({ errorCode: ErrorCode.NONE, replicaNodes: [1, 2] })
 })
