@@ -1,5 +1,5 @@
 /** Handles UpdateFeatures: raises and lowers the finalised levels of features (KIP-584, KIP-778). */
-import { ConfigResourceType, METADATA_VERSION, versionedRecord } from '@ottla/metadata'
+import { ConfigResourceType, ELR_SINCE, METADATA_VERSION, versionedRecord } from '@ottla/metadata'
 import {
   createConfigRecord,
   createFeatureLevelRecord,
@@ -43,6 +43,12 @@ export class FeatureControl {
       levels.set(update.feature, update.level)
     }
     const metadataVersion = levels.get(METADATA_VERSION) ?? this.#state.metadataVersion
+    if ((levels.get(ELR_FEATURE) ?? 0) > 0 && metadataVersion < ELR_SINCE) {
+      throw new ControllerError(
+        ErrorCode.INVALID_UPDATE_VERSION,
+        `${ELR_FEATURE} requires metadata.version 4.0-IV1 or later.`,
+      )
+    }
     return updates.flatMap(({ feature: name, level: featureLevel }) => {
       if ((this.#state.features.get(name) ?? 0) === featureLevel) return []
       const record = versionedRecord(

@@ -48,6 +48,11 @@ it.for<[string, Request, string]>([
   ['a topic that overloads a broker', topic({ numPartitions: 30 }), 'POLICY_VIOLATION'],
   ['new partitions that overload a broker', partitions(31), 'POLICY_VIOLATION'],
   ['a password without a user', password({ name: '' }), 'UNACCEPTABLE_CREDENTIAL'],
+  [
+    'an invalid password that is repeated',
+    ['AlterUserScramCredentials', { upsertions: [1, 2].map((mechanism) => ({ name: '', mechanism })) }],
+    'UNACCEPTABLE_CREDENTIAL',
+  ],
   ['a weakly hashed password', password({ iterations: 4095 }), 'UNACCEPTABLE_CREDENTIAL'],
   ['a password that is too expensive to check', password({ iterations: 16_385 }), 'UNACCEPTABLE_CREDENTIAL'],
   ['a quota of zero', quota('producer_byte_rate', 0), 'INVALID_REQUEST'],
@@ -133,4 +138,20 @@ it.for<[string, string[]]>([
   const configs = [{ name: 'cordoned.log.dirs', configOperation: 0, value: '*' }]
   const resources = [{ resourceType: ConfigResourceType.BROKER, resourceName: '1', configs }]
   expect(errorsOf(await forward(host, 'IncrementalAlterConfigs', { resources }))).toEqual(errors)
+})
+
+it.for<[string, string, Request, string]>([
+  ['a password', '3.5-IV1', password({}), 'UNSUPPORTED_VERSION'],
+  [
+    'eligible leader replicas',
+    '4.0-IV0',
+    [
+      'UpdateFeatures',
+      { featureUpdates: [{ feature: 'eligible.leader.replicas.version', maxVersionLevel: 1, upgradeType: 1 }] },
+    ],
+    'INVALID_UPDATE_VERSION',
+  ],
+])('rejects %s at metadata.version %s, which has no records for that', async ([, release, request, error]) => {
+  const host = await activated({ bootstrapRecords: bootstrapRecords(release)! })
+  expect(errorsOf(await forward(host, ...request))).toEqual([error])
 })

@@ -14,6 +14,7 @@ import {
   createUserScramCredentialRecord,
   ErrorCode,
   type MetadataRecord,
+  metadataVersionNamed,
 } from '@ottla/protocol'
 import { type ControllerState, scramKey } from './state.ts'
 
@@ -22,6 +23,7 @@ const HASHES = new Map([
   [1, 'sha256'],
   [2, 'sha512'],
 ] as const)
+const SCRAM_SINCE = metadataVersionNamed('3.5-IV2')!.level
 const MIN_ITERATIONS = 4096
 const MAX_ITERATIONS = 16_384
 
@@ -37,7 +39,9 @@ export function alterScramCredentials(
 ): { readonly records: MetadataRecord[]; readonly response: AlterUserScramCredentialsResponse } {
   const changes = new Map<string, MetadataRecord | ApiError>()
   const put = (user: string, change: () => MetadataRecord | ApiError): void => {
-    changes.set(user, changes.has(user) ? DUPLICATE_USER : change())
+    const earlier = changes.get(user)
+    if (earlier === undefined) changes.set(user, state.metadataVersion < SCRAM_SINCE ? UNSUPPORTED : change())
+    else if (!('errorCode' in earlier)) changes.set(user, DUPLICATE_USER)
   }
   for (const { name, mechanism } of deletions) {
     put(name, () => {
@@ -89,6 +93,10 @@ export function deletedUsers(
   return new Set(last.map(({ name }) => `User:${name}`))
 }
 
+const UNSUPPORTED: ApiError = {
+  errorCode: ErrorCode.UNSUPPORTED_VERSION,
+  errorMessage: 'The current metadata.version does not support SCRAM',
+}
 const DUPLICATE_USER: ApiError = {
   errorCode: ErrorCode.DUPLICATE_RESOURCE,
   errorMessage: 'A user credential cannot be altered twice in the same request',

@@ -56,6 +56,7 @@ export {
   DIRECTORY_UNASSIGNED,
   DIRECTORY_UNVERIFIED,
   directoryOf,
+  ELR_SINCE,
   isOnlineDirectory,
   isReportedOffline,
   LEADER_NONE,

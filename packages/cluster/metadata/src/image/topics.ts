@@ -168,7 +168,7 @@ function directoriesFor(replicas: readonly number[], before: PartitionRegistrati
 
 /** The metadata versions whose partition records have directories (3.7-IV2) and eligible leader replicas (4.0-IV1). */
 const DIRECTORIES_SINCE = 17
-const ELR_SINCE = 23
+export const ELR_SINCE = 23
 
 export function partitionRecordOf(
   topicId: Uuid,
