@@ -80,11 +80,11 @@ describe('a replication quota', () => {
     expect(responses).toMatchObject([{ errorCode: 0 }])
   }
 
-  /** Broker 2 begins to copy a partition of 11 kB. Each fetch brings 2 kB. */
-  async function addReplica(side: (typeof SIDES)[number], bytesPerSecond: string): Promise<TestCluster> {
+  /** Broker 2 begins to copy a partition with 570 bytes per record. Each fetch brings 2 kB. */
+  async function addReplica(side: (typeof SIDES)[number], bytesPerSecond: string, records = 20): Promise<TestCluster> {
     const cluster = await TestCluster.start(2, { 'replica.fetch.max.bytes': '2000' })
     await cluster.createTopic('orders', [1])
-    for (let at = 0; at < 20; at++) expect(await cluster.produced(1, 'orders', 'x'.repeat(500))).toBe(0)
+    for (let at = 0; at < records; at++) expect(await cluster.produced(1, 'orders', 'x'.repeat(500))).toBe(0)
     await set(cluster, 4, '', `${side}.replication.throttled.rate`, bytesPerSecond)
     await set(cluster, 2, 'orders', `${side}.replication.throttled.replicas`, side === 'leader' ? '0:1' : '0:2')
     const partitions = [{ partitionIndex: 0, replicas: [1, 2], unknownTags: null }]
@@ -102,6 +102,14 @@ describe('a replication quota', () => {
     const before = cluster.clock.monotonic()
     await cluster.until('the new replica is in sync', () => inSync(cluster))
     expect(cluster.clock.monotonic() - before).toBeGreaterThan(5000)
+  })
+
+  it.each(SIDES)('allows the configured rate, even if that takes many fetches per second (on the %s)', async (side) => {
+    const cluster = await addReplica(side, '100000', 600)
+    await cluster.clock.runFor(2000)
+    expect(inSync(cluster)).toBe(false)
+    await cluster.clock.runFor(3000)
+    expect(inSync(cluster)).toBe(true)
   })
 
   it.each(SIDES)('can be raised while a replica waits (on the %s)', async (side) => {

@@ -7,6 +7,9 @@ import { type Clock, TokenBucket } from '@ottla/base'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { Partition } from '../replication/partition.ts'
 
+/** Followers may use the default of `replica.fetch.wait.max.ms`, even if this broker has a lower value. */
+const MIN_FETCH_WAIT_MS = 500
+
 export interface ReplicationQuotaOptions {
   readonly side: 'leader' | 'follower'
   readonly brokerId: number
@@ -38,7 +41,9 @@ export class ReplicationQuota {
   #currentBucket(): TokenBucket {
     const { side, metadata } = this.#options
     const perSecond = Number(metadata.configs.brokerValue(`${side}.replication.throttled.rate`))
-    this.#bucket.limit = { perSecond, burst: 0 }
+    // A throttled partition sits out a whole fetch, and must then be able to catch up on that time.
+    const burstMs = 2 * Math.max(MIN_FETCH_WAIT_MS, Number(metadata.configs.brokerValue('replica.fetch.wait.max.ms')))
+    this.#bucket.limit = { perSecond, burst: (perSecond * burstMs) / 1000 }
     return this.#bucket
   }
 
