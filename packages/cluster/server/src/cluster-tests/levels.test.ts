@@ -5,11 +5,14 @@
 import { bootstrapRecords } from '@ottla/controller'
 import {
   createDescribeClusterRequest,
+  createUpdateFeaturesRequest,
+  createUpdateFeaturesRequestFeatureUpdateKey,
   DescribeClusterRequestType,
   DescribeClusterResponseType,
   ErrorCode,
   type MetadataRecord,
   metadataVersions,
+  UpdateFeaturesRequestType,
 } from '@ottla/protocol'
 import { formatStorage, METADATA_LOG_DIR } from '@ottla/raft'
 import { describe, expect, it } from 'vitest'
@@ -92,4 +95,17 @@ it.for([
   const request = createDescribeClusterRequest({ endpointType: 2 })
   const response = await clock.drive(peer.request(DescribeClusterRequestType, DescribeClusterResponseType, 1, request))
   expect(response.errorCode).toBe(errorCode)
+})
+
+it('registers a running controller once metadata.version allows it', async () => {
+  const machine = await formatted(1, bootstrapRecords('3.6-IV2')!)
+  const node = await machine.clock.drive(machine.start(CONFIG))
+  const featureUpdates = [
+    createUpdateFeaturesRequestFeatureUpdateKey({ feature: 'metadata.version', maxVersionLevel: 15 }),
+  ]
+  await machine.clock.drive(
+    node.broker.controller.send(UpdateFeaturesRequestType, createUpdateFeaturesRequest({ featureUpdates })),
+  )
+  await machine.clock.runFor(3000)
+  expect([...node.metadataImage.cluster.controllers.keys()]).toEqual([1])
 })

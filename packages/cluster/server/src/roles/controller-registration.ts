@@ -39,11 +39,15 @@ export function registerController(
   const request = requestOf(options, randomUuid(world.random), listeners)
   let timer: Timer | null = null
   let closed = false
-  /** Returns null if there is nothing more to do, or the reason for another attempt. */
+  /** Returns the reason for a failure, or null. */
   const register = async (): Promise<string | null> => {
     await cluster.caughtUp()
-    // With an older metadata.version, there is no record for the registration.
-    if (closed || (loader.image.features.metadataVersion ?? 0) < CONTROLLER_REGISTRATIONS_SINCE) return null
+    if (closed) return null
+    // An older metadata.version has no record for the registration, but may be upgraded at any time.
+    if ((loader.image.features.metadataVersion ?? 0) < CONTROLLER_REGISTRATIONS_SINCE) {
+      retryLater()
+      return null
+    }
     const { errorCode, errorMessage } = await cluster.controller.send(ControllerRegistrationRequestType, request)
     return errorCode === ErrorCode.NONE ? null : (errorMessage ?? errorInfo(errorCode).name)
   }
@@ -52,6 +56,9 @@ export function registerController(
     const error = await register().catch((reason: unknown) => reason)
     if (error === null || closed) return
     world.logger.log('warn', 'failed to register this controller; retrying', { retryMs: RETRY_BACKOFF_MS, error })
+    retryLater()
+  }
+  const retryLater = (): void => {
     timer = world.clock.schedule(RETRY_BACKOFF_MS, () => void attempt())
   }
   closers.add('controller registration', () => {
