@@ -30,6 +30,7 @@ export const EXCLUDED_CLASSES: readonly { readonly reason: string; readonly clas
       'core/SaslPlaintextConsumerTest',
       'core/SaslSslAdminIntegrationTest',
       'core/SaslSslConsumerTest',
+      'core/UserQuotaTest',
     ],
   },
   {

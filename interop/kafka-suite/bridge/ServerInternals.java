@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.*;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.acl.*;
 import org.apache.kafka.common.message.*;
 import org.apache.kafka.common.metrics.Quota;
@@ -23,6 +24,7 @@ import org.apache.kafka.metadata.BrokerRegistrationReply;
 import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.LogOffsetMetadata;
+import org.apache.kafka.security.CredentialProvider;
 import org.apache.kafka.server.authorizer.*;
 
 /** The parts of a Kafka server that tests reach into. Any state that a test asserts must come from the Ottla node. */
@@ -43,6 +45,7 @@ record ServerInternals(Node node) {
             .on("registrationsPublisher", () -> new StandIn().on("controllers", () -> image().cluster().controllers()))
             .on("raftManager", this::raftManager)
             .on("controller", () -> controller().proxy(QuorumController.class))
+            .on("credentialProvider", this::credentialProvider)
             .on("tokenCache", this::tokenCache)
             .on("groupCoordinator", () -> coordinator("offsets.topic.num.partitions"))
             .on("transactionCoordinator", () -> coordinator("transaction.state.log.num.partitions"))
@@ -125,6 +128,23 @@ record ServerInternals(Node node) {
             Object user = args[0] instanceof KafkaPrincipal principal ? principal.getName() : args[0];
             JsonNode limit = node.call("clientQuota", key, user, args[1]);
             return Quota.upperBound(limit.isNull() ? Long.MAX_VALUE : limit.asDouble());
+        });
+    }
+
+    /** Tests read the cache from a field, which a stand-in cannot provide. */
+    private CredentialProvider credentialProvider() throws ReflectiveOperationException {
+        StandIn caches = new StandIn().on("cache", args -> scramCredentials(ScramMechanism.fromMechanismName((String) args[0])));
+        var provider = new CredentialProvider(List.of(), null);
+        var field = CredentialProvider.class.getDeclaredField("credentialCache");
+        field.setAccessible(true);
+        field.set(provider, caches.proxy(field.getType()));
+        return provider;
+    }
+
+    private StandIn scramCredentials(ScramMechanism mechanism) {
+        return new StandIn().on("get", args -> {
+            var stored = image().scram().mechanisms().getOrDefault(mechanism, Map.of()).get(args[0]);
+            return stored == null ? null : stored.toCredential();
         });
     }
 
