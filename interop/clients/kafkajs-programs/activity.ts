@@ -1,6 +1,8 @@
 import { connect, type Socket } from 'node:net'
 import { ApiKey } from '@ottla/protocol'
 
+export const CONSUMER_TIMING = { maxWaitTimeInMs: 20, heartbeatInterval: 150 } as const
+
 /** One fetch may predate the last step, one may be out of range, and one delivers records. */
 const IDLE_FETCHES = 4
 

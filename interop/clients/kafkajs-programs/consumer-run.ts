@@ -6,11 +6,10 @@ import type {
   KafkaMessage,
   PartitionAssigner,
 } from '@ottla/client/kafkajs'
-import { Activity } from './activity.ts'
+import { Activity, CONSUMER_TIMING } from './activity.ts'
 import type { ConsumerProgram } from './consumer-programs.ts'
 import { type Environment, invoke } from './environment.ts'
 
-const TIMING = { maxWaitTimeInMs: 20, heartbeatInterval: 150 }
 const LIFECYCLE_EVENTS = ['CONNECT', 'DISCONNECT', 'STOP', 'CRASH', 'GROUP_JOIN', 'REBALANCING'] as const
 type Outcome = 'commit' | 'abort'
 
@@ -93,7 +92,7 @@ export class ConsumerRun {
 
   /** The custom assigner gives all partitions to the first member. */
   #groupOptions(): object {
-    if (!this.#program.hasCustomAssigner) return TIMING
+    if (!this.#program.hasCustomAssigner) return CONSUMER_TIMING
     const { MemberAssignment, MemberMetadata } = this.#environment.library.AssignerProtocol
     const fields = { version: 0, userData: Buffer.from('data') }
     const assigner: PartitionAssigner = ({ cluster }) => ({
@@ -110,7 +109,7 @@ export class ConsumerRun {
         })
       },
     })
-    return { ...TIMING, partitionAssigners: [assigner] }
+    return { ...CONSUMER_TIMING, partitionAssigners: [assigner] }
   }
 
   #listen(): void {

@@ -1,6 +1,8 @@
 // What a program runs in: a shared broker, names of its own, and a trace of its observations.
 import { KafkaError, Kafka as NativeKafka } from '@ottla/client'
+import { groupCoordinator } from '@ottla/client/internal'
 import type { Admin, Consumer, Kafka, Producer } from '@ottla/client/kafkajs'
+import { LeaveGroupRequestType } from '@ottla/protocol'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import fc from 'fast-check'
 import { type Library, original } from '../kafkajs-behavior/scenario.ts'
@@ -118,6 +120,14 @@ export class Environment {
       const all = await this.#native.admin().transactions.list()
       if (!all.some((entry) => entry.transactionalId === transactionalId && entry.state.startsWith('Prepare'))) return
     }
+  }
+
+  /** Removes a member without its knowledge, like the expiry of its session. */
+  async evict(groupId: string, memberId: string): Promise<void> {
+    this.#native ??= new NativeKafka({ brokers: this.#server.brokers })
+    const members = [{ memberId, groupInstanceId: null, reason: null, unknownTags: null }]
+    const request = LeaveGroupRequestType.create({ groupId, members })
+    await this.#native.engine.call(LeaveGroupRequestType, request, groupCoordinator(groupId))
   }
 
   async recordCommitted(): Promise<void> {

@@ -10,10 +10,16 @@ import { ConsumerRun } from './consumer-run.ts'
 import { Environment, startBroker, weighted } from './environment.ts'
 import { loadCorrected } from './known-bugs.ts'
 import { type ProducerProgram, producerPrograms, runProducer } from './producer-programs.ts'
+import { type RecoveryProgram, recoveryPrograms, runRecovery } from './recovery-programs.ts'
 
-type Program = AdminProgram | ConsumerProgram | ProducerProgram
+type Program = AdminProgram | ConsumerProgram | ProducerProgram | RecoveryProgram
 
-const programs = weighted<Program>([3, consumerPrograms], [1, producerPrograms], [1, adminPrograms])
+const programs = weighted<Program>(
+  [3, consumerPrograms],
+  [1, producerPrograms],
+  [1, adminPrograms],
+  [1, recoveryPrograms],
+)
 const corrected = loadCorrected()
 const HANG_GUARD_MS = 90_000
 const SHRINK_TIME_MS = 120_000
@@ -107,5 +113,6 @@ async function traceOf(server: RunningKafka, library: Library, program: Program)
 function execute(environment: Environment, program: Program): Promise<void> {
   if (program.kind === 'admin') return runAdmin(environment, program)
   if (program.kind === 'producer') return runProducer(environment, program)
+  if (program.kind === 'recovery') return runRecovery(environment, program)
   return new ConsumerRun(environment, program).execute()
 }

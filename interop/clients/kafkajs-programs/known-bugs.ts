@@ -29,6 +29,26 @@ export const KNOWN_BUGS: Readonly<Record<string, readonly Edit[]>> = {
       if (this.autoCommit && topics.length > 0) await coordinator.offsetCommit({ ...member, topics })`,
       ],
     ],
+  'Without `autoCommit` and `fromBeginning`, a crash or rebalance before the first commit skips unprocessed messages': [
+    ['consumer/index', 'const start = async', 'cluster.offsetManager = null; $&'],
+    [
+      OFFSETS,
+      'this.clearAllOffsets()',
+      `this.previous = {}
+      for (const [topic, resolved] of Object.entries(cluster.offsetManager?.resolvedOffsets ?? {})) {
+        if (!topicConfigurations[topic].fromBeginning) this.previous[topic] = { ...this.committedOffsets()[topic], ...resolved }
+      }
+      cluster.offsetManager = this; $&`,
+    ],
+    [
+      OFFSETS,
+      'fetchTopicsOffset(unresolvedPartitions)',
+      `$&
+      for (const { topic, partitions } of topicOffsets) {
+        for (const entry of partitions) entry.offset = this.previous[topic]?.[entry.partition] ?? entry.offset
+      }`,
+    ],
+  ],
   '`seek`, `setOffsets` and `resetOffsets` do not distinguish the end (-1) from the start (-2)': [
     [
       OFFSETS,
@@ -50,6 +70,9 @@ export const KNOWN_BUGS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   '`commitOffsets` resolves without committing while `stop` waits for the handler': [
     [RUNNER, /(commitOffsets\(offsets\) \{\s+if \()!this.running/, '$1false'],
+  ],
+  'A `commitOffsets` that is rejected after a session expiry stops the consumer for good': [
+    [RUNNER, "this.logger.debug('Error while committing", "if (e.type === 'UNKNOWN_MEMBER_ID') return bail(e); $&"],
   ],
   'Aborted messages and markers at the end of a partition remain as lag': [
     [

@@ -56,12 +56,13 @@ export class Progress {
     return track
   }
 
-  /** Drops the state of a removed partition, which would otherwise retain its fetched records. */
-  forget({ topic, partition }: { readonly topic: string; readonly partition: number }): void {
+  /** Drops and returns the state of a removed partition, which would otherwise retain its fetched records. */
+  forget({ topic, partition }: { readonly topic: string; readonly partition: number }): PartitionProgress | undefined {
     const key = keyOf(topic, partition)
     const track = this.#byPartition.get(key)
     if (track !== undefined) this.#changed.delete(track)
     this.#byPartition.delete(key)
+    return track
   }
 
   resolve(track: PartitionProgress, offset: number): void {

@@ -56,6 +56,11 @@ export class Session {
   #pauses = new Pauses()
   /** The offsets of `seek` calls for partitions that the consumer does not have yet. */
   readonly #pendingSeeks = new Map<string, TopicPartitionOffset>()
+  /**
+   * Where the previous assignment ended, for partitions without a committed offset. Without `autoCommit`, nothing else
+   * prevents a rebalance or a crash from moving them to a later end.
+   */
+  readonly #uncommittedPositions = new Map<string, number>()
   readonly #progress: Progress
   readonly #rewindGuard: RewindGuard
   readonly #commitListeners: CommitListeners
@@ -127,6 +132,7 @@ export class Session {
         'consumer#run was called without `eachMessage` and `eachBatch`, so this consumer reads no messages'
       this.#client.logger.warn(message, { groupId })
     }
+    this.#uncommittedPositions.clear()
     await this.#start(config)
   }
 
@@ -312,6 +318,11 @@ export class Session {
     run.retryCounts = new RetryCounts()
     run.hasJoined = true
     this.#progress.restartInterval()
+    for (const partition of partitions.map((position) => consumer.assigned(position))) {
+      const offset = this.#uncommittedPositions.get(partition.key)
+      if (offset !== undefined && partition.committed < 0) consumer.seek(partition, offset)
+    }
+    this.#uncommittedPositions.clear()
     // Unless the end is committed as the start, the next owner would skip the messages that arrive in between.
     committer.repositioned(
       partitions.map((position) => consumer.assigned(position)),
@@ -364,7 +375,13 @@ export class Session {
 
   #onRevoked({ consumer, committer }: Run, partitions: readonly TopicPartition[]): void {
     committer.reset()
-    for (const position of partitions) this.#progress.forget(position)
+    for (const position of partitions) {
+      const track = this.#progress.forget(position)
+      if (track === undefined || track.next < 0 || track.assigned.committed >= 0) continue
+      if (this.#subscriptions.startOf(position.topic) === 'latest') {
+        this.#uncommittedPositions.set(track.assigned.key, track.next)
+      }
+    }
     this.#emitRebalancing(consumer)
   }
 

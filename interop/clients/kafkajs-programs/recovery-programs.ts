@@ -1,0 +1,102 @@
+// Services that meet a fault while they read many partitions. The order of deliveries and the number of duplicates
+// depend on timing, so only the outcome is compared: whether the consumer crashed, and which messages it skipped.
+import type { ConsumerRunConfig, EachBatchPayload, KafkaMessage } from '@ottla/client/kafkajs'
+import fc from 'fast-check'
+import { Activity, CONSUMER_TIMING } from './activity.ts'
+import type { Environment } from './environment.ts'
+
+const MESSAGES_PER_PARTITION = 4
+
+export interface RecoveryProgram {
+  readonly kind: 'recovery'
+  readonly partitions: number
+  readonly concurrency: number
+  readonly retries: number
+  readonly fromBeginning: boolean
+  readonly handler: 'eachMessage' | 'manualCommits' | 'autoResolve' | 'manualResolve'
+  /** An eviction is what the coordinator does when a session expires. An outage lasts until the consumer crashes. */
+  readonly fault: 'eviction' | 'outage' | 'outageOfOnePartition'
+  /** The number of messages that succeed before the fault. */
+  readonly faultAfter: number
+}
+
+export const recoveryPrograms: fc.Arbitrary<RecoveryProgram> = fc.record({
+  kind: fc.constant('recovery'),
+  partitions: fc.constantFrom(1, 4, 12),
+  concurrency: fc.constantFrom(1, 3),
+  retries: fc.integer({ min: 1, max: 3 }),
+  fromBeginning: fc.boolean(),
+  handler: fc.constantFrom('eachMessage', 'manualCommits', 'autoResolve', 'manualResolve'),
+  fault: fc.constantFrom('eviction', 'outage', 'outageOfOnePartition'),
+  faultAfter: fc.nat(MESSAGES_PER_PARTITION - 1),
+})
+
+export async function runRecovery(environment: Environment, program: RecoveryProgram): Promise<void> {
+  const topic = await environment.createTopic('$orders', program.partitions)
+  const groupId = environment.resolve('$group')
+  const activity = new Activity()
+  const retry = { retries: program.retries, initialRetryTime: 1, maxRetryTime: 1 }
+  const kafka = environment.kafka({ socketFactory: activity.socketFactory })
+  const consumer = environment.own(kafka.consumer({ groupId, retry, ...CONSUMER_TIMING }))
+  const memberIds: string[] = []
+  let hasCrashed = false
+  consumer.on(consumer.events.FETCH, () => activity.fetched())
+  consumer.on(consumer.events.CRASH, () => (hasCrashed = true))
+  consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
+    memberIds.push(payload.memberId)
+    activity.changed()
+  })
+
+  const messages = Array.from({ length: program.partitions * MESSAGES_PER_PARTITION }, (_, index) => ({
+    partition: index % program.partitions,
+    value: String(index),
+  }))
+  const unprocessed = new Set(messages.map(({ value }) => value))
+  let calls = 0
+  let failingPartition = -1
+  const save = async (partition: number, { value }: KafkaMessage): Promise<void> => {
+    activity.changed()
+    const isFaultDue = calls++ === program.faultAfter
+    if (isFaultDue && program.fault === 'eviction') {
+      await environment.evict(groupId, memberIds[0]!)
+      // A background heartbeat reveals the eviction while the handler is still running.
+      await new Promise((resolve) => setTimeout(resolve, 2 * CONSUMER_TIMING.heartbeatInterval))
+    } else if (isFaultDue) {
+      failingPartition = partition
+    }
+    const isAffected = program.fault === 'outage' ? failingPartition >= 0 : failingPartition === partition
+    if (isAffected && !hasCrashed) throw new Error('the database is down')
+    unprocessed.delete(String(value))
+  }
+  const eachBatch = async (payload: EachBatchPayload): Promise<void> => {
+    for (const message of payload.batch.messages) {
+      if (!payload.isRunning() || payload.isStale()) break
+      await save(payload.batch.partition, message)
+      if (program.handler === 'manualResolve') payload.resolveOffset(message.offset)
+      await payload.heartbeat()
+    }
+  }
+  const handlers: Record<RecoveryProgram['handler'], ConsumerRunConfig> = {
+    eachMessage: { eachMessage: ({ partition, message }) => save(partition, message) },
+    manualCommits: {
+      autoCommit: false,
+      eachMessage: async ({ partition, message }) => {
+        await save(partition, message)
+        await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
+      },
+    },
+    autoResolve: { eachBatch },
+    manualResolve: { eachBatch, eachBatchAutoResolve: false },
+  }
+
+  await consumer.subscribe({ topic, fromBeginning: program.fromBeginning })
+  await consumer.run({ ...handlers[program.handler], partitionsConsumedConcurrently: program.concurrency })
+  await activity.settle(() => true)
+  await (await environment.fixtureProducer()).send({ topic, messages })
+  await activity.until(() => memberIds.length > 1)
+  await activity.settle(() => true)
+  await consumer.disconnect()
+  environment.record('crashed', hasCrashed)
+  // A loss is never acceptable, even if KafkaJS or its corrected copy loses the same messages.
+  if (unprocessed.size > 0) throw new Error(`${unprocessed.size} of ${messages.length} messages were skipped`)
+}
