@@ -5,7 +5,6 @@ import {
   type OptionRules,
   option,
   readFailureCause,
-  scheduleAt,
   settledWithin,
   sleep,
 } from '@ottla/base'
@@ -21,14 +20,12 @@ import { CONCURRENCY_RULE, EACH_RECORD_RULE, TOPICS_RULE } from '../option-names
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { Acknowledge } from './acquired.ts'
+import { FailedRecords } from './failed-records.ts'
 import { type ShareAssignment, ShareMember } from './share-member.ts'
 import { ShareMetrics } from './share-metrics.ts'
 import { type AcquiredRecord, type SharePartition, ShareSession } from './share-session.ts'
 
 const METADATA_BACKOFF_MS = 50
-const RETRY_BACKOFF_MS = 1000
-const MAX_RETRY_BACKOFF_MS = 60_000
-const DEFAULT_DELIVERY_LIMIT = 5
 
 export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = string> {
   /** The share group, whose members divide the records among themselves. */
@@ -46,7 +43,8 @@ export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = 
   readonly maxPollIntervalMs?: number
   /**
    * How long a record whose handler has thrown waits before its second attempt, in ms. Each further wait is four times
-   * as long, up to a minute, and all waits end as soon as another record succeeds. Default 1,000.
+   * as long, up to a minute, and all waits end as soon as another record succeeds. While all records fail, the
+   * consumer keeps and retries those that are near the delivery limit. 0 turns both off. Default 1,000.
    */
   readonly retryBackoffMs?: number
 }
@@ -115,8 +113,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   /** Wakes the sessions that wait until the queue is empty. */
   readonly #blockedSessions: (() => void)[] = []
   readonly #stopWaiters: (() => void)[] = []
-  /** Each function ends the backoff of one failed record. */
-  readonly #pendingReleases = new Set<() => void>()
+  readonly #failedRecords: FailedRecords
   #stopped = false
   #error: Error | null = null
   #running: Promise<void> | null = null
@@ -133,6 +130,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     this.#options = options
     this.#spans = new Spans(engine, options.groupId)
     this.#metrics = new ShareMetrics(engine.world.clock)
+    this.#failedRecords = new FailedRecords(engine.world, (record) => this.#enqueue([record]), options.retryBackoffMs)
     this.#setTopics(options.topics)
     this.#member = new ShareMember(engine, options.groupId, this.#topicNames, (assignment) => {
       this.#assigned = assignment
@@ -245,7 +243,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     // After this time, other consumers get the records anyway.
     await settledWithin(this.#engine.world.clock, this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS, workers)
     unsubscribeMetadata()
-    for (const release of this.#pendingReleases) release()
+    this.#failedRecords.close()
     for (const { acknowledge } of this.#queue.splice(0)) acknowledge(Acknowledge.release)
     for (const { session } of this.#sessions.values()) session.close()
     this.#wake()
@@ -256,10 +254,8 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     if (this.#error !== null) throw this.#error
   }
 
-  async #process(
-    { record, deliveryCount, acknowledge }: AcquiredRecord,
-    eachRecord: ShareRunOptions<R>['eachRecord'],
-  ): Promise<void> {
+  async #process(acquired: AcquiredRecord, eachRecord: ShareRunOptions<R>['eachRecord']): Promise<void> {
+    const { record, deliveryCount, acknowledge } = acquired
     const span = this.#spans.process(record)
     try {
       const delivered = {
@@ -273,40 +269,21 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
         : span.adopt(delivered).around(() => eachRecord(delivered)))
       const type = this.#acknowledgeTypeOf(verdict)
       acknowledge(Acknowledge[type])
-      if (type === 'accept') {
-        for (const release of this.#pendingReleases) release()
-      }
+      if (type === 'accept') this.#failedRecords.recordSuccess()
     } catch (error) {
       span?.fail(error)
       const { topic, partition, offset } = record
       const reason = this.#spans.decrypted.redact(topic, error).message
-      const isLast = deliveryCount >= DEFAULT_DELIVERY_LIMIT
-      const note = isLast ? '; with the default share.delivery.count.limit, this was its last attempt' : ''
-      this.#engine.world.logger.log(isLast ? 'error' : 'warn', `failed to process a record${note}`, {
-        topic,
-        partition,
-        offset,
-        deliveryCount,
-        reason,
-      })
+      const fields = { topic, partition, offset, deliveryCount, reason }
+      this.#engine.world.logger.log('warn', 'failed to process a record', fields)
       if (isNonRetriable(error)) acknowledge(Acknowledge.reject)
-      else this.#releaseAfterBackoff(acknowledge, deliveryCount)
+      else this.#failedRecords.add(acquired)
     }
   }
 
-  /** The broker redelivers at once, so a short outage of a dependency would use up the attempts of a whole backlog. */
-  #releaseAfterBackoff(acknowledge: AcquiredRecord['acknowledge'], deliveryCount: number): void {
-    const { clock } = this.#engine.world
-    const { retryBackoffMs = RETRY_BACKOFF_MS } = this.#options
-    if (this.#stopped || retryBackoffMs === 0) return acknowledge(Acknowledge.release)
-    const release = (): void => {
-      timer.cancel()
-      this.#pendingReleases.delete(release)
-      acknowledge(Acknowledge.release)
-    }
-    const delayMs = Math.min(retryBackoffMs * 4 ** (deliveryCount - 1), Math.max(retryBackoffMs, MAX_RETRY_BACKOFF_MS))
-    const timer = scheduleAt(clock, clock.now() + delayMs, release)
-    this.#pendingReleases.add(release)
+  #enqueue(records: readonly AcquiredRecord[]): void {
+    this.#queue.push(...records)
+    wake(this.#idleWorkers)
   }
 
   #acknowledgeTypeOf(result: unknown): AcknowledgeType {
@@ -392,10 +369,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       hasCapacity: () => this.#queue.length === 0 && !this.#stopped,
       awaitCapacity: () => this.#awaitCapacity(),
       onError: (error) => this.#fail(error),
-      onRecords: (records) => {
-        this.#queue.push(...records)
-        wake(this.#idleWorkers)
-      },
+      onRecords: (records) => this.#enqueue(records),
     })
   }
 

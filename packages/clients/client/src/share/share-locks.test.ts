@@ -8,11 +8,11 @@ it('renews the locks of records until they are acknowledged, or until the time l
   locks.add(partition, 4, 0)
   expect(dueAt(1000)).toEqual([])
   locks.durationMs = 20
-  const unlock = locks.add(partition, 5, 0)
+  const lock = locks.add(partition, 5, 0)
   locks.add(partition, 6, 0)
   expect(dueAt(9)).toEqual([])
   expect(dueAt(10)).toEqual([[5, 6]])
-  unlock()
+  lock.release()
   expect(dueAt(20)).toEqual([[6]])
   expect(dueAt(99)).toEqual([[6]])
   expect(dueAt(110)).toEqual([])

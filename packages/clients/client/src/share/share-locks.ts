@@ -5,8 +5,15 @@ interface Lock {
   readonly partition: SharePartition
   readonly offset: number
   /** No renewal after this monotonic time. */
-  readonly renewUntil: number
+  renewUntil: number
   renewAt: number
+}
+
+export interface LockHandle {
+  /** Call when the record is acknowledged. */
+  release(): void
+  /** Restarts the time limit for renewals. Returns false if the lock is not being renewed. */
+  extend(now: number): boolean
 }
 
 /**
@@ -28,12 +35,17 @@ export class ShareLocks {
     this.#durationMs = durationMs
   }
 
-  /** Tracks an acquired record. Call the returned function when it is acknowledged. */
-  add(partition: SharePartition, offset: number, now: number): () => void {
-    if (this.#durationMs === 0) return () => {}
+  /** Tracks an acquired record. */
+  add(partition: SharePartition, offset: number, now: number): LockHandle {
     const lock = { partition, offset, renewUntil: now + this.#maxLockMs, renewAt: now + this.#durationMs / 2 }
-    this.#locks.add(lock)
-    return () => this.#locks.delete(lock)
+    if (this.#durationMs > 0) this.#locks.add(lock)
+    return {
+      release: () => this.#locks.delete(lock),
+      extend: (later) => {
+        lock.renewUntil = later + this.#maxLockMs
+        return this.#locks.has(lock)
+      },
+    }
   }
 
   /** Returns the offsets whose locks must be renewed now, by partition. */

@@ -16,7 +16,7 @@ import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 import { Acknowledge, acquiredOffsets } from './acquired.ts'
 import { isPermanentPartitionError } from './partition-errors.ts'
-import { ShareLocks } from './share-locks.ts'
+import { type LockHandle, ShareLocks } from './share-locks.ts'
 import type { ShareMetrics } from './share-metrics.ts'
 
 export interface SharePartition {
@@ -29,6 +29,7 @@ export interface SharePartition {
 export interface AcquiredRecord {
   readonly record: ConsumerRecord
   readonly deliveryCount: number
+  readonly lock: LockHandle
   readonly acknowledge: (acknowledgeType: Acknowledge) => void
 }
 
@@ -195,12 +196,12 @@ export class ShareSession {
         this.#queueAcknowledgement(partition, { offset, acknowledgeType: found })
         continue
       }
-      const unlock = this.#locks.add(partition, offset, now)
+      const lock = this.#locks.add(partition, offset, now)
       const acknowledge = (acknowledgeType: Acknowledge): void => {
-        unlock()
+        lock.release()
         this.#queueAcknowledgement(partition, { offset, acknowledgeType })
       }
-      acquired.push({ record: found, deliveryCount, acknowledge })
+      acquired.push({ record: found, deliveryCount, lock, acknowledge })
     }
     this.#options.onRecords(acquired)
   }
