@@ -173,6 +173,14 @@ const recipes: Readonly<Record<string, Page>> = {
     prints: [['billing a book'], [1]],
     sigtermAfter: [1],
   },
+  'exactly-once.md': {
+    start: `await seed({ value: 'a book' }, { value: 'a lamp' })
+      await cluster.createTopics('bills')
+      void cluster.waitForRecords('bills', { timeout: '60s' }).then(() => console.log('billed'))`,
+    end: `console.log(await stored('bills'), await committed('billing'))`,
+    prints: [['billed'], [['bill for a book', 'bill for a lamp'], 2]],
+    sigtermAfter: [1],
+  },
   'replay.md': {
     start: `await seed({ value: 'a', timestamp: Date.now() - 7_200_000 }, { value: 'b' }, { value: 'c' })`,
     end: `console.log(await committed('billing'))`,

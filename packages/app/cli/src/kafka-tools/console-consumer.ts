@@ -35,6 +35,8 @@ async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap
     throw new CliError('Options group and partition cannot be specified together.')
   }
   const isolation = options.value('isolation-level') ?? settings.get('isolation.level')
+  const autoCommit =
+    parseChoice(settings.get('enable.auto.commit') ?? 'true', ['true', 'false'], 'a boolean') === 'true'
   const reset = options.has('from-beginning') ? 'earliest' : (settings.get('auto.offset.reset') ?? 'latest')
   await using consumer = kafka.consumer({
     ...(partition === undefined ? { topics } : {}),
@@ -45,7 +47,8 @@ async function consume(kafka: Kafka, options: ToolOptions, settings: ReadonlyMap
       ['classic', 'consumer'],
       'a group protocol',
     ),
-    autoCommit: parseChoice(settings.get('enable.auto.commit') ?? 'true', ['true', 'false'], 'a boolean') === 'true',
+    autoCommit,
+    commitStartOffsets: autoCommit,
     autoOffsetReset: parseChoice(reset, ['earliest', 'latest', 'none'] as const, 'a supported auto.offset.reset'),
     isolationLevel: parseChoice(
       isolation ?? 'read_uncommitted',

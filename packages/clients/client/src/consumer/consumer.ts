@@ -15,7 +15,7 @@ import { Feed } from './feed.ts'
 import { Fetcher } from './fetcher.ts'
 import type { OffsetAndMetadata } from './group/group-offsets.ts'
 import { GroupSession } from './group/group-session.ts'
-import { type ConsumerGroupMetadata, offsetFilters } from './group/membership.ts'
+import { type ConsumerGroupMetadata } from './group/membership.ts'
 import { resolveGroupSettings } from './group/options.ts'
 import { type ConsumerLag, fetchCutoff, hasStaleOffsets, isFetchStalled, lagOf, maxLagOf } from './lag.ts'
 import { RUN_OPTIONS, STREAM_OPTIONS } from './option-names.ts'
@@ -177,9 +177,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * INVALID_ARGUMENT without a `groupId`.
    */
   get groupMetadata(): ConsumerGroupMetadata {
-    const metadata = { ...this.#requireGroup().metadata }
-    offsetFilters.set(metadata, (offsets) => this.#feed.committable(offsets, true))
-    return metadata
+    return this.#requireGroup().exportMetadata()
   }
 
   /**

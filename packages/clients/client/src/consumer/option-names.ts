@@ -24,6 +24,7 @@ export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
   isolationLevel: knownAs(oneOf('read_committed', 'read_uncommitted'), 'readUncommitted'),
   autoCommit: knownAs(option.boolean, 'enable.auto.commit'),
   autoCommitIntervalMs: option.number,
+  commitStartOffsets: option.boolean,
   allowAutoTopicCreation: AUTO_CREATION_RULE,
   signal: option.signal,
   groupProtocol: oneOf('auto', 'consumer', 'classic'),

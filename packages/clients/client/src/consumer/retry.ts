@@ -131,7 +131,10 @@ export class RetryPolicy {
       problem = (await partial(topics.create(name))).failed.get(name)
     }
     if (problem === undefined || problem.code === 'TOPIC_ALREADY_EXISTS') return [name]
-    const message = `dead letters cannot be redriven to this group. Create topic "${name}", and allow the group to read it`
+    const remedy = TOPIC_NAME.test(name)
+      ? `Create topic "${name}", and allow the group to read it`
+      : `Choose another \`groupId\`, because "${name}" is not a valid topic name`
+    const message = `dead letters cannot be redriven to this group. ${remedy}`
     if (!this.#hasWarned) {
       this.#engine.world.logger.log('warn', message, { groupId: this.#groupId, reason: problem.message })
     }

@@ -1,5 +1,5 @@
 import { ErrorCode } from '@ottla/protocol'
-import { offsetFilters } from '../consumer/group/membership.ts'
+import { transactionalCommitters } from '../consumer/group/membership.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import { KafkaError } from '../errors.ts'
 import type { Encoded, Topic, TypedTopic } from '../topic.ts'
@@ -70,7 +70,7 @@ export class Transaction {
   /**
    * Commits the offsets of a consumer together with the records, so each record that the consumer has read is processed
    * exactly once. Each offset is that of the next record to read. Rejects with a KafkaError, for example
-   * ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID after a rebalance (KIP-447).
+   * ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID if the consumer has lost a partition (KIP-447).
    *
    * @example
    * const { topic, partition, offset } = record
@@ -79,9 +79,12 @@ export class Transaction {
   async sendOffsets(group: CommittingGroup, offsets: readonly OffsetToCommit[]): Promise<void> {
     this.#assertOpen()
     const request = this.#recordFailure(async () => {
-      const committable =
-        offsetFilters.get(group)?.(offsets.map((entry) => ({ ...entry, offset: Number(entry.offset) }))) ?? offsets
-      if (committable.length > 0 || offsets.length === 0) await this.#transactions.sendOffsets(group, committable)
+      const commit = transactionalCommitters.get(group)
+      if (commit === undefined || offsets.length === 0) return await this.#transactions.sendOffsets(group, offsets)
+      await commit(
+        offsets.map((entry) => ({ ...entry, offset: Number(entry.offset) })),
+        (current, committable) => this.#transactions.sendOffsets(current, committable),
+      )
     })
     this.#coordinatorRequests.push(request)
     await request
@@ -89,7 +92,8 @@ export class Transaction {
 
   /**
    * Waits for all records, and commits. Rejects with a KafkaError: after TRANSACTION_ABORTABLE, call `abort` and try
-   * again. After PRODUCER_FENCED, another producer has this transactional id, so close this one. After a timeout or a
+   * again. After PRODUCER_FENCED, `abort` succeeds if the transaction has only exceeded `transactionTimeoutMs`.
+   * Otherwise another producer has this transactional id, so close this one. After a request timeout or a
    * connection failure the outcome is unknown: call `commit` again, or `abort`, which rejects if it comes too late.
    */
   async commit(): Promise<void> {
@@ -178,8 +182,9 @@ export class Transaction {
     try {
       return await work()
     } catch (error) {
-      if (this.isActive) this.#transactions.error ??= error as Error
-      throw error
+      const explained = this.#transactions.explain(error as Error)
+      if (this.isActive) this.#transactions.error ??= explained
+      throw explained
     }
   }
 

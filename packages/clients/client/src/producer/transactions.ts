@@ -67,6 +67,8 @@ export class Transactions {
   #addingPartitions: Promise<void> = Promise.resolve()
   #hasOffsets = false
   #isTransactionV2 = false
+  /** Monotonic time. */
+  #beganAtMs = 0
   /** True after a failed abort. The transaction may still be open, and the next commit would include its records. */
   #isAbortUnconfirmed = false
   /** True after a commit has failed without a verdict of the coordinator, which may have carried it out. */
@@ -89,6 +91,18 @@ export class Transactions {
     // Version 2 adds each partition separately, so it cannot refuse a call as a whole.
     this.#isTransactionV2 = !this.#settings.atomicSends && coordinator.featureLevel('transaction.version') >= 2
     this.error = null
+    this.#beganAtMs = this.#engine.world.clock.monotonic()
+  }
+
+  /** Brokers have no error code for an expired transaction. Adds that likely cause to the codes that they use. */
+  explain(error: Error): Error {
+    const { transactionTimeoutMs } = this.#settings
+    const hasExpired = this.#engine.world.clock.monotonic() - this.#beganAtMs > transactionTimeoutMs
+    if (!hasExpired || !(error instanceof KafkaError) || !COMMIT_REJECTIONS.has(error.errorCode)) return error
+    const message =
+      `the transaction was rejected (${error.code}) after running longer than \`transactionTimeoutMs\` ` +
+      `(${transactionTimeoutMs} ms). Shorten the transaction, or raise the timeout.`
+    return new KafkaError(error.code, message, { errorCode: error.errorCode, cause: error })
   }
 
   /** If set, unsent batches fail with this error. */
@@ -170,8 +184,9 @@ export class Transactions {
     } catch (error) {
       // A later rejection says nothing about an earlier attempt.
       this.isCommitUnconfirmed ||= !(error instanceof KafkaError && COMMIT_REJECTIONS.has(error.errorCode))
-      if (!this.isCommitUnconfirmed) this.error = error as Error
-      throw error
+      if (this.isCommitUnconfirmed) throw error
+      this.error = this.explain(error as Error)
+      throw this.error
     }
     this.#reset()
   }

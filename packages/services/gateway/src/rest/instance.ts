@@ -272,6 +272,7 @@ export class Instance {
       groupId: this.#groupId,
       topics,
       autoCommit: false,
+      commitStartOffsets: this.settings.autoCommit,
       autoOffsetReset: this.settings.autoOffsetReset,
       fetchMaxBytes: MIB,
       bufferBytes: 2 * MIB,

@@ -52,6 +52,10 @@ export class ClassicMember implements Membership, RebalanceHandler {
     return this.#rebalancer.isStable
   }
 
+  get pendingSync(): Promise<unknown> {
+    return this.#rebalancer.pendingSync
+  }
+
   start(): void {
     this.#rebalancer.start()
   }

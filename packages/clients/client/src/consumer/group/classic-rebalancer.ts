@@ -46,6 +46,8 @@ type StepOutcome<T> = { readonly response: T } | 'again' | 'as a new member'
 export class ClassicRebalancer {
   /** False during a rebalance, and while heartbeats fail. */
   isStable = false
+  /** Resolves when the latest SyncGroup request has settled. */
+  pendingSync: Promise<unknown> = Promise.resolve()
   readonly #engine: Engine
   readonly #options: MembershipOptions
   readonly #handler: RebalanceHandler
@@ -159,7 +161,7 @@ export class ClassicRebalancer {
     this.#leaderId = response.leader
     const assignments = response.leader === response.memberId ? await this.#assign(response) : []
     if (this.#hasLeft || assignments === null) return false
-    const synced = await this.#sendToCoordinator(
+    const sync = this.#sendToCoordinator(
       SyncGroupRequestType,
       SyncGroupRequestType.create({
         ...this.identity,
@@ -169,6 +171,8 @@ export class ClassicRebalancer {
       }),
       ({ errorCode }) => errorCode,
     )
+    this.pendingSync = sync.catch(() => {})
+    const synced = await sync
     if (!(await this.#handleOutcome(synced))) return false
     const { assignment } = (synced as { response: { assignment: Buffer } }).response
     let isIncomplete = false

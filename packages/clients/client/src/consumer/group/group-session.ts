@@ -1,4 +1,4 @@
-import { sleep, type Timer, ZERO_UUID } from '@ottla/base'
+import { settledWithin, sleep, type Timer, ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
@@ -17,7 +17,7 @@ import { ConsumerMember } from './consumer-member.ts'
 import { commitOffsets, fetchCommitted, isNotMember, type OffsetAndMetadata } from './group-offsets.ts'
 import { GroupStarts } from './group-starts.ts'
 import { InterruptedRecords } from './interrupted-records.ts'
-import type { Assignee, ConsumerGroupMetadata, Membership } from './membership.ts'
+import { type Assignee, type ConsumerGroupMetadata, type Membership, transactionalCommitters } from './membership.ts'
 import { OffsetRefresher } from './offset-refresher.ts'
 import type { GroupSettings } from './options.ts'
 import { PollTimer } from './poll-timer.ts'
@@ -44,6 +44,11 @@ export class GroupSession implements Assignee {
   #joinTimer: Timer | null = null
   /** Revoked partitions whose records are still being processed. */
   #revokedInProgress: { readonly partition: AssignedPartition; readonly identity: ConsumerGroupMetadata }[] = []
+  /** Counts assignments, and remembers which one has added each partition. */
+  #assignmentVersion = 0
+  readonly #assignedAtVersion = new WeakMap<AssignedPartition, number>()
+  /** The offset most recently requested for each partition, by `keyOf`. */
+  readonly #latestCommits = new Map<string, OffsetAndMetadata>()
   #closed = false
   #commitTimer: Timer | null = null
   #topicsTimer: Timer | null = null
@@ -103,9 +108,18 @@ export class GroupSession implements Assignee {
    * The identity exposed to the application. While records of revoked partitions are in progress, it remains the
    * identity under which they were delivered, so that the group rejects their offsets.
    */
-  get metadata(): ConsumerGroupMetadata {
+  exportMetadata(): ConsumerGroupMetadata {
     this.#revokedInProgress = this.#revokedInProgress.filter(({ partition }) => partition.isInUse)
-    return this.#revokedInProgress[0]?.identity ?? this.identity
+    const former = this.#revokedInProgress[0]?.identity
+    const metadata = { ...(former ?? this.identity) }
+    const version = this.#assignmentVersion
+    transactionalCommitters.set(metadata, async (requested, send) => {
+      const offsets = this.#feed.committable(requested, true)
+      if (offsets.length === 0) return
+      const mayRetry = (): boolean => former === undefined && this.#hasOwnedSince(version, offsets)
+      await this.#retryInNextGeneration(metadata, mayRetry, (identity) => send(identity, offsets))
+    })
+    return metadata
   }
 
   get isJoining(): boolean {
@@ -245,19 +259,13 @@ export class GroupSession implements Assignee {
     await (this.#membership as Membership | null)?.leave()
   }
 
-  /** Commits before leaving the group, with retries because a rebalance can reject commits. */
   async #commitBeforeLeaving(): Promise<void> {
-    for (let attempt = 1; attempt <= FINAL_COMMIT_ATTEMPTS; attempt++) {
-      try {
-        await this.commitAllProcessed()
-        return
-      } catch (error) {
-        this.#hasAbandonedCommit = isOutage(error)
-        if (this.#hasAbandonedCommit) this.#logCommitFailure(error)
-        // Otherwise `revoked` makes the last attempt, and logs its error.
-        if (!isNotMember(error)) return
-        await sleep(this.#engine.world.clock, attempt * FINAL_COMMIT_BACKOFF_MS)
-      }
+    try {
+      await this.commitAllProcessed()
+    } catch (error) {
+      this.#hasAbandonedCommit = isOutage(error)
+      // Otherwise `revoked` makes the last attempt, and logs its error.
+      if (this.#hasAbandonedCommit) this.#logCommitFailure(error)
     }
   }
 
@@ -300,6 +308,7 @@ export class GroupSession implements Assignee {
       await this.#feed.settle([...former.values()], Math.min(sessionTimeoutMs, rebalanceTimeoutMs / 2))
     }
     const committed = await this.#fetchStartOffsets(partitions)
+    this.#assignmentVersion++
     const added = partitions.map((topicPartition, i) => {
       const assigned = this.#starts.open(
         topicPartition,
@@ -307,38 +316,36 @@ export class GroupSession implements Assignee {
         former.get(keyOf(topicPartition.topic, topicPartition.partition)),
       )
       assigned.isDeliverySuspended = true
+      this.#assignedAtVersion.set(assigned, this.#assignmentVersion)
       this.#fetcher.add(assigned)
       return assigned
     })
     this.#suspendUnsubscribed()
     // Commit now, because the next record may outlast the session, too.
     if (former.size > 0) await this.#commitProcessed(added).catch((error: unknown) => this.#logCommitFailure(error))
-    const withoutOffset = added.filter(({ committed }) => committed < 0)
     await ready()
-    if (this.#settings.autoCommit) {
-      this.#commitStarts(withoutOffset).catch((error: unknown) =>
-        this.#log(
-          'info',
-          'failed to commit the start offsets; the next automatic commit includes them',
-          toError(error).message,
-        ),
-      )
-    }
+    if (this.#settings.commitStartOffsets) this.#commitStarts(added)
     for (const assigned of added) assigned.isDeliverySuspended = this.#feed.stopped
     this.#fetcher.wake()
   }
 
-  /** With `latest`, a process that crashes before its first periodic commit would otherwise restart at a later end. */
-  async #commitStarts(partitions: readonly AssignedPartition[]): Promise<void> {
-    const latest = partitions.filter(({ topic }) => resetPolicyOf(this.#fetchSettings, topic) === 'latest')
-    if (latest.length === 0) return
-    await resolveOffsets(
-      this.#engine,
-      latest.filter(({ start }) => start !== null),
-      this.#fetchSettings,
+  /** With `latest`, a process that stops before its first commit would otherwise restart at a later end. */
+  #commitStarts(partitions: readonly AssignedPartition[]): void {
+    const latest = partitions.filter(
+      ({ topic, committed }) => committed < 0 && resetPolicyOf(this.#fetchSettings, topic) === 'latest',
     )
-    this.#fetcher.wake()
-    if (!this.#feed.stopped) await this.#commitProcessed(latest.filter(({ removedAtVersion }) => removedAtVersion < 0))
+    if (latest.length === 0 || this.#feed.stopped) return
+    const unresolved = latest.filter(({ start }) => start !== null)
+    const lookup = resolveOffsets(this.#engine, unresolved, this.#fetchSettings).then(() => this.#fetcher.wake())
+    const committed = this.#settings.autoCommit
+      ? lookup.then(async () => {
+          if (this.#feed.stopped) return
+          await this.#commitProcessed(latest.filter(({ removedAtVersion }) => removedAtVersion < 0))
+        })
+      : this.#refresher.initialize(latest, this.#engine.deadline(COMMIT_TIMEOUT_MS).within(lookup))
+    // The next automatic commit includes the start offsets.
+    const level = this.#settings.autoCommit ? 'info' : 'warn'
+    committed.catch((error: unknown) => this.#log(level, 'failed to commit the start offsets', toError(error).message))
   }
 
   /** Fetches committed offsets and fresh metadata. Like fetches and heartbeats, it outlasts an outage of any length. */
@@ -453,6 +460,7 @@ export class GroupSession implements Assignee {
     this.#rewindGuard.watch(partitions)
     for (const partition of partitions) {
       if (partition.isInUse) this.#revokedInProgress.push({ partition, identity })
+      this.#latestCommits.delete(partition.key)
       this.#fetcher.remove(partition)
     }
   }
@@ -480,27 +488,59 @@ export class GroupSession implements Assignee {
     return this.#refresher.exclude(() => this.#sendCommit(offsets, totalTimeoutMs))
   }
 
-  /**
-   * Commits offsets. With the new protocol, the member epoch may change before the request arrives. Then it retries.
-   */
   async #sendCommit(offsets: readonly OffsetAndMetadata[], totalTimeoutMs?: number): Promise<void> {
     const assigned = this.#findAssigned(offsets)
     const topicIds = new Map(assigned.map(({ topic, topicId }) => [topic, topicId]))
     const idOf = (topic: string) => topicIds.get(topic) ?? ZERO_UUID
+    const version = this.#assignmentVersion
+    for (const offset of offsets) this.#latestCommits.set(keyOf(offset.topic, offset.partition), offset)
+    await this.#retryInNextGeneration(
+      this.identity,
+      () => this.#hasOwnedSince(version, offsets),
+      (identity) => {
+        // A retry must not undo a commit that has overtaken it.
+        const latest = offsets.map(({ topic, partition }) => this.#latestCommits.get(keyOf(topic, partition))!)
+        const commit = commitOffsets(this.#engine, identity, latest, totalTimeoutMs, idOf)
+        return this.#closeTimeouts.limit(commit, COMMIT_TIMEOUT_MS)
+      },
+    )
+    if (offsets.length > 0) this.commitCount++
+  }
+
+  /**
+   * A member keeps processing during an incremental rebalance, so its commits can arrive between two generations or
+   * member epochs. `mayRetry` must be false once a partition has moved, because the new generation would let the commit
+   * overwrite those of the next owner.
+   */
+  async #retryInNextGeneration(
+    first: ConsumerGroupMetadata,
+    mayRetry: () => boolean,
+    commit: (identity: ConsumerGroupMetadata) => Promise<unknown>,
+  ): Promise<void> {
+    const { clock } = this.#engine.world
     for (let attempt = 1; ; attempt++) {
       try {
-        const commit = commitOffsets(this.#engine, this.identity, offsets, totalTimeoutMs, idOf)
-        await this.#closeTimeouts.limit(commit, COMMIT_TIMEOUT_MS)
-        if (offsets.length > 0) this.commitCount++
+        await commit(attempt === 1 ? first : this.identity)
         return
       } catch (error) {
-        const isStale = error instanceof KafkaError && error.errorCode === ErrorCode.STALE_MEMBER_EPOCH
-        if (!isStale || attempt === STALE_EPOCH_ATTEMPTS) throw error
-        await sleep(this.#engine.world.clock, attempt * STALE_EPOCH_BACKOFF_MS)
-        // The new epoch would let this commit overwrite those of a partition's next owner.
-        if (assigned.some(({ removedAtVersion }) => removedAtVersion >= 0)) throw error
+        const isStale = error instanceof KafkaError && GENERATION_ERRORS.has(error.errorCode)
+        if (!isStale || attempt === GENERATION_ATTEMPTS || !mayRetry()) throw error
+        await sleep(clock, attempt * GENERATION_BACKOFF_MS)
+        // The generation is incomplete for a whole session if the group's leader dies during the rebalance.
+        const pending = this.#closed ? undefined : this.#membership?.pendingSync
+        if (pending !== undefined) await settledWithin(clock, this.#settings.rebalanceTimeoutMs, pending)
+        if (!mayRetry()) throw error
       }
     }
+  }
+
+  #hasOwnedSince(assignmentVersion: number, partitions: readonly TopicPartition[]): boolean {
+    const assigned = this.#findAssigned(partitions)
+    return (
+      this.#membership !== null &&
+      assigned.length === partitions.length &&
+      assigned.every((partition) => (this.#assignedAtVersion.get(partition) ?? Infinity) <= assignmentVersion)
+    )
   }
 
   startAutoCommit(): void {
@@ -564,9 +604,12 @@ const COMMIT_TIMEOUT_MS = 10_000
 const REFRESH_TIMEOUT_MS = 2000
 /** Longer than an ordinary rebalance, which takes up to two heartbeat intervals of 5 s. */
 const JOIN_NOTICE_MS = 11_000
-const FINAL_COMMIT_ATTEMPTS = 5
-const FINAL_COMMIT_BACKOFF_MS = 50
-const STALE_EPOCH_ATTEMPTS = 5
-const STALE_EPOCH_BACKOFF_MS = 50
+const GENERATION_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.ILLEGAL_GENERATION,
+  ErrorCode.REBALANCE_IN_PROGRESS,
+  ErrorCode.STALE_MEMBER_EPOCH,
+])
+const GENERATION_ATTEMPTS = 5
+const GENERATION_BACKOFF_MS = 50
 /** Arbitrary, because the wait is repeated. */
 const SETTLE_TIMEOUT_MS = 60_000

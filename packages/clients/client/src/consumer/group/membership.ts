@@ -15,8 +15,14 @@ export interface ConsumerGroupMetadata {
 
 type Offsets = readonly (TopicPartition & { readonly offset: number })[]
 
-/** By `groupMetadata`: lets its consumer adapt the offsets of a transaction. See `Feed.committable`. */
-export const offsetFilters: WeakMap<object, (offsets: Offsets) => Offsets> = new WeakMap()
+/** Sends `offsets` through `send`, which the consumer may call repeatedly and with adapted arguments. */
+type TransactionalCommitter = (
+  offsets: Offsets,
+  send: (group: ConsumerGroupMetadata, offsets: Offsets) => Promise<void>,
+) => Promise<void>
+
+/** Links each `groupMetadata` to its consumer, which knows the records in flight and the current generation. */
+export const transactionalCommitters: WeakMap<object, TransactionalCommitter> = new WeakMap()
 
 /** The consumer's assignment callbacks. Calls never overlap. */
 export interface Assignee {
@@ -42,6 +48,8 @@ export interface Membership {
   readonly identity: ConsumerGroupMetadata
   /** False while the member joins, or cannot reach the coordinator. */
   readonly isStable: boolean
+  /** In a classic group, settles with the latest SyncGroup request. The coordinator rejects commits until then. */
+  readonly pendingSync?: Promise<unknown>
   start(): void
   /** Call when the topics have changed. */
   subscribe(topics: readonly string[]): void

@@ -62,16 +62,41 @@ export class OffsetRefresher {
   async refresh(partitions: readonly AssignedPartition[]): Promise<void> {
     const quiet = partitions.filter(({ isInUse }) => !isInUse)
     if (quiet.length === 0 || this.#refreshing !== null) return
-    for (const partition of quiet) partition.hasActiveBatch = true
-    this.#refreshing = this.#recommit(quiet).catch((error: unknown) => this.#host.onError(error))
+    await this.#whileHeld(quiet, () => this.#recommit(quiet)).catch((error: unknown) => this.#host.onError(error))
+  }
+
+  /**
+   * Commits the start positions of new partitions, once `lookup` has resolved them, unless the group has an offset by
+   * then. Call it before their first delivery.
+   */
+  initialize(partitions: readonly AssignedPartition[], lookup: Promise<unknown>): Promise<void> {
+    // One partition without a leader must not leave the others without an offset.
+    const lookedUp = lookup.catch(() => {})
+    return this.#whileHeld(partitions, async () => {
+      await lookedUp
+      const stored = await this.#host.committed(partitions)
+      const starts = partitions
+        .filter(({ processed, removedAtVersion }, i) => stored[i] === null && processed >= 0 && removedAtVersion < 0)
+        .map(({ topic, partition, processed }) => ({ topic, partition, offset: processed }))
+      await this.#host.commit(starts)
+      await lookup
+    })
+  }
+
+  /** Holds back the records of `partitions` at once, and runs `work` while no other commit is in progress. */
+  async #whileHeld(partitions: readonly AssignedPartition[], work: () => Promise<void>): Promise<void> {
+    for (const partition of partitions) partition.hasActiveBatch = true
+    while (this.#refreshing !== null) await this.#refreshing
+    const result = Promise.allSettled(this.#pendingCommits).then(work)
+    this.#refreshing = result.catch(() => {})
     await this.#refreshing
     this.#refreshing = null
-    for (const partition of quiet) partition.hasActiveBatch = false
+    for (const partition of partitions) partition.hasActiveBatch = false
     this.#host.onReleased()
+    await result
   }
 
   async #recommit(partitions: readonly AssignedPartition[]): Promise<void> {
-    await Promise.allSettled(this.#pendingCommits)
     const stored = await this.#host.committed(partitions)
     const offsets = partitions.flatMap(({ delivered, removedAtVersion }, index) => {
       const commit = stored[index] ?? null

@@ -65,6 +65,12 @@ export interface GroupOptions {
   /** The interval between automatic commits, in ms. Default 5 s. */
   readonly autoCommitIntervalMs?: number
   /**
+   * With `latest`, commits the position at which the group first starts a partition, even without `autoCommit`.
+   * Otherwise a restart before the first commit would skip records. Turn it off for a group that must never store
+   * offsets. Default true.
+   */
+  readonly commitStartOffsets?: boolean
+  /**
    * Called when this consumer gets partitions. No record is delivered before the promise resolves, so you can call
    * `seek` here.
    */
@@ -95,6 +101,7 @@ export interface GroupSettings {
   readonly assignors: readonly PartitionAssignor[]
   readonly autoCommit: boolean
   readonly autoCommitIntervalMs: number
+  readonly commitStartOffsets: boolean
   readonly hooks: GroupOptions
 }
 
@@ -117,6 +124,7 @@ export function resolveGroupSettings(options: GroupOptions): GroupSettings | nul
     assignors: (options.partitionAssignors ?? ['cooperative-sticky']).map(resolveAssignor),
     autoCommit: options.autoCommit ?? true,
     autoCommitIntervalMs: options.autoCommitIntervalMs ?? 5000,
+    commitStartOffsets: options.commitStartOffsets ?? true,
     hooks: options,
   }
 }

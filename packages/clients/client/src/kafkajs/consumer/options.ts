@@ -33,6 +33,7 @@ export function engineOptions(
     maxPartitionFetchBytes: integer('maxBytesPerPartition') ?? 1024 * 1024,
     autoOffsetReset: (topic) => subscriptions.startOf(topic),
     autoCommit: false,
+    commitStartOffsets: false,
   }
 }
 

@@ -103,30 +103,76 @@ it('notices a handler that hangs on one key while other keys arrive, and commits
   expect([consumer.health().state, await scene.committed('g')]).toEqual(['stalled', undefined])
 })
 
-it.for([
-  [60_000, 100],
-  [Infinity, 0],
-] as const)('after an outage of %d ms, a share consumer has saved %i records', async ([outageMs, count]) => {
-  const { scene, clock, kafka } = await setUp(Array<string>(100).fill('a'))
+async function setUpQueue(count: number) {
+  const { scene, clock, kafka } = await setUp(Array<string>(count).fill('a'))
   await clock.drive(
     kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } }),
   )
+  const lastAttempts = () => scene.warnings.filter((line) => line.includes('last attempt')).length
+  return { scene, clock, lastAttempts, worker: () => kafka.shareConsumer({ groupId: 'g', topics: ['orders'] }) }
+}
+
+it('keeps the records of a share group through an outage of 12 minutes and a restart', async () => {
+  const { clock, worker, lastAttempts } = await setUpQueue(20)
   const saved = new Set<number>()
-  const recoveryMs = clock.monotonic() + outageMs
-  void kafka
-    .shareConsumer({ groupId: 'g', topics: ['orders'] })
-    .run(({ offset }) => (clock.monotonic() < recoveryMs ? fail() : void saved.add(offset)))
-  await clock.runFor(100_000)
-  expect([saved.size, scene.warnings.filter((line) => line.includes('last attempt')).length]).toEqual([
-    count,
-    100 - count,
-  ])
+  const recoveryMs = clock.monotonic() + 720_000
+  const handler = ({ offset }: ConsumerRecord) => (clock.monotonic() < recoveryMs ? fail() : void saved.add(offset))
+  const first = worker()
+  void first.run(handler)
+  await clock.runFor(360_000)
+  await clock.drive(first.close())
+  void worker().run(handler)
+  await clock.runFor(430_000)
+  expect(saved.size).toBe(20)
+  expect(lastAttempts()).toBe(0)
 })
 
-it('commits where a new group started, so that a crash on its first record skips nothing', async () => {
-  const { clock, kafka } = await setUp(['old'])
-  const consumer = kafka.consumer({ groupId: 'g', topics: ['orders'], autoCommitIntervalMs: 60_000 })
-  void consumer.run(fail)
+it.for([
+  [1, 0],
+  [10, 3],
+] as const)('gives up on %i poison records of a share group if %i others succeed', async ([poison, others]) => {
+  const { scene, clock, worker, lastAttempts } = await setUpQueue(poison)
+  void worker().run(({ offset }) => (offset < poison ? fail() : undefined))
+  await clock.runFor(150_000)
+  for (let sent = 0; sent < others; sent++) {
+    await scene.write('orders', ['valid'])
+    await clock.runFor(20_000)
+  }
+  expect(lastAttempts()).toBe(poison)
+})
+
+it.for([
+  [{ autoCommitIntervalMs: 60_000 }, 1],
+  [{ autoCommit: false }, 1],
+  [{ autoCommit: false, commitStartOffsets: false }, undefined],
+] as const)('with %o, a new group that crashes on its first record resumes at %s', async ([options, offset]) => {
+  const { scene, clock, kafka } = await setUp(['old'])
+  const crashed = kafka
+    .consumer({ groupId: 'g', topics: ['orders'], ...options })
+    .run(fail)
+    .catch(String)
   await clock.runFor(4000)
-  expect(await clock.drive(consumer.committed([{ topic: 'orders', partition: 0 }]))).toMatchObject([{ offset: 1 }])
+  await scene.write('orders', ['new'])
+  expect([await clock.drive(crashed), await scene.committed('g')]).toEqual(['Error: the database is down', offset])
+})
+
+it('names the timeout when the coordinator has aborted a slow transaction, and then continues', async () => {
+  const { clock, kafka } = await setUp()
+  const producer = kafka.producer({ transactionalId: 't', transactionTimeoutMs: 3000 })
+  for (const next of ['commit', 'send']) {
+    const transaction = await clock.drive(producer.beginTransaction())
+    await clock.drive(transaction.send('orders', { value: 'b' }))
+    await clock.runFor(15_000)
+    const late = next === 'commit' ? transaction.commit() : transaction.send('orders', { value: 'c' })
+    await expect(clock.drive<unknown>(late)).rejects.toThrow('longer than `transactionTimeoutMs` (3000 ms)')
+    await clock.drive(transaction.abort())
+  }
+  await clock.drive(producer.transact((transaction) => transaction.send('orders', { value: 'd' })))
+})
+
+it('explains why a group whose id cannot name a topic gets no redrives', async () => {
+  const { scene, clock, kafka } = await setUp()
+  void kafka.consumer({ groupId: 'shop:billing', topics: ['orders'], retry: { deadLetterTopic: 'dead' } }).run(fail)
+  await clock.runFor(2000)
+  expect(scene.warnings.join()).toContain('Choose another `groupId`')
 })
