@@ -36,7 +36,7 @@ export const KNOWN_BUGS: Readonly<Record<string, readonly Edit[]>> = {
       'this.clearAllOffsets()',
       `this.previous = {}
       for (const [topic, resolved] of Object.entries(cluster.offsetManager?.resolvedOffsets ?? {})) {
-        if (!topicConfigurations[topic].fromBeginning) this.previous[topic] = { ...this.committedOffsets()[topic], ...resolved }
+        if (topicConfigurations && !topicConfigurations[topic].fromBeginning) this.previous[topic] = { ...this.committedOffsets()[topic], ...resolved }
       }
       cluster.offsetManager = this; $&`,
     ],

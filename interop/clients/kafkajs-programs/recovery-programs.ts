@@ -6,6 +6,7 @@ import { Activity, CONSUMER_TIMING } from './activity.ts'
 import type { Environment } from './environment.ts'
 
 const MESSAGES_PER_PARTITION = 4
+const LOSS_TIMEOUT_MS = 20_000
 
 export interface RecoveryProgram {
   readonly kind: 'recovery'
@@ -41,7 +42,12 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
   const memberIds: string[] = []
   let hasCrashed = false
   consumer.on(consumer.events.FETCH, () => activity.fetched())
-  consumer.on(consumer.events.CRASH, () => (hasCrashed = true))
+  let hasStopped = false
+  consumer.on(consumer.events.CRASH, ({ payload }) => {
+    hasCrashed = true
+    hasStopped = !payload.restart
+    activity.changed()
+  })
   consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
     memberIds.push(payload.memberId)
     activity.changed()
@@ -93,8 +99,10 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
   await consumer.run({ ...handlers[program.handler], partitionsConsumedConcurrently: program.concurrency })
   await activity.settle(() => true)
   await (await environment.fixtureProducer()).send({ topic, messages })
-  await activity.until(() => memberIds.length > 1)
-  await activity.settle(() => true)
+  await activity.until(() => hasStopped || memberIds.length > 1)
+  // A consumer that is backing off looks idle, so only a long silence shows that messages were skipped.
+  const deadline = Date.now() + LOSS_TIMEOUT_MS
+  await activity.until(() => hasStopped || unprocessed.size === 0 || Date.now() > deadline)
   await consumer.disconnect()
   environment.record('crashed', hasCrashed)
   // A loss is never acceptable, even if KafkaJS or its corrected copy loses the same messages.

@@ -1,8 +1,18 @@
 /** KafkaJS's rules for when a consumer crashes, and whether it restarts. */
 import { KafkaError } from '../../errors.ts'
-import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts'
+import {
+  type KafkaJSError,
+  KafkaJSNonRetriableError,
+  KafkaJSNumberOfRetriesExceeded,
+  KafkaJSProtocolError,
+} from '../errors.ts'
 
 const PROGRAMMING_ERRORS: readonly string[] = ['RangeError', 'ReferenceError', 'SyntaxError', 'TypeError']
+const MEMBERSHIP_ERRORS: ReadonlySet<string> = new Set([
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'REBALANCE_IN_PROGRESS',
+])
 
 /** Returns the error of the CRASH event, or null if another attempt may succeed. */
 export function finalError(reason: Error, retryCount: number, retryTime: number, retries: number): KafkaJSError | null {
@@ -18,6 +28,13 @@ export function isRestartable(error: Error): boolean {
   const chain = new Set([error])
   for (const link of chain) chain.add(causeOf(link) ?? link)
   return ([...chain].at(-1) as Partial<KafkaJSError>).retriable === true
+}
+
+/** True if the group has rejected a commit because of a rebalance or an eviction. Rejoining resolves both. */
+export function requiresRejoin(error: Error): boolean {
+  return [error, causeOf(error)].some(
+    (link) => link instanceof KafkaJSProtocolError && MEMBERSHIP_ERRORS.has(link.type),
+  )
 }
 
 /** Skips the native error behind a converted one, which has no counterpart in KafkaJS. */

@@ -25,7 +25,7 @@ import { type Retry, retryTimeOf } from '../retry.ts'
 import type { ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import type { TopicPartitionOffset, TopicPartitions } from '../types/offsets.ts'
 import { Committer } from './committer.ts'
-import { finalError, isRestartable } from './crash.ts'
+import { finalError, isRestartable, requiresRejoin } from './crash.ts'
 import { FetchEvents } from './fetch-events.ts'
 import { Handler } from './handler.ts'
 import { engineOptions } from './options.ts'
@@ -452,6 +452,11 @@ export class Session {
         // KafkaJS does not wrap the error of its first join.
         if (!run.hasJoined && reason instanceof KafkaJSProtocolError && !reason.retriable) {
           return await this.#crash(consumer, config, reason)
+        }
+        if (requiresRejoin(reason)) {
+          // The next heartbeat starts the rejoin. Until then, every commit would fail again.
+          await sleep(world.clock, coerceInteger('heartbeatInterval', this.#options.heartbeatInterval) ?? 3000)
+          continue
         }
         const { retryCount, needsBackoff } = run.retryCounts.take()
         const retryTime = retryTimeOf(retry, retryCount, world.random.float())

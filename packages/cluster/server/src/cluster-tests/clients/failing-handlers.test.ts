@@ -138,6 +138,7 @@ it.for([
     await scene.write('orders', ['valid'])
     await clock.runFor(20_000)
   }
+  await clock.runFor(60_000)
   expect(lastAttempts()).toBe(poison)
 })
 
