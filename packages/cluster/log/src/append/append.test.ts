@@ -270,8 +270,23 @@ describe('producers', () => {
     expect(refusal(log, batch(['a'], { ...P, baseSequence: 2 }))).toBe(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
   })
 
+  it('a second batch cannot overtake the first on a new partition (KAFKA-15591)', async () => {
+    const log = await fresh()
+    expect(refusal(log, batch(['b'], { ...P, baseSequence: 1 }))).toBe(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+    for (const baseSequence of [0, 1])
+      expect(log.append(batch(['a'], { ...P, baseSequence }), CLIENT).errorCode).toBe(0)
+  })
+
+  it('a producer can eventually continue its sequence in a recreated topic', async () => {
+    const world = makeWorld()
+    const log = await openLog(world)
+    await world.clock.runFor(30_000)
+    expect(log.append(batch(['a'], { ...P, baseSequence: 500 }), CLIENT).errorCode).toBe(0)
+  })
+
   it('an unknown producer may begin with any sequence; -2 is no producer', async () => {
     const log = await fresh()
+    log.append(batch(['first']), CLIENT)
     expect(log.append(batch(['a'], { ...P, baseSequence: 500 }), CLIENT).errorCode).toBe(0)
     expect(log.append(batch(['a'], { producerId: -2, producerEpoch: 3, baseSequence: 9 }), CLIENT).errorCode).toBe(0)
     expect(log.append(batch(['a'], { producerEpoch: 3, baseSequence: 9 }), CLIENT).errorCode).toBe(0)

@@ -22,7 +22,7 @@ import {
 } from '@ottla/protocol'
 import type { LogCore } from '../log-core.ts'
 import { encodeProducerSnapshot } from '../producer/producer-snapshot.ts'
-import type { ProducerRejection } from '../producer/producer-state.ts'
+import type { BatchSummary, ProducerRejection } from '../producer/producer-state.ts'
 import { applyBatch, summarize } from '../producer/replay.ts'
 import { MAX_LEADING_GAP } from '../recovery/gaps.ts'
 import { acceptedAppend, refusedAppend } from '../results.ts'
@@ -31,6 +31,8 @@ import type { AppendOptions, AppendResult, EndTxnMarkerAppend, RecordError, Reta
 import { BatchValidator } from './batch-validator.ts'
 import type { LogWriter } from './log-writer.ts'
 
+/** Long enough for the requests that were in flight when the partition was created. */
+const NEW_PARTITION_MS = 30_000
 const noop = (): void => {}
 /** Validation is synchronous, so all logs of a thread share one. */
 const validator = new BatchValidator()
@@ -38,11 +40,13 @@ const validator = new BatchValidator()
 export class LogAppender {
   readonly #log: LogCore
   readonly #writer: LogWriter
+  readonly #openedAtMs: number
   #rollJitterMs = 0
 
   constructor(log: LogCore, writer: LogWriter) {
     this.#log = log
     this.#writer = writer
+    this.#openedAtMs = log.world.clock.monotonic()
     this.drawJitter()
   }
 
@@ -73,7 +77,9 @@ export class LogAppender {
       if (original !== null) {
         return this.#accepted(original.lastOffset - original.offsetDelta, original.lastOffset, original.timestamp, true)
       }
-      const problem = log.producers.check(summary, options.origin, partitionLabel)
+      const problem =
+        log.producers.check(summary, options.origin, partitionLabel) ??
+        this.#checkFirstSequence(summary, options, partitionLabel)
       if (problem !== null) return this.#refusedBy(problem)
     }
     setLeaderEpoch(bytes, 0, options.leaderEpoch)
@@ -231,6 +237,24 @@ export class LogAppender {
 
   #refused(errorCode: number, message: string | null, recordErrors?: readonly RecordError[]): AppendResult {
     return refusedAppend(errorCode, message, this.#log.offsets.logStartOffset, recordErrors)
+  }
+
+  /**
+   * A producer's first batch may have arrived before the partition existed. If its second one were accepted, the first
+   * could never be retried (KAFKA-15591). Unlike Kafka's, this rule expires, because some clients cannot reset their
+   * sequence after a topic was recreated.
+   */
+  #checkFirstSequence(
+    batch: BatchSummary,
+    { origin }: AppendOptions,
+    partitionLabel: string,
+  ): ProducerRejection | null {
+    if (batch.firstOffset > 0 || batch.firstSequence === 0 || origin !== 'client') return null
+    if (this.#log.world.clock.monotonic() - this.#openedAtMs >= NEW_PARTITION_MS) return null
+    return {
+      errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+      message: `The first batch of producer ${batch.producerId} in the new partition ${partitionLabel} has sequence number ${batch.firstSequence} instead of 0`,
+    }
   }
 
   #refusedBy(problem: ProducerRejection): AppendResult {
