@@ -161,7 +161,7 @@ export class Broker implements MetadataPublisher {
     this.#fetchers = new ReplicaFetchers({ ...options, ...member, quota, isDemoted })
     this.#alterPartitionManager = new AlterPartitionManager({ ...options, ...member })
     this.replicas = new ReplicaManager({
-      brokerId: id,
+      ...member,
       metadata,
       logs: options.logs,
       rules: createReplicationContext(config, options.lagClock ?? clock, metadata),

@@ -16,6 +16,8 @@ import { mayOpenLater, WaitingReplicas, type WaitingReplicasOptions } from './wa
 
 export interface ReplicaManagerOptions extends Pick<WaitingReplicasOptions, 'runBetweenImages'> {
   readonly brokerId: number
+  /** -1 until this process has registered. */
+  readonly brokerEpoch: () => number
   readonly metadata: MetadataView
   readonly logs: LogManager
   readonly rules: ReplicationContext
@@ -185,6 +187,7 @@ export class ReplicaManager {
     const partition = await this.#getOrCreatePartition(local)
     const { listener, fetchers } = this.#options
     fetchers.forget(partition)
+    if (this.#isFormerLeadership(local)) return partition.becomeFollower(local.registration)
     await partition.followerRole?.end()
     const isNewEpoch = !partition.isLeader || partition.leaderEpoch !== local.registration.leaderEpoch
     if (partition.isLeader && isNewEpoch) listener.resigned(partition)
@@ -192,6 +195,16 @@ export class ReplicaManager {
     partition.becomeLeader(local.registration)
     if (partition.isLeader && isNewEpoch) listener.elected(partition)
     if (local.registration.replicas.length > 1) this.#lagCheck ??= this.#scheduleLagCheck()
+  }
+
+  /**
+   * True if the leader epoch was granted to this broker's previous process. Followers may hold records of that epoch
+   * that a crash has removed here, and no fetch could detect different records at their offsets. The registration of
+   * this process ends the epoch.
+   */
+  #isFormerLeadership({ registration }: LocalPartition): boolean {
+    const { brokerEpoch, metadata } = this.#options
+    return registration.replicas.length > 1 && (brokerEpoch() < 0 || metadata.appliedOffset < brokerEpoch())
   }
 
   async #makeFollower(local: LocalPartition): Promise<void> {
