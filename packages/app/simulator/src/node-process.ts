@@ -251,8 +251,6 @@ function propertiesOf({ id, roles, config }: NodeProcessOptions, replicationFact
       'producer.id.expiration.ms': '2147483647',
       'transactional.id.expiration.ms': '2147483647',
       'log.cleaner.backoff.ms': '200',
-      // A follower that is away for longer misses tombstones and markers of the internal topics, as in Apache Kafka.
-      ...(replicationFactor > 1 ? { 'log.cleaner.delete.retention.ms': '9000000000000' } : {}),
       'log.message.timestamp.before.max.ms': '9223372036854775807',
       'log.message.timestamp.after.max.ms': '9223372036854775807',
       ...config,

@@ -11,7 +11,7 @@ import { summaryRules } from './append/batch-validator.ts'
 import { LogAppender } from './append/log-appender.ts'
 import { LogWriter } from './append/log-writer.ts'
 import type { UnwrittenBudget } from './append/unwritten-budget.ts'
-import { type CleanableRange, findCleanable } from './cleaner/cleanable.ts'
+import { type CleanableRange, findCleanable, firstDirtyOffsetOf } from './cleaner/cleanable.ts'
 import { Compaction, type CompactionOptions, type CompactionResult } from './cleaner/compaction.ts'
 import { type ListedSegment, listSegments } from './directory/segment-inventory.ts'
 import type { EpochEnd } from './leader-epochs.ts'
@@ -61,6 +61,11 @@ export class PartitionLog {
    * KAFKA_STORAGE_ERROR. Otherwise it fails with CORRUPT_MESSAGE.
    */
   hasOtherReplica: () => boolean = () => false
+  /**
+   * Compaction keeps tombstones and transaction markers from this offset on, even after `delete.retention.ms`, because
+   * another replica may still hold the records that they cancel.
+   */
+  tombstoneRemovalOffset: () => number = () => Infinity
   /** null if tiered storage is disabled or has not started yet. */
   remote: RemoteLog | null = null
   /** Set by tiered storage on a log of `__remote_log_metadata` that describes segments of an unknown partition. */
@@ -513,6 +518,11 @@ export class PartitionLog {
     return this.#log.offsets.cleanedOffset
   }
 
+  /** The offset at which the next compaction continues. */
+  get firstDirtyOffset(): number {
+    return firstDirtyOffsetOf(this.#log)
+  }
+
   /** The part of the log that can be compacted now. null if there is none. Throws DiskError. */
   async cleanable(): Promise<CleanableRange | null> {
     return await findCleanable(this.#log)
@@ -524,7 +534,7 @@ export class PartitionLog {
    */
   async compact(cleanable: CleanableRange, options: CompactionOptions): Promise<CompactionResult | null> {
     const log = this.#log
-    const running = new Compaction(log, this.#writer, cleanable, options).run()
+    const running = new Compaction(log, this.#writer, cleanable, options).run(this.tombstoneRemovalOffset())
     this.#compactionEnded = running.then(noop, noop)
     try {
       return await running

@@ -49,6 +49,7 @@ export {
   type RequestType,
 } from './message-type.ts'
 export * from './mirror-configs.ts'
+export * from './offset-tags.ts'
 export * from './records/index.ts'
 export { decodeRecoveryReport, encodeRecoveryReport, type RecoveryReport } from './recovery-report.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'

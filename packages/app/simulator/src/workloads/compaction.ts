@@ -21,13 +21,8 @@ const CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'compact',
   'segment.ms': '300',
   'min.cleanable.dirty.ratio': '0.01',
+  'delete.retention.ms': '500',
 }
-/**
- * `delete.retention.ms`: after this time, the cleaner removes the records that delete a key, and the markers of
- * transactions. A follower that was away for longer never gets them. So it shows deleted values and aborted records
- * when it becomes the leader, as in Apache Kafka. Wall clocks jump by days.
- */
-const RETENTION_MS = { oneCopy: 500, severalCopies: 90 * 86_400_000 }
 
 /** Writes values for some keys. Resolves to false if the outcome is unknown, and to null if they were aborted. */
 type Write = (values: ReadonlyMap<string, CompactedValue>) => Promise<boolean | null>
@@ -48,9 +43,7 @@ export class CompactionWorkload implements ExtraLoad {
 
   async prepare(): Promise<void> {
     const client = new Client(this.#world, 'clerk')
-    const retentionMs = this.#world.replicationFactor === 1 ? RETENTION_MS.oneCopy : RETENTION_MS.severalCopies
-    const configs = { ...CONFIGS, 'delete.retention.ms': String(retentionMs) }
-    await new Admin(client, this.#history).createTopic(TOPIC, 1, configs)
+    await new Admin(client, this.#history).createTopic(TOPIC, 1, CONFIGS)
     client.close()
   }
 

@@ -20,6 +20,7 @@
 import { ZERO_UUID } from '@ottla/base'
 import { isAllowedOnCluster, whileConnected } from '@ottla/dispatch'
 import {
+  CLEANED_OFFSET_TAG,
   createFetchResponse,
   createFetchResponseAbortedTransaction,
   createFetchResponseEpochEndOffset,
@@ -27,8 +28,10 @@ import {
   createFetchResponseLeaderIdAndEpoch,
   createFetchResponseNodeEndpoint,
   createFetchResponsePartitionData,
+  decodeOffsetTag,
   EMPTY_BYTES,
   ErrorCode,
+  encodeOffsetTag,
   type FetchRequest,
   FetchRequestType,
   type FetchResponse,
@@ -208,6 +211,7 @@ function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTa
         lastFetchedEpoch: partition.lastFetchedEpoch,
         logStartOffset: partition.logStartOffset,
         maxBytes: partition.partitionMaxBytes,
+        cleanedOffset: decodeOffsetTag(partition.unknownTags, CLEANED_OFFSET_TAG) ?? undefined,
       }
     }
   }
@@ -308,6 +312,10 @@ class FetchOperation implements FetchWork<FetchResponse> {
     const followerId = this.#replicaId
     const { replicaId, replicaEpoch } = this.#request.replicaState
     leader.updateFollowerLogStart(followerId, logStartOffset)
+    if (outcome.partition!.log!.config.cleanupCompact) {
+      // Apache Kafka does not report its cleaner's progress, but has the tombstones below its fetch offset.
+      leader.updateFollowerCleanedOffset(followerId, target.cleanedOffset ?? fetchOffset)
+    }
     leader.followerFetched(followerId, fetchOffset, replicaId === followerId ? replicaEpoch : -1)
     if (!leader.isFollowerIdle(followerId, fetchOffset)) return
     const { clock } = this.#call.broker
@@ -440,5 +448,7 @@ function partitionData(target: FetchTarget, outcome: PartitionOutcome): FetchRes
   data.records = outcome.records?.chunks ?? EMPTY_BYTES
   if (outcome.preferredReplica !== null) data.preferredReadReplica = outcome.preferredReplica
   if (outcome.diverging !== null) data.divergingEpoch = createFetchResponseEpochEndOffset(outcome.diverging)
+  const leader = target.cleanedOffset === undefined ? null : (outcome.partition?.leaderRole ?? null)
+  if (leader !== null) data.unknownTags = [encodeOffsetTag(CLEANED_OFFSET_TAG, leader.minCleanedOffset)]
   return data
 }

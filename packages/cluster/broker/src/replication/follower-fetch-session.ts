@@ -4,9 +4,11 @@
  */
 import type { Uuid } from '@ottla/base'
 import {
+  CLEANED_OFFSET_TAG,
   createFetchRequestFetchPartition,
   createFetchRequestFetchTopic,
   createFetchRequestForgottenTopic,
+  encodeOffsetTag,
   type FetchRequest,
 } from '@ottla/protocol'
 import { INITIAL_EPOCH, nextEpoch } from '../fetch/session.ts'
@@ -20,6 +22,8 @@ export interface PartitionFetchState {
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
   readonly logStartOffset: number
+  /** Only for a compacted partition. See `CLEANED_OFFSET_TAG`. */
+  readonly cleanedOffset?: number | undefined
 }
 
 type SessionFields = Pick<FetchRequest, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>
@@ -79,6 +83,10 @@ export class FollowerFetchSession<P extends PartitionFetchState> {
               lastFetchedEpoch: partition.lastFetchedEpoch,
               logStartOffset: partition.logStartOffset,
               partitionMaxBytes: this.#partitionMaxBytes,
+              unknownTags:
+                partition.cleanedOffset === undefined
+                  ? null
+                  : [encodeOffsetTag(CLEANED_OFFSET_TAG, partition.cleanedOffset)],
             }),
           ),
         }),
@@ -110,6 +118,7 @@ function isSame(known: PartitionFetchState | undefined, state: PartitionFetchSta
     known.fetchOffset === state.fetchOffset &&
     known.currentLeaderEpoch === state.currentLeaderEpoch &&
     known.lastFetchedEpoch === state.lastFetchedEpoch &&
-    known.logStartOffset === state.logStartOffset
+    known.logStartOffset === state.logStartOffset &&
+    known.cleanedOffset === state.cleanedOffset
   )
 }

@@ -19,6 +19,8 @@ export interface SavedRecords {
 }
 
 export class FollowerRole {
+  /** `LeaderRole.minCleanedOffset`, as of the last response. 0 if the leader is Apache Kafka, which does not send it. */
+  minCleanedOffset = 0
   readonly #log: PartitionLog
   readonly #onOffsetsChanged: () => void
   /** The leader epoch in which a response was last discarded because it had batches of a later one. */

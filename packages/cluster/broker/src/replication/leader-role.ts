@@ -43,6 +43,7 @@ export class LeaderRole {
   #awaitedEnd = 0
   /** Each follower's log start offset, from its last fetch. */
   readonly #followerLogStarts = new Map<number, number>()
+  readonly #followerCleanedOffsets = new Map<number, number>()
   readonly #unsubscribe: readonly (() => void)[]
   #ended = false
 
@@ -132,6 +133,16 @@ export class LeaderRole {
     return Math.min(this.#log.logStartOffset, ...others.map((id) => this.#followerLogStarts.get(id) ?? -1))
   }
 
+  updateFollowerCleanedOffset(brokerId: number, cleanedOffset: number): void {
+    this.#followerCleanedOffsets.set(brokerId, cleanedOffset)
+  }
+
+  /** The offset up to which all replicas are compacted, including offline ones. 0 until each has reported its own. */
+  get minCleanedOffset(): number {
+    const others = this.#registration.replicas.filter((id) => id !== this.#options.brokerId)
+    return Math.min(this.#log.firstDirtyOffset, ...others.map((id) => this.#followerCleanedOffsets.get(id) ?? 0))
+  }
+
   /** Proposes removing lagging followers from the ISR. */
   checkLag(): void {
     if (!this.#ended && this.isr.maybeShrinkIsr(this.#log.writtenOffset)) this.#options.isrProposed()
@@ -218,6 +229,7 @@ export class LeaderRole {
 
   #beginEpoch(): void {
     this.#followerLogStarts.clear()
+    this.#followerCleanedOffsets.clear()
     const { leaderEpoch } = this.#registration
     this.#epochStartOffset = this.#log.endOffset
     if (this.#log.latestEpoch < leaderEpoch) this.#log.assignLeaderEpoch(leaderEpoch)

@@ -89,6 +89,7 @@ export class Partition {
     this.#registration = registration
     if (log === null) return
     log.hasOtherReplica = () => this.#expectsRepair()
+    log.tombstoneRemovalOffset = () => (this.#leader ?? this.#follower)?.minCleanedOffset ?? 0
     this.#reportChangesOf(log)
   }
 

@@ -22,11 +22,13 @@ import { type BrokerConfig, DIRECTORY_INCOMPLETE, directoryOf } from '@ottla/met
 import { type Authenticate, Channel } from '@ottla/net'
 import {
   batchBaseOffset,
+  CLEANED_OFFSET_TAG,
   createFetchRequest,
   createFetchRequestReplicaState,
   createListOffsetsRequest,
   createListOffsetsRequestListOffsetsPartition,
   createListOffsetsRequestListOffsetsTopic,
+  decodeOffsetTag,
   ErrorCode,
   errorInfo,
   type FetchRequest,
@@ -210,6 +212,7 @@ export class ReplicaFetcher {
       fetchOffset: log.endOffset,
       lastFetchedEpoch: log.latestEpoch,
       logStartOffset: log.logStartOffset,
+      cleanedOffset: log.config.cleanupCompact ? log.firstDirtyOffset : undefined,
     }
   }
 
@@ -286,7 +289,7 @@ export class ReplicaFetcher {
   async #apply(
     requested: RequestedPartition,
     action: Exclude<FetchAction, { kind: 'start-from-remote' }>,
-    { highWatermark, logStartOffset }: FetchResponsePartitionData,
+    { highWatermark, logStartOffset, unknownTags }: FetchResponsePartitionData,
   ): Promise<number> {
     const { role, currentLeaderEpoch } = requested
     if (action.kind === 'retry') return action.errorCode
@@ -303,6 +306,7 @@ export class ReplicaFetcher {
     }
     const appendError = role.append(bytes, currentLeaderEpoch, highWatermark)
     if (appendError !== ErrorCode.NONE) return appendError
+    role.minCleanedOffset = decodeOffsetTag(unknownTags, CLEANED_OFFSET_TAG) ?? 0
     await role.stored()
     await role.followLogStart(logStartOffset)
     return ErrorCode.NONE

@@ -29,6 +29,8 @@ export interface BatchFilterOptions {
   readonly nowMs: number
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number
+  /** See `PartitionLog.tombstoneRemovalOffset`. */
+  readonly tombstoneRemovalOffset: number
 }
 
 /** `keep`: the batch stays as it is. `drop`: nothing remains. A buffer: the new bytes of the batch. */
@@ -60,7 +62,7 @@ export class BatchFilter {
     if (isControlBatch(buffer, position)) return this.#filterMarker(buffer, position, mustKeepHeader)
     if (this.#options.transactions.isAborted(buffer, position)) return headerOnly(buffer, position, mustKeepHeader)
     const horizonMs = batchDeleteHorizonMs(buffer, position)
-    this.#selectRetainedRecords(buffer, position, horizonMs === NO_TIMESTAMP || this.#options.nowMs < horizonMs)
+    this.#selectRetainedRecords(buffer, position, !this.#hasExpired(buffer, position))
     const retained = this.#retained
     if (retained.count === 0) return headerOnly(buffer, position, mustKeepHeader)
     if (retained.hasTombstone && horizonMs === NO_TIMESTAMP) return this.#withHorizon(buffer, position)
@@ -74,12 +76,21 @@ export class BatchFilter {
     if (isNeeded) return 'keep'
     const horizonMs = batchDeleteHorizonMs(buffer, position)
     if (horizonMs !== NO_TIMESTAMP) {
-      return this.#options.nowMs < horizonMs ? 'keep' : headerOnly(buffer, position, mustKeepHeader)
+      return this.#hasExpired(buffer, position) ? headerOnly(buffer, position, mustKeepHeader) : 'keep'
     }
     this.#selectRetainedRecords(buffer, position, true)
     return this.#retained.count === 0
       ? headerOnly(buffer, position, mustKeepHeader)
       : this.#withHorizon(buffer, position)
+  }
+
+  /** The delete horizon protects consumers, and the removal offset protects the other replicas. */
+  #hasExpired(buffer: Buffer, position: number): boolean {
+    const { nowMs, tombstoneRemovalOffset } = this.#options
+    const horizonMs = batchDeleteHorizonMs(buffer, position)
+    return (
+      horizonMs !== NO_TIMESTAMP && nowMs >= horizonMs && batchLastOffset(buffer, position) < tombstoneRemovalOffset
+    )
   }
 
   #withHorizon(buffer: Buffer, position: number): Buffer {

@@ -68,7 +68,7 @@ export class Compaction {
   }
 
   /** Resolves to null if the compaction was aborted. Throws UncleanableError and DiskError. */
-  async run(): Promise<CompactionResult | null> {
+  async run(tombstoneRemovalOffset: number): Promise<CompactionResult | null> {
     const log = this.#log
     const { snapshot, firstDirtyOffset, dirty } = this.#cleanable
     const sourceSegments = snapshot.segments.slice(0, snapshot.segments.indexOf(dirty.at(-1)!) + 1)
@@ -83,6 +83,7 @@ export class Compaction {
         producers: new Map(log.producers.snapshot().map((producer) => [producer.producerId, producer])),
         nowMs: log.world.clock.now(),
         deleteRetentionMs: log.config.deleteRetentionMs,
+        tombstoneRemovalOffset,
       })
       for (const group of groupSegments(segments, log.config)) await this.#clean(group, filter)
       if (this.#isAborted()) return null

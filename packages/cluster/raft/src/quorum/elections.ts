@@ -1,12 +1,11 @@
 /** Handles Vote, BeginQuorumEpoch and EndQuorumEpoch (KIP-595), including pre-votes (KIP-996). */
 import { ZERO_UUID } from '@ottla/base'
-import { ErrorCode } from '@ottla/protocol'
+import { decodeOffsetTag, ErrorCode, encodeOffsetTag, LOG_END_OFFSET_TAG } from '@ottla/protocol'
 import type { Core } from './core.ts'
 import { handleReportedLeader, learnLeader, type ResponseOutcome, voterRequestError } from './epochs.ts'
 import type { ReplicaKey } from './interface.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyPartition } from './messages.ts'
-import { decodeOffsetTag, encodeOffsetTag, LOG_END_OFFSET_TAG } from './offset-tags.ts'
 import { beginQuorumEpochResponse, endQuorumEpochResponse, failedResponse, voteResponse } from './responses.ts'
 import type { Prospective } from './roles.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomeUnattached, matchesLocalVoterKey } from './transitions.ts'

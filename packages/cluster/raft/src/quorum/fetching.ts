@@ -6,9 +6,12 @@ import { METADATA_TOPIC_ID } from '@ottla/base'
 import {
   createFetchResponseEpochEndOffset,
   createFetchResponseSnapshotId,
+  decodeOffsetTag,
   EMPTY_BYTES,
   ErrorCode,
+  encodeOffsetTag,
   type FetchResponsePartitionData,
+  FULLY_REPLICATED_OFFSET_TAG,
   toSingleBuffer,
 } from '@ottla/protocol'
 import type { Core } from './core.ts'
@@ -17,7 +20,6 @@ import { readFetchedBatches } from './fetched-batches.ts'
 import type { DelayedFetch, Leadership } from './leadership.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyFetchPartition } from './messages.ts'
-import { decodeOffsetTag, encodeOffsetTag, FULLY_REPLICATED_OFFSET_TAG } from './offset-tags.ts'
 import { failedResponse, fetchResponse } from './responses.ts'
 import type { Follower } from './roles.ts'
 import { checkQuorumTimeoutMs, completeVoterChange } from './transitions.ts'

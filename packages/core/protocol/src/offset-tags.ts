@@ -1,10 +1,17 @@
-/** The tagged fields with which a candidate recognizes a restored voter. See `Core.fullyReplicatedOffset`. */
-import { readInt64, type UnknownTag, writeInt64 } from '@ottla/protocol'
+/** Ottla's tagged fields that hold a single offset. Apache Kafka ignores them. */
 
-/** In a Fetch response to a voter. */
+import type { UnknownTag } from './bytes/unknown-tags.ts'
+import { readInt64, writeInt64 } from './records/batch.ts'
+
+/** In a Fetch response to a voter. With the next field, it lets a candidate recognize a restored voter. */
 export const FULLY_REPLICATED_OFFSET_TAG = 20_340
 /** In a Vote response that grants the vote. */
 export const LOG_END_OFFSET_TAG = 20_341
+/**
+ * In a follower's Fetch request for a compacted partition: the offset up to which the follower has compacted its log.
+ * In the response: the minimum of that offset over all replicas.
+ */
+export const CLEANED_OFFSET_TAG = 20_342
 
 const OFFSET_BYTES = 8
 
