@@ -153,7 +153,7 @@ export class Channel {
   }
 
   /**
-   * Sends a request that gets no response (Produce with `acks=0`). Resolves when the connection has accepted the bytes.
+   * Sends a request that gets no response (Produce with `acks=0`). Resolves when the operating system has the bytes.
    */
   sendOnly<Q>(
     type: RequestType<Q, unknown>,
@@ -167,7 +167,7 @@ export class Channel {
         send: (connection) => {
           connection.send(type, ...this.#resolveVersion(connection, type, body, options.maxVersion))
           this.#markUsed()
-          resolve()
+          resolve(connection.flushed())
         },
       })
       this.#pump()
@@ -270,7 +270,7 @@ export class Channel {
   /** Closes a connection that may lead to the wrong node. Returns false if other requests still need it. */
   #disconnectIfIdle(connection: PeerConnection): boolean {
     if (this.#wrongNodeDetector === null || this.#connection !== connection) return false
-    if (connection.inFlight > 0 || this.#isConnecting) return false
+    if (connection.inFlight > 0 || connection.transport.queuedBytes > 0 || this.#isConnecting) return false
     this.#connection = null
     connection.close()
     this.#pump()

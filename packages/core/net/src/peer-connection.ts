@@ -73,6 +73,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   readonly #options: PeerConnectionOptions
   readonly #reader: FrameReader
   readonly #inFlightRequests: InFlightRequest[] = []
+  readonly #flushWaiters: { readonly resolve: () => void; readonly reject: (error: Error) => void }[] = []
   #writer: Writer
   #nextCorrelationId = 0
   #failure: NetworkError | null = null
@@ -127,6 +128,12 @@ export class PeerConnection implements TransportOwner, FrameSink {
   /** Calls `run` once, when all queued bytes are sent. Use this only while `writable` is false. */
   onceWritable(run: () => void): void {
     this.#writableCallbacks.push(run)
+  }
+
+  /** Resolves when the operating system has all queued bytes, so that `close` no longer discards them. */
+  flushed(): Promise<void> {
+    if (this.transport.queuedBytes === 0) return Promise.resolve()
+    return new Promise((resolve, reject) => this.#flushWaiters.push({ resolve, reject }))
   }
 
   onceClosed(run: (error: NetworkError | null) => void): void {
@@ -223,6 +230,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   onDrain(): void {
+    for (const { resolve } of this.#flushWaiters.splice(0)) resolve()
     for (const run of this.#writableCallbacks.splice(0)) run()
   }
 
@@ -416,6 +424,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     this.#endResponse()
     this.transport.destroy()
     for (const request of this.#inFlightRequests.splice(0)) request.fail(error)
+    for (const { reject } of this.#flushWaiters.splice(0)) reject(error)
     for (const run of this.#closeCallbacks.splice(0)) run(reportedError)
   }
 }

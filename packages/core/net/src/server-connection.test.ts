@@ -1,6 +1,7 @@
 import { SimRandom } from '@ottla/io-sim'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { FETCH, METADATA, PRODUCE, request, responseTo, TestServer } from './connection.test-support.ts'
+import { ServerConnection } from './server-connection.ts'
 
 describe('order', () => {
   it('a response waits for an earlier long poll', async () => {
@@ -37,6 +38,20 @@ describe('order', () => {
     expect(client.responseIds()).toEqual([])
     await server.clock.runFor(100)
     expect(client.responseIds()).toEqual([1, 2])
+  })
+
+  it('received requests are handled after a clean close, which a TLS socket reports even while it is paused', async () => {
+    const server = await TestServer.start()
+    const client = await server.connect()
+    server.handler.onRequest = (each) => server.clock.schedule(10, () => each.respond([responseTo(each)]))
+    using onRead = vi.spyOn(ServerConnection.prototype, 'onRead')
+    client.send(Buffer.concat([request(PRODUCE, 1), request(PRODUCE, 2), request(PRODUCE, 3)]))
+    await server.clock.runFor(1)
+    const connection = onRead.mock.contexts[0] as ServerConnection<unknown>
+    connection.mute(50)
+    connection.onClose(null)
+    await server.clock.runFor(100)
+    expect([server.handler.handled.length, connection.closed]).toEqual([3, true])
   })
 
   it('responses are sent in the order of the requests, even if a later one is ready first', async () => {

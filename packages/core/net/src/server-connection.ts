@@ -96,6 +96,9 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   #closeReason: CloseReason | null = null
   /** The connection closes once its in-flight requests complete. */
   #draining = false
+  /** Other requests are useless without their response, and a long poll should not outlive its client. */
+  #hasProduced = false
+  #hasClientClosed = false
   /** Set by `closeInOrder` while earlier requests complete. */
   #pendingCloseReason: CloseReason | null = null
   #onSentCallbacks: (() => void)[] = []
@@ -204,6 +207,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     this.#sendResponses()
     if (this.closed) return
     this.#finish(reason)
+    if (this.#hasClientClosed) return
     this.transport.end()
     // A client that does not read its last response must not keep the connection open forever.
     this.#timer = this.#host.clock.schedule(this.#host.limits.sendTimeoutMs, () => this.transport.destroy())
@@ -267,10 +271,16 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
   }
 
   onClose(error: NetworkError | null): void {
-    this.#timer?.cancel()
-    this.#timer = null
     this.#host.responseMemory.release(this)
     this.#releaseSent()
+    // A TLS socket reports the close even while it is paused. A producer with acks=0 considers its requests sent.
+    if (error === null && !this.closed && this.#hasProduced && this.#reader.hasBacklog) {
+      this.#hasClientClosed = true
+      this.#advance()
+      return
+    }
+    this.#timer?.cancel()
+    this.#timer = null
     if (this.#closeReason !== null) return
     const clean = error === null && this.idle
     const detail = error === null ? 'closed by the client' : `${error.code}: ${error.message}`
@@ -312,6 +322,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
       this.closeInOrder({ kind: 'protocol', detail })
       return null
     }
+    this.#hasProduced ||= policy.pipelined
     // A client can declare a length and never send the bytes, so such memory must not fill the pool.
     return policy.trusted && this.#host.pool.lentBytes + length <= this.#host.limits.maxFrameBytesTotal / 4
   }
@@ -376,6 +387,10 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
     if (this.closed) return
     if (this.#requests.length === 0) {
       const closeReason = this.#pendingCloseReason ?? (this.#draining ? SHUTDOWN_REASON : null)
+      if (this.#hasClientClosed && !this.#reader.hasBacklog) {
+        this.close({ kind: 'client', detail: 'closed by the client' })
+        return
+      }
       if (closeReason !== null) {
         this.closeAfterSending(closeReason)
         return

@@ -35,6 +35,18 @@ describe('the producer of KafkaJS with a real node', () => {
     await producer.disconnect()
   })
 
+  it('stores a large send with acks 0 that is followed by a disconnect', async () => {
+    await server.createTopics({ name: 'unacknowledged', partitions: 24 })
+    const producer = kafka.producer()
+    await producer.connect()
+    const messages = Array.from({ length: 1200 }, (_, index) => ({ partition: index % 24, value: 'x'.repeat(10_000) }))
+    await producer.send({ topic: 'unacknowledged', acks: 0, messages })
+    await producer.disconnect()
+    const stored = async () =>
+      (await reader.admin().offsets.ranges('unacknowledged')).reduce((sum, { to }) => sum + to, 0)
+    await expect.poll(stored, { timeout: 30_000 }).toBe(1200)
+  })
+
   it('commits the sends of a transaction that are still waiting for metadata', async () => {
     await server.createTopics({ name: 'cold', partitions: 1 })
     const producer = kafka.producer({ transactionalId: 'cold' })
