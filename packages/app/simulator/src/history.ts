@@ -5,6 +5,7 @@
 
 import type { Trace } from '@ottla/io-sim'
 import type { RecordHeader } from '@ottla/protocol'
+import type { AccessChangeOp, AccessOp } from './access-ops.ts'
 import type { CompactedOp } from './compaction-op.ts'
 import { type ConsumerOp, formatConsumerResponse } from './consumer-ops.ts'
 import { Exemptions } from './exemptions.ts'
@@ -204,6 +205,8 @@ export type OpBody =
   | LedgerOp
   | MovesOp
   | CompactedOp
+  | AccessChangeOp
+  | AccessOp
   | ProbeOp
 
 /** The state of the partition that serves an operation. Clients cannot observe it. */
@@ -350,6 +353,9 @@ function formatResponse(op: Op): string {
       return `${op.sent.size} ${op.moved.join(',')}`
     case 'compacted':
       return [...op.read].map(([key, values]) => `${key} ${values.join(',')}`).join(' ')
+    case 'access':
+    case 'access-change':
+      return op.user
     case 'probe':
       return `${op.step} ${op.subject} ${op.number}`
     case 'fault':

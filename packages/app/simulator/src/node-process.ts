@@ -10,9 +10,10 @@ import { BrokerConfig } from '@ottla/metadata'
 import type { QuorumWatcher } from '@ottla/raft'
 import { schemaRules } from '@ottla/registry/enforcement'
 import type { KafkaNodeOptions } from '@ottla/server'
-import { devProperties, KafkaNode } from '@ottla/server'
+import { devProperties, KafkaNode, nodeSecurity } from '@ottla/server'
 import { CONSUMER_SESSION_MS } from './consumer-ops.ts'
-import { BROKER_PORT, CONTROLLER_PORT, hostOf, type Roles } from './shapes.ts'
+import { simCryptography } from './cryptography.ts'
+import { BROKER_PORT, CONTROLLER_PORT, hostOf, type Roles, SASL_PORT } from './shapes.ts'
 import type { World } from './world.ts'
 
 export const LOG_DIR = '/kafka'
@@ -176,15 +177,17 @@ export class NodeProcess {
     const incarnation = this.#incarnation
     const logger = this.#logger()
     const { watch } = this.#options
+    const config = new BrokerConfig(propertiesOf(this.#options, this.#world.replicationFactor))
     return await KafkaNode.start({
       recordRules: schemaRules,
-      config: new BrokerConfig(propertiesOf(this.#options, this.#world.replicationFactor)),
+      config,
       world: {
         clock: this.#options.wrapClock?.(clock) ?? clock,
         random,
         disk: this.#options.wrapDisk?.(mounted) ?? mounted,
         network: this.#network,
         logger,
+        security: { ...nodeSecurity(config, clock, logger), cryptography: simCryptography },
         summarizer: new SimSummarizer(clock, random),
         objectStore: () => this.#world.tiering!.bucket.connect(clock),
       },
@@ -221,9 +224,12 @@ function formatFields(fields: Readonly<Record<string, unknown>> | undefined): st
 }
 
 /** Disables all expiry, because the wall clock jumps by days and would otherwise delete data unpredictably. */
-function propertiesOf({ id, roles, config }: NodeProcessOptions, replicationFactor: number): Map<string, string> {
+function propertiesOf({ id, roles, config = {} }: NodeProcessOptions, replicationFactor: number): Map<string, string> {
   const listeners = [
     ...(roles === 'controller' ? [] : [`PLAINTEXT://${hostOf(id)}:${BROKER_PORT}`]),
+    ...(roles !== 'controller' && 'sasl.enabled.mechanisms' in config
+      ? [`SASL_PLAINTEXT://${hostOf(id)}:${SASL_PORT}`]
+      : []),
     ...(roles === 'broker' ? [] : [`CONTROLLER://${hostOf(id)}:${CONTROLLER_PORT}`]),
   ]
   return devProperties({

@@ -4,6 +4,7 @@
  */
 import type { Clock, Disk, DiskFile, OpenMode } from '@ottla/base'
 import { JournaledSegment, WriteAheadLog } from '@ottla/log/simulation'
+import { AclsDelta, ScramDelta } from '@ottla/metadata'
 import type { KafkaNode } from '@ottla/server'
 import { override } from './override.ts'
 import {
@@ -119,6 +120,7 @@ const TRANSACTIONS_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'transa
 
 const EXACTLY_ONCE_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'exactly-once', thinkMs: 1_000 }
 
+const ACCESS_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'access-control' }
 const CONSUMERS_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'consumer-group', thinkMs: 200 }
 
 const COMPACTION_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'compaction', thinkMs: 20 }
@@ -302,6 +304,10 @@ export const PLANTED_BUGS: Readonly<Record<string, PlantedBug>> = {
   'open-offsets-shown': { swarm: TRANSACTIONS_SWARM, patch: plantUncommittedOffsetsVisibleBug },
   /** Offsets expire although a member reads their topic. */
   'used-offsets-expire': { swarm: CONSUMERS_SWARM, patch: plantIgnoresSubscriptionsBug },
+  /** Brokers ignore the deletion of an ACL. */
+  'deleted-acls-kept': { swarm: ACCESS_SWARM, patch: () => replaceMethod(AclsDelta.prototype, 'remove', () => {}) },
+  /** Brokers ignore the deletion of a SCRAM credential. */
+  'deleted-users-kept': { swarm: ACCESS_SWARM, patch: () => replaceMethod(ScramDelta.prototype, 'remove', () => {}) },
   /** Group commits are acknowledged without a flush. */
   'wal-not-flushed': { swarm: POWER_CUTS_SWARM, wrapDisk: withoutFlushOf(/\.wal$/) },
   /** A checkpoint deletes a file of the write-ahead log although segments still depend on it. */

@@ -14,6 +14,7 @@ export const SHAPES: Readonly<Record<Shape, readonly Roles[]>> = {
 }
 
 export const BROKER_PORT = 9092
+export const SASL_PORT = 9094
 export const CONTROLLER_PORT = 9093
 
 /** The name of the machine of a node. */

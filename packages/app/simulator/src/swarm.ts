@@ -133,5 +133,6 @@ function drawLoad(random: SimRandom): ExtraLoadName {
     .pick(['none', 'none', 'none', 'transactions', 'exactly-once', 'compaction'] as const)
   if (load !== 'none') return load
   if (random.fork('share group').chance(0.4)) return 'share-group'
-  return random.fork('consumer group').chance(0.5) ? 'consumer-group' : 'none'
+  if (random.fork('consumer group').chance(0.5)) return 'consumer-group'
+  return random.fork('access control').chance(0.7) ? 'access-control' : 'none'
 }

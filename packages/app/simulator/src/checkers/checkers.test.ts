@@ -157,6 +157,14 @@ class Script {
   }
 
   /** One key of a compacted topic: the possible last values, and those that a consumer reads. */
+  changesAccess(outcome: Outcome = 'ok'): this {
+    return this.op({ kind: 'access-change', user: 'anna' }, outcome)
+  }
+
+  accesses(outcome: Outcome, { hadAccess = true, isFinal = false } = {}): this {
+    return this.op({ kind: 'access', user: 'anna', hadAccess, isFinal }, outcome)
+  }
+
   compacted(last: readonly CompactedValue[], read: readonly CompactedValue[]): this {
     return this.op({ kind: 'compacted', last: new Map([['k', last]]), read: new Map([['k', read]]) })
   }
@@ -674,6 +682,24 @@ const CASES: readonly Case[] = [
     breach: 'a decision never reaches its partitions',
     sound: run().ledger('', '', -1),
     broken: run().ledger('', '', -1, [], ['c']),
+  },
+  {
+    invariant: 'access-is-enforced',
+    breach: 'a user is admitted before the grant',
+    sound: run().changesAccess().accesses('ok', { hadAccess: false }),
+    broken: run().accesses('ok', { hadAccess: false }).changesAccess(),
+  },
+  {
+    invariant: 'access-is-enforced',
+    breach: 'revoked access returns',
+    sound: run().changesAccess().accesses('ok').accesses('refused'),
+    broken: run().changesAccess().accesses('refused').accesses('ok'),
+  },
+  {
+    invariant: 'access-is-enforced',
+    breach: 'an acknowledged revocation is lost',
+    sound: run().changesAccess('unknown').accesses('ok', { isFinal: true }),
+    broken: run().changesAccess().accesses('ok', { isFinal: true }),
   },
   {
     invariant: 'L12',

@@ -4,6 +4,7 @@
  */
 
 import type { History } from '../history.ts'
+import { accessIsEnforced } from './access-control.ts'
 import { acknowledgedIsDurable } from './acknowledged-is-durable.ts'
 import type { Checker, Violation } from './checker.ts'
 import { committedOffsetsSurvive } from './committed-offsets-survive.ts'
@@ -51,6 +52,7 @@ export const CHECKERS: readonly Checker[] = [
   endOffsetsAreCurrent,
   compactionKeepsLastValues,
   oneLiveInstance,
+  accessIsEnforced,
   retriesAreDeduplicated,
   ...PROBE_CHECKERS,
   ...TRANSACTION_CHECKERS,

@@ -1,8 +1,8 @@
 /** A process that uses Ottla's own client, on a machine of its own. */
 import { silentLogger, sleep } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
-import { nodeCryptography } from '@ottla/io-node'
 import { ProcessClock, type SimHost } from '@ottla/io-sim'
+import { simCryptography } from '../cryptography.ts'
 import { BROKER_PORT, hostsOf } from '../shapes.ts'
 import type { World } from '../world.ts'
 
@@ -17,19 +17,19 @@ export class ClientProcess {
     world: World,
     machine: string,
     life = 0,
-    options: Pick<KafkaOptions, 'metadataMaxAgeMs' | 'callTimeoutMs'> = {},
+    options: Partial<Pick<KafkaOptions, 'metadataMaxAgeMs' | 'callTimeoutMs' | 'brokers' | 'sasl'>> = {},
   ) {
     this.#world = world
     this.#host = world.network.host(machine)
     this.clock = new ProcessClock(world.clock)
     this.kafka = new Kafka({
-      ...options,
       brokers: hostsOf(world.shape, 'broker').map((host) => `${host}:${BROKER_PORT}`),
+      ...options,
       world: {
         clock: this.clock,
         random: world.random.fork(`${machine} ${life}`),
         network: this.#host,
-        cryptography: nodeCryptography,
+        cryptography: simCryptography,
         logger: silentLogger,
       },
     })

@@ -65,6 +65,7 @@ export class Producer {
   #sequences = new Map<string, number>()
   /** Partitions that have acknowledged a batch with this producer id. */
   #acknowledgedPartitions = new Set<string>()
+  readonly #topicIds = new Map<string, string>()
   #recordCount = 0
 
   constructor(client: Client, history: History, options: ProducerOptions) {
@@ -78,6 +79,10 @@ export class Producer {
    * true when the topic is being deleted.
    */
   async produce(topicPartition: PartitionRef, batches: number, isDeleting: () => boolean): Promise<void> {
+    const { topic, topicId } = topicPartition
+    // A recreated topic expects sequence 0 (KAFKA-15591), which a new producer id provides.
+    if ((this.#topicIds.get(topic) ?? topicId) !== topicId) this.#id = null
+    this.#topicIds.set(topic, topicId)
     if (this.#options.idempotent) await this.#ensureId()
     let pending = Array.from({ length: batches }, () => this.#batch(topicPartition))
     const { clock } = this.#client.world

@@ -1,6 +1,7 @@
 /** Expensive workloads that only some seeds run, in addition to the basic one. They use Ottla's real client. */
 import type { History } from '../history.ts'
 import type { World } from '../world.ts'
+import { ACCESS_CONTROL_CONFIG, AccessControlWorkload } from './access-control.ts'
 import { CompactionWorkload } from './compaction.ts'
 import { ConsumerGroupWorkload } from './consumer-group.ts'
 import { ExactlyOnceWorkload } from './exactly-once.ts'
@@ -19,7 +20,14 @@ export interface ExtraLoad {
   readAll(): Promise<void>
 }
 
-export type ExtraLoadName = 'none' | 'transactions' | 'exactly-once' | 'compaction' | 'share-group' | 'consumer-group'
+export type ExtraLoadName =
+  | 'none'
+  | 'transactions'
+  | 'exactly-once'
+  | 'compaction'
+  | 'share-group'
+  | 'consumer-group'
+  | 'access-control'
 
 export function createExtraLoad(
   name: ExtraLoadName,
@@ -36,6 +44,8 @@ export function createExtraLoad(
       return new ExactlyOnceWorkload(world, history, thinkMs)
     case 'compaction':
       return new CompactionWorkload(world, history, thinkMs)
+    case 'access-control':
+      return new AccessControlWorkload(world, history, thinkMs)
     case 'share-group':
       return new ShareGroupWorkload(world, history, thinkMs)
     case 'consumer-group':
@@ -45,6 +55,7 @@ export function createExtraLoad(
 
 /** The properties that the nodes need for this load. */
 export function configFor(name: ExtraLoadName): Readonly<Record<string, string>> {
+  if (name === 'access-control') return ACCESS_CONTROL_CONFIG
   return name === 'consumer-group' ? { 'offsets.retention.check.interval.ms': '500' } : {}
 }
 

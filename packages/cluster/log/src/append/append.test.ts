@@ -305,7 +305,9 @@ describe('producers', () => {
   })
 
   it('sequences wrap to 0, also inside a batch', async () => {
-    const log = await fresh()
+    const world = makeWorld()
+    const log = await openLog(world)
+    await world.clock.runFor(30_000)
     const last = 0x7fffffff
     log.append(batch(['a', 'b', 'c'], { ...P, baseSequence: last - 1 }), CLIENT)
     const wrapped = batch(['a', 'b', 'c'], { ...P, baseSequence: last - 1 })

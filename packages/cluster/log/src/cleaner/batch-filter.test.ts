@@ -31,6 +31,7 @@ function clean(batches: Buffer[], { newestOffset = 0, isAborted = false, produce
       producers,
       nowMs,
       deleteRetentionMs: DELETE_RETENTION_MS,
+      tombstoneRemovalOffset: Infinity,
     } as unknown as BatchFilterOptions)
     remaining = remaining.flatMap((batch) => {
       const result = filter.filter(batch, 0, false)
