@@ -230,3 +230,13 @@ it('does not redrive forged dead letters into a control topic', async () => {
   await expect(deadLetters.redrive('hostile.dlq', { toOriginal: 'connect-configs' })).rejects.toThrow('control topic')
   expect(await offsets.ranges('connect-configs')).toMatchObject([{ to: 0 }])
 })
+
+it('redrives a dead letter that fits only when it is compressed', async () => {
+  await server.createTopics('large', 'large.dead')
+  await kafka.producer({ compression: 'gzip' }).send('large', { value: 'x'.repeat(2_000_000) })
+  group('large', 'large', { deadLetterTopic: 'large.dead' }, ({ attempt }) =>
+    attempt === 1 ? new Error('down') : null,
+  )
+  await expect.poll(async () => (await valuesOf('large.dead')).length, WAIT).toBe(1)
+  expect(await kafka.admin().deadLetters.redrive('large.dead')).toMatchObject({ redriven: 1 })
+})

@@ -43,6 +43,7 @@ export class RedriveWriter {
   #producer: Producer | null = null
   /** The offset after the last entry of this writer. */
   #writtenEndOffset = 0
+  #compression: 'none' | 'gzip' = 'none'
 
   constructor(engine: Engine, ledger: Ledger, logRanges: readonly OffsetRange[], options: AdminCallOptions) {
     this.#engine = engine
@@ -58,7 +59,12 @@ export class RedriveWriter {
         return await this.#attempt(moves)
       } catch (error) {
         await this.#closeProducer()
-        if (!(error instanceof KafkaError) || !FENCED_ERRORS.has(error.code) || attempt === MAX_ATTEMPTS) throw error
+        // The size limit applies after compression, so a dead letter may have fitted only because it was compressed.
+        if (error instanceof KafkaError && error.code === 'MESSAGE_TOO_LARGE' && this.#compression === 'none') {
+          this.#compression = 'gzip'
+          continue
+        }
+        if (!(error instanceof KafkaError) || !FENCED_ERRORS.has(error.code) || attempt >= MAX_ATTEMPTS) throw error
         await this.#untilQuiet()
       }
     }
@@ -79,6 +85,7 @@ export class RedriveWriter {
       transactionalId: ledger.name,
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
       allowAutoTopicCreation: false,
+      compression: this.#compression,
       // A redriven record stays in the trace of its failure.
       traced: 'none',
     })
