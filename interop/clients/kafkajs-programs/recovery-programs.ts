@@ -14,9 +14,11 @@ export interface RecoveryProgram {
   readonly concurrency: number
   readonly retries: number
   readonly fromBeginning: boolean
-  readonly handler: 'eachMessage' | 'manualCommits' | 'autoResolve' | 'manualResolve'
+  readonly handler: 'eachMessage' | 'manualCommits' | 'autoResolve' | 'manualResolve' | 'batchCommits'
   /** An eviction is what the coordinator does when a session expires. An outage lasts until the consumer crashes. */
   readonly fault: 'eviction' | 'outage' | 'outageOfOnePartition'
+  /** If true, a background heartbeat can reveal an eviction before the handler's next request does. */
+  readonly isHandlerSlow: boolean
   /** The number of messages that succeed before the fault. */
   readonly faultAfter: number
 }
@@ -27,8 +29,9 @@ export const recoveryPrograms: fc.Arbitrary<RecoveryProgram> = fc.record({
   concurrency: fc.constantFrom(1, 3),
   retries: fc.integer({ min: 1, max: 3 }),
   fromBeginning: fc.boolean(),
-  handler: fc.constantFrom('eachMessage', 'manualCommits', 'autoResolve', 'manualResolve'),
+  handler: fc.constantFrom('eachMessage', 'manualCommits', 'autoResolve', 'manualResolve', 'batchCommits'),
   fault: fc.constantFrom('eviction', 'outage', 'outageOfOnePartition'),
+  isHandlerSlow: fc.boolean(),
   faultAfter: fc.nat(MESSAGES_PER_PARTITION - 1),
 })
 
@@ -65,8 +68,8 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
     const isFaultDue = calls++ === program.faultAfter
     if (isFaultDue && program.fault === 'eviction') {
       await environment.evict(groupId, memberIds[0]!)
-      // A background heartbeat reveals the eviction while the handler is still running.
-      await new Promise((resolve) => setTimeout(resolve, 2 * CONSUMER_TIMING.heartbeatInterval))
+      if (program.isHandlerSlow)
+        await new Promise((resolve) => setTimeout(resolve, 2 * CONSUMER_TIMING.heartbeatInterval))
     } else if (isFaultDue) {
       failingPartition = partition
     }
@@ -78,7 +81,8 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
     for (const message of payload.batch.messages) {
       if (!payload.isRunning() || payload.isStale()) break
       await save(payload.batch.partition, message)
-      if (program.handler === 'manualResolve') payload.resolveOffset(message.offset)
+      if (program.handler !== 'autoResolve') payload.resolveOffset(message.offset)
+      if (program.handler === 'batchCommits') await payload.commitOffsetsIfNecessary(payload.uncommittedOffsets())
       await payload.heartbeat()
     }
   }
@@ -91,6 +95,7 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
         await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
       },
     },
+    batchCommits: { eachBatch, eachBatchAutoResolve: false, autoCommit: false },
     autoResolve: { eachBatch },
     manualResolve: { eachBatch, eachBatchAutoResolve: false },
   }

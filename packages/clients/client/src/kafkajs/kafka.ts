@@ -5,13 +5,15 @@ import { type ClusterView, clusterViews } from './cluster-view.ts'
 import type { CommitListeners } from './commit-listeners.ts'
 import { logLevel } from './constants.ts'
 import { createConsumer } from './consumer/consumer.ts'
-import { consoleLogCreator } from './environment.ts'
+import { consoleLogCreator, readEnvironmentVariable } from './environment.ts'
 import { createLogger } from './logger.ts'
 import { createProducer } from './producer.ts'
 import type { Admin, AdminConfig } from './types/admin.ts'
 import type { KafkaConfig, Logger } from './types/client.ts'
 import type { Consumer, ConsumerConfig } from './types/consumer.ts'
 import type { Producer, ProducerConfig } from './types/producer.ts'
+
+let hasWarnedAboutPartitioner = false
 
 /** The `Kafka` class of KafkaJS. Each producer, consumer and admin has its own connections. */
 export class Kafka {
@@ -32,6 +34,7 @@ export class Kafka {
   }
 
   producer(config: ProducerConfig = {}): Producer {
+    if (!config.createPartitioner) this.#warnAboutPartitioner()
     return createProducer(this.#config, this.#logger, config, !isInstrumented(this, 'producer'), this.#commitListeners)
   }
 
@@ -45,6 +48,16 @@ export class Kafka {
 
   logger(): Logger {
     return this.#logger
+  }
+
+  /** Like KafkaJS 2, because an override can put this package under a library that was written for KafkaJS 1. */
+  #warnAboutPartitioner(): void {
+    if (hasWarnedAboutPartitioner || readEnvironmentVariable('KAFKAJS_NO_PARTITIONER_WARNING') !== undefined) return
+    hasWarnedAboutPartitioner = true
+    this.#logger.warn(
+      'Keys are partitioned as in KafkaJS 2. If this code used KafkaJS 1, they now move to other partitions: set ' +
+        '`createPartitioner: Partitioners.LegacyPartitioner` to prevent that. KAFKAJS_NO_PARTITIONER_WARNING=1 hides this warning',
+    )
   }
 }
 

@@ -17,11 +17,14 @@ export function engineOptions(
   const { groupId, partitionAssigners = [PartitionAssigners.roundRobin] } = options
   const { names, topics } = subscriptions
   const integer = (name: keyof ConsumerConfig): number | undefined => coerceInteger(name, options[name])
+  const sessionTimeoutMs = integer('sessionTimeout') ?? 30_000
   return {
     topics,
     groupId,
     partitionAssignors: partitionAssigners.map((create) => adaptAssigner(create, engine, groupId, names, logger)),
-    sessionTimeoutMs: integer('sessionTimeout') ?? 30_000,
+    sessionTimeoutMs,
+    // KafkaJS applications raise the session timeout to allow for slow handlers.
+    maxPollIntervalMs: Math.max(sessionTimeoutMs, 300_000),
     rebalanceTimeoutMs: integer('rebalanceTimeout') ?? 60_000,
     heartbeatIntervalMs: integer('heartbeatInterval') ?? 3000,
     allowAutoTopicCreation: coerceFlag(options.allowAutoTopicCreation, true),
