@@ -46,6 +46,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   #waiters: (() => void)[] = []
   readonly #timers = new Set<Timer>()
   #stopped = false
+  #stoppedAtMs = 0
   #recordsSinceYield = 0
   #yieldAt = 0
   consumedRecords = 0
@@ -79,6 +80,11 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     return this.#stopped
   }
 
+  /** The time since `stop`, in ms. 0 before it. */
+  get stoppedForMs(): number {
+    return this.#stopped ? this.#clock.monotonic() - this.#stoppedAtMs : 0
+  }
+
   /** A partition discards its fetched records when its topic id changes, so the id always describes them. */
   logOf({ topicId, partition }: AssignedPartition): LogIdentity {
     return { clusterId: this.#metadata.clusterId, topicId, partition }
@@ -95,6 +101,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   stop(): void {
+    if (!this.#stopped) this.#stoppedAtMs = this.#clock.monotonic()
     this.#stopped = true
     for (const timer of this.#timers) timer.cancel()
     for (const partition of this.#fetcher.partitions.values()) partition.isDeliverySuspended = true

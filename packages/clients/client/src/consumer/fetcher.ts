@@ -253,7 +253,7 @@ export class Fetcher {
     const freeBytes = bufferBytes - this.#bufferedBytes
     // The second half of the memory is only for partitions without records. Otherwise partitions that are processed
     // slowly could fill it.
-    const prefetchBytes = freeBytes > bufferBytes / 2 ? maxPartitionFetchBytes : 1
+    const prefetchBytes = freeBytes > bufferBytes / 2 ? Math.max(1, maxPartitionFetchBytes) : 1
     if (prefetchBytes !== this.#prefetchBytes) this.#markDirty(this.#buffered.keys())
     this.#prefetchBytes = prefetchBytes
     if (this.#allDirty) this.#markDirty(this.#partitions.values())

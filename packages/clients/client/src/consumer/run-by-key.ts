@@ -7,6 +7,8 @@ type AnyRecord = ConsumerRecord<unknown, unknown>
 
 /** Bounds the pending records per unit of concurrency. Most wait behind a record with the same key. */
 const MAX_PENDING_PER_WORKER = 10
+/** Queued records are still started for this long after `stop`, because the commit ends at the first unprocessed one. */
+const DRAIN_TIMEOUT_MS = 5000
 
 /** Calls `eachRecord` concurrently across keys, and sequentially within a key. */
 export class KeyedRun<R extends AnyRecord> {
@@ -78,7 +80,7 @@ export class KeyedRun<R extends AnyRecord> {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       const { batch } = next
       try {
-        if (!this.#hasFailed() && !batch.isInvalidated) {
+        if (!this.#hasFailed() && !batch.isInvalidated && this.#feed.stoppedForMs < DRAIN_TIMEOUT_MS) {
           const result = await this.#feed.process(batch, next.raw, next.record, this.#eachRecord)
           if (result !== INTERRUPTED) next.markProcessed()
           else if (!batch.isInvalidated) this.#feed.rewind(batch.from, batch.from.processed)

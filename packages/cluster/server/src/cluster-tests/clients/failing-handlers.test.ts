@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { sleep } from '@ottla/base'
 import type { ConsumerRecord, RetryOptions } from '@ottla/client'
 import { expect, it } from 'vitest'
 import { Scene } from './scene.test-support.ts'
@@ -176,4 +177,30 @@ it('explains why a group whose id cannot name a topic gets no redrives', async (
   void kafka.consumer({ groupId: 'shop:billing', topics: ['orders'], retry: { deadLetterTopic: 'dead' } }).run(fail)
   await clock.runFor(2000)
   expect(scene.warnings.join()).toContain('Choose another `groupId`')
+})
+
+it('commits and leaves within a shutdown period, although one key has a long queue', async () => {
+  const { scene, clock, kafka } = await setUp([])
+  await clock.drive(kafka.producer().sendBatch('orders', Array(200).fill({ key: 'busy', value: 'a' })))
+  let processed = 0
+  const consumer = kafka.consumer({ groupId: 'g', topics: ['orders'], autoOffsetReset: 'earliest' })
+  void consumer.run({ orderedBy: 'key', concurrency: 16, eachRecord: () => sleep(clock, 300).then(() => processed++) })
+  await clock.runFor(3000)
+  await clock.drive(kafka.close({ timeoutMs: 20_000 }))
+  await clock.runFor(5000)
+  expect(await scene.committed('g')).toBe(processed)
+})
+
+it.for([
+  [{ sessionTimeout: 900_000, rebalanceTimeout: 900_000 }, 420_000],
+  [{ maxBytesPerPartition: 0 }, 0],
+] as const)('with %o, a KafkaJS handler that takes %i ms completes without a rebalance', async ([options, jobMs]) => {
+  const { scene, clock } = await setUp()
+  const consumer = scene.kafkaJs().consumer({ groupId: 'g', ...options })
+  let joins = 0
+  consumer.on(consumer.events.GROUP_JOIN, () => joins++)
+  await clock.drive(consumer.subscribe({ topic: 'orders', fromBeginning: true }))
+  await clock.drive(consumer.run({ eachMessage: () => sleep(clock, jobMs) }))
+  await clock.runFor(jobMs + 10_000)
+  expect([joins, await scene.committed('g')]).toEqual([1, 1])
 })
