@@ -1,6 +1,6 @@
 // Services that meet a fault while they read many partitions. The order of deliveries and the number of duplicates
 // depend on timing, so only the outcome is compared: whether the consumer crashed, and which messages it skipped.
-import type { ConsumerRunConfig, EachBatchPayload, KafkaMessage } from '@ottla/client/kafkajs'
+import type { Consumer, ConsumerRunConfig, EachBatchPayload, KafkaMessage } from '@ottla/client/kafkajs'
 import fc from 'fast-check'
 import { Activity, CONSUMER_TIMING } from './activity.ts'
 import type { Environment } from './environment.ts'
@@ -68,8 +68,9 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
     const isFaultDue = calls++ === program.faultAfter
     if (isFaultDue && program.fault === 'eviction') {
       await environment.evict(groupId, memberIds[0]!)
-      if (program.isHandlerSlow)
+      if (program.isHandlerSlow) {
         await new Promise((resolve) => setTimeout(resolve, 2 * CONSUMER_TIMING.heartbeatInterval))
+      }
     } else if (isFaultDue) {
       failingPartition = partition
     }
@@ -77,6 +78,26 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
     if (isAffected && !hasCrashed) throw new Error('the database is down')
     unprocessed.delete(String(value))
   }
+
+  await consumer.subscribe({ topic, fromBeginning: program.fromBeginning })
+  await consumer.run({ ...handlerOf(program, consumer, save), partitionsConsumedConcurrently: program.concurrency })
+  await activity.settle(() => true)
+  await (await environment.fixtureProducer()).send({ topic, messages })
+  await activity.until(() => hasStopped || memberIds.length > 1)
+  // A consumer that is backing off looks idle, so only a long silence shows that messages were skipped.
+  const deadline = Date.now() + LOSS_TIMEOUT_MS
+  await activity.until(() => hasStopped || unprocessed.size === 0 || Date.now() > deadline)
+  await consumer.disconnect()
+  environment.record('crashed', hasCrashed)
+  // A loss is never acceptable, even if KafkaJS or its corrected copy loses the same messages.
+  if (unprocessed.size > 0) throw new Error(`${unprocessed.size} of ${messages.length} messages were skipped`)
+}
+
+function handlerOf(
+  program: RecoveryProgram,
+  consumer: Consumer,
+  save: (partition: number, message: KafkaMessage) => Promise<void>,
+): ConsumerRunConfig {
   const eachBatch = async (payload: EachBatchPayload): Promise<void> => {
     for (const message of payload.batch.messages) {
       if (!payload.isRunning() || payload.isStale()) break
@@ -90,7 +111,7 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
     eachMessage: { eachMessage: ({ partition, message }) => save(partition, message) },
     manualCommits: {
       autoCommit: false,
-      eachMessage: async ({ partition, message }) => {
+      eachMessage: async ({ topic, partition, message }) => {
         await save(partition, message)
         await consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }])
       },
@@ -99,17 +120,5 @@ export async function runRecovery(environment: Environment, program: RecoveryPro
     autoResolve: { eachBatch },
     manualResolve: { eachBatch, eachBatchAutoResolve: false },
   }
-
-  await consumer.subscribe({ topic, fromBeginning: program.fromBeginning })
-  await consumer.run({ ...handlers[program.handler], partitionsConsumedConcurrently: program.concurrency })
-  await activity.settle(() => true)
-  await (await environment.fixtureProducer()).send({ topic, messages })
-  await activity.until(() => hasStopped || memberIds.length > 1)
-  // A consumer that is backing off looks idle, so only a long silence shows that messages were skipped.
-  const deadline = Date.now() + LOSS_TIMEOUT_MS
-  await activity.until(() => hasStopped || unprocessed.size === 0 || Date.now() > deadline)
-  await consumer.disconnect()
-  environment.record('crashed', hasCrashed)
-  // A loss is never acceptable, even if KafkaJS or its corrected copy loses the same messages.
-  if (unprocessed.size > 0) throw new Error(`${unprocessed.size} of ${messages.length} messages were skipped`)
+  return handlers[program.handler]
 }

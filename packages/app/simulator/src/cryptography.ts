@@ -4,7 +4,7 @@ import { nodeCryptography } from '@ottla/io-node'
 const derivedKeys = new Map<string, Buffer>()
 const MAX_DERIVED_KEYS = 1000
 
-/** Derives keys synchronously, because a run must not wait for the thread pool, and once, because logins are frequent. */
+/** Derives keys synchronously, because a run must not wait for the thread pool, and once, as logins are frequent. */
 export const simCryptography: typeof nodeCryptography = {
   ...nodeCryptography,
   pbkdf2: async (algorithm, password, salt, iterations) => {

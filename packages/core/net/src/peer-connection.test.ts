@@ -135,6 +135,7 @@ describe('peer connection', () => {
 
   it('after a timeout, closes the connection and rejects all later requests', async () => {
     const { server, peer } = await connected()
+    server.handler.policy = () => ({ maxBytes: 1_000_000, pipelined: false, borrow: false, trusted: true })
     server.handler.onRequest = () => {}
     let told: unknown = 'nothing'
     peer.onceClosed((error) => {

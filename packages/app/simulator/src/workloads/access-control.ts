@@ -4,8 +4,6 @@
  */
 import { sleep } from '@ottla/base'
 import { type Admin, KafkaError, type NewAcl } from '@ottla/client'
-import { anyBroker } from '@ottla/client/internal'
-import { DescribeAclsRequestType } from '@ottla/protocol'
 import { ClientProcess } from '../client/client-process.ts'
 import type { History, Outcome } from '../history.ts'
 import { hostsOf, SASL_PORT } from '../shapes.ts'
@@ -24,7 +22,8 @@ export const ACCESS_CONTROL_CONFIG: Readonly<Record<string, string>> = {
 const LOGIN = { mechanism: 'scram-sha-256', password: 'original' } as const
 const CREDENTIAL = { ...LOGIN, iterations: 4096 }
 const REFUSALS: ReadonlySet<string> = new Set(['SASL_AUTHENTICATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED'])
-const MATCH_ANY = 1
+const CALL_TIMEOUT_MS = 1500
+const VISITOR_PREFIX = 'visitor-of-'
 const PROPAGATION_MS = 2000
 const RETRY_BACKOFF_MS = 200
 
@@ -69,6 +68,8 @@ export class AccessControlWorkload implements ExtraLoad {
   }
 
   async prepare(): Promise<void> {
+    // Each visitor reaches only one broker, so that every decision can be attributed.
+    this.#world.network.partition((from, to) => from.startsWith(VISITOR_PREFIX) && from !== VISITOR_PREFIX + to)
     for (const { name, change } of USERS) {
       if (change !== 'created') await CHANGES.created(this.#admin, name)
       if (change !== 'granted') await CHANGES.granted(this.#admin, name)
@@ -125,17 +126,19 @@ export class AccessControlWorkload implements ExtraLoad {
     }
   }
 
-  /** A new client knows no other broker than `host`. */
   async #access(host: string, { name, change }: User, isFinal: boolean): Promise<Outcome> {
-    const machine = `visitor-of-${host}`
+    const machine = VISITOR_PREFIX + host
     const hadAccess = change !== 'created' && change !== 'granted'
     const op = this.#history.begin(machine, { kind: 'access', user: name, hadAccess, isFinal })
     op.broker = host
-    const options = { brokers: [`${host}:${SASL_PORT}`], sasl: { ...LOGIN, username: name } }
+    const options = {
+      brokers: [`${host}:${SASL_PORT}`],
+      sasl: { ...LOGIN, username: name },
+      callTimeoutMs: CALL_TIMEOUT_MS,
+    }
     const process = new ClientProcess(this.#world, machine, this.#logins++, options)
-    const filter = { resourceTypeFilter: MATCH_ANY, operation: MATCH_ANY, permissionType: MATCH_ANY }
     try {
-      await process.kafka.engine.attempt(DescribeAclsRequestType, DescribeAclsRequestType.create(filter), anyBroker)
+      await process.kafka.admin().acls.list({ principal: `User:${name}` })
       this.#history.end(op, 'ok')
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error

@@ -7,7 +7,7 @@ type AnyRecord = ConsumerRecord<unknown, unknown>
 
 /** Bounds the pending records per unit of concurrency. Most wait behind a record with the same key. */
 const MAX_PENDING_PER_WORKER = 10
-/** Queued records are still started for this long after `stop`, because the commit ends at the first unprocessed one. */
+/** Queued records still start for this long after `stop`, because the commit ends at the first unprocessed one. */
 const DRAIN_TIMEOUT_MS = 5000
 
 /** Calls `eachRecord` concurrently across keys, and sequentially within a key. */

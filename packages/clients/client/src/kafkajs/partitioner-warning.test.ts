@@ -12,5 +12,6 @@ it('warns once that keys are partitioned unlike in KafkaJS 1, unless the applica
   expect(log).not.toHaveBeenCalled()
   kafka.producer()
   kafka.producer()
-  expect(log.mock.calls).toMatchObject([[{ log: { message: expect.stringContaining('LegacyPartitioner') } }]])
+  expect(log).toHaveBeenCalledOnce()
+  expect(JSON.stringify(log.mock.calls)).toContain('LegacyPartitioner')
 })

@@ -40,8 +40,9 @@ export class FailedRecords {
   add(failed: AcquiredRecord): void {
     if (this.#isClosed || this.#backoffMs === 0) return this.#release(failed)
     const { topic, partition, offset } = failed.record
-    if (this.#failedSinceSuccess.size < OUTAGE_THRESHOLD)
+    if (this.#failedSinceSuccess.size < OUTAGE_THRESHOLD) {
       this.#failedSinceSuccess.add(`${topic}/${partition}/${offset}`)
+    }
     // The decision is made after the backoff, when further failures may have revealed an outage.
     const endBackoff = (): void => {
       timer.cancel()
@@ -81,7 +82,7 @@ export class FailedRecords {
     this.#logger.log('error', message, { topic, partition, offset, deliveryCount })
   }
 
-  /** Extends the record's lock during an outage. One attempt stays in reserve, because a restart releases the record. */
+  /** Extends the lock during an outage. One attempt stays in reserve, because a restart releases the record. */
   #retain(record: AcquiredRecord): boolean {
     return (
       !this.#isClosed &&

@@ -19,7 +19,7 @@ export interface SavedRecords {
 }
 
 export class FollowerRole {
-  /** `LeaderRole.minCleanedOffset`, as of the last response. 0 if the leader is Apache Kafka, which does not send it. */
+  /** `LeaderRole.minCleanedOffset`, as of the last response. 0 if the leader is Apache Kafka, which omits it. */
   minCleanedOffset = 0
   readonly #log: PartitionLog
   readonly #onOffsetsChanged: () => void

@@ -273,8 +273,9 @@ describe('producers', () => {
   it('a second batch cannot overtake the first on a new partition (KAFKA-15591)', async () => {
     const log = await fresh()
     expect(refusal(log, batch(['b'], { ...P, baseSequence: 1 }))).toBe(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
-    for (const baseSequence of [0, 1])
+    for (const baseSequence of [0, 1]) {
       expect(log.append(batch(['a'], { ...P, baseSequence }), CLIENT).errorCode).toBe(0)
+    }
   })
 
   it('a producer can eventually continue its sequence in a recreated topic', async () => {
