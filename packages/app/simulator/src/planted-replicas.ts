@@ -8,7 +8,7 @@ import { PartitionLog } from '@ottla/log'
 import { FlushMarkers } from '@ottla/log/simulation'
 import { DIRECTORY_UNASSIGNED } from '@ottla/metadata'
 import { StoredLog } from '@ottla/raft'
-import { replaceMethod, wrapMethod } from './replace-method.ts'
+import { replaceGetter, replaceMethod, wrapMethod } from './replace-method.ts'
 
 const ACKS_LEADER = 1
 const UNKNOWN_EPOCH = -1
@@ -148,4 +148,8 @@ export function plantSkipsLogComparisonBug(): () => void {
         return changes.call(this, { ...change, isUnverified: () => false })
       },
   )
+}
+
+export function plantRemovesTombstonesEarlyBug(): () => void {
+  return replaceGetter(LeaderRole.prototype, 'minCleanedOffset', () => Number.MAX_SAFE_INTEGER)
 }

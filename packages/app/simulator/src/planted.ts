@@ -36,6 +36,7 @@ import {
   plantIgnoresFullDisksBug,
   plantKeepsClientsBug,
   plantOverlooksDifferencesBug,
+  plantRemovesTombstonesEarlyBug,
   plantShowsBeforeTruncationBug,
   plantShrinksIsrAloneBug,
   plantSkipsLogComparisonBug,
@@ -124,6 +125,18 @@ const ACCESS_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'access-contr
 const CONSUMERS_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'consumer-group', thinkMs: 200 }
 
 const COMPACTION_SWARM: Partial<Swarm> = { ...RESETS_SWARM, extraLoad: 'compaction', thinkMs: 20 }
+const LONG_ABSENCES_SWARM: Partial<Swarm> = {
+  shape: '3',
+  replicationFactor: 3,
+  extraLoad: 'compaction',
+  faults: new Set(['clean-restart']),
+  downMs: 8000,
+  faultEveryMs: 700,
+  thinkMs: 200,
+  networkMs: 2,
+  diskMs: 2,
+  crashWhileStarting: 0,
+}
 
 export const PLANTED_BUGS: Readonly<Record<string, PlantedBug>> = {
   /** The disk reports a flush that it did not do. */
@@ -275,6 +288,8 @@ export const PLANTED_BUGS: Readonly<Record<string, PlantedBug>> = {
   'last-values-removed': { swarm: COMPACTION_SWARM, patch: plantRemovesLastValuesBug },
   /** Compaction removes committed values because of newer ones whose transaction is open, and may be aborted. */
   'open-transactions-compacted': { swarm: COMPACTION_SWARM, patch: plantCompactsOpenTransactionsBug },
+  /** Replicas remove tombstones and markers that an absent replica lacks. */
+  'tombstones-removed-early': { swarm: LONG_ABSENCES_SWARM, patch: plantRemovesTombstonesEarlyBug },
   /** A consumer that the group has removed can still commit offsets. */
   'former-owners-accepted': { swarm: CONSUMERS_SWARM, misbehave: plantAcceptsFormerOwnersBug },
   /** A group gives partitions to a consumer while another one still has them. */
