@@ -212,6 +212,10 @@ export const stages: readonly Stage[] = [
     relatedTo: BROKER,
   }),
   interop('cluster/rebalance', 80, { covers: ['packages/clients/client/src/moves/'], relatedTo: [...CLIENT, ...APP] }),
+  interop('cluster/migration-check', 45, {
+    covers: ['packages/cluster/server/src/migration/', 'packages/app/cli/src/migration/'],
+    relatedTo: APP,
+  }),
   interop('cluster/rolling-migration', 130, {
     covers: [...FILE_FORMATS, REPLICATION, 'packages/cluster/metadata/'],
     relatedTo: BROKER,

@@ -14,9 +14,9 @@
 import type { Address } from '@ottla/base'
 import { type Broker, nodeInfoOf } from '@ottla/broker'
 import type { AuditLog, SaslServer } from '@ottla/dispatch'
-import { type BrokerConfig, ConfigError, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
+import { type BrokerConfig, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 import type { Tiering } from '@ottla/tiering'
-import { remoteStorageOf } from './config/remote-storage.ts'
+import { remoteStorageOf, requireStore } from './config/remote-storage.ts'
 import { checkSupported, nodeSettingsOf } from './config/settings.ts'
 import { Closers } from './lifecycle/closers.ts'
 import { logWorldOf, type NodeContext } from './lifecycle/context.ts'
@@ -91,13 +91,9 @@ export class KafkaNode {
     const { config, world } = options
     const settings = nodeSettingsOf(config)
     refuseIgnoredSecuritySettings(config)
-    checkSupported(config, settings)
+    checkSupported(config)
     const remoteStorage = config.isBroker ? remoteStorageOf(config) : null
-    if (remoteStorage?.url === null && world.objectStore === undefined) {
-      throw new ConfigError(
-        'remote.log.storage.system.enable=true requires a store, such as ottla.remote.storage=s3://bucket/prefix',
-      )
-    }
+    if (world.objectStore === undefined) requireStore(remoteStorage)
     const { logger } = world
     const disk = new WatchedDisk(world.disk, world.clock, settings.diskTimeoutMs)
     const context: NodeContext = {

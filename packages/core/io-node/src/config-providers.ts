@@ -1,7 +1,7 @@
 /** Config providers with RE2 allowlists. The client uses `config-resolver` directly, to keep RE2 out of bundles. */
 import { type Properties, resolveReferences } from './config-resolver.ts'
 
-export { readConfigBytes, readConfigFile, redactResolvedValues } from './config-resolver.ts'
+export { hasProvider, readConfigBytes, readConfigFile, redactResolvedValues } from './config-resolver.ts'
 
 /**
  * Resolves properties written by the operator, using the providers that they declare themselves. A provider without an

@@ -166,15 +166,24 @@ function replacementProblem(name: string, jaasQuote: string | undefined, replace
   return 'its value contains a quote or backslash that JAAS would interpret: escape each one with a backslash'
 }
 
-function isDeclared({ provider }: ConfigReference, { declarations }: Scope): boolean {
+function isDeclared({ provider }: ConfigReference, { declarations }: Pick<Scope, 'declarations'>): boolean {
   return splitList(declarations.get('config.providers') ?? '').includes(provider)
+}
+
+function providerOf({ provider }: ConfigReference, declarations: Properties): Provider | undefined {
+  return PROVIDERS.get(declarations.get(`config.providers.${provider}.class`)?.trim() ?? '')
+}
+
+/** False if no machine could resolve the reference, because its provider is undeclared or not built in. */
+export function hasProvider(reference: ConfigReference, declarations: Properties): boolean {
+  return isDeclared(reference, { declarations }) && providerOf(reference, declarations) !== undefined
 }
 
 async function lookUp(reference: ConfigReference, scope: Scope): Promise<string> {
   const { declarations, source, isTrusted } = scope
   if (!isDeclared(reference, scope)) throw new Error(`config.providers does not list ${reference.provider}`)
   const prefix = `config.providers.${reference.provider}`
-  const provider = PROVIDERS.get(declarations.get(`${prefix}.class`)?.trim() ?? '')
+  const provider = providerOf(reference, declarations)
   if (provider === undefined) throw new Error(`${prefix}.class must be one of ${[...PROVIDERS.keys()].join(', ')}`)
   const allowlistKey = `${prefix}.param.${provider.allowlistParam}`
   const allowlist = declarations.get(allowlistKey)?.trim()

@@ -17,6 +17,7 @@ import {
 } from '../client/print.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { addAcceptLossCommand } from './cluster-accept-loss.ts'
+import { addCheckMigrationCommand } from './cluster-check-migration.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUncleanCommand } from './cluster-elect.ts'
 import { addDrainCommand, addRebalanceCommand } from './cluster-moves.ts'
@@ -57,6 +58,7 @@ Examples:
   addAcceptLossCommand(command)
   addRebalanceCommand(command)
   addDrainCommand(command)
+  addCheckMigrationCommand(command)
 }
 
 async function printInfo(kafka: Kafka, { output }: Options): Promise<void> {

@@ -1,15 +1,14 @@
 /** `ottla start`: starts a node with a server.properties for Apache Kafka. */
 import { hostname } from 'node:os'
-import { type Address, formatAddress, isLoopback, type Logger, MetricRegistry, withConfigPath } from '@ottla/base'
+import { formatAddress, type Logger, MetricRegistry, withConfigPath } from '@ottla/base'
 import { RunningNode } from '@ottla/host'
 import { CliError } from '@ottla/host/process'
-import { type BrokerConfig, ConfigError } from '@ottla/metadata'
+import type { BrokerConfig } from '@ottla/metadata'
 import {
+  httpAddressOf,
   lineLogger,
   NodeClock,
   NodeDisk,
-  nodeSettingsOf,
-  parseBindAddress,
   refuseJvmSecurityOptions,
   replicationAdvice,
   securityWarnings,
@@ -54,7 +53,7 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
     logger,
     metrics: new MetricRegistry(),
     events: { requestNotServed: createUnservedRequestLogger((text) => logger.log('warn', text)) },
-    http: parseHttpAddress(config),
+    http: httpAddressOf(config),
     // `ottla dev --brokers` runs its brokers with this command.
     mayUseOtherHttpPort: process.env['OTTLA_DEV_BROKER'] !== undefined,
     remedies: {
@@ -103,17 +102,4 @@ function logIgnoredKeys(config: BrokerConfig, logger: Logger): void {
     })
   }
   if (unknownKeys.length > 0) logger.log('warn', 'ignoring unknown configs', { keys: unknownKeys.join(', ') })
-}
-
-/** Parses `ottla.http.address=host:port`. Returns null if it is not set. */
-function parseHttpAddress(config: BrokerConfig): Address | null {
-  const address = parseBindAddress(config, 'ottla.http.address')
-  if (address === null) return null
-  const { host, port } = address
-  if (!isLoopback(host) && !nodeSettingsOf(config).allowRemotePlaintext) {
-    throw new ConfigError(
-      `ottla.http.address on ${host} is open to other machines: set ottla.allow.remote.plaintext=true to allow that`,
-    )
-  }
-  return { host: host === '' ? '127.0.0.1' : host, port }
 }

@@ -1,8 +1,7 @@
 /** `kafka-configs`. */
 import type { Kafka } from '@ottla/client'
-import { anyBroker, broker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
-import { DescribeConfigsRequestType } from '@ottla/protocol'
+import { describeWithSynonyms } from '../client/wire-descriptions.ts'
 import { resolveUnits } from '../input/key-values.ts'
 import { readProperties } from '../node/config-file.ts'
 import type { ToolOptions } from './options.ts'
@@ -183,16 +182,11 @@ async function listEntityNames(kafka: Kafka, type: EntityType): Promise<string[]
 }
 
 async function entryLines(kafka: Kafka, type: EntityType, name: string, all: boolean): Promise<string[]> {
-  const request = DescribeConfigsRequestType.create({
-    resources: [{ resourceType: RESOURCES[type].code, resourceName: name, configurationKeys: null, unknownTags: null }],
-    includeSynonyms: true,
-  })
-  const to = type.startsWith('broker') && name !== '' ? broker(Number(name)) : anyBroker
-  const response = await kafka.engine.call(DescribeConfigsRequestType, request, to, {
-    errorOf: ({ results }) => results[0]?.errorCode ?? 0,
-  })
+  const brokerId = type.startsWith('broker') && name !== '' ? Number(name) : undefined
+  const entries = await describeWithSynonyms(kafka, RESOURCES[type].code, name, brokerId)
   const own = type === 'brokers' && name === '' ? 'DYNAMIC_DEFAULT_BROKER_CONFIG' : DYNAMIC_SOURCE_BY_TYPE[type]
-  return response.results[0]!.configs.filter(({ configSource }) => all || CONFIG_SOURCES[configSource] === own)
+  return entries
+    .filter(({ configSource }) => all || CONFIG_SOURCES[configSource] === own)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((entry) => {
       const synonyms = entry.synonyms

@@ -1,3 +1,4 @@
+import { splitList } from '@ottla/base'
 import { consumerAssignorName } from './assignors.ts'
 import type { ConfigDefinition, ConfigValue } from './definition.ts'
 import { ConfigError } from './definition.ts'
@@ -63,7 +64,8 @@ export class BrokerConfig {
   constructor(properties: ReadonlyMap<string, string>, workingDir?: string) {
     this.properties = properties
     this.#workingDir = workingDir
-    this.unknownKeys = checkKeys(properties)
+    for (const key of properties.keys()) checkSupportedKey(properties, key)
+    this.unknownKeys = [...properties.keys()].filter((key) => !isBrokerKey(key) && !isObsolete(key))
     this.obsoleteKeys = [...properties.keys()].filter(isObsolete)
     this.jvmOnlyKeys = [...properties].filter(([key, value]) => isJvmOnly(key, value)).map(([key]) => key)
     for (const definition of brokerConfigs.values()) this.#values.set(definition.name, this.#parse(definition))
@@ -212,14 +214,21 @@ export function isBrokerKey(key: string): boolean {
   )
 }
 
-function checkKeys(properties: ReadonlyMap<string, string>): string[] {
-  const unknown: string[] = []
-  for (const [key, value] of properties) {
-    const refusal = unsupportedKeyError(key, value, Boolean(properties.get('process.roles')))
-    if (refusal !== null) throw new ConfigError(refusal)
-    if (!isBrokerKey(key) && !isObsolete(key)) unknown.push(key)
+/** Checks one of the keys in `properties`, but not its consistency with the others. Throws ConfigError. */
+export function checkProperty(properties: ReadonlyMap<string, string>, key: string): void {
+  const value = properties.get(key)!
+  const roles = splitList(properties.get('process.roles'))
+  checkSupportedKey(properties, key)
+  const definition = brokerConfigs.get(key)
+  if (definition !== undefined) parseConfigValue(definition, value)
+  if (key === 'group.consumer.assignors' && roles.includes('broker')) {
+    for (const entry of splitList(value)) consumerAssignorName(entry)
   }
-  return unknown
+}
+
+function checkSupportedKey(properties: ReadonlyMap<string, string>, key: string): void {
+  const refusal = unsupportedKeyError(key, properties.get(key)!, Boolean(properties.get('process.roles')))
+  if (refusal !== null) throw new ConfigError(refusal)
 }
 
 function checkConsistency(config: BrokerConfig): void {

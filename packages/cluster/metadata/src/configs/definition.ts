@@ -41,6 +41,13 @@ export type ConfigValidator = (name: string, value: ConfigValue) => void
  */
 export class ConfigError extends Error {
   override name = 'ConfigError'
+  /** Setting one of these configs may resolve the error. The migration check cannot always read their values. */
+  readonly missingKeys: readonly string[]
+
+  constructor(message: string, options: ErrorOptions & { readonly missingKeys?: readonly string[] } = {}) {
+    super(message, options)
+    this.missingKeys = options.missingKeys ?? []
+  }
 
   /** Creates Kafka's standard error for an invalid value. */
   static invalid(name: string, value: ConfigValue, reason: string): ConfigError {

@@ -1,4 +1,4 @@
-export { AUTHORIZER_KEYS, BrokerConfig, isBrokerKey } from './broker-config.ts'
+export { AUTHORIZER_KEYS, BrokerConfig, checkProperty, isBrokerKey } from './broker-config.ts'
 export { parseConnectionOverrides } from './connection-overrides.ts'
 export {
   type ConfigDefinition,
@@ -42,6 +42,7 @@ export {
   ConfigResolver,
   ConfigSource,
 } from './resolver.ts'
+export { isJvmOnly, isObsolete, STANDARD_AUTHORIZER } from './unsupported-keys.ts'
 export {
   validateClientMetricsConfigs,
   validateDynamicBrokerConfigs,
@@ -49,4 +50,4 @@ export {
   validateTopicConfigs,
 } from './validation.ts'
 export { canonicalText, javaDouble, parseConfigText, parseConfigValue } from './value.ts'
-export { noEffectReason } from './without-effect.ts'
+export { findIgnoredConfig, IGNORED_CONFIGS, noEffectReason } from './without-effect.ts'

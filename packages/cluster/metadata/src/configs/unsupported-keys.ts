@@ -28,7 +28,7 @@ const JVM_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ['ssl.secure.random.implementation', []],
 ])
 
-const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+export const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
 /** True for a key that Apache Kafka 4.0 removed, and ignores since then. */
 export function isObsolete(key: string): boolean {

@@ -13,7 +13,7 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
 /** These files name configs only to describe them, or to check their values. */
 const ONLY_NAMES =
-  /test|simulation|metadata.src.configs.(?!broker-config|resolver)|dynamic-config-checks|ignored-settings|dev-properties/
+  /test|simulation|metadata.src.configs.(?!broker-config|resolver)|dynamic-config-checks|ignored-settings|dev-properties|src.migration/
 const code = globSync(
   'packages/cluster/{broker,controller,coordinator,dispatch,log,metadata,raft,server,tiering}/src/**/*.ts',
   {
@@ -102,4 +102,11 @@ it('a config that is dynamic in Kafka is dynamic here, or documented and logged 
 it("each of Ottla's own keys is documented", () => {
   const documented = listedUnder('ottla start')
   expect([...OTTLA_KEYS].filter((key) => !isIn(documented, key))).toEqual([])
+})
+
+it('the documented list of ignored configs is the one that nodes and the migration check use', () => {
+  const rows = metadata.IGNORED_CONFIGS.map(
+    ({ keys, reason, remedy = 'nothing' }) => `| \`${keys.join('`, `')}\` | ${reason} | ${remedy} |\n`,
+  )
+  expect(read('docs/configuration.md')).toContain(`| --- |\n${rows.join('')}\n`)
 })

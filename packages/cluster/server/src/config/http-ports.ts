@@ -1,6 +1,7 @@
 /** The settings of a node's HTTP ports. */
-import type { Address } from '@ottla/base'
+import { type Address, isLoopback } from '@ottla/base'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
+import { readFlag } from './flag.ts'
 
 const ADDRESS_KEY = 'ottla.metrics.address'
 const LISTENER_KEY = 'ottla.metrics.certificate.listener'
@@ -15,7 +16,7 @@ export interface MetricsPortSettings {
 }
 
 /** Parses the `host:port` in `key`. The host may be empty. Returns null if the key is not set. Throws ConfigError. */
-export function parseBindAddress(config: BrokerConfig, key: string): Address | null {
+function parseBindAddress(config: BrokerConfig, key: string): Address | null {
   const text = config.properties.get(key)?.trim()
   if (text === undefined || text === '') return null
   const match = /^(\[[0-9a-fA-F:]+\]|[^:]*):(\d{1,5})$/.exec(text)
@@ -40,4 +41,18 @@ export function metricsPortOf(config: BrokerConfig): MetricsPortSettings | null 
   }
   const { host, port } = parseBindAddress(config, ADDRESS_KEY)!
   return { address: { host: host || '127.0.0.1', port }, listener: listener.name, tokenFile: text(TOKEN_FILE_KEY) }
+}
+
+/** Parses `ottla.http.address=host:port`. Returns null if it is not set. Throws ConfigError. */
+export function httpAddressOf(config: BrokerConfig): Address | null {
+  const address = parseBindAddress(config, 'ottla.http.address')
+  if (address === null) return null
+  const { host, port } = address
+  if (!isLoopback(host) && !readFlag(config, 'ottla.allow.remote.plaintext')) {
+    throw new ConfigError(
+      `ottla.http.address on ${host} is open to other machines: set ottla.allow.remote.plaintext=true to allow that`,
+      { missingKeys: ['ottla.allow.remote.plaintext'] },
+    )
+  }
+  return { host: host === '' ? '127.0.0.1' : host, port }
 }

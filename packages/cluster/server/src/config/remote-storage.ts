@@ -66,6 +66,15 @@ export function remoteStorageOf(config: BrokerConfig): RemoteStorage | null {
   throw new ConfigError(`Ottla does not support ${plugin.prefix}${unknown}: remove it, or see docs/tiered-storage.md`)
 }
 
+/** Throws ConfigError if tiered storage is enabled, but the configs name no store. */
+export function requireStore(storage: RemoteStorage | null): void {
+  if (storage?.url !== null) return
+  throw new ConfigError(
+    `${SYSTEM_ENABLE_KEY}=true requires a store, such as ${REMOTE_STORAGE_KEY}=s3://bucket/prefix`,
+    { missingKeys: [REMOTE_STORAGE_KEY] },
+  )
+}
+
 function storeOf(
   own: string | undefined,
   plugin: PrefixedProperties,

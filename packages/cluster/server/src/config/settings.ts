@@ -26,8 +26,6 @@ import { REMOTE_CACHE_KEY, REMOTE_STORAGE_KEY, remoteStorageOf } from './remote-
 export interface NodeSettings {
   /** `ottla.durability`: which failures an acknowledged record survives. */
   readonly durability: Durability
-  /** `ottla.allow.remote.plaintext`: other machines may connect without authentication. */
-  readonly allowRemotePlaintext: boolean
   /** `ottla.http.allow.plaintext.passwords`: HTTP may carry passwords between machines. */
   readonly allowPlaintextPasswords: boolean
   /** `ottla.ignore.stored.security.configs`: start despite dynamic security configs that cannot be applied. */
@@ -63,6 +61,7 @@ const SAFE_SHUTDOWN_KEY = 'ottla.safe.shutdown.timeout.ms'
 export const MIRROR_TRUSTED_FILES_KEY = 'ottla.mirror.trusted.files'
 const AUDIT_INTERVAL_KEY = 'ottla.audit.interval.ms'
 const SCRUB_LIMIT_KEY = 'ottla.scrub.bytes.per.second'
+export const DEFAULT_MAX_BROKER_PARTITIONS = 30_000
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
 export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   'ottla.durability',
@@ -111,7 +110,6 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   const searchBytesPerSecond = parseSearchLimit(SEARCH_LIMIT_KEY, config.properties.get(SEARCH_LIMIT_KEY))
   return {
     durability: durability as Durability,
-    allowRemotePlaintext: readFlag(config, 'ottla.allow.remote.plaintext'),
     allowPlaintextPasswords: readFlag(config, 'ottla.http.allow.plaintext.passwords'),
     ignoresStoredSecurityConfigs: readFlag(config, IGNORE_STORED_SECURITY),
     auditsFirstAccess: readFlag(config, 'ottla.audit.first.access'),
@@ -137,7 +135,7 @@ export function parseNetworks(name: string, value = ''): IpNetwork[] {
 }
 
 function maxBrokerPartitionsOf({ properties }: BrokerConfig): number {
-  const value = properties.get(MAX_BROKER_PARTITIONS_KEY)?.trim() ?? '30000'
+  const value = properties.get(MAX_BROKER_PARTITIONS_KEY)?.trim() ?? String(DEFAULT_MAX_BROKER_PARTITIONS)
   if (/^[1-9]\d{0,9}$/.test(value)) return Number(value)
   throw ConfigError.invalid(MAX_BROKER_PARTITIONS_KEY, value, 'expected a positive number of partitions')
 }
@@ -181,19 +179,28 @@ export function parseSearchLimit(name: string, value = '50000000'): number {
 }
 
 /** Throws ConfigError if the configuration is not supported. */
-export function checkSupported(config: BrokerConfig, settings: NodeSettings): void {
-  if (config.isBroker) remoteStorageOf(config)
-  createAuthorizer(config, () => MetadataImage.EMPTY)
-  parseConnectionOverrides(config.text('max.connections.per.ip.overrides') ?? '')
-  for (const listener of config.listeners) checkListener(listener, config, settings)
+export function checkSupported(config: BrokerConfig): void {
+  for (const check of supportChecks(config)) check()
 }
 
-function checkListener(listener: ListenerConfig, config: BrokerConfig, settings: NodeSettings): void {
+/** The steps of `checkSupported`, for a caller that reports every failure. */
+export function supportChecks(config: BrokerConfig): (() => unknown)[] {
+  return [
+    () => nodeSettingsOf(config),
+    () => config.isBroker && remoteStorageOf(config),
+    () => createAuthorizer(config, () => MetadataImage.EMPTY),
+    () => parseConnectionOverrides(config.text('max.connections.per.ip.overrides') ?? ''),
+    ...config.listeners.map((listener) => () => checkListener(listener, config)),
+  ]
+}
+
+function checkListener(listener: ListenerConfig, config: BrokerConfig): void {
   const { name, host, port } = listener
-  if (allowsRemoteClients(listener, config, settings)) return
+  if (allowsRemoteClients(listener, config)) return
   if (!isLoopback(host)) {
     throw new ConfigError(
       `listener ${name} on ${host} is open to other machines without authentication: set ottla.allow.remote.plaintext=true if this is intended, or bind it to 127.0.0.1, or see docs/security.md`,
+      { missingKeys: ['ottla.allow.remote.plaintext', 'ssl.client.auth'] },
     )
   }
   // The node would bind to loopback, and clients on other machines would try in vain to reach the advertised address.
@@ -201,6 +208,7 @@ function checkListener(listener: ListenerConfig, config: BrokerConfig, settings:
   if (host === '' && advertised !== undefined && !isLoopback(advertised.host)) {
     throw new ConfigError(
       `listener ${name}://:${port} accepts connections from this machine only, but advertised.listeners sends clients to ${advertised.host}: set ottla.allow.remote.plaintext=true to accept other machines without authentication, or advertise ${name}://localhost:${advertised.port}`,
+      { missingKeys: ['ottla.allow.remote.plaintext', 'ssl.client.auth'] },
     )
   }
 }
@@ -214,12 +222,8 @@ export function bindHostOf(listener: ListenerConfig, config: BrokerConfig): stri
 }
 
 /** True if remote clients may use the listener: it requires authentication, or plaintext is explicitly allowed. */
-export function allowsRemoteClients(
-  listener: ListenerConfig,
-  config: BrokerConfig,
-  { allowRemotePlaintext }: NodeSettings = nodeSettingsOf(config),
-): boolean {
-  return allowRemotePlaintext || requiresAuthentication(config, listener)
+export function allowsRemoteClients(listener: ListenerConfig, config: BrokerConfig): boolean {
+  return readFlag(config, 'ottla.allow.remote.plaintext') || requiresAuthentication(config, listener)
 }
 
 /** True for a wildcard address, which clients cannot connect to. */

@@ -3,7 +3,7 @@ import { NetworkError } from '@ottla/base'
 import { BrokerConfig } from '@ottla/metadata'
 import { describe, expect, it } from 'vitest'
 import { devProperties } from '../config/dev-properties.ts'
-import { checkSupported, nodeSettingsOf } from '../config/settings.ts'
+import { checkSupported } from '../config/settings.ts'
 import { ListenError } from '../listeners/bound-port.ts'
 import { SimMachine } from '../node.test-support.ts'
 
@@ -128,7 +128,7 @@ describe('a failed startup changes nothing', () => {
 describe('unsupported settings are rejected', () => {
   const check = (config: Record<string, string>): void => {
     const parsed = new BrokerConfig(devProperties({ logDir: '/kafka', kafkaPort: 9092, config }))
-    checkSupported(parsed, nodeSettingsOf(parsed))
+    checkSupported(parsed)
   }
   const listeners = (text: string) => ({ listeners: `${text},CONTROLLER://127.0.0.1:9093` })
 

@@ -77,11 +77,18 @@ const PLUGIN_KEYS: Readonly<Record<string, readonly string[]>> = {
 
 /** Throws a ConfigError that names every offending key. The message contains no credentials. */
 export function refuseIgnoredSecuritySettings(config: BrokerConfig): void {
-  const problems = [...config.properties].flatMap(([key, value]) => {
-    const problem = problemOf(config, parseSetting(key, value))
-    return problem === null ? [] : [`${key} ${problem}`]
-  })
+  const problems = [...ignoredSecuritySettings(config).values()]
   if (problems.length > 0) throw new ConfigError(problems.join('\n'))
+}
+
+/** The error message for each offending key. */
+export function ignoredSecuritySettings(config: BrokerConfig): Map<string, string> {
+  const problems = new Map<string, string>()
+  for (const [key, value] of config.properties) {
+    const problem = problemOf(config, parseSetting(key, value))
+    if (problem !== null) problems.set(key, `${key} ${problem}`)
+  }
+  return problems
 }
 
 /**

@@ -13,7 +13,7 @@ import { BrokerConfig } from '@ottla/metadata'
 import { ApiKey } from '@ottla/protocol'
 import { expect, it, onTestFinished } from 'vitest'
 import { devProperties } from '../config/dev-properties.ts'
-import { bindHostOf, checkSupported, nodeSettingsOf } from '../config/settings.ts'
+import { bindHostOf, checkSupported } from '../config/settings.ts'
 import { lineLogger } from '../observability/line-logger.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { certificate, startSecured, TLS, WITH_USERS } from './secured.test-support.ts'
@@ -105,5 +105,5 @@ it('S32: a listener that accepts tokens without a signature is only for this mac
   }
   expect(boundTo(configOf('SASL_SSL', '', unsigned))).toBe('127.0.0.1')
   const open = configOf('SASL_SSL', '0.0.0.0', unsigned)
-  expect(() => checkSupported(open, nodeSettingsOf(open))).toThrow('open to other machines without authentication')
+  expect(() => checkSupported(open)).toThrow('open to other machines without authentication')
 })

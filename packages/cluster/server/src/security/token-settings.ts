@@ -83,6 +83,7 @@ function createValidator(config: BrokerConfig, listener: string, { clock, logger
   if (url === null) {
     throw new ConfigError(
       `listener ${listener}: OAUTHBEARER requires verification keys: set ${URL_KEY} to your identity provider's JWKS URL`,
+      { missingKeys: [URL_KEY] },
     )
   }
   if (!URL.canParse(url) || !/^(https?|file):/i.test(url)) {
@@ -101,6 +102,7 @@ function createValidator(config: BrokerConfig, listener: string, { clock, logger
     if (!isMissing || textOf(`sasl.oauthbearer.allow.unverified.${name}`) === 'true') continue
     throw new ConfigError(
       `listener ${listener}: set sasl.oauthbearer.expected.${name}, or sasl.oauthbearer.allow.unverified.${name}=true to accept tokens for every ${name}`,
+      { missingKeys: [`sasl.oauthbearer.expected.${name}`, `sasl.oauthbearer.allow.unverified.${name}`] },
     )
   }
   return security!.signedTokens({

@@ -7,11 +7,17 @@ import { StorageError } from './storage.ts'
 
 const MAX_TOPICS_IN_MESSAGE = 5
 
+/** The levels of a feature that brokers implement. Only 0 for an unknown feature. */
+export function supportedLevels(name: string): { readonly min: number; readonly max: number } {
+  return (
+    supportedFeatures.find((feature) => feature.listener === 'broker' && feature.name === name) ?? { min: 0, max: 0 }
+  )
+}
+
 /** Throws StorageError if the cluster or a local replica uses an unsupported feature. */
 export function refuseUnknownFeatures(image: MetadataImage, context: NodeContext): void {
   for (const [name, level] of image.features.all()) {
-    const known = supportedFeatures.find((feature) => feature.listener === 'broker' && feature.name === name)
-    if (level <= (known?.max ?? 0)) continue
+    if (level <= supportedLevels(name).max) continue
     throw new StorageError(
       `the cluster uses feature ${name} at level ${level}, which this release does not implement. No partition was changed. Run this broker with its previous release`,
     )

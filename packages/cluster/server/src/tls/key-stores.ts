@@ -102,7 +102,8 @@ function trustStore(config: BrokerConfig, listener: string): SecureContextOption
   )
 }
 
-function protocolOptions(config: BrokerConfig, listener: string): SecureContextOptions {
+/** Throws ConfigError for an unsupported TLS version or cipher suite. */
+export function protocolOptions(config: BrokerConfig, listener: string): SecureContextOptions {
   const enabled = config.ofListener(listener, 'ssl.enabled.protocols') as readonly string[]
   const supported = TLS_VERSIONS.filter((version) => enabled.includes(version)) as SecureVersion[]
   if (supported.length === 0 || supported.length < enabled.length) {

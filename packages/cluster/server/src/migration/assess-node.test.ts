@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest'
+import { assessNode } from './assess-node.ts'
+
+type Values = Record<string, string | null>
+
+const BROKER: Values = {
+  'process.roles': 'broker',
+  'node.id': '1',
+  'controller.listener.names': 'CONTROLLER',
+  'controller.quorum.voters': '9@localhost:9093',
+  listeners: 'PLAINTEXT://localhost:9092',
+  'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT',
+}
+const OAUTH: Values = {
+  listeners: 'PLAINTEXT://localhost:9092,USERS://:9094',
+  'sasl.enabled.mechanisms': 'OAUTHBEARER',
+}
+
+async function kindsOf(properties: Values, dynamicConfigs: Values = {}): Promise<string[]> {
+  const findings = await assessNode({
+    properties: new Map(Object.entries({ ...BROKER, ...properties })),
+    dynamicConfigs: new Map(Object.entries(dynamicConfigs)),
+  })
+  return findings.map(({ kind }) => kind)
+}
+
+it.for<[string, Values, string]>([
+  ['ottla.allow.remote.plaintext', { listeners: 'PLAINTEXT://0.0.0.0:9092' }, 'unchecked'],
+  ['ottla.remote.storage', { 'remote.log.storage.system.enable': 'true' }, 'unchecked'],
+  ['listener.name.users.oauthbearer.sasl.oauthbearer.jwks.endpoint.url', OAUTH, 'unchecked'],
+  ['listeners', { 'inter.broker.listener.name': 'USERS' }, 'failed'],
+])('gives no verdict that depends on an unavailable %s', async ([key, properties, expected]) => {
+  expect(await kindsOf(properties)).toContain('blocker')
+  const kinds = await kindsOf({ ...properties, [key]: null })
+  expect(kinds).toContain(expected)
+  expect(kinds).not.toContain('blocker')
+})
+
+it('reports a listener that exists only in the dynamic configs', async () => {
+  expect(await kindsOf({}, { listeners: OAUTH['listeners']! })).toContain('blocker')
+  expect(await kindsOf({}, { listeners: BROKER['listeners']! })).not.toContain('blocker')
+})
