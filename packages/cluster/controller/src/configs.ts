@@ -30,6 +30,7 @@ import {
 import { ControllerError } from './controller-error.ts'
 import { epochBumpsAfterTruncation } from './mirror-epochs.ts'
 import type { ControllerOptions } from './options.ts'
+import type { TopicPolicies } from './policies/topic-policies.ts'
 import type { ControllerState } from './state.ts'
 import { validateTopicName } from './topic-names.ts'
 
@@ -57,9 +58,11 @@ export class ConfigControl {
   /** Effective configs as this node sees them. */
   readonly resolver: ConfigResolver
   readonly #state: ControllerState
+  readonly #policies: TopicPolicies | undefined
 
   constructor(state: ControllerState, options: ControllerOptions) {
     this.#state = state
+    this.#policies = options.topicPolicies
     this.resolver = new ConfigResolver(
       (): BrokerConfigLayers => ({
         dynamicBroker: state.configs(ConfigResourceType.BROKER, String(options.nodeId)),
@@ -180,6 +183,7 @@ export class ConfigControl {
     this.#checkName(type, name)
     this.#validate(type, name, all)
     this.#checkExists(type, name)
+    if (type === ConfigResourceType.TOPIC) this.#policies?.checkConfigChange(name, current, all, this.resolver)
     return changed.flatMap(([key, value]) => [
       ...epochBumpsAfterTruncation(this.#state, key, current.get(key), value),
       this.#record(type, name, key, value),

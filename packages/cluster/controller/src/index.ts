@@ -21,6 +21,8 @@ export {
   type PartitionChangeRequest,
 } from './partition-change.ts'
 export { placeReplicas, type UsableBroker } from './placement.ts'
+export { parseTopicPolicies, TOPIC_POLICY_PREFIX } from './policies/settings.ts'
+export { TopicPolicies } from './policies/topic-policies.ts'
 export { RemoteController, type RemoteControllerOptions } from './remote-controller.ts'
 export { MAX_BROKER_PARTITIONS_KEY } from './replica-limit.ts'
 export { type ControllerHost, ControllerShard, PRODUCER_ID_BLOCK_SIZE } from './shard.ts'

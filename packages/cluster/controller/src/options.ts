@@ -2,6 +2,7 @@ import type { Cryptography } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { MetadataRecord } from '@ottla/protocol'
 import type { DelegationTokenSettings } from './delegation-tokens.ts'
+import type { TopicPolicies } from './policies/topic-policies.ts'
 
 /** Settings of a controller. Times are in ms. */
 export interface ControllerOptions {
@@ -17,6 +18,7 @@ export interface ControllerOptions {
   readonly deleteTopicEnable: boolean
   /** The number of replicas above which a broker gets no new partitions. Unlimited if absent. */
   readonly maxBrokerPartitions?: number
+  readonly topicPolicies?: TopicPolicies
   /** A log directory of this node is case-insensitive, so new topic names must differ in more than case. */
   readonly hasCaseInsensitiveDisk?: boolean
   /** The burst size of the mutation quota, in seconds of its rate. */
@@ -47,7 +49,12 @@ export function controllerOptionsOf(
     ...rest
   }: Pick<
     ControllerOptions,
-    'clusterId' | 'bootstrapRecords' | 'cryptography' | 'hasCaseInsensitiveDisk' | 'maxBrokerPartitions'
+    | 'clusterId'
+    | 'bootstrapRecords'
+    | 'cryptography'
+    | 'hasCaseInsensitiveDisk'
+    | 'maxBrokerPartitions'
+    | 'topicPolicies'
   > & {
     /** Returns the secret of a delegation token. null if the cluster has none. */
     readonly tokenHmac?: ((tokenId: string) => Buffer) | null

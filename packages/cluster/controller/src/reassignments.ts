@@ -22,15 +22,18 @@ import {
 import { ControllerError } from './controller-error.ts'
 import { checkReplicas } from './manual-assignment.ts'
 import type { PartitionControl } from './partitions.ts'
+import type { TopicPolicies } from './policies/topic-policies.ts'
 import type { ControllerState, TopicState } from './state.ts'
 import { catchControllerError } from './topic-requests.ts'
 
 export class ReassignmentControl {
   readonly #state: ControllerState
+  readonly #policies: TopicPolicies | undefined
   readonly #partitions: PartitionControl
 
-  constructor(state: ControllerState, partitions: PartitionControl) {
+  constructor(state: ControllerState, partitions: PartitionControl, policies: TopicPolicies | undefined) {
     this.#state = state
+    this.#policies = policies
     this.#partitions = partitions
   }
 
@@ -111,6 +114,7 @@ export class ReassignmentControl {
     checkReplicas(this.#state, target)
     // This reassignment supersedes an earlier one, whose added replicas are dropped unless only they are in sync.
     const before = without(partition.replicas, partition.addingReplicas)
+    if (target.length !== before.length) this.#policies?.checkReplicationFactor(topic.name, target.length)
     const isSafe = partition.isr.some((broker) => before.includes(broker) || target.includes(broker))
     const present = isSafe ? before : partition.replicas
     const removing = without(present, target).sort((a, b) => a - b)

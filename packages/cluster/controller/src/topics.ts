@@ -67,6 +67,8 @@ export class TopicControl {
     const configRecords = this.#configs.newTopicRecords(name, configs)
     const placements = topic.assignments.length > 0 ? this.#manualPlacements(topic) : this.#automaticPlacements(topic)
     const replicationFactor = placements[0]!.replicas.length
+    const partitions = placements.length
+    this.#options.topicPolicies?.checkNewTopic({ name, partitions, replicationFactor, configs }, this.#configs.resolver)
     const topicId = this.#newTopicId()
     const records = [
       versionedRecord('TopicRecord', createTopicRecord({ name, topicId }), this.#state.metadataVersion),
@@ -76,7 +78,7 @@ export class TopicControl {
     return {
       records,
       topicId,
-      partitions: placements.length,
+      partitions,
       replicationFactor,
       configs: this.#configs.resolver.createdTopicEntries(configs),
     }
@@ -97,6 +99,7 @@ export class TopicControl {
     if (request.name === REMOTE_LOG_METADATA_TOPIC) this.#protectRemoteMetadataTopic()
     const count = topic.partitions.size
     this.#checkCount(request, topic)
+    this.#options.topicPolicies?.checkAddedPartitions(topic.name, request.count)
     const additional = request.count - count
     const replicationFactor = topic.partitions.get(0)!.replicas.length
     const placements =

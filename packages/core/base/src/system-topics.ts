@@ -197,6 +197,11 @@ export function topicPolicy(name: string): TopicPolicy {
   return policy
 }
 
+/** True for the exact names in the table. Its patterns do not count, because anyone can choose a name that matches. */
+export function isSystemTopicName(name: string): boolean {
+  return POLICY_TABLE.some(({ topics }) => topics.includes(name))
+}
+
 function matches({ topics }: PolicyRow, name: string): boolean {
   return topics.some((topic) => (typeof topic === 'string' ? topic === name : topic.test(name)))
 }

@@ -49,3 +49,15 @@ it('places replicas on a cleanly stopped broker if the replication factor requir
   await cluster.clock.drive(cluster.start(3))
   await cluster.until(() => cluster.isInSync('payments'))
 })
+
+it("applies the controller's topic policies to created and auto-created topics, but not to the audit topic", async () => {
+  const audit = { 'ottla.audit.topic': 'audit' }
+  const { cluster, kafka } = await start(audit, { ...audit, 'ottla.topic.policy.teams.name.pattern': 'shop-.+' })
+  await expect(cluster.clock.drive(kafka.admin().topics.create({ name: 'orders' }))).rejects.toThrow(
+    'must match shop-.+',
+  )
+  await expect(cluster.clock.drive(kafka.producer().send('orders', { value: 'order' }))).rejects.toThrow('orders')
+  await cluster.clock.drive(kafka.producer().send('shop-orders', { value: 'order' }))
+  await cluster.clock.runFor(5000)
+  expect(cluster.node(9).metadataImage.topics.names().toSorted()).toEqual(['audit', 'shop-orders'])
+})

@@ -2,7 +2,7 @@
 
 import { type IpNetwork, isLoopback, parseIpNetwork } from '@ottla/base'
 import { EVICT_DISCONNECTED_KEY } from '@ottla/broker'
-import { MAX_BROKER_PARTITIONS_KEY } from '@ottla/controller'
+import { MAX_BROKER_PARTITIONS_KEY, parseTopicPolicies, TOPIC_POLICY_PREFIX } from '@ottla/controller'
 import type { Durability } from '@ottla/log'
 import {
   type BrokerConfig,
@@ -97,7 +97,8 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
  */
 export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   for (const key of config.properties.keys()) {
-    if (key.startsWith('ottla.') && !OTTLA_KEYS.has(key) && !key.startsWith(OIDC_PREFIX)) {
+    if (key.startsWith(OIDC_PREFIX) || key.startsWith(TOPIC_POLICY_PREFIX)) continue
+    if (key.startsWith('ottla.') && !OTTLA_KEYS.has(key)) {
       throw new ConfigError(`${key} is not a known Ottla config: use one of ${[...OTTLA_KEYS].join(', ')}`)
     }
   }
@@ -187,6 +188,7 @@ export function checkSupported(config: BrokerConfig): void {
 export function supportChecks(config: BrokerConfig): (() => unknown)[] {
   return [
     () => nodeSettingsOf(config),
+    () => parseTopicPolicies(config.properties),
     () => config.isBroker && remoteStorageOf(config),
     () => createAuthorizer(config, () => MetadataImage.EMPTY),
     () => parseConnectionOverrides(config.text('max.connections.per.ip.overrides') ?? ''),

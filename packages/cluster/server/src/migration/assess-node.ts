@@ -25,7 +25,12 @@ import { remoteStorageOf, requireStore } from '../config/remote-storage.ts'
 import { bindHostOf, supportChecks } from '../config/settings.ts'
 import type { NodeWorld } from '../node-options.ts'
 import { authorizerSettings, PROTECT_CONTROL_KEY } from '../security/authorizer.ts'
-import { ignoredSecuritySettings, refuseIgnoredStoredConfigs } from '../security/ignored-settings.ts'
+import {
+  ignoredSecuritySettings,
+  POLICY_ROLE_ADVICE,
+  refuseIgnoredStoredConfigs,
+  unenforcedPolicyKeys,
+} from '../security/ignored-settings.ts'
 import { withJaasFile } from '../security/jaas-file.ts'
 import { refuseJvmSecurityOptions } from '../security/jvm-options.ts'
 import {
@@ -64,7 +69,7 @@ export async function assessNode(node: NodeDescription): Promise<Finding[]> {
 class NodeAssessment {
   readonly #node: NodeDescription
   readonly #unavailableKeys: readonly string[]
-  readonly #rejectedKeys = new Set<string>()
+  readonly #reportedKeys = new Set<string>()
   readonly #findings: Finding[] = []
 
   constructor(node: NodeDescription) {
@@ -77,6 +82,10 @@ class NodeAssessment {
     const config = this.#parse()
     if (config !== null) {
       for (const [key, message] of ignoredSecuritySettings(config)) this.#reject(key, message)
+      for (const key of unenforcedPolicyKeys(config)) {
+        this.#findings.push({ kind: 'ignored', keys: [key], message: POLICY_ROLE_ADVICE })
+        this.#reportedKeys.add(key)
+      }
       this.#checkSettings(config)
       this.#checkAuthentication(await this.#withCredentials(config))
       for (const listener of listenersInUse(config)) this.#checkTls(config, listener)
@@ -84,7 +93,7 @@ class NodeAssessment {
     }
     return [
       ...this.#findings,
-      ...[...properties].flatMap(([key, value]) => (this.#rejectedKeys.has(key) ? [] : assessStaticConfig(key, value))),
+      ...[...properties].flatMap(([key, value]) => (this.#reportedKeys.has(key) ? [] : assessStaticConfig(key, value))),
       ...[...dynamicConfigs].flatMap(([key, value]) => assessDynamicConfig(key, value, properties)),
       ...[...defaults].flatMap(([key, value]) => assessDefault(key, value)),
     ]
@@ -102,8 +111,8 @@ class NodeAssessment {
       const error = configErrorOf(() => checkProperty(properties, key))
       if (error !== null) this.#reject(key, error.message)
     }
-    for (const key of this.#rejectedKeys) properties.delete(key)
-    if (this.#rejectedKeys.has('authorizer.class.name')) properties.set('authorizer.class.name', STANDARD_AUTHORIZER)
+    for (const key of this.#reportedKeys) properties.delete(key)
+    if (this.#reportedKeys.has('authorizer.class.name')) properties.set('authorizer.class.name', STANDARD_AUTHORIZER)
     this.#completeIdentity(properties)
     const conflict = configErrorOf(() => new BrokerConfig(properties))
     if (conflict === null) return new BrokerConfig(properties)
@@ -249,7 +258,7 @@ class NodeAssessment {
   }
 
   #reject(key: string, message: string): void {
-    this.#rejectedKeys.add(key)
+    this.#reportedKeys.add(key)
     this.#report('blocker', message)
   }
 

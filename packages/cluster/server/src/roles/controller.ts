@@ -2,13 +2,20 @@
  * The controller of a node. It is active while this node is the quorum leader. A broker-only node never becomes the
  * leader, so it responds to every request with NOT_CONTROLLER.
  */
-import { BrokerFailureDetector, type ControllerServices, ControllerTerms, controllerOptionsOf } from '@ottla/controller'
-import { ConfigResolver, ConfigResourceType } from '@ottla/metadata'
+import {
+  BrokerFailureDetector,
+  type ControllerServices,
+  ControllerTerms,
+  controllerOptionsOf,
+  parseTopicPolicies,
+  TopicPolicies,
+} from '@ottla/controller'
+import { type BrokerConfig, ConfigResolver, ConfigResourceType } from '@ottla/metadata'
 import type { MetadataRecord } from '@ottla/protocol'
 import { DamagedMetadataError, readBootstrapRecords } from '@ottla/raft'
 import { nodeSettingsOf } from '../config/settings.ts'
 import type { NodeContext } from '../lifecycle/context.ts'
-import { createAuthorizer } from '../security/authorizer.ts'
+import { controlResourcesOf, createAuthorizer } from '../security/authorizer.ts'
 import { createTokenHmac } from '../security/delegation-tokens.ts'
 import { createBootstrapRecords, hasOtherControllers, type Storage } from '../storage/storage.ts'
 import type { NodeMetadata } from './metadata.ts'
@@ -38,6 +45,7 @@ export async function openController(
       cryptography: world.security?.cryptography,
       hasCaseInsensitiveDisk: logDirs.some((dir) => dir.isCaseInsensitive),
       maxBrokerPartitions: nodeSettingsOf(config).maxBrokerPartitions,
+      topicPolicies: topicPoliciesOf(config),
       tokenHmac: createTokenHmac(config, world),
     }),
     clock: world.clock,
@@ -75,7 +83,6 @@ export async function openController(
     failureDetector.close()
     terms.close()
   })
-  const configsOf = (name: string) => loader.image.configs.of(ConfigResourceType.BROKER, name)
   const services: ControllerServices = {
     nodeId: config.nodeId,
     clusterId,
@@ -85,13 +92,22 @@ export async function openController(
     quorum,
     image: () => loader.image,
     onNodeContact: (nodeId, connection) => failureDetector.onNodeContact(nodeId, connection),
-    configs: new ConfigResolver(() => ({
-      dynamicBroker: configsOf(String(config.nodeId)),
-      dynamicDefault: configsOf(''),
-      staticBroker: config.describedProperties,
-    })),
+    configs: resolverOf(config, loader),
   }
   return { terms, services }
+}
+
+function resolverOf(config: BrokerConfig, loader: NodeMetadata['loader']): ConfigResolver {
+  const configsOf = (name: string) => loader.image.configs.of(ConfigResourceType.BROKER, name)
+  return new ConfigResolver(() => ({
+    dynamicBroker: configsOf(String(config.nodeId)),
+    dynamicDefault: configsOf(''),
+    staticBroker: config.describedProperties,
+  }))
+}
+
+function topicPoliciesOf({ properties }: BrokerConfig): TopicPolicies {
+  return new TopicPolicies(parseTopicPolicies(properties), controlResourcesOf(properties).topics)
 }
 
 function voterStatuses(quorum: NodeMetadata['quorum'], nowMs: number) {

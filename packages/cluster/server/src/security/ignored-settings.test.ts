@@ -14,6 +14,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { refuseIgnoredSecuritySettings, refuseIgnoredStoredConfigs } from './ignored-settings.ts'
 import { refuseJvmSecurityOptions } from './jvm-options.ts'
 import { addressOf, certificate, loginAs, startSecured, TLS, WITH_USERS } from './secured.test-support.ts'
+import { securityWarnings } from './security-warnings.ts'
 
 const JAAS = 'listener.name.clients.plain.sasl.jaas.config'
 
@@ -35,8 +36,6 @@ function brokerWith(lines: string): BrokerConfig {
 it.each([
   'principal.builder.class=com.example.Builder',
   'listener.name.clients.principal.builder.class=com.example.DefaultKafkaPrincipalBuilder',
-  'create.topic.policy.class.name=com.example.Policy',
-  'alter.config.policy.class.name=com.example.Policy',
   'listener.name.clients.plain.sasl.server.callback.handler.class=com.example.Ldap',
   'sasl.login.class=com.example.Login',
   'sasl.oauthbearer.jwt.validator.class=com.example.Validator',
@@ -212,3 +211,13 @@ it('does not fall back to the static truststore when the dynamic one is unreadab
   await expect(restart()).rejects.toThrow(truststore)
   await restart({ 'ottla.ignore.stored.security.configs': 'true' })
 })
+
+it.each(['create.topic.policy.class.name', 'alter.config.policy.class.name'])(
+  '%s stops a controller, and only warns on a broker',
+  async (key) => {
+    await expect(startSecured('PLAINTEXT', { [key]: 'com.example.Policy' })).rejects.toThrow('ottla.topic.policy.')
+    const broker = brokerWith(`${key}=com.example.Policy`)
+    expect(() => refuseIgnoredSecuritySettings(broker)).not.toThrow()
+    expect(securityWarnings(broker).join()).toContain('only controllers enforce')
+  },
+)

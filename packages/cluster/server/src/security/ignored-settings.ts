@@ -4,6 +4,7 @@
  */
 import { configReferencesIn, hasPlaceholder } from '@ottla/base'
 import { didYouMean, isMisspellingOf } from '@ottla/base/similar'
+import { TOPIC_POLICY_PREFIX } from '@ottla/controller'
 import { AUTHORIZER_KEYS, type BrokerConfig, brokerConfigs, ConfigError, isStaticSecurityConfig } from '@ottla/metadata'
 import { unsupportedJaas } from '@ottla/net'
 import { IGNORE_STORED_SECURITY, nodeSettingsOf } from '../config/settings.ts'
@@ -45,10 +46,10 @@ const PER_MECHANISM_KEY_PATTERN = /^(sasl\.(?!mechanism\.|enabled\.)|connections
 
 const kafkaClasses = (...names: string[]): string[] => names.map((name) => `org.apache.kafka.common.security.${name}`)
 
+const POLICY_CLASS_KEYS: readonly string[] = ['alter.config.policy.class.name', 'create.topic.policy.class.name']
+
 /** Keys that select Java code, with the values whose behaviour Ottla has built in. */
 const PLUGIN_KEYS: Readonly<Record<string, readonly string[]>> = {
-  'alter.config.policy.class.name': [],
-  'create.topic.policy.class.name': [],
   'principal.builder.class': kafkaClasses('authenticator.DefaultKafkaPrincipalBuilder'),
   'sasl.client.callback.handler.class': kafkaClasses('authenticator.SaslClientCallbackHandler'),
   'sasl.login.callback.handler.class': kafkaClasses(
@@ -106,6 +107,14 @@ export function refuseIgnoredStoredConfigs(config: BrokerConfig, stored: Readonl
   throw new ConfigError(
     `The metadata log contains dynamic security configs for this broker that Ottla would ignore: [${ignored.join(', ')}]. Set the same values in server.properties, or start once with ${IGNORE_STORED_SECURITY}=true and delete them.`,
   )
+}
+
+export const POLICY_ROLE_ADVICE: string = `only controllers enforce topic policies: set ${TOPIC_POLICY_PREFIX}* on every controller`
+
+/** The policy keys of a node that is only a broker. Apache Kafka does not load policies there either. */
+export function unenforcedPolicyKeys({ properties, isController }: BrokerConfig): string[] {
+  const isPolicyKey = (key: string): boolean => key.startsWith(TOPIC_POLICY_PREFIX) || POLICY_CLASS_KEYS.includes(key)
+  return isController ? [] : [...properties.keys()].filter(isPolicyKey)
 }
 
 function parseSetting(key: string, value: string): Setting {
@@ -172,6 +181,9 @@ function valueProblem(config: BrokerConfig, { listener, name, value }: Setting):
   }
   if (name === 'allow.everyone.if.no.acl.found' && value.toLowerCase() !== 'true' && !config.hasAuthorizer) {
     return 'would be ignored, because a node without an authorizer allows everything: set authorizer.class.name, or remove it.'
+  }
+  if (POLICY_CLASS_KEYS.includes(name) && config.isController) {
+    return `names a Java class that Ottla cannot run: replace it with ${TOPIC_POLICY_PREFIX}* rules, as described in docs/topic-policies.md.`
   }
   const builtIn = PLUGIN_KEYS[name]
   if (builtIn === undefined || builtIn.some((known) => known === value || known.endsWith(`.${value}`))) return null

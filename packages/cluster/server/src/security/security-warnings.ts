@@ -4,6 +4,7 @@ import { isLoopback } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
 import { bindHostOf } from '../config/settings.ts'
 import { authorizerSettings, PROTECT_CONTROL_KEY } from './authorizer.ts'
+import { POLICY_ROLE_ADVICE, unenforcedPolicyKeys } from './ignored-settings.ts'
 import { requiresAuthentication } from './listener-security.ts'
 import { DENY_LOCAL_USERS_KEY, lacksLocalUserPolicy, tokenListenersOf } from './token-settings.ts'
 
@@ -50,5 +51,6 @@ export function securityWarnings(config: BrokerConfig): string[] {
       `listener ${name} uses ${mechanisms} without TLS, so others on the network can read the secrets: use SASL_SSL`,
     )
   }
+  if (unenforcedPolicyKeys(config).length > 0) warnings.push(POLICY_ROLE_ADVICE)
   return warnings
 }
