@@ -268,17 +268,13 @@ export class ConfigControl {
     if (type === ConfigResourceType.GROUP) this.#checkGroupLimits(configs)
   }
 
-  /** Group configs must lie within the brokers' `group.*.min.*` and `group.*.max.*` limits. */
+  /** Group configs must lie within this node's `group.*.min.*` and `group.*.max.*` limits. */
   #checkGroupLimits(configs: ReadonlyMap<string, string>): void {
     const refuse = (message: string): never => {
       throw new ControllerError(ErrorCode.INVALID_CONFIG, message)
     }
     for (const [name, text] of configs) {
-      const [kind, ...rest] = name.split('.')
-      // The limit of `streams.num.standby.replicas` is `group.streams.max.standby.replicas`.
-      const suffix = rest.join('.').replace(/^num\./, '')
-      const min = this.#brokerLimit(`group.${kind}.min.${suffix}`)
-      const max = this.#brokerLimit(`group.${kind}.max.${suffix}`)
+      const { min, max } = this.resolver.groupLimits(name)
       const value = Number(text)
       if ((min === null || value >= min) && (max === null || value <= max)) continue
       if (max === null) refuse(`${name} must be greater than or equal to ${min}`)
@@ -294,11 +290,6 @@ export class ConfigControl {
         refuse(`${kind}.session.timeout.ms must be greater than ${kind}.heartbeat.interval.ms`)
       }
     }
-  }
-
-  #brokerLimit(name: string): number | null {
-    const value = this.resolver.brokerValue(name)
-    return value === null ? null : Number(value)
   }
 
   #record(resourceType: number, resourceName: string, name: string, value: string | null): MetadataRecord {

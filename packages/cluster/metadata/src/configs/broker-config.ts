@@ -194,7 +194,10 @@ export class BrokerConfig {
   #parseAdvertisedListeners(): ListenerConfig[] {
     const configured = this.list('advertised.listeners')
     if (configured.length > 0) {
-      const own = parseListeners('advertised.listeners', configured, this.securityProtocols)
+      // Like Kafka, ignore the entries for a role that this node lacks.
+      const own = parseListeners('advertised.listeners', configured, this.securityProtocols).filter(({ name }) =>
+        this.controllerListenerNames.includes(name) ? this.isController : this.isBroker,
+      )
       // A controller's listener that is not in `advertised.listeners` is advertised with its own address.
       const missing = this.listeners.filter(
         ({ name }) => this.controllerListenerNames.includes(name) && !own.some((listener) => listener.name === name),
@@ -295,6 +298,9 @@ function checkListeners(config: BrokerConfig): void {
     )
   }
   checkInterBroker(config, names)
+  if (advertisedListeners.every(({ name }) => isControllerListener(name))) {
+    throw new ConfigError(`advertised.listeners contains no broker listener: add ${config.interBrokerListenerName}`)
+  }
 }
 
 function checkInterBroker(config: BrokerConfig, names: readonly string[]): void {

@@ -121,9 +121,31 @@ export class ConfigResolver {
     })
   }
 
-  /** The value of one group config as a string. */
+  /**
+   * The value of one group config as a string. A dynamic value is capped at this node's limits, because the controller
+   * validated it against its own, which may differ or have changed since.
+   */
   groupValue(overrides: ReadonlyMap<string, string>, name: string): string | null {
-    return this.#resolve(groupConfigs.get(name)!, overrides, ConfigSource.DYNAMIC_GROUP, this.#layers()).value
+    const { value, source } = this.#resolve(
+      groupConfigs.get(name)!,
+      overrides,
+      ConfigSource.DYNAMIC_GROUP,
+      this.#layers(),
+    )
+    if (source === ConfigSource.DEFAULT || source === ConfigSource.STATIC_BROKER) return value
+    const { min, max } = this.groupLimits(name)
+    if (min !== null && Number(value) < min) return String(min)
+    return max !== null && Number(value) > max ? String(max) : value
+  }
+
+  /** This node's `group.*.min.*` and `group.*.max.*` for a group config. null if there is no such limit. */
+  groupLimits(name: string): { readonly min: number | null; readonly max: number | null } {
+    const limit = (bound: string): number | null => {
+      // The limit of `streams.num.standby.replicas` is `group.streams.max.standby.replicas`.
+      const value = this.brokerValue(name.replace(/^(\w+)\.(?:num\.)?/, `group.$1.${bound}.`))
+      return value === null ? null : Number(value)
+    }
+    return { min: limit('min'), max: limit('max') }
   }
 
   /** DescribeConfigs of a client-metrics resource. */

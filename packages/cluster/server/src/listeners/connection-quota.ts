@@ -1,4 +1,4 @@
-import { type BrokerConfig, ConfigResolver, parseConnectionOverrides } from '@ottla/metadata'
+import { type ConfigResolver, parseConnectionOverrides } from '@ottla/metadata'
 
 /** Kafka's default for `max.connections`. */
 const UNSET = 2 ** 31 - 1
@@ -6,12 +6,6 @@ const UNSET = 2 ** 31 - 1
 export interface ConnectionQuota {
   maxConnections(): number
   maxConnectionsPerIp(ip: string): number
-}
-
-/** Returns the configs of a node without a broker. They never change. */
-export function staticConfigs(config: BrokerConfig): ConfigResolver {
-  const none = new Map<string, string>()
-  return new ConfigResolver(() => ({ dynamicBroker: none, dynamicDefault: none, staticBroker: config.properties }))
 }
 
 /** The connections of the other listeners. */

@@ -1,4 +1,4 @@
-/** Limits the connection creation rate per node, listener and address. */
+/** Limits the connection creation rate per role of a node, listener and address. */
 import { type Clock, WindowedRate } from '@ottla/base'
 import { type BrokerConfig, type ClientQuotasImage, type ConfigResolver, clientQuotaKey } from '@ottla/metadata'
 import type { Admission } from '@ottla/net'

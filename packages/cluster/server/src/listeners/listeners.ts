@@ -28,7 +28,7 @@ import { createAuthorizer } from '../security/authorizer.ts'
 import { createAuthentication, identifiesClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
 import { defaultMaxConnections } from '../storage/open-files.ts'
 import { BoundPort } from './bound-port.ts'
-import { connectionQuota, type OtherConnections, staticConfigs } from './connection-quota.ts'
+import { connectionQuota, type OtherConnections } from './connection-quota.ts'
 import { ConnectionRates } from './connection-rates.ts'
 
 /** The grace period for a deleted user's in-flight requests, which may include the deletion itself. */
@@ -74,7 +74,6 @@ export class NodeListeners {
   readonly #pool = new BufferPool()
   readonly #memory = new RequestMemory(this.#pool)
   readonly #readBuffer = new ReadBuffer()
-  #rates: ConnectionRates | null = null
 
   private constructor(bound: readonly BoundListener[], metadata: CurrentMetadata) {
     this.#boundListeners = bound
@@ -108,10 +107,10 @@ export class NodeListeners {
     const { config, world, metrics } = options
     const limits = limitsOf(config)
     this.#metadata.image = options.image
-    const configs = options.broker?.metadata.configs ?? staticConfigs(config)
+    const configs = options.broker?.metadata.configs ?? options.controller!.configs
     const clientListeners = this.#boundListeners.filter((listener) => listener.kind === 'broker').length
     const defaultLimit = defaultMaxConnections(world.disk.maxOpenFiles, clientListeners)
-    const rates = (this.#rates ??= new ConnectionRates(config, world.clock))
+    const rates = new ConnectionRates(config, world.clock)
     const topic = config.properties.get('ottla.audit.topic') ?? ''
     const auditTopic = topic === '' || options.broker === null ? null : new AuditTopic(options.broker, topic)
     if (auditTopic !== null) this.#auditTopic = auditTopic

@@ -79,6 +79,9 @@ function keyStore(config: BrokerConfig, listener: string): SecureContextOptions 
   }
   const file = text('ssl.keystore.location')
   if (file === undefined) {
+    // A broker is only a client of the controllers' listener, which may not ask for a certificate.
+    const isServed = config.listeners.some(({ name }) => name === listener)
+    if (!isServed && config.ofListener(listener, 'ssl.client.auth') !== 'required') return {}
     throw new ConfigError(
       `listener ${listener} uses TLS but has no certificate: set ssl.keystore.type=PEM and ssl.keystore.location to a file with the private key and the certificate`,
     )
