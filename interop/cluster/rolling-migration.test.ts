@@ -1,13 +1,16 @@
 // Moves a cluster of Apache Kafka to Ottla and back, one node at a time, as docs/cluster.md describes it. Clients write
-// and read all the time. At the end the logs of all nodes must be equal byte for byte.
+// and read all the time, with a consumer group, a share group and transactions.
+// At the end the logs of all nodes must be equal byte for byte.
 
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
 import { expect, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { apacheKafka, type LocalNode, localNodes, OTTLA, type Program } from '../harness/targets/local-nodes.ts'
 import { ClusterLoad } from './cluster-load.ts'
+import { ShareLoad } from './share-load.ts'
 import { TransactionLoad } from './transaction-load.ts'
 
 /** A limit for a program that hangs, many times longer than the work takes. */
@@ -19,11 +22,13 @@ const dir = mkdtempSync(join(tmpdir(), 'interop-mixed-'))
 const nodes = await localNodes(dir, {
   program: KAFKAS[0]!,
   features: ['--release-version', '4.3-IV0'],
+  settings: { 'share.coordinator.state.topic.num.partitions': '3' },
 })
 
 /** Replaces the program of one node after the other. */
-async function move(load: ClusterLoad, programs: readonly Program[]): Promise<void> {
+async function move(load: ClusterLoad, jobs: ShareLoad, programs: readonly Program[]): Promise<void> {
   for (const [at, node] of nodes.entries()) {
+    await jobs.checkpoint()
     await load.healthy()
     await node.stop()
     await node.start(programs[at])
@@ -32,10 +37,42 @@ async function move(load: ClusterLoad, programs: readonly Program[]): Promise<vo
   await load.healthy()
 }
 
+/** Keeps two transactions open while `work` runs, and then aborts one and commits the other. */
+async function withOpenTransactions(kafka: Kafka, label: string, work: () => Promise<void>): Promise<void> {
+  const transactionTimeoutMs = 900_000
+  await using committing = kafka.producer({ transactionalId: 'committing', transactionTimeoutMs })
+  await using aborting = kafka.producer({ transactionalId: 'aborting', transactionTimeoutMs })
+  const abort = new Error('abort')
+  await committing.transact(async (committed) => {
+    await committed.send('ledger', { value: `before ${label}` })
+    const aborted = aborting.transact(async (transaction) => {
+      await transaction.send('ledger', { value: 'aborted' })
+      await work()
+      throw abort
+    })
+    await expect(aborted).rejects.toBe(abort)
+    await committed.send('ledger', { value: `after ${label}` })
+  })
+}
+
+async function expectLedger(kafka: Kafka, expected: readonly string[]): Promise<void> {
+  const values: string[] = []
+  await using consumer = kafka.consumer({
+    topics: ['ledger'],
+    autoOffsetReset: 'earliest',
+    isolationLevel: 'read_committed',
+  })
+  for await (const { value } of consumer) {
+    values.push(String(value))
+    if (values.at(-1) === expected.at(-1)) break
+  }
+  expect.soft(values, 'transactions that span a migration stay atomic').toEqual(expected)
+}
+
 /** Returns the partitions whose log differs between the nodes. */
 function differences([first, ...others]: readonly LocalNode[]): string[] {
   const partitions = readdirSync(first!.logDir).filter((name) =>
-    /^(orders|payments|__consumer_offsets|__transaction_state)-\d+$/.test(name),
+    /^(orders|payments|jobs|ledger|__share_group_state|__consumer_offsets|__transaction_state)-\d+$/.test(name),
   )
   if (partitions.length === 0) return [`no partitions in ${first!.logDir}`]
   return partitions.filter((name) => others.some((other) => !logOf(first!, name).equals(logOf(other, name))))
@@ -52,10 +89,17 @@ test('a cluster moves to Ottla and back without a failed send', async () => {
   const bootstrap = nodes.map(({ address }) => address).join()
   const load = await ClusterLoad.begin(bootstrap, nodes.length)
   const transactions = await TransactionLoad.begin(bootstrap, nodes.length)
-  await move(load, [OTTLA, OTTLA, OTTLA])
+  const jobs = await ShareLoad.begin(bootstrap, nodes.length)
+  const kafka = new Kafka({ brokers: bootstrap.split(','), logger: 'error' })
+  await kafka.admin().topics.create({ name: 'ledger', partitions: 1, replicationFactor: nodes.length })
+  await withOpenTransactions(kafka, 'Ottla', () => move(load, jobs, [OTTLA, OTTLA, OTTLA]))
+  await expectLedger(kafka, ['before Ottla', 'after Ottla'])
   expect.soft(load.failedSends(), 'no send failed on the way to Ottla').toHaveLength(0)
-  await move(load, KAFKAS)
+  await withOpenTransactions(kafka, 'Kafka', () => move(load, jobs, KAFKAS))
+  await expectLedger(kafka, ['before Ottla', 'after Ottla', 'before Kafka', 'after Kafka'])
   expect.soft(load.failedSends(), 'no send failed on the way back to Apache Kafka').toHaveLength(0)
+  await kafka.close()
+  await jobs.end()
   await transactions.end()
   await load.end()
   // The followers may still be copying the last commits of the group.
