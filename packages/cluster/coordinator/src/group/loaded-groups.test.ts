@@ -150,7 +150,7 @@ describe('groups of the consumer protocol', () => {
 
   it('refuse the classic protocol to members that use the new one', () => {
     const world = worldWith(epoch(2), member('m'), target(2), current('m', 2, 0))
-    expect(join(world)).toBe(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    expect(join(world)).toBe(ErrorCode.MEMBER_ID_REQUIRED)
     const heartbeat = createHeartbeatRequest({ groupId, memberId: 'm', generationId: 2 })
     expect(world.shard.heartbeat(heartbeat)).toBe(ErrorCode.UNKNOWN_MEMBER_ID)
     const codes: number[] = []

@@ -52,11 +52,12 @@ export function join(
   const isUnknown = operation.memberId === ''
   const memberId = isUnknown ? generateMemberId('', scope.random).slice(1) : operation.memberId
   checkSize(scope, group, memberId, operation.groupInstanceId)
-  const member = classicMemberMetadata({ ...operation, ...context })
-  if (member === null || !supportsProtocols(group, operation)) throw inconsistentProtocol()
-  if (isUnknown && member.instanceId === null && context.apiVersion >= FIRST_VERSION_THAT_REQUIRES_MEMBER_ID) {
+  if (!supportsProtocols(group, operation)) throw inconsistentProtocol()
+  if (isUnknown && operation.groupInstanceId === null && context.apiVersion >= FIRST_VERSION_THAT_REQUIRES_MEMBER_ID) {
     throw new GroupError(ErrorCode.MEMBER_ID_REQUIRED, '', memberId)
   }
+  const member = classicMemberMetadata({ ...operation, ...context })
+  if (member === null) throw inconsistentProtocol()
   const found = findMember(group, groupId, memberId, member.instanceId, isUnknown)
   const { metadata, replaces } = found
   if (replaces !== null) {
