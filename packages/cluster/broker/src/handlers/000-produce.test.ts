@@ -1,4 +1,6 @@
 import {
+  createAddPartitionsToTxnRequest,
+  createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction,
   createProduceRequest,
   createProduceRequestPartitionProduceData,
   createProduceRequestTopicProduceData,
@@ -18,6 +20,7 @@ import { batch } from '../replication/partition.test-support.ts'
 import { ACKS_ALL } from '../replication/partition.ts'
 import { makeTopic, partitionOf } from '../topics.test-support.ts'
 import { produceHandler } from './000-produce.ts'
+import { addPartitionsToTxnHandler } from './024-add-partitions-to-txn.ts'
 
 const BY_ID = 13
 
@@ -324,4 +327,20 @@ it.for([
   })
   const orders = batch(['a'], { producerId: 9, producerEpoch: 1, baseSequence, transactional: true })
   expect(codes(await produce(node, { orders }, 13, { transactionalId: 'id' }))).toEqual([errorCode])
+})
+
+it('lets a producer retry if its transaction coordinator does not know one of the partitions yet', async () => {
+  const [leader, coordinator] = [await started('old', 'new'), await started('old')]
+  await makeTopic(leader, '__transaction_state', { leader: 2 })
+  const topics = ['old', 'new'].map((name) => ({ name, partitions: [0], unknownTags: null }))
+  const transactions = [createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction({ transactionalId: 'id', topics })]
+  const refusal = await coordinator.ask(addPartitionsToTxnHandler, createAddPartitionsToTxnRequest({ transactions }), 5)
+  leader.broker.peers.request = vi.fn().mockResolvedValue(refusal)
+  const records = () => batch(['a'], { producerId: 9, producerEpoch: 0, baseSequence: 0, transactional: true })
+  const responses = await produce(leader, { old: records(), new: records() }, 13, { transactionalId: 'id' })
+  const topicResults = [ErrorCode.OPERATION_NOT_ATTEMPTED, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION].map(
+    (partitionErrorCode) => ({ resultsByPartition: [{ partitionErrorCode }] }),
+  )
+  expect(refusal).toMatchObject({ resultsByTransaction: [{ topicResults }] })
+  expect(codes(responses)).toEqual([ErrorCode.NOT_ENOUGH_REPLICAS, ErrorCode.NOT_ENOUGH_REPLICAS])
 })

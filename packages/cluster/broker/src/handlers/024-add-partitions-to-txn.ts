@@ -2,8 +2,8 @@
  * AddPartitionsToTxn, versions 0-5 (KIP-98, KIP-890): partitions become part of a transaction before their first
  * record.
  *
- * - v0-v3 come from producers. The client needs WRITE on the transactional id and on each topic. If a topic is rejected
- *   or unknown, nothing is added, and the other partitions get OPERATION_NOT_ATTEMPTED.
+ * - v0-v3 come from producers. The client needs WRITE on the transactional id and on each topic.
+ * - If a topic is rejected or unknown, nothing is added, and the other partitions get OPERATION_NOT_ATTEMPTED.
  * - Since v4, only brokers send it. They need CLUSTER_ACTION. A request can have several transactions. With
  *   `verifyOnly`, nothing is added. Then the response for a partition that is not part of the transaction is
  *   TRANSACTION_ABORTABLE.
@@ -56,8 +56,7 @@ async function handleFromProducer(request: AddPartitionsToTxnRequest, call: Call
   const { broker } = call
   const refusal = (topic: string, index: number): number => {
     if (!allowed.has(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
-    const isKnown = broker.metadata.image.topics.topic(topic)?.partitions.has(index) === true
-    if (!isKnown) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    if (!isKnown(call, topic, index)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     return broker.metadata.mirrorRefusal(topic) === null ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION
   }
   const isRefused = topics.some(({ name, partitions }) =>
@@ -96,6 +95,11 @@ async function addOrVerify(
   const { transactionalId, verifyOnly, topics } = transaction
   const { transactions } = call.broker.coordinators
   if (transactionalId === '') return results(topics, () => ErrorCode.INVALID_REQUEST)
+  if (topics.some(({ name, partitions }) => partitions.some((index) => !isKnown(call, name, index)))) {
+    return results(topics, (topic, index) =>
+      isKnown(call, topic, index) ? ErrorCode.OPERATION_NOT_ATTEMPTED : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    )
+  }
   const partitions = partitionsOf(topics)
   if (!verifyOnly) {
     const error = await transactions.addPartitions(transactionalId, transaction, partitions, 2, false)
@@ -106,6 +110,10 @@ async function addOrVerify(
   return results(topics, (topic, index) =>
     contains(missing, topic, index) ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.NONE,
   )
+}
+
+function isKnown({ broker }: Call, topic: string, index: number): boolean {
+  return broker.metadata.image.topics.topic(topic)?.partitions.has(index) === true
 }
 
 function partitionsOf(topics: Topics): TopicPartitions {

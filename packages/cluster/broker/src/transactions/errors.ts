@@ -40,6 +40,10 @@ export function produceError(errorCode: number, apiVersion: number): number {
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
     case ErrorCode.NOT_COORDINATOR:
       return ErrorCode.NOT_ENOUGH_REPLICAS
+    // The coordinator has not learned of a new partition yet.
+    case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+    case ErrorCode.OPERATION_NOT_ATTEMPTED:
+      return ErrorCode.NOT_ENOUGH_REPLICAS
     default:
       return errorCode
   }
