@@ -17,6 +17,12 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     tests: { 'core/DynamicBrokerReconfigurationTest': ['testTrustStoreAlter'] },
   },
   {
+    category: 'fault',
+    reason: 'ApiVersions during a SASL exchange closes the connection without first responding with ILLEGAL_SASL_STATE',
+    error: /EOFException/,
+    tests: { 'core/SaslApiVersionsRequestTest': ['testApiVersionsRequestAfterSaslHandshakeRequest'] },
+  },
+  {
     category: 'difference',
     reason: 'Keystore passwords cannot be set dynamically, because the metadata log would store them in plain text',
     error: /stored unencrypted/,
@@ -54,6 +60,95 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     },
   },
   {
+    category: 'difference',
+    reason: 'Metadata waits for a topic that it creates, where Kafka reports it as unknown at first',
+    error: /UNKNOWN_TOPIC_OR_PARTITION|should not exist/,
+    tests: {
+      'core/DeleteTopicsRequestTest': ['testDeleteTopicsVersions', 'testValidDeleteTopicRequests'],
+      'server/MetadataRequestTest': ['testAutoCreateTopicWithInvalidReplicationFactor', 'testAutoTopicCreation'],
+    },
+  },
+  {
+    category: 'difference',
+    reason: 'A fetch response never ends with a partial batch',
+    error: /expected: <190>/,
+    tests: { 'core/FetchRequestTest': ['testBrokerRespectsPartitionsOrderAndSizeLimits'] },
+  },
+  {
+    category: 'difference',
+    reason: 'Brokers always offer the two client telemetry APIs, which Kafka offers only with a plugin',
+    error: /<77> but was: <79>/,
+    tests: {
+      'core/ApiVersionsRequestTest': [
+        'testApiVersionsRequest',
+        'testApiVersionsRequestIncludesUnreleasedApis',
+        'testApiVersionsRequestMetadataClusterCheckPass',
+        'testApiVersionsRequestValidationV0',
+      ],
+      'core/SaslApiVersionsRequestTest': [
+        'testApiVersionsRequestBeforeSaslHandshakeRequest',
+        'testApiVersionsRequestWithUnsupportedVersion',
+      ],
+    },
+  },
+  {
+    category: 'difference',
+    reason:
+      'Controllers do not offer DescribeDelegationToken and DescribeUserScramCredentials. Only brokers serve them',
+    error: /<42> but was: <40>|DescribeDelegationToken/,
+    tests: {
+      'core/ApiVersionsRequestTest': [
+        'testApiVersionsRequestThroughControllerListener',
+        'testApiVersionsRequestValidationV0ThroughControllerListener',
+      ],
+      'tools/ClusterToolTest': ['testApiVersionsCommandOutputUsingController'],
+    },
+  },
+  {
+    category: 'difference',
+    reason: 'A broker that flushes before it acknowledges stays eligible for leadership after a crash',
+    error: /is not propagated/,
+    tests: {
+      'server/EligibleLeaderReplicasIntegrationTest': [
+        'testElrMemberShouldBeKickOutWhenUncleanShutdown',
+        'testLastKnownLeaderShouldBeElectedIfEmptyElr',
+      ],
+    },
+  },
+  {
+    category: 'difference',
+    reason: 'A subscription pattern is resolved in its first heartbeat, one heartbeat sooner than in Kafka',
+    error: /Unexpected assignment|<1> but was: <2>/,
+    tests: {
+      'core/AuthorizerIntegrationTest': [
+        'testConsumerGroupHeartbeatWithRegex',
+        'testConsumerGroupHeartbeatWithRegexWithDifferentMemberAcls',
+      ],
+      'core/ConsumerGroupHeartbeatRequestTest': ['testConsumerGroupHeartbeatWithRegularExpression'],
+      'core/ConsumerGroupHeartbeatRequestTest$WithAssignmentBatchingDisabledTest': [
+        'testConsumerGroupHeartbeatWithRegularExpression',
+      ],
+    },
+  },
+  {
+    category: 'difference',
+    reason: 'A connection must send its first request within 10 s, and the test leaves one idle for longer',
+    error: /Broken pipe|EOFException|Connection reset/,
+    tests: {
+      'core/ShareFetchAcknowledgeRequestTest': [
+        'testShareFetchRequestNoSharingBetweenMultipleConsumersFromDifferentGroups',
+        'testShareFetchRequestSuccessMultiplePartitionsMultipleBrokers',
+      ],
+    },
+  },
+  {
+    category: 'difference',
+    reason:
+      'The newest records are served from memory, so a consumer does not notice that the test has just corrupted their file',
+    error: /KafkaException to be thrown|<true> but was: <false>/,
+    tests: { 'core/PlaintextAdminIntegrationTest': ['testDeleteRecordsAfterCorruptRecords'] },
+  },
+  {
     category: 'unsupported',
     reason: 'Nodes cannot authenticate to each other with OAUTHBEARER',
     error: /contains OAUTHBEARER/,
@@ -69,6 +164,53 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
         'testUnsupportedJwtRetriever',
       ],
       'core/SaslOAuthBearerSslEndToEndAuthorizationTest': 'all',
+    },
+  },
+  {
+    category: 'unsupported',
+    reason:
+      '`offsets.topic.compression.codec` and `log.dir.failure.timeout.ms` are ignored. These tests also use JVM internals',
+    error: /not bridged/,
+    tests: {
+      'core/GroupCoordinatorIntegrationTest': ['testGroupCoordinatorPropagatesOffsetsTopicCompressionCodec'],
+      'core/LogDirFailureTest': ['testLogDirNotificationTimeout'],
+    },
+  },
+  {
+    category: 'timing',
+    reason: "It expects a consumer's close to take the whole fetch wait, although the fetch began before the close",
+    error: /should take longer than/,
+    tests: {
+      'clients/PlaintextConsumerCloseTest': [
+        'testAsyncConsumerCloseWithDefaultTakesAtLeastFetchMaxWaitMs',
+        'testClassicConsumerCloseWithDefaultTakesAtLeastFetchMaxWaitMs',
+      ],
+    },
+  },
+  {
+    category: 'timing',
+    reason: 'It allows 100 ms for the creation of the offsets topic',
+    error: /<4> but was: <3>/,
+    tests: { 'clients/PlaintextConsumerTest': ['testAsyncConsumerListTopics', 'testClassicConsumerListTopics'] },
+  },
+  {
+    category: 'version',
+    reason: 'They expect the unreleased metadata version that their annotation defaults to',
+    error: /version_level:34|default MetadataVersion/,
+    tests: {
+      'clients/MetadataVersionIntegrationTest': ['testDefaultIsLatestVersion'],
+      'server/BootstrapControllersIntegrationTest': ['testDescribeFeatures', 'testDescribeFeaturesByControllers'],
+    },
+  },
+  {
+    category: 'version',
+    reason: 'These tests of Kafka 4.3 do not know the configs that 4.4 added',
+    error: /deadletterqueue/,
+    tests: {
+      'clients/StaticBrokerConfigTest': [
+        'testInternalConfigsDoNotReturnForCreateTopics',
+        'testInternalConfigsDoNotReturnForDescribeConfigs',
+      ],
     },
   },
   {
@@ -107,16 +249,21 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     category: 'internals',
-    reason: "They read the broker's metrics inside the JVM",
-    error: /Unable to find metric|metric not found|not bridged: \w+Server\.metrics|SnapshotEmitter\.metrics/,
+    reason: 'It reads the overridden keys from a `LogConfig` object, and dynamic values from `KafkaConfig`',
+    error: /<true> but was: <false>/,
+    tests: { 'core/DynamicBrokerReconfigurationTest': ['testConsecutiveConfigChange'] },
+  },
+  {
+    category: 'internals',
+    reason: 'It counts the meters for invalid checksums inside the JVM',
+    error: /<1> but was: <0>/,
+    tests: { 'server/ProduceRequestTest': ['testCorruptLz4ProduceRequest'] },
+  },
+  {
+    category: 'internals',
+    reason: 'They read reauthentication counters inside the JVM. Ottla has no such metrics',
+    error: /ExpiredConnectionsKilledCount/,
     tests: {
-      'clients/ConsumerIntegrationTest': ['testSingleCoordinatorOwnershipAfterPartitionReassignment'],
-      'clients/PlaintextConsumerTest': [
-        'testAsyncConsumerQuotaMetricsNotCreatedIfNoQuotasConfigured',
-        'testClassicConsumerQuotaMetricsNotCreatedIfNoQuotasConfigured',
-      ],
-      'core/ClientIdQuotaTest': 'all',
-      'core/DynamicNumNetworkThreadsTest': ['testDynamicNumNetworkThreads'],
       'core/PlaintextEndToEndAuthorizationTest': [
         'testNoConsumeWithDescribeAclViaAssign',
         'testNoConsumeWithDescribeAclViaSubscribe',
@@ -130,7 +277,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
         'testProduceConsumeWithWildcardAcls',
       ],
       'core/SaslScramSslEndToEndAuthorizationTest': [
-        'testAuthentications',
         'testNoConsumeWithDescribeAclViaAssign',
         'testNoConsumeWithDescribeAclViaSubscribe',
         'testNoConsumeWithoutDescribeAclViaAssign',
@@ -143,6 +289,21 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
         'testProduceConsumeWithWildcardAcls',
         'testTwoConsumersWithDifferentSaslCredentials',
       ],
+    },
+  },
+  {
+    category: 'internals',
+    reason: "They read the broker's metrics inside the JVM",
+    error: /Unable to find metric|metric not found|not bridged: \w+Server\.metrics|SnapshotEmitter\.metrics/,
+    tests: {
+      'clients/ConsumerIntegrationTest': ['testSingleCoordinatorOwnershipAfterPartitionReassignment'],
+      'clients/PlaintextConsumerTest': [
+        'testAsyncConsumerQuotaMetricsNotCreatedIfNoQuotasConfigured',
+        'testClassicConsumerQuotaMetricsNotCreatedIfNoQuotasConfigured',
+      ],
+      'core/ClientIdQuotaTest': 'all',
+      'core/DynamicNumNetworkThreadsTest': ['testDynamicNumNetworkThreads'],
+      'core/SaslScramSslEndToEndAuthorizationTest': ['testAuthentications'],
       'core/UserClientIdQuotaTest': 'all',
       'server/KRaftClusterTest': ['testSnapshotCount'],
     },
@@ -157,11 +318,9 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
       'core/DescribeLogDirsRequestTest': ['testDescribeLogDirsRequest'],
       'core/DynamicBrokerReconfigurationTest': ['testTransactionVerificationEnable'],
       'core/DynamicConfigChangeTest': ['testDynamicTopicConfigChange'],
-      'core/GroupCoordinatorIntegrationTest': ['testGroupCoordinatorPropagatesOffsetsTopicCompressionCodec'],
       'core/LeaderEpochIntegrationTest': ['shouldAddCurrentLeaderEpochToMessagesAsTheyAreWrittenToLeader'],
       'core/LogDirFailureTest': [
         'testIOExceptionDuringCheckpoint',
-        'testLogDirNotificationTimeout',
         'testProduceErrorFromFailureOnCheckpoint',
         'testReplicaFetcherThreadAfterLogDirFailureOnFollower',
       ],
@@ -240,6 +399,28 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: 'They configure a metrics reporter',
     error: /metric.reporters can only name/,
     tests: { 'core/DynamicBrokerReconfigurationTest': ['testMetricsReporterUpdate', 'testUpdatesUsingConfigProvider'] },
+  },
+  {
+    category: 'plugin',
+    reason: 'Its last step needs a topology description plugin',
+    error: /timed out|Condition not met/,
+    tests: { 'tools/DescribeStreamsGroupTest': ['testDescribeStreamsGroups'] },
+  },
+  {
+    category: 'plugin',
+    reason: 'They configure their own assignor',
+    error: /[aA]ssignor/,
+    tests: {
+      'clients/ConsumerIntegrationTest': ['testRackAwareAssignment'],
+      'core/StreamsGroupHeartbeatRequestTest': [
+        'testAlterStreamsAssignorNameGroupConfigWithCustomAssignor',
+        'testDescribeStreamsAssignorNameGroupConfigFallsBackToAssignorName',
+      ],
+      'core/StreamsGroupHeartbeatRequestTest$WithAssignmentBatchingDisabledTest': [
+        'testAlterStreamsAssignorNameGroupConfigWithCustomAssignor',
+        'testDescribeStreamsAssignorNameGroupConfigFallsBackToAssignorName',
+      ],
+    },
   },
   {
     category: 'plugin',
