@@ -4,6 +4,7 @@
  * - The server responds to every version. If it does not know the version, the response has version 0 and the error
  *   UNSUPPORTED_VERSION, and lists only the versions of ApiVersions. Then the client sends the request again in one of
  *   them.
+ * - During a SASL exchange the error is ILLEGAL_SASL_STATE, and the connection closes.
  * - v3: the client sends the name and version of its software. If they contain characters that Kafka does not allow,
  *   the error is INVALID_REQUEST.
  * - Below v4 the response omits features whose lowest version is 0, because older clients reject them (KAFKA-17492).
@@ -41,6 +42,10 @@ export const apiVersionsHandler: AnyHandler = handler<ApiVersionsRequest, ApiVer
 
 function apiVersions(request: ApiVersionsRequest, call: BaseCall): ApiVersionsResponse {
   const { node, connection, apiVersion } = call
+  if (connection.sasl?.isAuthenticating === true) {
+    call.frame.connection.closeInOrder({ kind: 'refused', detail: 'ApiVersions was received during a SASL exchange' })
+    return createApiVersionsResponse({ errorCode: ErrorCode.ILLEGAL_SASL_STATE })
+  }
   if ((request.clusterId === null) !== (request.nodeId === NO_NODE)) {
     return createApiVersionsResponse({ errorCode: ErrorCode.INVALID_REQUEST })
   }

@@ -67,9 +67,14 @@ export class SaslSession {
 
   /** False if the client must log in before this request. */
   admits(apiKey: number): boolean {
-    if (this.#exchange !== null) return apiKey === ApiKey.SaslAuthenticate
+    if (this.#exchange !== null) return apiKey === ApiKey.SaslAuthenticate || apiKey === ApiKey.ApiVersions
     if (this.#user === null) return PRE_AUTHENTICATION_APIS.has(apiKey)
     return apiKey === ApiKey.SaslHandshake || this.#server.clock.monotonic() < this.#expiresAtMs
+  }
+
+  /** True from a handshake until its exchange ends. */
+  get isAuthenticating(): boolean {
+    return this.#exchange !== null
   }
 
   /** True before the first authentication, and when an expiring session may reauthenticate (KIP-368). */

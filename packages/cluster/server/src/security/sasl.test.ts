@@ -9,8 +9,10 @@ import {
   AlterUserScramCredentialsRequestType,
   createAlterUserScramCredentialsRequestScramCredentialUpsertion,
   createMetadataRequest,
+  createSaslHandshakeRequest,
   DescribeConfigsRequestType,
   DescribeUserScramCredentialsRequestType,
+  ErrorCode,
   MetadataRequestType,
   SaslAuthenticateRequestType,
   SaslHandshakeRequestType,
@@ -154,6 +156,20 @@ describe('a listener with SASL', () => {
     expect((await peer.apiVersions('test', '1')).errorCode).toBe(0)
     const metadata = peer.request(MetadataRequestType, MetadataRequestType.response, 12, createMetadataRequest(), 5000)
     await expect(metadata).rejects.toThrow()
+  })
+
+  it('rejects ApiVersions during an exchange, and then closes the connection', async () => {
+    const address = (await start()).addresses.get('CLIENTS')!
+    const peer = await PeerConnection.connect({
+      network: new NodeNetwork(),
+      address,
+      clock: new NodeClock(),
+      clientId: 'x',
+    })
+    const handshake = createSaslHandshakeRequest({ mechanism: 'PLAIN' })
+    await peer.request(SaslHandshakeRequestType, SaslHandshakeRequestType.response, 1, handshake)
+    expect((await peer.apiVersions('test', '1')).errorCode).toBe(ErrorCode.ILLEGAL_SASL_STATE)
+    await expect(peer.apiVersions('test', '1')).rejects.toThrow()
   })
 
   it('S26: lets clients reauthenticate on the same connection before their session ends', async () => {
