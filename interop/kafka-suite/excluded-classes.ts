@@ -1,4 +1,4 @@
-/** Classes that do not run, because none of their tests could say anything about Ottla. */
+/** Classes that do not run, because their fixtures or all of their assertions need something that Ottla lacks. */
 export const EXCLUDED_CLASSES: readonly { readonly reason: string; readonly classes: readonly string[] }[] = [
   {
     reason: "They configure Kafka's LocalTieredStorage plugin, and assert the calls that it receives inside the JVM",
@@ -35,7 +35,13 @@ export const EXCLUDED_CLASSES: readonly { readonly reason: string; readonly clas
   },
   {
     reason: "They read the broker's metric registries inside the JVM",
-    classes: ['clients/MetricsDuringTopicCreationDeletionTest', 'core/BrokerMetricNamesTest', 'core/MetricsTest'],
+    // Two classes of the core module are named MetricsTest.
+    classes: [
+      'clients/MetricsDuringTopicCreationDeletionTest',
+      'core/BrokerMetricNamesTest',
+      'core/MetricsTest',
+      'core/MetricsTest',
+    ],
   },
   {
     reason: 'They test a Java plugin interface: metrics reporters, quota callbacks, policies or topology descriptions',

@@ -18,9 +18,12 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     category: 'fault',
-    reason: 'ApiVersions during a SASL exchange closes the connection without first responding with ILLEGAL_SASL_STATE',
-    error: /EOFException/,
-    tests: { 'core/SaslApiVersionsRequestTest': ['testApiVersionsRequestAfterSaslHandshakeRequest'] },
+    reason: 'AddPartitionsToTxn from a broker (v4 and later) does not check that its partitions exist',
+    error: /OPERATION_NOT_ATTEMPTED/,
+    variant: /[45]$/,
+    tests: {
+      'core/AddPartitionsToTxnRequestServerTest': ['shouldReceiveOperationNotAttemptedWhenOtherPartitionHasError'],
+    },
   },
   {
     category: 'difference',
@@ -149,6 +152,36 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     tests: { 'core/PlaintextAdminIntegrationTest': ['testDeleteRecordsAfterCorruptRecords'] },
   },
   {
+    category: 'difference',
+    reason: 'A share partition stores its start offset at the first fetch, so that a leader change cannot skip records',
+    error: /startOffset=0/,
+    tests: { 'clients/ShareConsumerTest': ['testDescribeShareGroupOffsetsForEmptySharePartition'] },
+  },
+  {
+    category: 'difference',
+    reason: 'ConsumerGroupDescribe does not list members in the order of a Java hash table',
+    error: /DescribedGroup/,
+    tests: { 'core/ConsumerGroupDescribeRequestTest': ['testConsumerGroupDescribeWithNewGroupCoordinator'] },
+  },
+  {
+    category: 'difference',
+    reason: 'A downgrade to the classic protocol always rebalances, so that a member learns that it leads',
+    error: /PreparingRebalance/,
+    tests: {
+      'core/ConsumerProtocolMigrationTest$WithAssignmentBatchingDisabledTest': [
+        'testOnlineMigrationWithCooperativeAssignmentStrategyAndStaticMembers',
+        'testOnlineMigrationWithEagerAssignmentStrategyAndStaticMembers',
+      ],
+    },
+  },
+  {
+    category: 'difference',
+    reason:
+      'A streams member that reports other tasks than its own gets its assignment again, which recovers from a lost response',
+    error: /should have standby tasks/,
+    tests: { 'core/StreamsGroupHeartbeatRequestTest': ['testDynamicGroupConfig'] },
+  },
+  {
     category: 'unsupported',
     reason: 'Nodes cannot authenticate to each other with OAUTHBEARER',
     error: /contains OAUTHBEARER/,
@@ -194,6 +227,44 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     tests: { 'clients/PlaintextConsumerTest': ['testAsyncConsumerListTopics', 'testClassicConsumerListTopics'] },
   },
   {
+    category: 'timing',
+    reason: 'It allows 45 s for 2,000 sequential writes and their delivery, which a busy machine exceeds',
+    error: /did not close/,
+    tests: { 'clients/ShareConsumerTest': ['testComplexShareConsumer'] },
+  },
+  {
+    category: 'timing',
+    reason: 'It compares the first three results of an at-least-once join, which may contain a duplicate',
+    error: /lhsValue/,
+    tests: { 'streams/KTableKTableForeignKeyJoinDistributedTest': ['shouldBeInitializedWithDefaultSerde'] },
+  },
+  {
+    category: 'timing',
+    reason: 'It starts to create a topic, and then expects that the topic does not exist yet',
+    error: /Condition not met/,
+    tests: { 'clients/ProducerFailureHandlingTest': ['testCannotSendToInternalTopic'] },
+  },
+  {
+    category: 'timing',
+    reason: 'Its session timeout is 501 ms',
+    error: /is not a member/,
+    tests: {
+      'core/ShareGroupHeartbeatRequestTest': ['testMemberJoiningAndExpiring'],
+      'core/ShareGroupHeartbeatRequestTest$WithAssignmentBatchingDisabledTest': ['testMemberJoiningAndExpiring'],
+    },
+  },
+  {
+    category: 'timing',
+    reason: 'The epochs that they expect require several steps within one assignment interval of 1 s',
+    error: /expected: <\d> but was: <\d>/,
+    tests: {
+      'core/ConsumerProtocolMigrationTest': [
+        'testOnlineMigrationWithCooperativeAssignmentStrategyAndDynamicMembers',
+        'testOnlineMigrationWithCooperativeAssignmentStrategyAndStaticMembers',
+      ],
+    },
+  },
+  {
     category: 'version',
     reason: 'They expect the unreleased metadata version that their annotation defaults to',
     error: /version_level:34|default MetadataVersion/,
@@ -212,6 +283,21 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
         'testInternalConfigsDoNotReturnForDescribeConfigs',
       ],
     },
+  },
+  {
+    category: 'version',
+    reason: 'They expect the unreleased version 6 of InitProducerId',
+    error: /InitProducerId\(22\)/,
+    tests: {
+      'tools/BrokerApiVersionsCommandTest': ['testBrokerApiVersionsCommandOutput'],
+      'tools/ClusterToolTest': ['testApiVersionsCommandOutputUsingBrokerServer'],
+    },
+  },
+  {
+    category: 'version',
+    reason: 'It expects the feature ranges of Kafka 4.3. It may also time out before it compares them',
+    error: /SupportedVersionRange|timed out/,
+    tests: { 'clients/DescribeFeaturesTest': ['testUnstableApiVersions'] },
   },
   {
     category: 'internals',
@@ -261,9 +347,45 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     category: 'internals',
+    reason: "The broker refuses to start, as it should, but the test expects the error in Kafka's fault handler",
+    error: /but no store/,
+    tests: { 'core/RemoteTopicCrudTest': ['testClusterWideDisablementOfTieredStorageWithEnabledTieredTopic'] },
+  },
+  {
+    category: 'internals',
+    reason: "They read the socket server's memory pool by reflection",
+    error: /memoryPool/,
+    tests: { 'clients/SocketServerMemoryPoolTest': 'all' },
+  },
+  {
+    category: 'internals',
     reason: 'They read reauthentication counters inside the JVM. Ottla has no such metrics',
     error: /ExpiredConnectionsKilledCount/,
     tests: {
+      'core/DelegationTokenEndToEndAuthorizationTest': [
+        'testNoConsumeWithDescribeAclViaAssign',
+        'testNoConsumeWithDescribeAclViaSubscribe',
+        'testNoConsumeWithoutDescribeAclViaAssign',
+        'testNoGroupAcl',
+        'testNoProduceWithDescribeAcl',
+        'testProduceConsumeTopicAutoCreateTopicCreateAcl',
+        'testProduceConsumeViaAssign',
+        'testProduceConsumeViaSubscribe',
+        'testProduceConsumeWithPrefixedAcls',
+        'testProduceConsumeWithWildcardAcls',
+      ],
+      'core/DelegationTokenEndToEndAuthorizationWithOwnerTest': [
+        'testNoConsumeWithDescribeAclViaAssign',
+        'testNoConsumeWithDescribeAclViaSubscribe',
+        'testNoConsumeWithoutDescribeAclViaAssign',
+        'testNoGroupAcl',
+        'testNoProduceWithDescribeAcl',
+        'testProduceConsumeTopicAutoCreateTopicCreateAcl',
+        'testProduceConsumeViaAssign',
+        'testProduceConsumeViaSubscribe',
+        'testProduceConsumeWithPrefixedAcls',
+        'testProduceConsumeWithWildcardAcls',
+      ],
       'core/PlaintextEndToEndAuthorizationTest': [
         'testNoConsumeWithDescribeAclViaAssign',
         'testNoConsumeWithDescribeAclViaSubscribe',
@@ -301,6 +423,12 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
         'testAsyncConsumerQuotaMetricsNotCreatedIfNoQuotasConfigured',
         'testClassicConsumerQuotaMetricsNotCreatedIfNoQuotasConfigured',
       ],
+      'clients/ShareConsumerTest': [
+        'testRenewAcknowledgementInvalidStateRecord',
+        'testRenewAcknowledgementNoResultInPoll',
+        'testRenewAcknowledgementOnCommitSync',
+        'testRenewAcknowledgementOnPoll',
+      ],
       'core/ClientIdQuotaTest': 'all',
       'core/DynamicNumNetworkThreadsTest': ['testDynamicNumNetworkThreads'],
       'core/SaslScramSslEndToEndAuthorizationTest': ['testAuthentications'],
@@ -311,10 +439,12 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
     category: 'internals',
     reason: "They modify or inspect Kafka's log and replica objects directly",
-    error: /not bridged: (UnifiedLog|LogManager|ReplicaManager|Partition|RaftLog|BrokerServer\.remoteLog)/,
+    error: /not bridged: (UnifiedLog|LogManager|ReplicaManager|Partition|RaftLog|BrokerServer\.(remoteLog|logDir))/,
     tests: {
       'clients/ConsumerWithLegacyMessageFormatIntegrationTest': 'all',
       'clients/DeleteTopicTest': ['testDeleteTopicWithCleaner'],
+      'clients/ProducerIdExpirationTest': ['testDynamicProducerIdExpirationMs'],
+      'core/AlterReplicaLogDirsRequestTest': ['testAlterReplicaLogDirsRequestErrorCode'],
       'core/DescribeLogDirsRequestTest': ['testDescribeLogDirsRequest'],
       'core/DynamicBrokerReconfigurationTest': ['testTransactionVerificationEnable'],
       'core/DynamicConfigChangeTest': ['testDynamicTopicConfigChange'],
@@ -420,6 +550,15 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
         'testAlterStreamsAssignorNameGroupConfigWithCustomAssignor',
         'testDescribeStreamsAssignorNameGroupConfigFallsBackToAssignorName',
       ],
+    },
+  },
+  {
+    category: 'plugin',
+    reason: 'They configure their own share group assignor, which Ottla ignores',
+    error: /should be assigned/,
+    tests: {
+      'clients/ShareConsumerRackAwareTest': 'all',
+      'clients/ShareConsumerRackAwareTest$WithAssignmentBatchingDisabledTest': 'all',
     },
   },
   {

@@ -48,7 +48,9 @@ export function formatReport(
     '',
     `Passed: ${count(classes, 'passed')} of the ${applicable} tests that need neither JVM internals nor a Java plugin.`,
     `Not counted: ${count(classes, 'skipped')} tests that Kafka skips, and ${count(classes, 'no cluster')} that start no node.`,
-    `Commits: ${[...commits].join(', ')}.`,
+    commits.size === 1
+      ? `Measured on commit ${[...commits].join()}.`
+      : `These are the latest results of each test, from runs on ${commits.size} commits.`,
     ...(pending.length === 0
       ? []
       : [`Not yet run: ${pending.length} methods of ${incomplete.size} classes (${[...incomplete].join(', ')}).`]),

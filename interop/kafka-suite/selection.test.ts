@@ -1,4 +1,4 @@
-// The part of Kafka's integration tests that runs in CI: quick tests that do not depend on the machine's speed.
+// The part of Kafka's integration tests that runs in CI: quick classes from every module.
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
@@ -9,7 +9,38 @@ import { ResultStore, type TestResult } from './results.ts'
 import { runTests } from './run.ts'
 import { type ExpectedFailure, surprisesOf } from './verdict.ts'
 
-const SELECTION = ['core/DescribeClusterRequestTest', 'clients/AdminFenceProducersTest']
+const SELECTION = [
+  'core/AlterUserScramCredentialsRequestTest',
+  'core/ApiVersionsRequestTest',
+  'core/AuthorizerIntegrationTest#testAuthorizationWithTopicExisting',
+  'core/AuthorizerIntegrationTest#testAuthorizationWithTopicNotExisting',
+  'core/DeleteGroupsRequestTest',
+  'core/DeleteRecordsRequestTest',
+  'core/DescribeClusterRequestTest',
+  'core/DescribeQuorumRequestTest',
+  'core/EdgeCaseRequestTest',
+  'core/FetchRequestMaxBytesTest',
+  'core/ListOffsetsRequestTest',
+  'core/OffsetCommitRequestTest',
+  'core/OffsetsForLeaderEpochRequestTest',
+  'core/SaslApiVersionsRequestTest',
+  'core/TxnOffsetCommitRequestTest',
+  'core/WriteTxnMarkersRequestTest',
+  'server/BrokerRegistrationRequestTest',
+  'server/ClientQuotasRequestTest',
+  'server/ProduceRequestTest',
+  'server/ReconfigurableQuorumIntegrationTest',
+  'storage/LogAppendTimeTest',
+  'storage/TransactionsWithMaxInFlightOneTest',
+  'tools/AclCommandTest',
+  'tools/FeatureCommandTest',
+  'tools/LogDirsCommandTest',
+  'tools/MetadataQuorumCommandTest',
+  'clients/AdminFenceProducersTest',
+  'clients/AutoTopicCreationTest',
+  'clients/DynamicGroupConfigIntegrationTest',
+  'streams/GlobalKTableEOSIntegrationTest',
+]
 
 const catalog = loadCatalog()
 

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { apiInfo } from '@ottla/protocol'
 import { rootDir } from '../harness/cache.ts'
 import { clients } from '../harness/drivers/index.ts'
+import { kafkaSuiteSection } from '../kafka-suite/compatibility-section.ts'
 import { allowed } from './differential/allowed.ts'
 import { kafkaJsFailed, kafkaJsPassed, kafkaJsTimingDependent, notYet, onPurpose } from './known-differences.ts'
 import { type Cell, readResults } from './results.ts'
@@ -122,6 +123,7 @@ const page = [
   '',
   ...single(),
   '',
+  ...kafkaSuiteSection(),
   "## KafkaJS's own tests",
   '',
   `\`interop/clients/kafkajs-suite.test.ts\` runs KafkaJS's tests of producers, consumers and admin with \`ottla/kafkajs\` in place of KafkaJS, on one node of Apache Kafka 3.9.2. ${kafkaJsPassed} pass, and ${kafkaJsFailed.reduce((sum, [count]) => sum + count, 0)} fail:`,
