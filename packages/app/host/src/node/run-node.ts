@@ -13,7 +13,7 @@ import {
 } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import type { Exchange } from '@ottla/http/light'
-import { BrokerConfig } from '@ottla/metadata'
+import type { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import {
   addProcessMetrics,

@@ -1,5 +1,5 @@
 /** The static JAAS configuration that Apache Kafka reads from `-Djava.security.auth.login.config=FILE`. */
-import { BrokerConfig, ConfigError } from '@ottla/metadata'
+import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { jaasFilePath, parseJaasFile, unsupportedJaas } from '@ottla/net'
 import { listenersInUse, mechanismsInUse } from './listener-security.ts'
 import { jaasKey, jaasOf } from './sasl-settings.ts'

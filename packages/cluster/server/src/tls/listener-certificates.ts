@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import type { SecureContextOptions } from 'node:tls'
 import type { Clock, Logger } from '@ottla/base'
-import { BrokerConfig } from '@ottla/metadata'
+import type { BrokerConfig } from '@ottla/metadata'
 import { readStores, storeFiles, worldReadableKeyFile } from './key-stores.ts'
 import { checkReplacement } from './replacement.ts'
 
