@@ -34,8 +34,13 @@ function javaCommand(server: Server, version: TestsVersion, scratch: string): st
     // Mockito cannot attach its agent to a JVM in a namespace.
     `-javaagent:${globSync(`${jars(`tests-${version}`)}byte-buddy-agent*`)[0]!}`,
     // The tests are short, so a quick start matters more than peak speed.
-    ...['-Xmx1500m', '-Xmn200m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData'],
-    ...['-XX:+UnlockDiagnosticVMOptions', '-XX:-BytecodeVerificationRemote'],
+    '-Xmx1500m',
+    '-Xmn200m',
+    '-XX:+UseSerialGC',
+    '-XX:TieredStopAtLevel=1',
+    '-XX:-UsePerfData',
+    '-XX:+UnlockDiagnosticVMOptions',
+    '-XX:-BytecodeVerificationRemote',
     ...['lang', 'util', 'io', 'time'].map((name) => `--add-opens=java.base/java.${name}=ALL-UNNAMED`),
     `-Djava.io.tmpdir=${scratch}`,
     `-Dottla.kafka.version=${version}`,

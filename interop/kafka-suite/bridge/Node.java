@@ -2,6 +2,7 @@ package ottla;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.yammer.metrics.core.*;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -106,6 +107,8 @@ public final class Node {
     private void writeDirectoryId() throws IOException {
         var directories = shared.metaPropsEnsemble();
         String dir = directories.metadataLogDir().orElseThrow();
+        boolean hasRun = new File(dir, "__cluster_metadata-0/quorum-state").exists();
+        if (hasRun) return;
         PropertiesUtils.writePropertiesFile(directories.logDirProps().get(dir).toProperties(), dir + "/meta.properties", false);
     }
 

@@ -22,7 +22,7 @@ public final class Runner implements TestExecutionListener {
     static final String KAFKA_VERSION = System.getProperty("ottla.kafka.version");
     /** Reported separately from the test's error, because a polling test swallows the error and times out. */
     static final Set<String> UNBRIDGED_CALLS = new ConcurrentSkipListSet<>();
-    static volatile String currentClass;
+    static volatile Job currentJob;
     private static final Pattern CLIENT_THREAD = Pattern.compile(
         "kafka-(producer-network|admin-client|coordinator-heartbeat)-thread|consumer_background_thread|StreamThread");
 
@@ -62,7 +62,7 @@ public final class Runner implements TestExecutionListener {
     }
 
     private void run(Job job) {
-        currentClass = job.className();
+        currentJob = job;
         PostDiscoveryFilter selected = test -> FilterResult.includedIf(job.methods().contains(methodOf(test.getSource())));
         var request = LauncherDiscoveryRequestBuilder.request()
             .selectors(DiscoverySelectors.selectClass(job.className()))

@@ -84,7 +84,7 @@ record ServerInternals(Node node) {
             .on("leaderAndEpoch", this::leaderAndEpoch)
             .on("kraftVersion", node::kraftVersion)
             .on("shutdown", () -> completedFuture(node.stop()));
-        return new StandIn().on("raftLog replicatedLog", () -> log).on("client", () -> client);
+        return new StandIn().on("raftLog replicatedLog", () -> log).on("client", () -> client).on("shutdown", node::stop);
     }
 
     private LeaderAndEpoch leaderAndEpoch() {
