@@ -17,15 +17,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     tests: { 'core/DynamicBrokerReconfigurationTest': ['testTrustStoreAlter'] },
   },
   {
-    category: 'fault',
-    reason: 'AddPartitionsToTxn from a broker (v4 and later) does not check that its partitions exist',
-    error: /OPERATION_NOT_ATTEMPTED/,
-    variant: /[45]$/,
-    tests: {
-      'core/AddPartitionsToTxnRequestServerTest': ['shouldReceiveOperationNotAttemptedWhenOtherPartitionHasError'],
-    },
-  },
-  {
     category: 'difference',
     reason: 'Keystore passwords cannot be set dynamically, because the metadata log would store them in plain text',
     error: /stored unencrypted/,
@@ -263,6 +254,12 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
         'testOnlineMigrationWithCooperativeAssignmentStrategyAndStaticMembers',
       ],
     },
+  },
+  {
+    category: 'timing',
+    reason: 'If the stopped coordinator also led the partition, the closing consumer may send no commit at all',
+    error: /OffsetAndMetadata\.offset/,
+    tests: { 'clients/ConsumerBounceTest': ['testAsyncClose'] },
   },
   {
     category: 'version',
@@ -519,7 +516,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
         'shouldBootstrapTwoBrokersWithFollowerThrottle',
         'shouldBootstrapTwoBrokersWithLeaderThrottle',
       ],
-      'server/KRaftClusterTest': ['testControllerFailover', 'testTimedOutHeartbeats'],
+      'server/KRaftClusterTest': ['testTimedOutHeartbeats'],
       'storage/TransactionsTest': ['testRecoveryFromEpochOverflow'],
       'storage/TransactionsWithTieredStoreTest': ['testRecoveryFromEpochOverflow'],
     },
