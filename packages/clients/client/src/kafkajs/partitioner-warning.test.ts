@@ -1,17 +1,19 @@
-import { expect, it, vi } from 'vitest'
+import { execFileSync } from 'node:child_process'
+import { expect, it } from 'vitest'
 
-it('warns once that keys are partitioned unlike in KafkaJS 1, unless the application has made its choice', async () => {
-  vi.resetModules()
-  const { Kafka, Partitioners } = await import('../kafkajs.ts')
-  const log = vi.fn()
-  const kafka = new Kafka({ brokers: ['localhost:9092'], logCreator: () => log })
-  vi.stubEnv('KAFKAJS_NO_PARTITIONER_WARNING', '1')
+// The warning appears once per process, and other test files share this one.
+const PROGRAM = `
+  import { Kafka, Partitioners } from '${new URL('../kafkajs.ts', import.meta.url).href}'
+  const kafka = new Kafka({ brokers: ['localhost:9092'], logCreator: () => ({ log }) => console.log(log.message) })
+  process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1'
   kafka.producer()
-  vi.unstubAllEnvs()
+  delete process.env.KAFKAJS_NO_PARTITIONER_WARNING
   kafka.producer({ createPartitioner: Partitioners.LegacyPartitioner })
-  expect(log).not.toHaveBeenCalled()
+  console.log('defaults')
   kafka.producer()
-  kafka.producer()
-  expect(log).toHaveBeenCalledOnce()
-  expect(JSON.stringify(log.mock.calls)).toContain('LegacyPartitioner')
+  kafka.producer()`
+
+it('warns once that keys are partitioned unlike in KafkaJS 1, unless the application has made its choice', () => {
+  const output = execFileSync(process.execPath, ['--input-type=module', '--eval', PROGRAM], { encoding: 'utf8' })
+  expect(output).toMatch(/^defaults\n.*LegacyPartitioner.*\n$/)
 })
