@@ -33,10 +33,12 @@ const TOKENS = ['CreateDelegationToken', 'RenewDelegationToken', 'ExpireDelegati
 const OLD_VERSIONS = ['Fetch', 'DescribeCluster']
 /** The requests here are not valid ones. The nodes send the latest version of these APIs to each other. */
 const BETWEEN_NODES = ['Envelope', 'FetchSnapshot', 'BrokerRegistration', 'UpdateRaftVoter']
+/** Apache Kafka also announces this API, and refuses it unless a Java plugin is configured. */
+const NEEDS_PLUGIN = ['StreamsGroupTopologyDescriptionUpdate']
 
 /** Each version of all other APIs must succeed at least once. That shows that the requests find the state. */
 const ONLY_REFUSED: Readonly<Record<keyof typeof PORTS, readonly string[]>> = {
-  broker: [...SASL, ...MEMBERSHIP, 'PushTelemetry'],
+  broker: [...SASL, ...MEMBERSHIP, ...NEEDS_PLUGIN, 'PushTelemetry'],
   controller: [...SASL, ...MEMBERSHIP, ...TOKENS, ...OLD_VERSIONS, ...BETWEEN_NODES],
 }
 
