@@ -273,6 +273,7 @@ const WRONG: readonly Asked[] = [
   shareState(protocol.ReadShareGroupStateSummaryRequestType, 0),
   ask(protocol.StreamsGroupHeartbeatRequestType, 0, { ...nobody, memberEpoch: 5 }),
   ask(protocol.StreamsGroupDescribeRequestType, 0, { groupIds: ['readers'] }),
+  ask(protocol.StreamsGroupTopologyDescriptionUpdateRequestType, 0, { groupId: 'readers' }),
 ]
 
 export const REQUESTS: readonly Asked[] = [...EXACT, ...WRONG.map((one) => ({ ...one, isOnlyRefusals: true }))]
