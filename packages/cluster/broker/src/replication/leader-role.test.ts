@@ -42,6 +42,19 @@ it('keeps a follower out of the ISR until it has applied a deletion of records',
   }
 })
 
+it.for([
+  [{ isr: [1, 2] }, -1],
+  [{ isr: [1], elr: [2] }, -1],
+  [{ isr: [1] }, 0],
+] as const)(
+  'confirms a deletion without a fenced replica only if it cannot be elected: %j',
+  async ([state, expected]) => {
+    const log = await openLog(makeDisk())
+    const { partition } = lead(log, { replicas, ...state }, undefined, undefined, undefined, () => false)
+    expect(partition.leaderRole!.lowWatermark).toBe(expected)
+  },
+)
+
 it("forgets the followers' log start offsets in a new epoch", async () => {
   const { role } = await setUp()
   for (const id of [2, 3]) role.updateFollowerLogStart(id, 0)

@@ -126,10 +126,16 @@ export class LeaderRole {
     this.#options.moved()
   }
 
-  /** The minimum log start offset of the live replicas. -1 until every follower has reported one. */
+  /**
+   * The minimum log start offset of the replicas that are alive or could be elected. -1 until each has reported one.
+   * Kafka ignores a fenced member of the ELR, whose election then brings deleted records back.
+   */
   get lowWatermark(): number {
     const { brokerId, rules } = this.#options
-    const others = this.#registration.replicas.filter((id) => id !== brokerId && rules.isEligible(id, -1))
+    const { replicas, elr } = this.#registration
+    const isAwaited = (id: number): boolean =>
+      rules.isEligible(id, -1) || this.isr.isInMaximalIsr(id) || elr.includes(id)
+    const others = replicas.filter((id) => id !== brokerId && isAwaited(id))
     return Math.min(this.#log.logStartOffset, ...others.map((id) => this.#followerLogStarts.get(id) ?? -1))
   }
 

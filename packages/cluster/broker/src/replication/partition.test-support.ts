@@ -70,12 +70,13 @@ export function lead(
   minInsyncReplicas: () => number = () => 1,
   mirror: () => TopicMirror | null = () => null,
   now: () => number = () => 0,
+  isEligible: (brokerId: number) => boolean = () => true,
 ): { partition: Partition; moved: { count: number }; isrProposed: { count: number } } {
   const moved = { count: 0 }
   const isrProposed = { count: 0 }
   const listener = { moved: () => void moved.count++, written: () => {}, isrProposed: () => void isrProposed.count++ }
   const place = { topic: TOPIC, topicId: TOPIC_ID, index: 0, brokerId: BROKER }
-  const rules = { now, lagTimeMaxMs: 30_000, isEligible: () => true }
+  const rules = { now, lagTimeMaxMs: 30_000, isEligible }
   const options = { ...place, registration: registration(changes), log, minInsyncReplicas, mirror, rules, listener }
   const partition = new Partition(options)
   partition.becomeLeader(registration(changes))
