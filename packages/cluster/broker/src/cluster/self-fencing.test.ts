@@ -1,4 +1,4 @@
-import { NetworkError, silentLogger } from '@ottla/base'
+import { NetworkError, silentLogger, sleep } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
 import { expect, it, vi } from 'vitest'
 import { SelfFencing, type SelfFencingOptions } from './self-fencing.ts'
@@ -41,7 +41,7 @@ function setUp(peers: readonly (keyof typeof PEERS)[], storageFault: string | nu
     await clock.runFor(1000)
     return fencing.refusal('client') !== null
   }
-  return { metadata, lifecycle, disconnectClients, isFenced }
+  return { clock, metadata, lifecycle, disconnectClients, isFenced }
 }
 
 it.for([
@@ -65,8 +65,27 @@ it('serves clients again only when it is unfenced and has current metadata', asy
   Object.assign(lifecycle, { fenced: true, lastContactMs: Infinity })
   expect(await isFenced()).toBe(true)
   lifecycle.fenced = false
-  metadata.caughtUp = never
+  const { promise, resolve } = Promise.withResolvers<void>()
+  metadata.caughtUp = () => promise
   expect(await isFenced()).toBe(true)
-  metadata.caughtUp = async () => {}
+  resolve()
   expect(await isFenced()).toBe(false)
+})
+
+it('serves clients again although its metadata always lags by more than a session', async () => {
+  const { clock, isFenced, lifecycle, metadata } = setUp(['fenced'])
+  await isFenced()
+  lifecycle.lastContactMs = Infinity
+  metadata.caughtUp = () => sleep(clock, 1500)
+  expect([await isFenced(), await isFenced()]).toEqual([true, false])
+})
+
+it('catches up again if it loses the controller while catching up', async () => {
+  const { clock, isFenced, lifecycle, metadata } = setUp(['fenced'])
+  await isFenced()
+  metadata.caughtUp = () => sleep(clock, 1500)
+  for (const lastContactMs of [Infinity, -Infinity, Infinity]) {
+    lifecycle.lastContactMs = lastContactMs
+    expect(await isFenced()).toBe(true)
+  }
 })

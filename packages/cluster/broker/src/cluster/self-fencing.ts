@@ -34,6 +34,8 @@ export class SelfFencing {
   readonly #intervalMs: number
   readonly #sessionTimeoutMs: number
   #fencingReason: string | null = null
+  /** The wait for current metadata, which can span several checks. */
+  #catchUp: Promise<void> | null = null
   #timer: Timer | null = null
   #closed = false
 
@@ -96,6 +98,8 @@ export class SelfFencing {
   /** Never rejects. */
   async #findFencingReason(): Promise<string | null> {
     const { broker, lifecycle, storageFault } = this.#options
+    const pendingCatchUp = this.#catchUp
+    this.#catchUp = null
     if (this.#fencingReason === null && storageFault() === null && this.#hasControllerContact()) return null
     const others = broker.metadata.newest.cluster.aliveBrokers().filter(({ id }) => id !== broker.id)
     if (others.length === 0) return null
@@ -106,9 +110,10 @@ export class SelfFencing {
       if (!this.#hasControllerContact()) return evidence === null ? null : `${this.#noContactReason}, and ${evidence}`
     }
     if (this.#fencingReason === null || lifecycle.fenced) return this.#fencingReason
-    // Clients must not see leaders from before the fencing.
+    // Clients must not see leaders from before the fencing. A new target for each check could stay out of reach.
+    this.#catchUp = pendingCatchUp ?? broker.metadata.caughtUp()
     let isCurrent = false
-    const current = broker.metadata.caughtUp().then(() => {
+    const current = this.#catchUp.then(() => {
       isCurrent = true
     })
     await settledWithin(broker.clock, this.#sessionTimeoutMs, current)
