@@ -4,7 +4,7 @@
  * - `replicas`: the partitions of this broker and their logs.
  * - `coordinators`: groups, and everything else that has its state in an internal topic.
  *
- * The broker gets all changes of the cluster as metadata images. It applies them in order, one at a time.
+ * The broker gets all changes of the cluster as metadata images. It applies them in order.
  */
 
 import {
@@ -25,6 +25,7 @@ import type { Authenticate } from '@ottla/net'
 import { PRODUCER_ID_FLOOR_CONFIG, parseProducerIdFloor, type RecordSummarizer } from '@ottla/protocol'
 import { AutoTopics } from './cluster/auto-topics.ts'
 import { BrokerPeers } from './cluster/broker-peers.ts'
+import { MetadataUpdate } from './cluster/metadata-update.ts'
 import type { MetadataView } from './cluster/metadata-view.ts'
 import type { Coordinators } from './coordinators/coordinators.ts'
 import { createCoordinators } from './coordinators/create.ts'
@@ -137,6 +138,8 @@ export class Broker implements MetadataPublisher {
   readonly #alterPartitionManager: AlterPartitionManager
   readonly #consumerLag: ConsumerLag
   readonly #imageMutex = new Mutex()
+  /** The last update in the mutex's queue, until it begins to be applied. */
+  #queuedUpdate: MetadataUpdate | null = null
 
   constructor(options: BrokerOptions) {
     const { config, clock, random, logger, metrics, controller, events, metadata } = options
@@ -235,10 +238,13 @@ export class Broker implements MetadataPublisher {
     this.#options.checkSecurityConfigs?.(dynamic)
   }
 
-  /** Called by the loader for each image, in order. The image is applied after the previous one. */
+  /** Called by the loader for each image, in order. Images that have to wait are applied together. */
   onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void {
     this.metadata.received(image)
-    void this.#imageMutex.runExclusive(() => this.#apply(delta, image))
+    if (this.#queuedUpdate?.tryMerge(delta, image) === true) return
+    const update = new MetadataUpdate(delta, image)
+    this.#queuedUpdate = update
+    void this.#imageMutex.runExclusive(() => this.#apply(update))
   }
 
   /** Runs work on the partitions while no image is being applied. Its errors are logged. */
@@ -306,31 +312,29 @@ export class Broker implements MetadataPublisher {
     }
   }
 
-  async #apply(delta: MetadataDelta, image: MetadataImage): Promise<void> {
+  async #apply(update: MetadataUpdate): Promise<void> {
+    if (this.#queuedUpdate === update) this.#queuedUpdate = null
+    const { image, topics, changedConfigs } = update
     const { metadata, replicas } = this
     try {
-      if (delta.configs !== null) {
-        const changed = Array.from(delta.configs.changes.values(), ({ resource }) => resource)
-        for (const topic of metadata.invalidateTopicConfigs(changed)) {
-          // A deleted topic has lost its configs, but its logs must not fall back to the defaults while they are
-          // served.
-          if (metadata.newest.topics.topic(topic) !== undefined) await replicas.logs.updateConfig(topic)
-        }
+      for (const topic of metadata.invalidateTopicConfigs(changedConfigs)) {
+        // A deleted topic has lost its configs, but its logs must not fall back to the defaults while they are served.
+        if (metadata.newest.topics.topic(topic) !== undefined) await replicas.logs.updateConfig(topic)
       }
-      if (delta.topics !== null) await replicas.apply(delta.topics)
-      if (delta.configs !== null && !replicas.waiting.isEmpty) await replicas.applyConfigs()
-      if (delta.cluster !== null) this.#fetchers.refresh()
+      if (topics !== null) await replicas.apply(topics)
+      if (changedConfigs.length > 0 && !replicas.waiting.isEmpty) await replicas.applyConfigs()
+      if (update.hasClusterChanged) this.#fetchers.refresh()
     } catch (error) {
       // The image is published anyway. The failed partitions return errors.
       this.#applyErrors++
       this.logger.log('error', 'failed to apply a metadata change to some partitions', { error })
     }
-    const deleted = deletedTopics(delta)
+    const deleted = deletedTopics(update)
     for (const topic of deleted) this.topicMetrics.forget(topic)
     metadata.publish(image, deleted)
-    this.dataLosses.onMetadataUpdate(delta)
+    this.dataLosses.onMetadataUpdate(update)
     this.recordChecks.onMetadataUpdate()
-    this.coordinators.onMetadataUpdate(delta, image)
+    this.coordinators.onMetadataUpdate(update, image)
   }
 
   #registerMetrics(metrics: Metrics): void {
@@ -341,7 +345,7 @@ export class Broker implements MetadataPublisher {
   }
 }
 
-function deletedTopics({ topics }: MetadataDelta): string[] {
+function deletedTopics({ topics }: MetadataUpdate): string[] {
   if (topics === null) return []
   return [...topics.deletedTopicIds].flatMap((id) => topics.image.topicById(id)?.name ?? [])
 }

@@ -22,7 +22,7 @@ export interface Coordinator<R> {
    */
   onResignation(partition: number): void
   /** Called with each new metadata image. Must not block: the next image is applied after it. */
-  onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void
+  onMetadataUpdate(delta: Pick<MetadataDelta, 'topics'>, image: MetadataImage): void
   /** Called when the broker shuts down. */
   close(): void
 }

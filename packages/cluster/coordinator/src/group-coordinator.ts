@@ -168,7 +168,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   }
 
   /** Deletes the committed offsets of deleted topics. */
-  onMetadataUpdate({ topics }: MetadataDelta): void {
+  onMetadataUpdate({ topics }: Pick<MetadataDelta, 'topics'>): void {
     if (topics === null) return
     this.#topics.version++
     if (topics.deletedTopicIds.size === 0) return

@@ -99,7 +99,7 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
   }
 
   /** Deletes the state of deleted topics. */
-  onMetadataUpdate({ topics }: MetadataDelta): void {
+  onMetadataUpdate({ topics }: Pick<MetadataDelta, 'topics'>): void {
     if (topics === null || topics.deletedTopicIds.size === 0) return
     for (const partition of this.#hosts.partitions()) {
       this.#deleteTopicState(partition, topics.deletedTopicIds).catch((error: unknown) => {

@@ -78,7 +78,7 @@ export class Coordinators implements LeadershipListener {
     log.close()
   }
 
-  onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void {
+  onMetadataUpdate(delta: Pick<MetadataDelta, 'topics'>, image: MetadataImage): void {
     for (const { coordinator } of this.#byTopic.values()) coordinator.onMetadataUpdate(delta, image)
   }
 

@@ -92,7 +92,7 @@ export class DataLossMonitor {
   }
 
   /** Call this after the replicas have applied the change. */
-  onMetadataUpdate({ topics }: MetadataDelta): void {
+  onMetadataUpdate({ topics }: Pick<MetadataDelta, 'topics'>): void {
     if (topics === null || !this.#isRunning) return
     const { id, replicas } = this.#broker
     const { leaders, followers } = topics.localChanges(id)

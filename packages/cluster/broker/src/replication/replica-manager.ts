@@ -87,8 +87,8 @@ export class ReplicaManager {
   async apply(delta: TopicsDelta): Promise<void> {
     const { deletes, leaders, followers } = delta.localChanges(this.#options.brokerId)
     await this.#delete(deletes)
-    await Promise.all(leaders.filter((local) => !this.#deferOpening(local)).map((local) => this.#makeLeader(local)))
-    await Promise.all(followers.filter((local) => !this.#deferOpening(local)).map((local) => this.#makeFollower(local)))
+    const changed = [...leaders, ...followers].filter((local) => !this.#deferOpening(local))
+    await Promise.all(changed.map((local) => this.#assumeRole(local)))
   }
 
   /** Call this after configs have changed. Must not run during `apply`. */

@@ -184,3 +184,23 @@ describe('MetadataLoader', () => {
     expect(made.image.cluster.broker(3)).toBeUndefined()
   })
 })
+
+it('appends topic deltas with the same result as replaying their records together', () => {
+  const records = [
+    change(T1, 0, { leader: 2 }),
+    change(T1, 1, { isr: [2] }),
+    remove(T1),
+    topic('one', T2),
+    partition(T2, 0, [2, 1]),
+    change(T2, 0, { leader: 1 }),
+    remove(T2),
+  ]
+  const merged = new MetadataDelta(base).getOrCreateTopics()
+  let image = base
+  for (const [index, record] of records.entries()) {
+    const next = delta(image, record)
+    image = after(next)
+    merged.append(next.topics!)
+    expect(merged).toEqual(delta(base, ...records.slice(0, index + 1)).topics)
+  }
+})

@@ -323,6 +323,19 @@ export class TopicsDelta {
     }
   }
 
+  /** Adds the changes of the delta that directly follows this one. */
+  append(next: TopicsDelta): void {
+    for (const id of next.deletedTopicIds) this.removeTopic(id)
+    for (const [id, { image, changedPartitions }] of next.changedTopics) {
+      if (next.createdTopicIds.has(id)) {
+        this.createdTopicIds.add(id)
+        this.changedTopics.set(id, new TopicDelta(image))
+      }
+      const topic = this.#getOrCreateDelta(id)
+      for (const [partition, registration] of changedPartitions) topic.changedPartitions.set(partition, registration)
+    }
+  }
+
   localChanges(brokerId: number): LocalChanges {
     const deletes: { topic: string; topicId: Uuid; partition: number }[] = []
     const leaders: LocalPartition[] = []

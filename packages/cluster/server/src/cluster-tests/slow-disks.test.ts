@@ -1,7 +1,12 @@
 /** Persistently slow disks, on combined nodes whose data directory also holds the metadata log. */
 import { silentLogger } from '@ottla/base'
 import { directoryProblems } from '@ottla/platform'
-import { describe, expect, it } from 'vitest'
+import {
+  CreateTopicsRequestType,
+  createCreateTopicsRequest,
+  createCreateTopicsRequestCreatableTopic,
+} from '@ottla/protocol'
+import { describe, expect, it, vi } from 'vitest'
 import { metricFamilies } from '../observability/prometheus.ts'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
@@ -95,6 +100,28 @@ describe('one slow disk', () => {
     slowDown(victim, 3000)
     await writeFor(60_000)
     expect(await cluster.elected()).not.toBe(victim)
+  })
+
+  it('applies a backlog of topic creations together, instead of flushing for each', async () => {
+    const { cluster, witness, third, slowDown } = await start()
+    const { clock } = cluster
+    const { metadata } = cluster.node(third).broker
+    const { controller } = cluster.node(witness).broker
+    slowDown(third, 3000, /^(?!.*__cluster_metadata)/)
+    const publish = vi.spyOn(metadata, 'publish')
+    for (let index = 0; index < 20; index++) {
+      const topic = createCreateTopicsRequestCreatableTopic({
+        name: `new-${index}`,
+        numPartitions: 3,
+        replicationFactor: 3,
+      })
+      await clock.drive(controller.send(CreateTopicsRequestType, createCreateTopicsRequest({ topics: [topic] })))
+      await clock.runFor(100)
+    }
+    await clock.runFor(120_000)
+    const topicCounts = new Set(publish.mock.calls.map(([image]) => image.topics.topicsById.size))
+    expect(Math.max(...topicCounts)).toBe(22)
+    expect(topicCounts.size).toBeLessThan(5)
   })
 
   it('rejoins the ISR when another broker dies', async () => {
