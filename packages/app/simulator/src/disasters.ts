@@ -76,7 +76,10 @@ async function injectLongSlowDisk(victim: NodeProcess, canary: Canary, options: 
   if (random.chance(0.5)) {
     const crashed = random.pick(cluster.brokers)
     options.crash(crashed)
-    await canary.assertAvailable(`without node ${crashed.id}, after a slow disk on node ${victim.id}`)
+    // One of two replicas is not a majority: if it has lagged out of the ISR, it must not be elected.
+    if (cluster.brokers.length > 2) {
+      await canary.assertAvailable(`without node ${crashed.id}, after a slow disk on node ${victim.id}`)
+    }
     await options.restartNode(crashed)
   }
   await sleep(world.clock, SLOW_DISK_RECOVERY_MS)

@@ -7,6 +7,7 @@ import { CoordinationChecks } from './coordination/coordination-checks.ts'
 import { ageTransactionalIds } from './coordination/old-ids.ts'
 import { History } from './history.ts'
 import { leadershipOf } from './leadership.ts'
+import { describeMetadataChanges } from './metadata-changes.ts'
 import { Nemesis } from './nemesis.ts'
 import type { PlantedBug } from './planted.ts'
 import { QuorumChecks } from './quorum/quorum-checks.ts'
@@ -64,7 +65,13 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     replicationFactor,
     leadershipOf: (op) => leadershipOf(cluster, quorum.image, op),
   })
-  const quorum = new QuorumChecks((before, after) => replicas.changed(before, after))
+  const quorum = new QuorumChecks((before, after) => {
+    replicas.changed(before, after)
+    if (onLine === undefined) return
+    for (const change of describeMetadataChanges(before, after)) {
+      onLine(`${world.clock.monotonic().toFixed(1)} metadata ${change}`)
+    }
+  })
   const cluster = new Cluster(world, {
     watch: (node) => quorum.watch(node),
     config: nodeConfigOf(swarm, world, plant),

@@ -53,16 +53,15 @@ export class Durability {
   flushNames(dir: DirNode): void {
     const dirs = new Set([dir])
     const flushed = new Set<NameChange>()
+    const isFlushed = (slot: { readonly dir: DirNode }): boolean => dirs.has(slot.dir)
     // Go backwards: a flushed change also flushes the earlier changes in the directories that it touches.
     for (const change of this.#pendingNameChanges.toReversed()) {
-      const slots = [...change.puts, ...change.removes]
-      if (!slots.some((slot) => dirs.has(slot.dir))) continue
+      if (!change.puts.some(isFlushed) && !change.removes.some(isFlushed)) continue
       flushed.add(change)
-      for (const slot of slots) dirs.add(slot.dir)
+      for (const slot of [...change.puts, ...change.removes]) dirs.add(slot.dir)
     }
-    for (const change of this.#pendingNameChanges) {
-      if (flushed.has(change)) this.#applyNames(change)
-    }
+    if (flushed.size === 0) return
+    for (const change of [...flushed].reverse()) this.#applyNames(change)
     this.#pendingNameChanges = this.#pendingNameChanges.filter((change) => !flushed.has(change))
   }
 

@@ -2,7 +2,7 @@
  * After a client saw the end of a partition, no client sees a lower end later. The end is also never below an
  * acknowledged offset.
  */
-import { type History, keyOf, nameOf, type Op, type ReadOp } from '../history.ts'
+import { type History, keyOf, nameOf, type OffsetsOp, type Op, type ReadOp } from '../history.ts'
 import { unambiguousOps } from '../names.ts'
 import {
   type Checker,
@@ -84,17 +84,18 @@ function* lostPositions(history: History): Generator<string> {
   }
 }
 
-/** ListOffsets identifies topics by name, so a lagging broker can return an offset of a deleted namesake. */
-function mayBeOfOlderTopic(history: History, { topicPartition, fetchOffset, invoked }: Op<ReadOp>): boolean {
+/** A lagging broker can serve a deleted namesake to ListOffsets and to Fetch before version 13, which lack topic ids. */
+function mayBeOfOlderTopic(history: History, { topicPartition, fetchOffset, invoked, broker }: Op<ReadOp>): boolean {
   if (!history.hasSeveralBrokers || !history.exemptions.allow('older-topic')) return false
   if (
     !history.of('delete-topic').some((op) => op.topic === topicPartition.topic && op.topicId !== topicPartition.topicId)
   ) {
     return false
   }
+  const isEarlier = (op: Op<OffsetsOp | ReadOp>): boolean =>
+    op.completed < invoked && keyOf(op.topicPartition) === keyOf(topicPartition)
+  if (history.of('offsets').some((op) => isEarlier(op) && op.offset === fetchOffset)) return true
   return history
-    .of('offsets')
-    .some(
-      (op) => op.completed < invoked && keyOf(op.topicPartition) === keyOf(topicPartition) && op.offset === fetchOffset,
-    )
+    .of('read')
+    .some((op) => isEarlier(op) && op.byName && op.broker !== broker && op.records.at(-1)?.offset === fetchOffset - 1)
 }
