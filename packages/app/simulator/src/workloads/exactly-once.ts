@@ -128,6 +128,7 @@ export class ExactlyOnceWorkload implements ExtraLoad {
     if (this.#isFinished) await producer.transact(async () => {})
     await using consumer = kafka.consumer({
       groupId: 'movers',
+      checksRetryTopics: false,
       groupProtocol,
       topics: [INPUT_TOPIC],
       autoOffsetReset: 'earliest',

@@ -98,6 +98,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
         feed: this.#feed,
         group: this.#group,
         allowAutoTopicCreation: options.allowAutoTopicCreation ?? true,
+        checksRetryTopics: options.checksRetryTopics ?? true,
         addPartition: (topic, partition, start) => this.#addPartition(topic, partition, start),
         registerTypedTopic: (topic) => this.#registerTypedTopic(topic),
         forgetTypedTopic: (name) => this.#typedTopics.delete(name),

@@ -52,6 +52,7 @@ export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
   onUnsubscribedTopics: option.internal,
   isTraced: option.internal,
   onSkipped: option.internal,
+  checksRetryTopics: option.internal,
   rewindGuard: option.internal,
   responseBudget: option.internal,
 }

@@ -150,6 +150,8 @@ export interface ConsumerOptions<S extends Subscription = string> extends FetchO
   readonly signal?: AbortSignal
   /** @internal false if the owner of the consumer creates the spans, or if the records are not the application's. */
   readonly isTraced?: boolean
+  /** @internal false skips the search for records in retry topics that the consumer no longer reads. */
+  readonly checksRetryTopics?: boolean
   /** @internal Shared by successive consumers whose handlers commit through the latest one. */
   readonly rewindGuard?: RewindGuard
   /** @internal Called when the consumer has passed offsets without a record, such as a transaction marker. */

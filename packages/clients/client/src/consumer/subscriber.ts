@@ -7,6 +7,7 @@ import type { Fetcher } from './fetcher.ts'
 import type { GroupSession } from './group/group-session.ts'
 import { includesTopic, type StartOffset, type Subscription } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
+import { checkStrandedRetries } from './stranded-retries.ts'
 
 interface SubscriberHost {
   readonly engine: Engine
@@ -14,6 +15,7 @@ interface SubscriberHost {
   readonly feed: Feed<ConsumerRecord<unknown, unknown>>
   readonly group: GroupSession | null
   readonly allowAutoTopicCreation: boolean
+  readonly checksRetryTopics: boolean
   addPartition(topic: string, partition: number, start: StartOffset | 'reset'): void
   registerTypedTopic(topic: Subscription): void
   forgetTypedTopic(name: string): void
@@ -28,6 +30,7 @@ export class Subscriber {
   readonly #changes = new Mutex()
   #topics: readonly Subscription[]
   #started: Promise<void> | null = null
+  #hasPassedRetryCheck = false
   #unsubscribeMetadata: () => void = () => {}
 
   constructor(host: SubscriberHost, topics: readonly Subscription[]) {
@@ -48,7 +51,7 @@ export class Subscriber {
   start(): Promise<void> {
     const { feed, group } = this.#host
     if (this.isEmpty || feed.stopped) return RESOLVED
-    if (group !== null) return group.join(() => this.#resolve(this.#topics))
+    if (group !== null) return group.join(() => this.#resolveAndCheck(group.identity.groupId))
     this.#started ??= this.#changes
       .runExclusive(() => this.#assignAllPartitions())
       .catch((error: unknown) => {
@@ -83,6 +86,19 @@ export class Subscriber {
 
   close(): void {
     this.#unsubscribeMetadata()
+  }
+
+  /** Stranded retries prevent the start, which halts a deployment, but they never stop a running consumer. */
+  async #resolveAndCheck(groupId: string): Promise<string[]> {
+    const { engine, checksRetryTopics } = this.#host
+    const names = await this.#resolve(this.#topics)
+    const error = checksRetryTopics ? await checkStrandedRetries(engine, groupId, names) : null
+    if (error !== null) {
+      if (!this.#hasPassedRetryCheck) throw error
+      engine.world.logger.log('error', error.message, { groupId })
+    }
+    this.#hasPassedRetryCheck = true
+    return names
   }
 
   /** Returns the names of all topics that a group reads, with pattern matches and retry topics. */

@@ -10,6 +10,7 @@ import type { Fetcher } from '../fetcher.ts'
 import { type FetchSettings, resetPolicyOf } from '../options.ts'
 import type { ConsumerRecord } from '../record.ts'
 import { resolveOffsets } from '../start-offsets.ts'
+import { retryCommitMetadata } from '../stranded-retries.ts'
 import { ClassicMember } from './classic-member.ts'
 import { CloseTimeouts } from './close-timeouts.ts'
 import { servesConsumerProtocol } from './consumer-heartbeats.ts'
@@ -493,7 +494,9 @@ export class GroupSession implements Assignee {
     const topicIds = new Map(assigned.map(({ topic, topicId }) => [topic, topicId]))
     const idOf = (topic: string) => topicIds.get(topic) ?? ZERO_UUID
     const version = this.#assignmentVersion
-    for (const offset of offsets) this.#latestCommits.set(keyOf(offset.topic, offset.partition), offset)
+    for (const offset of offsets) {
+      this.#latestCommits.set(keyOf(offset.topic, offset.partition), this.#withRetryMetadata(offset))
+    }
     await this.#retryInNextGeneration(
       this.identity,
       () => this.#hasOwnedSince(version, offsets),
@@ -505,6 +508,12 @@ export class GroupSession implements Assignee {
       },
     )
     if (offsets.length > 0) this.commitCount++
+  }
+
+  #withRetryMetadata(offset: OffsetAndMetadata): OffsetAndMetadata {
+    const { retry } = this.#feed
+    if (retry === null || !retry.owns(offset.topic)) return offset
+    return { ...offset, metadata: retryCommitMetadata(this.#topics.filter((topic) => !retry.owns(topic))) }
   }
 
   /**

@@ -37,6 +37,7 @@ export function engineOptions(
     autoOffsetReset: (topic) => subscriptions.startOf(topic),
     autoCommit: false,
     commitStartOffsets: false,
+    checksRetryTopics: false,
   }
 }
 
