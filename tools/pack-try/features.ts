@@ -140,6 +140,11 @@ const OPTIONS: Record<keyof StartKafkaOptions, Feature> = {
   },
 }
 
+async function* wrap<T>(source: AsyncIterable<T>, awaitsFirst: boolean): AsyncGenerator<T> {
+  if (awaitsFirst) await Promise.resolve()
+  for await (const item of source) yield item
+}
+
 async function client(): Promise<void> {
   const orders = topic('orders', { key: string(), value: json<{ codec: string }>() })
   await using cluster = await startKafka({ topics: [orders] })
@@ -160,8 +165,13 @@ async function client(): Promise<void> {
     const consumer = kafka.consumer({ groupId, groupProtocol, topics: [orders], autoOffsetReset: 'earliest' })
     assert.throws(() => Readable.from(consumer), /consumer\.stream/)
     assert.throws(() => ReadableStream.from(consumer), /consumer\.stream/)
+    for (const awaitsFirst of [false, true]) {
+      let writes = 0
+      const sink = new WritableStream<unknown>({ write: () => assert.ok(++writes < 2, 'the stream has read ahead') })
+      await assert.rejects(ReadableStream.from(wrap(consumer, awaitsFirst)).pipeTo(sink), /consumer\.stream/)
+    }
     const received: unknown[] = []
-    for await (const { value } of consumer) {
+    for await (const { value } of wrap(consumer, true)) {
       if (received.push(value?.codec) === sent.length) consumer.stop()
     }
     await consumer.close()

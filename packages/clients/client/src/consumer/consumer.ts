@@ -27,7 +27,7 @@ import {
   type Subscription,
 } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
-import { type IteratorHost, RecordIterator, rejectStreamAdapters } from './record-iterator.ts'
+import { type IteratorHost, isCalledByStreamAdapter, RecordIterator, streamAdapterError } from './record-iterator.ts'
 import { RecordStream, type StreamOptions, type StreamRecord } from './record-stream.ts'
 import { retryPolicyOf } from './retry.ts'
 import { type RunOptions, run } from './run.ts'
@@ -461,9 +461,14 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * such as `Readable.from`, are refused with a KafkaError INVALID_ARGUMENT. Use `stream` instead.
    */
   [Symbol.asyncIterator](): AsyncIterableIterator<R, undefined> {
-    if (this.#group !== null) rejectStreamAdapters()
+    const rejectsStreamAdapters = this.#group !== null
+    if (rejectsStreamAdapters && isCalledByStreamAdapter()) throw streamAdapterError()
     this.#endStream()
-    return new RecordIterator({ ...this.#iteratorHost(false), onInterrupted: this.#group?.interrupted.add })
+    return new RecordIterator({
+      ...this.#iteratorHost(false),
+      rejectsStreamAdapters,
+      onInterrupted: this.#group?.interrupted.add,
+    })
   }
 
   /**

@@ -12,11 +12,22 @@ export interface IteratorHost<R extends ConsumerRecord<unknown, unknown>> {
   onActiveChange(isActive: boolean): void
   /** If set, the record at which a loop exits is requeued, and reported here. */
   readonly onInterrupted?: ((batch: Batch<ConsumerRecord<unknown, unknown>>, raw: ConsumerRecord) => void) | undefined
+  /** True if a caller that reads ahead would commit unprocessed records. */
+  readonly rejectsStreamAdapters?: boolean
   /** If set, it takes over the resolution of each record, and returns the value to deliver. */
   track?(batch: Batch<R>, index: number): R
 }
 
 const DONE = { done: true, value: undefined } as const
+/**
+ * A generator that awaits before its loop hides its caller until it resumes from its first `yield`, which a filter can
+ * delay. Capturing a stack is too slow for every record.
+ */
+const CALLER_CHECKS = 100
+/** Each generator between the consumer and an adapter takes up to two frames. */
+const RESUME_FRAMES = 32
+/** Further up, an unrelated stream may merely have triggered the code that starts a loop. */
+const START_FRAMES = 10
 
 /**
  * The iterator for `for await`. A record counts as processed when the loop requests the next one, so the last record
@@ -29,12 +40,14 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
   #isWaiting = false
   #batch: Batch<R> | null = null
   #nextIndex = 0
+  #remainingCallerChecks = 0
   /** The span of the current record. */
   #span: OpenSpan | null = null
 
   constructor(host: IteratorHost<R>) {
     this.#feed = host.feed
     this.#host = host
+    if (host.rejectsStreamAdapters === true) this.#remainingCallerChecks = CALLER_CHECKS
   }
 
   [Symbol.asyncIterator](): this {
@@ -49,6 +62,12 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
     this.#span?.end()
     const batch = this.#batch
     if (batch !== null) {
+      if (this.#remainingCallerChecks > 0) {
+        this.#remainingCallerChecks--
+        if (isCalledByStreamAdapter(RESUME_FRAMES)) {
+          return this.return().then(() => this.#host.onError(streamAdapterError()))
+        }
+      }
       if (this.#host.track === undefined) batch.resolve(batch.raw[this.#nextIndex - 1]!)
       if (this.#nextIndex < batch.records.length && !batch.isStale) {
         return Promise.resolve(this.#deliver(batch))
@@ -117,18 +136,25 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
 const STREAM_ADAPTER_FRAMES = [
   /internal[/:\\]streams[/\\](from|duplexify)\b|\bpumpTo(Node|Web)\b/,
   /readableStreamFromIterable|ReadableStream\.from\b|pullAlgorithm \(node:|\bat from \(unknown\)|\.next \(ext:deno_webidl/,
+  // Bun's web streams are native code, so they appear only as a generator's `next` without a JavaScript caller.
+  /\bat next \(unknown\)(?:$|\n\s*at (?:(?:read|next) \(unknown\)|processTicksAndRejections))/,
   /rxjs.*innerFrom/,
 ]
 
-/**
- * Throws if a stream adapter is requesting an iterator. Adapters read ahead, so their records would be committed before
- * they are processed. The iterator protocol does not identify its caller, which leaves only the call stack.
- */
-export function rejectStreamAdapters(): void {
-  const error = new KafkaError(
+/** The iterator protocol does not identify its caller, which leaves only the call stack. */
+export function isCalledByStreamAdapter(frames: number = START_FRAMES): boolean {
+  const { stackTraceLimit } = Error
+  // Unlike an assignment, this does not throw if the built-ins are frozen.
+  Reflect.set(Error, 'stackTraceLimit', frames)
+  const probe = new Error()
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
+  return STREAM_ADAPTER_FRAMES.some((frame) => frame.test(probe.stack ?? ''))
+}
+
+export function streamAdapterError(): KafkaError {
+  return new KafkaError(
     'INVALID_ARGUMENT',
     'cannot convert a group consumer to a stream this way: streams read ahead, so unprocessed records would be committed. ' +
       'Use `consumer.stream()`, or `Readable.fromWeb(consumer.stream(), { objectMode: true })`, and call `record.acknowledge()` in the sink',
   )
-  if (STREAM_ADAPTER_FRAMES.some((frame) => frame.test(error.stack ?? ''))) throw error
 }

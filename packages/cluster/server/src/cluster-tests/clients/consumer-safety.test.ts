@@ -48,6 +48,22 @@ describe('an iterator', () => {
     ).rejects.toThrow('was read')
   })
 
+  it.for([0, 6])('commits nothing for a stream around a generator that awaits first, and %i others', async (depth) => {
+    const { scene, clock, consumer } = await setUp()
+    async function* delayed(source: AsyncIterable<unknown>): AsyncGenerator<unknown> {
+      await Promise.resolve()
+      for await (const record of source) yield record
+    }
+    let source = delayed(consumer)
+    for (let level = 0; level < depth; level++) source = delayed(source)
+    const stalled = new TransformStream({}, {}, { highWaterMark: 10 })
+    const outcome = ReadableStream.from(source).pipeTo(stalled.writable).catch(String)
+    await clock.runFor(10_000)
+    expect((await scene.committed('g')) ?? 0).toBe(0)
+    expect(await outcome).toContain('consumer.stream()')
+    expect(await clock.drive(firstOffset(consumer))).toBe(0)
+  })
+
   it('refuses overlapping requests, and takes no record after it has returned', async () => {
     const { clock, consumer } = await setUp()
     const iterator = consumer[Symbol.asyncIterator]()
