@@ -203,7 +203,7 @@ export class ConsumerRun {
     const messages = isBatch ? [...payload.batch.messages] : [payload.message]
     const index = this.#handlerCalls[partition] ?? 0
     this.#handlerCalls[partition] = index + 1
-    this.#observe(partition, `delivered from ${partition}`, messages.map(documentedFields))
+    this.#observe(partition, `delivered from ${partition}`, messages.map(comparedFields))
     if (isBatch && partition === 0) this.#lastBatch = payload
     if (isBatch) this.#observe(partition, 'batch', describeBatch(payload))
     const actions = {
@@ -287,6 +287,7 @@ function describeBatch({ batch }: EachBatchPayload): unknown[] {
   ]
 }
 
-function documentedFields({ offset, key, value, headers, timestamp, attributes }: KafkaMessage): unknown[] {
-  return [offset, key, value, headers, timestamp, attributes]
+function comparedFields(message: KafkaMessage & { isControlRecord?: boolean }): unknown[] {
+  const { offset, key, value, headers, timestamp, attributes, isControlRecord } = message
+  return [offset, key, value, headers, timestamp, attributes, isControlRecord]
 }

@@ -4,8 +4,8 @@ import type { Batch, KafkaMessage } from '../types/consumer.ts'
 import type { IHeaders } from '../types/producer.ts'
 
 function messageOf({ key, value, timestamp, offset, headers }: ConsumerRecord): KafkaMessage {
-  // KafkaJS has `magicByte`, too, but not in its types.
-  const message: KafkaMessage & { magicByte: number } = {
+  // KafkaJS has `magicByte` and `isControlRecord`, too, but not in its types.
+  const message: KafkaMessage & { magicByte: number; isControlRecord: boolean } = {
     magicByte: 2,
     key,
     value,
@@ -13,6 +13,7 @@ function messageOf({ key, value, timestamp, offset, headers }: ConsumerRecord): 
     offset: String(offset),
     attributes: 0,
     headers: { ...headers } as IHeaders,
+    isControlRecord: false,
   }
   return message
 }

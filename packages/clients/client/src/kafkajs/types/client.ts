@@ -14,13 +14,13 @@ export interface KafkaConfig {
   clientId?: string
   /** In ms. Default 1 000. */
   connectionTimeout?: number
-  /** In ms. Default 10 000. */
+  /** Has no effect. In KafkaJS, it only limits the wait for an internal lock. */
   authenticationTimeout?: number
   /** Has no effect. This client always renews a session after 85 to 95 % of its time. */
   reauthenticationThreshold?: number
   /** In ms. Default 30 000. */
   requestTimeout?: number
-  /** Has no effect. This client always uses `requestTimeout`. */
+  /** If false, `requestTimeout` is raised to at least 5 minutes. Default true. */
   enforceRequestTimeout?: boolean
   retry?: RetryOptions
   socketFactory?: ISocketFactory
