@@ -73,3 +73,17 @@ it('a sink writes no further slice of a stale batch, and commits those that it h
   expect(written).toEqual(['a', 'b'])
   expect(await kafka.admin().groups.committed('connect-c')).toMatchObject([{ offset: 2 }])
 })
+
+it('a sink commits the `latest` start offset of a new group before any record arrives', async () => {
+  const sink = sinkConnector({ class: 'Idle', version: '1', config: {}, open: () => ({ write: async () => {} }) })
+  const { kafka, ask } = await startConnect(WORKER, [sink])
+  await kafka.producer().send('t', { partition: 0, value: 'old' })
+  await ask('PUT', '/connectors/c/config', {
+    'connector.class': 'Idle',
+    topics: 't',
+    'consumer.override.auto.offset.reset': 'latest',
+  })
+  await expect
+    .poll(() => kafka.admin().groups.committed('connect-c'), WAIT)
+    .toContainEqual(expect.objectContaining({ partition: 0, offset: 1 }))
+})

@@ -91,3 +91,16 @@ it('charges the decoding of batches to the CPU quota of a pooled caller', async 
   await consumer.run({ eachRecord: () => consumer.stop() })
   expect(charged).toBeGreaterThan(0)
 })
+
+it.for(['subscribe', 'assign'])('commits the `latest` start offset of a new group after %s', async (method) => {
+  const { kafka } = await startCluster({ topics: ['a'] })
+  await kafka.producer().send('a', { partition: 0, value: 'old' })
+  const settings = { format: 'string', autoOffsetReset: 'latest', autoCommit: true, minBytes: 1, timeoutMs: 0 } as const
+  const quota = new Quota({ resource: 'bytes', capacity: Infinity })
+  const instance = new Instance(new Caller(null, kafka), 'g', settings, quota)
+  onTestFinished(() => instance.stop())
+  await (method === 'subscribe'
+    ? instance.subscribe({ topics: ['a'] })
+    : instance.assign([{ topic: 'a', partition: 0 }]))
+  await expect.poll(() => kafka.admin().groups.committed('g'), { timeout: TIMEOUT_MS }).toMatchObject([{ offset: 1 }])
+})

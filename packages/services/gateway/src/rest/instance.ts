@@ -96,8 +96,10 @@ export class Instance {
     await this.stop()
     void this.#start([], () => {})
     const consumer = this.#consumer!
+    const { autoOffsetReset: reset, autoCommit } = this.settings
+    // Like every automatic commit, this fails while the group has subscribed members, which must not prevent reading.
+    if (autoCommit && reset === 'latest') await this.#commitStartOffsets(consumer, partitions).catch(() => {})
     const committed = await consumer.committed(partitions)
-    const { autoOffsetReset: reset } = this.settings
     // With a known start offset, a seek can follow immediately.
     const start = (partition: number): StartOffset | undefined =>
       committed[partition]?.offset ?? (reset === 'none' ? undefined : reset)
@@ -106,6 +108,14 @@ export class Instance {
         start(index) === undefined ? partition : { ...partition, offset: start(index)! },
       ),
     )
+  }
+
+  /** Otherwise a successor would start at a later end. The consumer does this only if it chooses the offsets itself. */
+  async #commitStartOffsets(consumer: Consumer, partitions: readonly TopicPartition[]): Promise<void> {
+    const committed = await consumer.committed(partitions)
+    const uncommitted = partitions.filter((_, index) => committed[index] === null)
+    if (uncommitted.length === 0) return
+    await consumer.commit(await this.caller.kafka.admin().offsets.list(uncommitted, 'end'))
   }
 
   seek(location: TopicPartition, to: StartOffset): void {
