@@ -201,7 +201,10 @@ const ADVICE_BY_ERROR: ReadonlyMap<number, string> = new Map([
     ErrorCode.NOT_ENOUGH_REPLICAS,
     'Start the missing brokers, or lower `min.insync.replicas` of the topic if you accept the risk.',
   ],
-  [ErrorCode.PRODUCER_FENCED, 'Another producer with the same transactional id has started. Close this one.'],
+  [
+    ErrorCode.PRODUCER_FENCED,
+    'Another producer with the same transactional id has started, or a transaction exceeded its timeout. Close this producer, and raise `transactionTimeoutMs` if no other one was running.',
+  ],
 ])
 
 function withoutPeriod(text: string): string {
