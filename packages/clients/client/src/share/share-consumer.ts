@@ -8,6 +8,8 @@ import {
   settledWithin,
   sleep,
 } from '@ottla/base'
+import { Offsets } from '../admin/offsets.ts'
+import { notify } from '../callbacks.ts'
 import { checkOptions } from '../check-options.ts'
 import { deserialize, OUTAGE_BACKOFF_MS } from '../consumer/deserialize.ts'
 import type { Subscription } from '../consumer/options.ts'
@@ -47,6 +49,13 @@ export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = 
    * consumer keeps and retries those that are near the delivery limit. 0 turns both off. Default 1,000.
    */
   readonly retryBackoffMs?: number
+  /** The group's `share.delivery.count.limit`, which a consumer cannot read without further permissions. Default 5. */
+  readonly deliveryCountLimit?: number
+  /**
+   * Called with the undecoded record when this consumer releases it on its last delivery, so that the group gives up on
+   * it. The result is not awaited. If the function fails, the consumer stops, and `run` rejects.
+   */
+  readonly onDeliveryLimit?: (record: ConsumerRecord) => unknown
 }
 
 /**
@@ -80,6 +89,8 @@ export const SHARE_CONSUMER_OPTIONS: OptionRules<ShareConsumerOptions> = {
   maxRecords: option.knownAs(option.number, 'max.poll.records'),
   maxPollIntervalMs: option.number,
   retryBackoffMs: option.number,
+  deliveryCountLimit: option.number,
+  onDeliveryLimit: option.function,
 }
 
 const SHARE_RUN_OPTIONS: OptionRules<ShareRunOptions<never>> = {
@@ -130,7 +141,22 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     this.#options = options
     this.#spans = new Spans(engine, options.groupId)
     this.#metrics = new ShareMetrics(engine.world.clock)
-    this.#failedRecords = new FailedRecords(engine.world, (record) => this.#enqueue([record]), options.retryBackoffMs)
+    this.#failedRecords = new FailedRecords({
+      clock: engine.world.clock,
+      logger: engine.world.logger,
+      backoffMs: options.retryBackoffMs,
+      deliveryLimit: options.deliveryCountLimit,
+      requeue: (record) => this.#enqueue([record]),
+      endOffsetOf: async ({ topic, partition }) => {
+        const [end] = await new Offsets(engine).list([{ topic, partition }], 'end')
+        return end!.offset
+      },
+      onDeliveryLimit: (record) =>
+        notify(
+          () => options.onDeliveryLimit?.(record),
+          (error) => this.#fail(error),
+        ),
+    })
     this.#setTopics(options.topics)
     this.#member = new ShareMember(engine, options.groupId, this.#topicNames, (assignment) => {
       this.#assigned = assignment
@@ -244,7 +270,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     await settledWithin(this.#engine.world.clock, this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS, workers)
     unsubscribeMetadata()
     this.#failedRecords.close()
-    for (const { acknowledge } of this.#queue.splice(0)) acknowledge(Acknowledge.release)
+    for (const acquired of this.#queue.splice(0)) this.#failedRecords.release(acquired)
     for (const { session } of this.#sessions.values()) session.close()
     this.#wake()
     await this.#awaitFinalAcknowledgements()
@@ -268,7 +294,8 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
         ? eachRecord(delivered)
         : span.adopt(delivered).around(() => eachRecord(delivered)))
       const type = this.#acknowledgeTypeOf(verdict)
-      acknowledge(Acknowledge[type])
+      if (type === 'release') this.#failedRecords.release(acquired)
+      else acknowledge(Acknowledge[type])
       if (type === 'accept') this.#failedRecords.recordSuccess()
     } catch (error) {
       span?.fail(error)

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { sleep } from '@ottla/base'
-import type { ConsumerRecord, RetryOptions } from '@ottla/client'
+import type { ConsumerRecord, RetryOptions, ShareConsumerOptions } from '@ottla/client'
 import { expect, it } from 'vitest'
 import { Scene } from './scene.test-support.ts'
 
@@ -110,11 +110,13 @@ async function setUpQueue(count: number) {
     kafka.admin().configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } }),
   )
   const lastAttempts = () => scene.warnings.filter((line) => line.includes('last attempt')).length
-  return { scene, clock, lastAttempts, worker: () => kafka.shareConsumer({ groupId: 'g', topics: ['orders'] }) }
+  const worker = (options: Partial<ShareConsumerOptions> = {}) =>
+    kafka.shareConsumer({ groupId: 'g', topics: ['orders'], ...options })
+  return { scene, clock, kafka, lastAttempts, worker }
 }
 
-it('keeps the records of a share group through an outage of 12 minutes and a restart', async () => {
-  const { clock, worker, lastAttempts } = await setUpQueue(20)
+it.for([1, 2, 20])('keeps %i records of a share group through a long outage and a restart', async (count) => {
+  const { clock, worker, lastAttempts } = await setUpQueue(count)
   const saved = new Set<number>()
   const recoveryMs = clock.monotonic() + 720_000
   const handler = ({ offset }: ConsumerRecord) => (clock.monotonic() < recoveryMs ? fail() : void saved.add(offset))
@@ -124,12 +126,12 @@ it('keeps the records of a share group through an outage of 12 minutes and a res
   await clock.drive(first.close())
   void worker().run(handler)
   await clock.runFor(430_000)
-  expect(saved.size).toBe(20)
+  expect(saved.size).toBe(count)
   expect(lastAttempts()).toBe(0)
 })
 
 it.for([
-  [1, 0],
+  [1, 3],
   [10, 3],
 ] as const)('gives up on %i poison records of a share group if %i others succeed', async ([poison, others]) => {
   const { scene, clock, worker, lastAttempts } = await setUpQueue(poison)
@@ -141,6 +143,35 @@ it.for([
   }
   await clock.runFor(60_000)
   expect(lastAttempts()).toBe(poison)
+})
+
+it('gives up on a poison record that blocks the other workers of a share group', async () => {
+  const { scene, clock, kafka, worker, lastAttempts } = await setUpQueue(1)
+  const set = { 'share.partition.max.record.locks': '100' }
+  await clock.drive(kafka.admin().configs.change({ type: 'group', name: 'g' }, { set }))
+  // A rejection is no success, so this worker learns as little as if others had received the later records.
+  let others = 0
+  void worker().run(({ offset }) => {
+    if (offset === 0) return fail()
+    others++
+    return 'reject'
+  })
+  await clock.runFor(100_000)
+  for (let batch = 0; batch < 3; batch++) await scene.write('orders', Array<string>(100).fill('valid'))
+  await clock.runFor(200_000)
+  expect([others, lastAttempts()]).toEqual([300, 1])
+})
+
+it.for(['release', 'close'])('reports a record whose last delivery ends with a %s', async (ending) => {
+  const { clock, kafka, worker, lastAttempts } = await setUpQueue(1)
+  const set = { 'share.delivery.count.limit': '2' }
+  await clock.drive(kafka.admin().configs.change({ type: 'group', name: 'g' }, { set }))
+  const reported: string[] = []
+  const consumer = worker({ deliveryCountLimit: 2, onDeliveryLimit: ({ value }) => reported.push(String(value)) })
+  void consumer.run(({ deliveryCount }) => (ending === 'close' && deliveryCount === 2 ? fail() : 'release'))
+  await clock.runFor(20_000)
+  await clock.drive(consumer.close())
+  expect([reported, lastAttempts()]).toEqual([['a'], 1])
 })
 
 it.for([
