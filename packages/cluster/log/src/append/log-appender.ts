@@ -242,14 +242,14 @@ export class LogAppender {
   /**
    * A producer's first batch may have arrived before the partition existed. If its second one were accepted, the first
    * could never be retried (KAFKA-15591). Unlike Kafka's, this rule expires, because some clients cannot reset their
-   * sequence after a topic was recreated.
+   * sequence after a topic was recreated. Transactions are exempt, because a failed batch aborts the others too.
    */
   #checkFirstSequence(
     batch: BatchSummary,
     { origin }: AppendOptions,
     partitionLabel: string,
   ): ProducerRejection | null {
-    if (batch.firstOffset > 0 || batch.firstSequence === 0 || origin !== 'client') return null
+    if (batch.firstOffset > 0 || batch.firstSequence === 0 || batch.isTransactional || origin !== 'client') return null
     if (this.#log.world.clock.monotonic() - this.#openedAtMs >= NEW_PARTITION_MS) return null
     return {
       errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,

@@ -44,7 +44,5 @@ it.for(Object.keys(PRODUCERS))('%s continues in a recreated topic, which expects
   await scene.create('orders')
   const outcomes: string[] = []
   for (let count = 0; count < 3; count++) outcomes.push(await clock.drive(send().then(() => 'sent', String)))
-  // Version 1 of the transaction protocol can reset a sequence only by aborting.
-  expect(outcomes[0]).toMatch(name === 'a transactional KafkaJS producer' ? 'out of order' : /^sent$/)
-  expect(outcomes.slice(1)).toEqual(['sent', 'sent'])
+  expect(outcomes).toEqual(['sent', 'sent', 'sent'])
 })
