@@ -66,7 +66,7 @@ export function mayBeStale(history: History, op: Op): boolean {
   )
 }
 
-function mayReachStaleBroker({ kind, broker, leadershipAtStart }: Op): boolean {
+export function mayReachStaleBroker({ kind, broker, leadershipAtStart }: Op): boolean {
   // A broker also serves a deleted topic until it learns of the deletion.
   if (leadershipAtStart === null) return true
   const { staleBrokers, leader } = leadershipAtStart

@@ -1,7 +1,7 @@
 /** Groups with the consumer protocol (KIP-848). */
 import { CONSUMER_SESSION_MS, type ConsumerHeartbeatOp, type HoldOp } from '../consumer-ops.ts'
 import { type History, keyOf, type Op } from '../history.ts'
-import { type Checker, findRegressions, groupBy, servingEpoch } from './checker.ts'
+import { type Checker, findRegressions, groupBy, mayReachStaleBroker, servingEpoch } from './checker.ts'
 
 const MEMBER_REMOVED_ERRORS: ReadonlySet<string | null> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
@@ -90,7 +90,7 @@ const removalIsJustified: Checker = {
             !(
               history.isReplicated &&
               hasCoordinatorChanged(ops[0]!, op) &&
-              wasSilentBefore(ops, op) &&
+              (wasSilentBefore(ops, op) || mayHaveRenewedAtFormerCoordinator(ops, op)) &&
               history.exemptions.allow('moved-coordinator')
             ),
         )
@@ -121,6 +121,11 @@ function wasSilentBefore(ops: readonly Op<ConsumerHeartbeatOp>[], refused: Op<Co
   const earlier = ops.filter(({ invoked }) => invoked < refused.invoked)
   const sinceJoin = earlier.slice(earlier.findLastIndex(({ epoch }) => epoch === 0))
   return sinceJoin.some((op, n) => n > 0 && op.completedMs - sinceJoin[n - 1]!.invokedMs >= CONSUMER_SESSION_MS)
+}
+
+/** A deposed coordinator accepts heartbeats until it learns of its successor, whose session timer is already running. */
+function mayHaveRenewedAtFormerCoordinator(ops: readonly Op<ConsumerHeartbeatOp>[], refused: Op): boolean {
+  return mayReachStaleBroker(ops.findLast(({ invoked }) => invoked < refused.invoked)!)
 }
 
 export const CONSUMER_GROUP_CHECKERS: readonly Checker[] = [epochsAreMonotonic, oneOwnerAtATime, removalIsJustified]
