@@ -31,7 +31,10 @@ export interface Listener {
 export interface Transport {
   readonly local: Address
   readonly remote: Address
-  /** The distinguished name (RFC 2253) in the certificate that the peer has sent. Missing or null if it sent none. */
+  /**
+   * The distinguished name (RFC 2253) in the certificate that the peer has sent. Missing or null if it sent none.
+   * Reading it throws RangeError if the certificate is not in DER.
+   */
   readonly peerSubject?: string | null
   /**
    * Only on a connection that a TLS listener has accepted, so that limits can apply before the handshake costs

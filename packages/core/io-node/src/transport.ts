@@ -56,7 +56,7 @@ export class NodeTransport implements Transport {
 
   get peerSubject(): string | null {
     const certificate = this.#socket instanceof TLSSocket ? this.#socket.getPeerX509Certificate() : undefined
-    return certificate === undefined ? null : subjectOf(certificate.subject)
+    return certificate === undefined ? null : subjectOf(certificate)
   }
 
   start(owner: TransportOwner): void {

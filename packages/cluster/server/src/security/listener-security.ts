@@ -85,10 +85,17 @@ export function createAuthentication(
     throw ConfigError.invalid('ssl.principal.mapping.rules', text, 'expected DEFAULT or RULE:PATTERN/REPLACEMENT/')
   }
   return {
-    principalOf: ({ peerSubject }) => {
-      if (peerSubject === undefined || peerSubject === null) return ANONYMOUS
-      const user = rules(peerSubject)
-      return user === null ? null : `User:${user}`
+    principalOf: (transport) => {
+      try {
+        const { peerSubject = null } = transport
+        if (peerSubject === null) return ANONYMOUS
+        const user = rules(peerSubject)
+        return user === null ? null : `User:${user}`
+      } catch (error) {
+        // A certificate whose subject cannot be parsed authenticates nobody.
+        if (error instanceof RangeError) return null
+        throw error
+      }
     },
     sasl: null,
   }

@@ -3,12 +3,15 @@
 export interface DerValue {
   readonly tag: number
   readonly content: Buffer
+  /** The tag, the length and the content. */
+  readonly encoded: Buffer
 }
 
 /** Parses consecutive DER values. Throws RangeError if they are malformed. */
 export function derValues(bytes: Buffer): DerValue[] {
   const values: DerValue[] = []
   for (let at = 0; at < bytes.length; ) {
+    const start = at
     const tag = bytes.readUInt8(at)
     let length = bytes.readUInt8(at + 1)
     at += 2
@@ -18,7 +21,7 @@ export function derValues(bytes: Buffer): DerValue[] {
       at += size
     }
     if (at + length > bytes.length) throw new RangeError('cannot parse the key store: the DER value is truncated')
-    values.push({ tag, content: bytes.subarray(at, at + length) })
+    values.push({ tag, content: bytes.subarray(at, at + length), encoded: bytes.subarray(start, at + length) })
     at += length
   }
   return values
