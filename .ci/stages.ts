@@ -216,7 +216,7 @@ export const stages: readonly Stage[] = [
     covers: ['packages/cluster/server/src/migration/', 'packages/app/cli/src/migration/'],
     relatedTo: APP,
   }),
-  interop('cluster/rolling-migration', 130, {
+  interop('cluster/rolling-migration', 230, {
     covers: [...FILE_FORMATS, REPLICATION, 'packages/cluster/metadata/'],
     relatedTo: BROKER,
   }),

@@ -15,20 +15,21 @@ import { TransactionLoad } from './transaction-load.ts'
 
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 30_000
-/** The programs of the nodes 1, 2 and 3 before the move, and after the way back. */
-const KAFKAS = [apacheKafka('4.3.1'), apacheKafka('4.4.0'), apacheKafka('4.3.1')]
-
-const dir = mkdtempSync(join(tmpdir(), 'interop-mixed-'))
-const nodes = await localNodes(dir, {
-  program: KAFKAS[0]!,
-  features: ['--release-version', '4.3-IV0'],
-  settings: { 'share.coordinator.state.topic.num.partitions': '3' },
-})
+/** `versions` are those of the nodes 1, 2 and 3 before the move, and after the way back. */
+const CLUSTERS = [
+  { release: '4.3-IV0', versions: ['4.3.1', '4.4.0', '4.3.1'], hasShareGroups: true },
+  { release: '3.9-IV0', versions: ['3.9.2', '3.9.2', '3.9.2'], hasShareGroups: false },
+] as const
 
 /** Replaces the program of one node after the other. */
-async function move(load: ClusterLoad, jobs: ShareLoad, programs: readonly Program[]): Promise<void> {
+async function move(
+  nodes: readonly LocalNode[],
+  load: ClusterLoad,
+  jobs: ShareLoad | null,
+  programs: readonly Program[],
+): Promise<void> {
   for (const [at, node] of nodes.entries()) {
-    await jobs.checkpoint()
+    await jobs?.checkpoint()
     await load.healthy()
     await node.stop()
     await node.start(programs[at])
@@ -84,22 +85,29 @@ function logOf(node: LocalNode, partition: string): Buffer {
   return Buffer.concat(segments.toSorted().map((name) => readFileSync(join(path, name))))
 }
 
-test('a cluster moves to Ottla and back without a failed send', async () => {
-  await Promise.all(nodes.map((node, at) => node.start(KAFKAS[at])))
+test.for(CLUSTERS)('a cluster at $release moves to Ottla and back without a failed send', async (cluster) => {
+  const { release, versions, hasShareGroups } = cluster
+  const kafkas = versions.map(apacheKafka)
+  const nodes = await localNodes(mkdtempSync(join(tmpdir(), 'interop-mixed-')), {
+    program: kafkas[0]!,
+    features: ['--release-version', release],
+    settings: { 'share.coordinator.state.topic.num.partitions': '3' },
+  })
+  await Promise.all(nodes.map((node, at) => node.start(kafkas[at])))
   const bootstrap = nodes.map(({ address }) => address).join()
   const load = await ClusterLoad.begin(bootstrap, nodes.length)
   const transactions = await TransactionLoad.begin(bootstrap, nodes.length)
-  const jobs = await ShareLoad.begin(bootstrap, nodes.length)
+  const jobs = hasShareGroups ? await ShareLoad.begin(bootstrap, nodes.length) : null
   const kafka = new Kafka({ brokers: bootstrap.split(','), logger: 'error' })
   await kafka.admin().topics.create({ name: 'ledger', partitions: 1, replicationFactor: nodes.length })
-  await withOpenTransactions(kafka, 'Ottla', () => move(load, jobs, [OTTLA, OTTLA, OTTLA]))
+  await withOpenTransactions(kafka, 'Ottla', () => move(nodes, load, jobs, [OTTLA, OTTLA, OTTLA]))
   await expectLedger(kafka, ['before Ottla', 'after Ottla'])
   expect.soft(load.failedSends(), 'no send failed on the way to Ottla').toHaveLength(0)
-  await withOpenTransactions(kafka, 'Kafka', () => move(load, jobs, KAFKAS))
+  await withOpenTransactions(kafka, 'Kafka', () => move(nodes, load, jobs, kafkas))
   await expectLedger(kafka, ['before Ottla', 'after Ottla', 'before Kafka', 'after Kafka'])
   expect.soft(load.failedSends(), 'no send failed on the way back to Apache Kafka').toHaveLength(0)
   await kafka.close()
-  await jobs.end()
+  await jobs?.end()
   await transactions.end()
   await load.end()
   // The followers may still be copying the last commits of the group.

@@ -39,7 +39,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/reassignment': LOAD,
   'cluster/rebalance': ['kafka'],
   'cluster/rolling-upgrade': LOAD,
-  'cluster/rolling-migration': ['kafka', 'kafka-4.3.1', ...LOAD],
+  'cluster/rolling-migration': ['kafka', 'kafka-3.9.2', 'kafka-4.3.1', ...LOAD],
   'connect/databases': ['postgresql', 'mariadb'],
   'connect/debezium': ['postgresql', 'mariadb', 'kafka-connect', 'debezium', 'minio', 'python-files', 'python-schemas'],
   'connect/functions': ['npm-functions'],

@@ -9,6 +9,7 @@
  * heartbeats again and is unfenced with the same epoch.
  */
 import { type Random, randomUuid, settledWithin, sleep, type Timer, type Uuid } from '@ottla/base'
+import { CORDONED_DIRECTORIES_SINCE } from '@ottla/metadata'
 import {
   BrokerHeartbeatRequestType,
   BrokerRegistrationRequestType,
@@ -308,6 +309,8 @@ export class BrokerLifecycle {
     const { broker, offlineLogDirs, cordonedLogDirs } = this.#options
     const wantFence = this.#options.wantFence?.() ?? false
     this.#sentCordonedDirs = cordonedLogDirs()
+    // The heartbeats of older controllers lack this field.
+    const supportsCordons = (broker.metadata.newest.features.metadataVersion ?? 0) >= CORDONED_DIRECTORIES_SINCE
     try {
       const response = await broker.controller.send(
         BrokerHeartbeatRequestType,
@@ -318,7 +321,7 @@ export class BrokerLifecycle {
           wantFence,
           wantShutDown,
           offlineLogDirs: [...offlineLogDirs()],
-          cordonedLogDirs: [...this.#sentCordonedDirs],
+          cordonedLogDirs: supportsCordons ? [...this.#sentCordonedDirs] : null,
           unknownTags: wantShutDown && !this.#stopping ? [SAFE_SHUTDOWN_FIELD] : null,
         }),
       )
