@@ -14,6 +14,7 @@ import {
   groupConfigs,
   topicConfigs,
   validateClientMetricsConfigs,
+  validateDynamicBrokerConfigs,
   validateDynamicSecurityConfigs,
   validateGroupConfigs,
   validateRemoteStorage,
@@ -256,10 +257,12 @@ export class ConfigControl {
         validateGroupConfigs(configs)
       } else if (type === ConfigResourceType.CLIENT_METRICS) {
         validateClientMetricsConfigs(configs, invalidRequest)
-      }
-      // A broker validates its other configs before forwarding them. Clients may also call a controller directly.
-      else {
-        validateDynamicSecurityConfigs(this.#state.configs(type, name), configs)
+      } else {
+        // Brokers validate what they forward, but clients may also call a controller directly.
+        const stored = this.#state.configs(type, name)
+        validateDynamicSecurityConfigs(stored, configs)
+        const changed = [...configs].filter(([key, value]) => stored.get(key) !== value)
+        validateDynamicBrokerConfigs(new Map(changed), name !== '')
       }
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error

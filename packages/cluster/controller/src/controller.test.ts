@@ -401,6 +401,14 @@ describe('configs', () => {
     expect((await alter(host, 4, '2', [['ottla.http.address', 1, null]])).errorCode).toBe(0)
   })
 
+  it('rejects broker configs that brokers would ignore, but lets them be deleted', async () => {
+    const host = await topic()
+    expect(await alter(host, 4, '', [['log.retention.hours', 0, '24']])).toMatchObject({
+      errorMessage: 'Cannot update these configs dynamically: [log.retention.hours]',
+    })
+    expect((await alter(host, 4, '', [['log.retention.hours', 1, null]])).errorCode).toBe(0)
+  })
+
   it('writes broker configs again even if they did not change', async () => {
     const host = await topic()
     await alter(host, 4, '1', [['log.cleaner.threads', 0, '2']])

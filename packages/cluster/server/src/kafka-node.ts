@@ -14,7 +14,7 @@
 import type { Address } from '@ottla/base'
 import { type Broker, nodeInfoOf } from '@ottla/broker'
 import type { AuditLog, SaslServer } from '@ottla/dispatch'
-import { type BrokerConfig, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
+import { type BrokerConfig, ConfigResourceType, effectiveBrokerConfigs, type MetadataImage } from '@ottla/metadata'
 import type { Tiering } from '@ottla/tiering'
 import { remoteStorageOf, requireStore } from './config/remote-storage.ts'
 import { checkSupported, nodeSettingsOf } from './config/settings.ts'
@@ -280,7 +280,16 @@ async function checkBrokerPrerequisites(context: NodeContext, image: MetadataIma
   const dynamicConfigsOf = (name: string) => image.configs.of(ConfigResourceType.BROKER, name)
   refuseIgnoredStoredConfigs(config, new Map([...dynamicConfigsOf(''), ...dynamicConfigsOf(String(config.nodeId))]))
   if (!nodeSettingsOf(config).ignoresStoredSecurityConfigs) {
-    world.security?.checkConfigs(dynamicConfigsOf(String(config.nodeId)))
+    world.security?.checkConfigs(effectiveBrokerConfigs(dynamicConfigsOf(String(config.nodeId)), true))
+  }
+  for (const name of ['', String(config.nodeId)]) {
+    const effective = effectiveBrokerConfigs(dynamicConfigsOf(name), name !== '')
+    const ignored = [...dynamicConfigsOf(name).keys()].filter((key) => !effective.has(key))
+    if (ignored.length === 0) continue
+    world.logger.log('warn', 'ignoring stored broker configs that are invalid or cannot be set dynamically', {
+      broker: name || 'default',
+      configs: ignored.join(),
+    })
   }
   if (context.remoteStorage !== null) await checkStore(world, context.remoteStorage, hasRemoteSegments(image))
 }

@@ -10,6 +10,7 @@ import {
   ConfigError,
   ConfigResolver,
   ConfigResourceType,
+  effectiveBrokerConfigs,
   noEffectReason,
   validateDynamicBrokerConfigs,
   validateDynamicSecurityConfigs,
@@ -119,7 +120,8 @@ export function changedBrokerConfigs(
   name: string,
   changes: readonly { readonly name: string; readonly configOperation: number; readonly value: string | null }[],
 ): Map<string, string> {
-  const after = new Map(broker.metadata.image.configs.of(ConfigResourceType.BROKER, name))
+  const stored = broker.metadata.image.configs.of(ConfigResourceType.BROKER, name)
+  const after = new Map(effectiveBrokerConfigs(stored, name !== ''))
   for (const { name: key, configOperation, value } of changes) {
     if (configOperation === ConfigOperation.DELETE) after.delete(key)
     if (value === null) continue

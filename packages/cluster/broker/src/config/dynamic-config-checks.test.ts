@@ -12,8 +12,8 @@ const STATIC = {
 
 function values(dynamic: Readonly<Record<string, string>>): ConfigResolver {
   const [none, staticBroker] = [new Map<string, string>(), new Map(Object.entries(STATIC))]
-  const dynamicDefault = new Map(Object.entries(dynamic))
-  return new ConfigResolver(() => ({ dynamicBroker: none, dynamicDefault, staticBroker }))
+  const dynamicBroker = new Map(Object.entries(dynamic))
+  return new ConfigResolver(() => ({ dynamicBroker, dynamicDefault: none, staticBroker }))
 }
 
 /** Checks a change from the default configs to these values. */

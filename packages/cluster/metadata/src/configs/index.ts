@@ -44,6 +44,7 @@ export {
 } from './resolver.ts'
 export { isJvmOnly, isObsolete, STANDARD_AUTHORIZER } from './unsupported-keys.ts'
 export {
+  effectiveBrokerConfigs,
   validateClientMetricsConfigs,
   validateDynamicBrokerConfigs,
   validateGroupConfigs,

@@ -106,3 +106,21 @@ describe('ConfigResolver', () => {
     expect(entries.some(({ name }) => name === 'internal.segment.bytes')).toBe(false)
   })
 })
+
+it('ignores stored broker configs that are static, invalid or in the wrong scope, as Kafka does', () => {
+  const dynamicDefault = new Map([
+    ['log.retention.hours', '24'],
+    ['log.segment.bytes', 'many'],
+    ['cordoned.log.dirs', '*'],
+    ['log.retention.bytes', '5'],
+  ])
+  const dynamicBroker = new Map([['log.retention.minutes', '1']])
+  const resolver = new ConfigResolver(() => ({ dynamicBroker, dynamicDefault, staticBroker: new Map() }))
+  const values = resolver.topicValues(new Map())
+  expect(['retention.ms', 'segment.bytes', 'retention.bytes'].map((name) => values.get(name))).toEqual([
+    '604800000',
+    '1073741824',
+    '5',
+  ])
+  expect(resolver.brokerValue('cordoned.log.dirs')).not.toBe('*')
+})

@@ -9,6 +9,7 @@ import {
   groupConfigs,
   topicConfigs,
 } from './definitions.ts'
+import { effectiveBrokerConfigs } from './validation.ts'
 import { canonicalText, parseConfigText } from './value.ts'
 
 /** The source of a value, with the codes of DescribeConfigs. */
@@ -77,7 +78,14 @@ export class ConfigResolver {
 
   /** `layers` is called each time, so the values may change with the image. */
   constructor(layers: () => BrokerConfigLayers) {
-    this.#layers = layers
+    this.#layers = () => {
+      const { dynamicBroker, dynamicDefault, staticBroker } = layers()
+      return {
+        dynamicBroker: effectiveBrokerConfigs(dynamicBroker, true),
+        dynamicDefault: effectiveBrokerConfigs(dynamicDefault, false),
+        staticBroker,
+      }
+    }
   }
 
   /** The value of one topic config as a string. null if the default is null. `name` must be a topic config. */

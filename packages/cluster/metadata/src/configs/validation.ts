@@ -130,6 +130,35 @@ export function validateDynamicBrokerConfigs(configs: ReadonlyMap<string, string
   }
 }
 
+const effectiveConfigCaches = {
+  perBroker: new WeakMap<object, ReadonlyMap<string, string>>(),
+  clusterWide: new WeakMap<object, ReadonlyMap<string, string>>(),
+}
+
+/**
+ * The stored broker configs that pass `validateDynamicBrokerConfigs`. Kafka's controller stores the others too if a
+ * client calls it directly, and Kafka's brokers ignore them. `stored` must be immutable, because the result is cached.
+ */
+export function effectiveBrokerConfigs(
+  stored: ReadonlyMap<string, string>,
+  perBroker: boolean,
+): ReadonlyMap<string, string> {
+  const cache = perBroker ? effectiveConfigCaches.perBroker : effectiveConfigCaches.clusterWide
+  const cached = cache.get(stored)
+  if (cached !== undefined) return cached
+  const effective = new Map(stored)
+  for (const [name, value] of stored) {
+    try {
+      validateDynamicBrokerConfigs(new Map([[name, value]]), perBroker)
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error
+      effective.delete(name)
+    }
+  }
+  cache.set(stored, effective)
+  return effective
+}
+
 /** Configs of a listener that may also be set for all brokers. */
 const CLUSTER_LEVEL_LISTENER_CONFIGS: ReadonlySet<string> = new Set([
   'max.connections',

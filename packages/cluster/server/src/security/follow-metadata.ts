@@ -1,4 +1,4 @@
-import { ConfigResourceType, type MetadataPublisher } from '@ottla/metadata'
+import { ConfigResourceType, effectiveBrokerConfigs, type MetadataPublisher } from '@ottla/metadata'
 import type { NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import type { NodeMetadata } from '../roles/metadata.ts'
@@ -15,7 +15,9 @@ export function followSecurity(
   const publisher: MetadataPublisher = {
     name: 'security',
     onMetadataUpdate: ({ image: before }, { configs, scram, delegationTokens }) => {
-      if (configs !== before.configs) security.reconfigure(configs.of(ConfigResourceType.BROKER, `${config.nodeId}`))
+      if (configs !== before.configs) {
+        security.reconfigure(effectiveBrokerConfigs(configs.of(ConfigResourceType.BROKER, `${config.nodeId}`), true))
+      }
       if (scram !== before.scram || delegationTokens !== before.delegationTokens) {
         listeners.disconnectDeletedUsers(clock)
       }
