@@ -6,6 +6,7 @@ export { nodeOidcSettingsOf, type OidcSettings, oidcSettingsOf } from './config/
 export { replicationAdvice } from './config/replication-advice.ts'
 export {
   checkSupported,
+  isWildcardAddress,
   type NodeSettings,
   nodeSettingsOf,
   parseNetworks,

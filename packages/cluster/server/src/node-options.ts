@@ -67,6 +67,8 @@ export interface KafkaNodeOptions {
    * addresses.
    */
   readonly hostname?: string
+  /** The fully qualified form of `hostname`, which is advertised in its place. */
+  readonly canonicalHostname?: string
   /** If false, the controller's listeners are not opened, because only other nodes need them. Default: true. */
   readonly bindControllerListeners?: boolean
   /** The number of logs opened eagerly after a clean shutdown, in addition to those that cannot be deferred. */

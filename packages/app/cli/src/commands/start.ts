@@ -6,6 +6,7 @@ import { CliError } from '@ottla/host/process'
 import type { BrokerConfig } from '@ottla/metadata'
 import {
   httpAddressOf,
+  isWildcardAddress,
   lineLogger,
   NodeClock,
   NodeDisk,
@@ -15,6 +16,7 @@ import {
   withJaasFile,
 } from '@ottla/server'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
+import { canonicalHostnameOf } from '../node/canonical-hostname.ts'
 import { readConfig, readText } from '../node/config-file.ts'
 import { createUnservedRequestLogger } from '../node/not-served.ts'
 
@@ -46,6 +48,8 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))
   logIgnoredKeys(config, logger)
   for (const warning of securityWarnings(config)) logger.log('warn', warning)
+  const needsHostname = config.advertisedListeners.some(({ host }) => isWildcardAddress(host))
+  const canonicalHostname = needsHostname ? await canonicalHostnameOf(hostname()) : hostname()
   const running = await RunningNode.start({
     config,
     clock,
@@ -60,7 +64,7 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
       port: () => `Stop that process, or change \`listeners\` in ${configPath}`,
       directory: `Stop that process, or change \`log.dirs\` in ${configPath}`,
     },
-    node: { formatIfEmpty: true, hostname: hostname() },
+    node: { formatIfEmpty: true, hostname: hostname(), canonicalHostname },
   })
   const { node, http } = running
   if (node.formatted) {

@@ -63,7 +63,7 @@ export interface RunOptions {
   readonly remedies: { readonly port: (port: number) => string; readonly directory: string }
   /** See `ChildOptions.code`. */
   readonly childCode?: string | undefined
-  readonly node: Pick<KafkaNodeOptions, 'formatIfEmpty' | 'bindControllerListeners' | 'hostname'>
+  readonly node: Pick<KafkaNodeOptions, 'formatIfEmpty' | 'bindControllerListeners' | 'hostname' | 'canonicalHostname'>
 }
 
 /** The node was stopped before it was ready. */

@@ -161,14 +161,15 @@ export class NodeListeners {
 
   /**
    * Returns the addresses for the registration of the broker: `advertised.listeners`, with the actual port instead of
-   * port 0, and with the name of the machine for a listener on all addresses.
+   * port 0, and with the name of the machine for a listener without a host.
    */
   advertised(config: BrokerConfig, hostname: string): AdvertisedListener[] {
     return config.advertisedListeners
       .filter(({ name }) => !config.controllerListenerNames.includes(name))
       .map(({ name, host, port }) => {
         const bound = this.addresses.get(name)!
-        const own = host === '' ? bound.host : host
+        // The machine's name would not reach a listener that only local clients may use.
+        const own = host === '' && ['127.0.0.1', '::1', 'localhost'].includes(bound.host) ? bound.host : host
         return {
           name,
           host: isWildcardAddress(own) ? hostname : own,

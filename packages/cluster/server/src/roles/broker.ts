@@ -162,13 +162,13 @@ export class NodeBroker {
   /** Registers with the active controller, and resolves when clients may use this broker. Throws RegistrationError. */
   async join(listeners: NodeListeners, { quorum, log, loader }: NodeMetadata): Promise<SelfFencing> {
     const { options, closers, failure, disk } = this.#context
-    const { config, world, hostname } = options
+    const { config, world, hostname, canonicalHostname = hostname } = options
     const { logDirs, idOf } = this.#storage
     const registered = logDirs.filter((dir) => dir.online)
     const lifecycle = new BrokerLifecycle({
       broker: this.broker,
       random: world.random.fork('lifecycle'),
-      listeners: listeners.advertised(config, hostname ?? 'localhost'),
+      listeners: listeners.advertised(config, canonicalHostname ?? 'localhost'),
       logDirs: registered.map(idOf),
       previousBrokerEpoch: this.logs.flushMarkers.intactEpoch,
       recovery: recoveryReportOf(this.logs),

@@ -69,7 +69,7 @@ export function registerController(
 }
 
 function requestOf(
-  { config, hostname }: KafkaNodeOptions,
+  { config, hostname, canonicalHostname = hostname }: KafkaNodeOptions,
   incarnationId: Uuid,
   listeners: NodeListeners,
 ): ControllerRegistrationRequest {
@@ -77,7 +77,7 @@ function requestOf(
     controllerId: config.nodeId,
     incarnationId,
     zkMigrationReady: false,
-    listeners: controllerEndpoints(config, hostname).map(({ name, host, port }) =>
+    listeners: controllerEndpoints(config, canonicalHostname).map(({ name, host, port }) =>
       createControllerRegistrationRequestListener({
         name,
         host,

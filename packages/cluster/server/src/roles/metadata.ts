@@ -25,7 +25,7 @@ export class NodeMetadata {
   static async open(context: NodeContext, storage: Storage): Promise<NodeMetadata> {
     const { clusterId, metadataDir, idOf } = storage
     const { options, closers, failure, toControllers } = context
-    const { config, hostname } = options
+    const { config, hostname, canonicalHostname = hostname } = options
     const world = { ...logWorldOf(options), ...toControllers }
     const canReplicate = hasOtherControllers(config, hostname)
     const log = await StoredLog.open({
@@ -39,7 +39,7 @@ export class NodeMetadata {
     closers.add('metadata log', () => log.close())
     const identity = { clusterId, directoryId: idOf(metadataDir) }
     const quorum = new KRaftQuorum({
-      ...quorumSettingsOf(config, identity, controllerEndpoints(config, hostname)),
+      ...quorumSettingsOf(config, identity, controllerEndpoints(config, canonicalHostname)),
       log,
       world,
       onFailure: (error) => failure.report(error),
