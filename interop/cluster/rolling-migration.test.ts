@@ -9,6 +9,7 @@ import { Kafka } from '@ottla/client'
 import { expect, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { apacheKafka, type LocalNode, localNodes, OTTLA, type Program } from '../harness/targets/local-nodes.ts'
+import { Wire } from '../harness/wire.ts'
 import { ClusterLoad } from './cluster-load.ts'
 import { ShareLoad } from './share-load.ts'
 import { TransactionLoad } from './transaction-load.ts'
@@ -33,9 +34,17 @@ async function move(
     await load.healthy()
     await node.stop()
     await node.start(programs[at])
+    if (programs[at] === OTTLA) await expectForwarding(node)
     console.log(`      node ${node.id} runs ${programs[at]!.name}`)
   }
   await load.healthy()
+}
+
+/** Sends an empty AlterPartitionReassignments v1, which controllers before Kafka 4.1 do not support. */
+async function expectForwarding({ address }: LocalNode): Promise<void> {
+  using wire = await Wire.open(address)
+  const response = await wire.request(45, 1, true, Buffer.from([0, 0, 0xff, 0xff, 1, 1, 0]), LIMIT_MS)
+  expect.soft(response.readInt16BE(5), 'the error code of a forwarded request').toBe(0)
 }
 
 /** Keeps two transactions open while `work` runs, and then aborts one and commits the other. */

@@ -17,7 +17,11 @@ import type { ForwardedClient } from './active-controller.ts'
 
 const PRINCIPAL_VERSION = 0
 
-export function packRequest<Q, S>(type: RequestType<Q, S>, request: Q, client: ForwardedClient): Buffer {
+export function packRequest<Q, S>(
+  type: RequestType<Q, S>,
+  request: Q,
+  client: Pick<ForwardedClient, 'clientId' | 'apiVersion'>,
+): Buffer {
   const writer = new Writer()
   writeRequestHeader(writer, type.key, client.apiVersion, 0, client.clientId)
   type.write(writer, request, client.apiVersion)

@@ -3,16 +3,22 @@ import { BufferPool, MetricRegistry, silentLogger } from '@ottla/base'
 import { allowEverything, Dispatcher, type Requester } from '@ottla/dispatch'
 import { SimClock, SimNetwork, SimRandom } from '@ottla/io-sim'
 import { MetadataImage } from '@ottla/metadata'
-import { DEFAULT_CONNECTION_LIMITS, ReadBuffer, ServerListener } from '@ottla/net'
+import { Channel, DEFAULT_CONNECTION_LIMITS, ReadBuffer, ServerListener } from '@ottla/net'
 import {
+  AlterPartitionReassignmentsRequestType,
+  ApiKey,
   BrokerRegistrationRequestType,
   CreateTopicsRequestType,
   createCreateTopicsRequest,
   createCreateTopicsRequestCreatableTopic,
+  createUpdateFeaturesResponseUpdatableFeatureResult,
   ErrorCode,
+  type RequestType,
+  UpdateFeaturesRequestType,
 } from '@ottla/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { ControllerServices } from './handler.ts'
+import { envelopeHandler } from './handlers/058-envelope.ts'
 import { controllerHandlers } from './handlers/index.ts'
 import { activated, CLUSTER_ID, quorumLedBy, registration, type TestHost } from './host.test-support.ts'
 import { RemoteController } from './remote-controller.ts'
@@ -34,13 +40,13 @@ class Quorum {
     this.log = log
   }
 
-  static async start(): Promise<Quorum> {
+  static async start(handlers = controllerHandlers): Promise<Quorum> {
     const quorum = new Quorum(await activated())
-    for (const nodeId of [1, 2, 3]) await quorum.listen(nodeId)
+    for (const nodeId of [1, 2, 3]) await quorum.listen(nodeId, handlers)
     return quorum
   }
 
-  async listen(nodeId: number): Promise<void> {
+  async listen(nodeId: number, handlers = controllerHandlers): Promise<void> {
     const services: ControllerServices = {
       nodeId,
       clusterId: CLUSTER_ID,
@@ -68,7 +74,7 @@ class Quorum {
         ...common,
         node,
         listenerKind: 'controller',
-        handlers: controllerHandlers,
+        handlers,
         services,
         authorizer: allowEverything,
         events: {},
@@ -165,5 +171,45 @@ describe('the active controller on another node', () => {
     expect(await quorum.clock.drive(response)).toMatchObject({ errorCode: ErrorCode.REQUEST_TIMED_OUT })
     expect(quorum.clock.monotonic() - before).toBeGreaterThanOrEqual(10_000)
     client.close()
+  })
+})
+
+describe('forwarding to a controller that lacks the latest version of a request', () => {
+  async function forward<Q extends object, S extends object>(
+    type: RequestType<Q, S>,
+    request: Partial<Q>,
+    response: Partial<S>,
+  ) {
+    const versions: number[] = []
+    const handlers = new Map(controllerHandlers)
+    const entry = handlers.get(type.key)!
+    handlers.set(type.key, {
+      ...entry,
+      handle: (_, { apiVersion }) => {
+        versions.push(apiVersion)
+        return type.response.create(response)
+      },
+    })
+    handlers.set(ApiKey.Envelope, envelopeHandler(handlers))
+    using _olderController = vi.spyOn(Channel.prototype, 'versionFor').mockReturnValue(type.maxVersion - 1)
+    const quorum = await Quorum.start(handlers)
+    quorum.known = 3
+    const client = { ...ALICE, apiVersion: type.maxVersion }
+    return { versions, ...(await quorum.clock.drive(quorum.client().forward(type, type.create(request), client))) }
+  }
+
+  it('uses the older version', async () => {
+    expect(await forward(AlterPartitionReassignmentsRequestType, {}, {})).toMatchObject({ versions: [0], errorCode: 0 })
+  })
+
+  it('refuses an option that the older version cannot express', async () => {
+    const response = await forward(AlterPartitionReassignmentsRequestType, { allowReplicationFactorChange: false }, {})
+    expect(response).toMatchObject({ versions: [], errorCode: ErrorCode.UNSUPPORTED_VERSION })
+  })
+
+  it('reports the error of a feature, which the latest version has no field for', async () => {
+    const errorCode = ErrorCode.INVALID_UPDATE_VERSION
+    const results = [createUpdateFeaturesResponseUpdatableFeatureResult({ feature: 'group.version', errorCode })]
+    expect(await forward(UpdateFeaturesRequestType, {}, { results })).toMatchObject({ errorCode })
   })
 })

@@ -4,7 +4,17 @@
  */
 import { type Address, type Clock, type Logger, type Network, NetworkError, type Random, sleep } from '@ottla/base'
 import { type Authenticate, Channel, UnsupportedRequestError } from '@ottla/net'
-import { createEnvelopeRequest, EnvelopeRequestType, ErrorCode, errorInfo, type RequestType } from '@ottla/protocol'
+import {
+  createEnvelopeRequest,
+  type EnvelopeRequest,
+  EnvelopeRequestType,
+  ErrorCode,
+  errorInfo,
+  ProtocolError,
+  type RequestType,
+  UpdateFeaturesRequestType,
+  type UpdateFeaturesResponse,
+} from '@ottla/protocol'
 import type { ActiveController, ForwardedClient } from './active-controller.ts'
 import { ControllerError } from './controller-error.ts'
 import { isNotController, packAddress, packPrincipal, packRequest, unpackResponse } from './envelope.ts'
@@ -56,19 +66,26 @@ export class RemoteController implements ActiveController {
 
   /**
    * Rejects with ControllerError if no controller responds in time, or if the controller rejects requests of this node.
+   * During a migration, an older Kafka controller gets the request in the latest version that it supports.
    */
-  forward<Q extends object, S extends object>(
+  async forward<Q extends object, S extends object>(
     type: RequestType<Q, S>,
     request: Q,
     client: ForwardedClient,
   ): Promise<S> {
-    const envelope = createEnvelopeRequest({
-      requestData: packRequest(type, request, client),
-      requestPrincipal: packPrincipal(client.principal),
-      clientHostAddress: packAddress(client.clientHost),
-    })
-    return this.#retry(type.name, async (channel, timeoutMs) => {
-      const { errorCode, responseData } = await channel.request(EnvelopeRequestType, envelope, { timeoutMs })
+    let apiVersion = client.apiVersion
+    const envelopeFor = (channel: Channel): EnvelopeRequest => {
+      apiVersion = Math.min(client.apiVersion, channel.versionFor(type) ?? Infinity)
+      return createEnvelopeRequest({
+        requestData: packRequest(type, request, { clientId: client.clientId, apiVersion }),
+        requestPrincipal: packPrincipal(client.principal),
+        clientHostAddress: packAddress(client.clientHost),
+      })
+    }
+    const forwarding = this.#retry(type.name, async (channel, timeoutMs) => {
+      const { errorCode, responseData } = await channel.request(EnvelopeRequestType, () => envelopeFor(channel), {
+        timeoutMs,
+      })
       if (errorCode === ErrorCode.NOT_CONTROLLER) return null
       if (errorCode !== ErrorCode.NONE || responseData === null) {
         throw new ControllerError(
@@ -76,8 +93,20 @@ export class RemoteController implements ActiveController {
           `the controller rejected a forwarded ${type.name}: ${errorInfo(errorCode).name}`,
         )
       }
-      return unpackResponse(type, responseData, client.apiVersion)
+      return unpackResponse(type, responseData, apiVersion)
     })
+    try {
+      const response = await forwarding
+      if (apiVersion < client.apiVersion && type.key === UpdateFeaturesRequestType.key) {
+        raiseFeatureError(response as UpdateFeaturesResponse)
+      }
+      return response
+    } catch (error) {
+      const empty = type.response.create()
+      if (!(error instanceof ProtocolError) || apiVersion === client.apiVersion || !('errorCode' in empty)) throw error
+      const errorMessage = `The active controller is too old for this request: ${error.message}`
+      return { ...empty, errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage }
+    }
   }
 
   /**
@@ -158,4 +187,12 @@ export class RemoteController implements ActiveController {
     this.#connection?.channel.close()
     this.#connection = null
   }
+}
+
+/** Version 2 has no results for individual features, so their errors would be lost. */
+function raiseFeatureError(response: UpdateFeaturesResponse): void {
+  const failed = response.results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
+  if (failed === undefined) return
+  response.errorCode = failed.errorCode
+  response.errorMessage = failed.errorMessage
 }
