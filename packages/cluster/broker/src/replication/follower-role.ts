@@ -2,6 +2,7 @@
  * The follower side of a partition: applies the leader's responses from `ReplicaFetcher` to the log. After `end` it
  * ignores all calls, because a response from the old leader may still arrive.
  */
+import { assert } from '@ottla/base'
 import type { PartitionLog, RemoteHistory } from '@ottla/log'
 import { batchBaseOffset, batchLeaderEpoch, batchMagic, ErrorCode, nextBatch } from '@ottla/protocol'
 import { isServing } from './leader-role.ts'
@@ -31,7 +32,7 @@ export class FollowerRole {
   #distrustsLeader = false
   /** After a crash, the high watermark is that of the last checkpoint, so later records may be committed too. */
   #hasStaleHighWatermark = false
-  #truncating: Promise<void> = Promise.resolve()
+  #truncating: Promise<void> | null = null
   /** One callback per caller of `stored`. Each resolves once the records are stored or the role has ended. */
   readonly #flushWaiters = new Set<() => void>()
 
@@ -54,6 +55,14 @@ export class FollowerRole {
     return Math.max(0, this.#leaderHighWatermark - this.#log.endOffset)
   }
 
+  /**
+   * A truncation can outlast the leader that caused it. Nothing may be fetched meanwhile, because the next leader would
+   * count records as replicated that the truncation then removes.
+   */
+  get isTruncating(): boolean {
+    return this.#truncating !== null
+  }
+
   get ended(): boolean {
     return this.#ended
   }
@@ -64,6 +73,7 @@ export class FollowerRole {
    */
   append(records: Buffer, leaderEpoch: number, leaderHighWatermark: number): number {
     if (this.#ended) return ErrorCode.NOT_LEADER_OR_FOLLOWER
+    assert(!this.isTruncating, 'a follower does not append during a truncation')
     // An Apache Kafka leader sends straight from its file, which it may truncate and refill once it is deposed
     // (KAFKA-18723). It then refuses the next fetch. If it does not, the epoch is merely damaged, which must not stop
     // replication.
@@ -165,15 +175,20 @@ export class FollowerRole {
     // The log may be deleted before it has stored the last records. The fetcher of many partitions must not wait for
     // them.
     for (const check of this.#flushWaiters) check()
-    return this.#truncating
+    return this.#truncating ?? Promise.resolve()
   }
 
   async #trackTruncation(truncate: () => Promise<void>): Promise<void> {
     if (this.#ended) return
+    assert(!this.isTruncating, 'a follower runs one truncation at a time')
     const truncating = truncate()
     // `end` waits for the truncation, but ignores its error. The caller of this function gets the error.
     this.#truncating = truncating.catch(() => {})
-    await truncating
+    try {
+      await truncating
+    } finally {
+      this.#truncating = null
+    }
     this.#onOffsetsChanged()
   }
 }

@@ -98,6 +98,19 @@ describe.for([
   })
 })
 
+it('does not report records to a new leader while it is about to truncate them for the previous one', async () => {
+  const t = await setUp()
+  const copy = Promise.withResolvers<string>()
+  vi.spyOn(t.log, 'preserveFrom').mockReturnValue(copy.promise)
+  await t.respondToFetch({ divergingEpoch: { epoch: 0, endOffset: 0, unknownTags: null } })
+  await t.electSuccessor()
+  await t.cluster.clock.runFor(500)
+  expect([t.log.endOffset, t.hasPendingRequest()]).toEqual([2, false])
+  copy.resolve('/copy')
+  await t.cluster.clock.runFor(500)
+  expect([t.log.endOffset, t.hasPendingRequest()]).toEqual([0, true])
+})
+
 describe('a follower keeps its log', () => {
   it.for([
     ['diverged within the remote segment', { leaderEpoch: 0, endOffset: 9 }],

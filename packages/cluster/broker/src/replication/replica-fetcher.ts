@@ -197,7 +197,7 @@ export class ReplicaFetcher {
     const { quota, brokerId, brokerEpoch, metadata } = this.#options
     const { partition, notBeforeMs } = followed
     const { log, followerRole: role } = partition
-    if (log === null || role === null) return null
+    if (log === null || role === null || role.isTruncating) return null
     const broker = metadata.image.cluster.broker(brokerId)
     const directory = directoryOf(partition.registration, brokerId)
     const isDemoted = this.#options.isDemoted(partition)
