@@ -25,6 +25,11 @@ export function adaptProperties(
   const metadataDir = original['metadata.log.dir']
   if (original['process.roles'] === 'controller' && metadataDir !== undefined) properties.set('log.dirs', metadataDir)
   if (/:\/\/(0\.0\.0\.0)?:/.test(original['listeners'] ?? '')) setDefault('ottla.allow.remote.plaintext', 'true')
+  // Kafka accepts unsigned tokens by default, and Ottla only on request.
+  const hasTokenKeys = [...properties.keys()].some((key) => key.endsWith('.jwks.endpoint.url'))
+  if (original['sasl.enabled.mechanisms'] === 'OAUTHBEARER' && !hasTokenKeys) {
+    setDefault('sasl.server.callback.handler.class', 'OAuthBearerUnsecuredValidatorCallbackHandler')
+  }
   const isAnonymous = principals.every((principal) => principal === 'User:ANONYMOUS')
   if (isAnonymous && PERMISSIVE_AUTHORIZER.test(original['authorizer.class.name'] ?? '')) {
     properties.delete('authorizer.class.name')

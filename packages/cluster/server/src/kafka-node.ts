@@ -94,6 +94,9 @@ export class KafkaNode {
     checkSupported(config)
     const remoteStorage = config.isBroker ? remoteStorageOf(config) : null
     if (world.objectStore === undefined) requireStore(remoteStorage)
+    const toBrokers = config.isBroker ? await accessToBrokers(world, config) : null
+    const toControllers = await accessToControllers(world, config)
+    options.signal?.throwIfAborted()
     const { logger } = world
     const disk = new WatchedDisk(world.disk, world.clock, settings.diskTimeoutMs)
     const context: NodeContext = {
@@ -101,8 +104,8 @@ export class KafkaNode {
       disk,
       closers: new Closers(logger),
       failure: new FaultHandler(logger, options.onFatal),
-      toBrokers: config.isBroker ? accessToBrokers(world, config) : null,
-      toControllers: accessToControllers(world, config),
+      toBrokers,
+      toControllers,
       remoteStorage,
     }
     context.closers.add('disk watchdog', () => disk.close())

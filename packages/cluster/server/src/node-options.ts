@@ -1,5 +1,6 @@
-import type { Clock, Cryptography, Disk, Logger, Metrics, Network, ObjectStore, Random } from '@ottla/base'
+import type { Clock, Cryptography, Disk, Logger, Metrics, Network, ObjectStore, Random, SaslOptions } from '@ottla/base'
 import type { BrokerEvents, RecordRulesSource } from '@ottla/broker'
+import type { ClientCredentialsOptions } from '@ottla/client'
 import type { ConnectionContext, TokenCheck } from '@ottla/dispatch'
 import type { WalLimits } from '@ottla/log'
 import type { BrokerConfig } from '@ottla/metadata'
@@ -30,6 +31,8 @@ export interface NodeSecurity {
   readonly reconfigure: (dynamic: ReadonlyMap<string, string>) => void
   readonly cryptography: Cryptography
   readonly signedTokens: (rules: TokenRules) => TokenCheck
+  /** Rejects if the options are invalid. Tokens are requested only when a connection needs one. */
+  readonly clientCredentials: (options: ClientCredentialsOptions) => Promise<SaslOptions>
 }
 
 /** A node's I/O dependencies, real or simulated. */

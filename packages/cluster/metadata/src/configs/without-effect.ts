@@ -130,15 +130,16 @@ export const IGNORED_CONFIGS: readonly IgnoredConfigs[] = [
     remedy: 'use SCRAM, OAuth or client certificates',
   },
   {
-    keys: [
-      'sasl.login.*',
-      'sasl.oauthbearer.assertion.*',
-      'sasl.oauthbearer.client.credentials.*',
-      'sasl.oauthbearer.token.endpoint.url',
-      'sasl.oauthbearer.jwt.retriever.class',
-      'sasl.oauthbearer.scope*',
-    ],
-    reason: 'nodes do not authenticate to each other with tokens, and ACLs do not use scopes',
+    keys: ['sasl.login.connect.timeout.ms', 'sasl.login.refresh.*', 'sasl.login.retry.*'],
+    reason: 'a node refreshes its token after 80 % of its lifetime, and retries with its own backoff',
+  },
+  {
+    keys: ['sasl.oauthbearer.assertion.*'],
+    reason: 'a node that would authenticate with an assertion does not start',
+  },
+  {
+    keys: ['sasl.oauthbearer.scope.claim.name'],
+    reason: 'ACLs do not use scopes',
   },
   {
     keys: [
@@ -156,6 +157,7 @@ export const IGNORED_CONFIGS: readonly IgnoredConfigs[] = [
       '*.policy.class.name',
       'principal.builder.class',
       'sasl.client.callback.handler.class',
+      'sasl.login.class',
       'sasl.oauthbearer.jwt.validator.class',
       'security.providers',
       'ssl.engine.factory.class',

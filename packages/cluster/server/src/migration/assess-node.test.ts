@@ -40,3 +40,24 @@ it('reports a listener that exists only in the dynamic configs', async () => {
   expect(await kindsOf({}, { listeners: OAUTH['listeners']! })).toContain('blocker')
   expect(await kindsOf({}, { listeners: BROKER['listeners']! })).not.toContain('blocker')
 })
+
+it.for<[string, Values, boolean]>([
+  ['client credentials', {}, false],
+  ['an unavailable token endpoint', { 'sasl.oauthbearer.token.endpoint.url': null }, false],
+  ['an assertion', { 'sasl.oauthbearer.assertion.file': '/token' }, true],
+  ['another grant', { 'sasl.oauthbearer.jwt.retriever.class': 'com.example.Retriever' }, true],
+  ['a Java login', { 'listener.name.users.oauthbearer.sasl.login.class': 'com.example.Login' }, true],
+])('assesses OAuth between brokers with %s', async ([, properties, isBlocked]) => {
+  const kinds = await kindsOf({
+    ...OAUTH,
+    'inter.broker.listener.name': 'USERS',
+    'sasl.mechanism.inter.broker.protocol': 'OAUTHBEARER',
+    'listener.name.users.oauthbearer.sasl.jaas.config': null,
+    'sasl.oauthbearer.token.endpoint.url': 'https://login.example.com/token',
+    'sasl.oauthbearer.jwks.endpoint.url': 'https://login.example.com/keys',
+    'sasl.oauthbearer.expected.issuer': 'issuer',
+    'sasl.oauthbearer.expected.audience': 'kafka',
+    ...properties,
+  })
+  expect(kinds.includes('blocker')).toBe(isBlocked)
+})

@@ -32,6 +32,7 @@ import {
   unenforcedPolicyKeys,
 } from '../security/ignored-settings.ts'
 import { withJaasFile } from '../security/jaas-file.ts'
+import { jaasKey, jaasOf } from '../security/jaas-settings.ts'
 import { refuseJvmSecurityOptions } from '../security/jvm-options.ts'
 import {
   accessToBrokers,
@@ -42,7 +43,7 @@ import {
   usesTls,
 } from '../security/listener-security.ts'
 import { nodeSecurity } from '../security/node-security.ts'
-import { jaasKey, jaasOf } from '../security/sasl-settings.ts'
+import { usesClientCredentials } from '../security/token-login.ts'
 import { protocolOptions, readStores, storeFiles } from '../tls/key-stores.ts'
 import { configErrorOf, type DescribedValues, type Finding } from './finding.ts'
 import { assessDynamicConfig, assessStaticConfig } from './ignored-configs.ts'
@@ -59,7 +60,6 @@ export interface NodeDescription {
 }
 
 const UNAVAILABLE_VALUE = 'unavailable'
-const PLACEHOLDER_JAAS = 'PlainLoginModule required username="node" password="node" user_node="node";'
 
 /** The caller reports the unavailable values, because it knows why they are missing. */
 export async function assessNode(node: NodeDescription): Promise<Finding[]> {
@@ -87,7 +87,7 @@ class NodeAssessment {
         this.#reportedKeys.add(key)
       }
       this.#checkSettings(config)
-      this.#checkAuthentication(await this.#withCredentials(config))
+      await this.#checkAuthentication(await this.#withCredentials(config))
       for (const listener of listenersInUse(config)) this.#checkTls(config, listener)
       this.#check(() => this.#reportChanges(config))
     }
@@ -179,7 +179,7 @@ class NodeAssessment {
       this.#check(() => {
         for (const mechanism of mechanismsInUse(config, listener)) {
           if (jaasOf(config, listener, mechanism) === null) {
-            placeholders.set(jaasKey(listener, mechanism), PLACEHOLDER_JAAS)
+            placeholders.set(jaasKey(listener, mechanism), placeholderJaas(config, listener, mechanism))
           }
         }
       })
@@ -193,10 +193,14 @@ class NodeAssessment {
     return config.withOverrides(placeholders)
   }
 
-  #checkAuthentication(config: BrokerConfig): void {
+  async #checkAuthentication(config: BrokerConfig): Promise<void> {
     const world = worldWithoutTls(config)
-    if (config.isBroker) this.#check(() => accessToBrokers(world, config))
-    this.#check(() => accessToControllers(world, config))
+    for (const access of config.isBroker ? [accessToBrokers, accessToControllers] : [accessToControllers]) {
+      await access(world, config).catch((error: unknown) => {
+        if (!(error instanceof ConfigError)) throw error
+        this.#reportError(error)
+      })
+    }
     for (const listener of config.listeners) {
       this.#check(() => createAuthentication(config, listener, world, () => MetadataImage.EMPTY))
     }
@@ -251,7 +255,10 @@ class NodeAssessment {
 
   #check(check: () => unknown): void {
     const error = configErrorOf(check)
-    if (error === null) return
+    if (error !== null) this.#reportError(error)
+  }
+
+  #reportError(error: ConfigError): void {
     const key = this.#unavailableKeys.find((name) => error.missingKeys.includes(brokerConfigOf(name)?.name ?? name))
     if (key === undefined) this.#report('blocker', error.message)
     else this.#report('unchecked', `depending on the unavailable value of ${key}: ${error.message}`)
@@ -265,6 +272,14 @@ class NodeAssessment {
   #report(kind: Finding['kind'], message: string): void {
     this.#findings.push({ kind, message })
   }
+}
+
+/** An entry that satisfies the checks, whichever login the other configs select. */
+function placeholderJaas(config: BrokerConfig, listener: string, mechanism: string): string {
+  if (mechanism !== 'OAUTHBEARER') return 'PlainLoginModule required username="node" password="node" user_node="node";'
+  return usesClientCredentials(config, listener)
+    ? 'OAuthBearerLoginModule required clientId="node" clientSecret="node";'
+    : 'OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="node";'
 }
 
 /** Other Kafka releases and vendors have other defaults. */

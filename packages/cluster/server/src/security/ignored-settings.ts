@@ -8,7 +8,7 @@ import { TOPIC_POLICY_PREFIX } from '@ottla/controller'
 import { AUTHORIZER_KEYS, type BrokerConfig, brokerConfigs, ConfigError, isStaticSecurityConfig } from '@ottla/metadata'
 import { unsupportedJaas } from '@ottla/net'
 import { IGNORE_STORED_SECURITY, nodeSettingsOf } from '../config/settings.ts'
-import { listenersInUse, mechanismsInUse, usesTls } from './listener-security.ts'
+import { listenersInUse, loginMechanisms, mechanismsInUse, usesTls } from './listener-security.ts'
 
 /** `[listener.name.LISTENER.][MECHANISM.]NAME` */
 const KEY_PATTERN = /^(?:listener\.name\.([^.]*)\.)?(?:(plain|scram-sha-256|scram-sha-512|oauthbearer|gssapi)\.)?(.*)$/s
@@ -51,13 +51,17 @@ const POLICY_CLASS_KEYS: readonly string[] = ['alter.config.policy.class.name', 
 /** Keys that select Java code, with the values whose behaviour Ottla has built in. */
 const PLUGIN_KEYS: Readonly<Record<string, readonly string[]>> = {
   'principal.builder.class': kafkaClasses('authenticator.DefaultKafkaPrincipalBuilder'),
-  'sasl.client.callback.handler.class': kafkaClasses('authenticator.SaslClientCallbackHandler'),
+  'sasl.client.callback.handler.class': kafkaClasses(
+    'authenticator.SaslClientCallbackHandler',
+    'oauthbearer.internals.OAuthBearerSaslClientCallbackHandler',
+  ),
   'sasl.login.callback.handler.class': kafkaClasses(
     'authenticator.AbstractLogin$DefaultLoginCallbackHandler',
     'oauthbearer.OAuthBearerLoginCallbackHandler',
     'oauthbearer.secured.OAuthBearerLoginCallbackHandler',
+    'oauthbearer.internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler',
   ),
-  'sasl.login.class': kafkaClasses('authenticator.DefaultLogin'),
+  'sasl.login.class': kafkaClasses('authenticator.DefaultLogin', 'oauthbearer.internals.OAuthBearerRefreshingLogin'),
   'sasl.oauthbearer.jwt.validator.class': kafkaClasses(
     'oauthbearer.DefaultJwtValidator',
     'oauthbearer.BrokerJwtValidator',
@@ -166,11 +170,11 @@ function prefixProblem(config: BrokerConfig, { listener, mechanism, name, value 
 }
 
 function isInUse(config: BrokerConfig, { listener, mechanism, name }: Setting): boolean {
-  // Nodes never authenticate to each other with OAUTHBEARER, so its client side is unused.
-  if (mechanism === 'oauthbearer' && /^sasl\.(login|client)\./.test(name)) return false
+  const isForTokenLogin = mechanism === 'oauthbearer' && /^sasl\.(login|client)\./.test(name)
+  const mechanismsOf = isForTokenLogin ? loginMechanisms : mechanismsInUse
   return listenersInUse(config)
     .filter((used) => listener === undefined || used.toLowerCase() === listener)
-    .some((used) => mechanism === undefined || mechanismsInUse(config, used).includes(mechanism.toUpperCase()))
+    .some((used) => mechanism === undefined || mechanismsOf(config, used).includes(mechanism.toUpperCase()))
 }
 
 function valueProblem(config: BrokerConfig, { listener, name, value }: Setting): string | null {

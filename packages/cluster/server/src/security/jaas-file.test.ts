@@ -2,7 +2,8 @@ import { parseProperties } from '@ottla/base'
 import { BrokerConfig } from '@ottla/metadata'
 import { expect, it } from 'vitest'
 import { withJaasFile } from './jaas-file.ts'
-import { jaasOf, plainUsersOf } from './sasl-settings.ts'
+import { jaasOf } from './jaas-settings.ts'
+import { plainUsersOf } from './sasl-settings.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 

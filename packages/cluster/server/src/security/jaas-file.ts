@@ -1,8 +1,8 @@
 /** The static JAAS configuration that Apache Kafka reads from `-Djava.security.auth.login.config=FILE`. */
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { jaasFilePath, parseJaasFile, unsupportedJaas } from '@ottla/net'
+import { jaasKey, jaasOf } from './jaas-settings.ts'
 import { listenersInUse, mechanismsInUse } from './listener-security.ts'
-import { jaasKey, jaasOf } from './sasl-settings.ts'
 
 /**
  * Fills in each missing `sasl.jaas.config` from the section `LISTENER.KafkaServer` or `KafkaServer` of the JAAS file

@@ -20,21 +20,21 @@ export interface PeerAccess {
   readonly authenticate: Authenticate | undefined
 }
 
-/** Throws ConfigError. */
-export function accessToBrokers(world: NodeWorld, config: BrokerConfig): PeerAccess {
+/** Rejects with a ConfigError. */
+export async function accessToBrokers(world: NodeWorld, config: BrokerConfig): Promise<PeerAccess> {
   const { interBrokerListenerName: listener } = config
   const authenticate = usesSasl(config, listener)
-    ? peerAuthenticator(config, listener, 'sasl.mechanism.inter.broker.protocol', world)
+    ? await peerAuthenticator(config, listener, 'sasl.mechanism.inter.broker.protocol', world)
     : undefined
   return { network: networkOf(world, config, listener), authenticate }
 }
 
-/** Throws ConfigError. */
-export function accessToControllers(world: NodeWorld, config: BrokerConfig): PeerAccess {
+/** Rejects with a ConfigError. */
+export async function accessToControllers(world: NodeWorld, config: BrokerConfig): Promise<PeerAccess> {
   const [listener] = config.controllerListenerNames
   if (listener === undefined) return { network: world.network, authenticate: undefined }
   const authenticate = usesSasl(config, listener)
-    ? peerAuthenticator(config, listener, 'sasl.mechanism.controller.protocol', world)
+    ? await peerAuthenticator(config, listener, 'sasl.mechanism.controller.protocol', world)
     : undefined
   return { network: networkOf(world, config, listener), authenticate }
 }
@@ -118,7 +118,14 @@ export function listenersInUse({ listeners, controllerListenerNames }: BrokerCon
 export function mechanismsInUse(config: BrokerConfig, listener: string): string[] {
   if (!usesSasl(config, listener)) return []
   const isServed = config.listeners.some(({ name }) => name === listener)
-  const mechanisms = isServed ? [...(config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[])] : []
+  const accepted = isServed ? (config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]) : []
+  return [...accepted, ...loginMechanisms(config, listener)]
+}
+
+/** The SASL mechanisms with which this node authenticates to a listener of other nodes. */
+export function loginMechanisms(config: BrokerConfig, listener: string): string[] {
+  if (!usesSasl(config, listener)) return []
+  const mechanisms: string[] = []
   if (listener === config.controllerListenerNames[0]) {
     mechanisms.push(config.text('sasl.mechanism.controller.protocol')!)
   }

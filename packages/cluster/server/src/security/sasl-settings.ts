@@ -10,20 +10,20 @@ import {
   scramMechanism,
 } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
-import { type Authenticate, createAuthenticator, delegationTokenOption, parseJaas } from '@ottla/net'
+import { type Authenticate, createAuthenticator, delegationTokenOption } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { createTokenLookup } from './delegation-tokens.ts'
-import { createTokenCheck } from './token-settings.ts'
+import { jaasKey, jaasOf } from './jaas-settings.ts'
+import { createTokenLogin, missingLoginError, onlyValidatesTokens } from './token-login.ts'
+import { createTokenCheck, tokenListenersOf } from './token-settings.ts'
 
 /** The codes of SCRAM mechanisms in the metadata log. */
 const SCRAM_CODES = new Map([
   ['SCRAM-SHA-256', 1],
   ['SCRAM-SHA-512', 2],
 ] as const)
-/** The mechanisms that a node can use itself. */
-const INTER_NODE_MECHANISMS = ['PLAIN', ...SCRAM_CODES.keys()]
-const MECHANISMS = [...INTER_NODE_MECHANISMS, 'OAUTHBEARER']
+const MECHANISMS = ['PLAIN', ...SCRAM_CODES.keys(), 'OAUTHBEARER']
 
 /** Throws ConfigError. `image` has the credentials for SCRAM. */
 export function createListenerSaslServer(
@@ -45,7 +45,7 @@ export function createListenerSaslServer(
         oauthBearerMechanism(createTokenCheck(config, listener, world, localUserCheck(config, image))),
       )
     } else {
-      throw unsupportedMechanismError(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
+      throw unsupportedMechanismError(listener, 'sasl.enabled.mechanisms', name)
     }
   }
   // Parsed now, so that an invalid value fails the start instead of a login.
@@ -89,15 +89,33 @@ function createScramMechanism(
   })
 }
 
-/** Returns the function that authenticates to the same listener of other nodes. Throws ConfigError. */
-export function peerAuthenticator(
+/** Returns the function that authenticates to the same listener of other nodes. Rejects with a ConfigError. */
+export async function peerAuthenticator(
   config: BrokerConfig,
   listener: string,
   key: 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol',
-  { random, security }: NodeWorld,
-): Authenticate {
+  world: NodeWorld,
+): Promise<Authenticate> {
   const name = config.text(key)!
-  if (!INTER_NODE_MECHANISMS.includes(name)) throw unsupportedMechanismError(listener, key, name, INTER_NODE_MECHANISMS)
+  if (!MECHANISMS.includes(name)) throw unsupportedMechanismError(listener, key, name)
+  const problem = key === 'sasl.mechanism.inter.broker.protocol' ? interBrokerLoginProblem(config) : null
+  if (problem !== null) return () => Promise.reject(new ConfigError(problem))
+  const login =
+    name === 'OAUTHBEARER' ? await createTokenLogin(config, listener, world) : passwordLogin(config, listener, name)
+  return createAuthenticator(login, { cryptography: world.security!.cryptography, random: world.random })
+}
+
+/** Explains why a broker that starts cannot connect to other brokers, or returns null. */
+export function interBrokerLoginProblem(config: BrokerConfig): string | null {
+  const listener = config.interBrokerListenerName
+  const usesTokens =
+    config.isBroker &&
+    tokenListenersOf(config).includes(listener) &&
+    config.text('sasl.mechanism.inter.broker.protocol') === 'OAUTHBEARER'
+  return usesTokens && onlyValidatesTokens(config, listener) ? missingLoginError(listener).message : null
+}
+
+function passwordLogin(config: BrokerConfig, listener: string, name: string): SaslOptions {
   const options = jaasOf(config, listener, name)
   const username = options?.get('username')
   const password = options?.get('password')
@@ -107,8 +125,7 @@ export function peerAuthenticator(
     )
   }
   const mechanism = name.toLowerCase() as 'plain' | 'scram-sha-256' | 'scram-sha-512'
-  const login: SaslOptions = { mechanism, username, password, ...delegationTokenOption(options) }
-  return createAuthenticator(login, { cryptography: security!.cryptography, random })
+  return { mechanism, username, password, ...delegationTokenOption(options) }
 }
 
 /** Local users are those that the cluster itself defines: super users, and users with a PLAIN or SCRAM password. */
@@ -158,28 +175,8 @@ function passwordsOf(config: BrokerConfig, listener: string): ReadonlyMap<string
   )
 }
 
-/** Like Kafka, this ignores `sasl.jaas.config` without the name of the mechanism. */
-export function jaasOf(config: BrokerConfig, listener: string, mechanism: string): ReadonlyMap<string, string> | null {
-  const key = jaasKey(listener, mechanism)
-  const text = config.properties.get(key) ?? config.properties.get(`${mechanism.toLowerCase()}.sasl.jaas.config`)
-  if (text === undefined) return null
-  const options = parseJaas(text)
-  // The message must not contain the value, because it has passwords.
-  if (options === null) throw new ConfigError(`${key}: expected MODULE required NAME="VALUE" ...;`)
-  return options
-}
-
-export function jaasKey(listener: string, mechanism: string): string {
-  return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`
-}
-
-function unsupportedMechanismError(
-  listener: string,
-  key: string,
-  mechanism: string,
-  supported: readonly string[],
-): ConfigError {
+function unsupportedMechanismError(listener: string, key: string, mechanism: string): ConfigError {
   return new ConfigError(
-    `listener ${listener}: ${key} contains ${mechanism}, which is not supported: choose from ${supported.join(', ')}`,
+    `listener ${listener}: ${key} contains ${mechanism}, which is not supported: choose from ${MECHANISMS.join(', ')}`,
   )
 }

@@ -6,6 +6,7 @@ import { bindHostOf } from '../config/settings.ts'
 import { authorizerSettings, PROTECT_CONTROL_KEY } from './authorizer.ts'
 import { POLICY_ROLE_ADVICE, unenforcedPolicyKeys } from './ignored-settings.ts'
 import { requiresAuthentication } from './listener-security.ts'
+import { interBrokerLoginProblem } from './sasl-settings.ts'
 import { DENY_LOCAL_USERS_KEY, lacksLocalUserPolicy, tokenListenersOf } from './token-settings.ts'
 
 /** Mechanisms that send the secret in cleartext. */
@@ -52,5 +53,7 @@ export function securityWarnings(config: BrokerConfig): string[] {
     )
   }
   if (unenforcedPolicyKeys(config).length > 0) warnings.push(POLICY_ROLE_ADVICE)
+  const loginProblem = interBrokerLoginProblem(config)
+  if (loginProblem !== null) warnings.push(loginProblem)
   return warnings
 }

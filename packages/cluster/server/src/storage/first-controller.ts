@@ -22,7 +22,8 @@ export async function isNewCluster(
 ): Promise<boolean> {
   const { clock, random, logger } = world
   const timeouts = { requestTimeoutMs: REQUEST_TIMEOUT_MS, retryBackoffMs: RETRY_BACKOFF_MS }
-  const options = { ...accessToControllers(world, config), clock, random, logger, nodeId: config.nodeId, ...timeouts }
+  const access = await accessToControllers(world, config)
+  const options = { ...access, clock, random, logger, nodeId: config.nodeId, ...timeouts }
   for (let attempt = 0; ; attempt++) {
     const epochs = await Promise.allSettled(others.map((address) => fetchLatestEpoch(options, clusterId, address)))
     if (epochs.some((epoch) => epoch.status === 'fulfilled' && epoch.value > 0)) return false
