@@ -3,7 +3,6 @@ package ottla;
 import java.util.List;
 import java.util.Set;
 import javassist.*;
-import javassist.expr.*;
 
 /**
  * `Patches DIRECTORY` writes patched copies of a few of Kafka's classes, which go first on the class path. Those in
@@ -21,7 +20,7 @@ public final class Patches {
             allowStandIn(POOL.get("org.apache.kafka.controller.QuorumController")),
             allowStandIn(POOL.get("org.apache.kafka.raft.KafkaRaftClient")),
             allowStandIn(POOL.get("kafka.server.BrokerServer").getDeclaredMethod("quotaManagers").getReturnType()),
-            useReleasedMetadataVersion(), expectReleasedMetadataVersion(), useReleasedInitProducerId(), addKeyIdentifiers());
+            useReleasedMetadataVersion(), expectReleasedMetadataVersion(), useReleasedInitProducerId());
         for (CtClass patched : ottlaPatches) patched.writeFile(args[0] + "/ottla-patches");
         for (CtClass patched : List.of(runOneLayout(), reuseRsaKeys())) patched.writeFile(args[0] + "/common-patches");
     }
@@ -72,19 +71,6 @@ public final class Patches {
         CtClass version = POOL.get("org.apache.kafka.server.common.MetadataVersion");
         version.getDeclaredMethod("latestTesting").setBody("return latestProduction();");
         return version;
-    }
-
-    private static CtClass addKeyIdentifiers() throws Exception {
-        CtClass builder = POOL.get("org.apache.kafka.test.TestSslUtils$CertificateBuilder");
-        ExprEditor editor = new ExprEditor() {
-            @Override
-            public void edit(MethodCall call) throws CannotCompileException {
-                if (!call.getClassName().endsWith("X509v3CertificateBuilder") || !call.getMethodName().equals("build")) return;
-                call.replace("{ ottla.KeyIdentifiers.addTo($0); $_ = $proceed($$); }");
-            }
-        };
-        for (CtMethod generate : builder.getDeclaredMethods("generate")) generate.instrument(editor);
-        return builder;
     }
 
     private static CtClass useReleasedInitProducerId() throws Exception {

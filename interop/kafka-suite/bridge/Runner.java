@@ -22,7 +22,6 @@ public final class Runner implements TestExecutionListener {
     static final String KAFKA_VERSION = System.getProperty("ottla.kafka.version");
     /** Reported separately from the test's error, because a polling test swallows the error and times out. */
     static final Set<String> UNBRIDGED_CALLS = new ConcurrentSkipListSet<>();
-    static volatile Job currentJob;
     private static final Pattern CLIENT_THREAD = Pattern.compile(
         "kafka-(producer-network|admin-client|coordinator-heartbeat)-thread|consumer_background_thread|StreamThread");
 
@@ -62,7 +61,6 @@ public final class Runner implements TestExecutionListener {
     }
 
     private void run(Job job) {
-        currentJob = job;
         PostDiscoveryFilter selected = test -> FilterResult.includedIf(job.methods().contains(methodOf(test.getSource())));
         var request = LauncherDiscoveryRequestBuilder.request()
             .selectors(DiscoverySelectors.selectClass(job.className()))

@@ -1,9 +1,9 @@
 /** Reads the certificates and keys that server.properties names. */
-import type { X509Certificate } from 'node:crypto'
+import { X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { createSecureContext, type SecureContextOptions, type SecureVersion, TLSSocket } from 'node:tls'
-import { loadUntrustedKeySync, parseKeyStore, parseTrustStore, pemBlocks } from '@ottla/io-node/key-stores'
+import { loadUntrustedKeySync, parseKeyStore, parseTrustStore, pemBlocks, readPkcs12 } from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { cipherList } from './cipher-suites.ts'
 
@@ -34,8 +34,14 @@ export function readStores(
   let expiry: Date | undefined
   try {
     if (isKeyDynamic) context = loadUntrustedKeySync(context)
+    if (context.ca !== undefined && context.pfx !== undefined) {
+      context = withPemIdentity(context, listener)
+      // A crafted file could show OpenSSL another key than the one that was extracted.
+      if (isKeyDynamic) context = loadUntrustedKeySync(context)
+    }
     expiry = certificateOf(context)?.validToDate
   } catch (error) {
+    if (error instanceof ConfigError) throw error
     const location = storeFiles(config, listener).join(', ') || `the certificates in ${inline}`
     throw new ConfigError(
       `listener ${listener}: cannot load ${location} (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate`,
@@ -47,7 +53,24 @@ export function readStores(
       `listener ${listener}: the certificate in ${location} expired at ${expiry.toISOString()}, so no client would accept it: replace it with a new one`,
     )
   }
-  return context
+  // As in Java, every truststore entry is a trust anchor. This also makes OpenSSL compare a self-signed certificate
+  // with all entries that have its subject, instead of only the first.
+  return context.ca === undefined ? context : { ...context, allowPartialTrustChain: true }
+}
+
+/** Replaces `pfx`, because Node would trust its authorities in addition to those of the truststore. */
+function withPemIdentity(context: SecureContextOptions, listener: string): SecureContextOptions {
+  const { pfx, ...others } = context
+  const leaf = certificateOf(context)
+  const { certificates = [], keys = [] } = readPkcs12(pfx as Buffer, context.passphrase ?? '') ?? {}
+  const [key] = keys
+  if (leaf === undefined || key === undefined) {
+    throw new ConfigError(
+      `listener ${listener}: ssl.keystore.location is a PKCS12 file in a legacy format, which cannot be combined with a truststore: convert it with \`openssl pkcs12 -in FILE -out keystore.pem\`, and set ssl.key.password`,
+    )
+  }
+  const chain = certificates.filter((certificate) => !new X509Certificate(certificate).raw.equals(leaf.raw))
+  return { ...others, key, cert: [leaf.toString(), ...new Set(chain)].join('') }
 }
 
 /** The listener's private key file if it is world-readable, or null. */

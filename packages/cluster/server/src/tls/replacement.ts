@@ -1,7 +1,6 @@
 /** Validates new certificates before they replace working ones. */
 import { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
-import { pkcs12Certificates } from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { certificateOf } from './key-stores.ts'
 
@@ -45,10 +44,10 @@ function subjectAltNames({ subjectAltName }: X509Certificate): string[] {
 }
 
 /** Without a truststore, the system CAs apply. They are not checked here. */
-function isTrusted(leaf: X509Certificate, { ca, cert, pfx, passphrase }: SecureContextOptions): boolean {
+function isTrusted(leaf: X509Certificate, { ca, cert }: SecureContextOptions): boolean {
   if (ca === undefined) return true
   const roots = certificatesIn(ca)
-  const intermediates = new Set(certificatesIn(Buffer.isBuffer(pfx) ? pkcs12Certificates(pfx, passphrase ?? '') : cert))
+  const intermediates = new Set(certificatesIn(cert))
   const chain = [leaf]
   for (const certificate of chain) {
     const hasSigned = (issuer: X509Certificate): boolean =>

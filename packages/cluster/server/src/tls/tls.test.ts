@@ -222,3 +222,41 @@ it('the limit of an address counts connections before their TLS handshake', asyn
   for (const peer of silent) peer.destroy()
   await expect.poll(() => isServed(node, { ca }), { timeout: 20_000 }).toBe(true)
 })
+
+describe('a truststore', () => {
+  const pem = (name: string): string => readFileSync(certificate(`${name}.pem`), 'latin1')
+  const identity = (name: string): ConnectionOptions => ({ cert: pem(name), key: pem(name), rejectUnauthorized: false })
+
+  it.each(['1', '2'])('can hold self-signed certificates with the same subject (node %s)', async (own) => {
+    const node = await start({
+      'ssl.keystore.location': certificate(`self-signed-${own}.pem`),
+      'ssl.truststore.certificates': pem('self-signed-1') + pem('self-signed-2') + pem('self-signed-expired'),
+      'ssl.client.auth': 'required',
+    })
+    const clients = ['1', '2', '3', 'expired'].map((name) => isServed(node, identity(`self-signed-${name}`)))
+    expect(await Promise.all(clients)).toEqual([true, true, false, false])
+    const peer = nodeSecurity(node.config, new NodeClock(), silentLogger).tlsNetwork('CLIENTS')
+    const transport = await peer.connect(node.addresses.get('CLIENTS')!)
+    transport.destroy()
+    const impostor = await start({ 'ssl.keystore.location': certificate('self-signed-3.pem') })
+    await expect(peer.connect(impostor.addresses.get('CLIENTS')!)).rejects.toThrow('self-signed')
+  })
+
+  const startWithPkcs12 = (keystore: string): Promise<KafkaNode> =>
+    start({
+      'ssl.keystore.location': certificate(keystore),
+      'ssl.keystore.password': 'secret',
+      'ssl.truststore.location': certificate('other-ca.pem'),
+      'ssl.client.auth': 'required',
+    })
+
+  it('cannot be combined with a PKCS12 keystore whose authorities Node would trust', async () => {
+    await expect(startWithPkcs12('node-chain-3des.p12')).rejects.toThrow('legacy format')
+  })
+
+  it('is not extended by the authorities in a PKCS12 keystore', async () => {
+    const node = await startWithPkcs12('node-chain.p12')
+    expect(await isServed(node, { ...identity('odd-name'), ca, rejectUnauthorized: true })).toBe(true)
+    expect(await isServed(node, identity('alice'))).toBe(false)
+  })
+})

@@ -3,10 +3,10 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { derivationProblem } from './derivation-cost.ts'
 import { isJks, readJks } from './jks.ts'
 import { pemBlocks } from './pem.ts'
-import { pkcs12Certificates } from './pkcs12-certificates.ts'
+import { readPkcs12 } from './pkcs12.ts'
 
 export { loadUntrustedKey, loadUntrustedKeySync } from './untrusted-key.ts'
-export { pemBlocks, pkcs12Certificates }
+export { pemBlocks, readPkcs12 }
 
 const DER_SEQUENCE = 0x30
 
@@ -34,7 +34,7 @@ export function parseKeyStore(
 /** Returns the trusted certificates as PEM, or null if there are none or the password is wrong. */
 export function parseTrustStore(bytes: Buffer, password: string | undefined): string | null {
   if (isJks(bytes)) return readJks(bytes, password ?? null, password ?? '')?.trusted || null
-  if (bytes[0] === DER_SEQUENCE) return pkcs12Certificates(bytes, password ?? '') || null
+  if (bytes[0] === DER_SEQUENCE) return readPkcs12(bytes, password ?? '')?.certificates.join('') || null
   return pemBlocks(bytes.toString('latin1'), /CERTIFICATE/) || null
 }
 

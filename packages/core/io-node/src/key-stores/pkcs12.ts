@@ -1,6 +1,5 @@
 /**
- * Reads the trusted certificates in a PKCS12 file (RFC 7292), because Node reads only those that belong to a private
- * key.
+ * Reads PKCS12 files (RFC 7292). Node cannot read one without a private key, and trusts the authorities in the others.
  */
 import { createDecipheriv, pbkdf2Sync } from 'node:crypto'
 import { type DerValue, derContent, derValues } from './der-values.ts'
@@ -10,6 +9,10 @@ import { pem } from './jks.ts'
 /** Object identifiers, as their bytes in hex. */
 const ENCRYPTED_DATA = '2a864886f70d010706'
 const CERTIFICATE_BAG = '2a864886f70d010c0a0103'
+const KEY_BAG_LABELS: ReadonlyMap<string, string> = new Map([
+  ['2a864886f70d010c0a0101', 'PRIVATE KEY'],
+  ['2a864886f70d010c0a0102', 'ENCRYPTED PRIVATE KEY'],
+])
 const PBES2 = '2a864886f70d01050d'
 const CIPHERS: ReadonlyMap<string, readonly [name: string, keyBytes: number]> = new Map([
   ['60864801650304012a', ['aes-256-cbc', 32]],
@@ -26,12 +29,26 @@ interface Budget {
   iterations: number
 }
 
-/** Returns the certificates as PEM, or null if the password is wrong or the encryption predates Java 12. */
-export function pkcs12Certificates(bytes: Buffer, password: string): string | null {
+/** PEM blocks, in the order of the file. Keys remain encrypted with its password. */
+interface Pkcs12Contents {
+  readonly certificates: readonly string[]
+  readonly keys: readonly string[]
+}
+
+/** Returns null if the password is wrong or the encryption predates Java 12. */
+export function readPkcs12(bytes: Buffer, password: string): Pkcs12Contents | null {
   const budget = { iterations: MAX_ITERATIONS }
   try {
     const safes = derValues(derContent(bytes, 0, 1, 1, 0, 0))
-    return safes.map((safe) => certificatesOf(safe, password, budget)).join('')
+    const certificates: string[] = []
+    const keys: string[] = []
+    for (const { content } of safes.flatMap((safe) => bagsOf(safe, password, budget))) {
+      const type = hex(content, 0)
+      const keyLabel = KEY_BAG_LABELS.get(type)
+      if (keyLabel !== undefined) keys.push(pem(keyLabel, derContent(content, 1)))
+      else if (type === CERTIFICATE_BAG) certificates.push(pem('CERTIFICATE', derContent(content, 1, 0, 1, 0)))
+    }
+    return { certificates, keys }
   } catch (error) {
     // Damaged bytes, or a wrong password, which gives random bytes.
     if (error instanceof RangeError || (error as NodeJS.ErrnoException).code?.startsWith('ERR_OSSL') === true) {
@@ -41,13 +58,10 @@ export function pkcs12Certificates(bytes: Buffer, password: string): string | nu
   }
 }
 
-function certificatesOf({ content }: DerValue, password: string, budget: Budget): string {
+function bagsOf({ content }: DerValue, password: string, budget: Budget): DerValue[] {
   const isEncrypted = hex(content, 0) === ENCRYPTED_DATA
   const bags = isEncrypted ? decrypt(derContent(content, 1, 0, 1), password, budget) : derContent(content, 1, 0)
   return derValues(derContent(bags, 0))
-    .filter((bag) => hex(bag.content, 0) === CERTIFICATE_BAG)
-    .map((bag) => pem('CERTIFICATE', derContent(bag.content, 1, 0, 1, 0)))
-    .join('')
 }
 
 /** `info` is an EncryptedContentInfo. */
