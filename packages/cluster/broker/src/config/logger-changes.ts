@@ -27,7 +27,9 @@ export function changeLogLevels(
     if (refusal !== null) return refusal
   }
   if (!validateOnly) {
-    for (const { name, value } of changes) levels.set(name, value)
+    for (const { name, configOperation, value } of changes) {
+      levels.set(name, configOperation === ConfigOperation.DELETE ? null : value)
+    }
   }
   return null
 }
