@@ -27,6 +27,8 @@ export interface ControllerServices {
   readonly authorizer: Authorizer
   /** True if ACLs have an effect. */
   readonly hasAuthorizer?: boolean
+  /** Computes the secret of a delegation token, if tokens are enabled. */
+  readonly tokenHmac?: ((tokenId: string) => Buffer) | null
   /** The active controller, if it runs on this node. Otherwise null. */
   readonly activeController: () => Controller | null
   /** The voters of the metadata log, as this node sees them. */

@@ -2,20 +2,14 @@
  * DescribeUserScramCredentials, version 0 (KIP-554): lists the mechanisms and iterations of users, and never their
  * keys. The client needs DESCRIBE on the cluster. A request without users selects all of them.
  */
-import { isAllowedOnCluster } from '@ottla/dispatch'
+import { describeUserScramCredentials } from '@ottla/controller'
 import {
-  createDescribeUserScramCredentialsResponse,
-  createDescribeUserScramCredentialsResponseCredentialInfo,
-  createDescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult,
   type DescribeUserScramCredentialsRequest,
   DescribeUserScramCredentialsRequestType,
   type DescribeUserScramCredentialsResponse,
-  type DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult,
   DescribeUserScramCredentialsResponseType,
-  ErrorCode,
-  errorInfo,
 } from '@ottla/protocol'
-import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { type AnyHandler, handler } from '../handler.ts'
 
 export const describeUserScramCredentialsHandler: AnyHandler = handler<
   DescribeUserScramCredentialsRequest,
@@ -23,44 +17,5 @@ export const describeUserScramCredentialsHandler: AnyHandler = handler<
 >({
   request: DescribeUserScramCredentialsRequestType,
   response: DescribeUserScramCredentialsResponseType,
-  handle: describe,
+  handle: (request, call) => describeUserScramCredentials(request, call, call.broker.metadata.image),
 })
-
-function describe({ users }: DescribeUserScramCredentialsRequest, call: Call): DescribeUserScramCredentialsResponse {
-  if (!isAllowedOnCluster(call, 'DESCRIBE')) {
-    const errorCode = ErrorCode.CLUSTER_AUTHORIZATION_FAILED
-    const refusal = { errorCode, errorMessage: errorInfo(errorCode).text }
-    const results = (users ?? []).map(() => resultOf('', refusal.errorCode, refusal.errorMessage))
-    return createDescribeUserScramCredentialsResponse({ ...refusal, results })
-  }
-  const { mechanisms } = call.broker.metadata.image.scram
-  const requested = users?.map(({ name }) => name) ?? []
-  const names =
-    requested.length > 0 ? requested : [...mechanisms.values()].flatMap((credentials) => [...credentials.keys()])
-  const seen = new Set<string>()
-  const repeated = new Set(requested.filter((user) => seen.size === seen.add(user).size))
-  const results = Array.from(new Set(names), (user) => {
-    if (repeated.has(user)) {
-      const text = `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`
-      return resultOf(user, ErrorCode.DUPLICATE_RESOURCE, text)
-    }
-    const credentialInfos = [...mechanisms].flatMap(([mechanism, credentials]) => {
-      const iterations = credentials.get(user)?.iterations
-      return iterations === undefined
-        ? []
-        : createDescribeUserScramCredentialsResponseCredentialInfo({ mechanism, iterations })
-    })
-    if (credentialInfos.length > 0) return { ...resultOf(user, ErrorCode.NONE, ''), credentialInfos }
-    const text = `Attempt to describe a user credential that does not exist: ${user}`
-    return resultOf(user, ErrorCode.RESOURCE_NOT_FOUND, text)
-  })
-  return createDescribeUserScramCredentialsResponse({ results })
-}
-
-function resultOf(
-  user: string,
-  errorCode: number,
-  errorMessage: string,
-): DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult {
-  return createDescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult({ user, errorCode, errorMessage })
-}

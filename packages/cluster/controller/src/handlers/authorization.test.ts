@@ -38,7 +38,7 @@ const CLUSTER_APIS: Partial<Record<Operation, Api[]>> = {
     'UpdateFeatures',
   ],
   ALTER_CONFIGS: ['AlterClientQuotas'],
-  DESCRIBE: ['DescribeAcls', 'DescribeQuorum', 'ListPartitionReassignments'],
+  DESCRIBE: ['DescribeAcls', 'DescribeQuorum', 'DescribeUserScramCredentials', 'ListPartitionReassignments'],
 }
 /** Some APIs report their error only for each entry of the request. */
 const ENTRIES = { creations: [{}], filters: [{}], deletions: [{ name: 'bob' }], entries: [{ entity: [], ops: [] }] }
@@ -98,6 +98,7 @@ it('has a case for every API, apart from those of delegation tokens', () => {
     ApiKey.CreateDelegationToken,
     ApiKey.RenewDelegationToken,
     ApiKey.ExpireDelegationToken,
+    ApiKey.DescribeDelegationToken,
   ])
 })
 

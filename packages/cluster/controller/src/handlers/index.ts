@@ -1,6 +1,6 @@
 /**
- * The APIs of a controller's listener. Some of them are only for other nodes, so a broker cannot forward them in an
- * Envelope.
+ * The APIs of a controller's listener. Some of them are only for other nodes or for direct connections, so a broker
+ * cannot forward them in an Envelope.
  */
 import { commonHandlers, type HandlerTable } from '@ottla/dispatch'
 import { ApiKey, type BrokerHeartbeatRequest, type BrokerRegistrationRequest, type FetchRequest } from '@ottla/protocol'
@@ -17,11 +17,13 @@ import { createPartitionsHandler } from './037-create-partitions.ts'
 import { createDelegationTokenHandler } from './038-create-delegation-token.ts'
 import { renewDelegationTokenHandler } from './039-renew-delegation-token.ts'
 import { expireDelegationTokenHandler } from './040-expire-delegation-token.ts'
+import { describeDelegationTokenHandler } from './041-describe-delegation-token.ts'
 import { electLeadersHandler } from './043-elect-leaders.ts'
 import { incrementalAlterConfigsHandler } from './044-incremental-alter-configs.ts'
 import { alterPartitionReassignmentsHandler } from './045-alter-partition-reassignments.ts'
 import { listPartitionReassignmentsHandler } from './046-list-partition-reassignments.ts'
 import { alterClientQuotasHandler } from './049-alter-client-quotas.ts'
+import { describeUserScramCredentialsHandler } from './050-describe-user-scram-credentials.ts'
 import { alterUserScramCredentialsHandler } from './051-alter-user-scram-credentials.ts'
 import { voteHandler } from './052-vote.ts'
 import { beginQuorumEpochHandler } from './053-begin-quorum-epoch.ts'
@@ -69,7 +71,6 @@ const ownHandlers: HandlerTable<ControllerServices> = new Map([
   [ApiKey.AlterUserScramCredentials, alterUserScramCredentialsHandler],
   [ApiKey.AlterPartition, alterPartitionHandler],
   [ApiKey.UpdateFeatures, updateFeaturesHandler],
-  [ApiKey.DescribeCluster, describeClusterHandler],
   [ApiKey.BrokerRegistration, withNodeIdentity(brokerRegistrationHandler, senderOf)],
   [ApiKey.BrokerHeartbeat, withNodeIdentity(brokerHeartbeatHandler, senderOf)],
   [ApiKey.UnregisterBroker, unregisterBrokerHandler],
@@ -85,6 +86,9 @@ export const controllerHandlers: HandlerTable<ControllerServices> = new Map([
   ...commonHandlers,
   ...ownHandlers,
   [ApiKey.Fetch, withNodeIdentity(fetchHandler, followerOf)],
+  [ApiKey.DescribeCluster, describeClusterHandler],
+  [ApiKey.DescribeDelegationToken, describeDelegationTokenHandler],
+  [ApiKey.DescribeUserScramCredentials, describeUserScramCredentialsHandler],
   [ApiKey.Vote, voteHandler],
   [ApiKey.BeginQuorumEpoch, beginQuorumEpochHandler],
   [ApiKey.EndQuorumEpoch, endQuorumEpochHandler],

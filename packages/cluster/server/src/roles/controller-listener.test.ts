@@ -93,3 +93,22 @@ it('a node responds to brokers and tools on the listener of its controller', asy
   controller.close()
   await machine.clock.drive(node.stop())
 })
+
+async function describeControllers(machine: SimMachine, port: number) {
+  const peer = await machine.clock.drive(machine.connect(port))
+  const request = createDescribeClusterRequest({ endpointType: 2 })
+  return await machine.clock.drive(peer.request(DescribeClusterRequestType, DescribeClusterResponseType, 1, request))
+}
+
+it('describes the controllers with the listener that the client uses', async () => {
+  const machine = new SimMachine(32)
+  const config = {
+    listeners: 'PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093,ADMIN://localhost:9094',
+    'controller.listener.names': 'CONTROLLER,ADMIN',
+    'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,ADMIN:PLAINTEXT',
+  }
+  await machine.clock.drive(machine.start(config, { bindControllerListeners: true }))
+  for (const port of [9093, 9094]) {
+    expect(await describeControllers(machine, port)).toMatchObject({ brokers: [{ port }] })
+  }
+})

@@ -88,6 +88,7 @@ export async function openController(
     clusterId,
     authorizer: createAuthorizer(config, () => loader.image),
     hasAuthorizer: config.hasAuthorizer,
+    tokenHmac: createTokenHmac(config, world),
     activeController: () => terms.active,
     quorum,
     image: () => loader.image,
