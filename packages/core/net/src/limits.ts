@@ -36,7 +36,7 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   maxRequestBytes: 104_857_600,
   idleTimeoutMs: 600_000,
   frameTimeoutMs: 30_000,
-  firstRequestTimeoutMs: 10_000,
+  firstRequestTimeoutMs: 30_000,
   authenticationTimeoutMs: 30_000,
   maxUnauthenticated: 1000,
   sendTimeoutMs: 60_000,

@@ -403,7 +403,7 @@ describe('bad input', () => {
   it('a connection without a request is closed', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
-    await server.clock.runFor(9999)
+    await server.clock.runFor(29_999)
     expect(client.closed).toBe(false)
     await server.clock.runFor(1)
     expect(client.closed).toBe(true)
