@@ -3,25 +3,15 @@ import type { ExpectedFailure } from './verdict.ts'
 
 export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   {
-    category: 'fault',
-    reason:
-      'Of several trusted self-signed certificates with the same subject and no key identifiers, only one is accepted, so the brokers cannot replicate',
-    error: /Timed out|Timeout/,
-    tests: { 'core/SslConsumerTest': ['testCoordinatorFailover'] },
-  },
-  {
-    category: 'fault',
-    reason:
-      'An untrusted client certificate closes the connection without a TLS alert, so a Java client retries instead of reporting an authentication error',
-    error: /AuthenticationException> but was/,
-    tests: { 'core/DynamicBrokerReconfigurationTest': ['testTrustStoreAlter'] },
-  },
-  {
     category: 'difference',
     reason: 'Keystore passwords cannot be set dynamically, because the metadata log would store them in plain text',
     error: /stored unencrypted/,
     tests: {
-      'core/DynamicBrokerReconfigurationTest': ['testConfigDescribeUsingAdminClient', 'testKeyStoreAlter'],
+      'core/DynamicBrokerReconfigurationTest': [
+        'testConfigDescribeUsingAdminClient',
+        'testKeyStoreAlter',
+        'testTrustStoreAlter',
+      ],
       'tools/ConfigCommandIntegrationTest': ['testDynamicBrokerConfigUpdateUsingKraft'],
     },
   },
@@ -87,19 +77,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     category: 'difference',
-    reason:
-      'Controllers do not offer DescribeDelegationToken and DescribeUserScramCredentials. Only brokers serve them',
-    error: /<42> but was: <40>|DescribeDelegationToken/,
-    tests: {
-      'core/ApiVersionsRequestTest': [
-        'testApiVersionsRequestThroughControllerListener',
-        'testApiVersionsRequestValidationV0ThroughControllerListener',
-      ],
-      'tools/ClusterToolTest': ['testApiVersionsCommandOutputUsingController'],
-    },
-  },
-  {
-    category: 'difference',
     reason: 'A broker that flushes before it acknowledges stays eligible for leadership after a crash',
     error: /is not propagated/,
     tests: {
@@ -121,17 +98,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
       'core/ConsumerGroupHeartbeatRequestTest': ['testConsumerGroupHeartbeatWithRegularExpression'],
       'core/ConsumerGroupHeartbeatRequestTest$WithAssignmentBatchingDisabledTest': [
         'testConsumerGroupHeartbeatWithRegularExpression',
-      ],
-    },
-  },
-  {
-    category: 'difference',
-    reason: 'A connection must send its first request within 10 s, and the test leaves one idle for longer',
-    error: /Broken pipe|EOFException|Connection reset/,
-    tests: {
-      'core/ShareFetchAcknowledgeRequestTest': [
-        'testShareFetchRequestNoSharingBetweenMultipleConsumersFromDifferentGroups',
-        'testShareFetchRequestSuccessMultiplePartitionsMultipleBrokers',
       ],
     },
   },
@@ -171,24 +137,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
       'A streams member that reports other tasks than its own gets its assignment again, which recovers from a lost response',
     error: /should have standby tasks/,
     tests: { 'core/StreamsGroupHeartbeatRequestTest': ['testDynamicGroupConfig'] },
-  },
-  {
-    category: 'unsupported',
-    reason: 'Nodes cannot authenticate to each other with OAUTHBEARER',
-    error: /contains OAUTHBEARER/,
-    tests: {
-      'core/ClientOAuthIntegrationTest': [
-        'testAuthenticationErrorOnTamperedJwt',
-        'testBasicClientCredentials',
-        'testBasicJwtBearer',
-        'testBasicJwtBearer2',
-        'testClientAssertionAdminOperations',
-        'testClientAssertionFileBasedProduceConsume',
-        'testClientAssertionProduceConsume',
-        'testUnsupportedJwtRetriever',
-      ],
-      'core/SaslOAuthBearerSslEndToEndAuthorizationTest': 'all',
-    },
   },
   {
     category: 'unsupported',
@@ -356,62 +304,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     category: 'internals',
-    reason: 'They read reauthentication counters inside the JVM. Ottla has no such metrics',
-    error: /ExpiredConnectionsKilledCount/,
-    tests: {
-      'core/DelegationTokenEndToEndAuthorizationTest': [
-        'testNoConsumeWithDescribeAclViaAssign',
-        'testNoConsumeWithDescribeAclViaSubscribe',
-        'testNoConsumeWithoutDescribeAclViaAssign',
-        'testNoGroupAcl',
-        'testNoProduceWithDescribeAcl',
-        'testProduceConsumeTopicAutoCreateTopicCreateAcl',
-        'testProduceConsumeViaAssign',
-        'testProduceConsumeViaSubscribe',
-        'testProduceConsumeWithPrefixedAcls',
-        'testProduceConsumeWithWildcardAcls',
-      ],
-      'core/DelegationTokenEndToEndAuthorizationWithOwnerTest': [
-        'testNoConsumeWithDescribeAclViaAssign',
-        'testNoConsumeWithDescribeAclViaSubscribe',
-        'testNoConsumeWithoutDescribeAclViaAssign',
-        'testNoGroupAcl',
-        'testNoProduceWithDescribeAcl',
-        'testProduceConsumeTopicAutoCreateTopicCreateAcl',
-        'testProduceConsumeViaAssign',
-        'testProduceConsumeViaSubscribe',
-        'testProduceConsumeWithPrefixedAcls',
-        'testProduceConsumeWithWildcardAcls',
-      ],
-      'core/PlaintextEndToEndAuthorizationTest': [
-        'testNoConsumeWithDescribeAclViaAssign',
-        'testNoConsumeWithDescribeAclViaSubscribe',
-        'testNoConsumeWithoutDescribeAclViaAssign',
-        'testNoGroupAcl',
-        'testNoProduceWithDescribeAcl',
-        'testProduceConsumeTopicAutoCreateTopicCreateAcl',
-        'testProduceConsumeViaAssign',
-        'testProduceConsumeViaSubscribe',
-        'testProduceConsumeWithPrefixedAcls',
-        'testProduceConsumeWithWildcardAcls',
-      ],
-      'core/SaslScramSslEndToEndAuthorizationTest': [
-        'testNoConsumeWithDescribeAclViaAssign',
-        'testNoConsumeWithDescribeAclViaSubscribe',
-        'testNoConsumeWithoutDescribeAclViaAssign',
-        'testNoGroupAcl',
-        'testNoProduceWithDescribeAcl',
-        'testProduceConsumeTopicAutoCreateTopicCreateAcl',
-        'testProduceConsumeViaAssign',
-        'testProduceConsumeViaSubscribe',
-        'testProduceConsumeWithPrefixedAcls',
-        'testProduceConsumeWithWildcardAcls',
-        'testTwoConsumersWithDifferentSaslCredentials',
-      ],
-    },
-  },
-  {
-    category: 'internals',
     reason: "They read the broker's metrics inside the JVM",
     error: /Unable to find metric|metric not found|not bridged: \w+Server\.metrics|SnapshotEmitter\.metrics/,
     tests: {
@@ -428,7 +320,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
       ],
       'core/ClientIdQuotaTest': 'all',
       'core/DynamicNumNetworkThreadsTest': ['testDynamicNumNetworkThreads'],
-      'core/SaslScramSslEndToEndAuthorizationTest': ['testAuthentications'],
       'core/UserClientIdQuotaTest': 'all',
       'server/KRaftClusterTest': ['testSnapshotCount'],
     },

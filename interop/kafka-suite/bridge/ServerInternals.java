@@ -41,6 +41,7 @@ record ServerInternals(Node node) {
             .on("socketServer controllerApis", this::component)
             .on("dataPlaneRequestProcessor", this::kafkaApis)
             .on("lifecycleManager", () -> new StandIn().on("brokerEpoch", () -> node.call("brokerEpoch")))
+            .on("metrics", node::socketMetrics)
             .on("loader", this::loader)
             .on("registrationsPublisher", () -> new StandIn().on("controllers", () -> image().cluster().controllers()))
             .on("raftManager", this::raftManager)

@@ -45,16 +45,17 @@ final class StandIn {
         if (body != null) return convert(body.run(args), method.getGenericReturnType());
         // Scala compiles a default argument, such as `isFuture = false`, to a method.
         if (method.getName().contains("$default$") && method.getReturnType() == boolean.class) return false;
-        if (delegate == null) {
-            String name = method.getDeclaringClass().getSimpleName() + "." + method.getName();
-            Runner.UNBRIDGED_CALLS.add(name);
-            throw new Error("not bridged: " + name);
-        }
+        if (delegate == null) throw notBridged(method.getDeclaringClass().getSimpleName() + "." + method.getName());
         try {
             return method.invoke(delegate.call(), args);
         } catch (InvocationTargetException error) {
             throw error.getCause();
         }
+    }
+
+    static Error notBridged(String method) {
+        Runner.UNBRIDGED_CALLS.add(method);
+        return new Error("not bridged: " + method);
     }
 
     private static Object convert(Object value, Type type) {

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { type MetricId, MetricRegistry } from '@ottla/base'
+import { type MetricId, MetricRegistry, type MetricSample } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import { BrokerConfig, ConfigResourceType, limitOfClient, MetadataImage, type QuotaKey } from '@ottla/metadata'
 import { encodeMetadataRecord, metadataRecord } from '@ottla/protocol'
@@ -121,6 +121,11 @@ export class HostedNode {
 
   metric(id: MetricId): number {
     return this.#metrics.sample(id)!.value
+  }
+
+  /** The metrics that Kafka's selectors report, for each listener. */
+  socketMetrics(): MetricSample[] {
+    return [...this.#metrics.samples()].filter(({ id }) => id.type === 'socket-server-metrics')
   }
 
   brokerEpoch(): number {

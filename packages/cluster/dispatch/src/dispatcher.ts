@@ -40,6 +40,7 @@ import { adviceFor } from './not-served.ts'
 import { offeredApis } from './offered-apis.ts'
 import type { RequestCost } from './request-cost.ts'
 import { HEADERLESS_POLICY, headerlessResponse } from './sasl/headerless.ts'
+import type { SaslMetrics } from './sasl/metrics.ts'
 import { SaslSession } from './sasl/session.ts'
 
 export interface DispatcherOptions<Services extends object> {
@@ -56,6 +57,7 @@ export interface DispatcherOptions<Services extends object> {
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics
+  readonly saslMetrics?: SaslMetrics
   readonly events: ClientEvents
   /** Records a request against the client's quotas and returns the throttle time in ms. */
   readonly recordAndGetThrottleMs?: (client: RequestContext, cost: RequestCost) => number
@@ -114,7 +116,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       listenerName: connection.listenerName,
       listenerKind: this.#options.listenerKind,
       principal,
-      sasl: sasl === null ? null : new SaslSession(sasl, remote.host),
+      sasl: sasl === null ? null : new SaslSession(sasl, remote.host, this.#options.saslMetrics),
       clientHost: remote.host,
       clientPort: remote.port,
       localHost: local.host,
@@ -134,9 +136,11 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     const { principal, sasl } = connection.context
     if (sasl?.expectsHeaderless === true) return HEADERLESS_POLICY
     if (sasl === null ? principal === '' : !sasl.admits(apiKey)) {
+      const isExpired = sasl?.isExpired === true
+      if (isExpired) this.#options.saslMetrics?.expiredConnections.mark(1)
       connection.closeInOrder({
         kind: 'refused',
-        detail: `API key ${apiKey} was received before authentication`,
+        detail: isExpired ? 'the SASL session has expired' : `API key ${apiKey} was received before authentication`,
       })
       return null
     }

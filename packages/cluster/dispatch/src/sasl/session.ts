@@ -1,6 +1,7 @@
 import { type Clock, type LoginThrottle, THROTTLED } from '@ottla/base'
 import { ApiKey } from '@ottla/protocol'
 import { SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } from './mechanism.ts'
+import type { SaslMetrics } from './metrics.ts'
 
 /** The SASL settings of one listener. */
 export interface SaslServer {
@@ -27,6 +28,7 @@ export class SaslSession {
   isHeaderless = false
   readonly #server: SaslServer
   readonly #clientHost: string
+  readonly #metrics: SaslMetrics | undefined
   #exchange: SaslExchange | null = null
   #mechanism = ''
   #user: string | null = null
@@ -36,9 +38,10 @@ export class SaslSession {
   #failedUser: string | null = null
   #isDeleted: (() => boolean) | undefined
 
-  constructor(server: SaslServer, clientHost: string) {
+  constructor(server: SaslServer, clientHost: string, metrics?: SaslMetrics) {
     this.#server = server
     this.#clientHost = clientHost
+    this.#metrics = metrics
   }
 
   /** True if the client has authenticated with a delegation token. */
@@ -69,7 +72,11 @@ export class SaslSession {
   admits(apiKey: number): boolean {
     if (this.#exchange !== null) return apiKey === ApiKey.SaslAuthenticate || apiKey === ApiKey.ApiVersions
     if (this.#user === null) return PRE_AUTHENTICATION_APIS.has(apiKey)
-    return apiKey === ApiKey.SaslHandshake || this.#server.clock.monotonic() < this.#expiresAtMs
+    return apiKey === ApiKey.SaslHandshake || !this.isExpired
+  }
+
+  get isExpired(): boolean {
+    return this.#server.clock.monotonic() >= this.#expiresAtMs
   }
 
   /** True from a handshake until its exchange ends. */
@@ -111,12 +118,17 @@ export class SaslSession {
   }
 
   async #step(exchange: SaslExchange, message: Buffer): Promise<LoginResult> {
+    const outcomes = this.#user === null ? this.#metrics?.authentications : this.#metrics?.reauthentications
     try {
       const response = await exchange.evaluate(message)
       const { challenge, user } = response
-      return { challenge, user, sessionMs: user === null ? 0 : this.#establishSession(user, response) }
+      if (user === null) return { challenge, user, sessionMs: 0 }
+      const sessionMs = this.#establishSession(user, response)
+      outcomes?.successful.mark(1)
+      return { challenge, user, sessionMs }
     } catch (error) {
       if (!(error instanceof SaslError)) throw error
+      outcomes?.failed.mark(1)
       this.#failedUser = error.user
       return { error: error.message }
     }

@@ -8,6 +8,7 @@ import {
   type Authentication,
   type ClientEvents,
   type ConnectionContext,
+  createSaslMetrics,
   Dispatcher,
   type ListenerKind,
   type NodeInfo,
@@ -120,7 +121,7 @@ export class NodeListeners {
       if (bound.kind !== kind) continue
       const { name } = bound.config
       const isInterBrokerOnly = name === config.interBrokerListenerName && clientListeners > 1
-      const handler = createDispatcher(kind, options, limits.maxRequestBytes, bound.authentication, audit)
+      const handler = createDispatcher(kind, options, limits.maxRequestBytes, bound.authentication, audit, name)
       bound.listener = await ServerListener.listen<ConnectionContext>({
         name,
         network: bound.port.asNetwork(),
@@ -246,6 +247,7 @@ function createDispatcher(
   maxRequestBytes: number,
   authentication: Authentication,
   audit: AuditLog | null,
+  listenerName: string,
 ): ConnectionHandler<ConnectionContext> {
   const logger = world.logger.child('requests')
   const { clock } = world
@@ -260,6 +262,7 @@ function createDispatcher(
     events,
     logger,
     metrics,
+    saslMetrics: createSaslMetrics(metrics, listenerName),
     maxRequestBytes,
   }
   return listenerKind === 'broker'

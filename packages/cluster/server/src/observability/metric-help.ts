@@ -103,6 +103,12 @@ export const METRIC_HELP: Readonly<Record<string, string>> = {
   kafka_server_socket_server_metrics_connection_close_total: 'Connections closed',
   kafka_server_socket_server_metrics_connection_count: 'Open connections',
   kafka_server_socket_server_metrics_connection_creation_total: 'Connections accepted',
+  kafka_server_socket_server_metrics_expired_connections_killed_count_total:
+    'Connections closed because their SASL session had expired',
+  kafka_server_socket_server_metrics_failed_authentication_total: 'Failed SASL authentications',
+  kafka_server_socket_server_metrics_failed_reauthentication_total: 'Failed SASL reauthentications',
+  kafka_server_socket_server_metrics_successful_authentication_total: 'Successful SASL authentications',
+  kafka_server_socket_server_metrics_successful_reauthentication_total: 'Successful SASL reauthentications',
   kafka_topic_partition_current_offset: "The partition's end offset",
   kafka_topic_partition_in_sync_replica: 'The size of the ISR',
   kafka_topic_partition_leader: "The id of the partition's leader",
