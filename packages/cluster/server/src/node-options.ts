@@ -1,4 +1,14 @@
-import type { Clock, Cryptography, Disk, Logger, Metrics, Network, ObjectStore, Random, SaslOptions } from '@ottla/base'
+import type {
+  Clock,
+  Cryptography,
+  Disk,
+  Logger,
+  Metrics,
+  Network,
+  OauthBearerOptions,
+  ObjectStore,
+  Random,
+} from '@ottla/base'
 import type { BrokerEvents, RecordRulesSource } from '@ottla/broker'
 import type { ClientCredentialsOptions } from '@ottla/client'
 import type { ConnectionContext, TokenCheck } from '@ottla/dispatch'
@@ -32,7 +42,7 @@ export interface NodeSecurity {
   readonly cryptography: Cryptography
   readonly signedTokens: (rules: TokenRules) => TokenCheck
   /** Rejects if the options are invalid. Tokens are requested only when a connection needs one. */
-  readonly clientCredentials: (options: ClientCredentialsOptions) => Promise<SaslOptions>
+  readonly clientCredentials: (options: ClientCredentialsOptions) => Promise<OauthBearerOptions>
 }
 
 /** A node's I/O dependencies, real or simulated. */

@@ -48,7 +48,8 @@ export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger)
     cryptography: nodeCryptography,
     signedTokens: (rules) => createSignedTokenCheck(rules, clock, logger),
     // Most nodes never load the client.
-    clientCredentials: async (options) => (await import('@ottla/client')).oauthClientCredentials(options),
+    clientCredentials: async (options) =>
+      (await import('./client-credentials.ts')).createClientCredentialsLogin(options, logger),
   }
 }
 

@@ -1,12 +1,15 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { NetworkError, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { basicAuthorization } from '@ottla/http-client'
+import { NodeClock } from '@ottla/io-node'
 import { freePort } from '@ottla/io-node/test-support'
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import { expect, it, onTestFinished } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
+import { nodeSecurity } from './node-security.ts'
 import { addressOf, startSecured } from './secured.test-support.ts'
 import { securityWarnings } from './security-warnings.ts'
 
@@ -124,4 +127,14 @@ it.for<[string, Settings, string]>([
   const starting = startSecured('SASL_PLAINTEXT', { ...settingsOf(jaasOptions), ...settings })
   await expect(starting).rejects.toThrow(message)
   await expect(starting).rejects.not.toThrow('canary')
+})
+
+it('reports an outage of the provider as a network error, which requests to other nodes retry', async () => {
+  const provider = await startProvider()
+  await using node = await startSecured('PLAINTEXT', {})
+  const { clientCredentials } = nodeSecurity(node.config, new NodeClock(), silentLogger)
+  const options = { tokenEndpointUrl: `${provider.url}/token`, clientId: 'node', clientSecret: 'wrong' }
+  await expect((await clientCredentials(options)).token()).rejects.not.toBeInstanceOf(NetworkError)
+  provider.isDown = true
+  await expect((await clientCredentials(options)).token()).rejects.toBeInstanceOf(NetworkError)
 })
