@@ -7,13 +7,16 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: 'Keystore passwords cannot be set dynamically, because the metadata log would store them in plain text',
     error: /stored unencrypted/,
     tests: {
-      'core/DynamicBrokerReconfigurationTest': [
-        'testConfigDescribeUsingAdminClient',
-        'testKeyStoreAlter',
-        'testTrustStoreAlter',
-      ],
+      'core/DynamicBrokerReconfigurationTest': ['testConfigDescribeUsingAdminClient', 'testKeyStoreAlter'],
       'tools/ConfigCommandIntegrationTest': ['testDynamicBrokerConfigUpdateUsingKraft'],
     },
+  },
+  {
+    category: 'difference',
+    reason:
+      "The test of truststore changes ends by setting a keystore password too. It stops earlier, where it reads the broker's `KafkaConfig` object",
+    error: /truststore\d+\.jks> but was: <null>/,
+    tests: { 'core/DynamicBrokerReconfigurationTest': ['testTrustStoreAlter'] },
   },
   {
     category: 'difference',
@@ -208,6 +211,19 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     reason: 'If the stopped coordinator also led the partition, the closing consumer may send no commit at all',
     error: /OffsetAndMetadata\.offset/,
     tests: { 'clients/ConsumerBounceTest': ['testAsyncClose'] },
+  },
+  {
+    category: 'timing',
+    reason: 'It stops a controller without waiting for its registration, which is asynchronous in Kafka too',
+    error: /is not currently registered/,
+    tests: { 'server/KRaftClusterTest': ['testUnregisterController'] },
+  },
+  {
+    category: 'timing',
+    reason:
+      'If the consumer gets a position within its first 100 ms, closing it tries to commit for 30 s, as it does on Kafka',
+    error: /should not wait for full timeout/,
+    tests: { 'clients/PlaintextConsumerTest': ['testClassicConsumerCloseOnBrokerShutdown'] },
   },
   {
     category: 'version',

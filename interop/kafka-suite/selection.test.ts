@@ -24,6 +24,7 @@ const SELECTION = [
   'core/OffsetCommitRequestTest',
   'core/OffsetsForLeaderEpochRequestTest',
   'core/SaslApiVersionsRequestTest',
+  'core/SaslOAuthBearerSslEndToEndAuthorizationTest#testProduceConsumeViaAssign',
   'core/TxnOffsetCommitRequestTest',
   'core/WriteTxnMarkersRequestTest',
   'server/BrokerRegistrationRequestTest',
