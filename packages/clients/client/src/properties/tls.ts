@@ -7,6 +7,7 @@ import {
   parseKeyStore,
   parseTrustStore,
   pemBlocks,
+  withPemIdentity,
 } from '@ottla/io-node/key-stores'
 import { invalidArgument, type PropertyReader } from './reader.ts'
 
@@ -19,11 +20,17 @@ const LEGACY_PKCS12_ADVICE = 'A PKCS12 file with legacy RC2 encryption must be c
 export async function loadTlsOptions(properties: PropertyReader, isTrusted = true): Promise<TlsOptions> {
   for (const name of UNUSED_PROPERTIES) properties.take(name)
   const ca = await trustedCertificates(properties)
-  const identity = await usableIdentity(await clientIdentity(properties), isTrusted)
+  let identity = await usableIdentity(await clientIdentity(properties), isTrusted)
+  if (ca !== undefined && identity.pfx !== undefined) {
+    const converted = withPemIdentity(identity)
+    if (typeof converted === 'string') throw invalidArgument(converted)
+    identity = await usableIdentity(converted, isTrusted)
+  }
   // An empty value disables host name verification in Java, and `none` does in librdkafka.
   const algorithm = properties.takeVerbatim('ssl.endpoint.identification.algorithm')?.trim()
   return {
-    ...(ca !== undefined && { ca }),
+    // As in Java, an intermediate authority or a pinned certificate is a trust anchor too.
+    ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
     ...identity,
     ...protocolVersions(properties),
     ...((algorithm === '' || algorithm === 'none') && { checkServerIdentity: () => undefined }),

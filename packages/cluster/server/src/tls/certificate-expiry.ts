@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
 import type { Clock, Logger, Metrics, Timer } from '@ottla/base'
-import { certificateOf } from './key-stores.ts'
+import { certificateOf } from '@ottla/io-node/key-stores'
 
 const DAY_MS = 86_400_000
 const WARNING_PERIOD_MS = 30 * DAY_MS

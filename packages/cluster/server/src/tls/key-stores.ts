@@ -1,9 +1,14 @@
 /** Reads the certificates and keys that server.properties names. */
-import { X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
-import { Socket } from 'node:net'
-import { createSecureContext, type SecureContextOptions, type SecureVersion, TLSSocket } from 'node:tls'
-import { loadUntrustedKeySync, parseKeyStore, parseTrustStore, pemBlocks, readPkcs12 } from '@ottla/io-node/key-stores'
+import type { SecureContextOptions, SecureVersion } from 'node:tls'
+import {
+  certificateOf,
+  loadUntrustedKeySync,
+  parseKeyStore,
+  parseTrustStore,
+  pemBlocks,
+  withPemIdentity,
+} from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { cipherList } from './cipher-suites.ts'
 
@@ -34,8 +39,10 @@ export function readStores(
   let expiry: Date | undefined
   try {
     if (isKeyDynamic) context = loadUntrustedKeySync(context)
-    if (context.ca !== undefined && context.pfx !== undefined) {
-      context = withPemIdentity(context, listener)
+    if (context.pfx !== undefined) {
+      const converted = withPemIdentity(context)
+      if (typeof converted !== 'string') context = converted
+      else if (context.ca !== undefined) throw new ConfigError(`listener ${listener}: ${converted}`)
       // A crafted file could show OpenSSL another key than the one that was extracted.
       if (isKeyDynamic) context = loadUntrustedKeySync(context)
     }
@@ -44,7 +51,7 @@ export function readStores(
     if (error instanceof ConfigError) throw error
     const location = storeFiles(config, listener).join(', ') || `the certificates in ${inline}`
     throw new ConfigError(
-      `listener ${listener}: cannot load ${location} (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate`,
+      `listener ${listener}: cannot load ${location} (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate. A PKCS12 file with legacy RC2 encryption must be converted with \`openssl pkcs12 -legacy\``,
     )
   }
   if (expiry !== undefined && expiry.getTime() < nowMs) {
@@ -58,37 +65,12 @@ export function readStores(
   return context.ca === undefined ? context : { ...context, allowPartialTrustChain: true }
 }
 
-/** Replaces `pfx`, because Node would trust its authorities in addition to those of the truststore. */
-function withPemIdentity(context: SecureContextOptions, listener: string): SecureContextOptions {
-  const { pfx, ...others } = context
-  const leaf = certificateOf(context)
-  const { certificates = [], keys = [] } = readPkcs12(pfx as Buffer, context.passphrase ?? '') ?? {}
-  const [key] = keys
-  if (leaf === undefined || key === undefined) {
-    throw new ConfigError(
-      `listener ${listener}: ssl.keystore.location is a PKCS12 file in a legacy format, which cannot be combined with a truststore: convert it with \`openssl pkcs12 -in FILE -out keystore.pem\`, and set ssl.key.password`,
-    )
-  }
-  const chain = certificates.filter((certificate) => !new X509Certificate(certificate).raw.equals(leaf.raw))
-  return { ...others, key, cert: [leaf.toString(), ...new Set(chain)].join('') }
-}
-
 /** The listener's private key file if it is world-readable, or null. */
 export function worldReadableKeyFile(config: BrokerConfig, listener: string): string | null {
   const file = textOf(config, listener, 'ssl.keystore.location')
   // Windows has no POSIX permission bits.
   if (file === undefined || process.platform === 'win32') return null
   return ((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o004) === 0 ? null : file
-}
-
-/** The listener's certificate. For PKCS12, Node exposes it only through a socket, so an unconnected one is used. */
-export function certificateOf(context: SecureContextOptions): X509Certificate | undefined {
-  const socket = new TLSSocket(new Socket(), { secureContext: createSecureContext(context) })
-  try {
-    return socket.getX509Certificate()
-  } finally {
-    socket.destroy()
-  }
 }
 
 function keyStore(config: BrokerConfig, listener: string): SecureContextOptions {

@@ -1,8 +1,8 @@
 /** Validates new certificates before they replace working ones. */
 import { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
+import { certificateOf } from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
-import { certificateOf } from './key-stores.ts'
 
 /** Throws ConfigError if clients or nodes that accept the old certificate would reject the new one (KIP-978). */
 export function checkReplacement(

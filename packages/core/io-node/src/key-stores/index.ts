@@ -1,5 +1,7 @@
 /** Reads key stores and trust stores in PEM, JKS and PKCS12 format. The content determines the format, as in Java. */
-import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { X509Certificate } from 'node:crypto'
+import { Socket } from 'node:net'
+import { createSecureContext, type SecureContextOptions, TLSSocket } from 'node:tls'
 import { derivationProblem } from './derivation-cost.ts'
 import { isJks, readJks } from './jks.ts'
 import { pemBlocks } from './pem.ts'
@@ -33,8 +35,8 @@ export function parseKeyStore(
 
 /** Returns the trusted certificates as PEM, or null if there are none or the password is wrong. */
 export function parseTrustStore(bytes: Buffer, password: string | undefined): string | null {
-  if (isJks(bytes)) return readJks(bytes, password ?? null, password ?? '')?.trusted || null
-  if (bytes[0] === DER_SEQUENCE) return readPkcs12(bytes, password ?? '')?.certificates.join('') || null
+  if (isJks(bytes)) return readJks(bytes, password ?? null, null)?.trusted || null
+  if (bytes[0] === DER_SEQUENCE) return readPkcs12(bytes, password ?? '')?.trusted.join('') || null
   return pemBlocks(bytes.toString('latin1'), /CERTIFICATE/) || null
 }
 
@@ -48,4 +50,30 @@ export function keyMaterialProblem(options: SecureContextOptions): string | null
   } catch (error) {
     return (error as Error).message
   }
+}
+
+/** The context's own certificate. For PKCS12, Node exposes it only through a socket, so an unconnected one is used. */
+export function certificateOf(context: SecureContextOptions): X509Certificate | undefined {
+  const socket = new TLSSocket(new Socket(), { secureContext: createSecureContext(context) })
+  try {
+    return socket.getX509Certificate()
+  } finally {
+    socket.destroy()
+  }
+}
+
+/**
+ * Replaces `pfx` with `key` and `cert`, because Node would trust its authorities in addition to those of the truststore.
+ * Returns the problem instead, if the file has a legacy format. Throws if OpenSSL cannot load it.
+ */
+export function withPemIdentity(context: SecureContextOptions): SecureContextOptions | string {
+  const { pfx, ...others } = context
+  const leaf = certificateOf(context)
+  const { certificates = [], keys = [] } = readPkcs12(pfx as Buffer, context.passphrase ?? '') ?? {}
+  const [key] = keys
+  if (leaf === undefined || key === undefined) {
+    return 'ssl.keystore.location is a PKCS12 file in a legacy format, which cannot be combined with a truststore: convert it with `openssl pkcs12 -in FILE -out keystore.pem`, and set ssl.key.password'
+  }
+  const chain = certificates.filter((certificate) => !new X509Certificate(certificate).raw.equals(leaf.raw))
+  return { ...others, key, cert: [leaf.toString(), ...new Set(chain)].join('') }
 }

@@ -9,7 +9,7 @@ const SHA1_BYTES = 20
 export interface JksContents {
   /** The private key and its certificates as PEM. null if there is no key. */
   readonly identity: { readonly key: string; readonly certificates: string } | null
-  /** The trusted certificates as PEM. */
+  /** The trusted certificates as PEM. As in Java, they include each key's own certificate, but not its issuers. */
   readonly trusted: string
 }
 
@@ -19,9 +19,9 @@ export function isJks(bytes: Buffer): boolean {
 
 /**
  * Returns null if a password is wrong or the file is damaged. Certificates are not encrypted, so they can be read
- * without a password. `keyPassword` is for the private key.
+ * without a password. `keyPassword` is for the private key, which is skipped if it is null.
  */
-export function readJks(bytes: Buffer, password: string | null, keyPassword: string): JksContents | null {
+export function readJks(bytes: Buffer, password: string | null, keyPassword: string | null): JksContents | null {
   try {
     return parseJks(bytes, password, keyPassword)
   } catch (error) {
@@ -30,7 +30,7 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
   }
 }
 
-function parseJks(bytes: Buffer, password: string | null, keyPassword: string): JksContents | null {
+function parseJks(bytes: Buffer, password: string | null, keyPassword: string | null): JksContents | null {
   const body = bytes.subarray(0, -SHA1_BYTES)
   if (password !== null) {
     const expected = sha1(utf16(password), Buffer.from('Mighty Aphrodite'), body)
@@ -62,13 +62,14 @@ function parseJks(bytes: Buffer, password: string | null, keyPassword: string): 
       trusted += readCertificate()
       continue
     }
-    const key = decryptKey(derContent(take(readUint32()), 0, 1), utf16(keyPassword))
+    const encryptedKey = take(readUint32())
+    const chain: string[] = []
+    for (let certificatesLeft = readUint32(); certificatesLeft > 0; certificatesLeft--) chain.push(readCertificate())
+    trusted += chain[0] ?? ''
+    if (keyPassword === null) continue
+    const key = decryptKey(derContent(encryptedKey, 0, 1), utf16(keyPassword))
     if (key === null) return null
-    let certificates = ''
-    for (let certificatesLeft = readUint32(); certificatesLeft > 0; certificatesLeft--) {
-      certificates += readCertificate()
-    }
-    identity ??= { key: pem('PRIVATE KEY', key), certificates }
+    identity ??= { key: pem('PRIVATE KEY', key), certificates: chain.join('') }
   }
   return { identity, trusted }
 }

@@ -1,4 +1,4 @@
-import { generateKeyPairSync } from 'node:crypto'
+import { generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -102,3 +102,12 @@ it('does not decrypt a trust store whose iteration count has another tag', () =>
   const store = sequence(der('02', '03'), sequence(data, der('a0', der('04', sequence(safe)))))
   expect(parseTrustStore(Buffer.from(store, 'hex'), 'x')).toBeNull()
 })
+
+it.for(['node-chain.p12', 'node.jks'])(
+  'trusts only the leaf of the key entry in the truststore %s, like Java',
+  (name) => {
+    const read = (file: string) =>
+      readFileSync(join(import.meta.dirname, '../../../../cluster/server/testdata/tls', file))
+    expect(parseTrustStore(read(name), 'secret')).toBe(new X509Certificate(read('node.pem')).toString())
+  },
+)

@@ -13,6 +13,8 @@ const KEY_BAG_LABELS: ReadonlyMap<string, string> = new Map([
   ['2a864886f70d010c0a0101', 'PRIVATE KEY'],
   ['2a864886f70d010c0a0102', 'ENCRYPTED PRIVATE KEY'],
 ])
+/** Bag attributes: Java's mark on a trusted entry, and the `localKeyId` that links a certificate to its key. */
+const TRUST_ATTRIBUTES: readonly string[] = ['6086480186f966adca7b0101', '2a864886f70d010915']
 const PBES2 = '2a864886f70d01050d'
 const CIPHERS: ReadonlyMap<string, readonly [name: string, keyBytes: number]> = new Map([
   ['60864801650304012a', ['aes-256-cbc', 32]],
@@ -33,6 +35,8 @@ interface Budget {
 interface Pkcs12Contents {
   readonly certificates: readonly string[]
   readonly keys: readonly string[]
+  /** The certificates that count if the file is a truststore. As in Java, the issuers of a key's own do not. */
+  readonly trusted: readonly string[]
 }
 
 /** Returns null if the password is wrong or the encryption predates Java 12. */
@@ -42,13 +46,19 @@ export function readPkcs12(bytes: Buffer, password: string): Pkcs12Contents | nu
     const safes = derValues(derContent(bytes, 0, 1, 1, 0, 0))
     const certificates: string[] = []
     const keys: string[] = []
+    const trusted: string[] = []
     for (const { content } of safes.flatMap((safe) => bagsOf(safe, password, budget))) {
       const type = hex(content, 0)
       const keyLabel = KEY_BAG_LABELS.get(type)
       if (keyLabel !== undefined) keys.push(pem(keyLabel, derContent(content, 1)))
-      else if (type === CERTIFICATE_BAG) certificates.push(pem('CERTIFICATE', derContent(content, 1, 0, 1, 0)))
+      if (type !== CERTIFICATE_BAG) continue
+      const certificate = pem('CERTIFICATE', derContent(content, 1, 0, 1, 0))
+      certificates.push(certificate)
+      const attributes = derValues(derValues(content)[2]?.content ?? Buffer.alloc(0))
+      if (attributes.some((attribute) => TRUST_ATTRIBUTES.includes(hex(attribute.content, 0))))
+        trusted.push(certificate)
     }
-    return { certificates, keys }
+    return { certificates, keys, trusted: keys.length === 0 ? certificates : trusted }
   } catch (error) {
     // Damaged bytes, or a wrong password, which gives random bytes.
     if (error instanceof RangeError || (error as NodeJS.ErrnoException).code?.startsWith('ERR_OSSL') === true) {
