@@ -33,7 +33,7 @@ const DEFINITE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.CORRUPT_MESSAGE,
 ])
 
-/** Virtual ms in which a running node must accept a batch. No fault lasts that long. */
+/** Virtual ms in which a running node must accept the next batch, even with a slow disk. */
 const DELIVERY_TIMEOUT_MS = 120_000
 
 export interface ProducerOptions {
@@ -86,7 +86,7 @@ export class Producer {
     if (this.#options.idempotent) await this.#ensureId()
     let pending = Array.from({ length: batches }, () => this.#batch(topicPartition))
     const { clock } = this.#client.world
-    const deadline = clock.monotonic() + DELIVERY_TIMEOUT_MS
+    let deadline = clock.monotonic() + DELIVERY_TIMEOUT_MS
     while (pending.length > 0) {
       // A broker that does not know the producer accepts any sequence number. If the first batch were refused, the
       // second would take its place. So send the first batch alone.
@@ -100,6 +100,7 @@ export class Producer {
       const givenUp = pending.some(
         ({ op }) => op.outcome === 'refused' || (op.outcome === 'unknown' && op.completed < Infinity),
       )
+      if (rest.length < pending.length) deadline = clock.monotonic() + DELIVERY_TIMEOUT_MS
       if (rest.length > 0 && !isDeleting() && clock.monotonic() > deadline) {
         throw new UnreachableError(
           `timed out waiting for ${topicPartition.topic}-${topicPartition.partition} to accept a batch from ${this.#client.name}`,
