@@ -184,8 +184,8 @@ export const callers: Readonly<Record<string, Caller>> = {
       const parts = [{ alg: 'EdDSA' }, { sub: 'alice', iat: 1, exp: 2 ** 33 }]
       const text = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')
       const token = `${text}.${sign(null, Buffer.from(text), keys.privateKey).toString('base64url')}`
-      const rules = { keysUrl: new URL(url), issuer: null, audience: [], userClaim: 'sub' }
-      return (await createSignedTokenCheck(rules as never, clock, silentLogger)(token)) !== null
+      const rules = { keysUrl: new URL(url), keysRefreshMs: 60_000, issuer: null, audience: [], userClaim: 'sub' }
+      return (await createSignedTokenCheck(rules as never, clock, silentLogger).check(token)) !== null
     },
     body: () => ({ keys: [keys.publicKey.export({ format: 'jwk' })] }),
   },

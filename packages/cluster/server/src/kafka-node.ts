@@ -218,6 +218,7 @@ async function open(context: NodeContext): Promise<NodeComponents> {
     await listeners.drain('broker', 0)
     await listeners.drain('controller', 0)
   })
+  await world.security?.loadTokenKeys()
   const formatted = options.formatIfEmpty === true && (await formatIfEmpty(options))
   const storage = await openStorage(config, logWorldOf(options))
   const { clusterId } = storage

@@ -41,6 +41,8 @@ export interface NodeSecurity {
   readonly reconfigure: (dynamic: ReadonlyMap<string, string>) => void
   readonly cryptography: Cryptography
   readonly signedTokens: (rules: TokenRules) => TokenCheck
+  /** Loads the keys for all results of `signedTokens`. Rejects with a ConfigError if some are unavailable. */
+  readonly loadTokenKeys: () => Promise<void>
   /** Rejects if the options are invalid. Tokens are requested only when a connection needs one. */
   readonly clientCredentials: (options: ClientCredentialsOptions) => Promise<OauthBearerOptions>
 }

@@ -195,15 +195,18 @@ class NodeAssessment {
 
   async #checkAuthentication(config: BrokerConfig): Promise<void> {
     const world = worldWithoutTls(config)
+    const report = (error: unknown): void => {
+      if (!(error instanceof ConfigError)) throw error
+      this.#reportError(error)
+    }
     for (const access of config.isBroker ? [accessToBrokers, accessToControllers] : [accessToControllers]) {
-      await access(world, config).catch((error: unknown) => {
-        if (!(error instanceof ConfigError)) throw error
-        this.#reportError(error)
-      })
+      await access(world, config).catch(report)
     }
     for (const listener of config.listeners) {
       this.#check(() => createAuthentication(config, listener, world, () => MetadataImage.EMPTY))
     }
+    // Only a local file may name a URL to request. A cluster's configs are external input.
+    if (this.#node.environment !== undefined) await world.security?.loadTokenKeys().catch(report)
   }
 
   #checkTls(config: BrokerConfig, listener: string): void {

@@ -22,6 +22,7 @@ export interface RealSecurity extends NodeSecurity {
 
 export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger): RealSecurity {
   const loadedCertificates: ListenerCertificates[] = []
+  const keyLoaders: (() => Promise<void>)[] = []
   const contextOf = memoize((listener) => {
     const certificates = new ListenerCertificates(config, listener, clock, logger)
     loadedCertificates.push(certificates)
@@ -46,7 +47,14 @@ export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger)
       return watchExpiry(names, (listener) => contextOf(listener)(), { clock, logger, metrics })
     },
     cryptography: nodeCryptography,
-    signedTokens: (rules) => createSignedTokenCheck(rules, clock, logger),
+    signedTokens: (rules) => {
+      const { check, loadKeys } = createSignedTokenCheck(rules, clock, logger)
+      keyLoaders.push(loadKeys)
+      return check
+    },
+    loadTokenKeys: async () => {
+      await Promise.all(keyLoaders.map((loadKeys) => loadKeys()))
+    },
     // Most nodes never load the client.
     clientCredentials: async (options) =>
       (await import('./client-credentials.ts')).createClientCredentialsLogin(options, logger),

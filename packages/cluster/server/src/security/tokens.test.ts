@@ -2,6 +2,7 @@
  * Authentication with signed tokens (OAUTHBEARER). `interop/security/tokens.test.ts` compares more of them with Apache
  * Kafka.
  */
+import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type Clock, silentLogger } from '@ottla/base'
@@ -9,7 +10,7 @@ import { Kafka } from '@ottla/client'
 import type { TokenCheck } from '@ottla/dispatch'
 import { BrokerConfig, MetadataImage } from '@ottla/metadata'
 import { exportJWK, exportSPKI, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
 import { localUserCheck } from './sasl-settings.ts'
 import { addressOf, loginAs, startSecured, WITH_USERS } from './secured.test-support.ts'
@@ -152,9 +153,9 @@ function checkWith(keysUrl: string, aheadMs = 0): TokenCheck {
   }
   return createSignedTokenCheck(
     { ...rules, keysUrl: new URL(keysUrl) },
-    { now: () => Date.now() + aheadMs } as Clock,
+    { now: () => Date.now() + aheadMs, monotonic: () => Date.now() } as Clock,
     silentLogger,
-  )
+  ).check
 }
 
 it('S30: a token cannot choose its own key or algorithm, and is valid only during its lifetime', async () => {
@@ -187,7 +188,37 @@ it('S31: without the keys of the provider, every token is rejected', async () =>
   expect(await checkWith('http://127.0.0.1:1/keys')(await token({}).sign(privateKey))).toBeNull()
 })
 
+it('keeps its keys during an outage of the provider, and drops a withdrawn key afterwards', async () => {
+  let body = JSON.stringify({ keys: [{ ...(await exportJWK(publicKey)), kid: 'first' }] })
+  let requests = 0
+  const provider = createServer((_, response) => response.end(body, () => requests++))
+  onTestFinished(() => void provider.close())
+  await once(provider.listen(0, '127.0.0.1'), 'listening')
+  vi.useFakeTimers({ toFake: ['Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const check = checkWith(`http://127.0.0.1:${(provider.address() as AddressInfo).port}`)
+  const valid = await token({}).sign(privateKey)
+  expect(await check(valid)).not.toBeNull()
+
+  body = 'Service Unavailable'
+  vi.setSystemTime(Date.now() + 60_000)
+  for (let login = 0; login < 3; login++) expect(await check(valid)).not.toBeNull()
+  expect(requests).toBe(2)
+
+  body = '{"keys":[]}'
+  vi.setSystemTime(Date.now() + 60_000)
+  expect(await check(valid)).toBeNull()
+})
+
 it.each([
+  [
+    {
+      [URL_KEY]: 'http://127.0.0.1:1/keys',
+      'sasl.oauthbearer.expected.issuer': 'a',
+      'sasl.oauthbearer.expected.audience': 'b',
+    },
+    `cannot load the keys of ${URL_KEY}`,
+  ],
   [{}, `set ${URL_KEY}`],
   [{ [URL_KEY]: 'ftp://a' }, 'expected an https, http or file URL'],
   [{ [URL_KEY]: 'https://a' }, 'set sasl.oauthbearer.expected.issuer'],
