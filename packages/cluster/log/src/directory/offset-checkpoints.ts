@@ -1,5 +1,5 @@
 /** Writes a log directory's checkpoints of recovery points, log start offsets, high watermarks and cleaner offsets. */
-import { DiskError } from '@ottla/base'
+import { awaitAll, DiskError } from '@ottla/base'
 import type { CurrentLog, CurrentLogs, LoadedOffsets, UnopenedLog } from '../manager/current-logs.ts'
 import type { CheckpointEntry } from '../types.ts'
 import type { CheckpointName, LogDir } from './log-dir.ts'
@@ -87,7 +87,8 @@ export class OffsetCheckpoints {
   async prepareNew(dir: LogDir): Promise<void> {
     if (!this.#outdated.has(dir)) return
     await this.writeInventory(dir)
-    for (const name of ALL_CHECKPOINTS) await this.write(dir, name)
+    // The broker applies no metadata meanwhile, so the flushes must not add up.
+    await awaitAll(ALL_CHECKPOINTS.map((name) => this.write(dir, name)))
     this.#outdated.delete(dir)
   }
 

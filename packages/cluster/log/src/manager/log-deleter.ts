@@ -1,7 +1,7 @@
 /**
  * Removes partitions from the broker. Their directories are renamed first, and removed later or kept for an operator.
  */
-import { awaitAll, DiskError } from '@ottla/base'
+import { awaitAll, DiskError, Semaphore } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
 import type { OffsetCheckpoints } from '../directory/offset-checkpoints.ts'
 import type { PartitionLog } from '../partition-log.ts'
@@ -18,10 +18,14 @@ export interface LogDeleterOptions {
   readonly onFailure: (dir: LogDir, error: Error) => void
 }
 
+/** Closing a log waits for its running flushes. Some of the node's 16 file I/O threads must remain for other logs. */
+const MAX_CONCURRENT_CLOSES = 12
+
 type OnRenamed = (dir: LogDir, path: string, log: PartitionLog) => void
 
 export class LogDeleter {
   readonly #options: LogDeleterOptions
+  readonly #permits = new Semaphore(MAX_CONCURRENT_CLOSES)
 
   constructor(options: LogDeleterOptions) {
     this.#options = options
@@ -73,14 +77,12 @@ export class LogDeleter {
     onRenamed: OnRenamed,
   ): Promise<void> {
     const { disk, random } = this.#options.world
+    await awaitAll(logs.map((log) => this.#permits.runExclusive(() => closeForRename(log))))
     const renamed = new Map<string, PartitionLog>()
     let failure: DiskError | null = null
     for (const log of logs) {
       const unique = random.bytes(16).toString('hex')
       const path = `${dir.path}/${suffixedDirName(log.topic, log.partition, unique, suffix)}`
-      // An operator may still need the renamed directory.
-      await log.writeBack()
-      await log.abandon()
       try {
         // On a full disk the log may not have a directory yet.
         if ((await disk.stat(log.dir)) === null) continue
@@ -102,4 +104,10 @@ export class LogDeleter {
     await Promise.all(Array.from(renamed, ([path, log]) => log.onRenamed(path)))
     if (failure !== null) throw failure
   }
+}
+
+async function closeForRename(log: PartitionLog): Promise<void> {
+  // An operator may still need the renamed directory.
+  await log.writeBack()
+  await log.abandon()
 }

@@ -2,7 +2,7 @@
 import { randomUuid } from '@ottla/base'
 import { mountCaseInsensitive, SimDisk, Trace } from '@ottla/io-sim'
 import { ErrorCode, setLeaderEpoch } from '@ottla/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { LogDir } from '../directory/log-dir.ts'
 import { readMetaProperties } from '../directory/meta-properties.ts'
 import {
@@ -349,6 +349,25 @@ describe('log manager', () => {
     }
     expect(await syncsOf(1)).toBeGreaterThan(0)
     expect(await syncsOf(20)).toBe(await syncsOf(1))
+  })
+
+  it('a deletion closes its logs concurrently, and then writes the checkpoints concurrently', async () => {
+    const world = makeWorld()
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
+    const topicId = randomUuid(world.random)
+    const logs = await world.clock.drive(Promise.all([0, 1].map((index) => manager.create('t', index, topicId))))
+    const [writtenBack, checkpointed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    vi.spyOn(logs[0]!, 'writeBack').mockReturnValue(writtenBack.promise)
+    const writeCheckpoint = vi.spyOn(manager.dirs[0]!, 'writeCheckpoint').mockReturnValue(checkpointed.promise)
+    const deleted = manager.delete(logs)
+    await world.clock.settle()
+    expect.soft(logs[1]!.state).toBe('closed')
+    writtenBack.resolve()
+    await world.clock.settle()
+    expect.soft(writeCheckpoint).toHaveBeenCalledTimes(4)
+    checkpointed.resolve()
+    await world.clock.drive(deleted)
   })
 
   it('a partition that cannot be renamed does not stop the others from being deleted', async () => {
