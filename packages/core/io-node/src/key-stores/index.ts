@@ -11,6 +11,9 @@ export { loadUntrustedKey, loadUntrustedKeySync } from './untrusted-key.ts'
 export { pemBlocks, readPkcs12 }
 
 const DER_SEQUENCE = 0x30
+/** Java selects a key for each handshake, so any fixed choice could be the wrong identity. */
+const SEVERAL_KEYS =
+  'has several private keys, but Ottla can use only one: remove the others with `keytool -delete -alias NAME`'
 
 /** Returns the private key and its certificate chain, or the problem as a phrase to follow the file's name. */
 export function parseKeyStore(
@@ -19,12 +22,16 @@ export function parseKeyStore(
   keyPassword: string | undefined,
 ): SecureContextOptions | string {
   const password = storePassword ?? ''
-  if (bytes[0] === DER_SEQUENCE) return { pfx: bytes, passphrase: password }
+  if (bytes[0] === DER_SEQUENCE) {
+    const keyCount = readPkcs12(bytes, password)?.keys.length ?? 0
+    return keyCount > 1 ? SEVERAL_KEYS : { pfx: bytes, passphrase: password }
+  }
   if (isJks(bytes)) {
     const contents = readJks(bytes, password, keyPassword ?? password)
     if (contents === null) return 'cannot be decrypted: check ssl.keystore.password and ssl.key.password'
-    if (contents.identity === null) return 'has no private key'
-    return { cert: contents.identity.certificates, key: contents.identity.key }
+    const [identity, ...others] = contents.identities
+    if (identity === undefined) return 'has no private key'
+    return others.length > 0 ? SEVERAL_KEYS : { cert: identity.certificates, key: identity.key }
   }
   const text = bytes.toString('latin1')
   const cert = pemBlocks(text, /CERTIFICATE/)

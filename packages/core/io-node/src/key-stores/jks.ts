@@ -7,8 +7,8 @@ const PRIVATE_KEY = 1
 const SHA1_BYTES = 20
 
 export interface JksContents {
-  /** The private key and its certificates as PEM. null if there is no key. */
-  readonly identity: { readonly key: string; readonly certificates: string } | null
+  /** The private keys and their certificates as PEM. */
+  readonly identities: { readonly key: string; readonly certificates: string }[]
   /** The trusted certificates as PEM. As in Java, they include each key's own certificate, but not its issuers. */
   readonly trusted: string
 }
@@ -51,7 +51,7 @@ function parseJks(bytes: Buffer, password: string | null, keyPassword: string | 
     readString()
     return pem('CERTIFICATE', take(readUint32()))
   }
-  let identity: JksContents['identity'] = null
+  const identities: JksContents['identities'] = []
   let trusted = ''
   for (let entriesLeft = readUint32(); entriesLeft > 0; entriesLeft--) {
     const kind = readUint32()
@@ -69,9 +69,9 @@ function parseJks(bytes: Buffer, password: string | null, keyPassword: string | 
     if (keyPassword === null) continue
     const key = decryptKey(derContent(encryptedKey, 0, 1), utf16(keyPassword))
     if (key === null) return null
-    identity ??= { key: pem('PRIVATE KEY', key), certificates: chain.join('') }
+    identities.push({ key: pem('PRIVATE KEY', key), certificates: chain.join('') })
   }
-  return { identity, trusted }
+  return { identities, trusted }
 }
 
 /** Sun's proprietary scheme: XOR with a hash chain seeded by the salt. A trailing digest verifies the password. */

@@ -111,3 +111,8 @@ it.for(['node-chain.p12', 'node.jks'])(
     expect(parseTrustStore(read(name), 'secret')).toBe(new X509Certificate(read('node.pem')).toString())
   },
 )
+
+it.for(['two-keys.p12', 'two-keys.jks'])('refuses to choose among the keys of %s', (name) => {
+  const bytes = readFileSync(join(import.meta.dirname, '../../../../cluster/server/testdata/tls', name))
+  expect(parseKeyStore(bytes, 'secret', undefined)).toMatch('several private keys')
+})
