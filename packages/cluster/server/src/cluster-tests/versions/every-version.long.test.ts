@@ -26,8 +26,8 @@ const CASES = [
 const SASL = ['SaslHandshake', 'SaslAuthenticate']
 /** They name a node that does not exist. */
 const MEMBERSHIP = ['UnregisterBroker', 'UnregisterController', 'AddRaftVoter', 'RemoveRaftVoter']
-/** They need a user, so they succeed only when a broker forwards them. */
-const TOKENS = ['CreateDelegationToken', 'RenewDelegationToken', 'ExpireDelegationToken']
+/** They need a user, and the controller listener here is anonymous. */
+const TOKENS = ['CreateDelegationToken', 'RenewDelegationToken', 'ExpireDelegationToken', 'DescribeDelegationToken']
 
 /** A controller refuses their old versions, which have no topic id or no endpoint type. */
 const OLD_VERSIONS = ['Fetch', 'DescribeCluster']
