@@ -214,12 +214,6 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     category: 'timing',
-    reason: 'It stops a controller without waiting for its registration, which is asynchronous in Kafka too',
-    error: /is not currently registered/,
-    tests: { 'server/KRaftClusterTest': ['testUnregisterController'] },
-  },
-  {
-    category: 'timing',
     reason:
       'If the consumer gets a position within its first 100 ms, closing it tries to commit for 30 s, as it does on Kafka',
     error: /should not wait for full timeout/,

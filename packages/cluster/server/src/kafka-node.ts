@@ -239,7 +239,7 @@ async function open(context: NodeContext): Promise<NodeComponents> {
   await listeners.serve('controller', { ...common, node, broker: null, controller: controller.services })
   await metadata.quorum.start()
   if (config.isController) closers.add('wait for stopping brokers', () => cluster.whenOtherBrokersStopped())
-  if (config.isController) registerController(context, cluster, metadata, listeners)
+  if (config.isController) registerController(context, cluster, listeners)
   if (!config.isBroker) {
     watchForSlowDisks(context, storage, metadata, null)
     return { clusterId, formatted, listeners, metadata, broker: null, tiering: null }

@@ -97,7 +97,7 @@ it.for([
   expect(response.errorCode).toBe(errorCode)
 })
 
-it('registers a running controller once metadata.version allows it', async () => {
+it('registers a running controller as soon as metadata.version allows it', async () => {
   const machine = await formatted(1, bootstrapRecords('3.6-IV2')!)
   const node = await machine.clock.drive(machine.start(CONFIG))
   const featureUpdates = [
@@ -106,6 +106,6 @@ it('registers a running controller once metadata.version allows it', async () =>
   await machine.clock.drive(
     node.broker.controller.send(UpdateFeaturesRequestType, createUpdateFeaturesRequest({ featureUpdates })),
   )
-  await machine.clock.runFor(3000)
+  await machine.clock.runFor(200)
   expect([...node.metadataImage.cluster.controllers.keys()]).toEqual([1])
 })

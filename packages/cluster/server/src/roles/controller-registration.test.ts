@@ -15,8 +15,11 @@ it('retries if the node cannot authenticate to the active controller', async () 
   const world = { clock, random: new SimRandom(1), logger: silentLogger }
   registerController(
     { options: { config, world }, closers: { add: () => {} } } as never,
-    { caughtUp: () => steps.shift()!(), controller: { send: () => responses.shift()!() } } as never,
-    { loader: { image: { features: { metadataVersion: 30 } } } } as never,
+    {
+      caughtUp: () => steps.shift()!(),
+      whenMetadataVersion: async () => {},
+      controller: { send: () => responses.shift()!() },
+    } as never,
     { addresses: new Map() } as never,
   )
   await clock.runFor(10_000)

@@ -20,7 +20,6 @@ import type { NodeListeners } from '../listeners/listeners.ts'
 import type { KafkaNodeOptions } from '../node-options.ts'
 import { protocolCodeOf } from '../security/listener-security.ts'
 import { controllerEndpoints } from '../storage/storage.ts'
-import type { NodeMetadata } from './metadata.ts'
 import type { NodeCluster } from './node-cluster.ts'
 
 const RETRY_BACKOFF_MS = 1000
@@ -32,7 +31,6 @@ const RETRY_BACKOFF_MS = 1000
 export function registerController(
   { options, closers }: NodeContext,
   cluster: NodeCluster,
-  { loader }: NodeMetadata,
   listeners: NodeListeners,
 ): void {
   const { world } = options
@@ -42,12 +40,9 @@ export function registerController(
   /** Returns the reason for a failure, or null. */
   const register = async (): Promise<string | null> => {
     await cluster.caughtUp()
+    // A new cluster has no metadata.version yet, and an older one has no record for the registration.
+    await cluster.whenMetadataVersion(CONTROLLER_REGISTRATIONS_SINCE)
     if (closed) return null
-    // An older metadata.version has no record for the registration, but may be upgraded at any time.
-    if ((loader.image.features.metadataVersion ?? 0) < CONTROLLER_REGISTRATIONS_SINCE) {
-      retryLater()
-      return null
-    }
     const { errorCode, errorMessage } = await cluster.controller.send(ControllerRegistrationRequestType, request)
     return errorCode === ErrorCode.NONE ? null : (errorMessage ?? errorInfo(errorCode).name)
   }
@@ -56,9 +51,6 @@ export function registerController(
     const error = await register().catch((reason: unknown) => reason)
     if (error === null || closed) return
     world.logger.log('warn', 'failed to register this controller; retrying', { retryMs: RETRY_BACKOFF_MS, error })
-    retryLater()
-  }
-  const retryLater = (): void => {
     timer = world.clock.schedule(RETRY_BACKOFF_MS, () => void attempt())
   }
   closers.add('controller registration', () => {

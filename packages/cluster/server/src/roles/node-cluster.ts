@@ -98,6 +98,13 @@ export class NodeCluster {
     }
   }
 
+  /** Resolves when `metadata.version` is at least `level`, or the node stops. */
+  async whenMetadataVersion(level: number): Promise<void> {
+    while (!this.#closed && (this.#metadata.loader.image.features.metadataVersion ?? 0) < level) {
+      await this.#waitForChange(CONTROLLER_TIMEOUT_MS)
+    }
+  }
+
   /**
    * Resolves when no other broker is in controlled shutdown, or after two seconds. Controlled shutdown needs an active
    * controller, which the last brokers would lack when the whole cluster stops.
