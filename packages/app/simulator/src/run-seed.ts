@@ -68,9 +68,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const quorum = new QuorumChecks((before, after) => {
     replicas.changed(before, after)
     if (onLine === undefined) return
-    for (const change of describeMetadataChanges(before, after)) {
-      onLine(`${world.clock.monotonic().toFixed(1)} metadata ${change}`)
-    }
+    for (const line of describeMetadataChanges(before, after, world.clock.monotonic())) onLine(line)
   })
   const cluster = new Cluster(world, {
     watch: (node) => quorum.watch(node),

@@ -123,7 +123,7 @@ function wasSilentBefore(ops: readonly Op<ConsumerHeartbeatOp>[], refused: Op<Co
   return sinceJoin.some((op, n) => n > 0 && op.completedMs - sinceJoin[n - 1]!.invokedMs >= CONSUMER_SESSION_MS)
 }
 
-/** A deposed coordinator accepts heartbeats until it learns of its successor, whose session timer is already running. */
+/** A deposed coordinator accepts heartbeats until it learns of its successor, whose session timer already runs. */
 function mayHaveRenewedAtFormerCoordinator(ops: readonly Op<ConsumerHeartbeatOp>[], refused: Op): boolean {
   return mayReachStaleBroker(ops.findLast(({ invoked }) => invoked < refused.invoked)!)
 }

@@ -84,7 +84,7 @@ function* lostPositions(history: History): Generator<string> {
   }
 }
 
-/** A lagging broker can serve a deleted namesake to ListOffsets and to Fetch before version 13, which lack topic ids. */
+/** A lagging broker can serve a deleted namesake to requests without topic ids: ListOffsets and an old Fetch. */
 function mayBeOfOlderTopic(history: History, { topicPartition, fetchOffset, invoked, broker }: Op<ReadOp>): boolean {
   if (!history.hasSeveralBrokers || !history.exemptions.allow('older-topic')) return false
   if (

@@ -15,7 +15,7 @@ export function createClientCredentialsLogin(options: ClientCredentialsOptions, 
         // The cache repeats the same error until its next attempt.
         if (error !== lastError) {
           logger.log('warn', 'cannot obtain an OAuth token for other nodes', { error: error.message })
-}
+        }
         lastError = error
         throw error.retriable ? new NetworkError(error.message, 'EPROVIDER', error) : error
       }

@@ -70,7 +70,7 @@ export function certificateOf(context: SecureContextOptions): X509Certificate | 
 }
 
 /**
- * Replaces `pfx` with `key` and `cert`, because Node would trust its authorities in addition to those of the truststore.
+ * Replaces `pfx` with `key` and `cert`, because Node would trust its authorities in addition to the truststore's.
  * Returns the problem instead, if the file has a legacy format. Throws if OpenSSL cannot load it.
  */
 export function withPemIdentity(context: SecureContextOptions): SecureContextOptions | string {

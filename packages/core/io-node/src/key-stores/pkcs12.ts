@@ -55,8 +55,9 @@ export function readPkcs12(bytes: Buffer, password: string): Pkcs12Contents | nu
       const certificate = pem('CERTIFICATE', derContent(content, 1, 0, 1, 0))
       certificates.push(certificate)
       const attributes = derValues(derValues(content)[2]?.content ?? Buffer.alloc(0))
-      if (attributes.some((attribute) => TRUST_ATTRIBUTES.includes(hex(attribute.content, 0))))
+      if (attributes.some((attribute) => TRUST_ATTRIBUTES.includes(hex(attribute.content, 0)))) {
         trusted.push(certificate)
+      }
     }
     return { certificates, keys, trusted: keys.length === 0 ? certificates : trusted }
   } catch (error) {
