@@ -11,6 +11,10 @@ describe('ssl.principal.mapping.rules', () => {
     ['RULE:^OU=.*$/x/L,DEFAULT', NAME],
     ['RULE:^.*O=([^,]+).*$/$1\\/x/L', 'example/x'],
     ['RULE:^OU=.*$/x/', null],
+    ['RULE:^.*O=([^,]+).*$/DOMAIN\\\\$1/', 'DOMAIN\\Example'],
+    ['RULE:^.*O=([^,]+).*$/\\$1/', '$1'],
+    ['RULE:^.*O=([^,]+).*$/$1@$2/', 'Example@$2'],
+    [`RULE:^.*O=([^,]+).*$/$\{missing}/,DEFAULT`, null],
   ])('%s', (text, expected) => {
     expect(parsePrincipalRules(text)!(NAME)).toBe(expected)
   })

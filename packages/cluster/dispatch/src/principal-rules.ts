@@ -18,8 +18,13 @@ export function parsePrincipalRules(text: string): PrincipalRules | null {
   }
   return (name) => {
     for (const rule of rules) {
-      const mapped = rule(name)
-      if (mapped !== null) return mapped
+      try {
+        const mapped = rule(name)
+        if (mapped !== null) return mapped
+      } catch {
+        // The replacement is invalid. A later rule must not give this client another identity.
+        return null
+      }
     }
     return null
   }
@@ -33,7 +38,10 @@ function compileRule([, isDefault, pattern, replacement, caseFlag]: RegExpExecAr
   } catch {
     return null
   }
-  const text = replacement!.replaceAll(/\\(.)/g, '$1')
+  // Kafka treats a reference to a group that does not exist as literal text.
+  const text = replacement!.replaceAll(/\\.|\$(\d)/g, (token, digit?: string) =>
+    Number(digit) > compiled.groupCount ? `\\${token}` : token,
+  )
   return (name) => {
     if (!compiled.matches(name)) return null
     const mapped = compiled.replaceAll(name, text)

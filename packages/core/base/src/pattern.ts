@@ -56,6 +56,10 @@ export class Pattern {
     return pattern
   }
 
+  get groupCount(): number {
+    return this.#compiled.groupCount()
+  }
+
   /** True if the whole string matches. */
   matches(text: string): boolean {
     return this.#compiled.matches(text)

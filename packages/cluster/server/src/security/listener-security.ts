@@ -82,7 +82,11 @@ export function createAuthentication(
   const text = String(config.ofListener(name, 'ssl.principal.mapping.rules'))
   const rules = parsePrincipalRules(text)
   if (rules === null) {
-    throw ConfigError.invalid('ssl.principal.mapping.rules', text, 'expected DEFAULT or RULE:PATTERN/REPLACEMENT/')
+    throw ConfigError.invalid(
+      'ssl.principal.mapping.rules',
+      text,
+      'expected DEFAULT or RULE:PATTERN/REPLACEMENT/, with a pattern in RE2 syntax, which has no lookaround',
+    )
   }
   return {
     principalOf: (transport) => {
