@@ -5,7 +5,7 @@ import { Kafka } from '@ottla/client'
 import { expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { runCommand } from '../harness/process.ts'
-import { freshKafka } from '../harness/targets/kafka.ts'
+import { freshKafka, JVM, serverJars } from '../harness/targets/kafka.ts'
 import { OTTLA } from '../harness/targets/local-nodes.ts'
 
 async function check(...args: string[]) {
@@ -67,6 +67,24 @@ test('Kafka 3.9 passes, with the defaults that have changed since', async () => 
   await target.stop()
   expect([of('blocker'), of('failed'), code]).toEqual(['', '', 0])
   expect(of('changed')).toContain('the default of log.message.timestamp.after.max.ms becomes 3600000')
+})
+
+test('ACLs whose host never matches on Kafka 3.9, but would on Ottla, are blockers', async () => {
+  const target = await freshKafka('3.9.2', {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+  })
+  const dormant = ['10.0.0.0/8', '::1', '::ffff:10.0.0.2']
+  const hosts = [...dormant, '*', '10.0.0.1', '0:0:0:0:0:0:0:1', 'app.example.com']
+  await runCommand('java', [
+    ...[...JVM, '-cp', serverJars('3.9.2'), 'kafka.admin.AclCommand', '--bootstrap-server', target.bootstrap],
+    ...['--add', '--allow-principal', 'User:alice', '--topic', 'orders'],
+    ...hosts.flatMap((host) => ['--allow-host', host]),
+  ])
+  const { code, of } = await check('-b', target.bootstrap)
+  await target.stop()
+  expect(hosts.filter((host) => of('blocker').includes(`host ${host} `))).toEqual(dormant)
+  expect(code).toBe(10)
 })
 
 test('a cluster on ZooKeeper is blocked', async () => {

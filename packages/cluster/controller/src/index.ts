@@ -1,3 +1,4 @@
+export { CIDR_ACLS_SINCE } from './acls/acl-control.ts'
 export { describeAcls } from './acls/describe-acls.ts'
 export { StandardAuthorizer } from './acls/standard-authorizer.ts'
 export type { ActiveController, ForwardedClient } from './active-controller.ts'

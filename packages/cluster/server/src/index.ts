@@ -16,7 +16,13 @@ export { KafkaNode } from './kafka-node.ts'
 export { createTopics, TopicError, type TopicSpec } from './lifecycle/create-topics.ts'
 export { ListenError } from './listeners/bound-port.ts'
 export { type OwnListener, ownListener, ownNetwork } from './listeners/own-listener.ts'
-export { assessAcls, assessFeatures, assessOverrides, assessReplicaCount } from './migration/assess-cluster.ts'
+export {
+  assessAclHosts,
+  assessAcls,
+  assessFeatures,
+  assessOverrides,
+  assessReplicaCount,
+} from './migration/assess-cluster.ts'
 export { assessNode, type NodeDescription } from './migration/assess-node.ts'
 export type { DescribedValues, Finding } from './migration/finding.ts'
 export type { Intercept, KafkaNodeOptions, NodeWorld } from './node-options.ts'

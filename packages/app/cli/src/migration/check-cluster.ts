@@ -1,7 +1,8 @@
 /** Collects what a running cluster reveals about itself. Sends only requests that describe or list. */
 import { type Kafka, KafkaError, partial } from '@ottla/client'
-import { ConfigResourceType, ConfigSource, isBrokerKey } from '@ottla/metadata'
+import { ConfigResourceType, ConfigSource, isBrokerKey, METADATA_VERSION } from '@ottla/metadata'
 import {
+  assessAclHosts,
   assessAcls,
   assessFeatures,
   assessNode,
@@ -113,7 +114,9 @@ async function checkAcls(kafka: Kafka, topics: readonly string[]): Promise<Findi
   const acls = await listAclBindings(kafka).catch(nullOn('SECURITY_DISABLED'))
   if (acls === null) return []
   const groups = (await kafka.admin().groups.list()).map(({ groupId }) => groupId)
+  const metadataVersion = (await kafka.admin().cluster.features()).find(({ name }) => name === METADATA_VERSION)
   return [
+    ...assessAclHosts(acls, metadataVersion?.supported.max ?? 0),
     ...assessAcls(acls, topics, groups),
     unchecked('brokers omit any topics that this user may not describe: make sure that it has DESCRIBE on all topics'),
   ]

@@ -29,7 +29,7 @@ import { isMatching, validateFilter } from './filter.ts'
 /** Kafka's limit for the records of one request. */
 const MAX_RECORDS = 10_000
 /** A node that supports 4.4-IV1 matches ACLs whose host is a network (KIP-1276). An older one ignores them. */
-const CIDR_ACLS_SINCE = 32
+export const CIDR_ACLS_SINCE = 32
 
 export class AclControl {
   readonly #state: ControllerState

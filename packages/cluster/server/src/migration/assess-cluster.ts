@@ -1,6 +1,7 @@
 /** Predicts how Ottla would treat the metadata of an Apache Kafka cluster. */
+import { parseIpNetwork } from '@ottla/base'
 import { DEFAULT_CONTROL_RESOURCES, isControlGroup, isControlTopic } from '@ottla/base/system-topics'
-import { MAX_BROKER_PARTITIONS_KEY } from '@ottla/controller'
+import { CIDR_ACLS_SINCE, MAX_BROKER_PARTITIONS_KEY } from '@ottla/controller'
 import { METADATA_VERSION, validateGroupConfigs, validateTopicConfigs } from '@ottla/metadata'
 import { type AclBinding, AclIndex, AclOperation, ResourceType } from '@ottla/protocol'
 import { DEFAULT_MAX_BROKER_PARTITIONS } from '../config/settings.ts'
@@ -49,6 +50,25 @@ export function assessReplicaCount(replicaCount: number): Finding[] {
   if (replicaCount < DEFAULT_MAX_BROKER_PARTITIONS) return []
   const message = `by default, a broker with ${DEFAULT_MAX_BROKER_PARTITIONS} replicas gets no new partitions: raise ${MAX_BROKER_PARTITIONS_KEY} on the controllers`
   return [{ kind: 'changed', message }]
+}
+
+/** Java's notation: no leading zeros, and all eight groups of an IPv6 address in lowercase. */
+const JAVA_ADDRESS = /^(((0|[1-9]\d*)(\.|$)){4}|(?!0:0:0:0:0:ffff:)((0|[1-9a-f][\da-f]*)(:|%.*|$)){8})$/
+
+/**
+ * Finds the ACLs that would begin to take effect. Kafka compares a host with the text of the client's address, and
+ * matches networks only since 4.4. `maxMetadataVersion` is the highest level that its brokers support.
+ */
+export function assessAclHosts(acls: readonly AclBinding[], maxMetadataVersion: number): Finding[] {
+  const dormant = acls.filter(({ host }) => {
+    if (parseIpNetwork(host) === null) return false
+    return host.includes('/') ? maxMetadataVersion < CIDR_ACLS_SINCE : !JAVA_ADDRESS.test(host)
+  })
+  const subjects = new Set(dormant.map(({ principal, host }) => `${principal} with the host ${host}`))
+  return Array.from(subjects, (subject) => ({
+    kind: 'blocker',
+    message: `the ACLs of ${subject} never match on this version of Apache Kafka, but would grant or deny access on Ottla: delete them, and add them again after the migration if they are intended`,
+  }))
 }
 
 /** Finds the principals that reach a control topic or group only through a wildcard or prefix. */
