@@ -251,8 +251,12 @@ export class ConfigControl {
   #validate(type: number, name: string, configs: ReadonlyMap<string, string>): void {
     try {
       if (type === ConfigResourceType.TOPIC) {
-        validateTopicConfigs(configs)
-        validateRemoteStorage(name, this.#state.configs(type, name), configs, this.resolver)
+        // A config that Kafka 4 has removed may still be stored. It is not described, so it must not block a change.
+        const stored = this.#state.configs(type, name)
+        validateTopicConfigs(
+          new Map([...configs].filter(([key, value]) => topicConfigs.has(key) || stored.get(key) !== value)),
+        )
+        validateRemoteStorage(name, stored, configs, this.resolver)
       } else if (type === ConfigResourceType.GROUP) {
         validateGroupConfigs(configs)
       } else if (type === ConfigResourceType.CLIENT_METRICS) {

@@ -9,6 +9,7 @@ import {
   createAllocateProducerIdsRequest,
   createAlterConfigsRequest,
   createAlterConfigsRequestAlterConfigsResource,
+  createConfigRecord,
   createCreatePartitionsRequest,
   createCreatePartitionsRequestCreatePartitionsTopic,
   createCreateTopicsRequest,
@@ -407,6 +408,17 @@ describe('configs', () => {
       errorMessage: 'Cannot update these configs dynamically: [log.retention.hours]',
     })
     expect((await alter(host, 4, '', [['log.retention.hours', 1, null]])).errorCode).toBe(0)
+  })
+
+  it('changes a topic that still has a config from Kafka 3', async () => {
+    const fields = { resourceType: 2, resourceName: 't', name: 'message.format.version', value: '2.8' }
+    const host = new TestHost({}, [
+      ...(await topic()).log,
+      { type: 'ConfigRecord', version: 0, record: createConfigRecord(fields) },
+    ])
+    await host.active.activate()
+    expect((await alter(host, 2, 't', [['retention.ms', 0, '5']])).errorCode).toBe(0)
+    expect((await alter(host, 2, 't', [[fields.name, 0, '3.0']])).errorCode).toBe(ErrorCode.INVALID_CONFIG)
   })
 
   it('writes broker configs again even if they did not change', async () => {

@@ -41,7 +41,7 @@ export function assessOverrides(type: 'topic' | 'group', overrides: DescribedVal
     }
     const error = configErrorOf(() => validate(new Map([[key, value]])))
     if (error === null) return assessKnownConfig(key)
-    const message = `${error.message}. Ottla does not support this, and would reject other changes to the ${type}'s configs: correct or delete it`
+    const message = `${error.message}. Ottla does not support this, and may reject other changes to the ${type}'s configs: correct it, replace it with its successor, or delete it`
     return [{ kind: 'changed', message }]
   })
 }
