@@ -10,9 +10,14 @@ const JVM_CONFIG = /ssl\.(protocol|secure\.random\.implementation)$/
 /** These tune Kerberos and the renewal of a node's own tokens. A node uses neither, so access is unaffected. */
 const UNUSED_LOGIN_CONFIG = /sasl\.(kerberos|login\.refresh)\./
 
+/** True if the config selects a listener's keystore or truststore. */
+export function isStoreConfig(name: string): boolean {
+  return STORE_CONFIG.test(name)
+}
+
 /** True if the config affects authentication or authorization, and a dynamic value for it would be ignored. */
 export function isStaticSecurityConfig(name: string): boolean {
-  if (STORE_CONFIG.test(name) || JVM_CONFIG.test(name) || UNUSED_LOGIN_CONFIG.test(name)) return false
+  if (isStoreConfig(name) || JVM_CONFIG.test(name) || UNUSED_LOGIN_CONFIG.test(name)) return false
   return AUTHORIZER_KEYS.includes(name) || SECURITY_CONFIG.test(name)
 }
 

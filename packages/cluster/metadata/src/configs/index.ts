@@ -23,7 +23,7 @@ export {
   userConfigs,
 } from './definitions.ts'
 export { loadConfigDocumentation } from './documentation.ts'
-export { isStaticSecurityConfig, validateDynamicSecurityConfigs } from './dynamic-security.ts'
+export { isStaticSecurityConfig, isStoreConfig, validateDynamicSecurityConfigs } from './dynamic-security.ts'
 export {
   type HostPort,
   type ListenerConfig,

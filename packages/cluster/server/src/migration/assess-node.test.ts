@@ -61,3 +61,8 @@ it.for<[string, Values, boolean]>([
   })
   expect(kinds.includes('blocker')).toBe(isBlocked)
 })
+
+it.for(['location', 'password'])('reports a dynamic keystore %s as unchecked, not as ignored', async (setting) => {
+  const kinds = await kindsOf({}, { [`listener.name.users.ssl.keystore.${setting}`]: 'value' })
+  expect(kinds).toEqual([...(await kindsOf({})), 'unchecked'])
+})

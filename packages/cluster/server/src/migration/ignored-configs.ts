@@ -1,4 +1,12 @@
-import { brokerConfigOf, findIgnoredConfig, isBrokerKey, isJvmOnly, isObsolete, noEffectReason } from '@ottla/metadata'
+import {
+  brokerConfigOf,
+  findIgnoredConfig,
+  isBrokerKey,
+  isJvmOnly,
+  isObsolete,
+  isStoreConfig,
+  noEffectReason,
+} from '@ottla/metadata'
 import type { DescribedValues, Finding } from './finding.ts'
 
 /** The finding for a config that Apache Kafka defines, if Ottla ignores it. */
@@ -25,6 +33,11 @@ export function assessStaticConfig(key: string, value: string | null): Finding[]
 
 /** The finding for a dynamic broker config, if Ottla ignores it. */
 export function assessDynamicConfig(key: string, value: string | null, properties: DescribedValues): Finding[] {
+  if (isStoreConfig(key)) {
+    const message =
+      'a broker does not start unless it can load these dynamic stores: set all of these values in server.properties too, and check that file on the node'
+    return [{ kind: 'unchecked', keys: [key], message }]
+  }
   const findings = assessStaticConfig(key, value)
   if (findings.length > 0 || noEffectReason(key) === null) return findings
   if (value !== null && properties.get(key)?.trim() === value.trim()) return []

@@ -193,22 +193,25 @@ it('starts with less security than the metadata log specifies only if told to', 
   await restart({ 'ottla.ignore.stored.security.configs': 'true' })
 })
 
-it('does not fall back to the static truststore when the dynamic one is unreadable', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'ottla-truststore-'))
+it.for([
+  ['truststore', 'ca.pem'],
+  ['keystore', 'node.pem'],
+] as const)('does not fall back to the static %s when the dynamic one is unreadable', async ([kind, file]) => {
+  const directory = mkdtempSync(join(tmpdir(), 'ottla-store-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const truststore = join(directory, 'ca.pem')
-  copyFileSync(certificate('ca.pem'), truststore)
+  const store = join(directory, file)
+  copyFileSync(certificate(file), store)
   const disk = new MemoryDisk(new NodeClock())
   {
     await using node = await startSecured('SSL', TLS, {}, { disk })
-    await using kafka = new Kafka({ brokers: [addressOf(node)], tls: { ca: readFileSync(truststore) } })
-    const set = { 'listener.name.clients.ssl.truststore.location': truststore }
+    await using kafka = new Kafka({ brokers: [addressOf(node)], tls: { ca: readFileSync(certificate('ca.pem')) } })
+    const set = { [`listener.name.clients.ssl.${kind}.location`]: store }
     await kafka.admin().configs.change({ type: 'broker', name: '1' }, { set })
   }
   const restart = (config = {}) => startSecured('SSL', { ...TLS, ...config }, {}, { disk }).then((node) => node.stop())
   await restart()
-  rmSync(truststore)
-  await expect(restart()).rejects.toThrow(truststore)
+  rmSync(store)
+  await expect(restart()).rejects.toThrow(store)
   await restart({ 'ottla.ignore.stored.security.configs': 'true' })
 })
 

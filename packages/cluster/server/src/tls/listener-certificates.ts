@@ -50,10 +50,8 @@ export class ListenerCertificates {
   /** Throws ConfigError if these dynamic configs of the node name certificates that must not be used. */
   check(dynamic: ReadonlyMap<string, string>): void {
     const overrides = this.#listenerOverrides(dynamic)
-    // An outdated keystore is harmless, but an outdated truststore may admit clients that the operator has excluded.
-    const hasTruststore = overrides.some(([key]) => key.includes('.ssl.truststore.'))
-    const accepted = hasTruststore ? this.#appliedOverridesJson : this.#overridesJson
-    if (JSON.stringify(overrides) !== accepted) this.#read(this.#withOverrides(overrides))
+    // Stores that failed to load are checked again, so that a broker does not start with the ones they replaced.
+    if (JSON.stringify(overrides) !== this.#appliedOverridesJson) this.#read(this.#withOverrides(overrides))
   }
 
   reconfigure(dynamic: ReadonlyMap<string, string>): void {
