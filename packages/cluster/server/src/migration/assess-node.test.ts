@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { certificate } from '../security/secured.test-support.ts'
 import { assessNode } from './assess-node.ts'
 
 type Values = Record<string, string | null>
@@ -65,4 +66,16 @@ it.for<[string, Values, boolean]>([
 it.for(['location', 'password'])('reports a dynamic keystore %s as unchecked, not as ignored', async (setting) => {
   const kinds = await kindsOf({}, { [`listener.name.users.ssl.keystore.${setting}`]: 'value' })
   expect(kinds).toEqual([...(await kindsOf({})), 'unchecked'])
+})
+
+it('reports an expired trust anchor, which Java still accepts', async () => {
+  const properties = {
+    ...BROKER,
+    'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:SSL',
+    'inter.broker.listener.name': 'PLAINTEXT',
+    'ssl.keystore.location': certificate('node.pem'),
+    'ssl.truststore.location': certificate('self-signed-expired.pem'),
+  }
+  const findings = await assessNode({ properties: new Map(Object.entries(properties)), environment: {} })
+  expect(findings).toContainEqual({ kind: 'blocker', message: expect.stringContaining('expired certificate') })
 })

@@ -45,6 +45,7 @@ import {
 import { nodeSecurity } from '../security/node-security.ts'
 import { usesClientCredentials } from '../security/token-login.ts'
 import { protocolOptions, readStores, storeFiles } from '../tls/key-stores.ts'
+import { certificatesIn, expiryMs } from '../tls/trust-anchors.ts'
 import { configErrorOf, type DescribedValues, type Finding } from './finding.ts'
 import { assessDynamicConfig, assessStaticConfig } from './ignored-configs.ts'
 
@@ -215,11 +216,22 @@ class NodeAssessment {
     const prefixes = ['ssl.', `listener.name.${listener.toLowerCase()}.ssl.`]
     const hasAllValues = !this.#unavailableKeys.some((key) => prefixes.some((prefix) => key.startsWith(prefix)))
     if (this.#node.environment !== undefined && hasAllValues && storeFiles(config, listener).every(existsSync)) {
-      this.#check(() => readStores(config, listener, new NodeClock().now()))
+      this.#check(() => this.#checkStores(config, listener))
     } else {
       this.#report(
         'unchecked',
         `the certificates of listener ${listener} are unavailable: check the properties file on the node itself`,
+      )
+    }
+  }
+
+  #checkStores(config: BrokerConfig, listener: string): void {
+    const nowMs = new NodeClock().now()
+    for (const entry of certificatesIn(readStores(config, listener, nowMs).ca)) {
+      if (expiryMs(entry) >= nowMs) continue
+      this.#report(
+        'blocker',
+        `listener ${listener} trusts the expired certificate ${JSON.stringify(entry.subject)}, which Ottla would reject: renew it, or remove it if no peer depends on it`,
       )
     }
   }

@@ -1,8 +1,9 @@
 /** Warns the operator before certificates expire. */
-import { X509Certificate } from 'node:crypto'
+import type { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
 import type { Clock, Logger, Metrics, Timer } from '@ottla/base'
 import { certificateOf } from '@ottla/io-node/key-stores'
+import { certificatesIn, expiryMs } from './trust-anchors.ts'
 
 const DAY_MS = 86_400_000
 const WARNING_PERIOD_MS = 30 * DAY_MS
@@ -54,10 +55,8 @@ export function watchExpiry(
 
 /** Considers only the listener's certificate chain, not the rest of the truststore. */
 function firstToExpire(context: SecureContextOptions): X509Certificate | undefined {
-  const pem = [context.cert, context.ca].filter((certificate) => typeof certificate === 'string').join('')
-  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
   // If an issuer was renewed, the truststore may have both certificates. The later one wins.
-  const issuers = blocks.flatMap(tryParse).sort((a, b) => expiryMs(b) - expiryMs(a))
+  const issuers = [context.cert, context.ca].flatMap(certificatesIn).sort((a, b) => expiryMs(b) - expiryMs(a))
   const chain: X509Certificate[] = []
   for (let next = certificateOf(context); next !== undefined && !chain.includes(next); ) {
     const issued: X509Certificate = next
@@ -65,17 +64,4 @@ function firstToExpire(context: SecureContextOptions): X509Certificate | undefin
     next = issuers.find((issuer) => issued.checkIssued(issuer))
   }
   return chain.sort((a, b) => expiryMs(a) - expiryMs(b))[0]
-}
-
-/** TLS skips a block of the truststore that it cannot read, so that block is not in use. */
-function tryParse(block: string): X509Certificate[] {
-  try {
-    return [new X509Certificate(block)]
-  } catch {
-    return []
-  }
-}
-
-function expiryMs(certificate: X509Certificate): number {
-  return certificate.validToDate.getTime()
 }

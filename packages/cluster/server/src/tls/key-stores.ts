@@ -11,6 +11,7 @@ import {
 } from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { cipherList } from './cipher-suites.ts'
+import { withoutExpiredIntermediates } from './trust-anchors.ts'
 
 const TLS_VERSIONS: readonly string[] = ['TLSv1.2', 'TLSv1.3']
 const MAX_STORE_BYTES = 16 * 1024 * 1024
@@ -60,9 +61,10 @@ export function readStores(
       `listener ${listener}: the certificate in ${location} expired at ${expiry.toISOString()}, so no client would accept it: replace it with a new one`,
     )
   }
+  if (typeof context.ca !== 'string') return context
   // As in Java, every truststore entry is a trust anchor. This also makes OpenSSL compare a self-signed certificate
   // with all entries that have its subject, instead of only the first.
-  return context.ca === undefined ? context : { ...context, allowPartialTrustChain: true }
+  return { ...context, ca: withoutExpiredIntermediates(context.ca, nowMs), allowPartialTrustChain: true }
 }
 
 /** The listener's private key file if it is world-readable, or null. */

@@ -4,6 +4,7 @@ import type { Clock, Logger } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
 import { readStores, storeFiles, worldReadableKeyFile } from './key-stores.ts'
 import { checkReplacement } from './replacement.ts'
+import { certificatesIn, expiryMs } from './trust-anchors.ts'
 
 /** The minimum interval between checks for changed files. New connections trigger the checks. */
 const POLL_INTERVAL_MS = 1000
@@ -23,6 +24,8 @@ export class ListenerCertificates {
   #contextOptions: SecureContextOptions
   #lastFingerprint: string
   #nextPollMs: number
+  /** When the next entry of the truststore expires, which requires a reload. */
+  #trustExpiryMs: number
 
   /** Throws ConfigError. */
   constructor(config: BrokerConfig, listener: string, clock: Clock, logger: Logger) {
@@ -32,6 +35,7 @@ export class ListenerCertificates {
     this.#clock = clock
     this.#logger = logger
     this.#contextOptions = readStores(config, listener, clock.now())
+    this.#trustExpiryMs = this.#nextTrustExpiryMs()
     this.#lastFingerprint = this.#fingerprint()
     this.#nextPollMs = clock.monotonic() + POLL_INTERVAL_MS
     const exposedKeyFile = worldReadableKeyFile(config, listener)
@@ -85,7 +89,7 @@ export class ListenerCertificates {
     const listener = this.#listener
     this.#nextPollMs = this.#clock.monotonic() + POLL_INTERVAL_MS
     const state = this.#fingerprint()
-    if (state === this.#lastFingerprint) return
+    if (state === this.#lastFingerprint && this.#clock.now() <= this.#trustExpiryMs) return
     this.#lastFingerprint = state
     try {
       this.#contextOptions = this.#read(this.#config)
@@ -98,6 +102,12 @@ export class ListenerCertificates {
         error,
       })
     }
+    this.#trustExpiryMs = this.#nextTrustExpiryMs()
+  }
+
+  #nextTrustExpiryMs(): number {
+    const expiries = certificatesIn(this.#contextOptions.ca).map(expiryMs)
+    return Math.min(...expiries.filter((timeMs) => timeMs >= this.#clock.now()))
   }
 
   #fingerprint(): string {

@@ -1,8 +1,9 @@
 /** Validates new certificates before they replace working ones. */
-import { X509Certificate } from 'node:crypto'
+import type { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
 import { certificateOf } from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
+import { certificatesIn } from './trust-anchors.ts'
 
 /** Throws ConfigError if clients or nodes that accept the old certificate would reject the new one (KIP-978). */
 export function checkReplacement(
@@ -58,10 +59,4 @@ function isTrusted(leaf: X509Certificate, { ca, cert }: SecureContextOptions): b
     }
   }
   return false
-}
-
-function certificatesIn(pem: unknown): X509Certificate[] {
-  const blocks =
-    typeof pem === 'string' ? pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) : null
-  return (blocks ?? []).map((block) => new X509Certificate(block))
 }

@@ -1,9 +1,11 @@
 /** Listeners with TLS, on the real network. */
+
+import { X509Certificate } from 'node:crypto'
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ConnectionOptions, connect, type PeerCertificate } from 'node:tls'
-import { silentLogger } from '@ottla/base'
+import { type Clock, silentLogger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { NodeClock, NodeNetwork } from '@ottla/io-node'
 import { PeerConnection } from '@ottla/net'
@@ -240,6 +242,25 @@ describe('a truststore', () => {
     transport.destroy()
     const impostor = await start({ 'ssl.keystore.location': certificate('self-signed-3.pem') })
     await expect(peer.connect(impostor.addresses.get('CLIENTS')!)).rejects.toThrow('self-signed')
+  })
+
+  const withExpiredEntry = { ...TLS, 'ssl.truststore.location': certificate('expired-intermediate.pem') }
+
+  it('does not let an expired intermediate authority hide the renewed one that a client sends', async () => {
+    const node = await start({ ...withExpiredEntry, 'ssl.client.auth': 'required' })
+    expect(await isServed(node, identity('renewed-chain'))).toBe(true)
+    expect(await isServed(node, identity('alice'))).toBe(false)
+  })
+
+  it('drops an intermediate authority that expires while the node runs', async () => {
+    const { config } = await start(withExpiredEntry)
+    const intermediate = new X509Certificate(pem('expired-intermediate'))
+    let nowMs = intermediate.validToDate.getTime() - 5000
+    const clock = { now: () => nowMs, monotonic: () => nowMs } as Clock
+    const context = nodeSecurity(config, clock, silentLogger).certificates('CLIENTS')
+    expect(context().ca).toContain(intermediate.toString())
+    nowMs += 10_000
+    expect(context().ca).not.toContain(intermediate.toString())
   })
 
   const startWithPkcs12 = (keystore: string): Promise<KafkaNode> =>
