@@ -100,7 +100,14 @@ function keyStore(config: BrokerConfig, listener: string): SecureContextOptions 
 
 function trustStore(config: BrokerConfig, listener: string): SecureContextOptions {
   const inline = textOf(config, listener, 'ssl.truststore.certificates')
-  if (inline !== undefined) return { ca: pemBlocks(inline, /CERTIFICATE/) }
+  if (inline !== undefined) {
+    const ca = pemBlocks(inline, /CERTIFICATE/)
+    // Node would take an empty value for a request to trust the system's authorities.
+    if (ca !== '') return { ca }
+    throw new ConfigError(
+      `listener ${listener}: ssl.truststore.certificates contains no PEM certificate: use ssl.truststore.location for a file`,
+    )
+  }
   const file = textOf(config, listener, 'ssl.truststore.location')
   if (file === undefined) return {}
   const bytes = readStore(file, 'ssl.truststore.location')

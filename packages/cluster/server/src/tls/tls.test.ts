@@ -167,6 +167,7 @@ describe('a listener with SSL', () => {
       'check ssl.keystore.password and ssl.key.password',
     ],
     [{ 'ssl.keystore.location': certificate('expired.pem') }, 'expired.pem expired at 20'],
+    [{ ...TLS, 'ssl.truststore.certificates': '/etc/ca.pem' }, 'contains no PEM certificate'],
     [{ ...TLS, 'ssl.enabled.protocols': 'TLSv1.1' }, 'choose from TLSv1.2, TLSv1.3'],
     [{ ...TLS, 'ssl.cipher.suites': 'TLS_RSA_WITH_NULL_MD5' }, 'Ottla does not support this cipher suite'],
     [{ ...TLS, 'ssl.principal.mapping.rules': 'RULE:(/x/' }, 'expected DEFAULT or RULE:PATTERN/REPLACEMENT/'],
