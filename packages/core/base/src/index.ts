@@ -38,6 +38,7 @@ export {
 export { addToGroup, groupBy } from './group-by.ts'
 export { Heap } from './heap.ts'
 export {
+  canonicalIpAddress,
   clientNetworkOf,
   type IpAddress,
   type IpNetwork,

@@ -19,6 +19,15 @@ export function parseIpAddress(text: string): IpAddress | null {
   return value >> 32n === 0xffffn ? { bits: 32, value: value & 0xffff_ffffn } : { bits: 128, value }
 }
 
+/** An address in Java's notation, which has all eight groups of an IPv6 address. Returns null if it is invalid. */
+export function canonicalIpAddress(text: string): string | null {
+  const address = parseIpAddress(text)
+  if (address === null) return null
+  const { bits, value } = address
+  if (bits === 32) return [24n, 16n, 8n, 0n].map((shift) => (value >> shift) & 0xffn).join('.')
+  return [112n, 96n, 80n, 64n, 48n, 32n, 16n, 0n].map((shift) => ((value >> shift) & 0xffffn).toString(16)).join(':')
+}
+
 /** Parses CIDR notation, such as `10.0.0.0/8`, or a single address. Returns null if it is invalid. */
 export function parseIpNetwork(text: string): IpNetwork | null {
   const [host = '', length, ...rest] = text.split('/', 3)

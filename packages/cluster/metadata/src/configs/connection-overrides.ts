@@ -1,27 +1,26 @@
+import { canonicalIpAddress } from '@ottla/base'
 import { ConfigError } from './definition.ts'
 
 const OVERRIDES_CONFIG = 'max.connections.per.ip.overrides'
 
 /**
- * Parses `max.connections.per.ip.overrides`, for example `10.0.0.7:100,localhost:20`, to limits by IP address.
- * `localhost` means both loopback addresses. Throws ConfigError for other host names, because Ottla does not look them
- * up.
+ * Parses `max.connections.per.ip.overrides`, for example `10.0.0.7:100,localhost:20`, to limits by
+ * `canonicalIpAddress`. `localhost` means both loopback addresses. Other host names are invalid, because Ottla does not
+ * look them up. An invalid entry is passed to `onInvalid` and skipped, or else throws ConfigError.
  */
-export function parseConnectionOverrides(text: string): Map<string, number> {
+export function parseConnectionOverrides(text: string, onInvalid?: (error: ConfigError) => void): Map<string, number> {
+  const reject = (reason: string): void => {
+    const error = ConfigError.invalid(OVERRIDES_CONFIG, text, reason)
+    if (onInvalid === undefined) throw error
+    onInvalid(error)
+  }
   const limits = new Map<string, number>()
   for (const pair of text.split(',').filter((part) => part.trim() !== '')) {
     const [, host = '', limit = ''] = /^\s*(.*?)\s*:\s*\+?(\d+)\s*$/.exec(pair) ?? []
-    if (limit === '') throw ConfigError.invalid(OVERRIDES_CONFIG, text, `expected address:limit, not "${pair.trim()}"`)
-    if (host === 'localhost') {
-      for (const ip of ['127.0.0.1', '::1']) limits.set(ip, Number(limit))
-    } else if (/^\d+(\.\d+){3}$/.test(host) || /^[\da-f]*:[\da-f:.]*$/i.test(host)) {
-      limits.set(host.toLowerCase(), Number(limit))
-    } else {
-      throw ConfigError.invalid(
-        OVERRIDES_CONFIG,
-        text,
-        `"${host}" is not an IP address, and Ottla does not resolve host names`,
-      )
+    for (const address of (host === 'localhost' ? ['127.0.0.1', '::1'] : [host]).map(canonicalIpAddress)) {
+      if (limit === '') reject(`expected address:limit, not "${pair.trim()}"`)
+      else if (address === null) reject(`"${host}" is not an IP address, and Ottla does not resolve host names`)
+      else limits.set(address, Number(limit))
     }
   }
   return limits

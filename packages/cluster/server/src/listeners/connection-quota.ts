@@ -1,3 +1,4 @@
+import { canonicalIpAddress, type Logger } from '@ottla/base'
 import { type ConfigResolver, parseConnectionOverrides } from '@ottla/metadata'
 
 /** Kafka's default for `max.connections`. */
@@ -25,6 +26,7 @@ export function connectionQuota(
   others: OtherConnections,
   isInterBrokerOnly: boolean,
   defaultLimit: number,
+  logger: Pick<Logger, 'log'>,
 ): ConnectionQuota {
   const number = (name: string): number => Number(configs.brokerValue(name))
   const listenerLimitKey = `listener.name.${listener.toLowerCase()}.max.connections`
@@ -40,9 +42,12 @@ export function connectionQuota(
       const text = configs.brokerValue('max.connections.per.ip.overrides') ?? ''
       if (text !== overridesText) {
         overridesText = text
-        overrides = parseConnectionOverrides(text)
+        // An Apache Kafka node may have stored a host name.
+        overrides = parseConnectionOverrides(text, ({ message }) =>
+          logger.log('error', 'ignoring a connection limit', { listener, error: message }),
+        )
       }
-      return (overrides.get(ip) ?? number('max.connections.per.ip')) - others.from(ip)
+      return (overrides.get(canonicalIpAddress(ip) ?? ip) ?? number('max.connections.per.ip')) - others.from(ip)
     },
   }
 }

@@ -1,5 +1,5 @@
 /** Limits the connection creation rate per role of a node, listener and address. */
-import { type Clock, WindowedRate } from '@ottla/base'
+import { type Clock, canonicalIpAddress, WindowedRate } from '@ottla/base'
 import { type BrokerConfig, type ClientQuotasImage, type ConfigResolver, clientQuotaKey } from '@ottla/metadata'
 import type { Admission } from '@ottla/net'
 
@@ -84,8 +84,8 @@ function configuredLimit(configs: Pick<ConfigResolver, 'brokerValue'>, name: str
 /** The quota of the address, or else the default of all addresses. null if there is none. */
 function ipQuota(ip: string, { entities }: ClientQuotasImage): number | null {
   if (entities.size === 0) return null
-  const names = ip === '::1' || ip.startsWith('127.') ? [ip, 'localhost', null] : [ip, null]
-  for (const name of names) {
+  const aliases = ip === '::1' || ip.startsWith('127.') ? ['localhost'] : []
+  for (const name of [ip, canonicalIpAddress(ip) ?? ip, ...aliases, null]) {
     const limit = entities.get(clientQuotaKey(new Map([['ip', name]])))?.quotas.get('connection_creation_rate')
     if (limit !== undefined) return limit
   }

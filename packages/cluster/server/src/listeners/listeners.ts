@@ -134,7 +134,14 @@ export class NodeListeners {
         pool: this.#pool,
         memory: this.#memory,
         readBuffer: this.#readBuffer,
-        ...connectionQuota(configs, name, this.#connectionsOfOthers(bound), isInterBrokerOnly, defaultLimit),
+        ...connectionQuota(
+          configs,
+          name,
+          this.#connectionsOfOthers(bound),
+          isInterBrokerOnly,
+          defaultLimit,
+          world.logger,
+        ),
         admit: (ip) => rates.admit(ip, name, configs, options.image().clientQuotas, isInterBrokerOnly),
       })
     }

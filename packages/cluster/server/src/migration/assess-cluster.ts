@@ -1,5 +1,5 @@
 /** Predicts how Ottla would treat the metadata of an Apache Kafka cluster. */
-import { parseIpNetwork } from '@ottla/base'
+import { canonicalIpAddress, parseIpNetwork } from '@ottla/base'
 import { DEFAULT_CONTROL_RESOURCES, isControlGroup, isControlTopic } from '@ottla/base/system-topics'
 import { CIDR_ACLS_SINCE, MAX_BROKER_PARTITIONS_KEY } from '@ottla/controller'
 import { METADATA_VERSION, validateGroupConfigs, validateTopicConfigs } from '@ottla/metadata'
@@ -52,9 +52,6 @@ export function assessReplicaCount(replicaCount: number): Finding[] {
   return [{ kind: 'changed', message }]
 }
 
-/** Java's notation: no leading zeros, and all eight groups of an IPv6 address in lowercase. */
-const JAVA_ADDRESS = /^(((0|[1-9]\d*)(\.|$)){4}|(?!0:0:0:0:0:ffff:)((0|[1-9a-f][\da-f]*)(:|%.*|$)){8})$/
-
 /**
  * Finds the ACLs that would begin to take effect. Kafka compares a host with the text of the client's address, and
  * matches networks only since 4.4. `maxMetadataVersion` is the highest level that its brokers support.
@@ -62,7 +59,7 @@ const JAVA_ADDRESS = /^(((0|[1-9]\d*)(\.|$)){4}|(?!0:0:0:0:0:ffff:)((0|[1-9a-f][
 export function assessAclHosts(acls: readonly AclBinding[], maxMetadataVersion: number): Finding[] {
   const dormant = acls.filter(({ host }) => {
     if (parseIpNetwork(host) === null) return false
-    return host.includes('/') ? maxMetadataVersion < CIDR_ACLS_SINCE : !JAVA_ADDRESS.test(host)
+    return host.includes('/') ? maxMetadataVersion < CIDR_ACLS_SINCE : host.split('%')[0] !== canonicalIpAddress(host)
   })
   const subjects = new Set(dormant.map(({ principal, host }) => `${principal} with the host ${host}`))
   return Array.from(subjects, (subject) => ({

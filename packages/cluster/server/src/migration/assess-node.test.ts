@@ -79,3 +79,7 @@ it('reports an expired trust anchor, which Java still accepts', async () => {
   const findings = await assessNode({ properties: new Map(Object.entries(properties)), environment: {} })
   expect(findings).toContainEqual({ kind: 'blocker', message: expect.stringContaining('expired certificate') })
 })
+
+it('reports a host name in dynamic connection limits', async () => {
+  expect(await kindsOf({}, { 'max.connections.per.ip.overrides': 'app:10' })).toContain('blocker')
+})

@@ -17,6 +17,7 @@ import {
   findIgnoredConfig,
   isBrokerKey,
   MetadataImage,
+  parseConnectionOverrides,
   STANDARD_AUTHORIZER,
 } from '@ottla/metadata'
 import { httpAddressOf, metricsPortOf } from '../config/http-ports.ts'
@@ -162,6 +163,7 @@ class NodeAssessment {
     }
     for (const [key, value] of dynamicConfigs) {
       this.#check(() => refuseIgnoredStoredConfigs(config, new Map([[key, value ?? UNAVAILABLE_VALUE]])))
+      if (key === 'max.connections.per.ip.overrides') this.#check(() => parseConnectionOverrides(value ?? ''))
     }
   }
 
