@@ -216,6 +216,10 @@ export class ReplicaChecks {
         log.endOffset < committed ? this.damagedReplicas.exemptionOf(node, `${name}-${partition}`) : null
       if (exemption !== null) this.#history.exemptions.use(exemption)
       else this.#rules.must(rule, log.endOffset >= committed, () => `${text()}, but ${committed} is committed`)
+      // `LogOnDisk` stops at a corrupt batch, whereas a leader that has not noticed it stores new records after it.
+      if (exemption === 'flipped-bit' && node.id === leader) {
+        longest = Math.max(longest, node.running?.broker.replicas.get(id, partition)?.log?.storedOffset ?? 0)
+      }
       for (const { baseOffset, endOffset, bytes } of batches) {
         if (baseOffset < deletable || endOffset > committed || this.#compared.has(bytes)) continue
         this.#compared.add(bytes)
