@@ -76,11 +76,9 @@ test('ACLs whose host never matches on Kafka 3.9, but would on Ottla, are blocke
   })
   const dormant = ['10.0.0.0/8', '::1', '::ffff:10.0.0.2']
   const hosts = [...dormant, '*', '10.0.0.1', '0:0:0:0:0:0:0:1', 'app.example.com']
-  await runCommand('java', [
-    ...[...JVM, '-cp', serverJars('3.9.2'), 'kafka.admin.AclCommand', '--bootstrap-server', target.bootstrap],
-    ...['--add', '--allow-principal', 'User:alice', '--topic', 'orders'],
-    ...hosts.flatMap((host) => ['--allow-host', host]),
-  ])
+  const tool = [...JVM, '-cp', serverJars('3.9.2'), 'kafka.admin.AclCommand', '--bootstrap-server', target.bootstrap]
+  const grant = ['--add', '--allow-principal', 'User:alice', '--topic', 'orders']
+  await runCommand('java', [...tool, ...grant, ...hosts.flatMap((host) => ['--allow-host', host])])
   const { code, of } = await check('-b', target.bootstrap)
   await target.stop()
   expect(hosts.filter((host) => of('blocker').includes(`host ${host} `))).toEqual(dormant)

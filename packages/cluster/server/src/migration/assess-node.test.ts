@@ -77,7 +77,7 @@ it('reports an expired trust anchor, which Java still accepts', async () => {
     'ssl.truststore.location': certificate('self-signed-expired.pem'),
   }
   const findings = await assessNode({ properties: new Map(Object.entries(properties)), environment: {} })
-  expect(findings).toContainEqual({ kind: 'blocker', message: expect.stringContaining('expired certificate') })
+  expect(findings.find(({ message }) => message.includes('expired certificate'))?.kind).toBe('blocker')
 })
 
 it('reports a host name in dynamic connection limits', async () => {
