@@ -69,9 +69,9 @@ function metric(name: string, tag: string, value: string): number {
 const fetches = (): number => metric('RequestsPerSec', 'request', 'FetchConsumer')
 const connections = (): number => metric('connection-count', 'listener', 'PLAINTEXT')
 
-it('a client that sends nothing is disconnected after 10 seconds', async () => {
+it('a client that sends nothing is disconnected after 30 seconds', async () => {
   const peer = await raw()
-  await machine.clock.runFor(9 * SECOND_MS)
+  await machine.clock.runFor(29 * SECOND_MS)
   expect(peer.closed).toBe(false)
   await machine.clock.runFor(2 * SECOND_MS)
   expect(peer.closed).toBe(true)
