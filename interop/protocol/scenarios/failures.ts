@@ -32,7 +32,14 @@ export const requestTimeout: Scenario = {
       60_000,
     )
     const { offset } = await settles(driver, 'offsetAt', { topic, partition: 0, at: 'latest' }, () => true)
-    const read = await driver.call('consume', { topic, partition: 0, from: { at: 'start' }, count: offset })
+    // The fencing can also come this late. Platformatic's consumer then retries ListOffsets with the old leader epoch.
+    const read = await settles(
+      driver,
+      'consume',
+      { topic, partition: 0, from: { at: 'start' }, count: offset },
+      ({ records }) => records.length > 0,
+      90_000,
+    )
     // The server may have received the request that timed out, because it was sent before the server stopped reading.
     assert.deepEqual(
       [...new Set(values(read.records))].filter((value) => value !== 'lost'),
