@@ -73,7 +73,8 @@ const COMMANDS: readonly Command[] = [
     'retention.ms=5',
   ),
   ...onBoth(CONFIGS, '--alter', ...ALL_BROKERS, '--add-config', 'no.such=1'),
-  ...onBoth(CONFIGS, '--alter', ...ALL_BROKERS, '--add-config', 'log.retention.ms=x'),
+  // Kafka's controller stores this value although brokers ignore it. Ottla's controller rejects it.
+  ['broker', CONFIGS, '--alter', ...ALL_BROKERS, '--add-config', 'log.retention.ms=x'],
   ...onBoth(CONFIGS, '--describe', '--entity-type', 'client-metrics'),
   ...onBoth(
     CONFIGS,

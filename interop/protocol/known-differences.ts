@@ -15,6 +15,7 @@ export const onPurpose: readonly string[] = [
   'A request of a transactional producer waits up to half a second for the end of its last transaction. Apache Kafka responds with CONCURRENT_TRANSACTIONS, and the client tries again after a pause.',
   'An acknowledged DeleteRecords survives `kill -9`. Apache Kafka may forget it for up to a minute.',
   'Requests are limited to 4 MiB, or 16 MiB for JoinGroup and SyncGroup. Only Produce may reach `socket.request.max.bytes`.',
+  'A controller rejects a broker config that is invalid or not dynamic. With `--bootstrap-controller`, Apache Kafka stores it, and its brokers ignore it.',
   'During an election, a controller delays DescribeCluster by up to 3 s. Apache Kafka responds without an active controller, after which the calls of a Java admin client time out.',
   'A client must send its first request within 30 s, complete each request within 30 s, and read a response within 60 s.',
   'A tagged field must have exactly the length that it announces, and a message has at most 10,000 of them.',
