@@ -218,7 +218,7 @@ export class ReplicaChecks {
       else this.#rules.must(rule, log.endOffset >= committed, () => `${text()}, but ${committed} is committed`)
       // `LogOnDisk` stops at a corrupt batch, whereas a leader that has not noticed it stores new records after it.
       if (exemption === 'flipped-bit' && node.id === leader) {
-        longest = Math.max(longest, node.running?.broker.replicas.get(id, partition)?.log?.storedOffset ?? 0)
+        longest = Math.max(longest, storedOffsetOn(node, id, partition))
       }
       for (const { baseOffset, endOffset, bytes } of batches) {
         if (baseOffset < deletable || endOffset > committed || this.#compared.has(bytes)) continue
@@ -243,4 +243,8 @@ export class ReplicaChecks {
     this.#logs.set(key, log)
     return log
   }
+}
+
+function storedOffsetOn({ running }: NodeProcess, topicId: string, partition: number): number {
+  return running?.broker.replicas.get(topicId, partition)?.log?.storedOffset ?? 0
 }
