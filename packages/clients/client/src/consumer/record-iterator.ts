@@ -21,9 +21,10 @@ export interface IteratorHost<R extends ConsumerRecord<unknown, unknown>> {
 const DONE = { done: true, value: undefined } as const
 /**
  * A generator that awaits before its loop hides its caller until it resumes from its first `yield`, which a filter can
- * delay. Capturing a stack is too slow for every record.
+ * delay. Capturing a stack is too slow for every record, so it is limited to this many resumptions of the caller.
  */
-const CALLER_CHECKS = 100
+const CALLER_CHECKS = 1000
+const RESOLVED = Promise.resolve()
 /** Each generator between the consumer and an adapter takes up to two frames. */
 const RESUME_FRAMES = 32
 /** Further up, an unrelated stream may merely have triggered the code that starts a loop. */
@@ -40,14 +41,14 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
   #isWaiting = false
   #batch: Batch<R> | null = null
   #nextIndex = 0
-  #remainingCallerChecks = 0
+  readonly #adapterDetector: StreamAdapterDetector | null
   /** The span of the current record. */
   #span: OpenSpan | null = null
 
   constructor(host: IteratorHost<R>) {
     this.#feed = host.feed
     this.#host = host
-    if (host.rejectsStreamAdapters === true) this.#remainingCallerChecks = CALLER_CHECKS
+    this.#adapterDetector = host.rejectsStreamAdapters === true ? new StreamAdapterDetector() : null
   }
 
   [Symbol.asyncIterator](): this {
@@ -62,11 +63,8 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
     this.#span?.end()
     const batch = this.#batch
     if (batch !== null) {
-      if (this.#remainingCallerChecks > 0) {
-        this.#remainingCallerChecks--
-        if (isCalledByStreamAdapter(RESUME_FRAMES)) {
-          return this.return().then(() => this.#host.onError(streamAdapterError()))
-        }
+      if (this.#adapterDetector?.isCaller() === true) {
+        return this.return().then(() => this.#host.onError(streamAdapterError()))
       }
       if (this.#host.track === undefined) batch.resolve(batch.raw[this.#nextIndex - 1]!)
       if (this.#nextIndex < batch.records.length && !batch.isStale) {
@@ -122,6 +120,7 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
     const index = this.#nextIndex++
     const value = this.#host.track?.(batch, index) ?? batch.records[index]!
     this.#span = this.#feed.spans.process(value)
+    this.#adapterDetector?.onDelivery()
     return { done: false, value }
   }
 
@@ -129,6 +128,36 @@ export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implemen
     if (isActive === this.#isActive) return
     this.#host.onActiveChange(isActive)
     this.#isActive = isActive
+  }
+}
+
+/**
+ * Inspects the stack only after the caller was suspended. A caller that requests the next record in the microtask that
+ * delivered the previous one cannot have yielded it to a stream.
+ */
+class StreamAdapterDetector {
+  #remainingChecks = CALLER_CHECKS
+  #wasSuspended = true
+  #hasDelivered = false
+
+  onDelivery(): void {
+    this.#hasDelivered = true
+    if (!this.#wasSuspended || this.#remainingChecks === 0) return
+    this.#wasSuspended = false
+    void RESOLVED.then(this.#watch)
+  }
+
+  isCaller(): boolean {
+    if (!this.#wasSuspended || this.#remainingChecks === 0) return false
+    this.#remainingChecks--
+    return isCalledByStreamAdapter(RESUME_FRAMES)
+  }
+
+  /** Alternates with the caller's loop in the microtask queue, until the loop misses a turn. */
+  readonly #watch = (): void => {
+    if (this.#hasDelivered) void RESOLVED.then(this.#watch)
+    else this.#wasSuspended = true
+    this.#hasDelivered = false
   }
 }
 

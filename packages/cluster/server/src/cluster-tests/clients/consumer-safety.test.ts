@@ -64,6 +64,20 @@ describe('an iterator', () => {
     expect(await clock.drive(firstOffset(consumer))).toBe(0)
   })
 
+  it.for(['Node', 'web'])('commits no match of a selective filter that a %s stream has buffered', async (kind) => {
+    const firstMatch = 2500
+    const { scene, clock, consumer } = await setUp({}, Array<string>(3000).fill('a'))
+    async function* matches(): AsyncGenerator<unknown> {
+      await Promise.resolve()
+      for await (const record of consumer) if (record.offset >= firstMatch) yield record
+    }
+    const source = kind === 'web' ? ReadableStream.from(matches()) : Readable.toWeb(Readable.from(matches()))
+    const outcome = source.pipeTo(new TransformStream({}, {}, { highWaterMark: 10 }).writable).catch(String)
+    await clock.runFor(10_000)
+    expect((await scene.committed('g')) ?? 0).toBeLessThanOrEqual(firstMatch)
+    expect(await outcome).toContain('consumer.stream()')
+  })
+
   it('refuses overlapping requests, and takes no record after it has returned', async () => {
     const { clock, consumer } = await setUp()
     const iterator = consumer[Symbol.asyncIterator]()
