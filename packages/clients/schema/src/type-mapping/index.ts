@@ -7,6 +7,13 @@ export { fromAvro } from './from-avro.ts'
 export { fromJsonSchema, requiredProperties } from './from-json-schema.ts'
 export { fromProtobuf } from './from-protobuf.ts'
 export { fromSchema } from './from-schema.ts'
+export {
+  readTimeNanos,
+  readVariableDecimal,
+  type SemanticType,
+  semanticTypeOf,
+  VARIABLE_SCALE_DECIMAL,
+} from './logical-types.ts'
 export { toAvroSchema } from './to-avro.ts'
 export { toJsonSchema } from './to-json-schema.ts'
 export { type NullEncoding, timeMessage, toProtobufSchema } from './to-protobuf.ts'
