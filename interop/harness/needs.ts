@@ -95,6 +95,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'operations/otlp': ['python-otlp'],
   'operations/publishing': ['podman', 'helm', 'osv-scanner', 'docker-registry', 'npm-release'],
   'operations/share-tools': ['kafka'],
+  'pipelines/generated': ['postgresql', 'mariadb'],
   'project/disaster-drill': [],
   'project/shop': ['postgresql'],
   'protocol/differential': ['kafka'],

@@ -7,6 +7,14 @@ function choice<const T extends string>(variable: string, allowed: readonly T[])
   throw new Error(`${variable} is ${value}, but must be one of: ${allowed.join(', ')}`)
 }
 
+/** Reads a comma-separated list. */
+export function selection<const T extends string>(variable: string, allowed: readonly T[]): readonly T[] | undefined {
+  const values = process.env[variable]?.split(',') as T[] | undefined
+  const unknown = values?.find((value) => !allowed.includes(value))
+  if (unknown === undefined) return values
+  throw new Error(`${variable} contains ${unknown}, but allows only: ${allowed.join(', ')}`)
+}
+
 export const askedServer: KafkaVersion | 'ottla' | undefined = choice('INTEROP_SERVER', [
   'ottla',
   '4.4.0',

@@ -15,15 +15,15 @@ const command: readonly string[] = process.env['OTTLA_INTEROP_COMMAND']?.split('
   join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts'),
 ]
 
-export function ottlaChild(args: readonly string[], cwd?: string): Child {
+export function ottlaChild(args: readonly string[], cwd?: string, env: Record<string, string> = {}): Child {
   const [binary = nodeBinary, ...before] = command
-  return startChild(binary, [...before, ...args], {}, cwd)
+  return startChild(binary, [...before, ...args], env, cwd)
 }
 
 /** Runs `ottla ARGS` to its end, and returns its standard output. */
-export async function runOttla(args: readonly string[]): Promise<string> {
+export async function runOttla(args: readonly string[], env: Record<string, string> = {}): Promise<string> {
   const [binary = nodeBinary, ...before] = command
-  const { code, stdout, stderr } = await runCommand(binary, [...before, ...args])
+  const { code, stdout, stderr } = await runCommand(binary, [...before, ...args], { env })
   if (code !== 0) throw new Error(`ottla ${args.join(' ')} failed: ${stdout}${stderr}`)
   return stdout
 }

@@ -2,6 +2,7 @@
 import { crc32 } from 'node:zlib'
 import type { Props } from '../config/read.ts'
 import { inspectServer } from '../connectors/debezium/mysql/server.ts'
+import { topicName } from '../connectors/debezium/names.ts'
 import type { Database } from '../connectors/jdbc/database.ts'
 import { ConfigError } from '../errors.ts'
 import type { DatabaseAddress } from './database-address.ts'
@@ -37,7 +38,7 @@ export function planForChanges({ kind, name: database, connection }: DatabaseAdd
   const fullNames = tables.map(({ name }) =>
     name.includes('.') ? name : `${isPostgres ? 'public' : database}.${name}`,
   )
-  const topics = fullNames.map((name) => `${prefix}.${name}`)
+  const topics = fullNames.map((name) => topicName([prefix, name], '.'))
   const name = tables.length === 1 ? `${topics[0]}-changes` : `${prefix}-changes`
   const slot = name
     .toLowerCase()

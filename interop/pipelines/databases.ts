@@ -1,0 +1,90 @@
+// Database servers that all rounds share, and connections that return each value as the server's own text.
+import mysql from 'mysql2/promise'
+import pg from 'pg'
+import { startMariaDb } from '../connect/servers/mariadb.ts'
+import { PASSWORD, startPostgres, USER } from '../connect/servers/postgres.ts'
+import { type Dialect, POSTGRES_TYPE_DEFINITIONS } from './column-types.ts'
+import type { Row } from './rows.ts'
+import { type Column, quote, type Table } from './tables.ts'
+
+export interface Database extends AsyncDisposable {
+  readonly dialect: Dialect
+  readonly name: string
+  /** The address for `ottla connect create`. */
+  readonly url: string
+  /** Runs statements that are separated by semicolons. */
+  execute(sql: string): Promise<void>
+  query(sql: string): Promise<readonly Row[]>
+}
+
+export interface DatabaseServer {
+  createDatabase(name: string): Promise<Database>
+  stop(): Promise<void>
+}
+
+export function startDatabaseServer(dialect: Dialect): Promise<DatabaseServer> {
+  return dialect === 'postgres' ? startPostgresServer() : startMariaDbServer()
+}
+
+/** Reads the current columns of a table, or of its copy with the same name. */
+export function readTable(database: Database, { name, columns }: Table): Promise<readonly Row[]> {
+  return database.query(
+    `SELECT ${columns.map((column) => selectColumn(database.dialect, column)).join(', ')} FROM ${quote(name)}`,
+  )
+}
+
+function selectColumn(dialect: Dialect, { name, type: { kind } }: Column): string {
+  const column = quote(name)
+  if (kind === 'bytes') return dialect === 'postgres' ? `encode(${column}, 'hex')` : `lower(hex(${column}))`
+  // MariaDB prints only six digits of a FLOAT.
+  if (kind === 'float' && dialect === 'mariadb') return `CAST(${column} AS DOUBLE)`
+  return kind === 'array' ? `to_json(${column})` : column
+}
+
+const urlOf = (scheme: string, port: number, name: string): string =>
+  `${scheme}://${USER}:${encodeURIComponent(PASSWORD)}@127.0.0.1:${port}/${name}`
+
+async function startPostgresServer(): Promise<DatabaseServer> {
+  const server = await startPostgres()
+  const createDatabase = async (name: string): Promise<Database> => {
+    await server.sql(`CREATE DATABASE ${name} ENCODING 'UTF8' TEMPLATE template0`)
+    const url = urlOf('postgres', server.port, name)
+    const client = new pg.Client({ connectionString: url, types: { getTypeParser: () => String } })
+    // The next query reports a lost connection.
+    await client.on('error', () => {}).connect()
+    await client.query(`SET TIME ZONE 'UTC'; ${POSTGRES_TYPE_DEFINITIONS}`)
+    return {
+      dialect: 'postgres',
+      name,
+      url,
+      execute: async (sql) => void (await client.query(sql)),
+      query: async (text) => (await client.query<(string | null)[]>({ text, rowMode: 'array' })).rows,
+      [Symbol.asyncDispose]: () => client.end(),
+    }
+  }
+  return { createDatabase, stop: server.stop }
+}
+
+async function startMariaDbServer(): Promise<DatabaseServer> {
+  const server = await startMariaDb()
+  const createDatabase = async (name: string): Promise<Database> => {
+    await server.sql(`CREATE DATABASE ${name} CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin`)
+    const url = urlOf('mysql', server.port, name)
+    const connection = await mysql.createConnection({
+      uri: url,
+      multipleStatements: true,
+      rowsAsArray: true,
+      typeCast: (field) => field.string('utf8'),
+    })
+    await connection.query("SET time_zone = '+00:00', sql_mode = 'ANSI_QUOTES,NO_BACKSLASH_ESCAPES,STRICT_ALL_TABLES'")
+    return {
+      dialect: 'mariadb',
+      name,
+      url,
+      execute: async (sql) => void (await connection.query(sql)),
+      query: async (sql) => (await connection.query(sql))[0] as unknown as Row[],
+      [Symbol.asyncDispose]: () => connection.end(),
+    }
+  }
+  return { createDatabase, stop: server.stop }
+}
