@@ -636,6 +636,18 @@ const CASES: readonly Case[] = [
     broken: run().created().read(0, 'a b').found('latest', 1, -1),
   },
   {
+    invariant: 'I9',
+    breach: 'the current leader omits records that it committed for its predecessor',
+    sound: replicated().created().elect().read(0, 'a b').elect('b1').found('latest', 1, -1),
+    broken: replicated().created().elect().read(0, 'a b').found('latest', 1, -1),
+  },
+  {
+    invariant: 'I9',
+    breach: 'a deposed leader omits records that it served itself',
+    sound: replicated().created().read(0, 'a b').elect('b1').found('latest', 2, -1),
+    broken: replicated().created().read(0, 'a b').elect('b1').found('latest', 1, -1),
+  },
+  {
     invariant: 'T2',
     breach: 'an aborted transaction is read',
     sound: run().transaction(1, false).ledger('', '', -1),
