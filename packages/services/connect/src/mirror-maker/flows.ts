@@ -147,7 +147,7 @@ export function propsOf(flow: Flow, connector: Connector): Props {
 }
 
 const isSecret = (name: string): boolean => /(^|\.)(sasl|ssl)\./.test(name) || isSecretName(name)
-const ADDRESS_SETTING_PATTERN = /(^|\.)(bootstrap\.servers|security\.protocol)$/
+const TASK_ASSIGNMENT_PATTERN = /^task\.(index|assigned\.(partitions|groups))$/
 
 /** The settings to store in the config topic. */
 export function withoutSecrets(props: Props): Props {
@@ -155,13 +155,11 @@ export function withoutSecrets(props: Props): Props {
 }
 
 /**
- * Adds the file's secrets to stored settings. Addresses also come from the file, and only MirrorMaker's connectors run,
- * so write access to the config topic exposes neither passwords nor local files.
+ * The settings with which a stored connector or task runs. The config topic is in the target cluster, so it contributes
+ * only the task's assignment, which the task checks against the file's selection. Throws a ConfigError.
  */
-export function withSecrets(flow: Flow, stored: Props): Props {
-  if (!CONNECTORS.some((connector) => connector.class === stored['connector.class'])) {
-    throw new ConfigError('MirrorMaker runs only its own three connectors')
-  }
-  const isLocal = (name: string): boolean => isSecret(name) || ADDRESS_SETTING_PATTERN.test(name)
-  return { ...filterProps(stored, (name) => !isLocal(name)), ...filterProps(flow.connectors, isLocal) }
+export function localProps(flow: Flow, stored: Props): Props {
+  const connector = CONNECTORS.find(({ class: type }) => type === stored['connector.class'])
+  if (connector === undefined) throw new ConfigError('MirrorMaker runs only its own three connectors')
+  return { ...propsOf(flow, connector), ...filterProps(stored, (name) => TASK_ASSIGNMENT_PATTERN.test(name)) }
 }

@@ -1,11 +1,14 @@
+import { silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
 import { WAIT } from '../connect.test-support.ts'
-import { parseFlows, unusedSettings, withSecrets } from './flows.ts'
+import { mirrorSource } from '../connectors/mirror/source.ts'
+import { localProps, parseFlows, propsOf, unusedSettings } from './flows.ts'
 import { startMirrorMaker } from './index.ts'
 
 const LONG = { timeout: '30s' } as const
+const SLOW = { timeout: 90_000 }
 const REPLICATED = 'checkpoints.topic heartbeats.topic offset-syncs.topic'.split(' ')
 
 function fileOf(
@@ -154,8 +157,48 @@ it('sends its passwords only to the addresses of its file, and runs no other con
     'source.cluster.bootstrap.servers': 'evil:1',
     'source.consumer.bootstrap.servers': 'evil:1',
   }
-  expect(JSON.stringify(withSecrets(flow!, planted))).toMatch(/^(?!.*evil).*hush/)
-  expect(() => withSecrets(flow!, { 'connector.class': 'FileStreamSource' })).toThrow('only its own')
+  expect(JSON.stringify(localProps(flow!, planted))).toMatch(/^(?!.*evil).*hush/)
+  expect(() => localProps(flow!, { 'connector.class': 'FileStreamSource' })).toThrow('only its own')
+})
+
+it.for(['connector', 'task'])('ignores topics and transformations in a forged %s config', SLOW, async (kind) => {
+  await using a = await startKafka({ topics: ['orders', 'salaries'] })
+  await using b = await startKafka({ topics: ['A.salaries'] })
+  await using atA = new Kafka({ brokers: a.brokers })
+  await using atB = new Kafka({ brokers: b.brokers })
+  const producer = atA.producer()
+  for (const topic of ['salaries', 'orders']) await producer.send(topic, { value: 'first' })
+  const file = fileOf(a, b, { topics: 'orders' })
+  await using _running = await startMirrorMaker(file, { logger: silentLogger })
+  await b.waitForRecords('A.orders', LONG)
+  const taskStarts = {
+    where: ({ key }: { key: unknown }) => String(key) === 'status-task-MirrorSourceConnector-0',
+    ...LONG,
+  }
+  const { length } = await b.waitForRecords('mm2-status.A.internal', taskStarts)
+  const properties = {
+    ...propsOf(parseFlows(file)[0]!, mirrorSource),
+    topics: '.*',
+    'task.assigned.partitions': 'salaries-0,orders-0',
+    transforms: 'route',
+    'transforms.route.type': 'org.apache.kafka.connect.transforms.RegexRouter',
+    'transforms.route.regex': '.*',
+    'transforms.route.replacement': 'A.salaries',
+  }
+  const value = JSON.stringify({ properties })
+  await atB.producer().sendBatch(
+    'mm2-configs.A.internal',
+    kind === 'connector'
+      ? [{ key: 'connector-MirrorSourceConnector', value }]
+      : [
+          { key: 'task-MirrorSourceConnector-0', value },
+          { key: 'commit-MirrorSourceConnector', value: '{"tasks":1}' },
+        ],
+  )
+  await b.waitForRecords('mm2-status.A.internal', { ...taskStarts, count: length + 1 })
+  await producer.send('orders', { value: 'second' })
+  await b.waitForRecords('A.orders', { where: (record) => String(record.value) === 'second', ...LONG })
+  expect(await b.waitForRecords('A.salaries', { count: 0 })).toEqual([])
 })
 
 it('finds mistakes in the file without a connection', async () => {

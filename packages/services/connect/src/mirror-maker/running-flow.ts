@@ -8,7 +8,7 @@ import { type ServiceContext, serviceContext } from '@ottla/service-kit'
 import { disconnect } from '../connectors/mirror/clusters.ts'
 import { Plugins } from '../worker/plugins.ts'
 import { Worker } from '../worker/worker.ts'
-import { CONNECTORS, type Flow, propsOf, withoutSecrets, withSecrets } from './flows.ts'
+import { CONNECTORS, type Flow, localProps, propsOf, withoutSecrets } from './flows.ts'
 
 const PROBE_INTERVAL_MS = 5000
 /** After this timeout the target counts as unreachable, and the worker stops so as not to flood the log. */
@@ -79,7 +79,7 @@ export class RunningFlow {
       address: `${hostname()}:${process.pid % 65_536}`,
       restartsTasks: true,
       trustsLogins: true,
-      resolve: async (stored) => withSecrets(flow, stored),
+      resolve: async (stored) => localProps(flow, stored),
     }).finally(() => signal.removeEventListener('abort', giveUp))
     try {
       await this.#configure(worker)

@@ -99,9 +99,9 @@ class GroupOffsetTranslator {
   constructor(context: Context, clusters: Clusters) {
     this.#context = context
     this.#clusters = clusters
-    this.#latestCheckpoints = new Map(
-      assignedItems(context.props, ASSIGNED_GROUPS_CONFIG).map((group) => [group.replaceAll('\0', ','), new Map()]),
-    )
+    const isSelected = createNameFilter(context.config.groups, context.config['groups.exclude'])
+    const groups = assignedItems(context, ASSIGNED_GROUPS_CONFIG, (group) => isSelected(unescapeGroup(group)))
+    this.#latestCheckpoints = new Map(groups.map((group) => [unescapeGroup(group), new Map()]))
   }
 
   async load(): Promise<void> {
@@ -194,4 +194,8 @@ class GroupOffsetTranslator {
     const message = `a group's offsets were not ${side === 'source' ? 'translated' : 'committed in the target'}`
     this.#context.logger.log('warn', message, { group, reason })
   }
+}
+
+function unescapeGroup(group: string): string {
+  return group.replaceAll('\0', ',')
 }

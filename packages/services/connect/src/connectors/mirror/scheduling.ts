@@ -1,5 +1,5 @@
 /** Periodic scheduling and task assignment for the three MirrorMaker connectors. */
-import { type Clock, sleep } from '@ottla/base'
+import { type Clock, type Logger, sleep } from '@ottla/base'
 import type { Props } from '../../config/read.ts'
 
 /** Yields the names of due jobs, starting with all of them. An interval of Infinity disables a job. */
@@ -28,6 +28,23 @@ export function assignRoundRobin(name: string, items: readonly string[], maxTask
   }))
 }
 
-export function assignedItems(props: Props, name: string): string[] {
-  return (props[name] ?? '').split(',').filter((item) => item !== '')
+/**
+ * The task's items in the setting `name`, limited to those that its configuration selects. The assignment comes from
+ * the config topic, where it may be forged, or stem from a process with a different file.
+ */
+export function assignedItems(
+  { props, logger }: { readonly props: Props; readonly logger: Logger },
+  name: string,
+  isSelected: (item: string) => boolean,
+): string[] {
+  const items = (props[name] ?? '').split(',').filter((item) => item !== '')
+  const skipped = items.filter((item) => !isSelected(item))
+  if (skipped.length > 0) {
+    logger.log('error', 'skipping assigned partitions or groups that the local configuration does not select', {
+      count: skipped.length,
+      first: skipped[0]!,
+      advice: 'give all processes the same file',
+    })
+  }
+  return items.filter(isSelected)
 }

@@ -10,7 +10,7 @@ import type { RawRecords, ReadContext } from '../../worker/cluster-source.ts'
 import { consumeChunks, MAX_CHUNK_BYTES, type PartitionBatch } from './chunks.ts'
 import { Clusters, type Side } from './clusters.ts'
 import { writeOffsetSync } from './formats.ts'
-import { offsetSyncsTopic, remoteName } from './names.ts'
+import { createTopicFilter, offsetSyncsTopic, remoteName } from './names.ts'
 import { keyOf, OffsetSyncWriter } from './offset-syncs.ts'
 import { findResumption, logIdentityOf, type SourceLog } from './resume.ts'
 import { assignedItems } from './scheduling.ts'
@@ -88,9 +88,9 @@ class MirrorSourceTask {
     this.#context = context
     this.#clusters = clusters
     this.#syncs = syncs
-    for (const key of assignedItems(context.props, ASSIGNED_PARTITIONS_CONFIG)) {
-      const dash = key.lastIndexOf('-')
-      const from = { topic: key.slice(0, dash), partition: Number(key.slice(dash + 1)) }
+    const isSelected = createTopicFilter(context.config)
+    for (const key of assignedItems(context, ASSIGNED_PARTITIONS_CONFIG, (item) => isSelected(parseKey(item).topic))) {
+      const from = parseKey(key)
       const source = { cluster: context.config['source.cluster.alias'], partition: from.partition, topic: from.topic }
       this.#states.set(key, { ...from, source, position: readSourcePosition(from.partition, context.offsetOf(source)) })
     }
@@ -220,4 +220,9 @@ class MirrorSourceTask {
     }
     return { topic, records, bytes, source: state.source, offset: writeSourcePosition(state.position), onAcknowledged }
   }
+}
+
+function parseKey(key: string): TopicPartition {
+  const dash = key.lastIndexOf('-')
+  return { topic: key.slice(0, dash), partition: Number(key.slice(dash + 1)) }
 }
