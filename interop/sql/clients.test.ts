@@ -1,4 +1,4 @@
-// Two public clients of ksqlDB use the SQL server of `ottla dev`. Both speak HTTP/2 without TLS.
+// Public clients of ksqlDB use the SQL server of `ottla dev`. Two of them speak HTTP/2 without TLS.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -30,8 +30,18 @@ interface Client {
   describeSource(name: string): Promise<unknown>
 }
 
+interface CubeDriver {
+  testConnection(): Promise<void>
+  tablesSchema(): Promise<unknown>
+  loadPreAggregationIntoTable(table: string, sql: string, values: unknown[], options: object): Promise<unknown>
+  downloadTable(table: string): Promise<unknown>
+  getTablesQuery(schema: string): Promise<unknown>
+  dropTable(table: string): Promise<unknown>
+}
+
 const SOON = { timeout: 60_000, interval: 200 }
-const KsqldbClient = createRequire(join(cacheDir, 'npm-ksqldb/'))('ksqldb-client') as new (options: object) => Client
+const requireClient = createRequire(join(cacheDir, 'npm-ksqldb/'))
+const KsqldbClient = requireClient('ksqldb-client') as new (options: object) => Client
 const data = mkdtempSync(join(tmpdir(), 'interop-sql-'))
 
 async function startDev(): Promise<{ child: Child; kafka: string; sql: string }> {
@@ -79,6 +89,24 @@ test('ksqldb-client of npm', async () => {
   expect(await client.listQueries()).toMatchObject([{ sinks: ['SALES'], state: 'RUNNING' }])
   expect(await client.describeSource('sales')).toMatchObject({ fields: [{ type: 'KEY' }, { name: 'TOTAL' }] })
   expect(await client.query('select wrong from orders;')).toMatchObject({ status: 400, error: { error_code: 40_001 } })
+})
+
+test("Cube's driver builds and drops a pre-aggregation", async () => {
+  const KsqlDriver = requireClient('@cubejs-backend/ksql-driver') as new (options: object) => CubeDriver
+  const driver = new KsqlDriver({ url: dev.sql })
+  await driver.testConnection()
+  expect(await driver.tablesSchema()).toMatchObject({ '': { ORDERS: [{ name: 'REGION' }, { type: 'INTEGER' }] } })
+  const table = 'rollups.by_region'
+  const select = 'SELECT `o`.REGION `o__region`, count(*) `o__count` FROM ORDERS AS `o` GROUP BY `o`.REGION'
+  const create = `CREATE TABLE \`${table}\` WITH (KEY_FORMAT='JSON') AS ${select}`
+  await driver.loadPreAggregationIntoTable(table, create, [], { streamOffset: 'earliest' })
+  expect(await driver.downloadTable(table)).toMatchObject({
+    partitions: 2,
+    types: [{ name: 'o__region' }, { name: 'o__count' }],
+  })
+  expect(await driver.getTablesQuery('rollups')).toEqual([{ table_name: 'by_region' }])
+  await driver.dropTable(table)
+  expect(await driver.getTablesQuery('rollups')).toEqual([])
 })
 
 test('ksqldb of PyPI', async () => {

@@ -111,6 +111,9 @@ export class ServerSession {
       else this.#properties[statement.name] = statement.value
       return { type: 'done', command: null }
     }
+    if ('variables' in statement) {
+      return { type: 'inspection', inspection: { type: 'variables', variables: statement.variables } }
+    }
     const entities = await this.client.execute(statement.text, { properties: this.#properties }).catch(rethrowWithHint)
     this.#hasWritten ||=
       statement.type.startsWith('insert') || statement.type === 'create' || statement.type === 'resume'

@@ -4,7 +4,7 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { SqlError } from '../errors.ts'
 import { listedFunctions } from '../functions/functions.ts'
 import { describeFunction, type FunctionDescription } from '../functions/reference/reference.ts'
-import { declaredName, type InspectStatement, type Statement } from '../language/syntax.ts'
+import { declaredName, type InspectStatement, type Statement, type Variable } from '../language/syntax.ts'
 import { planQuery } from '../plan/query.ts'
 import type { JsonObject } from '../plan/row.ts'
 import type { Environment } from '../run/environment.ts'
@@ -28,6 +28,7 @@ export type InspectionResult =
       readonly type: 'functions'
       readonly functions: readonly { readonly name: string; readonly type: 'SCALAR' | 'AGGREGATE' | 'TABLE' }[]
     }
+  | { readonly type: 'variables'; readonly variables: readonly Variable[] }
   | { readonly type: 'function'; readonly function: FunctionDescription }
   | {
       readonly type: 'source'
@@ -60,6 +61,7 @@ export async function inspectCatalog(
         .sources[0]!
     return { type: 'source', source, ...catalog.queriesOf(source.name) }
   }
+  if (request.what === 'variables') return { type: 'variables', variables: request.variables }
   const { what } = request
   if (what === 'queries') return { type: what, queries: [...catalog.queries.values()] }
   if (what === 'streams' || what === 'tables') {
@@ -133,6 +135,7 @@ async function draftQuery(
 export function rowsOf(result: InspectionResult): JsonObject[] {
   if (result.type === 'topics') return [...result.topics]
   if (result.type === 'functions') return [...result.functions]
+  if (result.type === 'variables') return [...result.variables]
   if (result.type === 'function') return functionRows(result.function)
   if (result.type === 'queries') {
     return result.queries.map(({ id, sink, statement }) => ({ id, sink: sink.name, topic: sink.topic, statement }))

@@ -85,6 +85,7 @@ export type EntityBody =
       readonly commandSequenceNumber: number
     }
   | { readonly '@type': 'warning_entity'; readonly message: string }
+  | { readonly '@type': 'variables'; readonly variables: readonly { readonly name: string; readonly value: string }[] }
   | { readonly '@type': 'streams'; readonly streams: readonly SourceInfo[] }
   | { readonly '@type': 'tables'; readonly tables: readonly SourceInfo[] }
   | { readonly '@type': 'queries'; readonly queries: readonly QueryInfo[] }
@@ -112,6 +113,9 @@ export type EntityBody =
       readonly '@type': 'sourceDescription'
       readonly sourceDescription: Omit<SourceInfo, 'isWindowed'> & {
         readonly windowType: string | null
+        /** 0 if the topic does not exist, like `replication`. */
+        readonly partitions: number
+        readonly replication: number
         readonly fields: readonly FieldInfo[]
         readonly readQueries: readonly QueryInfo[]
         readonly writeQueries: readonly QueryInfo[]

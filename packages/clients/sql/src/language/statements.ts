@@ -64,7 +64,9 @@ export function parseScript(
         const substituted = withErrorOffset(from, () => variables.substitute(script.slice(from, to)))
         withErrorOffset(
           from,
-          () => variables.define(substituted.text) || statements.push(parseStatement(substituted.text)),
+          () =>
+            variables.define(substituted.text) ||
+            statements.push(withVariables(parseStatement(substituted.text), variables)),
           substituted.originalOffset,
         )
         from = -1
@@ -72,6 +74,11 @@ export function parseScript(
     }
     return statements
   })
+}
+
+/** Variables exist only while a script is parsed, so `show variables` carries its own result. */
+function withVariables(statement: Statement, variables: Variables): Statement {
+  return 'variables' in statement ? { ...statement, variables: variables.list() } : statement
 }
 
 function withErrorOffset<T>(by: number, work: () => T, originalOffset = (offset: number): number => offset): T {
@@ -150,10 +157,10 @@ function rejectUnsupported(cursor: Cursor): void {
 }
 
 function parseShow(cursor: Cursor): StatementBody {
-  const all = ['streams', 'tables', 'topics', 'all topics', 'queries', 'functions'] as const
+  const all = ['streams', 'tables', 'topics', 'all topics', 'queries', 'functions', 'variables'] as const
   const what = all.find((keyword) => cursor.accept(...keyword.split(' ')))
   if (what === undefined) return cursor.fail(all.map((keyword) => `"${keyword}"`).join(' or '), 'show topics')
-  return { type: 'show', what }
+  return what === 'variables' ? { type: 'show', what, variables: [] } : { type: 'show', what }
 }
 
 function parseSourceKind(cursor: Cursor, example: string): SourceKind {

@@ -199,6 +199,7 @@ export interface Drop {
 /** A read-only statement about the catalog. */
 export type InspectStatement =
   | { readonly type: 'show'; readonly what: 'streams' | 'tables' | 'topics' | 'all topics' | 'queries' | 'functions' }
+  | { readonly type: 'show'; readonly what: 'variables'; readonly variables: readonly Variable[] }
   | { readonly type: 'describe'; readonly name: Name }
   | { readonly type: 'describe function'; readonly name: Name }
   | { readonly type: 'explain'; readonly subject: Name | Statement }
@@ -219,3 +220,5 @@ export type StatementBody =
 
 /** The positions in a statement count from the start of its `text`. */
 export type Statement = StatementBody & { readonly text: string }
+
+export type Variable = Readonly<Record<'name' | 'value', string>>

@@ -1,6 +1,7 @@
 /** The variables of `define`, and of ksqlDB's `sessionVariables`. They are replaced before a statement is parsed. */
 import { SqlError } from '../errors.ts'
 import { Cursor } from './cursor.ts'
+import type { Variable } from './syntax.ts'
 import { type Token, tokenize } from './tokens.ts'
 
 const DEFINE_EXAMPLE = "define region = 'EU'"
@@ -39,6 +40,23 @@ export class Variables {
     return true
   }
 
+  /** The current values, which count toward the limit for substitutions. Throws SqlError. */
+  list(): Variable[] {
+    const variables = Array.from(this.#values, ([name, value]) => ({ name, value }))
+    this.#charge(JSON.stringify(variables).length, 0)
+    return variables
+  }
+
+  #charge(length: number, offset: number): void {
+    this.#substitutedLength += length
+    if (this.#substitutedLength > MAX_SUBSTITUTED_LENGTH) {
+      throw new SqlError(
+        `variable substitution can add at most ${MAX_SUBSTITUTED_LENGTH} characters to a script`,
+        offset,
+      )
+    }
+  }
+
   /** Substitutes variables. Undefined variables inside quotes are left unchanged. Throws SqlError. */
   substitute(statement: string): Substitution {
     if (!statement.includes('${')) return { text: statement, originalOffset: (offset) => offset }
@@ -61,10 +79,7 @@ export class Variables {
       if (value === undefined) {
         throw new SqlError(`variable ${name} is not defined. Define it with: define ${name} = '...'`, at)
       }
-      this.#substitutedLength += value.length
-      if (this.#substitutedLength > MAX_SUBSTITUTED_LENGTH) {
-        throw new SqlError(`variable substitution can add at most ${MAX_SUBSTITUTED_LENGTH} characters to a script`, at)
-      }
+      this.#charge(value.length, at)
       const quote = text[0]!
       if (type !== 'variable' && quote !== '`') return value.split(quote).join(quote + quote)
       if (type !== 'variable' ? value.includes('`') : !SINGLE_TOKEN.test(value)) {

@@ -45,12 +45,20 @@ export interface Environment {
   readonly onProblem: ProblemListener
 }
 
-/** The environment after `set` or `unset`. Throws SqlError for a setting that has no meaning here. */
+/** Applies `set` or `unset`. Warns about a setting without effect, and throws SqlError for an unknown one. */
 export function withSetting(
   environment: Environment,
   { name, value }: Pick<Extract<Statement, { type: 'set' }>, 'name' | 'value'>,
+  onWarning: (message: string) => void = environment.onProblem,
 ): Environment {
   const key = name.toLowerCase().replace(/^ksql\.streams\./, '')
+  const fixed = FIXED_SETTINGS.get(key)
+  if (fixed !== undefined) {
+    if (value !== null && !fixed.values.includes(value.toLowerCase())) {
+      onWarning(`'${name}' has no effect, because ${fixed.reason}`)
+    }
+    return environment
+  }
   if (!Object.hasOwn(SETTINGS, key)) {
     throw new SqlError(`setting '${name}' is not supported. Supported settings: ${Object.keys(SETTINGS).join(', ')}`)
   }
@@ -74,19 +82,20 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
     joinsCurrentRows: value === null ? undefined : parseChoice(name, value, ['temporal', 'current']) === 'current',
   }),
   'ottla.unmask': (name, value) => ({ unmask: parseChoice(name, value, ['true', 'false']) === 'true' }),
-  // These two settings are fixed.
-  'processing.guarantee': (name, value) => fixedSetting(name, value, ['exactly_once_v2', 'exactly_once']),
-  'ksql.query.pull.table.scan.enabled': (name, value) => fixedSetting(name, value, ['true']),
 }
+
+/** Settings that clients of ksqlDB send, and whose value cannot make a result wrong. `values` describe our behavior. */
+const FIXED_SETTINGS: ReadonlyMap<string, { readonly values: readonly string[]; readonly reason: string }> = new Map([
+  ['processing.guarantee', { values: ['exactly_once_v2', 'exactly_once'], reason: 'queries always run exactly once' }],
+  ['ksql.query.pull.table.scan.enabled', { values: ['true'], reason: 'table scans are always allowed' }],
+  ['ksql.query.pull.stream.enabled', { values: ['true'], reason: 'pull queries on streams are always allowed' }],
+  ['ksql.suppress.enabled', { values: ['true'], reason: 'EMIT FINAL is always allowed' }],
+  ['num.stream.threads', { values: ['1'], reason: 'a server runs its queries on one thread' }],
+])
 
 function parseChoice(name: string, value: string | null, choices: readonly string[]): string | undefined {
   if (value === null || choices.includes(value.toLowerCase())) return value?.toLowerCase()
   throw new SqlError(`'${name}' must be ${choices.map((choice) => `'${choice}'`).join(' or ')}`)
-}
-
-function fixedSetting(name: string, value: string | null, choices: readonly string[]): object {
-  parseChoice(name, value, choices)
-  return {}
 }
 
 function parseInteger(name: string, value: string | null, max: number, min = 0): number | undefined {

@@ -34,12 +34,14 @@ export type Verify<U> = (
   grant?: Grant,
 ) => Promise<U | null>
 
-/** Parses Basic (RFC 7617) and Bearer (RFC 6750). Returns null without a header. Throws HttpError 401. */
+/** Parses Basic (RFC 7617) and Bearer (RFC 6750). Returns null without credentials. Throws HttpError 401. */
 export function parseAuthorization(header: string | undefined): Credentials | null {
   if (header === undefined) return null
   const [, scheme = '', value = ''] = /^(\w+) +(\S+)$/.exec(header) ?? []
   if (scheme.toLowerCase() === 'bearer') return { bearer: value }
   const text = scheme.toLowerCase() === 'basic' ? Buffer.from(value, 'base64').toString() : ''
+  // Some clients send an empty name and password when none are configured.
+  if (text === ':') return null
   const colon = text.indexOf(':')
   // NUL separates the fields of a SASL/PLAIN message.
   if (colon > 0 && !text.includes('\0')) return { name: text.slice(0, colon), password: text.slice(colon + 1) }

@@ -132,3 +132,30 @@ it('keeps the connection open after a 413, because a reset during the upload wou
   await response.text()
   for (const _ of [1, 2, 3]) await sql.execute('show streams')
 })
+
+it('accepts empty Basic credentials, which clients send when none are configured', async () => {
+  const { sql } = await setUp()
+  const anonymous = new SqlClient({ url: sql.url, authorization: `Basic ${btoa(':')}` })
+  expect(await anonymous.execute('show tables')).toMatchObject([{ tables: [] }])
+})
+
+it('lists the variables as of each statement, within the limit for substitutions', async () => {
+  const { sql } = await setUp()
+  expect(await sql.execute("define a = '1'; show variables; undefine a; show variables")).toMatchObject([
+    { '@type': 'variables', variables: [{ name: 'A', value: '1' }] },
+    { variables: [] },
+  ])
+  const script = `define a = '${'x'.repeat(50_000)}'; ${'show variables;'.repeat(100)}`
+  await expect(sql.execute(script)).rejects.toThrow('at most')
+})
+
+it('warns about a setting that cannot change a result, and runs the statement', async () => {
+  const { sql } = await setUp()
+  await sql.execute(ORDERS + inserts('EU'))
+  const properties = { 'ksql.query.pull.table.scan.enabled': 'false', 'processing.guarantee': 'at_least_once' }
+  const [first, second] = await sql.execute("show tables; set 'num.stream.threads' = '4'; show tables", { properties })
+  expect([first!.warnings.length, second!.warnings.length]).toEqual([2, 1])
+  expect(second!.warnings[0]!.message).toContain("'num.stream.threads' has no effect")
+  const body = { sql: 'select id from orders;', properties }
+  expect(await (await post(`${sql.url}/query-stream`, body, 'application/json')).json()).toContainEqual([0])
+})

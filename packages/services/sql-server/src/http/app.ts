@@ -112,7 +112,9 @@ export function sqlApp(server: SqlServer): App<object, Caller> {
 
 async function runStatements(call: Call, c: SqlContext): Promise<unknown> {
   const { ksql, streamsProperties, sessionVariables } = await readJsonBody(c, call, StatementsBody)
-  return await execute(ksql, sessionVariables, await withProperties(call, streamsProperties))
+  const warnings: string[] = []
+  const configured = await withProperties(call, streamsProperties, (message) => warnings.push(message))
+  return await execute(ksql, sessionVariables, configured, warnings)
 }
 
 async function closeQuery(call: Call, c: SqlContext): Promise<object> {
@@ -166,7 +168,7 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
     if (statement?.type !== 'select' || others.length > 0) {
       throw new ServerError(40_001, `${path} accepts a single SELECT statement. Send other statements to /ksql`)
     }
-    await selects.run(statement, await withProperties(call, properties), output)
+    await selects.run(statement, await withProperties(call, properties, (message) => output.note?.(message)), output)
   } catch (error) {
     if (!writer.hasBegun) throw serverError(error, sql)
     await output.fail(serverError(error))

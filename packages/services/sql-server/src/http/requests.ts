@@ -66,10 +66,18 @@ export const Variables: v.GenericSchema<unknown, Map<string, string>> = v.pipe(
 )
 
 /** Returns the request context with these settings and the latest catalog. */
-export async function withProperties(call: Call, properties: Readonly<Record<string, unknown>>): Promise<Call> {
+export async function withProperties(
+  call: Call,
+  properties: Readonly<Record<string, unknown>>,
+  onWarning?: (message: string) => void,
+): Promise<Call> {
   let environment: Environment = call.environment
   for (const [name, value] of Object.entries(properties)) {
-    environment = withSetting(environment, { name, value: typeof value === 'string' ? value : JSON.stringify(value) })
+    environment = withSetting(
+      environment,
+      { name, value: typeof value === 'string' ? value : JSON.stringify(value) },
+      onWarning,
+    )
   }
   await call.server.log.catchUp()
   return { ...call, environment }

@@ -24,7 +24,12 @@ export async function parseStatements(
 }
 
 /** Runs the statements of `POST /ksql`. An error includes the results of the preceding statements. */
-export async function execute(script: string, variables: Map<string, string>, given: Call): Promise<Entity[]> {
+export async function execute(
+  script: string,
+  variables: Map<string, string>,
+  given: Call,
+  requestWarnings: readonly string[],
+): Promise<Entity[]> {
   const statements = await parseStatements(script, variables, given)
   const select = statements.find(({ type }) => type === 'select')
   if (select !== undefined) {
@@ -34,13 +39,18 @@ export async function execute(script: string, variables: Map<string, string>, gi
     )
   }
   const entities: Entity[] = []
+  // `set` has no response of its own, so its warning accompanies the next one.
+  const pendingWarnings = requestWarnings.map((message) => ({ message }))
+  const onWarning = (message: string): void => void pendingWarnings.push({ message })
   let call = given
   for (const statement of statements) {
     try {
       call.signal.throwIfAborted()
-      if (statement.type === 'set') call = { ...call, environment: withSetting(call.environment, statement) }
+      if (statement.type === 'set') call = { ...call, environment: withSetting(call.environment, statement, onWarning) }
       const body = await executeStatement(statement, call)
-      if (body !== null) entities.push({ warnings: [], ...body, statementText: `${statement.text};` })
+      if (body === null) continue
+      const warnings = [...pendingWarnings.splice(0), ...(body.warnings ?? [])]
+      entities.push({ ...body, warnings, statementText: `${statement.text};` })
     } catch (error) {
       throw serverError(error, `${statement.text};`, entities)
     }
@@ -48,7 +58,10 @@ export async function execute(script: string, variables: Map<string, string>, gi
   return entities
 }
 
-async function executeStatement(statement: Statement, call: Call): Promise<EntityBody | null> {
+async function executeStatement(
+  statement: Statement,
+  call: Call,
+): Promise<(EntityBody & Partial<Pick<Entity, 'warnings'>>) | null> {
   switch (statement.type) {
     case 'set':
     case 'select':

@@ -1,4 +1,5 @@
 /** `show`, `describe` and `explain` in the shapes of ksqlDB, with only what the caller may see. */
+import { partial } from '@ottla/client'
 import {
   type Column,
   type InspectionResult,
@@ -54,7 +55,7 @@ export async function inspectionResponse(
     }
   }
   const isDraft = inspection.type === 'explain' && 'type' in inspection.subject
-  const body = bodyOf(shown, infoOf, isDraft)
+  const body = await bodyOf(shown, infoOf, isDraft, call)
   const states = body['@type'] === 'queries' ? body.queries.map(statusColumns) : []
   return { ...body, rows: rowsOf(shown).map((row, index) => ({ ...states[index], ...row })) }
 }
@@ -79,7 +80,12 @@ function filterVisible(found: InspectionResult, rights: Rights): InspectionResul
   return found.type === 'source' ? { ...found, readers: only(found.readers), writers: only(found.writers) } : found
 }
 
-function bodyOf(found: InspectionResult, infoOf: (query: PersistentQuery) => QueryInfo, isDraft: boolean): EntityBody {
+async function bodyOf(
+  found: InspectionResult,
+  infoOf: (query: PersistentQuery) => QueryInfo,
+  isDraft: boolean,
+  { caller }: Call,
+): Promise<EntityBody> {
   switch (found.type) {
     case 'streams':
       return { '@type': 'streams', streams: found.sources.map(sourceInfo) }
@@ -89,6 +95,8 @@ function bodyOf(found: InspectionResult, infoOf: (query: PersistentQuery) => Que
       return { '@type': 'queries', queries: found.queries.map(infoOf) }
     case 'functions':
       return { '@type': 'function_names', functions: found.functions }
+    case 'variables':
+      return { '@type': 'variables', variables: found.variables }
     case 'function':
       return functionBody(found)
     case 'topics': {
@@ -100,9 +108,13 @@ function bodyOf(found: InspectionResult, infoOf: (query: PersistentQuery) => Que
     }
     case 'source': {
       const { source, readers, writers } = found
+      const { succeeded } = await partial(caller.kafka.admin().topics.describe([source.topic]))
+      const partitions = succeeded[0]?.partitions ?? []
       const sourceDescription = {
         ...sourceInfo(source),
         windowType: source.window?.type.toUpperCase() ?? null,
+        partitions: partitions.length,
+        replication: partitions[0]?.replicas.length ?? 0,
         fields: source.columns.map(fieldOf),
         readQueries: readers.map(infoOf),
         writeQueries: writers.map(infoOf),
