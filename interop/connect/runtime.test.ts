@@ -6,9 +6,10 @@ import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { until } from '../harness/process.ts'
+import { runCommand, until } from '../harness/process.ts'
+import { JVM } from '../harness/targets/kafka.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
-import { type Answer, type ConnectWorker, startWorker } from './workers.ts'
+import { type Answer, type ConnectWorker, createConnector, kafkaWorker, startWorker } from './workers.ts'
 
 const LIMIT_MS = 60_000
 const broker = await freshDev()
@@ -177,38 +178,24 @@ async function takeover(): Promise<void> {
   }
 }
 
-/** Workers of both programs share the tasks. One of them is killed, and the other goes on with all of them. */
-async function sharedGroup(): Promise<void> {
-  const workers = [
-    await startWorker('kafka', 'mixed', broker.bootstrap, dir),
-    await startWorker('ottla', 'mixed', broker.bootstrap, dir),
-  ]
+async function refusesMixedGroup(): Promise<void> {
+  const kafka = await startWorker('kafka', 'mixed', broker.bootstrap, dir)
   const file = join(dir, 'mixed.txt')
   writeFileSync(file, '')
-  const [kafka, ottla] = workers as [ConnectWorker, ConnectWorker]
-  await ottla.ask('PUT', '/connectors/in/config', { 'connector.class': 'FileStreamSource', topic: 'mixed', file })
-  const sink = { 'connector.class': 'FileStreamSink', topics: 'mixed', file: `${file}.out`, 'tasks.max': '3' }
-  await kafka.ask('PUT', '/connectors/out/config', sink)
-  const used = async (count: number): Promise<void> => {
-    await until(
-      `${count} workers run the tasks`,
-      LIMIT_MS,
-      async () => {
-        const [, status] = await ottla.ask('GET', '/connectors/out/status')
-        const { tasks } = status as { tasks: { state: string; worker_id: string }[] }
-        const isRunning = tasks.length === 3 && tasks.every(({ state }) => state === 'RUNNING')
-        return isRunning && new Set(tasks.map((task) => task.worker_id)).size === count ? true : undefined
-      },
-      () => kafka.output() + ottla.output(),
-    )
-  }
-  await used(2)
-  await kafka.kill()
-  await used(1)
-  appendFileSync(file, 'after the kill\n')
-  await until('the last line arrives', LIMIT_MS, () =>
-    readOr(`${file}.out`).endsWith('after the kill\n') ? true : undefined,
-  )
+  await createConnector(kafka, 'in', { 'connector.class': 'FileStreamSource', topic: 'mixed', file })
+  const ottla = await startWorker('ottla', 'mixed', broker.bootstrap, dir)
+  const poll = { timeout: LIMIT_MS }
+  const status = async () => (await ottla.ask('GET', '/connectors/in/tasks/0/status'))[1]
+  await expect.poll(ottla.output, poll).toContain('is in use by Apache Kafka workers')
+  expect((await ottla.ask('GET', '/health'))[0]).toBe(503)
+  await expect.poll(status, poll).toMatchObject({ state: 'RUNNING', worker_id: new URL(kafka.url).host })
+
+  await kafka.stop()
+  await expect.poll(status, poll).toMatchObject({ state: 'RUNNING', worker_id: new URL(ottla.url).host })
+  expect((await ottla.ask('GET', '/health'))[0]).toBe(200)
+  const config = join(dir, `mixed-${new URL(kafka.url).port}.properties`)
+  const refused = await runCommand('java', [...JVM, ...kafkaWorker(), config], { timeoutMs: 2 * LIMIT_MS })
+  expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('InconsistentGroupProtocolException')])
   await ottla.stop()
 }
 
@@ -226,4 +213,4 @@ afterAll(async () => {
 
 test('the HTTP interface gives the same responses', sameResponses)
 test('workers of both programs take over from each other', takeover)
-test('workers of both programs share the tasks of one group', sharedGroup)
+test('a group admits only the kind of worker that joined first', refusesMixedGroup)

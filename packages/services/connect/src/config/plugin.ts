@@ -10,6 +10,10 @@ export interface Plugin {
   readonly otherSettings?: readonly OtherSettings[]
 }
 
+export const JAVA_PLUGINS_GUIDE = 'docs/java-connectors.md'
+/** Ends the error message for an unknown class. */
+export const JAVA_PLUGINS_ADVICE: string = `Java plugins require an Apache Kafka worker: see ${JAVA_PLUGINS_GUIDE}`
+
 export function shortName(name: string): string {
   return name.slice(name.lastIndexOf('.') + 1)
 }

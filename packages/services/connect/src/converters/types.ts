@@ -2,7 +2,7 @@
 import { parseJson } from '@ottla/base'
 import { boolean, string } from '../config/key.ts'
 import { noEffect, refused } from '../config/other-settings.ts'
-import { findPlugin, shortName } from '../config/plugin.ts'
+import { findPlugin, JAVA_PLUGINS_ADVICE, shortName } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import type { Schema } from '../data/schema.ts'
 import { ConfigError } from '../errors.ts'
@@ -126,7 +126,7 @@ export function converterOf(name: string, setting: string, props: Props): Conver
   const type = findPlugin(converters, name)
   if (type === undefined) {
     const known = converters.map((converter) => shortName(converter.class)).join(', ')
-    throw new ConfigError(`Class ${name} could not be found. Known converters: ${known}`)
+    throw new ConfigError(`Class ${name} could not be found. Known converters: ${known}. ${JAVA_PLUGINS_ADVICE}`)
   }
   return type.create(withPrefix(props, `${setting}.`), setting === 'key.converter' ? 'key' : 'value')
 }

@@ -26,8 +26,11 @@ export interface WorkerAssignment {
   readonly revoked: readonly WorkUnit[]
 }
 
-/** Incremental cooperative rebalancing (KIP-415). */
-export const PROTOCOL = 'compatible'
+/**
+ * Incremental cooperative rebalancing (KIP-415), under a name of its own, so that the coordinator keeps Apache Kafka's
+ * workers out of the group. Their leader assumes that every member has the same plugins.
+ */
+export const PROTOCOL = 'ottla-cooperative'
 const VERSION = 1
 const CONNECTOR_TASK_ID = -1
 

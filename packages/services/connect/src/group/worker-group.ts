@@ -1,7 +1,9 @@
 /** Manages a worker's group membership, so that each connector and task runs on exactly one worker. */
 
+import { KafkaError } from '@ottla/client'
 import type { RebalanceHandler } from '@ottla/client/internal'
 import { type PeerAuthenticator, PeerGroup, type ServiceContext } from '@ottla/service-kit'
+import { JAVA_PLUGINS_GUIDE } from '../config/plugin.ts'
 import { assignWork } from './assignor.ts'
 import {
   decodeAssignment,
@@ -40,6 +42,8 @@ export class WorkerGroup implements RebalanceHandler {
   readonly #options: WorkerGroupOptions
   readonly #group: PeerGroup
   #units: readonly WorkUnit[] = []
+  /** Set while members of another kind occupy the group. */
+  #conflict: string | null = null
 
   constructor(options: WorkerGroupOptions) {
     this.#options = options
@@ -54,7 +58,7 @@ export class WorkerGroup implements RebalanceHandler {
 
   /** Why this worker has no assignment. null if it has one. */
   get problem(): string | null {
-    return this.#group.problem
+    return this.#conflict ?? this.#group.problem
   }
 
   start(): void {
@@ -93,6 +97,7 @@ export class WorkerGroup implements RebalanceHandler {
 
   /** Revoked units are reassigned in a follow-up rebalance. */
   async take(assignment: Buffer): Promise<boolean> {
+    this.#conflict = null
     const { assigned, revoked } = decodeAssignment(assignment)
     const isRevoked = (unit: WorkUnit): boolean =>
       revoked.some(({ connector, task }) => connector === unit.connector && task === unit.task)
@@ -111,7 +116,15 @@ export class WorkerGroup implements RebalanceHandler {
   }
 
   failed(error: Error): void {
-    this.#options.failed(error)
+    if (!(error instanceof KafkaError && error.code === 'INCONSISTENT_GROUP_PROTOCOL')) {
+      this.#conflict = null
+      this.#options.failed(error)
+    } else if (this.#conflict === null) {
+      this.#conflict =
+        `group ${this.#options.groupId} is in use by Apache Kafka workers or other clients. ` +
+        `Stop them, or give this worker its own group.id and storage topics: see ${JAVA_PLUGINS_GUIDE}`
+      this.#options.failed(new Error(this.#conflict))
+    }
   }
 }
 

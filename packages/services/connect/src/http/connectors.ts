@@ -2,7 +2,6 @@
 
 import { HIDDEN } from '@ottla/base'
 import { anyObject, HttpError, validateInput } from '@ottla/http'
-import { HttpClient } from '@ottla/http-client'
 import type { Props } from '../config/read.ts'
 import { settingsOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
@@ -14,8 +13,6 @@ import type { Worker } from '../worker/worker.ts'
 import { type ConnectorOffset, OffsetsBody, SinkPartition, TaskConfigs } from './requests.ts'
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
 import { type Validation, validateConnector } from './validate.ts'
-
-const peerClient = new HttpClient({ timeoutMs: 60_000, isPeer: true })
 
 interface ConnectorInfo {
   readonly name: string
@@ -127,7 +124,7 @@ export class Connectors {
     await this.#worker.configs.write({ type: 'restart', connector: name, includeTasks, onlyFailed })
   }
 
-  /** User credentials are never forwarded. With authentication, the request goes through the config topic instead. */
+  /** The request reaches another worker through the config topic, so user credentials are never forwarded. */
   async restartTask(name: string, task: number): Promise<void> {
     if (this.#get(name).tasks[task] === undefined) throw new HttpError(404, `Unknown task: ${name}-${task}`)
     if (this.#worker.owns(name, task)) {
@@ -138,19 +135,7 @@ export class Connectors {
     if (owner === undefined) {
       throw new HttpError(409, `Task ${name}-${task} is not currently assigned to a worker. Try again`)
     }
-    if (this.#worker.checksPeers) {
-      await this.#worker.configs.write({ type: 'restart-task', connector: name, task })
-      return
-    }
-    // The status does not reveal whether the owner uses TLS, and an HTTPS request must not be forwarded over HTTP.
-    if (this.#worker.hasTls) {
-      throw new HttpError(409, `Cannot restart the task here: worker ${owner} runs it. Send the request to that worker`)
-    }
-    const target = new URL(`/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`, `http://${owner}`)
-    const { status } = await peerClient.send({ url: target.href, method: 'POST' })
-    if (status !== 204) {
-      throw new HttpError(500, `Worker ${owner} responded with ${status}. Send the request to it directly`)
-    }
+    await this.#worker.configs.write({ type: 'restart-task', connector: name, task })
   }
 
   async offsets(name: string): Promise<ConnectorOffset[]> {

@@ -1,6 +1,6 @@
 /** The transformations of a connector, in their order. */
 import { type Logger, silentLogger } from '@ottla/base'
-import { findPlugin, type Plugin } from '../config/plugin.ts'
+import { findPlugin, JAVA_PLUGINS_ADVICE, type Plugin } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
@@ -76,5 +76,7 @@ function requirePluginType<T>(types: readonly PluginType<T>[], props: Props, pre
   }
   const type = findPlugin(types, name)
   if (type !== undefined) return type
-  throw new ConfigError(`Invalid value ${name} for configuration ${prefix}type: Class ${name} could not be found.`)
+  throw new ConfigError(
+    `Invalid value ${name} for configuration ${prefix}type: Class ${name} could not be found. ${JAVA_PLUGINS_ADVICE}`,
+  )
 }

@@ -1,5 +1,5 @@
 /** The connector plugins available to this worker. */
-import { shortName } from '../config/plugin.ts'
+import { JAVA_PLUGINS_ADVICE, shortName } from '../config/plugin.ts'
 import type { Connector } from '../connector.ts'
 import { connectors as builtIn } from '../connectors/index.ts'
 import { ConfigError } from '../errors.ts'
@@ -23,7 +23,7 @@ export class Plugins {
     if (found !== null) return found
     const known = [...new Set(this.connectors.map((connector) => shortName(connector.class)))].sort()
     throw new ConfigError(
-      `Failed to find any class that implements Connector and which name matches ${name}, available connectors are: ${known.join(', ')}`,
+      `Failed to find any class that implements Connector and which name matches ${name}, available connectors are: ${known.join(', ')}. ${JAVA_PLUGINS_ADVICE}`,
     )
   }
 }

@@ -40,7 +40,6 @@ export interface WorkerConfig {
   readonly 'connector.client.config.override.policy': string
   readonly 'connector.client.config.override.allowlist': readonly string[]
   readonly 'exactly.once.source.support': string
-  readonly 'ottla.trust.group.members': boolean
   readonly 'ottla.connector.allowed.paths': readonly string[] | null
   readonly 'ottla.connector.allowed.addresses': readonly string[] | null
   readonly 'ottla.connector.allowed.token.urls': readonly string[]
@@ -102,10 +101,6 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
     default: 'disabled',
     oneOf: ['disabled', 'preparing', 'enabled'],
   }),
-  'ottla.trust.group.members': boolean(
-    'Whether to trust every group member as a worker when authentication is enabled. Required for Apache Kafka workers.',
-    { default: false },
-  ),
   'ottla.connector.allowed.paths': list(
     'The files and directories that connectors may use. Default: none with authentication, otherwise all.',
     { default: null },

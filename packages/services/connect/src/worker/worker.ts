@@ -63,12 +63,9 @@ export function unitName(connector: string, task: TaskNumber): string {
 
 export class Worker {
   readonly address: string
-  /** Whether group members must prove write access to the config topic to count as workers. */
-  readonly checksPeers: boolean
   readonly plugins: Plugins
   /** The result contains secrets, and must never be stored or shown. */
   readonly resolve: (props: Props) => Promise<Props>
-  readonly hasTls: boolean
   /** All connector code runs within this allowlist. */
   readonly allowlist: Allowlist
   readonly host: TaskHost
@@ -90,9 +87,7 @@ export class Worker {
 
   private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore, allowlist: Allowlist) {
     this.allowlist = allowlist
-    this.hasTls = options.hasTls ?? false
     this.address = options.address
-    this.checksPeers = options.hasAuthentication === true && !host.worker['ottla.trust.group.members']
     this.plugins = options.plugins
     this.resolve = options.resolve ?? ((props) => resolveConnectorProps(options.props, props))
     this.host = host
@@ -113,8 +108,8 @@ export class Worker {
         heartbeatIntervalMs: host.worker['heartbeat.interval.ms'],
         rebalanceTimeoutMs: host.worker['rebalance.timeout.ms'],
       },
-      peerAuthenticator: this.checksPeers ? configs.peerAuthenticator : null,
-      url: `${this.hasTls ? 'https' : 'http'}://${options.address}/`,
+      peerAuthenticator: options.hasAuthentication === true ? configs.peerAuthenticator : null,
+      url: `${options.hasTls === true ? 'https' : 'http'}://${options.address}/`,
       allUnits: async () => {
         await configs.catchUp()
         return this.#units()
@@ -126,7 +121,9 @@ export class Worker {
         await this.#pump.whenIdle()
       },
       failed: (error) =>
-        host.logger.log('error', 'this worker left its group, and is rejoining', { error: error.message }),
+        host.logger.log('error', 'this worker is not a member of its group, and is trying to join', {
+          error: error.message,
+        }),
     })
   }
 
