@@ -231,6 +231,11 @@ export const stages: readonly Stage[] = [
     relatedTo: CONNECT,
   }),
   interop('connect/iceberg-spark', 70, { covers: ['packages/services/connect/src/connectors/iceberg/'] }),
+  interop('connect/java-guide', 50, {
+    reads: ['docs/java-connectors.md'],
+    covers: ['packages/services/console/src/connect/'],
+    relatedTo: CONNECT,
+  }),
   interop('connect/mirror-maker', 100, {
     covers: ['packages/services/connect/src/mirror-maker/', 'packages/services/connect/src/connectors/mirror/'],
     relatedTo: CONNECT,

@@ -12,6 +12,7 @@ import { accessProblems, launchBrowser, type Page, replaceText } from './browser
 export const WAIT = { timeout: 30_000 }
 
 interface DevConsole {
+  readonly addresses: Readonly<Record<'kafka' | 'http' | 'connect', string>>
   readonly page: Page
   readonly kafka: Kafka
   /** Runs a command against the cluster, and resolves to its standard error. */
@@ -22,11 +23,15 @@ interface DevConsole {
   readonly check: (name: string) => Promise<void>
 }
 
-export async function openDevConsole(screenshotPrefix: string): Promise<DevConsole> {
+export async function openDevConsole(screenshotPrefix: string, env: Record<string, string> = {}): Promise<DevConsole> {
   const command = join(await currentBundle(), 'command.js')
-  const dev = startChild(nodeBinary, [command, 'dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0'])
+  const dev = startChild(
+    nodeBinary,
+    [command, 'dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0'],
+    env,
+  )
   const banner = await until('the banner', WAIT.timeout, () => /^\{.*\}$/m.exec(dev.output())?.[0])
-  const addresses = JSON.parse(banner) as { kafka: string; http: string }
+  const addresses = JSON.parse(banner) as DevConsole['addresses']
   const kafka = new Kafka({ brokers: [addresses.kafka], logger: 'error' })
   const browser = await launchBrowser()
   afterAll(async () => {
@@ -48,6 +53,7 @@ export async function openDevConsole(screenshotPrefix: string): Promise<DevConso
     if (message.type() === 'error' && !message.text().startsWith('Failed to load resource')) errors.push(message.text())
   })
   return {
+    addresses,
     page,
     kafka,
     ottla: async (...args) => (await promisify(execFile)(nodeBinary, [command, ...args, '-b', addresses.kafka])).stderr,

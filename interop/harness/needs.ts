@@ -45,6 +45,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/functions': ['npm-functions'],
   'connect/iceberg': ['seaweedfs', 'python-iceberg'],
   'connect/iceberg-spark': ['seaweedfs', 'python-iceberg', 'spark-iceberg'],
+  'connect/java-guide': ['postgresql', 'kafka-connect', 'debezium', 'npm', 'chromium'],
   'connect/mirror-maker': ['kafka', 'mirror-maker'],
   'connect/mongodb': ['kafka-connect', 'mongodb', 'mongo-kafka'],
   'connect/mysql': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],

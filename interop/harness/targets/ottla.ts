@@ -10,19 +10,19 @@ import { combinedProperties } from './properties.ts'
 import { Served, type Target } from './target.ts'
 
 /** The command to test. `OTTLA_INTEROP_COMMAND` replaces it; it is split at spaces. */
-const command: readonly string[] = process.env['OTTLA_INTEROP_COMMAND']?.split(' ') ?? [
+export const OTTLA_COMMAND: readonly string[] = process.env['OTTLA_INTEROP_COMMAND']?.split(' ') ?? [
   nodeBinary,
   join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts'),
 ]
 
 export function ottlaChild(args: readonly string[], cwd?: string, env: Record<string, string> = {}): Child {
-  const [binary = nodeBinary, ...before] = command
+  const [binary = nodeBinary, ...before] = OTTLA_COMMAND
   return startChild(binary, [...before, ...args], env, cwd)
 }
 
 /** Runs `ottla ARGS` to its end, and returns its standard output. */
 export async function runOttla(args: readonly string[], env: Record<string, string> = {}): Promise<string> {
-  const [binary = nodeBinary, ...before] = command
+  const [binary = nodeBinary, ...before] = OTTLA_COMMAND
   const { code, stdout, stderr } = await runCommand(binary, [...before, ...args], { env })
   if (code !== 0) throw new Error(`ottla ${args.join(' ')} failed: ${stdout}${stderr}`)
   return stdout

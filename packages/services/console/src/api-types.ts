@@ -478,12 +478,15 @@ export interface Deliveries {
 export interface ConnectorList {
   readonly time: number
   readonly connectors: readonly ConnectorRow[]
+  /** One message for each Connect cluster that could not be queried. */
+  readonly errors: readonly string[]
 }
 
 export type ConnectorStatusWord = 'running' | 'paused' | 'stopped' | 'failed' | 'starting'
 
 /** A connector of Kafka Connect. */
 export interface ConnectorRow {
+  /** Outside the default Connect cluster, `CLUSTER:NAME`. */
   readonly name: string
   readonly type: 'source' | 'sink' | 'unknown'
   /** The short name of its class, such as JdbcSource. */
@@ -531,9 +534,12 @@ export interface ConnectorPosition {
 
 export interface ConnectorKinds {
   readonly kinds: readonly ConnectorKind[]
+  /** One message for each Connect cluster that could not be queried. */
+  readonly errors: readonly string[]
 }
 
 export interface ConnectorKind {
+  /** Outside the default Connect cluster, `CLUSTER:CLASS`. */
   readonly class: string
   readonly name: string
   readonly type: 'source' | 'sink'

@@ -6,8 +6,8 @@ import { ReadinessProbe } from '@ottla/service-kit'
 import { routes } from './api/routes.ts'
 import { AllBrokers } from './brokers/all-brokers.ts'
 import type { LocalBroker } from './brokers/own-broker.ts'
+import { ConnectClusters } from './connect/clusters.ts'
 import { FailedConnectors } from './connect/failed.ts'
-import { ConnectWorker } from './connect/worker.ts'
 import { Demo } from './demo/demo.ts'
 import { DeclaredTopics } from './flow/declared.ts'
 import { TaggedTopics } from './flow/tagged-topics.ts'
@@ -38,8 +38,10 @@ export interface ConsoleOptions {
   readonly command: string
   /** The URL of the schema registry that has the schemas of the records. null: the cluster has none. */
   readonly registry: ServiceAddress | null
-  /** The URL of a worker of Kafka Connect. null: the console does not manage connectors. */
+  /** The URL of a worker of Kafka Connect. null if there is no default Connect cluster. */
   readonly worker: ServiceAddress | null
+  /** Further Connect clusters, by name. */
+  readonly connectClusters?: Readonly<Record<string, ServiceAddress>> | undefined
   /** The URL of a SQL server, with the login of the user. Without it, the console runs no SQL. */
   readonly sql?: ServiceAddress | null
   /** Shared by all consoles of one cluster in this process. */
@@ -85,7 +87,7 @@ export class Console {
     | 'demo'
     | 'reassigner'
     | 'brokers'
-    | 'connectWorker'
+    | 'connectClusters'
     | 'failedConnectors'
   >
 
@@ -97,7 +99,7 @@ export class Console {
     const alerts = new AlertLog()
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
     const leaders = new Leaders(kafka, watcher.probe)
-    const connectWorker = worker === null ? null : new ConnectWorker(worker)
+    const connectClusters = new ConnectClusters(worker, options.connectClusters)
     this.#tools = {
       kafka,
       producer: kafka.producer({ allowAutoTopicCreation: false }),
@@ -106,8 +108,8 @@ export class Console {
       thread: new SearchThread(clock, registry, options.searchLimit.threads, options.user ?? 'User:ANONYMOUS'),
       fetchSlots: new Semaphore(MAX_CONCURRENT_FETCHES),
       cpu: new CpuQuota(clock),
-      connectWorker,
-      failedConnectors: connectWorker === null ? null : new FailedConnectors(connectWorker, clock),
+      connectClusters,
+      failedConnectors: new FailedConnectors(connectClusters, clock),
       leaders,
       volumes: new VolumeHistograms(leaders),
       declared: new DeclaredTopics(),
@@ -154,7 +156,7 @@ export class Console {
     await reassigner.stop()
     watcher.close()
     thread.close()
-    failedConnectors?.close()
+    failedConnectors.close()
     await demo.stop()
     await kafka.close()
   }

@@ -43,7 +43,7 @@ export function addPropertyOptions(command: Command): Command {
 export function serviceUrl(
   { config, profile, X = [] }: Partial<ClusterOptions>,
   fromProperties: string | undefined,
-  variable: 'OTTLA_REGISTRY' | 'OTTLA_CONNECT',
+  variable: 'OTTLA_REGISTRY' | 'OTTLA_CONNECT' | 'OTTLA_CONNECT_CLUSTERS',
 ): string | undefined {
   const isExplicit = config !== undefined || profile !== undefined || X.length > 0
   return (isExplicit ? fromProperties : undefined) ?? process.env[variable] ?? fromProperties

@@ -1,6 +1,6 @@
 /** The options, hints and exit codes of commands that call a Kafka Connect worker. */
 import { type ConnectFailure, type ConnectResponses, connectRequest } from '@ottla/client/connect-rest'
-import { defaultConnectUrl } from '@ottla/host/addresses'
+import { defaultConnectUrl, parseConnectClusters } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { exitCodeOfStatus } from '../exit-codes.ts'
@@ -15,7 +15,7 @@ export function addWorkerOptions(command: Command): Command {
   warnIfServiceUnnamed(command, 'url', CONSOLE_URLS.connect)
   return addPropertyOptions(command).option(
     '-u, --url <url>',
-    'Kafka Connect REST URL (default: console.connect.url, $OTTLA_CONNECT, then http://127.0.0.1:8083)',
+    'Kafka Connect REST URL, or a name from console.connect.clusters or $OTTLA_CONNECT_CLUSTERS (default: console.connect.url, $OTTLA_CONNECT, then http://127.0.0.1:8083)',
   )
 }
 
@@ -25,9 +25,22 @@ export function connectCommandLine({ url, profile, config }: WorkerOptions, word
   return `ottla connect ${words}${selection}${url === undefined ? '' : ` -u ${url.replace(/\/\/.*@/, '//NAME:PASSWORD@')}`}`
 }
 
+/** The URL of each Connect cluster, by name. */
+export async function connectClusters(options: WorkerOptions): Promise<Map<string, string>> {
+  const properties = await loadProperties(options)
+  const url = serviceUrl(options, properties.get(CONSOLE_URLS.connect), 'OTTLA_CONNECT') ?? defaultConnectUrl()
+  const named = serviceUrl(options, properties.get(CONSOLE_URLS.connectClusters), 'OTTLA_CONNECT_CLUSTERS')
+  return new Map([['default', url], ...Object.entries(parseConnectClusters(named))])
+}
+
 export async function workerUrl(options: WorkerOptions): Promise<string> {
-  const configured = (await loadProperties(options)).get(CONSOLE_URLS.connect)
-  return options.url ?? serviceUrl(options, configured, 'OTTLA_CONNECT') ?? defaultConnectUrl()
+  const { url = 'default' } = options
+  if (!/^[\w-]+$/.test(url)) return url
+  const clusters = await connectClusters(options)
+  const found = clusters.get(url)
+  if (found !== undefined) return found
+  const known = [...clusters.keys()].join(', ')
+  throw new CliError(`unknown Connect cluster "${url}". Specify a URL, or one of: ${known}`, { exitCode: 2 })
 }
 
 export async function callWorker<Kind extends keyof ConnectResponses>(

@@ -2,7 +2,7 @@
 
 import type { KafkaOptions } from '@ottla/client'
 import { isClusterName } from '@ottla/console'
-import { defaultConnectUrl, defaultRegistryUrl, defaultSqlUrl } from '@ottla/host/addresses'
+import { defaultConnectUrl, defaultRegistryUrl, defaultSqlUrl, parseConnectClusters } from '@ottla/host/addresses'
 import type { ServiceUrls } from '@ottla/host/console'
 import { CliError } from '@ottla/host/process'
 import { type OidcSettings, oidcSettingsOf } from '@ottla/server'
@@ -69,6 +69,10 @@ export async function selectClusters(
           defaultRegistryUrl(),
         ),
         worker: serviceUrl(worker, 'OTTLA_CONNECT', defaultConnectUrl()),
+        connectClusters: parseConnectClusters(
+          properties.get(CONSOLE_URLS.connectClusters) ??
+            (isSingleCluster ? process.env['OTTLA_CONNECT_CLUSTERS'] : ''),
+        ),
         sql: serviceUrl(sql, 'OTTLA_SQL', defaultSqlUrl()),
       }
       const userClaim = properties.get(`${CONSOLE_OIDC_PREFIX}user.claim`)?.trim() || 'sub'

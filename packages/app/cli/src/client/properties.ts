@@ -9,6 +9,7 @@ import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/confi
 export const CONSOLE_URLS = {
   registry: 'console.registry.url',
   connect: 'console.connect.url',
+  connectClusters: 'console.connect.clusters',
   sql: 'console.sql.url',
 } as const
 

@@ -42,7 +42,7 @@ async function run(options: ApplyOptions): Promise<void> {
       kafka,
       registryUrl: await resolveRegistryUrl(options),
       registry: await resolveRegistryConnection(options),
-      connectUrl: options.connect ?? (await workerUrl(options)),
+      connectUrl: await workerUrl({ ...options, url: options.connect ?? 'default' }),
     }
     const plan = await planProject(project, target, { prune, principal, resendSecrets })
     printPlan(plan, options)

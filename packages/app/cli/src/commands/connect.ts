@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import { addClusterOptions } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
-import { addWorkerOptions, callWorker, type WorkerOptions } from '../client/connect-worker.ts'
+import { addWorkerOptions, callWorker, connectClusters, type WorkerOptions } from '../client/connect-worker.ts'
 import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
 import { collect } from '../input/collect.ts'
 import { addCreateCommand } from './connect-create.ts'
@@ -66,16 +66,31 @@ function addLsCommand(parent: Command): void {
     addWorkerOptions(parent.command('ls').alias('list').description('lists connectors and their states')),
   )
     .addHelpText('after', '\nExample:\n  ottla connect ls -o json')
-    .action(async (options: WorkerOptions & OutputOptions) => {
-      const all = await callWorker(options, 'statuses', 'GET', '/connectors?expand=status')
-      const rows = Object.values(all).map(({ status }) => status)
-      printRows(rows, options.output, {
-        CONNECTOR: (row) => row.name,
-        TYPE: (row) => row.type,
-        STATE: (row) => row.connector.state,
-        TASKS: (row) => row.tasks.map(({ state }) => state),
-      })
+    .action(listConnectors)
+}
+
+/** An unreachable cluster fails the command, but only after the others are listed. */
+async function listConnectors(options: WorkerOptions & OutputOptions): Promise<void> {
+  const clusters = options.url === undefined ? [...(await connectClusters(options)).keys()] : [options.url]
+  const hasSeveral = clusters.length > 1
+  const results = await Promise.allSettled(
+    clusters.map(async (cluster) => {
+      const all = await callWorker({ ...options, url: cluster }, 'statuses', 'GET', '/connectors?expand=status')
+      return Object.values(all).map(({ status }) => ({ ...status, ...(hasSeveral && { cluster }) }))
+    }),
+  )
+  const failure = results.find((result) => result.status === 'rejected')
+  const rows = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
+  if (failure === undefined || rows.length > 0) {
+    printRows(rows, options.output, {
+      CONNECTOR: (row) => row.name,
+      ...(hasSeveral && { CLUSTER: (row: { cluster?: string }) => row.cluster ?? null }),
+      TYPE: (row) => row.type,
+      STATE: (row) => row.connector.state,
+      TASKS: (row) => row.tasks.map(({ state }) => state),
     })
+  }
+  if (failure !== undefined) throw failure.reason
 }
 
 function addStatusCommand(parent: Command): void {

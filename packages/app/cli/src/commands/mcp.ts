@@ -94,6 +94,7 @@ async function serve(options: Options): Promise<void> {
     searchLimit: new SearchLimit(clock, parseSearchLimit('the limit of searches', undefined)),
     registry,
     worker,
+    connectClusters: chosen!.services.connectClusters,
   })
   const masks = new Masks(new RegistryClient(registry), () => clock.monotonic())
   const hasTags: McpOptions['hasTags'] = async (topics) => {

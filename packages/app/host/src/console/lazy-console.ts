@@ -20,7 +20,7 @@ import {
 import type { ChildService } from '../children/child-service.ts'
 import { NodeLogin } from '../login/node-login.ts'
 import { ottlaCommand } from '../process/own-command.ts'
-import { defaultConnectUrl, defaultRegistryUrl, defaultSqlUrl } from '../services/addresses.ts'
+import { defaultConnectUrl, defaultRegistryUrl, defaultSqlUrl, parseConnectClusters } from '../services/addresses.ts'
 import { ConnectedClients } from './connected-clients.ts'
 import { ConsoleSessions } from './console-sessions.ts'
 import type { ConsoleParentFunctions, ConsolesSettings, Sender, UserSettings } from './user-consoles.ts'
@@ -47,6 +47,7 @@ export class LazyConsole {
   registry: string = defaultRegistryUrl()
   /** The URL of Kafka Connect. */
   worker: string = defaultConnectUrl()
+  readonly #connectClusters = parseConnectClusters(process.env['OTTLA_CONNECT_CLUSTERS'])
   /** The URL of the SQL server. */
   sql: string = defaultSqlUrl()
   /** null if authentication is disabled. */
@@ -139,6 +140,7 @@ export class LazyConsole {
       services: {
         registry: serviceUrl(this.registry, 'OTTLA_REGISTRY'),
         worker: serviceUrl(this.worker, 'OTTLA_CONNECT'),
+        connectClusters: this.#connectClusters,
         sql: serviceUrl(this.sql, 'OTTLA_SQL'),
       },
     }

@@ -4,17 +4,22 @@ import { bearerSasl, serviceAddresses } from './user-credentials.ts'
 function addressesOf(url: string, isConfigured = true) {
   const service = { url, isConfigured }
   return serviceAddresses(
-    { registry: service, worker: service, sql: service },
+    { registry: service, worker: service, sql: service, connectClusters: { java: url } },
     bearerSasl(async () => 'token'),
   )
 }
 
 it('sends a token neither to a default address nor over plaintext to another machine', () => {
-  expect(addressesOf('http://127.0.0.1', false)).toEqual({ registry: 'http://127.0.0.1', worker: null, sql: null })
+  expect(addressesOf('http://127.0.0.1', false)).toMatchObject({
+    registry: 'http://127.0.0.1',
+    worker: null,
+    sql: null,
+  })
   expect(addressesOf('http://remote')).toEqual({
     registry: 'http://remote',
     worker: 'http://remote',
     sql: 'http://remote',
+    connectClusters: { java: 'http://remote' },
   })
 })
 

@@ -17,7 +17,10 @@ interface ServiceUrl {
   readonly isConfigured: boolean
 }
 
-export type ServiceUrls = Readonly<Record<'registry' | 'worker' | 'sql', ServiceUrl | null>>
+export interface ServiceUrls extends Readonly<Record<'registry' | 'worker' | 'sql', ServiceUrl | null>> {
+  /** The URLs of further Connect clusters, by name. */
+  readonly connectClusters?: Readonly<Record<string, string>>
+}
 
 export function bearerSasl(accessToken: () => Promise<string>): OauthBearerOptions {
   return { mechanism: 'oauthbearer', token: async () => ({ value: await accessToken() }) }
@@ -30,14 +33,19 @@ export async function authorizationOf(sasl: UserSasl): Promise<string> {
 
 /** `sasl` is null for a console that does not act as its users. */
 export function serviceAddresses(
-  { registry, worker, sql }: ServiceUrls,
+  { registry, worker, sql, connectClusters = {} }: ServiceUrls,
   sasl: UserSasl | null,
 ): Pick<ConsoleOptions, keyof ServiceUrls> {
-  if (sasl === null) return { registry: registry?.url ?? null, worker: worker?.url ?? null, sql: sql?.url ?? null }
+  if (sasl === null) {
+    return { registry: registry?.url ?? null, worker: worker?.url ?? null, sql: sql?.url ?? null, connectClusters }
+  }
   return {
     registry: registry?.isConfigured === true ? withCredentials(registry.url, sasl) : (registry?.url ?? null),
     // A worker may be unauthenticated and can read local files, so a secured console must configure it explicitly.
     worker: worker?.isConfigured === true ? withCredentials(worker.url, sasl) : null,
+    connectClusters: Object.fromEntries(
+      Object.entries(connectClusters).map(([name, url]) => [name, withCredentials(url, sasl)]),
+    ),
     // With a login in the URL, all users would read the topics as that account.
     sql: sql?.isConfigured === true ? withCredentials(sql.url.replace(/\/\/[^/]*@/, '//'), sasl) : null,
   }

@@ -1,4 +1,5 @@
 /** The default service addresses. Importing this module loads no server code. */
+import { CliError } from '../process/cli-error.ts'
 
 /** The port of Confluent's registry, which clients and tools try first. */
 export const REGISTRY_PORT = 8081
@@ -26,4 +27,23 @@ export function defaultConnectUrl(): string {
 
 export function defaultSqlUrl(): string {
   return process.env['OTTLA_SQL'] ?? `http://127.0.0.1:${SQL_PORT}`
+}
+
+/**
+ * Parses the Connect clusters besides the default one, as `NAME=URL,NAME=URL`, to URLs by name. Throws CliError, which
+ * never quotes the text, because a URL can contain a password.
+ */
+export function parseConnectClusters(text: string = ''): Record<string, string> {
+  const urls = new Map<string, string>()
+  for (const entry of text.split(',').filter((part) => part.trim() !== '')) {
+    const [, name = 'default', url = ''] = /^([a-z][\w-]*)=(https?:\/\/\S+)$/i.exec(entry.trim()) ?? []
+    if (name === 'default' || urls.has(name)) {
+      throw new CliError(
+        'invalid console.connect.clusters or OTTLA_CONNECT_CLUSTERS: expected NAME=URL pairs, such as java=http://127.0.0.1:8084, with distinct names other than "default"',
+        { exitCode: 2 },
+      )
+    }
+    urls.set(name, url)
+  }
+  return Object.fromEntries(urls)
 }

@@ -5,6 +5,7 @@ import type { ConfigInfo } from '@ottla/client/connect-rest'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Settings } from '../api-types.ts'
+import type { ConnectClusters, Located } from '../connect/clusters.ts'
 import { rootCause } from '../connect/reason.ts'
 import { connectorRow, formField, shortName, warningOf } from '../connect/rows.ts'
 import type { ConnectWorker, ExpandedConnector } from '../connect/worker.ts'
@@ -42,9 +43,10 @@ export const connectorRoutes: readonly Route[] = [
     responseType: 'Done',
     body: NewConnector,
     run: async (call) => {
-      const { name, settings: config } = validateInput(NewConnector, call.body)
-      await requireWorker(call).request('connector', '/connectors', { body: { name, config }, signal: call.signal })
-      return await completeChange(call, 'connector created', { connector: name })
+      const { name: connector, settings: config } = validateInput(NewConnector, call.body)
+      const { worker, name } = requireClusters(call).locate(connector)
+      await worker.request('connector', '/connectors', { body: { name, config }, signal: call.signal })
+      return await completeChange(call, 'connector created', { connector })
     },
   },
   {
@@ -110,16 +112,17 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connector-kinds',
-    summary: 'The connector plugins installed on the worker',
+    summary: 'The connector plugins installed in each Connect cluster',
     responseType: 'ConnectorKinds',
     run: async (call): Promise<ConnectorKinds> => {
-      const found = await requireWorker(call).get('plugins', '/connector-plugins', call.signal)
-      const kinds = found.map(({ class: type, type: direction }) => ({
-        class: type,
-        name: shortName(type),
-        type: direction === 'sink' ? ('sink' as const) : ('source' as const),
-      }))
-      return { kinds: kinds.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+      const { items, errors } = await requireClusters(call).collect(async (worker, qualify) =>
+        (await worker.get('plugins', '/connector-plugins', call.signal)).map(({ class: type, type: direction }) => ({
+          class: qualify(type),
+          name: qualify(shortName(type)),
+          type: direction === 'sink' ? ('sink' as const) : ('source' as const),
+        })),
+      )
+      return { kinds: items.sort((a, b) => (a.name < b.name ? -1 : 1)), errors }
     },
   },
   {
@@ -129,30 +132,35 @@ export const connectorRoutes: readonly Route[] = [
     responseType: 'ConnectorForm',
     body: SettingsToCheck,
     run: async (call): Promise<ConnectorForm> => {
-      const fields = await validateConfig(call, call.path['kind']!, validateInput(SettingsToCheck, call.body).settings)
+      const plugin = requireClusters(call).locate(call.path['kind']!)
+      const fields = await validateConfig(call, plugin, validateInput(SettingsToCheck, call.body).settings)
       return { fields: fields.filter(({ value }) => value.visible).map(formField) }
     },
   },
 ]
 
-function requireWorker({ connectWorker, isAdministrator, authorizer }: Call): ConnectWorker {
-  if (connectWorker !== null && isAdministrator) return connectWorker
-  if (connectWorker === null && authorizer === null) {
+function requireClusters({ connectClusters, isAdministrator, authorizer }: Call): ConnectClusters {
+  if (!connectClusters.isEmpty && isAdministrator) return connectClusters
+  if (connectClusters.isEmpty && authorizer === null) {
     throw new ApiError(
       404,
       'NO_CONNECT',
       'No Connect worker is configured for this cluster: start the console with --connect NAME=URL',
     )
   }
-  const message =
-    connectWorker === null
-      ? 'Connectors can read files on their host. To let administrators manage connectors here, start the broker with the URL of a worker in OTTLA_CONNECT'
-      : 'Connectors can read files on their host, so managing them requires ALTER on the cluster'
+  const message = connectClusters.isEmpty
+    ? 'Connectors can read files on their host. To let administrators manage connectors here, start the broker with the URL of a worker in OTTLA_CONNECT'
+    : 'Connectors can read files on their host, so managing them requires ALTER on the cluster'
   throw new ApiError(403, 'NO_CONNECT', message)
 }
 
-function pathOf({ path }: Call): string {
-  return `/connectors/${encodeURIComponent(path['connector']!)}`
+/** The worker of the connector in the request's path. */
+function requireWorker(call: Call): ConnectWorker {
+  return requireClusters(call).locate(call.path['connector']!).worker
+}
+
+function pathOf(call: Call): string {
+  return `/connectors/${encodeURIComponent(requireClusters(call).locate(call.path['connector']!).name)}`
 }
 
 async function fetchConfig(call: Call): Promise<Config> {
@@ -160,30 +168,44 @@ async function fetchConfig(call: Call): Promise<Config> {
 }
 
 async function listConnectors(call: Call): Promise<ConnectorList> {
-  const [found, snapshot] = await Promise.all([
-    requireWorker(call).get('expanded', '/connectors?expand=status&expand=info', call.signal),
-    call.watcher.latest(),
-  ])
-  const rows = Object.entries(found).map(async ([name, expanded]) =>
-    connectorRow(name, expanded, await fetchTopics(call, name, expanded), snapshot, call.watcher),
+  const [{ items, errors }, snapshot] = await Promise.all([fetchAllConnectors(call), call.watcher.latest()])
+  const connectors = items.map(({ name, expanded, topics }) =>
+    connectorRow(name, expanded, topics, snapshot, call.watcher),
   )
-  const connectors = await Promise.all(rows)
-  return { time: snapshot.time, connectors: connectors.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+  return { time: snapshot.time, connectors: connectors.sort((a, b) => (a.name < b.name ? -1 : 1)), errors }
+}
+
+interface ListedConnector {
+  /** Qualified with its Connect cluster. */
+  readonly name: string
+  readonly expanded: ExpandedConnector
+  readonly topics: readonly string[]
+}
+
+export async function fetchAllConnectors(call: Call): Promise<{ items: ListedConnector[]; errors: string[] }> {
+  return await requireClusters(call).collect(async (worker, qualify) => {
+    const found = await worker.get('expanded', '/connectors?expand=status&expand=info', call.signal)
+    return await Promise.all(
+      Object.entries(found).map(async ([name, expanded]) => ({
+        name: qualify(name),
+        expanded,
+        topics: await fetchTopics(call, worker, expanded),
+      })),
+    )
+  })
 }
 
 /** A sink's config lists its topics. For a source, the worker tracks them, unless topic tracking is disabled. */
-export async function fetchTopics(
+async function fetchTopics(
   call: Call,
-  name: string,
+  worker: ConnectWorker,
   { info, status }: ExpandedConnector,
 ): Promise<readonly string[]> {
   const named = info.config['topics'] ?? ''
   if (status.type === 'sink' && named !== '') return named.split(',').map((topic) => topic.trim())
-  const path = `/connectors/${encodeURIComponent(name)}/topics`
-  const used = await requireWorker(call)
-    .get('topics', path, call.signal)
-    .catch(() => null)
-  return used?.[name]?.topics.toSorted() ?? []
+  const path = `/connectors/${encodeURIComponent(status.name)}/topics`
+  const used = await worker.get('topics', path, call.signal).catch(() => null)
+  return used?.[status.name]?.topics.toSorted() ?? []
 }
 
 async function connectorPage(call: Call): Promise<ConnectorPage> {
@@ -195,7 +217,10 @@ async function connectorPage(call: Call): Promise<ConnectorPage> {
     call.watcher.latest(),
   ])
   const expanded: ExpandedConnector = { status, info: { config } }
-  const [topics, positions] = await Promise.all([fetchTopics(call, name, expanded), fetchPositions(call, status.type)])
+  const [topics, positions] = await Promise.all([
+    fetchTopics(call, worker, expanded),
+    fetchPositions(call, status.type),
+  ])
   return {
     time: snapshot.time,
     connector: connectorRow(name, expanded, topics, snapshot, call.watcher),
@@ -232,10 +257,14 @@ function formatFields(fields: object): string {
   return texts.join(', ')
 }
 
-async function validateConfig(call: Call, kind: string, config: Config): Promise<readonly ConfigInfo[]> {
+async function validateConfig(
+  call: Call,
+  { worker, name: kind }: Located,
+  config: Config,
+): Promise<readonly ConfigInfo[]> {
   const path = `/connector-plugins/${encodeURIComponent(kind)}/config/validate`
   const body = { 'connector.class': kind, ...config }
-  const { configs } = await requireWorker(call).request('validation', path, {
+  const { configs } = await worker.request('validation', path, {
     method: 'PUT',
     body,
     signal: call.signal,
@@ -245,7 +274,7 @@ async function validateConfig(call: Call, kind: string, config: Config): Promise
 
 async function fetchSettings(call: Call): Promise<Settings> {
   const config = await fetchConfig(call)
-  const known = await validateConfig(call, config['connector.class']!, config)
+  const known = await validateConfig(call, { worker: requireWorker(call), name: config['connector.class']! }, config)
   const entry = (name: string, byDefault: string | null, explanation: string | null, isPassword: boolean) => {
     const value = config[name] ?? byDefault
     const isSecret = isPassword || URL_PASSWORD_PATTERN.test(value ?? '')

@@ -4,7 +4,6 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import type { Flow, FlowGroup } from '../api-types.ts'
 import { sinkGroup } from '../connect/rows.ts'
-import type { ExpandedConnector } from '../connect/worker.ts'
 import type { TopicUse } from '../flow/declared.ts'
 import { inferProducers, type Writer } from '../flow/producers.ts'
 import { tagPaths } from '../flow/tags.ts'
@@ -15,7 +14,7 @@ import { asApiError } from '../schemas/subjects.ts'
 import { reportTopic } from '../streams/reports.ts'
 import { timeLagOf } from '../watch/group-status.ts'
 import type { ClusterSnapshot, GroupState, TopicState } from '../watch/snapshot.ts'
-import { fetchTopics } from './connectors.ts'
+import { fetchAllConnectors } from './connectors.ts'
 import { unmaskedRecords } from './records.ts'
 import { groupRow } from './rows.ts'
 
@@ -147,18 +146,24 @@ interface Connectors {
 async function fetchConnectors(call: Call, { hasConnect }: ClusterSnapshot): Promise<Connectors> {
   const found: Connectors = { sources: [], sinks: new Map(), uses: [], gaps: [] }
   // In `ottla dev`, a request would start the worker.
-  if (!hasConnect || call.connectWorker === null || !call.isAdministrator) return found
-  const add = async ([name, connector]: [string, ExpandedConnector]): Promise<void> => {
-    const topics = await fetchTopics(call, name, connector)
-    if (connector.status.type !== 'sink') return void found.sources.push({ id: name, writes: topics })
-    const group = sinkGroup(name, connector.info.config)
-    found.sinks.set(group, name)
-    const topic = connector.info.config['errors.deadletterqueue.topic.name']
-    if (topic !== undefined) found.uses.push({ group, topic, access: 'writes' })
-  }
+  if (!hasConnect || call.connectClusters.isEmpty || !call.isAdministrator) return found
   try {
-    const path = '/connectors?expand=status&expand=info'
-    await Promise.all(Object.entries(await call.connectWorker.get('expanded', path, call.signal)).map(add))
+    const { items, errors } = await fetchAllConnectors(call)
+    found.gaps.push(...errors.map((error) => `${error}.`))
+    for (const {
+      name,
+      expanded: { status, info },
+      topics,
+    } of items) {
+      if (status.type !== 'sink') {
+        found.sources.push({ id: name, writes: topics })
+        continue
+      }
+      const group = sinkGroup(status.name, info.config)
+      found.sinks.set(group, name)
+      const topic = info.config['errors.deadletterqueue.topic.name']
+      if (topic !== undefined) found.uses.push({ group, topic, access: 'writes' })
+    }
   } catch (error) {
     found.gaps.push(`Could not load source connectors: ${(error as Error).message}.`)
   }

@@ -39,7 +39,7 @@ export const routes: readonly Route[] = [
     run: async ({ watcher, failedConnectors, isAdministrator, bootstrap, command, user, demo }): Promise<Overview> => {
       const snapshot = await watcher.latest()
       // In `ottla dev`, a request would start the worker, so query it only if the cluster uses Connect.
-      const connectors = isAdministrator && snapshot.hasConnect ? (failedConnectors?.problems() ?? []) : []
+      const connectors = isAdministrator && snapshot.hasConnect ? failedConnectors.problems() : []
       return buildOverview(snapshot, watcher, connectors, {
         bootstrap,
         command,

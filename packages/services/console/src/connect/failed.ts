@@ -1,20 +1,20 @@
 /** The failed connectors for the overview. Every page loads the overview, so it never waits for the worker. */
 import type { Clock } from '@ottla/base'
 import type { Problem } from '../api-types.ts'
+import type { ConnectClusters } from './clusters.ts'
 import { rootCause } from './reason.ts'
-import type { ConnectWorker } from './worker.ts'
 
 const POLL_INTERVAL_MS = 5000
 
 export class FailedConnectors {
-  readonly #worker: ConnectWorker
+  readonly #clusters: ConnectClusters
   readonly #clock: Clock
   readonly #closed = new AbortController()
   #problems: readonly Problem[] = []
   #nextPollMs = -Infinity
 
-  constructor(worker: ConnectWorker, clock: Clock) {
-    this.#worker = worker
+  constructor(clusters: ConnectClusters, clock: Clock) {
+    this.#clusters = clusters
     this.#clock = clock
   }
 
@@ -31,9 +31,11 @@ export class FailedConnectors {
   async #poll(): Promise<void> {
     this.#nextPollMs = Infinity
     try {
-      const path = '/connectors?expand=status'
-      const found = await this.#worker.get('statuses', path, this.#closed.signal)
-      this.#problems = Object.entries(found).flatMap(([subject, { status }]): Problem[] => {
+      const { items } = await this.#clusters.collect(async (worker, qualify) => {
+        const found = await worker.get('statuses', '/connectors?expand=status', this.#closed.signal)
+        return Object.entries(found).map(([name, { status }]) => ({ subject: qualify(name), status }))
+      })
+      this.#problems = items.flatMap(({ subject, status }): Problem[] => {
         const failed = [status.connector, ...status.tasks].filter(({ state }) => state === 'FAILED')
         if (failed.length === 0) return []
         const reason = rootCause(failed.find(({ trace }) => (trace ?? '') !== '')?.trace)

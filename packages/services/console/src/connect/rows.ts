@@ -17,7 +17,7 @@ export function connectorRow(
 ): ConnectorRow {
   const { tasks, type } = status
   const failed = [status.connector, ...tasks].filter(({ state }) => state === 'FAILED')
-  const groupId = sinkGroup(name, config)
+  const groupId = sinkGroup(status.name, config)
   const group = type === 'sink' ? snapshot.groups.get(groupId) : undefined
   // A sink's lag is unknown before its first commit.
   const unread = group === undefined || group.lag?.length === 0 ? null : totalLag(group)

@@ -1850,11 +1850,19 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/ConnectorRow"
         }
+      },
+      "errors": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "One message for each Connect cluster that could not be queried."
       }
     },
     "required": [
       "time",
-      "connectors"
+      "connectors",
+      "errors"
     ]
   },
   "ConnectorStatusWord": {
@@ -1880,7 +1888,8 @@ export const schemas: Readonly<Record<string, object>> = {
     "type": "object",
     "properties": {
       "name": {
-        "type": "string"
+        "type": "string",
+        "description": "Outside the default Connect cluster, `CLUSTER:NAME`."
       },
       "type": {
         "anyOf": [
@@ -2098,17 +2107,26 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/ConnectorKind"
         }
+      },
+      "errors": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "One message for each Connect cluster that could not be queried."
       }
     },
     "required": [
-      "kinds"
+      "kinds",
+      "errors"
     ]
   },
   "ConnectorKind": {
     "type": "object",
     "properties": {
       "class": {
-        "type": "string"
+        "type": "string",
+        "description": "Outside the default Connect cluster, `CLUSTER:CLASS`."
       },
       "name": {
         "type": "string"

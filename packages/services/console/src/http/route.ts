@@ -7,8 +7,8 @@ import { HttpError } from '@ottla/http/light'
 import type { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
+import type { ConnectClusters } from '../connect/clusters.ts'
 import type { FailedConnectors } from '../connect/failed.ts'
-import type { ConnectWorker } from '../connect/worker.ts'
 import type { Demo } from '../demo/demo.ts'
 import type { DeclaredTopics } from '../flow/declared.ts'
 import type { TaggedTopics } from '../flow/tagged-topics.ts'
@@ -41,8 +41,8 @@ export interface Call {
   readonly demo: Demo
   readonly reassigner: ReassignmentRunner
   /** null if this console does not manage connectors. */
-  readonly connectWorker: ConnectWorker | null
-  readonly failedConnectors: FailedConnectors | null
+  readonly connectClusters: ConnectClusters
+  readonly failedConnectors: FailedConnectors
   /** The logged-in principal. null without authentication. */
   readonly user: string | null
   /** True without a login, and if the sender of this request has the permission ALTER for the cluster. */

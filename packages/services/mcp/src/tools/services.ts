@@ -36,13 +36,13 @@ export const serviceTools: readonly Tool[] = [
     'Lists Kafka Connect connectors with their status and lag',
     {},
     async (_, { get, hasTags }) => {
-      const { connectors } = await get('listConnectors', {})
+      const { connectors, errors } = await get('listConnectors', {})
       const shown = connectors.map(async (connector) =>
         connector.reason !== null && (await hasTags(connector.topics))
           ? { ...connector, reason: HIDDEN_MESSAGE }
           : connector,
       )
-      return { connectors: await Promise.all(shown) }
+      return { connectors: await Promise.all(shown), ...(errors.length > 0 && { errors }) }
     },
   ),
   defineTool(

@@ -69,7 +69,9 @@ describe('an iterator', () => {
     const { scene, clock, consumer } = await setUp({}, Array<string>(3000).fill('a'))
     async function* matches(): AsyncGenerator<unknown> {
       await Promise.resolve()
-      for await (const record of consumer) if (record.offset >= firstMatch) yield record
+      for await (const record of consumer) {
+        if (record.offset >= firstMatch) yield record
+      }
     }
     const source = kind === 'web' ? ReadableStream.from(matches()) : Readable.toWeb(Readable.from(matches()))
     const outcome = source.pipeTo(new TransformStream({}, {}, { highWaterMark: 10 }).writable).catch(String)

@@ -2,6 +2,7 @@
 import type { VNode } from 'preact'
 import type { ConnectorKind, ConnectorKinds } from '../../../src/api-types.ts'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { useLive } from '../../state/live.ts'
 import { queryParam, withQuery } from '../../state/route.ts'
@@ -45,6 +46,9 @@ function PluginList(): VNode {
       </div>
       <p class="facts">Choose a plugin. Sources import data into topics, and sinks export it to other systems.</p>
       {error !== null && <ConnectFailure text={error} code={errorCode} />}
+      {data?.errors.map((text) => (
+        <FailureNotice key={text} text={text} />
+      ))}
       {(data !== null || error === null) && (
         <>
           <div class="bar tools">

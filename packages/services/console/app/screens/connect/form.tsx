@@ -68,8 +68,9 @@ async function createIfValid(kind: string, values: Values, fields: readonly Form
     requestAnimationFrame(() => document.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus())
     return
   }
-  const connector = values['name']!
-  const settings = { 'connector.class': kind, ...values }
+  const { cluster, className } = parseKind(kind)
+  const connector = cluster === undefined ? values['name']! : `${cluster}:${values['name']!}`
+  const settings = { 'connector.class': className, ...values }
   await callApi('/api/connectors', { method: 'POST', body: { name: connector, settings } })
   navigate(`/connectors/${encodeURIComponent(connector)}`)
 }
@@ -113,7 +114,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   const others = fields.value?.filter((field) => !isInLines(field) && !seen.value.has(field.name)) ?? []
   return (
     <>
-      <Heading name={shortClassName(kind)} />
+      <Heading kind={kind} />
       {error.value !== null && fields.value === null && (
         <ConnectFailure text={error.value.message} code={errorCodeOf(error.value)} />
       )}
@@ -142,13 +143,16 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   )
 }
 
-function Heading({ name }: { readonly name: string }): VNode {
+function Heading({ kind }: { readonly kind: string }): VNode {
+  const { cluster, className } = parseKind(kind)
+  const name = shortClassName(className)
   return (
     <>
       <div class="head">
         <h1>Create a connector: {name}</h1>
       </div>
       <p class="facts">
+        {cluster !== undefined && <span>Connect cluster: {cluster}</span>}
         {explanationOf(name) !== '' && <span>{explanationOf(name)}</span>}
         <a class="link" href="/create-connector">
           Choose another plugin
@@ -156,6 +160,11 @@ function Heading({ name }: { readonly name: string }): VNode {
       </p>
     </>
   )
+}
+
+function parseKind(kind: string): { cluster: string | undefined; className: string } {
+  const [, cluster, className = kind] = /^([\w-]+):(.*)$/.exec(kind) ?? []
+  return { cluster, className }
 }
 
 function shortClassName(kind: string): string {
@@ -235,10 +244,12 @@ function commandFor(kind: string, { name = 'NAME', ...settings }: Values, fields
       /password|secret|token/i.test(key) || fields.some((field) => field.name === key && field.type === 'password')
     return `${key}=${isSecret ? 'PASSWORD' : shellQuote(value)}`
   })
+  const { cluster, className } = parseKind(kind)
   return [
     `${overview.value.data?.command ?? 'ottla'} connect create ${name}`,
+    ...(cluster === undefined ? [] : ['-u', cluster]),
     // The short name of Debezium's JDBC sink would resolve to Confluent's.
-    `connector.class=${kind.startsWith('io.debezium.connector.jdbc.') ? kind : shortClassName(kind)}`,
+    `connector.class=${className.startsWith('io.debezium.connector.jdbc.') ? className : shortClassName(className)}`,
     ...words,
   ].join(' ')
 }

@@ -3,6 +3,7 @@ import type { VNode } from 'preact'
 import type { ConnectorList, ConnectorRow } from '../../../src/api-types.ts'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { TimeLag } from '../../components/lag.tsx'
+import { FailureNotice } from '../../components/notice.tsx'
 import { ConnectorState } from '../../components/status.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatRate, plural } from '../../format.ts'
@@ -70,6 +71,9 @@ export function Connectors(): VNode {
         {failed.length > 0 && <span class="bad-text">{failed.length} failed</span>}
       </p>
       {error !== null && <ConnectFailure text={error} code={errorCode} />}
+      {data?.errors.map((text) => (
+        <FailureNotice key={text} text={text} />
+      ))}
       {failed.length > 0 && <FailedConnectors connectors={failed} />}
       {connectors?.length === 0 && (
         <section class="empty">
