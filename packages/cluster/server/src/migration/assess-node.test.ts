@@ -83,3 +83,15 @@ it('reports an expired trust anchor, which Java still accepts', async () => {
 it('reports a host name in dynamic connection limits', async () => {
   expect(await kindsOf({}, { 'max.connections.per.ip.overrides': 'app:10' })).toContain('blocker')
 })
+
+it('reports unavailable OAuth keys for a local file, but requests no URL that a cluster names', async () => {
+  const keys = {
+    'sasl.oauthbearer.jwks.endpoint.url': 'http://127.0.0.1:1/keys',
+    'sasl.oauthbearer.expected.audience': 'kafka',
+    'sasl.oauthbearer.expected.issuer': 'idp',
+  }
+  const properties = new Map(Object.entries({ ...BROKER, ...OAUTH, ...keys }))
+  const reports = await Promise.all([assessNode({ properties, environment: {} }), assessNode({ properties })])
+  const kinds = reports.map((findings) => findings.find(({ message }) => message.includes('127.0.0.1:1/keys'))?.kind)
+  expect(kinds).toEqual(['blocker', undefined])
+}, 30_000)
