@@ -230,6 +230,7 @@ export const stages: readonly Stage[] = [
     covers: ['packages/services/connect/src/connectors/iceberg/', HTTP_CLIENT],
     relatedTo: CONNECT,
   }),
+  interop('connect/jdbc-sink', 30, { covers: ['packages/services/connect/src/connectors/jdbc/'] }),
   interop('connect/iceberg-spark', 70, { covers: ['packages/services/connect/src/connectors/iceberg/'] }),
   interop('connect/java-guide', 50, {
     reads: ['docs/java-connectors.md'],

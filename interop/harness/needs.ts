@@ -46,6 +46,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/iceberg': ['seaweedfs', 'python-iceberg'],
   'connect/iceberg-spark': ['seaweedfs', 'python-iceberg', 'spark-iceberg'],
   'connect/java-guide': ['postgresql', 'kafka-connect', 'debezium', 'npm', 'chromium'],
+  'connect/jdbc-sink': ['postgresql', 'mariadb'],
   'connect/mirror-maker': ['kafka', 'mirror-maker'],
   'connect/mongodb': ['kafka-connect', 'mongodb', 'mongo-kafka'],
   'connect/mysql': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],

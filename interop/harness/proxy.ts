@@ -24,8 +24,11 @@ export class Proxy {
   /** The time in ms that bytes need in each direction. */
   latencyMs = 0
   readonly happened = { cut: 0, delay: 0, corrupt: 0 }
+  /** How often a client has sent data after receiving some. */
+  roundTrips = 0
+  #lastSender: 'client' | 'server' = 'server'
   readonly #sockets = new Set<Socket>()
-  readonly #server = createServer((client) => this.#join(client))
+  readonly #server = createServer({ noDelay: true }, (client) => this.#join(client))
   readonly #to: number
 
   constructor(to: number) {
@@ -42,18 +45,20 @@ export class Proxy {
   }
 
   #join(client: Socket): void {
-    const broker = connect(this.#to, '127.0.0.1')
+    const broker = connect({ port: this.#to, host: '127.0.0.1', noDelay: true })
     // A late write can meet a connection that the other side has reset.
     for (const socket of [client, broker]) socket.on('error', () => {})
-    void this.#pass(client, broker)
-    void this.#pass(broker, client)
+    void this.#pass(client, broker, 'client')
+    void this.#pass(broker, client, 'server')
   }
 
-  async #pass(from: Socket, to: Socket): Promise<void> {
+  async #pass(from: Socket, to: Socket, sender: 'client' | 'server'): Promise<void> {
     this.#sockets.add(from)
     from.on('close', () => this.#sockets.delete(from))
     try {
       for await (const chunk of from as AsyncIterable<Buffer>) {
+        if (sender === 'client' && this.#lastSender === 'server') this.roundTrips++
+        this.#lastSender = sender
         if (this.#strikes('cut')) break
         if (this.#strikes('delay')) await sleep(Math.random() * MAX_DELAY_MS)
         if (this.#strikes('corrupt')) corrupt(chunk)

@@ -67,6 +67,12 @@ export interface Page {
   readonly rows: readonly (readonly unknown[])[]
 }
 
+/** Parameters are `$1`, `$2` and so on. */
+export type Statement = readonly [sql: string, values: readonly unknown[]]
+
+/** Only a connection for `write` may send several statements at once. */
+export type Access = 'read' | 'write'
+
 /** A lazy connection: the next statement opens it, even after `close`. */
 export interface Database {
   /** Whether column names are case-insensitive. If not, unquoted names are folded to lower case. */
@@ -77,8 +83,8 @@ export interface Database {
   query(sql: string, values?: readonly unknown[]): Promise<readonly Readonly<Record<string, unknown>>[]>
   /** Reads a large result in parts of `size` rows. */
   pages(sql: string, size: number): AsyncIterable<Page>
-  /** Executes a frequently repeated statement, using a prepared statement where possible. */
-  write(sql: string, values: readonly unknown[]): Promise<void>
+  /** Executes statements in order, without a round trip for each. Requires a transaction. Rejects with the first error. */
+  write(statements: readonly Statement[]): Promise<void>
   /** The name of a table for SQL, in quotes. */
   table(name: string): string
   /** Returns the result columns of a query that yields no rows. */
@@ -119,7 +125,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
 const INVALID_URL_MESSAGE =
   'Invalid URL. Expected jdbc:postgresql://HOST:PORT/DATABASE, jdbc:mysql://HOST:PORT/DATABASE or jdbc:sqlite:FILE, with special characters percent-encoded'
 
-export async function openDatabase(config: ConnectionConfig): Promise<Database> {
+export async function openDatabase(config: ConnectionConfig, access: Access = 'read'): Promise<Database> {
   const problem = validateUrl(config['connection.url'])
   if (problem !== null) throw new ConfigError(`connection.url: ${problem}`)
   const url = config['connection.url'].replace(/^jdbc:/, '')
@@ -128,7 +134,7 @@ export async function openDatabase(config: ConnectionConfig): Promise<Database> 
   }
   if (!url.startsWith('postgres')) {
     const { MySql } = await import('./mysql.ts')
-    return new MySql(new URL(url), config['connection.user'], config['connection.password'])
+    return new MySql(new URL(url), config['connection.user'], config['connection.password'], [], access)
   }
   // The driver reads the files that these parameters name, so they are checked first.
   let privateKey: string | null = null
@@ -138,7 +144,7 @@ export async function openDatabase(config: ConnectionConfig): Promise<Database> 
     else if (name === 'sslcert' || name === 'sslrootcert') await readTlsFile(file)
   }
   const { Postgres } = await import('./postgres.ts')
-  return new Postgres(new URL(url), config['connection.user'], config['connection.password'], privateKey)
+  return new Postgres(new URL(url), config['connection.user'], config['connection.password'], privateKey, access)
 }
 
 /** Returns an error message, or null if the URL is valid. */
@@ -168,4 +174,11 @@ export function onConflictClause(keys: readonly string[], others: readonly strin
   const target = `ON CONFLICT (${keys.map(quoteIdentifier).join(', ')})`
   if (others.length === 0) return `${target} DO NOTHING`
   return `${target} DO UPDATE SET ${others.map((name) => `${quoteIdentifier(name)} = EXCLUDED.${quoteIdentifier(name)}`).join(', ')}`
+}
+
+/** Replaces each parameter outside quoted identifiers. `index` starts at 0. */
+export function replaceParameters(sql: string, replace: (index: number) => string): string {
+  return sql.replaceAll(/"[^"]*"|`[^`]*`|\$(\d+)/g, (match, number?: string) =>
+    number === undefined ? match : replace(Number(number) - 1),
+  )
 }

@@ -4,6 +4,7 @@ import { textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { ConfigError, RetriableError } from '../../errors.ts'
 import {
+  type Access,
   type Column,
   type Database,
   type DeclaredColumn,
@@ -11,11 +12,15 @@ import {
   type ListedTable,
   type Page,
   quoteIdentifier,
+  replaceParameters,
   SqlType,
+  type Statement,
 } from './database.ts'
 import { columnOf } from './mysql-columns.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
+/** In characters. Even in UTF-8, this stays below the smallest default of `max_allowed_packet`, 4 MiB. */
+const MAX_SCRIPT_LENGTH = 1024 * 1024
 
 const SQL_TYPES: Readonly<Record<string, string>> = {
   int8: 'TINYINT',
@@ -50,8 +55,8 @@ WHERE table_schema = coalesce($1, database()) AND table_name = $2 ORDER BY ordin
 /** Keys need a limited length. */
 const KEY_TYPES: Readonly<Record<string, string>> = { string: 'VARCHAR(255)', bytes: 'VARBINARY(255)' }
 
-/** Data errors without a specific SQLSTATE: 1364 (no default) and 1366 (incorrect value). */
-const RECORD_ERRORS = [1364, 1366]
+/** Data errors without a specific SQLSTATE: 1265 (truncated), 1364 (no default) and 1366 (incorrect value). */
+const RECORD_ERRORS = [1265, 1364, 1366]
 /** SQLSTATE classes: data exception and constraint violation. */
 const RECORD_ERROR_SQLSTATES = ['22', '23']
 /** Lock wait timeout, and table definition changed during a snapshot. */
@@ -61,6 +66,8 @@ const RETRIABLE_SQLSTATES = ['08', '40', '70100']
 
 /** ANSI_QUOTES allows double-quoted identifiers, as in the other databases. */
 const SESSION_SETUP_SQL = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
+/** Otherwise, the server truncates values, and a multi-row INSERT turns a forbidden NULL into zero. */
+const STRICT_MODE_SQL = `SET sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')`
 
 export class MySql implements Database {
   readonly rowLock = ' FOR UPDATE'
@@ -69,11 +76,19 @@ export class MySql implements Database {
   readonly #user: string | null
   readonly #password: string | null
   #connection: Connection | null = null
+  readonly #access: Access
   readonly #firstStatements: readonly string[]
 
   /** `firstStatements` run on each new connection. */
-  constructor(url: URL, user: string | null, password: string | null, firstStatements: readonly string[] = []) {
-    this.#firstStatements = firstStatements
+  constructor(
+    url: URL,
+    user: string | null,
+    password: string | null,
+    firstStatements: readonly string[] = [],
+    access: Access = 'read',
+  ) {
+    this.#access = access
+    this.#firstStatements = access === 'write' ? [...firstStatements, STRICT_MODE_SQL] : firstStatements
     this.#url = url
     this.#user = user
     this.#password = password
@@ -101,8 +116,21 @@ export class MySql implements Database {
     if (rows.length > 0) yield { columns, rows }
   }
 
-  async write(sql: string, values: readonly unknown[]): Promise<void> {
-    await this.#run(bindParameters(sql, values), 'execute')
+  /** The driver cannot pipeline, so statements are sent as scripts, like Connector/J's `rewriteBatchedStatements`. */
+  async write(statements: readonly Statement[]): Promise<void> {
+    let script = ''
+    const flush = async (): Promise<void> => {
+      if (script !== '') await this.query(script)
+      script = ''
+    }
+    for (const [sql, values] of statements) {
+      const text = replaceParameters(sql, (index) => literalOf(values[index]))
+      if (script.length + text.length > MAX_SCRIPT_LENGTH) await flush()
+      // A large value might not fit a packet in hexadecimal.
+      if (text.length > MAX_SCRIPT_LENGTH) await this.#run(bindParameters(sql, values), 'execute')
+      else script += `${text};`
+    }
+    await flush()
   }
 
   /** `shop.orders` is the table `orders` in the database `shop`. */
@@ -168,7 +196,6 @@ export class MySql implements Database {
       )
     }
     if (typeof value === 'boolean') return value ? 1 : 0
-    if (typeof value === 'bigint') return String(value)
     if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length)
     return typeof value === 'object' && value !== null ? textOf(schema, value) : value
   }
@@ -231,6 +258,7 @@ export class MySql implements Database {
       keepAliveInitialDelay: KEEPALIVE_DELAY_MS,
       charset: 'utf8mb4',
       supportBigNumbers: true,
+      multipleStatements: this.#access === 'write',
       // MySQL generates a self-signed certificate. As in Connector/J, only the verify modes check it.
       ...(mode === 'disabled'
         ? {}
@@ -274,12 +302,21 @@ function tlsModeOf(parameters: URLSearchParams): string {
   return TLS_MODES[mode] ?? mode
 }
 
+/** Contains no backslash, whose meaning depends on NO_BACKSLASH_ESCAPES. The driver's own escaping ignores that mode. */
+function literalOf(value: unknown): string {
+  if (value === null || value === undefined) return 'NULL'
+  if (Buffer.isBuffer(value)) return `_binary X'${value.toString('hex')}'`
+  const text = String(value as string | number | bigint)
+  if (Number.isFinite(value) || typeof value === 'bigint') return text
+  return text.includes('\\') ? `_utf8mb4 X'${Buffer.from(text).toString('hex')}'` : `'${text.replaceAll("'", "''")}'`
+}
+
 /** MySQL supports only `?` placeholders. */
 function bindParameters(sql: string, values: readonly unknown[]): { sql: string; values: unknown[] } {
   if (values.length === 0) return { sql, values: [] }
   const used: unknown[] = []
-  const text = sql.replaceAll(/\$(\d+)/g, (_all, number: string) => {
-    used.push(values[Number(number) - 1])
+  const text = replaceParameters(sql, (index) => {
+    used.push(values[index])
     return '?'
   })
   return { sql: text, values: used }

@@ -1,7 +1,9 @@
+import { assert } from '@ottla/base'
 import pg from 'pg'
 import { textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import {
+  type Access,
   type Column,
   type Database,
   type DeclaredColumn,
@@ -11,6 +13,7 @@ import {
   type Page,
   quoteIdentifier,
   SqlType,
+  type Statement,
 } from './database.ts'
 import { columnOf } from './postgres-columns.ts'
 import { classifyError, wrapError } from './postgres-errors.ts'
@@ -69,11 +72,17 @@ export class Postgres implements Database {
   readonly #privateKey: string | null
   /** JDBC's name for the search path. */
   readonly #currentSchema: string | null
+  readonly #access: Access
   #client: pg.Client | null = null
-  /** The names of prepared statements by their text. */
-  readonly #statementNames = new Map<string, string>()
 
-  constructor(url: URL, user: string | null, password: string | null, privateKey: string | null = null) {
+  constructor(
+    url: URL,
+    user: string | null,
+    password: string | null,
+    privateKey: string | null = null,
+    access: Access = 'read',
+  ) {
+    this.#access = access
     this.#privateKey = privateKey
     const full = new URL(url)
     if (user !== null) full.searchParams.set('user', user)
@@ -102,10 +111,17 @@ export class Postgres implements Database {
     }
   }
 
-  async write(sql: string, values: readonly unknown[]): Promise<void> {
-    const name = this.#statementNames.get(sql) ?? `write-${this.#statementNames.size}`
-    this.#statementNames.set(sql, name)
-    await this.#run({ name, text: sql, values: [...values] })
+  /** Statements are not prepared, because they would keep their parameter types after a column is widened. */
+  async write(statements: readonly Statement[]): Promise<void> {
+    assert(this.#client !== null, 'a transaction is open')
+    const client = this.#client
+    const { stream } = client.connection
+    stream.cork()
+    const pending = statements.map(([sql, values]) => client.query(sql, [...values]))
+    stream.uncork()
+    // An error aborts the transaction, so the statements behind it have no effect.
+    const failed = (await Promise.allSettled(pending)).find((result) => result.status === 'rejected')
+    if (failed !== undefined) throw wrapError(failed.reason)
   }
 
   /** `sales.orders` is the table `orders` in the schema `sales`. */
@@ -174,6 +190,7 @@ export class Postgres implements Database {
       connectionString: this.#url,
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       keepAlive: true,
+      pipeline: this.#access === 'write',
     })
     // The driver has read `sslkey` again, and the file may have changed since its check.
     if (this.#privateKey !== null && client.ssl) Object.assign(client.ssl, { key: this.#privateKey })

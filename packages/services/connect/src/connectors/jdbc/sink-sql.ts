@@ -1,34 +1,103 @@
 /** The statements of the sink. */
 import { ConfigError } from '../../errors.ts'
-import { type Database, quoteIdentifier } from './database.ts'
+import { type Database, quoteIdentifier, type Statement } from './database.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
 
-export type Statement = readonly [sql: string, values: readonly unknown[]]
+/** Well below the limits of SQLite (32,766) and the servers (65,535). */
+const MAX_PARAMETERS = 10_000
+/** Bounds the strings and bytes of a multi-row INSERT. */
+const MAX_VALUES_LENGTH = 128 * 1024
 
-export function buildStatement(
-  database: Database,
-  mode: string,
-  { table, keys, nonKeyCells, isTruncation }: SinkRow,
-): Statement {
+/**
+ * Consecutive inserts or upserts share a statement. Rows are never reordered or skipped, so unique constraints, foreign
+ * keys and triggers see the changes in the order of the records.
+ */
+export function buildStatements(database: Database, mode: string, rows: readonly SinkRow[]): Statement[] {
+  const statements: (Statement | MultiRowInsert)[] = []
+  for (const row of rows) {
+    if (row.nonKeyCells === null || mode === 'update') {
+      statements.push(updateOrDelete(database, row))
+      continue
+    }
+    const last = statements.at(-1)
+    if (last instanceof MultiRowInsert && last.tryAdd(row)) continue
+    statements.push(new MultiRowInsert(database, mode === 'upsert', row))
+  }
+  return statements.map((statement) => (statement instanceof MultiRowInsert ? statement.build() : statement))
+}
+
+class MultiRowInsert {
+  readonly #database: Database
+  readonly #isUpsert: boolean
+  readonly #first: SinkRow
+  readonly #tuples: string[] = []
+  readonly #values: unknown[] = []
+  readonly #keys = new Set<string>()
+  #valuesLength = 0
+
+  constructor(database: Database, isUpsert: boolean, first: SinkRow) {
+    this.#database = database
+    this.#isUpsert = isUpsert
+    this.#first = first
+    this.tryAdd(first)
+  }
+
+  /** Returns false if the row needs a new statement. */
+  tryAdd({ table, keys, nonKeyCells }: SinkRow): boolean {
+    const first = this.#first
+    if (
+      table !== first.table ||
+      !haveSameColumns(keys, first.keys) ||
+      !haveSameColumns(nonKeyCells!, first.nonKeyCells!)
+    ) {
+      return false
+    }
+    const values = [...keys, ...nonKeyCells!].map((cell) => parameterOf(this.#database, cell))
+    const length = values.reduce((sum: number, value) => sum + lengthOf(value), this.#valuesLength)
+    const isFull = this.#values.length + values.length > MAX_PARAMETERS || length > MAX_VALUES_LENGTH
+    if (isFull && this.#tuples.length > 0) return false
+    if (this.#isUpsert) {
+      // PostgreSQL refuses to change a row twice in one statement.
+      const key = values.slice(0, keys.length).map(String).join()
+      if (this.#keys.has(key)) return false
+      this.#keys.add(key)
+    }
+    this.#valuesLength = length
+    this.#tuples.push(`(${values.map((value) => `$${this.#values.push(value)}`).join(', ')})`)
+    return true
+  }
+
+  build(): Statement {
+    const keys = this.#first.keys.map(({ column }) => column)
+    const others = this.#first.nonKeyCells!.map(({ column }) => column)
+    const columns = [...keys, ...others].map(quoteIdentifier).join(', ')
+    const insert = `INSERT INTO ${this.#database.table(this.#first.table)} (${columns}) VALUES ${this.#tuples.join(', ')}`
+    return [this.#isUpsert ? `${insert} ${this.#database.onConflict(keys, others)}` : insert, this.#values]
+  }
+}
+
+function haveSameColumns(left: readonly Cell[], right: readonly Cell[]): boolean {
+  return left.length === right.length && left.every(({ column }, index) => column === right[index]!.column)
+}
+
+function lengthOf(value: unknown): number {
+  return typeof value === 'string' || value instanceof Uint8Array ? value.length : 0
+}
+
+function parameterOf(database: Database, { schema, value, type = '' }: Cell): unknown {
+  return database.parameter(schema, value, type)
+}
+
+function updateOrDelete(database: Database, { table, keys, nonKeyCells, isTruncation }: SinkRow): Statement {
   const name = database.table(table)
   // TRUNCATE would end the transaction in MySQL.
   if (isTruncation === true) return [`DELETE FROM ${name}`, []]
   const values: unknown[] = []
-  const bind = ({ schema, value, type = '' }: Cell): string =>
-    `$${values.push(database.parameter(schema, value, type))}`
-  const equal = (cell: Cell): string => `${quoteIdentifier(cell.column)} = ${bind(cell)}`
+  const equal = (cell: Cell): string => `${quoteIdentifier(cell.column)} = $${values.push(parameterOf(database, cell))}`
   if (nonKeyCells === null) return [`DELETE FROM ${name} WHERE ${keys.map(equal).join(' AND ')}`, values]
-  if (mode === 'update') {
-    // Without other columns, the statement changes nothing.
-    const changes = (nonKeyCells.length === 0 ? keys : nonKeyCells).map(equal).join(', ')
-    return [`UPDATE ${name} SET ${changes} WHERE ${keys.map(equal).join(' AND ')}`, values]
-  }
-  const cells = [...keys, ...nonKeyCells]
-  const columns = cells.map(({ column }) => quoteIdentifier(column))
-  const insert = `INSERT INTO ${name} (${columns.join(', ')}) VALUES (${cells.map(bind).join(', ')})`
-  if (mode !== 'upsert') return [insert, values]
-  const names = (some: readonly Cell[]): string[] => some.map(({ column }) => column)
-  return [`${insert} ${database.onConflict(names(keys), names(nonKeyCells))}`, values]
+  // Without other columns, the statement changes nothing.
+  const changes = (nonKeyCells.length === 0 ? keys : nonKeyCells).map(equal).join(', ')
+  return [`UPDATE ${name} SET ${changes} WHERE ${keys.map(equal).join(' AND ')}`, values]
 }
 
 export function createTableSql(database: Database, { table, keys, nonKeyCells }: SinkRow): string {

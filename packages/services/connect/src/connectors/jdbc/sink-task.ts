@@ -6,7 +6,7 @@ import { type ConnectionConfig, type Database, openDatabase } from './database.t
 import { isReplayedRow } from './offset-keys.ts'
 import { backOffOrThrow, retryLimit, withRetries } from './retry.ts'
 import type { SinkRow } from './sink-row.ts'
-import { buildStatement } from './sink-sql.ts'
+import { buildStatements } from './sink-sql.ts'
 import { type TableRules, Tables } from './tables.ts'
 
 export interface SinkPlan extends TableRules {
@@ -31,7 +31,7 @@ export async function openSink(
   { reject, signal, reportRetry }: Pick<SinkContext<never>, 'reject' | 'signal' | 'reportRetry'>,
 ): Promise<SinkTask> {
   const context = { config: plan.connection, signal, reportRetry }
-  const database = await openDatabase(plan.connection)
+  const database = await openDatabase(plan.connection, 'write')
   const entriesOf = async (records: readonly SinkRecord[]): Promise<Entry[]> => {
     const entries: Entry[] = []
     for (const record of records) {
@@ -83,27 +83,38 @@ async function writeInTransaction(
   // An upsert would silently replace the row of another record with the same offset.
   const checksReplays = plan.hasOffsetKeys && plan.mode !== 'update'
   const mode = checksReplays ? 'insert' : plan.mode
-  const write = ({ row }: Entry): Promise<void> => database.write(...buildStatement(database, mode, row))
+  const write = (part: readonly Entry[]): Promise<void> =>
+    database.write(
+      buildStatements(
+        database,
+        mode,
+        part.map(({ row }) => row),
+      ),
+    )
+  // If the connector does not tolerate errors, `reject` throws, and nothing of the transaction is stored.
+  const bisect = async (part: readonly Entry[]): Promise<void> => {
+    const refusal = await tryWrite(database, () => write(part))
+    if (refusal === null) return
+    if (part.length === 1) return await reject(part[0]!.record, refusal)
+    const half = Math.ceil(part.length / 2)
+    await bisect(part.slice(0, half))
+    await bisect(part.slice(half))
+  }
+  const skipReplays = async (): Promise<void> => {
+    for (const entry of entries) {
+      const writeOnce = async (): Promise<void> => {
+        if (entry.row.nonKeyCells === null || !(await isReplayedRow(database, entry.row))) await write([entry])
+      }
+      // Another cluster may take the key between the check and the insert. A second attempt then sees its row.
+      const refusal = (await tryWrite(database, writeOnce)) && (await tryWrite(database, writeOnce))
+      if (refusal !== null) await reject(entry.record, refusal)
+    }
+  }
   try {
-    await inTransaction(database, async () => {
-      for (const entry of entries) await write(entry)
-    })
+    await inTransaction(database, () => write(entries))
   } catch (error) {
     if (database.failure(error) !== 'record') throw error
-    await inTransaction(database, async () => {
-      for (const entry of entries) {
-        const isReplay = async (): Promise<boolean> =>
-          checksReplays && entry.row.nonKeyCells !== null && (await isReplayedRow(database, entry.row))
-        const writeOnce = async (): Promise<void> => {
-          if (!(await isReplay())) await write(entry)
-        }
-        // Another cluster may take the key between the check and the insert. A second attempt then sees its row.
-        let refusal = await tryWrite(database, writeOnce)
-        if (refusal !== null && checksReplays) refusal = await tryWrite(database, writeOnce)
-        // If the connector does not tolerate errors, this throws, and nothing of the transaction is stored.
-        if (refusal !== null) await reject(entry.record, refusal)
-      }
-    })
+    await inTransaction(database, checksReplays ? skipReplays : () => bisect(entries))
   }
 }
 

@@ -11,6 +11,8 @@ import {
   onConflictClause,
   type Page,
   quoteIdentifier,
+  replaceParameters,
+  type Statement,
 } from './database.ts'
 
 const BUSY_TIMEOUT_MS = 5000
@@ -55,9 +57,16 @@ class Sqlite implements Database {
 
   async query(sql: string, values: readonly unknown[] = []): Promise<readonly Record<string, unknown>[]> {
     this.#database ??= this.#openDatabase()
-    const statement = this.#database.prepare(sql.replaceAll(/\$(?=\d)/g, '?'))
+    // SQLite takes quadratic time to parse numbered parameters.
+    const bound: SQLInputValue[] = []
+    const statement = this.#database.prepare(
+      replaceParameters(sql, (index) => {
+        bound.push(values[index] as SQLInputValue)
+        return '?'
+      }),
+    )
     statement.setReadBigInts(true)
-    return statement.all(...(values as SQLInputValue[]))
+    return statement.all(...bound)
   }
 
   async *pages(sql: string, size: number): AsyncIterable<Page> {
@@ -71,8 +80,8 @@ class Sqlite implements Database {
     for (let at = 0; at < rows.length; at += size) yield { columns, rows: rows.slice(at, at + size) }
   }
 
-  async write(sql: string, values: readonly unknown[]): Promise<void> {
-    await this.query(sql, values)
+  async write(statements: readonly Statement[]): Promise<void> {
+    for (const [sql, values] of statements) await this.query(sql, values)
   }
 
   table(name: string): string {
