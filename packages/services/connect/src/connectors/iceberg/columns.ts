@@ -1,11 +1,14 @@
 /** Infers columns from record schemas, or from values if the records are schemaless. */
 import { Decimal } from '@ottla/base'
+import { decimalPrecision } from '@ottla/schema/connect-schema'
 import type { SinkRecord } from '../../connector.ts'
 import { scaleOf } from '../../data/decimal.ts'
+import { TextType } from '../../data/logical-text.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { isFields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import { type Column, childrenOf, type TableSchema, type Type } from './metadata.ts'
+import { parseDecimalType } from './primitives.ts'
 
 const MAX_NEW_COLUMNS = 10_000
 const MAX_DEPTH = 32
@@ -22,6 +25,10 @@ const LOGICAL_TYPES: ReadonlyMap<string | undefined, string> = new Map([
   [LogicalType.date, 'date'],
   [LogicalType.time, 'time'],
   [LogicalType.timestamp, 'timestamptz'],
+  [TextType.date, 'date'],
+  [TextType.time, 'time'],
+  [TextType.timestamp, 'timestamp'],
+  [TextType.zonedTimestamp, 'timestamptz'],
   ['time-micros', 'time'],
   ['timestamp-micros', 'timestamptz'],
   ['local-timestamp-millis', 'timestamp'],
@@ -29,6 +36,7 @@ const LOGICAL_TYPES: ReadonlyMap<string | undefined, string> = new Map([
 ])
 
 export interface ColumnOptions {
+  readonly minDecimalScale: number
   readonly forcesOptional: boolean
   readonly ignoresCase: boolean
 }
@@ -76,9 +84,10 @@ export class SchemaDraft {
   /** `type` is null for a new column. Returns null if no type can be inferred, as from null or an empty array. */
   #widen(type: Type | null, sample: Sample, id: number, depth: number): Type | null {
     if (depth > MAX_DEPTH) throw new DataError(`the value is nested more than ${MAX_DEPTH} levels deep`)
-    const kind = kindOf(sample)
+    const kind = kindOf(sample, this.#options.minDecimalScale)
     if (kind === null) return type
     if (kind !== 'struct' && kind !== 'list' && kind !== 'map') {
+      if (typeof type === 'string' && type.startsWith('decimal')) return promoteDecimal(type, sample)
       return type === null || needsPromotion(type, kind, sample, id > this.#lastStoredId) ? kind : type
     }
     if (typeof type === 'string' || (type !== null && type.type !== kind)) return type
@@ -186,13 +195,15 @@ function checkNames(type: Type, prefix: string, names: Set<string>): void {
 const isInt = (value: unknown): boolean => typeof value === 'number' && (value | 0) === value
 
 /** A primitive type, `struct`, `list` or `map`. null if it is unknown. */
-function kindOf({ schema, value }: Sample): string | null {
+function kindOf({ schema, value }: Sample, minDecimalScale: number): string | null {
   if (schema?.name === LogicalType.decimal) {
     const scale = scaleOf(schema)
     if (scale > MAX_DECIMAL_PRECISION) {
       throw new DataError(`an Iceberg decimal supports at most ${MAX_DECIMAL_PRECISION} digits`)
     }
-    return `decimal(${MAX_DECIMAL_PRECISION}, ${Math.max(scale, 0)})`
+    const integerDigits = decimalPrecision(schema, MAX_DECIMAL_PRECISION) - scale
+    const reserve = Math.min(minDecimalScale, MAX_DECIMAL_PRECISION - integerDigits)
+    return `decimal(${MAX_DECIMAL_PRECISION}, ${Math.max(scale, reserve, 0)})`
   }
   if (schema?.type === 'array') return 'list'
   if (schema !== null) {
@@ -205,6 +216,14 @@ function kindOf({ schema, value }: Sample): string | null {
   if (value instanceof Uint8Array) return 'binary'
   if (Array.isArray(value)) return 'list'
   return isFields(value) ? 'struct' : null
+}
+
+/** Iceberg can raise the precision of a column, but not its scale. */
+function promoteDecimal(type: string, { schema }: Sample): string {
+  const column = parseDecimalType(type)
+  if (column === null || schema?.name !== LogicalType.decimal) return type
+  const precision = Math.min(decimalPrecision(schema, 0) - scaleOf(schema) + column.scale, MAX_DECIMAL_PRECISION)
+  return precision > column.precision ? `decimal(${precision}, ${column.scale})` : type
 }
 
 /** Whether a primitive column must change to the sample's type in order to hold it. */

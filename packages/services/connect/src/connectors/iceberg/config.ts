@@ -1,6 +1,6 @@
 /** The settings of Apache Iceberg's own sink for Kafka Connect. */
 import { atLeast, between } from '@ottla/base/config-def'
-import { boolean, list, long, password, string } from '../../config/key.ts'
+import { boolean, int, list, long, password, string } from '../../config/key.ts'
 import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 
@@ -12,6 +12,8 @@ export interface IcebergConfig {
   readonly 'iceberg.tables.evolve-schema-enabled': boolean
   readonly 'iceberg.tables.schema-force-optional': boolean
   readonly 'iceberg.tables.schema-case-insensitive': boolean
+  readonly 'iceberg.tables.upsert-mode-enabled': boolean
+  readonly 'iceberg.tables.default-id-columns': readonly string[]
   readonly 'iceberg.tables.default-partition-by': string
   readonly 'iceberg.tables.default-commit-branch': string
   readonly 'iceberg.tables.write-props.write.parquet.compression-codec': string | null
@@ -37,6 +39,7 @@ export interface IcebergConfig {
   readonly 'iceberg.catalog.s3.secret-access-key': string | null
   readonly 'iceberg.catalog.s3.session-token': string | null
   readonly 'ottla.buffer.bytes': number
+  readonly 'ottla.decimal.min.scale': number
   readonly 'ottla.diverged.log.behavior': string
   readonly 'ottla.expire.snapshots': boolean
 }
@@ -61,6 +64,14 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   ),
   'iceberg.tables.schema-force-optional': boolean('Whether all new columns are optional.', DEFAULT_FALSE),
   'iceberg.tables.schema-case-insensitive': boolean('Whether to match field names case-insensitively.', DEFAULT_FALSE),
+  'iceberg.tables.upsert-mode-enabled': boolean(
+    'Whether a record replaces the row with the same id, and a tombstone deletes it.',
+    DEFAULT_FALSE,
+  ),
+  'iceberg.tables.default-id-columns': list(
+    'The columns that identify a row in upsert mode. Default: the fields of the record key.',
+    { default: [] },
+  ),
   'iceberg.tables.default-partition-by': string(
     'The partition spec for new tables, such as `day(at), bucket(id, 8)`.',
     {
@@ -121,6 +132,10 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
     default: 128 * 1024 * 1024,
     check: atLeast(1),
   }),
+  'ottla.decimal.min.scale': int(
+    "The minimum scale of new decimal columns, where their precision allows. Iceberg cannot change a column's scale later.",
+    { default: 0, check: between(0, 38) },
+  ),
   'ottla.diverged.log.behavior': string(
     'What to do after a restore or failover if the table may already contain some of the next records. `append` accepts duplicates.',
     { default: 'fail', oneOf: ['fail', 'append'] },
@@ -131,16 +146,17 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   ),
 }
 
-const APPEND_ONLY_ADVICE =
-  'The connector only appends rows. For upserts, append the changes, and merge them with a query engine.'
-
 export const otherIcebergSettings: readonly OtherSettings[] = [
   implemented('The properties of new tables.', ['iceberg.tables.auto-create-props.*']),
-  implemented('Per-table settings: the partition spec, the branch, and the route field values that select the table.', [
-    'iceberg.table.*.partition-by',
-    'iceberg.table.*.commit-branch',
-    'iceberg.table.*.route-regex',
-  ]),
+  implemented(
+    'Per-table settings: the partition spec, the id columns, the branch, and the route field values that select the table.',
+    [
+      'iceberg.table.*.partition-by',
+      'iceberg.table.*.id-columns',
+      'iceberg.table.*.commit-branch',
+      'iceberg.table.*.route-regex',
+    ],
+  ),
   implemented('Headers for the catalog, such as `X-Iceberg-Access-Delegation`.', ['iceberg.catalog.header.*']),
   noEffect('No control topic or coordinator is needed, because offsets are stored in the table.', [
     'iceberg.control.topic',
@@ -151,12 +167,9 @@ export const otherIcebergSettings: readonly OtherSettings[] = [
     'iceberg.kafka.*',
   ]),
   noEffect('The catalog needs no name.', ['iceberg.catalog']),
-  refused(APPEND_ONLY_ADVICE, [
-    'iceberg.tables.default-id-columns',
-    'iceberg.table.*.id-columns',
+  refused('Set iceberg.tables.upsert-mode-enabled=true, and unwrap change events with the TableRow transformation.', [
     'iceberg.tables.cdc-field',
   ]),
-  refused(APPEND_ONLY_ADVICE, ['iceberg.tables.upsert-mode-enabled'], ['false']),
   refused('Use a REST catalog. Glue, Nessie and Hive provide one.', ['iceberg.catalog.type'], ['rest']),
   refused('Use a REST catalog.', ['iceberg.catalog.catalog-impl'], ['org.apache.iceberg.rest.RESTCatalog']),
   refused(

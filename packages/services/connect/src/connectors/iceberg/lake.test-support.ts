@@ -106,20 +106,29 @@ export class Lake {
     return last === undefined ? [] : ((await readContainer(this.#file(last['manifest-list']))).records as Manifest[])
   }
 
-  async entries(table = 'orders'): Promise<{ sequence_number: number | null; data_file: DataFile & Fields }[]> {
+  async entries(
+    table = 'orders',
+  ): Promise<{ status: number; sequence_number: number | null; data_file: DataFile & Fields }[]> {
     const files = (await this.manifests(table)).map(({ manifest_path: path }) => readContainer(this.#file(path)))
     return (await Promise.all(files)).flatMap(({ records }) => records as never[])
   }
 
   /** Sorted by the column `n`. */
   async rows(table = 'orders'): Promise<Fields[]> {
-    const files = (await this.entries(table)).map(({ data_file: { file_path: path } }) =>
+    const live = (await this.entries(table)).filter(({ status }) => status !== 2).map(({ data_file }) => data_file)
+    const read = (path: string): Promise<Fields[]> =>
       parquetReadObjects({
         file: new Uint8Array(this.#file(path)).buffer,
         compressors: { ZSTD: (bytes) => new Uint8Array(zstdDecompressSync(bytes)) },
-      }),
-    )
-    return (await Promise.all(files)).flat().sort((a, b) => Number(a['n']) - Number(b['n']))
+      })
+    const rows = new Map<string, Fields>()
+    for (const { file_path: path } of live.filter((file) => file['content'] === 0)) {
+      for (const [position, row] of (await read(path)).entries()) rows.set([path, position].join(), row)
+    }
+    for (const { file_path: path } of live.filter((file) => file['content'] === 1)) {
+      for (const row of await read(path)) rows.delete(Object.values(row).join())
+    }
+    return [...rows.values()].sort((a, b) => Number(a['n']) - Number(b['n']))
   }
 
   async numbers(table = 'orders'): Promise<number[]> {

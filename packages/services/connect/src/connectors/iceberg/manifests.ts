@@ -12,6 +12,7 @@ import { inParallel, newFileLocation, type Storage } from './storage.ts'
 
 const STATUS_EXISTING = 0
 const STATUS_ADDED = 1
+const STATUS_DELETED = 2
 
 const field = (id: number, name: string, type: unknown): Fields => ({ name, type, 'field-id': id })
 const optionalField = (id: number, name: string, type: unknown): Fields => ({
@@ -58,6 +59,9 @@ const MANIFEST_LIST_SCHEMA = JSON.stringify(recordSchema('manifest_file', MANIFE
 export interface Manifest extends Fields {
   readonly manifest_path: string
   readonly manifest_length: number
+  readonly partition_spec_id: number
+  /** 0 for data files, and 1 for delete files. */
+  readonly content: 0 | 1
   readonly sequence_number: number
   readonly added_snapshot_id: Long
 }
@@ -68,12 +72,18 @@ interface Entry {
   readonly snapshot_id: Long | null
   readonly sequence_number: number | null
   readonly file_sequence_number: number | null
-  readonly data_file: DataFile & { readonly partition: Fields }
+  readonly data_file: DataFile & { readonly partition: Fields; readonly file_format: string }
 }
 
 export interface PartitionFile {
   readonly file: DataFile
   readonly partition: readonly (Value | null)[]
+}
+
+/** A file that belongs to a snapshot. */
+export interface LiveFile extends PartitionFile {
+  readonly file: Entry['data_file']
+  readonly manifest: Manifest
 }
 
 /** The snapshot under construction. */
@@ -86,25 +96,29 @@ export interface NewSnapshot {
   readonly written: string[]
 }
 
-/** Writes and merges the manifests for one schema and one partition spec. */
+/** Writes and merges the manifests for one schema, one partition spec and one kind of file. */
 export class ManifestFormat {
   readonly partitioners: readonly Partitioner[]
+  readonly content: Manifest['content']
   readonly #specId: number
   readonly #header: Properties
   readonly #schema: string
   /** The file name prefix of this format's manifests. */
   readonly #filePrefix: string
 
-  constructor(table: Table) {
-    this.partitioners = createPartitioners(table.schema, table.spec)
-    this.#specId = table['default-spec-id']
+  constructor(table: Table, specId: number = table['default-spec-id'], content: Manifest['content'] = 0) {
+    const spec = table['partition-specs'].find((candidate) => candidate['spec-id'] === specId)?.fields
+    if (spec === undefined) throw new Error(`table ${table.name} is missing partition spec ${specId}`)
+    this.partitioners = createPartitioners(table.schema, spec)
+    this.content = content
+    this.#specId = specId
     this.#header = {
       schema: JSON.stringify(table.schema),
       'schema-id': String(table.schema['schema-id']),
-      'partition-spec': JSON.stringify(table.spec),
+      'partition-spec': JSON.stringify(spec),
       'partition-spec-id': String(this.#specId),
       'format-version': '2',
-      content: 'data',
+      content: content === 0 ? 'data' : 'deletes',
     }
     const partition = this.partitioners.map((partitioner) => {
       const { avro } = requirePrimitive(partitioner.type)
@@ -137,7 +151,7 @@ export class ManifestFormat {
         field(2, 'data_file', dataFile),
       ]),
     )
-    this.#filePrefix = createHash('sha256').update(`${this.#specId} ${this.#schema}`).digest('hex').slice(0, 8)
+    this.#filePrefix = createHash('sha256').update(`${specId} ${content} ${this.#schema}`).digest('hex').slice(0, 8)
   }
 
   add(snapshot: NewSnapshot, files: readonly PartitionFile[]): Promise<Manifest> {
@@ -152,7 +166,7 @@ export class ManifestFormat {
       })
       const data_file = {
         ...file,
-        content: 0,
+        content: this.content,
         file_format: 'PARQUET',
         partition: Object.fromEntries(partition) as Fields,
       }
@@ -167,15 +181,25 @@ export class ManifestFormat {
     return this.#write(snapshot, entries)
   }
 
+  owns({ manifest_path: path }: Manifest): boolean {
+    return path.startsWith(this.#filePrefix, path.lastIndexOf('/') + 1)
+  }
+
+  /** Rewrites a manifest of this format, marking the files at `paths` as deleted. */
+  async remove(snapshot: NewSnapshot, manifest: Manifest, paths: ReadonlySet<string>): Promise<Manifest> {
+    const { records } = await readFile(snapshot.storage, manifest.manifest_path)
+    const entries = existingEntries(manifest, records).map((entry) =>
+      paths.has(entry.data_file.file_path) ? { ...entry, status: STATUS_DELETED, snapshot_id: snapshot.id } : entry,
+    )
+    return await this.#write(snapshot, entries)
+  }
+
   /** Merges small manifests of this format. Manifests from other writers are left untouched. */
   async merged(snapshot: NewSnapshot, manifests: readonly Manifest[]): Promise<readonly Manifest[]> {
     const { table, storage } = snapshot
     if (table.properties['commit.manifest-merge.enabled']?.toLowerCase() === 'false') return manifests
     const targetBytes = numberProperty(table, 'commit.manifest.target-size-bytes', 8 * 1024 * 1024)
-    const small = manifests.filter(
-      ({ manifest_path: path, manifest_length: size }) =>
-        path.startsWith(this.#filePrefix, path.lastIndexOf('/') + 1) && size < targetBytes / 2,
-    )
+    const small = manifests.filter((manifest) => this.owns(manifest) && manifest.manifest_length < targetBytes / 2)
     if (small.length < Math.max(2, numberProperty(table, 'commit.manifest.min-count-to-merge', 100))) return manifests
     let bytes = 0
     const chosen = small.filter(({ manifest_length: size }) => {
@@ -188,27 +212,19 @@ export class ManifestFormat {
       const { schema, records } = await readFile(storage, manifest.manifest_path)
       if (schema !== this.#schema) return
       replaced.add(manifest)
-      for (const entry of records as Entry[]) {
-        entries.push({
-          status: STATUS_EXISTING,
-          snapshot_id: entry.snapshot_id ?? manifest.added_snapshot_id,
-          sequence_number: entry.sequence_number ?? manifest.sequence_number,
-          file_sequence_number: entry.file_sequence_number ?? manifest.sequence_number,
-          data_file: entry.data_file,
-        })
-      }
+      for (const entry of existingEntries(manifest, records)) entries.push(entry)
     })
     if (entries.length === 0) return manifests
     return [await this.#write(snapshot, entries), ...manifests.filter((manifest) => !replaced.has(manifest))]
   }
 
-  /** All entries have the same status. */
   async #write(snapshot: NewSnapshot, entries: readonly Entry[]): Promise<Manifest> {
     const { table, id, sequenceNumber } = snapshot
     const path = newFileLocation(table, 'metadata', `${this.#filePrefix}${randomUUID().slice(8)}-m0.avro`)
     const length = await writeFile(snapshot, path, this.#schema, entries, this.#header)
-    const rows = entries.reduce((sum, entry) => sum + entry.data_file.record_count, 0)
-    const isAdded = entries[0]!.status === STATUS_ADDED
+    const withStatus = (status: number): Entry[] => entries.filter((entry) => entry.status === status)
+    const rowCount = (status: number): number =>
+      withStatus(status).reduce((sum, entry) => sum + entry.data_file.record_count, 0)
     const partitions = this.partitioners.map(({ name, type }) => {
       const values = entries.map(({ data_file }) => data_file.partition[avroName(name)] as Value | Decimal | null)
       const { nulls, nans, lower, upper } = rangeOf(
@@ -223,19 +239,43 @@ export class ManifestFormat {
       manifest_path: path,
       manifest_length: length,
       partition_spec_id: this.#specId,
-      content: 0,
+      content: this.content,
       sequence_number: sequenceNumber,
       min_sequence_number: entries.reduce((min, entry) => Math.min(min, entry.sequence_number ?? min), sequenceNumber),
       added_snapshot_id: id,
-      added_files_count: isAdded ? entries.length : 0,
-      existing_files_count: isAdded ? 0 : entries.length,
-      deleted_files_count: 0,
-      added_rows_count: isAdded ? rows : 0,
-      existing_rows_count: isAdded ? 0 : rows,
-      deleted_rows_count: 0,
+      added_files_count: withStatus(STATUS_ADDED).length,
+      existing_files_count: withStatus(STATUS_EXISTING).length,
+      deleted_files_count: withStatus(STATUS_DELETED).length,
+      added_rows_count: rowCount(STATUS_ADDED),
+      existing_rows_count: rowCount(STATUS_EXISTING),
+      deleted_rows_count: rowCount(STATUS_DELETED),
       partitions,
     }
   }
+}
+
+/** The live entries, with their inherited fields filled in. */
+function existingEntries(manifest: Manifest, records: readonly unknown[]): Entry[] {
+  return (records as Entry[])
+    .filter(({ status }) => status !== STATUS_DELETED)
+    .map((entry) => ({
+      status: STATUS_EXISTING,
+      snapshot_id: entry.snapshot_id ?? manifest.added_snapshot_id,
+      sequence_number: entry.sequence_number ?? manifest.sequence_number,
+      file_sequence_number: entry.file_sequence_number ?? manifest.sequence_number,
+      data_file: entry.data_file,
+    }))
+}
+
+export async function readLiveFiles(storage: Storage, manifest: Manifest): Promise<LiveFile[]> {
+  const { records } = await readFile(storage, manifest.manifest_path)
+  return existingEntries(manifest, records).map(({ data_file: file }) => ({
+    manifest,
+    file,
+    partition: Object.values(file.partition).map((value) =>
+      value instanceof Decimal ? value.unscaled : (value as Value | null),
+    ),
+  }))
 }
 
 /** Resolves to the location of the new file. */

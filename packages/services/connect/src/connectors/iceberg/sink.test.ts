@@ -156,8 +156,7 @@ it('refuses tables and settings that it cannot follow', async () => {
   lake.orders['format-version'] = 3
   await expect(lake.task()).rejects.toThrow('only tables of format version 2')
   const props = {
-    'iceberg.tables.upsert-mode-enabled': 'true',
-    'iceberg.table.shop.orders.id-columns': 'n',
+    'iceberg.tables.cdc-field': 'op',
     'iceberg.catalog.type': 'hive',
     'iceberg.catalog.s3.sse.type': 'kms',
   }

@@ -1,4 +1,4 @@
-/** Appends records to Iceberg tables, exactly once. Accepts the settings of Apache Iceberg's own sink. */
+/** Appends or upserts records into Iceberg tables, exactly once. Accepts the settings of Apache Iceberg's own sink. */
 
 import { backoffMs, drained, Mutex } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
@@ -85,7 +85,7 @@ export class IcebergTask implements SinkTask {
       const byWriter = new Map<TableWriter, SinkRecord[]>()
       for (const record of records) {
         try {
-          for (const table of record.value === null ? [] : this.#tablesOf(record)) {
+          for (const table of this.#tablesOf(record)) {
             const writer = this.#writers.get(table) ?? (await this.#writerOf(table))
             if (byWriter.has(writer)) byWriter.get(writer)!.push(record)
             else byWriter.set(writer, [record])
@@ -165,6 +165,7 @@ export class IcebergTask implements SinkTask {
 
   #tablesOf({ value }: SinkRecord): readonly string[] {
     const { 'iceberg.tables.route-field': field, 'iceberg.tables.dynamic-enabled': isDynamic } = this.#context.config
+    if (value === null && !this.#context.config['iceberg.tables.upsert-mode-enabled']) return []
     if (field === null) return this.#context.config['iceberg.tables']
     let found = value
     for (const name of field.split('.')) found = isFields(found) && Object.hasOwn(found, name) ? found[name] : null
@@ -211,7 +212,7 @@ function validateConfig(config: IcebergConfig, props: Props): Readonly<Record<st
     problems['iceberg.tables.route-field'] = `Set both this and iceberg.table.${table}.route-regex, or neither`
   }
   for (const [name, value] of Object.entries(props)) {
-    const [, table] = /^iceberg\.table\.(.+)\.(?:partition-by|commit-branch|route-regex)$/.exec(name) ?? []
+    const [, table] = /^iceberg\.table\.(.+)\.(?:partition-by|commit-branch|route-regex|id-columns)$/.exec(name) ?? []
     if (table !== undefined && !isDynamic && !tables.includes(table)) problems[name] = `Add ${table} to iceberg.tables`
     try {
       if (/^iceberg\..*partition-by$/.test(name)) readPartitionBy(value)
@@ -220,7 +221,20 @@ function validateConfig(config: IcebergConfig, props: Props): Readonly<Record<st
       problems[name] = (error as Error).message
     }
   }
-  return { ...problems, ...validateAuthentication(config) }
+  return { ...problems, ...validateUpserts(config, props), ...validateAuthentication(config) }
+}
+
+function validateUpserts(config: IcebergConfig, props: Props): Readonly<Record<string, string>> {
+  if (config['iceberg.tables.upsert-mode-enabled']) {
+    return config['iceberg.tables.route-field'] === null
+      ? {}
+      : {
+          'iceberg.tables.route-field':
+            'Upserts cannot be routed, because a tombstone has no fields. Use a connector for each table',
+        }
+  }
+  const idSettings = Object.keys(props).filter((name) => /^iceberg\..*id-columns$/.test(name) && props[name] !== '')
+  return Object.fromEntries(idSettings.map((name) => [name, 'Requires iceberg.tables.upsert-mode-enabled=true']))
 }
 
 function validateAuthentication(config: IcebergConfig): Readonly<Record<string, string>> {

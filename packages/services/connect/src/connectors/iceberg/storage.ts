@@ -1,6 +1,6 @@
 /** The files of one table, by their locations. */
 import { isDeepStrictEqual } from 'node:util'
-import type { ObjectStore } from '@ottla/base'
+import type { ByteRange, ObjectStore } from '@ottla/base'
 import { forEachConcurrently } from '@ottla/base'
 import type { ObjectStoreOptions } from '@ottla/object-store'
 import { ConfigError } from '../../errors.ts'
@@ -49,8 +49,8 @@ export class Storage {
     return this.#withStore(location, (store, key) => store.put(key, bytes))
   }
 
-  get(location: string): Promise<Buffer> {
-    return this.#withStore(location, (store, key) => store.get(key))
+  get(location: string, range?: ByteRange): Promise<Buffer> {
+    return this.#withStore(location, (store, key) => store.get(key, range))
   }
 
   delete(location: string): Promise<void> {

@@ -9,16 +9,17 @@
 import { backoffMs, groupBy, type Logger } from '@ottla/base'
 import { type Props, withPrefix } from '../../config/read.ts'
 import type { SinkContext, SinkRecord } from '../../connector.ts'
-import type { Fields } from '../../data/values.ts'
+import { isFields } from '../../data/values.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { pause } from '../../timers.ts'
 import type { Catalog } from './catalog.ts'
 import { SchemaDraft } from './columns.ts'
 import type { IcebergConfig } from './config.ts'
-import { type DataFile, writeDataFile } from './data-file.ts'
-import { ManifestFormat, type PartitionFile } from './manifests.ts'
+import { writeDataFile } from './data-file.ts'
+import { type Manifest, ManifestFormat } from './manifests.ts'
 import type { Table, TableSchema } from './metadata.ts'
 import { buildPartitionSpec } from './partitions.ts'
+import { type FileChanges, PositionDeletes } from './position-deletes.ts'
 import {
   covers,
   furthestPosition,
@@ -29,10 +30,11 @@ import {
   positionsProperty,
   readPositions,
 } from './positions.ts'
-import type { Value } from './primitives.ts'
+import { type Layout, RowBuffer } from './row-buffer.ts'
+import { RowIds } from './row-ids.ts'
 import { createRowReader } from './rows.ts'
 import { findSharedHistory } from './shared-history.ts'
-import { commitAppend, expireSnapshots, maxSnapshotAgeMs } from './snapshots.ts'
+import { commitSnapshot, expireSnapshots, maxSnapshotAgeMs } from './snapshots.ts'
 import { inParallel, type OpenStore, Storage } from './storage.ts'
 
 const MAX_ATTEMPTS = 10
@@ -50,41 +52,14 @@ export interface WriterContext extends Pick<SinkContext<never>, 'fingerprintAt'>
   readonly reject: (record: SinkRecord, error: Error) => Promise<void>
 }
 
-/** A schema and partition spec. Rows keep the layout that they were converted for. */
-interface Layout {
-  readonly key: string
-  readonly schema: TableSchema
-  readonly format: ManifestFormat
-  readonly read: ReturnType<typeof createRowReader>
-}
-
-interface Row {
-  /** See `logKey`. */
-  readonly source: string
-  readonly offset: number
-  readonly leaderEpoch: number | undefined
-  readonly fields: Fields
-  readonly size: number
-}
-
-/** The rows for one data file. */
-interface FileGroup {
-  readonly layout: Layout
-  readonly partition: readonly (Value | null)[]
-  rows: Row[]
-  /** null until the rows are written, and reset when they change. */
-  file: DataFile | null
-}
-
 export class TableWriter {
-  /** The approximate memory of the buffered rows. */
-  bytes = 0
   readonly #name: string
   readonly #context: WriterContext
   readonly #storage: Storage
   readonly #branch: string
   readonly #positionsProperty: string
-  readonly #groups = new Map<string, FileGroup>()
+  readonly #buffer = new RowBuffer()
+  readonly #deletes: PositionDeletes
   /** The positions after the buffered rows. */
   readonly #bufferedPositions: Positions = new Map()
   /** By log: the offset below which the table has the records from another log. */
@@ -93,6 +68,10 @@ export class TableWriter {
   #committedPositions: Positions = new Map()
   #table: Table | null = null
   #layout: Layout | null = null
+  /** In upsert mode, the id columns. By default, the fields of the first record's key. */
+  #idNames: readonly string[]
+  /** Derived from the current schema on demand. */
+  #rowIds: RowIds | null = null
   #lastExpiryAtMs = Number.NEGATIVE_INFINITY
 
   constructor(name: string, context: WriterContext) {
@@ -102,6 +81,15 @@ export class TableWriter {
     this.#storage = new Storage(context.openStore)
     this.#branch = props[`iceberg.table.${name}.commit-branch`] ?? config['iceberg.tables.default-commit-branch']
     this.#positionsProperty = positionsProperty(context.name, this.#branch)
+    this.#deletes = new PositionDeletes(this.#storage)
+    this.#idNames =
+      props[`iceberg.table.${name}.id-columns`]?.split(',').map((column) => column.trim()) ??
+      config['iceberg.tables.default-id-columns']
+  }
+
+  /** The approximate memory of the buffered rows. */
+  get bytes(): number {
+    return this.#buffer.bytes
   }
 
   /** False if the table does not exist, and may not be created. */
@@ -112,6 +100,7 @@ export class TableWriter {
 
   /** May be called with the same records again after a RetriableError. */
   async add(records: readonly SinkRecord[]): Promise<void> {
+    if (this.#idNames.length === 0 && isFields(records[0]?.key)) this.#idNames = Object.keys(records[0].key)
     for (const [source, ofLog] of groupBy(records, logKey)) {
       if (!this.#sharedOffsets.has(source)) this.#sharedOffsets.set(source, await this.#findSharedOffset(ofLog[0]!))
       await this.#addFromLog(source, ofLog)
@@ -119,15 +108,15 @@ export class TableWriter {
   }
 
   async #addFromLog(source: string, records: readonly SinkRecord[]): Promise<void> {
-    const failures = await this.#prepareSchema(records.filter((record) => this.#isNew(source, record)))
+    const failures = await this.#prepareSchema(
+      records.filter((record) => record.value !== null && this.#isNew(source, record)),
+    )
     for (const record of records) {
       if (!this.#isNew(source, record)) continue
       try {
         if (failures.has(record)) throw failures.get(record)!
-        if (this.#layout === null) {
-          throw new DataError(`cannot infer any column of table ${this.#name} from the record value`)
-        }
-        this.#addRow(this.#layout, source, record)
+        if (record.value === null) this.#addDelete(source, record)
+        else this.#addRow(source, record)
       } catch (error) {
         if (!(error instanceof DataError)) throw error
         await this.#context.reject(record, error)
@@ -167,14 +156,14 @@ export class TableWriter {
       this.#bufferedPositions.delete(source)
       this.#sharedOffsets.delete(source)
     }
-    this.#retainRows(({ source }) => !sources.has(source))
+    this.#buffer.retain(({ source }) => !sources.has(source))
   }
 
   /** Resolves when all buffered rows are committed. */
   async commit(): Promise<void> {
     const { catalog } = this.#context
     let written: string[] = []
-    for (let attempt = 0; this.#groups.size > 0; attempt++) {
+    for (let attempt = 0; this.bytes > 0; attempt++) {
       if (attempt === MAX_ATTEMPTS) {
         throw new RetriableError(`commits to ${this.#name} keep conflicting with other writers`)
       }
@@ -182,18 +171,19 @@ export class TableWriter {
       await this.#load()
       // A proxy may have sent the commit twice, so only rows that remain buffered prove that it failed.
       if (this.bytes === bytes) await inParallel(written, (path) => this.#storage.delete(path))
-      if (this.#groups.size === 0) break
+      if (this.bytes === 0) break
       // Writing files is slow, so reload the table afterwards.
       if (await this.#writeFiles()) await this.#load()
       await this.#writeFiles()
-      if (this.#groups.size === 0) break
+      if (this.bytes === 0) break
       const positions = mergePositions(this.#committedPositions, this.#bufferedPositions)
       const properties = { [this.#positionsProperty]: JSON.stringify(Object.fromEntries(positions)) }
       written = []
-      const change = { branch: this.#branch, files: this.#files(), properties, nowMs: Date.now(), written }
-      if (await commitAppend(catalog, this.#storage, this.#table!, change)) {
+      const planFiles = (manifests: readonly Manifest[]): Promise<FileChanges> => this.#planFiles(manifests, written)
+      const change = { branch: this.#branch, planFiles, properties, nowMs: Date.now(), written }
+      if (await commitSnapshot(catalog, this.#storage, this.#table!, change)) {
         this.#committedPositions = positions
-        this.#retainRows(() => false)
+        this.#buffer.retain(() => false)
         await this.#expire()
       } else if (attempt > 0) {
         await pause(backoffMs(attempt, 20, 1000) * Math.random())
@@ -217,31 +207,37 @@ export class TableWriter {
     )
   }
 
-  #addRow(layout: Layout, source: string, { value, valueSchema, offset, leaderEpoch }: SinkRecord): void {
-    const { fields, size } = layout.read(value, valueSchema)
-    const partition = layout.format.partitioners.map(({ of }) => of(fields))
-    const key = layout.key + JSON.stringify(partition.map(keyOf))
-    const group = this.#groups.get(key) ?? { layout, partition, rows: [], file: null }
-    this.#groups.set(key, group)
-    group.rows.push({ source, offset, leaderEpoch, fields, size })
-    group.file = null
-    this.bytes += size
+  #addRow(source: string, record: SinkRecord): void {
+    if (this.#layout === null) {
+      throw new DataError(`cannot infer any column of table ${this.#name} from the record value`)
+    }
+    const { value, valueSchema, offset, leaderEpoch } = record
+    const { fields, size } = this.#layout.read(value, valueSchema)
+    const id = this.#context.config['iceberg.tables.upsert-mode-enabled']
+      ? this.#currentIds().ofRow(record, fields)
+      : null
+    this.#buffer.add(this.#layout, { source, offset, leaderEpoch, id, fields, size })
   }
 
-  #retainRows(isKept: (row: Row) => boolean): void {
-    this.bytes = 0
-    for (const [key, group] of this.#groups) {
-      const rows = group.rows.filter(isKept)
-      if (rows.length < group.rows.length) Object.assign(group, { rows, file: null })
-      if (rows.length === 0) this.#groups.delete(key)
-      for (const { size } of rows) this.bytes += size
-    }
+  #addDelete(source: string, record: SinkRecord): void {
+    const id = this.#table === null ? null : this.#currentIds().ofTombstone(record)
+    if (id !== null) this.#buffer.supersede(id, { source, offset: record.offset, leaderEpoch: record.leaderEpoch })
+  }
+
+  #currentIds(): RowIds {
+    this.#rowIds ??= this.#idsOf(this.#table!.schema)
+    return this.#rowIds
+  }
+
+  #idsOf(schema: TableSchema): RowIds {
+    return new RowIds(this.#name, schema, this.#idNames, this.#context.config['iceberg.tables.schema-case-insensitive'])
   }
 
   /** Creates the table or evolves its schema, where allowed. Returns the records that cannot be converted. */
   async #prepareSchema(records: readonly SinkRecord[]): Promise<ReadonlyMap<SinkRecord, DataError>> {
     const { config, catalog } = this.#context
     const options = {
+      minDecimalScale: config['ottla.decimal.min.scale'],
       forcesOptional: config['iceberg.tables.schema-force-optional'],
       ignoresCase: config['iceberg.tables.schema-case-insensitive'],
     }
@@ -285,7 +281,8 @@ export class TableWriter {
     const { config, props, catalog } = this.#context
     const partitionBy =
       props[`iceberg.table.${this.#name}.partition-by`] ?? config['iceberg.tables.default-partition-by']
-    const [schema, fields] = buildPartitionSpec(draft, partitionBy)
+    const keyed = config['iceberg.tables.upsert-mode-enabled'] ? this.#idsOf(draft).declared() : draft
+    const [schema, fields] = buildPartitionSpec(keyed, partitionBy)
     const properties = withPrefix(props, 'iceberg.tables.auto-create-props.')
     await this.#setTable(
       await catalog.create(this.#name, { schema, 'partition-spec': { 'spec-id': 0, fields }, properties }),
@@ -307,12 +304,13 @@ export class TableWriter {
       const ignoresCase = this.#context.config['iceberg.tables.schema-case-insensitive']
       const read = createRowReader(table.schema, { ignoresCase, onUnknown: (field) => this.#warnUnknownField(field) })
       this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
+      this.#rowIds = null
     }
     this.#table = table
     const positions = readPositions(table, this.#positionsProperty)
     this.#checkNoCommitLost(positions)
     this.#committedPositions = positions
-    this.#retainRows((row) => !covers(this.#committedPositions.get(row.source), row))
+    this.#buffer.retain((row) => !covers(this.#committedPositions.get(row.source), row))
   }
 
   /** Positions never move back, unless the catalog has accepted two conflicting commits, or was itself restored. */
@@ -339,7 +337,7 @@ export class TableWriter {
   /** Returns whether any file was written. */
   async #writeFiles(): Promise<boolean> {
     const codec = this.#context.config['iceberg.tables.write-props.write.parquet.compression-codec']
-    const groups = [...this.#groups.values()].filter(({ file }) => file === null)
+    const groups = this.#buffer.groups.filter(({ file }) => file === null)
     await inParallel(groups, async (group) => {
       const rows = group.rows.map(({ fields }) => fields)
       group.file = await writeDataFile(this.#storage, this.#table!, group.layout.schema, rows, codec)
@@ -347,11 +345,19 @@ export class TableWriter {
     return groups.length > 0
   }
 
-  #files(): Map<ManifestFormat, PartitionFile[]> {
-    const byFormat = groupBy(this.#groups.values(), ({ layout }) => layout.format)
-    const filesOf = (groups: FileGroup[]): PartitionFile[] =>
-      groups.map(({ file, partition }) => ({ file: file!, partition }))
-    return new Map([...byFormat].map(([format, groups]) => [format, filesOf(groups)]))
+  /** Deletes are resolved in each attempt, because a compaction may have moved the rows. */
+  async #planFiles(manifests: readonly Manifest[], written: string[]): Promise<FileChanges> {
+    const added = this.#buffer.groups.map(({ file, partition, layout }) => ({
+      file: file!,
+      partition,
+      format: layout.format,
+    }))
+    const ids = this.#buffer.changedIds()
+    if (ids.size === 0) return { added, removed: [] }
+    const codec = this.#context.config['iceberg.tables.write-props.write.parquet.compression-codec']
+    const { columns } = this.#currentIds()
+    const deletes = await this.#deletes.write({ table: this.#table!, manifests, columns, ids, codec, written })
+    return { added: [...added, ...deletes.added], removed: deletes.removed }
   }
 
   async #expire(): Promise<void> {
@@ -367,10 +373,4 @@ export class TableWriter {
       logger.log('warn', 'snapshot expiry failed, and will be retried', details)
     }
   }
-}
-
-function keyOf(value: Value | null): string | null {
-  if (value === null) return null
-  if (typeof value === 'object') return Buffer.from(value).toString('hex')
-  return Object.is(value, -0) ? '-0' : String(value)
 }
