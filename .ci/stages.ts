@@ -271,6 +271,7 @@ export const stages: readonly Stage[] = [
   interop('connect/sinks', 50, { requiredBy: CONNECT }),
   interop('connect/transforms', 10, { requiredBy: CONNECT }),
   interop('pipelines/generated', 150, { isNightly: true }),
+  interop('pipelines/results', 70, { covers: ['packages/services/connect/src/discover/'] }),
   interop('console/console', 690, {
     covers: ['packages/services/console/'],
     relatedTo: [...CLIENT, ...APP, 'packages/services/console/'],

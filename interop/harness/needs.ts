@@ -98,6 +98,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'operations/publishing': ['podman', 'helm', 'osv-scanner', 'docker-registry', 'npm-release'],
   'operations/share-tools': ['kafka'],
   'pipelines/generated': ['postgresql', 'mariadb'],
+  'pipelines/results': ['postgresql', 'mariadb'],
   'project/disaster-drill': [],
   'project/shop': ['postgresql'],
   'protocol/differential': ['kafka'],

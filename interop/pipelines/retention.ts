@@ -16,10 +16,12 @@ const SHORT_RETENTION = {
 export async function passRetention({ kafka }: Platform, topics: readonly string[]): Promise<void> {
   const { configs } = kafka.admin()
   for (const topic of topics) await configs.change({ type: 'topic', name: topic }, { set: SHORT_RETENTION })
-  for (const topic of topics)
+  for (const topic of topics) {
     await until(`${topic} is cleaned`, 120_000, async () => (await isClean(kafka, topic)) || undefined)
-  for (const topic of topics)
+  }
+  for (const topic of topics) {
     await configs.change({ type: 'topic', name: topic }, { reset: Object.keys(SHORT_RETENTION) })
+  }
 }
 
 async function isClean(kafka: Kafka, topic: string): Promise<boolean> {

@@ -135,7 +135,7 @@ export const callers: Readonly<Record<string, Caller>> = {
     body: () => ({ metadata: { 'table-uuid': 'u' } }),
   },
   'search engine discovery': {
-    call: async (url) => 'connection.url' in (await planForWeb(withLogin(url), planOptions)).config,
+    call: async (url) => 'connection.url' in (await planForWeb(withLogin(url), planOptions))[0]!.config,
     body: () => searchInfo,
   },
   'Iceberg discovery': {

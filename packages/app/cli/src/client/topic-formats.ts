@@ -1,6 +1,8 @@
 /** Detects the record formats of a new sink's topics, for `ottla connect create`. */
 import { Kafka } from '@ottla/client'
-import { detectFormat, type TopicFormat } from '@ottla/connect'
+import { detectFormat, type QueryResult, type TopicFormat } from '@ottla/connect'
+import { connectSchema, type Source } from '@ottla/sql'
+import { findSqlServer } from '../sql/server-session.ts'
 import { type ClusterOptions, probeBrokers, resolveCluster } from './cluster.ts'
 import { callWorker, type WorkerOptions } from './connect-worker.ts'
 import { resolveRegistryConnection, resolveRegistryUrl } from './registry-address.ts'
@@ -12,7 +14,11 @@ type ExpandedConnectors = Readonly<
 >
 
 /** Topics whose format cannot be detected are omitted, with a warning. */
-export async function formatsOf(topics: readonly string[], options: Options): Promise<Map<string, TopicFormat>> {
+export async function formatsOf(
+  topics: readonly string[],
+  options: Options,
+  overrides: Readonly<Record<string, string>>,
+): Promise<Map<string, TopicFormat>> {
   // Ignore failures: --dry-run needs no worker, and otherwise the next request reports them.
   const [workerInfo, all] = await Promise.all([
     callWorker(options, 'worker', 'GET', '/').catch(() => null),
@@ -31,18 +37,61 @@ export async function formatsOf(topics: readonly string[], options: Options): Pr
     registryUrl: await resolveRegistryUrl(options),
     registry,
     connectors: Object.values(all).map(({ info }) => info.config),
+    queryResults: isWorkerCluster ? await fetchQueryResults(kafka, topics, options) : new Map<string, QueryResult>(),
+    overrides,
   }
   const formats = new Map<string, TopicFormat>()
   for (const topic of topics) {
-    const format = await detectFormat(topic, sources)
-    const why = isWorkerCluster
+    let why = isWorkerCluster
       ? 'it has no records that you are authorized to read'
       : "specify the worker's brokers with -b"
+    const format = await detectFormat(topic, sources).catch((error: Error) => {
+      // The user's converter may depend on secrets or hosts that only the worker has.
+      if (overrides['value.converter'] === undefined) throw error
+      why = error.message
+      return null
+    })
     if (format !== null) {
       formats.set(topic, format)
     } else {
-      process.stderr.write(`warning: the format of ${topic} is unknown, so the sink expects JSON or strings: ${why}\n`)
+      process.stderr.write(
+        `warning: the format of ${topic} is unknown, so the sink expects JSON or strings, and may ignore keys and deletes: ${why}\n`,
+      )
     }
   }
   return formats
+}
+
+async function fetchQueryResults(
+  kafka: Kafka,
+  topics: readonly string[],
+  options: Options,
+): Promise<Map<string, QueryResult>> {
+  const warn = (): [] => {
+    process.stderr.write(
+      "warning: cannot query the cluster's SQL server, so the key columns and types of query results are unknown. Specify its URL with $OTTLA_SQL\n",
+    )
+    return []
+  }
+  const server = await findSqlServer(kafka, options, false, warn)
+  const sources = (await server?.sources().catch(warn)) ?? []
+  // Other declarations may cover only a part of each record. AUTO results have no fixed types.
+  const results = sources.filter(
+    ({ topic, statement, key, value }) =>
+      topics.includes(topic) &&
+      /\bas\b.*\bselect\b/is.test(statement) &&
+      key.format !== 'AUTO' &&
+      value.format !== 'AUTO',
+  )
+  return new Map(results.map((source) => [source.topic, queryResultOf(source)]))
+}
+
+function queryResultOf(source: Source): QueryResult {
+  const part = (role: 'key' | 'value'): QueryResult['key'] => ({
+    ...source[role],
+    columns: source.columns
+      .filter((column) => column.role === role)
+      .map(({ name, type }) => ({ name, schema: { ...connectSchema(type, null), optional: true } })),
+  })
+  return { kind: source.kind, key: part('key'), value: part('value'), windowType: source.window?.type ?? null }
 }

@@ -99,8 +99,7 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
 async function createFromAddress(address: string, settings: Settings, options: CreateOptions): Promise<void> {
   const { plansFor } = await import('@ottla/connect')
   const { formatsOf } = await import('../client/topic-formats.ts')
-  const skipFormatDetection = options.topics.length === 0 || settings['value.converter'] !== undefined
-  const formats = skipFormatDetection ? new Map() : await formatsOf(options.topics, options)
+  const formats = options.topics.length === 0 ? new Map() : await formatsOf(options.topics, options, settings)
   const found = await plansFor(address, { ...options, changes: options.changes === true, formats })
   // Overriding a converter also discards its derived settings.
   const isKept = ([name]: [string, string]): boolean => settings[/^\w+\.converter/.exec(name)?.[0] ?? ''] === undefined

@@ -113,7 +113,7 @@ export function schemaText(type: SqlType, { format, schemaName, nulls = 'lost' }
 }
 
 /** `nameOf` names each struct, outermost first. */
-function connectSchema(type: SqlType, nameOf: ((path: string) => string) | null, path = ''): Schema {
+export function connectSchema(type: SqlType, nameOf: ((path: string) => string) | null, path = ''): Schema {
   const inner = (child: SqlType, step: string): Schema => ({
     ...connectSchema(child, nameOf, path + step),
     optional: true,

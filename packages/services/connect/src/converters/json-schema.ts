@@ -1,7 +1,9 @@
 /** Schemas as JSON, in the form of Kafka's JsonConverter. */
+
+import { parseJson } from '@ottla/base'
 import type { Field, Schema, SchemaType } from '../data/schema.ts'
 import { type Fields, isFields } from '../data/values.ts'
-import { DataError } from '../errors.ts'
+import { ConfigError, DataError } from '../errors.ts'
 import { fromJson, toJson } from './json-value.ts'
 
 const SCHEMA_TYPES: ReadonlySet<unknown> = new Set<SchemaType>([
@@ -68,4 +70,13 @@ function fieldsFromJson(json: Fields): Field[] {
     }
     return { name: field['field'], schema: schemaFromJson(field) }
   })
+}
+
+/** Returns null for an empty setting. Throws a ConfigError. */
+export function parseSchemaSetting(name: string, text: string): Schema | null {
+  try {
+    return text.trim() === '' ? null : schemaFromJson(parseJson(text))
+  } catch (error) {
+    throw new ConfigError(`${name} is not a valid schema: ${(error as Error).message}`)
+  }
 }

@@ -1,5 +1,6 @@
 /** Values as JSON, in the form of Kafka's JsonConverter. */
 import { Decimal, jsonNumber } from '@ottla/base'
+import { VARIABLE_SCALE_DECIMAL } from '@ottla/schema/type-mapping'
 import { decimalToBytes, decimalToText, plainDecimal, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema } from '../data/schema.ts'
 import {
@@ -148,6 +149,14 @@ function logicalFromJson(schema: Schema, json: unknown): unknown {
     if (typeof json === 'number' || typeof json === 'bigint') return plainDecimal(Decimal.of(json))
     if (typeof json !== 'string') throw new DataError(`a decimal must be a number or base64, not ${kindOf(json)}`)
     return decimalToText(Buffer.from(json, 'base64'), scaleOf(schema))
+  }
+  // SQL writes such a decimal as a plain number.
+  if (
+    schema.name === VARIABLE_SCALE_DECIMAL &&
+    (json instanceof Decimal || typeof json === 'number' || typeof json === 'bigint')
+  ) {
+    const decimal = Decimal.of(json)
+    return { scale: decimal.scale, value: decimal.toBytes() }
   }
   const isTime = schema.name === LogicalType.time || schema.name === LogicalType.timestamp
   if (!isTime && schema.name !== LogicalType.date) return undefined

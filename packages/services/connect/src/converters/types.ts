@@ -1,20 +1,19 @@
 /** The converters that configurations can name. */
-import { parseJson } from '@ottla/base'
 import { boolean, string } from '../config/key.ts'
 import { noEffect, refused } from '../config/other-settings.ts'
 import { findPlugin, JAVA_PLUGINS_ADVICE, shortName } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
-import type { Schema } from '../data/schema.ts'
 import { ConfigError } from '../errors.ts'
 import type { Converter, ConverterType } from './converter.ts'
 import { headerConverter } from './header.ts'
 import { JsonConverter } from './json.ts'
-import { schemaFromJson } from './json-schema.ts'
+import { parseSchemaSetting } from './json-schema.ts'
 import { avroConverter } from './registry/avro.ts'
 import { jsonSchemaConverter } from './registry/json-schema.ts'
 import { JSON_ONLY_SETTINGS } from './registry/other-settings.ts'
 import { protobufConverter } from './registry/protobuf.ts'
 import { bytesConverter, exactNumber, numberConverter, stringConverter } from './simple.ts'
+import { windowedConverterType } from './windowed.ts'
 
 const jsonConfig = {
   'schemas.enable': boolean('Whether each record contains its schema.', { default: true }),
@@ -59,7 +58,7 @@ export const converters: readonly ConverterType[] = [
         schemas: config['schemas.enable'],
         decimals: config['decimal.format'].toUpperCase() as 'BASE64' | 'NUMERIC',
         useDefaults: config['replace.null.with.default'],
-        fixedSchema: parseFixedSchema(config['schema.content'] ?? ''),
+        fixedSchema: parseSchemaSetting('schema.content', config['schema.content'] ?? ''),
       })
     },
   },
@@ -94,15 +93,8 @@ export const converters: readonly ConverterType[] = [
       (from) => from[0] !== 0,
     ),
   ),
+  windowedConverterType((name, props) => requireConverterType(name).create(props, 'key')),
 ]
-
-function parseFixedSchema(text: string): Schema | null {
-  try {
-    return text.trim() === '' ? null : schemaFromJson(parseJson(text))
-  } catch (error) {
-    throw new ConfigError(`schema.content is not a valid schema: ${(error as Error).message}`)
-  }
-}
 
 type BufferWriteMethod = 'writeInt32BE' | 'writeInt16BE' | 'writeFloatBE' | 'writeDoubleBE'
 type BufferReadMethod = 'readInt32BE' | 'readInt16BE' | 'readFloatBE' | 'readDoubleBE'
@@ -123,10 +115,17 @@ function bufferNumberConverter(
 
 /** `setting`, such as `key.converter`, is the prefix of the converter's settings. Throws a ConfigError. */
 export function converterOf(name: string, setting: string, props: Props): Converter {
+  return requireConverterType(name).create(
+    withPrefix(props, `${setting}.`),
+    setting === 'key.converter' ? 'key' : 'value',
+  )
+}
+
+function requireConverterType(name: string): ConverterType {
   const type = findPlugin(converters, name)
   if (type === undefined) {
     const known = converters.map((converter) => shortName(converter.class)).join(', ')
     throw new ConfigError(`Class ${name} could not be found. Known converters: ${known}. ${JAVA_PLUGINS_ADVICE}`)
   }
-  return type.create(withPrefix(props, `${setting}.`), setting === 'key.converter' ? 'key' : 'value')
+  return type
 }

@@ -1,18 +1,21 @@
 /** Inspects a database's tables, and plans connectors for them. */
+import type { Database } from '../connectors/jdbc/database.ts'
 import { ConfigError } from '../errors.ts'
 import { checkChangeLog, planForChanges } from './changes-plan.ts'
 import { type DatabaseAddress, parseDatabaseAddress, withDatabase } from './database-address.ts'
-import { PLAIN_JSON_PROPS, type Plan, type PlanOptions, safeName } from './plan.ts'
+import { PLAIN_JSON_PROPS, type Plan, type PlanOptions, safeName, type TopicFormat } from './plan.ts'
 import { chooseReadStrategy } from './read-strategy.ts'
+import { hasColumnTypes, rowFormatOf } from './rows.ts'
 import { selectTables } from './select-tables.ts'
 import { listTables, type Table } from './tables.ts'
-import { chooseWriteStrategy } from './write-strategy.ts'
+import { listUniqueKeys } from './unique-keys.ts'
+import { chooseRecordStrategy, chooseRowStrategy } from './write-strategy.ts'
 
 export async function planForDatabase(address: string, options: PlanOptions): Promise<readonly Plan[]> {
   const location = await parseDatabaseAddress(address)
   return await withDatabase(location, async (database) => {
     const all = await listTables(database, location.kind)
-    if (options.topics.length > 0) return planForTopics(location, all, options)
+    if (options.topics.length > 0) return await planForTopics(database, location, all, options)
     const tables = selectTables(all, options.tables, location.name)
     if (!options.changes) return planForRows(location, tables)
     await checkChangeLog(database, location)
@@ -53,17 +56,22 @@ function planForRows(location: DatabaseAddress, tables: readonly Table[]): reado
 }
 
 /** Each topic maps to the table of the same name, or to the corresponding entry of `--tables`. */
-function planForTopics(
+async function planForTopics(
+  database: Database,
   location: DatabaseAddress,
   all: readonly Table[],
-  { topics, tables, formats }: PlanOptions,
-): readonly Plan[] {
+  options: PlanOptions,
+): Promise<readonly Plan[]> {
+  const { topics, tables, formats } = options
   if (tables.length > 0 && tables.length !== topics.length) {
     throw new ConfigError('specify one table for each topic, in the same order')
   }
-  return topics.map((topic, index) => {
-    const name = tables[index] ?? topic
-    const table = all.find((candidate) => candidate.name === name)
+  const plans: Plan[] = []
+  for (const [index, topic] of topics.entries()) {
+    const format = rowFormatOf(topic, options)
+    const name = tables[index] ?? defaultTableName(topic, format, all)
+    const newTable = format !== null && hasColumnTypes(format) ? { name, columns: [], isReadable: true } : undefined
+    const table = all.find((candidate) => candidate.name === name || `public.${candidate.name}` === name) ?? newTable
     if (table === undefined) {
       const known =
         all.length === 0
@@ -73,20 +81,27 @@ function planForTopics(
         `database ${location.name} has no table ${name}. Create it, with a column for each field, or name another one with --tables. ${known}`,
       )
     }
-    const keys = table.columns.filter(({ isKey }) => isKey).map((column) => column.name)
-    const { summary, settings } = chooseWriteStrategy(keys, formats?.get(topic))
-    return {
+    const target = { ...table, dialect: location.kind, uniqueKeys: await listUniqueKeys(database, location.kind, name) }
+    const { summary, settings } =
+      format === null ? chooseRecordStrategy(table, formats?.get(topic)) : chooseRowStrategy(target, format)
+    plans.push({
       name: safeName(`${topic}-to-${location.name}`),
       topics: [],
-      summary: [`topic ${topic} → table ${name}   ${summary}. Fields without a column are left out`],
+      summary: [`topic ${topic} → table ${name}   ${summary}`],
       config: {
         'connector.class': 'io.confluent.connect.jdbc.JdbcSinkConnector',
         ...location.connection,
         topics: topic,
         'table.name.format': name,
-        'fields.whitelist': table.columns.map((column) => column.name).join(','),
         ...settings,
       },
-    }
-  })
+    })
+  }
+  return plans
+}
+
+/** Keeps a captured topic's prefix, so that a copy in the same database never writes to its source table. */
+function defaultTableName(topic: string, format: TopicFormat | null, all: readonly Table[]): string {
+  if (format === null || all.some(({ name }) => name === topic)) return topic
+  return topic.replaceAll(/\W/g, '_').toLowerCase()
 }

@@ -6,6 +6,7 @@ import { planForDatabase } from './database-plan.ts'
 import { planForIceberg } from './iceberg-plan.ts'
 import { planForMongoDb } from './mongodb-plan.ts'
 import { type Plan, type PlanOptions, safeName, sharedFormat, textConverterProps } from './plan.ts'
+import { describeLostKeys } from './rows.ts'
 import { planForWeb } from './web-plan.ts'
 
 const SQLITE_MAGIC = 'SQLite format 3\0'
@@ -27,7 +28,7 @@ export async function plansFor(address: string, options: PlanOptions): Promise<r
     return await planForDatabase(isDatabase ? url : `sqlite:${url}`, options)
   }
   if (options.tables.length > 0) throw new ConfigError(`--tables applies only to databases, and ${address} is not one`)
-  if (/^https?:\/\//.test(url)) return [await planForWeb(url, options)]
+  if (/^https?:\/\//.test(url)) return await planForWeb(url, options)
   if (url.includes('://')) {
     throw new ConfigError(
       `the address must begin with postgres://, mysql://, mongodb://, sqlite:, iceberg+http:// or http://, or be the path of a file. ${OTHER_SYSTEMS_ADVICE}`,
@@ -44,7 +45,9 @@ async function planForFile(file: string, options: PlanOptions): Promise<Plan> {
     return {
       name: `${safeName(topics[0]!)}-to-${name}`,
       topics: [],
-      summary: topics.map((topic) => `topic ${topic} → ${file}   a line for each record`),
+      summary: topics.map(
+        (topic) => `topic ${topic} → ${file}   a line for each record${describeLostKeys(topic, options)}`,
+      ),
       config: {
         'connector.class': 'org.apache.kafka.connect.file.FileStreamSinkConnector',
         topics: topics.join(','),

@@ -3,14 +3,14 @@
 import { HttpClient, type HttpClientError } from '@ottla/http-client'
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, PLAIN_JSON_PROPS, type Plan, type PlanOptions, STRING_CONVERTER, safeName } from './plan.ts'
+import { describeRows, keyColumnsOf, rowFormatOf, rowProps } from './rows.ts'
+import type { WriteStrategy } from './write-strategy.ts'
 
 const PROBE_TIMEOUT_MS = 3000
 
 /** `address` is a REST catalog URL. Its query string holds catalog settings, such as `warehouse`. */
-export async function planForIceberg(
-  address: string,
-  { topics, tables, formats, changes }: PlanOptions,
-): Promise<readonly Plan[]> {
+export async function planForIceberg(address: string, options: PlanOptions): Promise<readonly Plan[]> {
+  const { topics, tables, changes } = options
   if (topics.length === 0 || changes) {
     throw new ConfigError(
       'Iceberg is supported only as a sink. Specify the topics to write, for example --topics orders',
@@ -30,12 +30,11 @@ export async function planForIceberg(
   const warning = await probeCatalog(uri)
   return topics.map((topic, index) => {
     const table = tables[index] ?? `kafka.${topic.replaceAll(/\W/g, '_').toLowerCase()}`
-    const format = formats?.get(topic)
-    const row = format?.hasChanges === true ? 'change event' : 'record'
+    const { summary, settings } = chooseTableStrategy(topic, options)
     return {
       name: `${safeName(topic)}-to-iceberg`,
       topics: [],
-      summary: [`topic ${topic} → Iceberg table ${table}   a new row for each ${row}, exactly once`],
+      summary: [`topic ${topic} → Iceberg table ${table}   ${summary}`],
       ...(warning !== null && index === 0 && { cleanupAdvice: warning }),
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
@@ -47,11 +46,33 @@ export async function planForIceberg(
         'iceberg.catalog.type': 'rest',
         'iceberg.catalog.uri': uri,
         ...Object.fromEntries(catalog),
-        'key.converter': STRING_CONVERTER,
-        ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON_PROPS),
+        ...settings,
       },
     }
   })
+}
+
+function chooseTableStrategy(topic: string, options: PlanOptions): WriteStrategy {
+  const rows = rowFormatOf(topic, options)
+  if (rows === null) {
+    const value = options.formats?.get(topic)?.value
+    return {
+      summary:
+        'a new row for each record, exactly once. Keys and tombstones are left out, because the topic is not known to be compacted',
+      settings: { 'key.converter': STRING_CONVERTER, ...(hasSchemas(value) ? value : PLAIN_JSON_PROPS) },
+    }
+  }
+  const settings = {
+    ...(rows.kind === 'table' && {
+      'iceberg.tables.upsert-mode-enabled': 'true',
+      'iceberg.tables.default-id-columns': keyColumnsOf(rows).join(),
+    }),
+    ...(rows.query !== undefined && { 'iceberg.tables.schema-case-insensitive': 'true' }),
+    // Iceberg cannot change the scale of a column, but a source database can.
+    'ottla.decimal.min.scale': '9',
+    ...rowProps(rows, { 'logical.types': 'text' }),
+  }
+  return { summary: describeRows(rows, 'row'), settings }
 }
 
 /** Only warns, because the worker may be in another network. The probe is anonymous, so a denial is acceptable. */

@@ -2,12 +2,15 @@
 import { createClient, loadDriver, parseUri } from '../connectors/mongodb/connection.ts'
 import { listCollections, NO_REPLICA_SET_CODE } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'
-import { type Plan, type PlanOptions, safeName, textConverterProps } from './plan.ts'
+import { hasSchemas, type Plan, type PlanOptions, safeName, textConverterProps } from './plan.ts'
+import { describeRows, rowFormatOf, rowProps } from './rows.ts'
 import { selectTables } from './select-tables.ts'
+import type { WriteStrategy } from './write-strategy.ts'
 
 const CONNECTOR_PACKAGE = 'com.mongodb.kafka.connect'
 
-export async function planForMongoDb(uri: string, { topics, tables, formats }: PlanOptions): Promise<readonly Plan[]> {
+export async function planForMongoDb(uri: string, options: PlanOptions): Promise<readonly Plan[]> {
+  const { topics, tables } = options
   const { database } = parseUri(uri)
   if (database === '') throw new ConfigError('include the database in the address: mongodb://HOST/DATABASE')
   const { collections, isReplicaSet } = await inspectDatabase(uri)
@@ -16,22 +19,22 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: P
     if (tables.length > 0 && tables.length !== topics.length) {
       throw new ConfigError('specify one collection for each topic, in the same order')
     }
-    return topics.map((topic, index) => ({
-      name: safeName(`${topic}-to-${database}`),
-      topics: [],
-      summary: [
-        `topic ${topic} → collection ${tables[index] ?? topic}   a document for each record. A record with an _id replaces its document`,
-      ],
-      config: {
-        'connector.class': `${CONNECTOR_PACKAGE}.MongoSinkConnector`,
-        ...common,
-        ...textConverterProps(formats?.get(topic)),
-        collection: tables[index] ?? topic,
-        topics: topic,
-        // A record that is written again after a crash gets the same id.
-        'document.id.strategy': `${CONNECTOR_PACKAGE}.sink.processor.id.strategy.KafkaMetaDataStrategy`,
-      },
-    }))
+    return topics.map((topic, index) => {
+      const collection = tables[index] ?? topic
+      const { summary, settings } = chooseDocumentStrategy(topic, options)
+      return {
+        name: safeName(`${topic}-to-${database}`),
+        topics: [],
+        summary: [`topic ${topic} → collection ${collection}   ${summary}`],
+        config: {
+          'connector.class': `${CONNECTOR_PACKAGE}.MongoSinkConnector`,
+          ...common,
+          collection,
+          topics: topic,
+          ...settings,
+        },
+      }
+    })
   }
   if (!isReplicaSet) throw new ConfigError(NO_REPLICA_SET_CODE)
   return selectTables(
@@ -59,6 +62,31 @@ export async function planForMongoDb(uri: string, { topics, tables, formats }: P
       },
     }
   })
+}
+
+function chooseDocumentStrategy(topic: string, options: PlanOptions): WriteStrategy {
+  const strategies = `${CONNECTOR_PACKAGE}.sink.processor.id.strategy`
+  // A record that is written again after a crash gets the same id.
+  const idFromOffset = { 'document.id.strategy': `${strategies}.KafkaMetaDataStrategy` }
+  const format = options.formats?.get(topic)
+  // A captured collection is in Extended JSON, which only the sink itself can parse.
+  const isCollection = format?.isKeyNamed === true && format.keyFields.join() === '_id' && !hasSchemas(format.key)
+  const rows = isCollection ? null : rowFormatOf(topic, options)
+  if (rows === null) {
+    return {
+      summary: `a document for each record. A record with an _id replaces its document. ${isCollection ? 'A tombstone deletes it' : 'Tombstones are skipped'}`,
+      settings: { ...textConverterProps(format), ...idFromOffset, 'delete.on.null.values': String(isCollection) },
+    }
+  }
+  const idFromKey = {
+    'document.id.strategy': `${strategies}.FullKeyStrategy`,
+    'document.id.strategy.overwrite.existing': 'true',
+    'delete.on.null.values': 'true',
+  }
+  return {
+    summary: describeRows(rows, 'document'),
+    settings: { ...(rows.kind === 'table' ? idFromKey : idFromOffset), ...rowProps(rows, { 'logical.types': 'text' }) },
+  }
 }
 
 async function inspectDatabase(

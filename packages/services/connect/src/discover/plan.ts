@@ -28,11 +28,21 @@ export interface TopicFormat {
   /** `key.converter` and its settings. */
   readonly key: Props
   readonly value: Props
-  /** True if the values are change events of Debezium, and not rows. */
-  readonly hasChanges: boolean
-  /** The key's fields. For a primitive key, the value fields that equal it. */
-  readonly keyFields: readonly string[] | 'primary key'
-  readonly isKeyPrimitive: boolean
+  /**
+   * In a `table`, the latest record of each key is a row. A `stream` has rows without an identity, from a query or a
+   * captured table. Nothing is known about other `records`.
+   */
+  readonly kind: 'table' | 'stream' | 'records'
+  /** The key's fields. For a primitive key, its declared name or the value fields that equal it. Empty if unknown. */
+  readonly keyFields: readonly string[]
+  /** False for a primitive key without a declared name. */
+  readonly isKeyNamed: boolean
+  /** Empty if unknown. */
+  readonly valueFields: readonly string[]
+  /** Set if the topic is the result of a SQL query. `schemas` are settings of TableRow. */
+  readonly query?: { readonly windowFields: readonly string[]; readonly schemas: Props }
+  /** Why the records cannot be decoded as rows, and what to do. */
+  readonly problem?: string
 }
 
 /** The format of all topics of one sink. Throws a ConfigError if they differ. */
@@ -63,11 +73,25 @@ export function safeName(text: string): string {
   return text.replaceAll(/[^\w.-]+/g, '_')
 }
 
+export const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
 export const STRING_CONVERTER = 'org.apache.kafka.connect.storage.StringConverter'
 
 /** Values are plain JSON, with decimals as numbers. */
 export const PLAIN_JSON_PROPS: Props = {
-  'value.converter': 'org.apache.kafka.connect.json.JsonConverter',
+  'value.converter': JSON_CONVERTER,
   'value.converter.schemas.enable': 'false',
   'value.converter.decimal.format': 'NUMERIC',
+}
+
+const CONVERTERS_BY_SCHEMA_TYPE: Readonly<Record<string, string>> = {
+  AVRO: 'io.confluent.connect.avro.AvroConverter',
+  JSON: 'io.confluent.connect.json.JsonSchemaConverter',
+  PROTOBUF: 'io.confluent.connect.protobuf.ProtobufConverter',
+}
+
+export function registryConverterProps(part: 'key' | 'value', schemaType: string, url: string): Props {
+  return {
+    [`${part}.converter`]: CONVERTERS_BY_SCHEMA_TYPE[schemaType]!,
+    [`${part}.converter.schema.registry.url`]: url,
+  }
 }

@@ -1,6 +1,7 @@
-/** Finds the converters for a topic: from its last records, its source connector, or its subject in the registry. */
+/** Finds the converters for a topic: from its query, its last records, its source connector, or the registry. */
 
 import { isUtf8 } from 'node:buffer'
+import { isDeepStrictEqual } from 'node:util'
 import { parseJson, type RegistryConnection } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError, readRanges } from '@ottla/client'
 import { decodeValue, headerName, namedSchema, RecordDecoder, RegistryClient } from '@ottla/schema'
@@ -9,8 +10,10 @@ import { converterOf } from '../converters/types.ts'
 import type { Data } from '../data/schema.ts'
 import { isFields } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
-import { isEnvelope } from '../transforms/debezium/envelope.ts'
-import { STRING_CONVERTER, type TopicFormat } from './plan.ts'
+import { isChangeEvent } from '../transforms/debezium/envelope.ts'
+import { columnNamesOf } from '../transforms/table-row.ts'
+import { JSON_CONVERTER, registryConverterProps, STRING_CONVERTER, type TopicFormat } from './plan.ts'
+import { formatFromQuery, type QueryResult } from './query-format.ts'
 
 type Part = 'key' | 'value'
 
@@ -23,46 +26,79 @@ export interface Sources {
   readonly registry?: RegistryConnection
   /** The settings of the connectors that the worker has. */
   readonly connectors: readonly Props[]
+  /** By topic. */
+  readonly queryResults: ReadonlyMap<string, QueryResult>
+  /** The user's settings. Their converters replace the detected ones. */
+  readonly overrides: Props
 }
 
 const SAMPLE_SIZE = 20
 const READ_TIMEOUT_MS = 10_000
-const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
-const CONVERTERS_BY_SCHEMA_TYPE: Readonly<Record<string, string>> = {
-  AVRO: 'io.confluent.connect.avro.AvroConverter',
-  JSON: 'io.confluent.connect.json.JsonSchemaConverter',
-  PROTOBUF: 'io.confluent.connect.protobuf.ProtobufConverter',
-}
+const WINDOW_SUFFIX_BYTES = 8
+const BINARY_KEY_PROBLEM =
+  'its keys are binary or windowed, and no schema describes them completely. If it is the result of a query, specify the SQL server with $OTTLA_SQL. Otherwise, add key.converter=CLASS'
 
 /** Resolves to null if the format cannot be detected. Throws a ConfigError if no converter supports the values. */
 export async function detectFormat(topic: string, sources: Sources): Promise<TopicFormat | null> {
-  const { kafka, connectors } = sources
-  const records = kafka === null ? [] : await lastRecords(kafka, topic)
-  if (records.length > 0) return await formatFromRecords(records, sources)
-  return formatFromSource(topic, connectors) ?? (await formatFromSubject(topic, sources))
+  const { kafka, connectors, queryResults, registryUrl } = sources
+  const result = queryResults.get(topic)
+  if (result !== undefined) return formatFromQuery(result, registryUrl)
+  const source = connectors.find((connector) => capturesInto(connector, topic))
+  const isTable = source !== undefined || (kafka !== null && (await isCompacted(kafka, topic)))
+  // After a TRUNCATE, the last records are all tombstones.
+  for (const side of ['last', 'first'] as const) {
+    const records = kafka === null ? [] : await sampleRecords(kafka, topic, side)
+    if (records.length > 0) return await formatFromRecords(records, sources, isTable)
+  }
+  return formatFromSource(source) ?? (await formatFromSubject(topic, sources, isTable))
 }
 
-/** Some of the last records of each partition, without tombstones. */
-async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[]> {
+function capturesInto(connector: Props, topic: string): boolean {
+  return (
+    /debezium|^(Postgres|MySql|MariaDb)/.test(connector['connector.class'] ?? '') &&
+    topic.startsWith(`${connector['topic.prefix']}.`)
+  )
+}
+
+async function isCompacted(kafka: Kafka, topic: string): Promise<boolean> {
+  try {
+    const [described] = await kafka.admin().configs.describe({ type: 'topic', name: topic })
+    return described!.entries.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact'))
+  } catch (error) {
+    if (isInaccessible(error)) return false
+    throw error
+  }
+}
+
+/** The user need not be able to read the topic; only the worker does. */
+function isInaccessible(error: unknown): boolean {
+  return error instanceof KafkaError && /^(UNKNOWN_TOPIC_OR|TOPIC_AUTHORIZATION)/.test(error.code)
+}
+
+/** Some records of each partition, without tombstones. */
+async function sampleRecords(kafka: Kafka, topic: string, side: 'first' | 'last'): Promise<ConsumerRecord[]> {
   const found: ConsumerRecord[] = []
   try {
     const { offsets } = kafka.admin()
     const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
     const ranges = ends.map(({ partition, offset: to }) => {
       const start = starts.find((candidate) => candidate.partition === partition)!.offset
-      return { topic, partition, from: Math.max(start, to - SAMPLE_SIZE), to }
+      return { topic, partition, from: side === 'first' ? start : Math.max(start, to - SAMPLE_SIZE), to }
     })
     const keep = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> =>
       found.push(...records.filter(({ value }) => value !== null)) < SAMPLE_SIZE ? null : records.at(-1)!
     await readRanges(kafka, ranges, keep, { signal: AbortSignal.timeout(READ_TIMEOUT_MS) })
   } catch (error) {
-    // The user need not be able to read the topic; only the worker does.
-    if (!(error instanceof KafkaError) || !/^(UNKNOWN_TOPIC_OR|TOPIC_AUTHORIZATION)/.test(error.code)) throw error
+    if (!isInaccessible(error)) throw error
   }
   return found
 }
 
-async function formatFromRecords(records: readonly ConsumerRecord[], sources: Sources): Promise<TopicFormat> {
+async function formatFromRecords(
+  records: readonly ConsumerRecord[],
+  sources: Sources,
+  isTable: boolean,
+): Promise<TopicFormat> {
   const { topic } = records[0]!
   const value = await detectConverter('value', records, sources)
   if (value === null) {
@@ -70,7 +106,8 @@ async function formatFromRecords(records: readonly ConsumerRecord[], sources: So
       `cannot choose a converter: the values of ${topic} are not strings, and the registry does not have their schema. Specify the registry with --registry URL, or add value.converter=CLASS`,
     )
   }
-  const key = (await detectConverter('key', records, sources)) ?? { 'key.converter': STRING_CONVERTER }
+  const detectedKey = await detectConverter('key', records, sources)
+  const key = detectedKey ?? { 'key.converter': STRING_CONVERTER }
   const read = async (part: Part, settings: Props): Promise<Data[]> => {
     const converter = converterOf(settings[`${part}.converter`]!, `${part}.converter`, settings)
     return await Promise.all(
@@ -79,7 +116,33 @@ async function formatFromRecords(records: readonly ConsumerRecord[], sources: So
   }
   const keys = await read('key', key)
   const values = await read('value', value)
-  return { key, value, hasChanges: values.some(isEnvelope), ...keyFieldsOf(keys, values) }
+  const hasRows = values.some((data) => isFields(data.value)) && (isTable || values.some(isChangeEvent))
+  const hasKeys = keys.some((data) => data.value !== null)
+  const isKeyOpaque = detectedKey === null || (await hasWindowSuffix(records[0]!, key, keys[0]!))
+  return {
+    key,
+    value,
+    kind: !hasRows ? 'records' : hasKeys ? 'table' : 'stream',
+    ...keyFieldsOf(keys, values),
+    valueFields: [...new Set(values.flatMap(columnNamesOf))],
+    ...(hasRows && isKeyOpaque && { problem: BINARY_KEY_PROBLEM }),
+  }
+}
+
+/** Avro ignores trailing bytes, which would merge all windows of a key into one row. */
+async function hasWindowSuffix({ topic, key, headers }: ConsumerRecord, props: Props, decoded: Data): Promise<boolean> {
+  if (key === null || key.length < WINDOW_SUFFIX_BYTES) return false
+  try {
+    const converter = converterOf(props['key.converter']!, 'key.converter', props)
+    const { value } = await converter.fromBytes(topic, key.subarray(0, -WINDOW_SUFFIX_BYTES), headers)
+    return isDeepStrictEqual(value, decoded.value)
+  } catch {
+    return false
+  }
+}
+
+function converterSettings(part: Part, props: Props): Props {
+  return Object.fromEntries(Object.entries(props).filter(([name]) => name.startsWith(`${part}.converter`)))
 }
 
 /** null if the bytes are not strings, and have no known schema. */
@@ -88,6 +151,7 @@ async function detectConverter(
   records: readonly ConsumerRecord[],
   sources: Sources,
 ): Promise<Props | null> {
+  if (sources.overrides[`${part}.converter`] !== undefined) return converterSettings(part, sources.overrides)
   const present = records.filter((record) => record[part] !== null)
   const last = present.at(-1)
   if (last === undefined) return { [`${part}.converter`]: STRING_CONVERTER }
@@ -108,10 +172,16 @@ async function detectConverter(
       : registryConverterProps(part, known.schemaType, sources.registryUrl)
   }
   if (!present.every((record) => isUtf8(record[part]!))) return null
+  // Small binary integers are also valid UTF-8.
+  if (part === 'key' && present.some(({ key }) => key!.includes(0))) return null
   const objects = present.map((record) => parseObject(record[part]!.toString()))
   if (objects.includes(null)) return { [`${part}.converter`]: STRING_CONVERTER }
   const hasSchemas = objects.every((object) => Object.keys(object!).sort().join() === 'payload,schema')
-  return { [`${part}.converter`]: JSON_CONVERTER, [`${part}.converter.schemas.enable`]: String(hasSchemas) }
+  return {
+    [`${part}.converter`]: JSON_CONVERTER,
+    [`${part}.converter.schemas.enable`]: String(hasSchemas),
+    ...(hasSchemas && { [`${part}.converter.replace.null.with.default`]: 'false' }),
+  }
 }
 
 function parseObject(text: string): object | null {
@@ -124,40 +194,37 @@ function parseObject(text: string): object | null {
   }
 }
 
-function registryConverterProps(part: Part, schemaType: string, url: string): Props {
-  return {
-    [`${part}.converter`]: CONVERTERS_BY_SCHEMA_TYPE[schemaType]!,
-    [`${part}.converter.schema.registry.url`]: url,
-  }
-}
-
-function keyFieldsOf(
-  keys: readonly Data[],
-  values: readonly Data[],
-): Pick<TopicFormat, 'keyFields' | 'isKeyPrimitive'> {
+function keyFieldsOf(keys: readonly Data[], values: readonly Data[]): Pick<TopicFormat, 'keyFields' | 'isKeyNamed'> {
   const key = keys[0]!.value
   const value = values[0]!.value
-  if (isFields(key)) return { keyFields: Object.keys(key), isKeyPrimitive: false }
+  if (isFields(key)) return { keyFields: columnNamesOf(keys[0]!), isKeyNamed: true }
   const isKey = (name: string): boolean =>
     values.every(({ value: row }, index) => !isFields(row) || String(row[name]) === String(keys[index]!.value))
-  return { keyFields: key !== null && isFields(value) ? Object.keys(value).filter(isKey) : [], isKeyPrimitive: true }
+  return { keyFields: key !== null && isFields(value) ? Object.keys(value).filter(isKey) : [], isKeyNamed: false }
 }
 
 /** A table's topic may still be empty, so derive the format from its source connector. */
-function formatFromSource(topic: string, connectors: readonly Props[]): TopicFormat | null {
-  const source = connectors.find(
-    (connector) =>
-      /debezium|^(Postgres|MySql|MariaDb)/.test(connector['connector.class'] ?? '') &&
-      topic.startsWith(`${connector['topic.prefix']}.`),
-  )
-  if (source?.['key.converter'] === undefined || source['value.converter'] === undefined) return null
-  const settings = (part: Part): Props =>
-    Object.fromEntries(Object.entries(source).filter(([name]) => name.startsWith(`${part}.converter`)))
-  const hasChanges = !Object.values(source).some((value) => value.endsWith('ExtractNewRecordState'))
-  return { key: settings('key'), value: settings('value'), hasChanges, keyFields: 'primary key', isKeyPrimitive: false }
+function formatFromSource(source: Props | undefined): TopicFormat | null {
+  if (source === undefined) return null
+  // Without a converter, the sink inherits the same one from the worker.
+  const settings = (part: Part): Props => ({
+    ...converterSettings(part, source),
+    ...(source[`${part}.converter`]?.endsWith('JsonConverter') === true && {
+      [`${part}.converter.schemas.enable`]: source[`${part}.converter.schemas.enable`] ?? 'true',
+      [`${part}.converter.replace.null.with.default`]: 'false',
+    }),
+  })
+  return {
+    key: settings('key'),
+    value: settings('value'),
+    kind: 'table',
+    keyFields: [],
+    isKeyNamed: true,
+    valueFields: [],
+  }
 }
 
-async function formatFromSubject(topic: string, sources: Sources): Promise<TopicFormat | null> {
+async function formatFromSubject(topic: string, sources: Sources, isTable: boolean): Promise<TopicFormat | null> {
   const converter = async (part: Part): Promise<Props | null> => {
     const known = await new RegistryClient(sources.registry ?? sources.registryUrl)
       .byVersion(`${topic}-${part}`, 'latest')
@@ -166,11 +233,13 @@ async function formatFromSubject(topic: string, sources: Sources): Promise<Topic
   }
   const value = await converter('value')
   if (value === null) return null
+  const key = await converter('key')
   return {
-    key: (await converter('key')) ?? { 'key.converter': STRING_CONVERTER },
+    key: key ?? { 'key.converter': STRING_CONVERTER },
     value,
-    hasChanges: false,
+    kind: isTable ? 'table' : 'records',
     keyFields: [],
-    isKeyPrimitive: true,
+    isKeyNamed: key !== null,
+    valueFields: [],
   }
 }

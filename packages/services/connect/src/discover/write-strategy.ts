@@ -1,26 +1,105 @@
 /** Chooses how a sink writes the records of a topic into a table. */
 import type { Props } from '../config/read.ts'
+import { ConfigError } from '../errors.ts'
+import { haveSameNames, includesName } from '../transforms/table-row.ts'
 import { hasSchemas, PLAIN_JSON_PROPS, STRING_CONVERTER, type TopicFormat } from './plan.ts'
+import { describeRows, hasColumnTypes, keyColumnsOf, rowProps } from './rows.ts'
+import type { Table } from './tables.ts'
 
 const TRANSFORMS_PACKAGE = 'org.apache.kafka.connect.transforms'
 const TOMBSTONE_PREDICATE = {
   predicates: 'empty',
   'predicates.empty.type': `${TRANSFORMS_PACKAGE}.predicates.RecordIsTombstone`,
 }
-const UNWRAP_TRANSFORM = {
-  type: 'io.debezium.transforms.ExtractNewRecordState',
-  'delete.tombstone.handling.mode': 'delete-to-tombstone',
+
+export interface WriteStrategy {
+  /** Shown to the user. */
+  readonly summary: string
+  readonly settings: Props
 }
 
-/** `keys` are the primary key columns. `summary` is shown to the user. */
-export function chooseWriteStrategy(
-  keys: readonly string[],
-  format?: TopicFormat,
-): { summary: string; settings: Props } {
-  const { keyFields = [], isKeyPrimitive = true, hasChanges = false } = format ?? {}
-  const isInKey = keyFields === 'primary key' || keys.every((name) => keyFields.includes(name))
+interface TargetTable extends Table {
+  readonly dialect: string
+  readonly uniqueKeys: readonly (readonly string[])[]
+}
+
+const primaryKeyOf = ({ columns }: Table): string[] => columns.filter(({ isKey }) => isKey).map(({ name }) => name)
+
+/** For a table or a stream. A `table` without columns does not exist yet. Throws a ConfigError. */
+export function chooseRowStrategy(table: TargetTable, given: TopicFormat): WriteStrategy {
+  const isNew = table.columns.length === 0
+  const isTable = given.kind === 'table'
+  const format = isTable && !isNew ? matchPrimaryKey(table, given) : given
+  const columns = table.columns.map(({ name }) => name)
+  const omitted = isNew ? [] : format.valueFields.filter((name) => !includesName(columns, name))
+  const streamKey = isTable
+    ? []
+    : primaryKeyOf(table).flatMap((column) =>
+        [...keyColumnsOf(format), ...format.valueFields].filter((name) => includesName([column], name)),
+      )
+  const isUpsertStream = streamKey.length > 0 && streamKey.length === primaryKeyOf(table).length
+  const summary = [
+    isUpsertStream ? `a record replaces the row with the same ${streamKey.join(' and ')}` : describeRows(format, 'row'),
+    ...(isTable ? checkOtherKeys(table, format) : []),
+    ...(isNew ? ['The first row creates the table'] : []),
+    ...(omitted.length > 0 ? [`Left out, because they have no column: ${omitted.join(', ')}`] : []),
+  ]
+  const settings = {
+    ...(isTable && { 'insert.mode': 'upsert', 'pk.mode': 'record_key', 'delete.enabled': 'true' }),
+    ...(isUpsertStream && { 'insert.mode': 'upsert', 'pk.mode': 'record_value', 'pk.fields': streamKey.join() }),
+    'auto.create': String(isNew),
+    'auto.evolve': String(hasColumnTypes(format)),
+    'ottla.replica': 'true',
+    // SQL folds names to upper case, and PostgreSQL to lower case.
+    ...(format.query !== undefined && table.name === table.name.toLowerCase() && { 'quote.sql.identifiers': 'never' }),
+    ...rowProps(format, { exclude: omitted.join() }),
+  }
+  return { summary: summary.join('. '), settings }
+}
+
+/** With any other primary key, rows would be merged or never deleted. */
+function matchPrimaryKey(table: TargetTable, format: TopicFormat): TopicFormat {
+  const primaryKey = primaryKeyOf(table)
+  const topicKey = keyColumnsOf(format)
+  if (table.uniqueKeys.some((key) => haveSameNames(key, topicKey))) return format
+  // The sink verifies these two guesses for each record.
+  if (topicKey.length === 0 && primaryKey.length > 0) return { ...format, keyFields: primaryKey }
+  if (!format.isKeyNamed && primaryKey.length === 1) {
+    return {
+      ...format,
+      keyFields: [format.valueFields.find((name) => includesName(primaryKey, name)) ?? primaryKey[0]!],
+    }
+  }
+  if (primaryKey.length > 0 && haveSameNames(primaryKey, topicKey)) return format
+  const actual = primaryKey.length === 0 ? 'no primary key' : `the primary key (${primaryKey.join(', ')})`
+  throw new ConfigError(
+    `cannot apply updates and deletes to table ${table.name}: it has ${actual}, but the topic's rows are identified by (${topicKey.join(', ') || 'their source primary key'}). Change the primary key, or name a new table with --tables`,
+  )
+}
+
+/** A replay, or changes from two partitions, can briefly give two rows the same value. Returns warnings. */
+function checkOtherKeys(table: TargetTable, format: TopicFormat): string[] {
+  const written = [...keyColumnsOf(format), ...format.valueFields]
+  // A primary key that the table generates itself never conflicts.
+  const primaryKeys = primaryKeyOf(table).some((name) => includesName(written, name)) ? [primaryKeyOf(table)] : []
+  const other = [...primaryKeys, ...table.uniqueKeys].find(
+    (key) => !keyColumnsOf(format).every((name) => includesName(key, name)),
+  )
+  if (other === undefined) return []
+  const index = `the unique index on (${other.join(', ')})`
+  if (table.dialect !== 'mysql') return [`Warning: ${index} may stop the sink if a value moves between rows`]
+  throw new ConfigError(
+    `cannot keep table ${table.name} equal to its source: with ${index}, an upsert may overwrite another row. Make the index non-unique`,
+  )
+}
+
+/** For other topics, which require an existing table. */
+export function chooseRecordStrategy(table: Table, format?: TopicFormat): WriteStrategy {
+  const keys = primaryKeyOf(table)
+  const isKeyPrimitive = format?.isKeyNamed !== true
+  const isInKey = keys.every((name) => format?.keyFields.includes(name))
   const deletes = isInKey && (isKeyPrimitive ? keys.length === 1 : keys.length > 0)
-  const steps: Record<string, Props> = hasChanges ? { row: UNWRAP_TRANSFORM } : {}
+  const steps: Record<string, Props> = {}
   if (!deletes) {
     steps['rows'] = { type: `${TRANSFORMS_PACKAGE}.Filter`, predicate: 'empty' }
   }
@@ -30,13 +109,15 @@ export function chooseWriteStrategy(
   }
   const mode = deletes ? { 'pk.mode': 'record_key', 'delete.enabled': 'true' } : { 'pk.mode': 'record_value' }
   const settings = {
+    'fields.whitelist': table.columns.map(({ name }) => name).join(','),
+    'replace.null.with.default': 'false',
     ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),
     ...transformChainProps(steps),
     ...(deletes && !isKeyPrimitive ? {} : TOMBSTONE_PREDICATE),
     ...(deletes ? format!.key : { 'key.converter': STRING_CONVERTER }),
-    ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON_PROPS),
+    ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON_PROPS),
   }
-  return { summary: summarize(keys, deletes), settings }
+  return { summary: `${summarize(keys, deletes)}. Fields without a column are left out`, settings }
 }
 
 function summarize(keys: readonly string[], deletes: boolean): string {

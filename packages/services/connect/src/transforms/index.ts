@@ -12,11 +12,12 @@ import { maskField } from './mask-field.ts'
 import { replaceField } from './replace-field.ts'
 import { regexRouter, timestampRouter } from './routers.ts'
 import { setSchemaMetadata } from './set-schema-metadata.ts'
+import { tableRow } from './table-row.ts'
 import { timestampConverter } from './timestamp-converter.ts'
 import type { TransformationType } from './transformation.ts'
 import { valueToKey } from './value-to-key.ts'
 
-/** The transformations of Apache Kafka, and some of Debezium. */
+/** The transformations of Apache Kafka, some of Debezium, and our own. */
 export const transformations: readonly TransformationType[] = [
   ...cast,
   dropHeaders,
@@ -37,4 +38,5 @@ export const transformations: readonly TransformationType[] = [
   extractNewRecordState,
   eventRouter,
   ...logicalTableRouters,
+  tableRow,
 ]

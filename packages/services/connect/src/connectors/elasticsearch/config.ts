@@ -29,6 +29,7 @@ export interface SearchConfig {
   readonly 'behavior.on.malformed.documents': string
   readonly 'external.version.header': string | null
   readonly 'drop.invalid.message': boolean
+  readonly 'ottla.evolve.mapping': boolean
 }
 
 export const searchConfig: ConfigDefOf<SearchConfig> = {
@@ -98,6 +99,10 @@ export const searchConfig: ConfigDefOf<SearchConfig> = {
     {
       default: false,
     },
+  ),
+  'ottla.evolve.mapping': boolean(
+    'Whether to map new fields from their schema, and all numbers with 64 bits, so that they can be widened.',
+    { default: false },
   ),
 }
 

@@ -1,4 +1,5 @@
 /** Derives an index mapping from a record schema. */
+import { TextType } from '../../data/logical-text.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 
 const ELASTICSEARCH_TYPES: Readonly<Record<string, string>> = {
@@ -19,19 +20,44 @@ const ELASTICSEARCH_TYPES: Readonly<Record<string, string>> = {
 /** Strings support full-text search, and sorting by the `keyword` subfield. */
 const TEXT_MAPPING = { type: 'text', fields: { keyword: { type: 'keyword', ignore_above: 256 } } }
 
-export function mappingOf(schema: Schema): object {
+/** Values that the server cannot index, such as `infinity` and NaN, are still stored in the document. */
+const LENIENT_DATE = { type: 'date', ignore_malformed: true }
+const LENIENT_DOUBLE = { type: 'double', ignore_malformed: true }
+
+const TEXT_TYPE_MAPPINGS: ReadonlyMap<string | undefined, object> = new Map<string, object>([
+  [TextType.date, LENIENT_DATE],
+  [TextType.timestamp, LENIENT_DATE],
+  [TextType.zonedTimestamp, LENIENT_DATE],
+  [TextType.time, { type: 'keyword' }],
+  [TextType.decimal, LENIENT_DOUBLE],
+])
+
+const WIDE_MAPPINGS: Readonly<Record<string, object>> = {
+  byte: { type: 'long' },
+  short: { type: 'long' },
+  integer: { type: 'long' },
+  float: LENIENT_DOUBLE,
+  double: LENIENT_DOUBLE,
+}
+
+/** The type of a mapped field can never change, so `isWide` chooses the widest one. */
+export function mappingOf(schema: Schema, isWide: boolean): object {
   // All other types are in the table.
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct':
-      return { properties: Object.fromEntries(schema.fields!.map((field) => [field.name, mappingOf(field.schema)])) }
+      return {
+        properties: Object.fromEntries(schema.fields!.map((field) => [field.name, mappingOf(field.schema, isWide)])),
+      }
     case 'array':
-      return mappingOf(schema.items!)
+      return mappingOf(schema.items!, isWide)
     case 'map':
       return { type: 'object' }
     case 'string':
-      return TEXT_MAPPING
-    default:
-      return { type: ELASTICSEARCH_TYPES[schema.name ?? ''] ?? ELASTICSEARCH_TYPES[schema.type]! }
+      return TEXT_TYPE_MAPPINGS.get(schema.name) ?? TEXT_MAPPING
+    default: {
+      const type = ELASTICSEARCH_TYPES[schema.name ?? ''] ?? ELASTICSEARCH_TYPES[schema.type]!
+      return (isWide ? WIDE_MAPPINGS[type] : undefined) ?? { type }
+    }
   }
 }

@@ -1,17 +1,14 @@
 /** Stores records as documents in Elasticsearch or OpenSearch. Accepts the settings of Confluent's connector. */
 
-import * as v from 'valibot'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError } from '../../errors.ts'
 import { BulkWriter, type ItemError } from './bulk-writer.ts'
 import { requireSuccess, SearchClient, ServerInfo } from './client.ts'
 import { otherSearchSettings, searchConfig } from './config.ts'
-import { indexNameOf, type Operation, operationOf } from './document.ts'
-import { mappingOf } from './mapping.ts'
+import { type Operation, operationOf } from './document.ts'
+import { Indexes } from './indexes.ts'
 import { loadTlsOptions } from './tls.ts'
 
-const NOT_FOUND = 404
-const IndexCreated = v.object({ acknowledged: v.boolean() })
 const HIDDEN_REASON = 'the details are hidden, because records have encrypted or tagged data'
 
 export const elasticsearchSink: Connector = sinkConnector({
@@ -26,30 +23,7 @@ export const elasticsearchSink: Connector = sinkConnector({
   open: async (context): Promise<SinkTask> => {
     const { config, name, signal, logger, reject, hasSecrets } = context
     const client = new SearchClient(config, await loadTlsOptions(config), signal)
-    const preparedTopics = new Set<string>()
-
-    /** The mapping is set when the index is created. */
-    const ensureIndex = async ({ topic, valueSchema }: SinkRecord): Promise<void> => {
-      if (preparedTopics.has(topic)) return
-      const path = `/${encodeURIComponent(indexNameOf(config, topic))}`
-      const status = await client.request('HEAD', path, null, (response) => {
-        // Mistaking a login page for the index would leave it without its mapping.
-        const isWebPage = response.ok && response.headers['content-type']?.startsWith('text/html')
-        if (isWebPage) throw response.invalid('the response is a web page')
-        return response.status
-      })
-      if (status === NOT_FOUND) {
-        const hasTypes = valueSchema?.type === 'struct' && !config['schema.ignore']
-        const isTyped = hasTypes && !config['topic.schema.ignore'].includes(topic)
-        const body = isTyped ? JSON.stringify({ mappings: mappingOf(valueSchema) }) : null
-        await client.request('PUT', path, body, (response) => {
-          // Another task may have created it meanwhile.
-          if (response.text.includes('resource_already_exists')) return
-          requireSuccess(response, `create the index for ${topic}`).json(IndexCreated)
-        })
-      }
-      preparedTopics.add(topic)
-    }
+    const indexes = new Indexes(client, config)
 
     const warn = ({ topic, partition, offset }: SinkRecord, type: string, reason: string): void => {
       const error = `${type}: ${hasSecrets?.() === true ? HIDDEN_REASON : reason}`
@@ -74,7 +48,7 @@ export const elasticsearchSink: Connector = sinkConnector({
             try {
               const operation = operationOf(config, record)
               if (operation === null) continue
-              await ensureIndex(record)
+              await indexes.prepare(record)
               operations.push(operation)
             } catch (error) {
               if (!(error instanceof DataError)) throw error

@@ -26,7 +26,12 @@ export interface DeclaredColumn {
   readonly name: string
   /** The native type name, such as `text[]`. */
   readonly type: string
+  /** The type with its modifiers, such as `numeric(7,2)`. */
+  readonly fullType: string
   readonly isRequired: boolean
+  readonly isGenerated: boolean
+  /** Whether an INSERT needs OVERRIDING SYSTEM VALUE to set the column. */
+  readonly isAlwaysIdentity?: boolean
   /** Whether the column is auto-incremented. */
   readonly isCounter: boolean
   /** Whether the column stores instants rather than local times. */
@@ -49,6 +54,7 @@ export interface ListedTable {
 
 /** Logical type names for strings that map to a dedicated SQL type. Times have microsecond precision. */
 export const SqlType = {
+  date: 'sql.Date',
   time: 'sql.Time',
   zonedTime: 'sql.ZonedTime',
   timestamp: 'sql.Timestamp',
@@ -83,7 +89,7 @@ export interface Database {
   query(sql: string, values?: readonly unknown[]): Promise<readonly Readonly<Record<string, unknown>>[]>
   /** Reads a large result in parts of `size` rows. */
   pages(sql: string, size: number): AsyncIterable<Page>
-  /** Executes statements in order, without a round trip for each. Requires a transaction. Rejects with the first error. */
+  /** Executes statements in order, with few round trips. Requires a transaction. Rejects with the first error. */
   write(statements: readonly Statement[]): Promise<void>
   /** The name of a table for SQL, in quotes. */
   table(name: string): string
@@ -95,6 +101,10 @@ export interface Database {
   columns(table: string): Promise<readonly DeclaredColumn[]>
   /** The type of a column for values of this schema. null if there is none. */
   typeOf(schema: Schema, isKey: boolean): string | null
+  /** The type that a column needs to store the value without overflow or rounding. null if it fits already. */
+  widerType(column: DeclaredColumn, schema: Schema, value: unknown): string | null
+  /** Preserves the column's other attributes. */
+  changeType(table: string, column: DeclaredColumn, type: string): Promise<void>
   /** The clause that turns an INSERT into an upsert. */
   onConflict(keys: readonly string[], others: readonly string[]): string
   /** Converts a value to a statement parameter. `type` is the column type. */

@@ -5,14 +5,17 @@ import { type Connector, type SinkRecord, sinkConnector } from '../../connector.
 import { findField } from '../../data/schema.ts'
 import { type Fields, requireFields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
+import { DEFAULT_PLACEHOLDER, placeholderTest } from '../../transforms/debezium/unavailable.ts'
 import { modeSetting } from '../debezium/config.ts'
 import { connectionConfig, validateUrl } from './database.ts'
-import { isUnavailable, plainCell } from './debezium-types.ts'
+import { plainCell } from './debezium-types.ts'
 import { otherDebeziumSinkSettings } from './other-settings.ts'
 import { sinkConfig } from './sink-config.ts'
 import { type Cell, cellsOf, keyCellsOf, type SinkRow, withValue } from './sink-row.ts'
 import { openSink } from './sink-task.ts'
 import { DatabaseZone, timeZoneSetting } from './times.ts'
+
+const isUnavailable = placeholderTest(DEFAULT_PLACEHOLDER)
 
 const fieldListSetting = (what: string) => list(`The fields ${what}, as \`FIELD\` or \`TOPIC:FIELD\`.`, { default: [] })
 
@@ -72,6 +75,7 @@ export const debeziumJdbcSink: Connector = sinkConnector({
       batchSize: config['batch.size'],
       mayCreate: isEvolved,
       mayEvolve: isEvolved,
+      isReplica: false,
       remedies: { create: 'schema.evolution=basic', evolve: 'schema.evolution=basic' },
       isQuoted: config['quote.identifiers'],
       zone: new DatabaseZone(
@@ -127,7 +131,7 @@ function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
   if (record.value === null) return row
   const cells = cellsOf(record.value, record.valueSchema, 'the value', false)
   // Columns with the unavailable-value placeholder keep their current value.
-  const kept = cells.filter((cell) => isIncluded(config, record.topic, cell) && !isUnavailable(cell))
+  const kept = cells.filter((cell) => isIncluded(config, record.topic, cell) && !isUnavailable(cell.schema, cell.value))
   return withValue(row, kept.map(plainCell), record.value, config['field.include.list'])
 }
 

@@ -17,6 +17,7 @@ import {
   type Statement,
 } from './database.ts'
 import { columnOf } from './mysql-columns.ts'
+import { widerType } from './widening.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
 /** In characters. Even in UTF-8, this stays below the smallest default of `max_allowed_packet`, 4 MiB. */
@@ -35,6 +36,7 @@ const SQL_TYPES: Readonly<Record<string, string>> = {
   [LogicalType.date]: 'DATE',
   [LogicalType.time]: 'TIME(3)',
   [LogicalType.timestamp]: 'DATETIME(3)',
+  [SqlType.date]: 'DATE',
   [SqlType.time]: 'TIME(6)',
   [SqlType.zonedTime]: 'TIME(6)',
   [SqlType.timestamp]: 'DATETIME(6)',
@@ -49,11 +51,15 @@ FROM information_schema.tables WHERE table_schema NOT IN ('mysql', 'information_
 ORDER BY 1, 2`
 
 const COLUMNS_QUERY = `
-SELECT column_name AS name, data_type AS type, is_nullable AS nullable, extra AS extra FROM information_schema.columns
+SELECT column_name AS name, data_type AS type, is_nullable AS nullable, extra AS extra, column_type AS "fullType"
+FROM information_schema.columns
 WHERE table_schema = coalesce($1, database()) AND table_name = $2 ORDER BY ordinal_position`
 
-/** Keys need a limited length. */
-const KEY_TYPES: Readonly<Record<string, string>> = { string: 'VARCHAR(255)', bytes: 'VARBINARY(255)' }
+/** Keys need a limited length, and a collation that tells `a`, `A` and `a ` apart. Each server reads one comment. */
+const KEY_TYPES: Readonly<Record<string, string>> = {
+  string: 'VARCHAR(255) /*M! COLLATE utf8mb4_nopad_bin */ /*!80017 COLLATE utf8mb4_0900_bin */',
+  bytes: 'VARBINARY(255)',
+}
 
 /** Data errors without a specific SQLSTATE: 1265 (truncated), 1364 (no default) and 1366 (incorrect value). */
 const RECORD_ERRORS = [1265, 1364, 1366]
@@ -164,6 +170,8 @@ export class MySql implements Database {
       name: String(row['name']),
       type: String(row['type']),
       isRequired: row['nullable'] === 'NO',
+      fullType: String(row['fullType']),
+      isGenerated: /(?:STORED|VIRTUAL) GENERATED/.test(String(row['extra'])),
       isCounter: String(row['extra']).includes('auto_increment'),
       hasZone: String(row['type']) === 'timestamp',
     }))
@@ -174,6 +182,22 @@ export class MySql implements Database {
     return (
       SQL_TYPES[schema.name ?? ''] ?? (isKey ? KEY_TYPES[schema.type] : undefined) ?? SQL_TYPES[schema.type] ?? null
     )
+  }
+
+  widerType(column: DeclaredColumn, schema: Schema, value: unknown): string | null {
+    return widerType('mysql', column, schema, value)
+  }
+
+  async changeType(table: string, { name }: DeclaredColumn, type: string): Promise<void> {
+    // MODIFY replaces the whole definition, which only SHOW CREATE TABLE reveals.
+    const [row] = await this.query(`SHOW CREATE TABLE ${this.table(table)}`)
+    const prefix = `  ${quoteIdentifier(name)} `
+    const line = String(row?.['Create Table'])
+      .split('\n')
+      .find((candidate) => candidate.startsWith(prefix))
+    if (line === undefined) throw new ConfigError(`cannot widen column ${name} of ${table}. Change its type to ${type}`)
+    const attributes = line.slice(prefix.length).replace(/^\S+/, '').replace(/,$/, '')
+    await this.query(`ALTER TABLE ${this.table(table)} MODIFY${prefix}${type}${attributes}`)
   }
 
   onConflict(keys: readonly string[], others: readonly string[]): string {
@@ -302,7 +326,7 @@ function tlsModeOf(parameters: URLSearchParams): string {
   return TLS_MODES[mode] ?? mode
 }
 
-/** Contains no backslash, whose meaning depends on NO_BACKSLASH_ESCAPES. The driver's own escaping ignores that mode. */
+/** Contains no backslash, whose meaning depends on NO_BACKSLASH_ESCAPES. The driver's escaping ignores that mode. */
 function literalOf(value: unknown): string {
   if (value === null || value === undefined) return 'NULL'
   if (Buffer.isBuffer(value)) return `_binary X'${value.toString('hex')}'`

@@ -1,7 +1,7 @@
 import { RetriableError } from '../../errors.ts'
 import type { FailureKind } from './database.ts'
 
-/** SQLSTATE classes: cardinality violation (one upsert with two equal keys), data exception and constraint violation. */
+/** SQLSTATE classes: cardinality violation (equal keys in one upsert), data exception and constraint violation. */
 const RECORD_ERRORS = ['21', '22', '23']
 /** Connection failures, rollbacks, insufficient resources, locks, objects in use, and startup or shutdown. */
 const RETRIABLE_ERRORS = ['08', '40', '53', '55P03', '55006', '57P']

@@ -17,6 +17,7 @@ import {
 } from './database.ts'
 import { columnOf } from './postgres-columns.ts'
 import { classifyError, wrapError } from './postgres-errors.ts'
+import { widerType } from './widening.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
 
@@ -34,6 +35,7 @@ const SQL_TYPES: Readonly<Record<string, string>> = {
   [LogicalType.date]: 'DATE',
   [LogicalType.time]: 'TIME',
   [LogicalType.timestamp]: 'TIMESTAMP',
+  [SqlType.date]: 'DATE',
   [SqlType.time]: 'TIME',
   [SqlType.zonedTime]: 'TIMETZ',
   [SqlType.timestamp]: 'TIMESTAMP',
@@ -56,10 +58,12 @@ WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 
 /** Domains resolve to their base type. */
 const COLUMNS_QUERY = `
 SELECT attname AS name, format_type(base, NULL) AS type, attnotnull AS "isRequired",
+  format_type(base, greatest(atttypmod, typtypmod)) AS "fullType", attidentity = 'a' AS "isAlwaysIdentity",
+  attgenerated <> '' AS "isGenerated",
   attidentity <> '' OR coalesce(pg_get_expr(adbin, adrelid) LIKE 'nextval(%', false) AS "isCounter",
   base IN ('timestamptz'::regtype, 'timetz'::regtype) AS "hasZone"
 FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum,
-  LATERAL (SELECT coalesce(nullif(typbasetype, 0), oid) AS base FROM pg_type WHERE oid = atttypid) AS t
+  LATERAL (SELECT coalesce(nullif(typbasetype, 0), oid) AS base, typtypmod FROM pg_type WHERE oid = atttypid) AS t
 WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
 
 /** Values remain strings, because a Date would lose the microseconds. */
@@ -146,6 +150,14 @@ export class Postgres implements Database {
     return SQL_TYPES[schema.name ?? ''] ?? SQL_TYPES[schema.type] ?? null
   }
 
+  widerType(column: DeclaredColumn, schema: Schema, value: unknown): string | null {
+    return widerType('postgres', column, schema, value)
+  }
+
+  async changeType(table: string, { name }: DeclaredColumn, type: string): Promise<void> {
+    await this.query(`ALTER TABLE ${this.table(table)} ALTER COLUMN ${quoteIdentifier(name)} TYPE ${type}`)
+  }
+
   onConflict(keys: readonly string[], others: readonly string[]): string {
     return onConflictClause(keys, others)
   }
@@ -161,6 +173,7 @@ export class Postgres implements Database {
       if (schema?.name === LogicalType.date) return text.slice(0, 10)
       return schema?.name === LogicalType.time ? text.slice(11, -1) : text
     }
+    if (Object.is(value, -0) && /^(?:real|double)/.test(type)) return '-0'
     if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length)
     return typeof value === 'object' && value !== null ? textOf(schema, value) : value
   }

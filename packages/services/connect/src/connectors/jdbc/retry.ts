@@ -1,4 +1,5 @@
 import type { TaskContext } from '../../connector.ts'
+import { ConfigError } from '../../errors.ts'
 import { pause } from '../../timers.ts'
 import type { ConnectionConfig, Database } from './database.ts'
 
@@ -30,6 +31,7 @@ export async function backOffOrThrow(
   { config, signal, reportRetry }: Context,
   retriesLeft: number,
 ): Promise<void> {
+  if (error instanceof ConfigError) throw error
   const message = error instanceof Error ? error.message : String(error)
   if (database.failure(error) !== 'transient' || retriesLeft <= 0 || signal.aborted) {
     throw new Error(`database unavailable: ${message}`, { cause: error })

@@ -25,6 +25,7 @@ export interface SinkConfig extends ConnectionConfig {
   readonly 'timestamp.fields.list': readonly string[]
   readonly 'timestamp.precision.mode': string
   readonly 'batch.size': number
+  readonly 'ottla.replica': boolean
 }
 
 export const sinkConfig: ConfigDefOf<SinkConfig> = {
@@ -77,6 +78,10 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
     default: 3000,
     check: atLeast(1),
   }),
+  'ottla.replica': boolean(
+    "Whether to keep an exact copy: converts Debezium's types, matches columns in any case, skips generated columns, and never rounds a decimal or a time. With `auto.evolve`, it widens columns.",
+    { default: false },
+  ),
 }
 
 /** Validates settings that depend on each other. */

@@ -21,6 +21,10 @@ export interface SinkRow {
   readonly nonKeyCells: readonly Cell[] | null
   /** True: delete all rows. */
   readonly isTruncation?: boolean
+  /** Whether NULL identifies a row like any other key value, as in the result of a GROUP BY. */
+  readonly hasNullableKey?: boolean
+  /** Whether to set columns that are GENERATED ALWAYS AS IDENTITY. */
+  readonly overridesIdentity?: boolean
 }
 
 /** The primary key settings, such as `pk.mode` and `pk.fields`, where `prefix` is `pk`. */

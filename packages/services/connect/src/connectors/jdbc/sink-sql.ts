@@ -19,6 +19,10 @@ export function buildStatements(database: Database, mode: string, rows: readonly
       statements.push(updateOrDelete(database, row))
       continue
     }
+    // NULLs never conflict in a unique index.
+    if (mode === 'upsert' && row.hasNullableKey === true && row.keys.some(({ value }) => value === null)) {
+      statements.push(updateOrDelete(database, { ...row, nonKeyCells: null }))
+    }
     const last = statements.at(-1)
     if (last instanceof MultiRowInsert && last.tryAdd(row)) continue
     statements.push(new MultiRowInsert(database, mode === 'upsert', row))
@@ -71,7 +75,8 @@ class MultiRowInsert {
     const keys = this.#first.keys.map(({ column }) => column)
     const others = this.#first.nonKeyCells!.map(({ column }) => column)
     const columns = [...keys, ...others].map(quoteIdentifier).join(', ')
-    const insert = `INSERT INTO ${this.#database.table(this.#first.table)} (${columns}) VALUES ${this.#tuples.join(', ')}`
+    const override = this.#first.overridesIdentity === true ? ' OVERRIDING SYSTEM VALUE' : ''
+    const insert = `INSERT INTO ${this.#database.table(this.#first.table)} (${columns})${override} VALUES ${this.#tuples.join(', ')}`
     return [this.#isUpsert ? `${insert} ${this.#database.onConflict(keys, others)}` : insert, this.#values]
   }
 }
@@ -88,24 +93,35 @@ function parameterOf(database: Database, { schema, value, type = '' }: Cell): un
   return database.parameter(schema, value, type)
 }
 
-function updateOrDelete(database: Database, { table, keys, nonKeyCells, isTruncation }: SinkRow): Statement {
+function updateOrDelete(
+  database: Database,
+  { table, keys, nonKeyCells, isTruncation, hasNullableKey }: SinkRow,
+): Statement {
   const name = database.table(table)
   // TRUNCATE would end the transaction in MySQL.
   if (isTruncation === true) return [`DELETE FROM ${name}`, []]
   const values: unknown[] = []
   const equal = (cell: Cell): string => `${quoteIdentifier(cell.column)} = $${values.push(parameterOf(database, cell))}`
-  if (nonKeyCells === null) return [`DELETE FROM ${name} WHERE ${keys.map(equal).join(' AND ')}`, values]
+  const matches = (cell: Cell): string =>
+    cell.value === null && hasNullableKey === true ? `${quoteIdentifier(cell.column)} IS NULL` : equal(cell)
+  if (nonKeyCells === null) return [`DELETE FROM ${name} WHERE ${keys.map(matches).join(' AND ')}`, values]
   // Without other columns, the statement changes nothing.
   const changes = (nonKeyCells.length === 0 ? keys : nonKeyCells).map(equal).join(', ')
-  return [`UPDATE ${name} SET ${changes} WHERE ${keys.map(equal).join(' AND ')}`, values]
+  return [`UPDATE ${name} SET ${changes} WHERE ${keys.map(matches).join(' AND ')}`, values]
 }
 
-export function createTableSql(database: Database, { table, keys, nonKeyCells }: SinkRow): string {
+export function createTableSql(
+  database: Database,
+  { table, keys, nonKeyCells, hasNullableKey = false }: SinkRow,
+): string {
   const columns = [...keys, ...(nonKeyCells ?? [])].map((cell) => {
-    const isRequired = keys.includes(cell) || (cell.schema?.optional !== true && cell.schema?.default === undefined)
+    const isRequired = keys.includes(cell)
+      ? !hasNullableKey
+      : cell.schema?.optional !== true && cell.schema?.default === undefined
     return `${columnDefinition(database, cell, keys.includes(cell))}${isRequired ? ' NOT NULL' : ''}`
   })
-  if (keys.length > 0) columns.push(`PRIMARY KEY (${keys.map(({ column }) => quoteIdentifier(column)).join(', ')})`)
+  const constraint = hasNullableKey ? 'UNIQUE' : 'PRIMARY KEY'
+  if (keys.length > 0) columns.push(`${constraint} (${keys.map(({ column }) => quoteIdentifier(column)).join(', ')})`)
   return `CREATE TABLE ${database.table(table)} (${columns.join(', ')})`
 }
 

@@ -4,6 +4,7 @@ import { LogicalType, timestampSchema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
 import { floorDiv, parseEpochMicros } from '../debezium/times.ts'
 import { SqlType } from './database.ts'
+import { plainCell } from './debezium-types.ts'
 import { otherSinkSettings } from './other-settings.ts'
 import { type SinkConfig, sinkConfig, validateSinkConfig } from './sink-config.ts'
 import { type Cell, cellsOf, keyCellsOf, type SinkRow, withValue } from './sink-row.ts'
@@ -27,6 +28,7 @@ export const jdbcSink: Connector = sinkConnector({
       batchSize: config['batch.size'],
       mayCreate: config['auto.create'],
       mayEvolve: config['auto.evolve'],
+      isReplica: config['ottla.replica'],
       remedies: { create: 'auto.create=true', evolve: 'auto.evolve=true' },
       isQuoted: config['quote.sql.identifiers'] === 'always' && config['sql.quote.identifiers'],
       zone,
@@ -50,11 +52,14 @@ function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkR
   } as const
   const record = isWrapped ? { ...given, value: { [column]: given.value }, valueSchema } : given
   const usesDefaults = config['replace.null.with.default']
-  const converted = (cell: Cell): Cell => withTime(config, zone, cell)
+  const converted = (cell: Cell): Cell => withTime(config, zone, config['ottla.replica'] ? plainCell(cell) : cell)
   const rule = { mode: config['pk.mode'], names: config['pk.fields'], prefix: 'pk', usesDefaults }
+  const keys = keyCellsOf(rule, record).map(converted)
   const row = {
     table: tableNameOf(config, record.topic),
-    keys: keyCellsOf(rule, record).map(converted),
+    keys,
+    hasNullableKey:
+      config['ottla.replica'] && keys.some(({ schema, value }) => value === null || schema?.optional === true),
     nonKeyCells: null,
   }
   if (record.value === null) return row

@@ -1,4 +1,5 @@
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
+import { Decimal } from '@ottla/base'
 import { exactNumber, textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema, type SchemaType } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
@@ -12,6 +13,7 @@ import {
   type Page,
   quoteIdentifier,
   replaceParameters,
+  SqlType,
   type Statement,
 } from './database.ts'
 
@@ -113,6 +115,8 @@ class Sqlite implements Database {
         name: String(name),
         type: String(type),
         isRequired: notnull === 1n || isCounter,
+        fullType: String(type),
+        isGenerated: false,
         isCounter,
         hasZone: true,
       }
@@ -121,6 +125,20 @@ class Sqlite implements Database {
 
   typeOf(schema: Schema): string | null {
     return SQL_TYPES[schema.name ?? ''] ?? SQL_TYPES[schema.type] ?? null
+  }
+
+  /** A numeric column converts decimal text to an integer or a double. */
+  widerType({ type }: DeclaredColumn, { name }: Schema, value: unknown): string | null {
+    if ((name !== LogicalType.decimal && name !== SqlType.decimal) || /^$|CHAR|CLOB|TEXT|BLOB/i.test(type)) return null
+    const isExact =
+      Number.isFinite(Number(value)) && Decimal.of(Number(value)).compare(Decimal.of(value as string)) === 0
+    return isExact ? null : 'TEXT'
+  }
+
+  async changeType(table: string, { name }: DeclaredColumn, type: string): Promise<void> {
+    throw new ConfigError(
+      `column ${name} would round a value, and SQLite cannot alter it. Recreate table ${table} with the type ${type}`,
+    )
   }
 
   onConflict(keys: readonly string[], others: readonly string[]): string {

@@ -1,6 +1,6 @@
-import { LogicalType } from '../../data/schema.ts'
+import { LogicalType, optional } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
-import type { Database, DeclaredColumn } from './database.ts'
+import { type Database, type DeclaredColumn, SqlType } from './database.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
 import { addColumnSql, createTableSql } from './sink-sql.ts'
 import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
@@ -8,6 +8,8 @@ import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
 export interface TableRules {
   readonly mayCreate: boolean
   readonly mayEvolve: boolean
+  /** See the setting `ottla.replica`. */
+  readonly isReplica: boolean
   /** The settings that allow these changes. */
   readonly remedies: { readonly create: string; readonly evolve: string }
   /** If false, names are treated as unquoted SQL identifiers. */
@@ -36,7 +38,7 @@ export class Tables {
     if (!this.#isReady(row)) {
       if (row.nonKeyCells === null && this.#rules.mayCreate && this.#columns.get(row.table)!.size === 0) return null
       try {
-        await this.#createOrAlter(row)
+        await this.#createOrAlter(this.#rules.isReplica ? mapCells(row, (cell) => this.#replicaColumn(cell)) : row)
       } catch (error) {
         // Another task may have made the same change a moment ago.
         await this.#loadColumns(row.table)
@@ -44,15 +46,56 @@ export class Tables {
       }
       await this.#loadColumns(row.table)
     }
-    return mapCells(row, (cell) => this.#adaptCell(cell, this.#columnOf(row, cell)))
+    const adapted = mapCells(row, (cell) => this.#adaptCell(cell, this.#columnOf(row, cell)!))
+    return this.#rules.isReplica ? await this.#prepareReplica(adapted) : adapted
+  }
+
+  async #prepareReplica(row: SinkRow): Promise<SinkRow> {
+    const nonKeyCells = row.nonKeyCells?.filter((cell) => !this.#columnOf(row, cell)!.isGenerated) ?? null
+    const nullKey = row.keys.find((cell) => cell.value === null && this.#columnOf(row, cell)!.isRequired)
+    if (nullKey !== undefined && nonKeyCells !== null) {
+      throw new ConfigError(
+        `key column ${nullKey.column} of table ${row.table} cannot store NULL. Make it nullable with a unique constraint, or use coalesce in the query`,
+      )
+    }
+    let overridesIdentity = false
+    for (const cell of [...row.keys, ...(nonKeyCells ?? [])]) {
+      const column = this.#columnOf(row, cell)!
+      overridesIdentity ||= column.isAlwaysIdentity === true
+      const type =
+        cell.schema === null || cell.value === null ? null : this.#database.widerType(column, cell.schema, cell.value)
+      if (type === null) continue
+      if (!this.#rules.mayEvolve) {
+        throw new ConfigError(
+          `a value does not fit column ${column.name} (${column.fullType}) of table ${row.table}. Change its type to ${type}, or set ${this.#rules.remedies.evolve}`,
+        )
+      }
+      await this.#database.changeType(row.table, column, type)
+      await this.#loadColumns(row.table)
+    }
+    return { ...row, nonKeyCells, overridesIdentity }
+  }
+
+  /** A replica's columns are nullable, because the source may drop them. Nested values are stored as JSON. */
+  #replicaColumn(cell: Cell): Cell {
+    if (cell.schema === null) return cell
+    const hasType = this.#database.typeOf(cell.schema, false) !== null
+    return { ...cell, schema: optional(hasType ? cell.schema : { type: 'string', name: SqlType.json }) }
   }
 
   #keyOf(column: string): string {
     return this.#database.ignoresCase ? column.toLowerCase() : column
   }
 
-  #columnOf({ table }: SinkRow, { column }: Cell): DeclaredColumn | undefined {
-    return this.#columns.get(table)?.get(this.#keyOf(column))
+  #columnOf(row: SinkRow, { column }: Cell): DeclaredColumn | undefined {
+    const columns = this.#columns.get(row.table)
+    const exact = columns?.get(this.#keyOf(column))
+    if (exact !== undefined || !this.#rules.isReplica) return exact
+    const similar =
+      columns?.get(column.toLowerCase()) ??
+      [...(columns?.values() ?? [])].find(({ name }) => name.toLowerCase() === column.toLowerCase())
+    const isTaken = row.nonKeyCells?.some((cell) => cell.column === similar?.name) === true
+    return isTaken ? undefined : similar
   }
 
   #missing(row: SinkRow): readonly Cell[] {
@@ -64,10 +107,10 @@ export class Tables {
   }
 
   /** Sessions are in UTC, so only a column without a time zone needs the local time. */
-  #adaptCell(cell: Cell, column: DeclaredColumn | undefined): Cell {
+  #adaptCell(cell: Cell, column: DeclaredColumn): Cell {
     const { value, instant, schema } = cell
-    const local = (us: bigint): bigint => (column?.hasZone === true ? us : this.#rules.zone.local(us))
-    const typed = { ...cell, type: column?.type ?? '' }
+    const local = (us: bigint): bigint => (column.hasZone ? us : this.#rules.zone.local(us))
+    const typed = { ...cell, column: column.name, type: column.type }
     if (instant !== undefined) return { ...typed, value: sqlTime(local(instant)) }
     if (!(value instanceof Date) || Number.isNaN(value.getTime()) || schema?.name === LogicalType.date) return typed
     const us = local(BigInt(value.getTime()) * 1000n)

@@ -1,6 +1,7 @@
 /** Database timestamps in epoch microseconds, and time zone conversion for local times. */
 import { TimeZone } from '@ottla/base/dates'
 import { type ConfigKey, string } from '../../config/key.ts'
+import { INFINITY_THRESHOLD_US } from '../../data/logical-text.ts'
 import { DAY_US, floorDiv, isoDate, isoTimeOfDay } from '../debezium/times.ts'
 
 export function timeZoneSetting(doc: string): ConfigKey<string> {
@@ -45,9 +46,6 @@ function shiftTimestamp(us: bigint, convert: (ms: number) => number): bigint {
 export function timeOfDay(us: bigint): bigint {
   return us - floorDiv(us, DAY_US) * DAY_US
 }
-
-/** Debezium's numbers for infinity are beyond this. */
-const INFINITY_THRESHOLD_US = 9_200_000_000_000_000_000n
 
 /** `2026-01-31 12:00:00.123456`, as all databases read it. */
 export function sqlTime(us: bigint, kind: 'date' | 'timestamp' = 'timestamp'): string {

@@ -84,7 +84,7 @@ function parseDefault({ default: expression, type, typeName }: PostgresColumn, {
 }
 
 /** The placeholder for an unchanged TOAST value, in a form that the type can hold. null would look like real data. */
-function unavailablePlaceholder(schema: Schema, placeholder: string): unknown {
+export function unavailablePlaceholder(schema: Schema, placeholder: string): unknown {
   const bytes = Buffer.from(placeholder)
   const { type, name } = schema
   if (type === 'string') return name === 'io.debezium.data.Uuid' ? uuidOf(bytes) : placeholder

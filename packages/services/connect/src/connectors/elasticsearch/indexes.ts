@@ -1,0 +1,80 @@
+/** Creates indexes, and extends their mappings. */
+import * as v from 'valibot'
+import type { SinkRecord } from '../../connector.ts'
+import type { Schema } from '../../data/schema.ts'
+import { requireSuccess, type SearchClient } from './client.ts'
+import type { SearchConfig } from './config.ts'
+import { indexNameOf } from './document.ts'
+import { mappingOf } from './mapping.ts'
+
+const NOT_FOUND = 404
+const Acknowledged = v.object({ acknowledged: v.boolean() })
+const MappingsByIndex = v.record(
+  v.string(),
+  v.object({ mappings: v.object({ properties: v.optional(v.record(v.string(), v.unknown())) }) }),
+)
+
+export class Indexes {
+  readonly #client: SearchClient
+  readonly #config: SearchConfig
+  /** The fields that are known to be mapped, for each topic whose index exists. */
+  readonly #fieldsByTopic = new Map<string, Set<string>>()
+
+  constructor(client: SearchClient, config: SearchConfig) {
+    this.#client = client
+    this.#config = config
+  }
+
+  async prepare({ topic, valueSchema }: SinkRecord): Promise<void> {
+    const config = this.#config
+    const ignoresSchema = config['schema.ignore'] || config['topic.schema.ignore'].includes(topic)
+    const schema = valueSchema?.type === 'struct' && !ignoresSchema ? valueSchema : null
+    if (!this.#fieldsByTopic.has(topic)) {
+      await this.#createIfMissing(topic, schema)
+      this.#fieldsByTopic.set(topic, new Set())
+    }
+    const mapped = this.#fieldsByTopic.get(topic)!
+    if (schema === null || !config['ottla.evolve.mapping'] || schema.fields!.every(({ name }) => mapped.has(name))) {
+      return
+    }
+    await this.#addFields(topic, schema)
+    for (const { name } of schema.fields!) mapped.add(name)
+  }
+
+  async #createIfMissing(topic: string, schema: Schema | null): Promise<void> {
+    const path = this.#pathOf(topic)
+    const status = await this.#client.request('HEAD', path, null, (response) => {
+      // Mistaking a login page for the index would leave it without its mapping.
+      const isWebPage = response.ok && response.headers['content-type']?.startsWith('text/html')
+      if (isWebPage) throw response.invalid('the response is a web page')
+      return response.status
+    })
+    if (status !== NOT_FOUND) return
+    // An evolving mapping is added afterwards, so that index templates take precedence.
+    const isMapped = schema !== null && !this.#config['ottla.evolve.mapping']
+    const body = isMapped ? JSON.stringify({ mappings: mappingOf(schema, false) }) : null
+    await this.#client.request('PUT', path, body, (response) => {
+      // Another task may have created it meanwhile.
+      if (response.text.includes('resource_already_exists')) return
+      requireSuccess(response, `create the index for ${topic}`).json(Acknowledged)
+    })
+  }
+
+  /** Dynamic mapping would guess from the first value, and then reject text in a field that began like a date. */
+  async #addFields(topic: string, schema: Schema): Promise<void> {
+    const path = `${this.#pathOf(topic)}/_mapping`
+    const indexes = await this.#client.request('GET', path, null, (response) =>
+      requireSuccess(response, `read the mapping for ${topic}`).json(MappingsByIndex),
+    )
+    const existing = new Set(Object.values(indexes).flatMap(({ mappings }) => Object.keys(mappings.properties ?? {})))
+    const fields = schema.fields!.filter(({ name }) => !existing.has(name))
+    if (fields.length === 0) return
+    await this.#client.request('PUT', path, JSON.stringify(mappingOf({ ...schema, fields }, true)), (response) =>
+      requireSuccess(response, `extend the mapping for ${topic}`).json(Acknowledged),
+    )
+  }
+
+  #pathOf(topic: string): string {
+    return `/${encodeURIComponent(indexNameOf(this.#config, topic))}`
+  }
+}
