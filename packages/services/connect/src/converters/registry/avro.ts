@@ -9,10 +9,11 @@ import { avroSchemaOf, toAvro } from '../../avro/value.ts'
 import { boolean } from '../../config/key.ts'
 import { type Config, readConfig } from '../../config/read.ts'
 import { decimalToText, plainDecimal, scaleOf } from '../../data/decimal.ts'
-import { LogicalType } from '../../data/schema.ts'
+import { LogicalType, type Schema } from '../../data/schema.ts'
 import { MS_PER_DAY } from '../../data/values.ts'
 import { withDataErrors } from '../../errors.ts'
 import type { ConverterType } from '../converter.ts'
+import { withOriginalNames, withScrubbedNames } from './avro-names.ts'
 import { withFullNames } from './avro-options.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
@@ -25,6 +26,10 @@ const avroConfig = {
   'enhanced.avro.schema.support': boolean('Whether union members use fully qualified names.', {
     default: false,
   }),
+  'scrub.invalid.names': boolean(
+    "Whether to replace characters that Avro forbids in field names. Ottla's converter restores the names on reading.",
+    { default: false },
+  ),
   'ignore.default.for.nullables': boolean('Whether to preserve null values in fields that define a default.', {
     default: false,
   }),
@@ -44,18 +49,21 @@ const avroTypeOf = ({ schema }: KnownSchema): Avro => (schema as AvroSchema).typ
 
 function avroFormat(config: Config<typeof avroConfig>): Format {
   const keepsNull = config['ignore.default.for.nullables']
+  const toWritten = (schema: Schema): TypedReader =>
+    config['scrub.invalid.names'] ? withScrubbedNames(schema) : { schema, read: (value) => value }
   return {
     schemaType: 'AVRO',
-    textOf: (schema) => avroSchemaOf(schema, config['connect.meta.data']),
-    writer: (schema, known) => {
+    textOf: (schema) => avroSchemaOf(toWritten(schema).schema, config['connect.meta.data']),
+    writer: (given, known) => {
+      const { schema, read } = toWritten(given)
       const type = avroTypeOf(known)
       checkUnits(parseAvro(avroSchemaOf(schema)), type)
-      return { indexes: null, encode: (value) => encodeAvroRecord(type, toAvro(schema, value, keepsNull)) }
+      return { indexes: null, encode: (value) => encodeAvroRecord(type, toAvro(schema, read(value), keepsNull)) }
     },
     reader: ({ known }) => {
-      const { schema, read } = withDataErrors(() =>
-        createTypedReader(fromAvro(avroTypeOf(known), MAX_TYPES), withLogicalValues),
-      )
+      const typed = withDataErrors(() => createTypedReader(fromAvro(avroTypeOf(known), MAX_TYPES), withLogicalValues))
+      const { schema, read: restoreNames } = withOriginalNames(typed.schema)
+      const read = (value: unknown): unknown => restoreNames(typed.read(value))
       if (!config['enhanced.avro.schema.support']) return (value) => ({ schema, value: read(decodeValue(value)) })
       const enhanced = withFullNames(schema)
       return (value) => ({ schema: enhanced.schema, value: enhanced.read(read(decodeValue(value))) })

@@ -76,7 +76,6 @@ export const otherAvroSettings: readonly OtherSettings[] = [
     'avro.use.logical.type.converters',
     'avro.remove.java.properties',
   ]),
-  SCRUB_NAMES_SETTING,
   SINGLETON_UNIONS_SETTING,
   refused(
     'The converter always behaves as if this were false.',
