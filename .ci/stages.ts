@@ -89,6 +89,7 @@ const SHARE_GROUPS = under(
   'coordinator/src/group/share/',
   'coordinator/src/share-state/',
 )
+const CAPTURE = under('services/connect/src', 'connectors/debezium/', 'discover/', 'worker/compacted-topics.ts')
 const METRICS = ['packages/cluster/server/src/observability/', 'deploy/grafana/', 'deploy/prometheus/']
 const IMAGE = ['deploy/image/', 'packages/app/cli/src/container/']
 
@@ -270,8 +271,10 @@ export const stages: readonly Stage[] = [
   }),
   interop('connect/sinks', 50, { requiredBy: CONNECT }),
   interop('connect/transforms', 10, { requiredBy: CONNECT }),
+  interop('pipelines/capture', 150, { covers: CAPTURE }),
   interop('pipelines/generated', 150, { isNightly: true }),
   interop('pipelines/results', 70, { covers: ['packages/services/connect/src/discover/'] }),
+  interop('pipelines/source-safety', 45, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
   interop('console/console', 690, {
     covers: ['packages/services/console/'],
     relatedTo: [...CLIENT, ...APP, 'packages/services/console/'],

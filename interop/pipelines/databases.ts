@@ -22,8 +22,8 @@ export interface DatabaseServer {
   stop(): Promise<void>
 }
 
-export function startDatabaseServer(dialect: Dialect): Promise<DatabaseServer> {
-  return dialect === 'postgres' ? startPostgresServer() : startMariaDbServer()
+export function startDatabaseServer(kind: Dialect | 'mysql'): Promise<DatabaseServer> {
+  return kind === 'postgres' ? startPostgresServer() : startMariaDbServer(kind)
 }
 
 /** Reads the current columns of a table, or of its copy with the same name. */
@@ -65,13 +65,15 @@ async function startPostgresServer(): Promise<DatabaseServer> {
   return { createDatabase, stop: server.stop }
 }
 
-async function startMariaDbServer(): Promise<DatabaseServer> {
-  const server = await startMariaDb()
+async function startMariaDbServer(kind: 'mariadb' | 'mysql'): Promise<DatabaseServer> {
+  const server = await startMariaDb(kind)
+  const collation = kind === 'mysql' ? 'utf8mb4_0900_bin' : 'utf8mb4_nopad_bin'
   const createDatabase = async (name: string): Promise<Database> => {
-    await server.sql(`CREATE DATABASE ${name} CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin`)
+    await server.sql(`CREATE DATABASE ${name} CHARACTER SET utf8mb4 COLLATE ${collation}`)
     const url = urlOf('mysql', server.port, name)
     const connection = await mysql.createConnection({
       uri: url,
+      allowPublicKeyRetrieval: true,
       multipleStatements: true,
       rowsAsArray: true,
       typeCast: (field) => field.string('utf8'),

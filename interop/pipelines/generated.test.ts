@@ -16,7 +16,6 @@ const targets = new Map<string, Target>()
 const options = {
   targets,
   tableCount: Number(process.env['PIPELINE_TABLES'] ?? sized(6, 10)),
-  timeoutMs: Number(process.env['PIPELINE_TIMEOUT_MS'] ?? 120_000),
   skipped: selection('PIPELINE_SKIP', ['kills', 'migrations', 'truncate', 'retention']) ?? [],
 }
 

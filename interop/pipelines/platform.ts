@@ -29,7 +29,7 @@ export class Platform implements AsyncDisposable {
     this.#parts.set('broker', broker)
   }
 
-  static async start(partitions: number): Promise<Platform> {
+  static async start(partitions: number, workerSettings: Readonly<Record<string, string>> = {}): Promise<Platform> {
     const platform = new Platform(
       await freshStart({
         ...SHORT_GROUP_SESSIONS,
@@ -41,13 +41,22 @@ export class Platform implements AsyncDisposable {
     const config = join(platform.dir, 'worker.properties')
     writeFileSync(
       config,
-      propertiesText({ ...SHORT_SESSIONS, 'scheduled.rebalance.max.delay.ms': '0', 'offset.flush.interval.ms': 2000 }),
+      propertiesText({
+        ...SHORT_SESSIONS,
+        'scheduled.rebalance.max.delay.ms': '0',
+        'offset.flush.interval.ms': 2000,
+        ...workerSettings,
+      }),
     )
     await Promise.all([
       platform.service('OTTLA_REGISTRY', ['registry'], '/subjects'),
       platform.service('OTTLA_CONNECT', ['connect', 'start', '--config', config], '/readyz'),
     ])
     return platform
+  }
+
+  get connectUrl(): string {
+    return this.#env['OTTLA_CONNECT']!
   }
 
   get partNames(): readonly string[] {
@@ -93,7 +102,7 @@ export class Platform implements AsyncDisposable {
 
   /** The error of each failed connector and task. */
   async failures(): Promise<readonly string[]> {
-    const response = await fetch(`${this.#env['OTTLA_CONNECT']}/connectors?expand=status`)
+    const response = await fetch(`${this.connectUrl}/connectors?expand=status`)
     if (!response.ok) return [`the worker responded with status ${response.status}`]
     return Object.values((await response.json()) as Record<string, { status: ConnectorStatus }>).flatMap(({ status }) =>
       [status.connector, ...status.tasks]

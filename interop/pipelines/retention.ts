@@ -8,11 +8,13 @@ const SHORT_RETENTION = {
   'retention.ms': '1',
   'segment.ms': '100',
   'max.compaction.lag.ms': '100',
-  'delete.retention.ms': '0',
   'min.cleanable.dirty.ratio': '0',
 }
 
-/** Resolves when no tombstones or superseded records remain, and the topics have their previous configs again. */
+/**
+ * Resolves when no superseded records remain, and the topics have their previous configs again. Tombstones stay,
+ * because the cleaner removes them in a second pass, which needs new records.
+ */
 export async function passRetention({ kafka }: Platform, topics: readonly string[]): Promise<void> {
   const { configs } = kafka.admin()
   for (const topic of topics) await configs.change({ type: 'topic', name: topic }, { set: SHORT_RETENTION })
@@ -25,13 +27,20 @@ export async function passRetention({ kafka }: Platform, topics: readonly string
 }
 
 async function isClean(kafka: Kafka, topic: string): Promise<boolean> {
+  return (await recordsByKey(kafka, topic)).every((records) => records.length === 1)
+}
+
+/** The number of records that remain once all tombstones have expired. */
+export async function countLiveKeys(kafka: Kafka, topic: string): Promise<number> {
+  return (await recordsByKey(kafka, topic)).filter((records) => records.at(-1)!.value !== null).length
+}
+
+/** Groups records as compaction does: by partition and key bytes. */
+async function recordsByKey(kafka: Kafka, topic: string): Promise<readonly ConsumerRecord[][]> {
   const records: ConsumerRecord[] = []
   await readRanges(kafka, await kafka.admin().offsets.ranges(topic), async (batch) => {
     records.push(...batch)
     return null
   })
-  const liveKeys = records
-    .filter(({ value }) => value !== null)
-    .map(({ partition, key }) => `${partition} ${key?.toString('hex')}`)
-  return new Set(liveKeys).size === records.length
+  return [...Map.groupBy(records, ({ partition, key }) => `${partition} ${key?.toString('hex')}`).values()]
 }

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import type { Random } from '@ottla/base'
 import { SimRandom } from '@ottla/io-sim'
 import { sleep } from '../harness/process.ts'
-import type { Database } from './databases.ts'
+import { type Database, readTable } from './databases.ts'
 import { Platform } from './platform.ts'
-import { passRetention } from './retention.ts'
+import { countLiveKeys, passRetention } from './retention.ts'
 import { createTable, generateTable, pick } from './tables.ts'
 import type { Pipeline, Target } from './targets/target.ts'
 import { alterTable, Workload } from './workload.ts'
@@ -15,8 +15,6 @@ export interface RoundOptions {
   readonly seed: number
   readonly tableCount: number
   readonly targets: ReadonlyMap<string, Target>
-  /** How long the pipelines may take to catch up. */
-  readonly timeoutMs: number
   /** Steps to leave out while narrowing down a failure. */
   readonly skipped: readonly string[]
 }
@@ -25,9 +23,12 @@ export interface RoundResult {
   readonly pipelineCount: number
   /** The first lasting difference of each pipeline that had one. */
   readonly differences: readonly string[]
-  /** Failed connectors and tasks. */
+  /** Failed connectors and tasks, and topics that do not hold one key per row. */
   readonly failures: readonly string[]
 }
+
+/** How long pipelines may take to catch up. */
+export const TIMEOUT_MS: number = Number(process.env['PIPELINE_TIMEOUT_MS'] ?? 120_000)
 
 /** Fixed, so that a seed generates the same statements for any selection of targets. */
 const CRASH_STEPS = 4
@@ -74,7 +75,7 @@ class Round {
     return {
       pipelineCount: this.#pipelines.size,
       differences: Array.from(this.#differences, ([name, difference]) => `${name} ${difference}`),
-      failures: await this.#platform.failures(),
+      failures: [...(await this.#platform.failures()), ...(await this.#checkKeyCounts(topics))],
     }
   }
 
@@ -153,8 +154,22 @@ class Round {
     return this.#source.execute(sql)
   }
 
+  /** A row under a second key encoding looks right to every reader, but reappears once its tombstone expires. */
+  async #checkKeyCounts(topics: readonly string[]): Promise<readonly string[]> {
+    const problems: string[] = []
+    const deadline = Date.now() + (this.#differences.size === 0 ? TIMEOUT_MS : 0)
+    for (const [index, topic] of topics.entries()) {
+      const rows = (await readTable(this.#source, this.#workloads[index]!.table)).length
+      const count = (): Promise<number> => countLiveKeys(this.#platform.kafka, topic)
+      while ((await count()) !== rows && Date.now() < deadline) await sleep(500)
+      const keys = await count()
+      if (keys !== rows) problems.push(`${topic} has ${keys} live keys for ${rows} rows`)
+    }
+    return problems
+  }
+
   async #compare(when: string): Promise<void> {
-    const deadline = Date.now() + this.#options.timeoutMs
+    const deadline = Date.now() + TIMEOUT_MS
     for (const [name, pipeline] of this.#pipelines) {
       while (!this.#differences.has(name)) {
         const difference = await pipeline.difference().catch(String)

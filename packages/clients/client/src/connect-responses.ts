@@ -46,6 +46,8 @@ export interface ConnectResponses {
   connector: { name: string; config: Config }
   config: Config
   status: ConnectorStatus
+  /** Only Ottla's workers serve this. */
+  diagnostics: { slot: { isActive: boolean; retainedBytes: number } | null; warnings: string[] }
   statuses: Record<string, { status: ConnectorStatus }>
   configs: Record<string, { info: { config: Config } }>
   expanded: Record<string, { status: ConnectorStatus; info: { config: Config } }>
@@ -94,6 +96,10 @@ export const responseSchemas: { readonly [Kind in keyof ConnectResponses]: Respo
   connector: v.object({ name: v.string(), config: configSchema }),
   config: v.pipe(configSchema, v.minEntries(1)),
   status: statusSchema,
+  diagnostics: v.object({
+    slot: v.nullable(v.object({ isActive: v.boolean(), retainedBytes: v.number() })),
+    warnings: stringsSchema,
+  }),
   statuses: v.record(v.string(), v.object({ status: statusSchema })),
   configs: v.record(v.string(), v.object({ info: infoSchema })),
   expanded: v.record(v.string(), v.object({ status: statusSchema, info: infoSchema })),

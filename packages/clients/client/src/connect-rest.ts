@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { type ConnectResponses, responseSchemas } from './connect-responses.ts'
 
 export type { ConfigInfo, ConnectorStatus, ConnectResponses } from './connect-responses.ts'
+export { type ReplicationSlot, replicationSlotOf } from './connect-slots.ts'
 
 const ErrorResponse = v.object({ message: v.string() })
 /** Apache Kafka's workers abandon a request after the same time. */

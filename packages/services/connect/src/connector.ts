@@ -70,9 +70,18 @@ interface ConnectorBase<D extends ConfigDef> {
   ) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>
 }
 
+/** @internal How a connector affects its source system, and what its records omit. */
+export interface Diagnosis {
+  /** null if there is no replication slot, or its state is unknown. */
+  readonly slot: { readonly isActive: boolean; readonly retainedBytes: number } | null
+  readonly warnings: readonly string[]
+}
+
 /** Imports data into topics. */
 export interface SourceConnector<D extends ConfigDef = ConfigDef> extends ConnectorBase<D> {
   readonly type: 'source'
+  /** @internal Inspects the source system, whether or not a task is running. */
+  readonly diagnose?: (context: Pick<TaskContext<D>, 'config' | 'props' | 'logger'>) => Promise<Diagnosis>
   /** Splits the work. Each element overrides settings for one task. Default: one task. */
   readonly taskConfigs?: (config: Config<D>, maxTasks: number) => readonly Props[] | Promise<readonly Props[]>
   /**

@@ -8,6 +8,8 @@ import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/confi
 import { type ClusterOptions, loadUnresolvedProperties, resolveCluster, serviceUrl } from './cluster.ts'
 import { CONSOLE_URLS, warnOnce } from './properties.ts'
 
+const PROBE_TIMEOUT_MS = 5000
+
 type Options = Partial<ClusterOptions> & { readonly registry?: string | undefined }
 
 /** Resolves to undefined if the user has named no registry. Throws CliError for invalid properties. */
@@ -88,6 +90,16 @@ export async function resolveRegistryConnection(options: Options): Promise<Regis
 /** The URL as written, for connector configs. The credentials in the user's properties do not belong there. */
 export async function resolveRegistryUrl(options: Options): Promise<string> {
   return String((await resolveNamedRegistry(options))?.url ?? defaultRegistryUrl())
+}
+
+/** Like `resolveRegistryUrl`, but resolves to undefined if none is named and the local default does not respond. */
+export async function findRegistryUrl(options: Options): Promise<string | undefined> {
+  const named = await resolveNamedRegistry(options)
+  if (named !== undefined) return String(named.url)
+  const { RegistryClient } = await import('@ottla/schema')
+  const registry = new RegistryClient(defaultRegistryUrl(), PROBE_TIMEOUT_MS)
+  const config = await registry.request('globalConfig', 'GET', '/config').catch(() => null)
+  return config === null ? undefined : defaultRegistryUrl()
 }
 
 /** For the console, which passes its registry to worker threads as a URL and so supports only Basic authentication. */

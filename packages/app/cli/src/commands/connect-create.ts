@@ -1,4 +1,5 @@
 /** `ottla connect create`: derives a connector config from an external system's URL, or takes explicit settings. */
+
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,6 +9,7 @@ import type { Plan } from '@ottla/connect'
 import { CliError, helpWithInvokedCommand, withInvokedCommand } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions } from '../client/cluster.ts'
+import { fetchDiagnostics, printWarnings, slotAdvice } from '../client/connect-diagnostics.ts'
 import { addWorkerOptions, callWorker, connectCommandLine, type WorkerOptions } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
@@ -89,6 +91,7 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
     return
   }
   await putConnectorConfig(name, config, options)
+  printWarnings(await fetchDiagnostics(name, options))
   print(
     withInvokedCommand(
       `created ${name}. \`${connectCommandLine(options, `status ${name}`)}\` shows whether it works\n`,
@@ -100,7 +103,10 @@ async function createFromAddress(address: string, settings: Settings, options: C
   const { plansFor } = await import('@ottla/connect')
   const { formatsOf } = await import('../client/topic-formats.ts')
   const formats = options.topics.length === 0 ? new Map() : await formatsOf(options.topics, options, settings)
-  const found = await plansFor(address, { ...options, changes: options.changes === true, formats })
+  const { findRegistryUrl } = await import('../client/registry-address.ts')
+  const changes = options.changes === true
+  const registryUrl = changes ? await findRegistryUrl(options) : undefined
+  const found = await plansFor(address, { ...options, changes, formats, settings, registryUrl })
   // Overriding a converter also discards its derived settings.
   const isKept = ([name]: [string, string]): boolean => settings[/^\w+\.converter/.exec(name)?.[0] ?? ''] === undefined
   const plans = found.map((plan, index) => ({
@@ -141,7 +147,9 @@ function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
     ],
   ]
   const width = Math.max(...lines.map(([command]) => command!.length))
-  const notes = plans.flatMap(({ cleanupAdvice }) => (cleanupAdvice === undefined ? [] : [`${cleanupAdvice}\n`]))
+  const notes = plans.flatMap(({ cleanupAdvice, config }) =>
+    cleanupAdvice === undefined ? slotAdvice(config) : `${cleanupAdvice}\n`,
+  )
   const started = `${plans.map((plan) => plan.name).join(', ')} ${isOne ? 'runs' : 'run'}`
   return `${started}\n${lines.map(([command, text]) => `  ${command!.padEnd(width)}  ${text}\n`).join('')}${notes.join('')}`
 }

@@ -51,6 +51,7 @@ export async function openConnect(
   const { connect, connectors, runsConnectors = true, props, login = null } = options
   const { Plugins, Worker } = await import('@ottla/connect')
   const { connectApp } = await import('@ottla/connect/http')
+  const { renderMetrics } = await import('../http/app.ts')
   const { ReadinessProbe, serviceContext } = await import('@ottla/service-kit')
   const plugins = new Plugins((await Promise.all(connectors.map(loadConnectors))).flat())
   const kafka = await connect()
@@ -73,7 +74,7 @@ export async function openConnect(
       await worker.close()
       await kafka.close()
     }
-    const app = connectApp(worker)
+    const app = connectApp(worker, renderMetrics)
     const probe = new ReadinessProbe(kafka, context.clock)
     return { app: login?.protectConnect(app) ?? app, notReady: () => worker.notReady() ?? probe.notReady(), close }
   } catch (error) {

@@ -1,7 +1,8 @@
 /** Inspects a database's tables, and plans connectors for them. */
 import type { Database } from '../connectors/jdbc/database.ts'
 import { ConfigError } from '../errors.ts'
-import { checkChangeLog, planForChanges } from './changes-plan.ts'
+import { capturableTables } from './changes-checks.ts'
+import { planForChanges } from './changes-plan.ts'
 import { type DatabaseAddress, parseDatabaseAddress, withDatabase } from './database-address.ts'
 import { PLAIN_JSON_PROPS, type Plan, type PlanOptions, safeName, type TopicFormat } from './plan.ts'
 import { chooseReadStrategy } from './read-strategy.ts'
@@ -16,10 +17,8 @@ export async function planForDatabase(address: string, options: PlanOptions): Pr
   return await withDatabase(location, async (database) => {
     const all = await listTables(database, location.kind)
     if (options.topics.length > 0) return await planForTopics(database, location, all, options)
-    const tables = selectTables(all, options.tables, location.name)
-    if (!options.changes) return planForRows(location, tables)
-    await checkChangeLog(database, location)
-    return [planForChanges(location, tables)]
+    if (!options.changes) return planForRows(location, selectTables(all, options.tables, location.name))
+    return [planForChanges(location, await capturableTables(database, location, all, options), options)]
   })
 }
 

@@ -1,10 +1,12 @@
 /** Plans MongoDB connectors, treating collections as tables. */
+
 import { createClient, loadDriver, parseUri } from '../connectors/mongodb/connection.ts'
 import { listCollections, NO_REPLICA_SET_CODE } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, type Plan, type PlanOptions, safeName, textConverterProps } from './plan.ts'
 import { describeRows, rowFormatOf, rowProps } from './rows.ts'
 import { selectTables } from './select-tables.ts'
+import { COMPACTED_TOPIC_PROPS } from './source-topics.ts'
 import type { WriteStrategy } from './write-strategy.ts'
 
 const CONNECTOR_PACKAGE = 'com.mongodb.kafka.connect'
@@ -47,7 +49,7 @@ export async function planForMongoDb(uri: string, options: PlanOptions): Promise
       name: topic,
       topics: [topic],
       summary: [
-        `collection ${name} → topic ${topic}   all documents, and then every change. A deleted document is a record without a value`,
+        `collection ${name} → topic ${topic}   all documents, and then every change. The topic is compacted, and a tombstone deletes a document. Dropping the collection deletes nothing`,
       ],
       config: {
         'connector.class': `${CONNECTOR_PACKAGE}.MongoSourceConnector`,
@@ -55,6 +57,7 @@ export async function planForMongoDb(uri: string, options: PlanOptions): Promise
         ...textConverterProps(undefined),
         collection: name,
         ...(topic === `${database}.${name}` ? {} : { 'topic.namespace.map': JSON.stringify({ '*': topic }) }),
+        ...COMPACTED_TOPIC_PROPS,
         'startup.mode': 'copy_existing',
         'publish.full.document.only': 'true',
         'publish.full.document.only.tombstone.on.delete': 'true',

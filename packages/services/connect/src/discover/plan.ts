@@ -20,6 +20,11 @@ export interface PlanOptions {
   readonly topics: readonly string[]
   /** Whether to use change data capture instead of polling. */
   readonly changes: boolean
+  /** The connector name and the settings that the user has chosen. */
+  readonly name?: string
+  readonly settings?: Props
+  /** The schema registry for a source's records, if there is one. */
+  readonly registryUrl?: string | undefined
   /** The detected formats, by topic. */
   readonly formats?: ReadonlyMap<string, TopicFormat>
 }

@@ -1,5 +1,7 @@
 /** Chooses how the JDBC source finds new rows of a table, and the key of their records. */
+
 import type { Props } from '../config/read.ts'
+import { COMPACTED_TOPIC_PROPS } from './source-topics.ts'
 import type { Table } from './tables.ts'
 
 export interface ReadStrategy {
@@ -61,10 +63,11 @@ function timestampColumns({ columns }: Table): readonly string[] {
   return created?.isRequired === true ? [changed.name, created.name] : []
 }
 
-/** The primary key becomes the key of the record, so records of the same row stay in their order. */
+/** The primary key becomes the key of the record, so a row keeps its order and survives compaction. */
 function keySettings(columns: readonly string[]): Props {
   if (columns.length === 0) return {}
   const toKey = {
+    ...COMPACTED_TOPIC_PROPS,
     'transforms.key.type': 'org.apache.kafka.connect.transforms.ValueToKey',
     'transforms.key.fields': columns.join(','),
   }

@@ -1,4 +1,5 @@
 /** The REST API of Kafka Connect. */
+import type { MetricRegistry } from '@ottla/base'
 import {
   type App,
   type Context,
@@ -12,10 +13,12 @@ import type { Worker } from '../worker/worker.ts'
 import { Connectors, failureOf } from './connectors.ts'
 import { jsonResponse, routes } from './routes.ts'
 
-export function connectApp(worker: Worker): App {
+/** Serves `/metrics` if `renderMetrics` is given. */
+export function connectApp(worker: Worker, renderMetrics?: (metrics: MetricRegistry) => Response): App {
   const connectors = new Connectors(worker)
   const app = createApi({ onError })
   app.get('/openapi.json', async () => jsonResponse(200, await openApiDocument(routes, { title: 'Ottla Connect' })))
+  if (renderMetrics !== undefined) app.get('/metrics', async () => renderMetrics(await connectors.metrics()))
   for (const { method, path, run } of routes) {
     app.on(method, path, async (c) => {
       const { req } = c

@@ -1,8 +1,10 @@
 /** The connector operations of the REST API, with Apache Kafka's names and messages. */
 
+import type { MetricRegistry } from '@ottla/base'
 import { HIDDEN } from '@ottla/base'
 import { anyObject, HttpError, validateInput } from '@ottla/http'
 import type { Props } from '../config/read.ts'
+import type { Diagnosis } from '../connector.ts'
 import { settingsOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConfigRecord, TargetState } from '../worker/config-records.ts'
@@ -10,6 +12,7 @@ import type { StoredConnector } from '../worker/config-store.ts'
 import type { RunState, TaskNumber } from '../worker/status-store.ts'
 import { sinkGroupId } from '../worker/task-clients.ts'
 import type { Worker } from '../worker/worker.ts'
+import { Diagnostics } from './diagnostics.ts'
 import { type ConnectorOffset, OffsetsBody, SinkPartition, TaskConfigs } from './requests.ts'
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
 import { type Validation, validateConnector } from './validate.ts'
@@ -23,9 +26,19 @@ interface ConnectorInfo {
 
 export class Connectors {
   readonly #worker: Worker
+  readonly #diagnostics: Diagnostics
 
   constructor(worker: Worker) {
     this.#worker = worker
+    this.#diagnostics = new Diagnostics(worker)
+  }
+
+  diagnostics(name: string): Promise<Diagnosis> {
+    return this.#diagnostics.of(this.#get(name).config)
+  }
+
+  metrics(): Promise<MetricRegistry> {
+    return this.#diagnostics.metrics()
   }
 
   get names(): string[] {

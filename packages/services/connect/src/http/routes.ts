@@ -62,6 +62,12 @@ const connectorRoutes: readonly Route[] = [
     },
   },
   { method: 'GET', path: '/connectors/:connector', run: (call) => call.connectors.info(connectorName(call)) },
+  // Ottla only. It is separate from the status, because some clients reject unknown fields.
+  {
+    method: 'GET',
+    path: '/connectors/:connector/diagnostics',
+    run: (call) => call.connectors.diagnostics(connectorName(call)),
+  },
   {
     method: 'DELETE',
     path: '/connectors/:connector',

@@ -1,4 +1,5 @@
-/** The internal API for sources that read another Kafka cluster. It is not available to user connectors. */
+/** The internal API for sources that also read from Kafka. It is not available to user connectors. */
+
 import type { Clock } from '@ottla/base'
 import type { ConsumerRecord, Kafka, RecordMetadata } from '@ottla/client'
 import type { ConfigDef, Props } from '../config/read.ts'
@@ -10,6 +11,7 @@ import type {
   SourceRecord,
   TaskContext,
 } from '../connector.ts'
+import type { CompactedTopics } from './compacted-topics.ts'
 
 export type RawRecord = Pick<ConsumerRecord, 'partition' | 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
 
@@ -32,6 +34,7 @@ export interface WorkerClient {
 }
 
 export interface ReadContext extends WorkerClient {
+  readonly compactedTopics: CompactedTopics
   /** Resolves when all records so far are acknowledged, or after the graceful shutdown timeout. */
   readonly whenSent: () => Promise<void>
 }

@@ -11,6 +11,7 @@ import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { createChain } from './chain.ts'
 import type { RawRecord, RawRecords, ReadContext } from './cluster-source.ts'
+import { CompactedTopics } from './compacted-topics.ts'
 import { type Converters, createConverters, type SourceConfig, sourceConfig } from './connector-config.ts'
 import { sendRuleDeadLetters } from './dead-letters.ts'
 import type { OffsetStore, SourceOffset } from './offset-store.ts'
@@ -111,6 +112,7 @@ class WorkerSourceTask {
       reportRetry: this.#task.reportRetry,
       offsetOf: (source: Fields) => this.#host.offsets.offset(name, source),
       onStored: (listener: (source: Fields, offset: Fields) => void) => this.#committer.listeners.push(listener),
+      compactedTopics: this.#compactedTopics(),
       whenSent: () =>
         settledWithin(
           this.#host.clock,
@@ -134,6 +136,24 @@ class WorkerSourceTask {
     await settledWithin(clock, limit, this.#committer.close())
     await this.#producer.close({ timeoutMs: limit })
     this.#committer.throwError()
+  }
+
+  #compactedTopics(): CompactedTopics {
+    return new CompactedTopics({
+      clients: this.#clients,
+      clock: this.#host.clock,
+      signal: this.#task.signal,
+      reportRetry: this.#task.reportRetry,
+      prepare: (topic) => this.#prepareTopic(topic),
+      flush: async () => {
+        await this.#committer.settled()
+        this.#committer.throwError()
+      },
+      send: (topic, records) =>
+        this.#isExactlyOnce
+          ? this.#producer.transact((transaction) => transaction.sendBatch(topic, records))
+          : this.#producer.sendBatch(topic, records),
+    })
   }
 
   async #send(records: readonly (RawRecords | SourceRecord | SourceProgress)[]): Promise<void> {

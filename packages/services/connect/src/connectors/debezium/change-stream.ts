@@ -1,11 +1,14 @@
-/** Adds incremental snapshots, heartbeats and offsets to the changes from a database log. */
+/** Adds incremental snapshots, table refreshes, heartbeats and offsets to the changes from a database log. */
+
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import { struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
+import type { ReadContext } from '../../worker/cluster-source.ts'
 import type { CaptureContext } from './config.ts'
 import type { StreamItem } from './envelope.ts'
 import type { SnapshotDatabase } from './snapshot/chunks.ts'
 import { IncrementalSnapshots } from './snapshot/incremental.ts'
+import { type TableSource, TableSync } from './table-mode/table-sync.ts'
 
 export type Records = readonly (SourceRecord | SourceProgress)[]
 
@@ -18,16 +21,26 @@ export class ChangeStream {
   readonly #context: CaptureContext
   readonly #source: Fields
   readonly #snapshots: IncrementalSnapshots
+  /** null unless the connector is in table mode. */
+  readonly #tableSync: TableSync | null
   /** The log position, and the complete offset last passed to the worker. */
   #position: Fields = {}
   #offset: Fields = {}
   #lastHeartbeatAtMs = 0
 
   /** `stored` is the offset with which the task starts. */
-  constructor(context: CaptureContext, stored: Fields | null) {
+  constructor(context: CaptureContext & Partial<ReadContext>, stored: Fields | null) {
     this.#context = context
     this.#source = { server: context.config['topic.prefix'] }
     this.#snapshots = new IncrementalSnapshots(context, stored)
+    this.#tableSync = context.config['ottla.table.mode']
+      ? new TableSync(context, context.compactedTopics!, stored)
+      : null
+  }
+
+  /** Call when the stream skips part of the log. In table mode, this takes the place of a snapshot. */
+  invalidateTables(): void {
+    this.#tableSync?.invalidateAll()
   }
 
   /**
@@ -38,15 +51,37 @@ export class ChangeStream {
     batches: AsyncIterable<readonly StreamItem[]>,
     start: Fields,
     database: SnapshotDatabase,
+    tableSource?: TableSource,
   ): AsyncIterable<Records> {
     this.#snapshots.discardChunk()
+    await this.#tableSync?.connect(tableSource!)
     this.#moveTo(start)
     for await (const batch of batches) {
-      if (batch.length > 0) yield this.#records(batch)
+      if (this.#tableSync !== null) yield* this.#syncTables(this.#tableSync, tableSource!, batch)
+      else if (batch.length > 0) yield this.#records(batch)
       if (await this.#snapshots.advance(database)) {
         yield [{ source: this.#source, offset: this.#moveTo(this.#position) }]
       }
       yield* this.#heartbeat(database)
+    }
+  }
+
+  /** An event takes effect after the records before it, and its offset is sent only afterwards. */
+  async *#syncTables(sync: TableSync, source: TableSource, batch: readonly StreamItem[]): AsyncIterable<Records> {
+    let items: StreamItem[] = []
+    for (const item of batch) {
+      if ('topic' in item) sync.checkKey(item)
+      if (!('event' in item)) {
+        items.push(item)
+        continue
+      }
+      if (items.length > 0) yield this.#records(items)
+      await sync.apply(item)
+      items = [{ source: item.source, offset: item.offset }]
+    }
+    if (items.length > 0) yield this.#records(items)
+    for await (const records of sync.refresh(source, () => ({ source: this.#source, offset: this.#offset }))) {
+      yield [...records, { source: this.#source, offset: this.#moveTo(this.#position) }]
     }
   }
 
@@ -71,7 +106,7 @@ export class ChangeStream {
 
   #moveTo(position: Fields): Fields {
     this.#position = position
-    this.#offset = { ...position, ...this.#snapshots.stored }
+    this.#offset = { ...position, ...this.#snapshots.stored, ...this.#tableSync?.stored }
     return this.#offset
   }
 

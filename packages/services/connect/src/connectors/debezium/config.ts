@@ -6,9 +6,11 @@ import { boolean, type ConfigKey, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf, Props } from '../../config/read.ts'
 import { validateColumnRules } from './column-rules.ts'
 import { parseKeyPatterns, splitPatterns, validatePatterns } from './patterns.ts'
+import { validateTableMode } from './table-mode/validate.ts'
 
 export interface CaptureConfig {
   readonly 'topic.prefix': string
+  readonly 'ottla.table.mode': boolean
   readonly 'topic.delimiter': string
   readonly 'table.include.list': readonly string[]
   readonly 'table.exclude.list': readonly string[]
@@ -81,6 +83,10 @@ export const SNAPSHOT_MODES = [
 
 export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'topic.prefix': string('The prefix of all topic names.'),
+  'ottla.table.mode': boolean(
+    'Whether to keep each compacted topic equal to its table, including after TRUNCATE and migrations. Ottla only.',
+    { default: false },
+  ),
   'topic.delimiter': string('The delimiter between the parts of a topic name.', { default: '.' }),
   'table.include.list': patternsSetting('tables to read, such as `public.orders`'),
   'table.exclude.list': patternsSetting('tables to exclude'),
@@ -180,7 +186,7 @@ export function validateCaptureConfig(
   owner: 'schema' | 'database',
 ): Readonly<Record<string, string>> {
   const isSet = (name: string): boolean => (props[name] ?? '').trim() !== ''
-  const problems = validateColumnRules(props)
+  const problems = { ...validateColumnRules(props), ...validateTableMode(config, props) }
   for (const kind of [owner, 'table', 'column']) {
     if (!isSet(`${kind}.include.list`) || !isSet(`${kind}.exclude.list`)) continue
     problems[`${kind}.exclude.list`] = `Set either ${kind}.include.list or ${kind}.exclude.list`

@@ -5,7 +5,7 @@ import { optional, type Schema, struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
 import type { CaptureContext } from './config.ts'
-import { schemaName, topicName } from './names.ts'
+import { schemaName, tableTopic } from './names.ts'
 import { RowReader } from './row-reader.ts'
 import type { TableId } from './table-filter.ts'
 
@@ -84,8 +84,12 @@ export interface ObservedChange extends Checkpoint {
   readonly isSent: boolean
 }
 
+/** In table mode: all rows of a table were deleted, or may have changed. A null name stands for every table. */
+export type TableEvent = Checkpoint &
+  ({ readonly event: 'truncated'; readonly name: TableId } | { readonly event: 'stale'; readonly name: TableId | null })
+
 /** The input of `ChangeStream`. Items of the same change share one `offset` object. */
-export type StreamItem = SourceRecord | SourceProgress | ObservedChange
+export type StreamItem = SourceRecord | SourceProgress | ObservedChange | TableEvent
 
 export interface TableLayout {
   readonly name: TableId
@@ -117,7 +121,7 @@ export class CapturedTable {
     const { name, columns, values, keys, source } = layout
     this.layout = layout
     this.#context = context
-    this.#topic = topicName([config['topic.prefix'], ...name], config['topic.delimiter'])
+    this.#topic = tableTopic(config, name)
     const named = (kind: string): string => schemaName(`${this.#topic}.${kind}`, config['schema.name.adjustment.mode'])
     const keyIndexes = keys
       .map((key) => columns.findIndex((column) => column?.name === key))
@@ -143,6 +147,9 @@ export class CapturedTable {
 
   /** Converts a streamed change to the items for `ChangeStream`. */
   logged(change: Change, checkpoint: Checkpoint): readonly StreamItem[] {
+    if (change.op === 't' && this.#context.config['ottla.table.mode']) {
+      return [{ event: 'truncated', name: this.layout.name, ...checkpoint }]
+    }
     const records = this.records(change, checkpoint)
     if (this.#context.config['signal.data.collection'] === '') return records
     return [...records, { ...checkpoint, table: this, change, isSent: records.length > 0 }]

@@ -1,4 +1,5 @@
 /** Names that Avro and Kafka allow. `mode` is the value of a setting `X.name.adjustment.mode`. */
+import type { CaptureConfig } from './config.ts'
 
 export function fieldName(name: string, mode: string): string {
   return adjustName(name, mode, false)
@@ -11,6 +12,10 @@ export function schemaName(name: string, mode: string): string {
 export function topicName(parts: readonly string[], delimiter: string): string {
   const name = parts.join(delimiter).replaceAll(/[^\w.-]/g, '_')
   return name.slice(0, 249)
+}
+
+export function tableTopic(config: CaptureConfig, table: readonly string[]): string {
+  return topicName([config['topic.prefix'], ...table], config['topic.delimiter'])
 }
 
 function adjustName(name: string, mode: string, hasDots: boolean): string {

@@ -1,10 +1,12 @@
 /** Selects the tables and columns to capture, and their topics. */
+
 import type { Schema } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { ColumnRules } from './column-rules.ts'
 import type { CaptureConfig, CaptureContext } from './config.ts'
 import { type CapturedColumn, CapturedTable } from './envelope.ts'
 import { compilePattern, createNameMatcher, parseKeyPatterns } from './patterns.ts'
+import { keyColumn, valueColumn } from './table-mode/columns.ts'
 
 type NameFilter = (name: string) => boolean
 
@@ -90,13 +92,18 @@ export class TableFilter {
       const isKey = keys.includes(column.name) || primaryKey.includes(column.name)
       return isKey || isSignals || isCaptured(column.name) ? describe(column, isKey) : null
     })
-    const values = described.map((column) =>
-      column !== null && isCaptured(column.name) ? this.#rules.apply(table, column, keys.includes(column.name)) : null,
-    )
+    const isTableMode = this.#context.config['ottla.table.mode']
+    const values = described.map((column) => {
+      if (column === null || !isCaptured(column.name)) return null
+      const isKey = keys.includes(column.name)
+      return this.#rules.apply(table, isTableMode ? valueColumn(column, isKey) : column, isKey)
+    })
     return new CapturedTable(this.#context, {
       name,
       names,
-      columns: described,
+      columns: described.map((column) =>
+        isTableMode && column !== null && keys.includes(column.name) ? keyColumn(column) : column,
+      ),
       values,
       primaryKey,
       keys,

@@ -60,20 +60,8 @@ export class MySqlCatalog {
   }
 
   /** Resolves to null if the table was dropped concurrently. */
-  async table(name: TableId): Promise<CurrentTable | null> {
-    const rows = await this.#database
-      .query(`SHOW CREATE TABLE ${name.map(quoteIdentifier).join('.')}`)
-      .catch((error: unknown) => {
-        if ([ER_BAD_DB_ERROR, ER_NO_SUCH_TABLE].includes((error as { errno: number }).errno)) return []
-        throw error
-      })
-    if (rows.length === 0) return null
-    const sql = String(rows[0]!['Create Table'])
-    const parsed = new SchemaHistory(this.server)
-    parsed.apply({ sql, database: name[0], mode: SqlMode.ansiQuotes })
-    const definition = parsed.get(name) ?? null
-    if (definition !== null) return { name, definition, sql }
-    throw new ConfigError(`the definition of ${name.join('.')} cannot be read. Exclude it with table.exclude.list`)
+  table(name: TableId): Promise<CurrentTable | null> {
+    return describeTable(this.#database, this.server, name)
   }
 
   /** The captured tables. */
@@ -143,4 +131,28 @@ export class MySqlCatalog {
 export function statementOf({ sql, collations, ...rest }: QueryEvent, { charsets }: ServerInfo): Statement {
   const decode = createDecoder(charsets.get(collations?.client ?? 0) ?? '') ?? String
   return { ...rest, sql: decode(sql), serverCharset: charsets.get(collations?.server ?? 0) }
+}
+
+/** Resolves to null if the table does not exist. */
+export async function describeTable(
+  database: Pick<MySql, 'query'>,
+  server: ServerInfo,
+  name: TableId,
+): Promise<CurrentTable | null> {
+  const rows = await database
+    .query(`SHOW CREATE TABLE ${name.map(quoteIdentifier).join('.')}`)
+    .catch(ignoreMissingTable)
+  if (rows.length === 0) return null
+  const sql = String(rows[0]!['Create Table'])
+  const parsed = new SchemaHistory(server)
+  parsed.apply({ sql, database: name[0], mode: SqlMode.ansiQuotes })
+  const definition = parsed.get(name) ?? null
+  if (definition !== null) return { name, definition, sql }
+  throw new ConfigError(`the definition of ${name.join('.')} cannot be read. Exclude it with table.exclude.list`)
+}
+
+/** Turns the error of a query on a missing table into an empty result. */
+export function ignoreMissingTable(error: unknown): never[] {
+  if ([ER_BAD_DB_ERROR, ER_NO_SUCH_TABLE].includes((error as { errno: number }).errno)) return []
+  throw error
 }

@@ -1,5 +1,7 @@
 /** The columns of MySQL and MariaDB in records and in queries. */
+
 import type { Schema } from '../../../data/schema.ts'
+import { DataError } from '../../../errors.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { CapturedColumn } from '../envelope.ts'
 import type { ColumnType } from '../types.ts'
@@ -19,6 +21,23 @@ export function capturedColumn(column: MySqlColumn, modes: MySqlModes): Captured
   const read = isRequired ? (text: string): unknown => type.read(text) ?? fallback ?? type.empty : type.read
   const declared = { type: declaredType(column), length: column.length ?? null, scale: column.scale ?? null }
   return { name: column.name, schema, declared, read, unavailable: null, empty: null }
+}
+
+/** For table mode, which never replaces a value. BOOLEAN is an alias that the server reports as TINYINT. */
+export function exactColumn(column: MySqlColumn, modes: MySqlModes): CapturedColumn {
+  const captured = capturedColumn(
+    { ...column, type: column.type === 'boolean' ? 'tinyint' : column.type, isRequired: false },
+    modes,
+  )
+  if (!DATE_TYPES.test(column.type)) return captured
+  const read = (text: string): unknown => {
+    const value = captured.read(text)
+    if (value !== null) return value
+    throw new DataError(
+      'the value is a zero date. To send null instead, set event.converting.failure.handling.mode=warn',
+    )
+  }
+  return { ...captured, read }
 }
 
 export function declaredType({ type, isUnsigned }: MySqlColumn): string {

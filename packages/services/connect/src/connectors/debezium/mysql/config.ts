@@ -16,6 +16,7 @@ export interface MySqlConfig extends CaptureConfig {
   readonly 'database.user': string
   readonly 'database.password': string | null
   readonly 'database.server.id': number
+  readonly 'ottla.cascade.check': boolean
   readonly 'database.ssl.mode': string
   readonly 'database.initial.statements': string
   readonly 'database.include.list': readonly string[]
@@ -70,6 +71,10 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   'inconsistent.schema.handling.mode': modeSetting(
     'How to handle a change whose columns are unknown. fail stops the task, and the other modes skip the change.',
     ['fail', 'warn', 'skip', 'ignore'],
+  ),
+  'ottla.cascade.check': boolean(
+    'Whether table mode refuses tables with cascading foreign keys, whose changes the binary log omits. Ottla only.',
+    { default: true },
   ),
   'enable.time.adjuster': boolean('Whether to map the years 0 to 99 to the range 1970 to 2069.', { default: true }),
   'include.query': boolean(

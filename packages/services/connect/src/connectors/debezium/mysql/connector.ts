@@ -1,10 +1,12 @@
 /** Change data capture for MySQL and MariaDB, compatible with Debezium's settings, records and offsets. */
+
 import type { Logger } from '@ottla/base'
-import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
+import { type Connector, type Diagnosis, type SourceContext, sourceConnector } from '../../../connector.ts'
 import { ConfigError, RetriableError } from '../../../errors.ts'
 import { MySql } from '../../jdbc/mysql.ts'
 import { withReconnect } from '../../reconnect.ts'
 import { ChangeStream, type Records } from '../change-stream.ts'
+import type { CaptureContext } from '../config.ts'
 import type { StreamItem } from '../envelope.ts'
 import { snapshotPlan } from '../snapshot/plan.ts'
 import { TableFilter } from '../table-filter.ts'
@@ -18,6 +20,8 @@ import { type MySqlPosition, mySqlOffsetOf, parseMySqlPosition } from './positio
 import { inspectServer, resumesByGtid } from './server.ts'
 import { readMySqlSnapshot, snapshotDatabase } from './snapshot.ts'
 import { type ConnectorName, MYSQL_CONNECTOR_VERSION, sourceSchemaOf } from './source-info.ts'
+import { mySqlWarnings } from './table-checks.ts'
+import { MySqlTableSource } from './table-source.ts'
 import { MySqlTables } from './tables.ts'
 
 const CANNOT_READ_BINLOG = 1236
@@ -32,6 +36,7 @@ function defineConnector(connector: ConnectorName, name: string): Connector {
     config: mySqlConfig,
     otherSettings: otherMySqlSettings,
     validate: validateMySqlConfig,
+    diagnose: (context) => diagnose(connector, context),
     read: (context) => {
       const capture = new CaptureTask(connector, context)
       return withReconnect(
@@ -41,6 +46,29 @@ function defineConnector(connector: ConnectorName, name: string): Connector {
       )
     },
   })
+}
+
+function tableFilterOf(connector: ConnectorName, context: CaptureContext<MySqlConfig>): TableFilter {
+  const { 'database.include.list': included, 'database.exclude.list': excluded } = context.config
+  return new TableFilter(context, sourceSchemaOf(connector), included, excluded)
+}
+
+async function diagnose(connector: ConnectorName, context: CaptureContext<MySqlConfig>): Promise<Diagnosis> {
+  const open = (): MySql => openConnection(context.config)
+  const database = open()
+  try {
+    await database.query('SET lock_wait_timeout = 5')
+    const catalog = new MySqlCatalog(
+      database,
+      await inspectServer(database),
+      tableFilterOf(connector, context),
+      open,
+      new AbortController().signal,
+    )
+    return { slot: null, warnings: mySqlWarnings(context, await catalog.tables()) }
+  } finally {
+    await database.close()
+  }
 }
 
 class CaptureTask {
@@ -61,8 +89,7 @@ class CaptureTask {
     this.#logger = context.logger
     this.#config = config
     this.#database = openConnection(config)
-    const databases = [config['database.include.list'], config['database.exclude.list']] as const
-    this.#filter = new TableFilter(context, sourceSchemaOf(connector), ...databases)
+    this.#filter = tableFilterOf(connector, context)
     const stored = context.offsetOf({ server: config['topic.prefix'] })
     this.#stream = new ChangeStream(context, stored)
     this.#position = snapshotPlan(config).isRepeated ? null : parseMySqlPosition(stored)
@@ -88,14 +115,24 @@ class CaptureTask {
       const isLost = await this.#checkPosition(catalog)
       const tables = new MySqlTables(config, this.#connector, this.#filter, catalog, this.#position?.history ?? '')
       const { readsRows, followsLog } = snapshotPlan(config)
-      this.#position ??= yield* readMySqlSnapshot(database, catalog, config, tables, readsRows || isLost)
+      if (this.#position === null) {
+        this.#stream.invalidateTables()
+        const includesRows = (readsRows || isLost) && !config['ottla.table.mode']
+        this.#position = yield* readMySqlSnapshot(database, catalog, config, tables, includesRows)
+      }
       if (!followsLog) return
       // There is no history if Debezium wrote the offset, or a user edited it.
       if (tables.history.isEmpty) await catalog.complete(tables.history, this.#position)
       const start = { ...this.#position, history: tables.history.text }
       const offset = mySqlOffsetOf(start, Math.floor(Date.now() / 1000))
       if (start.history !== this.#position.history) yield [{ source: { server: config['topic.prefix'] }, offset }]
-      yield* this.#stream.follow(this.#changes(tables, start), offset, snapshotDatabase(database, catalog, tables))
+      const log = new MySqlLog(config, tables, start)
+      yield* this.#stream.follow(
+        this.#changes(catalog, log),
+        offset,
+        snapshotDatabase(database, catalog, tables),
+        new MySqlTableSource(database, catalog, config, tables, log),
+      )
     } catch (error) {
       if ((error as { errno?: number }).errno === CANNOT_READ_BINLOG && catalog !== null) {
         await this.#reconnectIfGap(catalog)
@@ -125,9 +162,8 @@ class CaptureTask {
     if (gap !== null) throw new RetriableError(gap.reason)
   }
 
-  async *#changes(tables: MySqlTables, start: MySqlPosition): AsyncIterable<readonly StreamItem[]> {
-    const { catalog } = tables
-    const log = new MySqlLog(this.#config, tables, start)
+  async *#changes(catalog: MySqlCatalog, log: MySqlLog): AsyncIterable<readonly StreamItem[]> {
+    const start = log.position
     const request = {
       start: resumesByGtid(catalog.server, start) ? start : { ...start, gtids: null },
       server: this.#config['database.server.id'],

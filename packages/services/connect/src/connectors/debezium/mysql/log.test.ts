@@ -25,7 +25,13 @@ const FIRST = new SchemaHistory(server)
 FIRST.apply({ sql: 'CREATE TABLE goods (id varchar(9) PRIMARY KEY) CHARSET latin1', database: 'shop', mode: 0 })
 const START = { file: 'log.1', pos: 10, gtids: '0-1-4', ottla_schema_history: `log.1:10:${FIRST.text}` }
 
-const event = (position: number, body: BinlogBody | null): BinlogEvent => ({ second: 1, server: 1, position, body })
+const event = (position: number, body: BinlogBody | null): BinlogEvent => ({
+  second: 1,
+  server: 1,
+  position,
+  end: 0,
+  body,
+})
 const insert = (position: number, ...ids: string[]): BinlogEvent =>
   event(position, { kind: 'insert', table: 1, changes: ids.map((id) => ({ before: null, after: [id] })) })
 

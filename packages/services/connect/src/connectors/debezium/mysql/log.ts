@@ -1,4 +1,5 @@
 /** Turns the events of the binary log into records. */
+
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError, RetriableError } from '../../../errors.ts'
 import type { CapturedTable, Checkpoint, StreamItem } from '../envelope.ts'
@@ -6,9 +7,10 @@ import type { BinlogEvent, QueryEvent, RowsEvent } from './binlog/events.ts'
 import { statementOf } from './catalog.ts'
 import type { MySqlConfig } from './config.ts'
 import { SEQUENCE_TABLE, type Statement } from './ddl/history.ts'
+import { unloggedRowChanges } from './ddl/row-changes.ts'
 import { writtenTables } from './ddl/written-tables.ts'
 import { Gtids } from './gtids.ts'
-import { FIRST_POSITION, type MySqlPosition, mySqlOffsetOf } from './position.ts'
+import { FIRST_POSITION, type FilePosition, isAtOrAfter, type MySqlPosition, mySqlOffsetOf } from './position.ts'
 import { resumesByGtid } from './server.ts'
 import type { MySqlOrigin } from './source-info.ts'
 import type { MySqlTables } from './tables.ts'
@@ -32,6 +34,8 @@ export class MySqlLog {
   #position: MySqlPosition
   /** The position moves to this file only once its id is known. */
   #nextFile: string
+  /** How far the current file has been read. null until the server has identified the file. */
+  #readEnd: number | null = null
 
   /** The schema history of `tables` must correspond to `start`. */
   constructor(config: MySqlConfig, tables: MySqlTables, start: MySqlPosition) {
@@ -48,8 +52,17 @@ export class MySqlLog {
     return this.#position
   }
 
+  hasRead(end: FilePosition): boolean {
+    return (
+      this.#readEnd !== null &&
+      isAtOrAfter({ file: this.#position.file, position: Math.max(this.#readEnd, this.#position.position) }, end)
+    )
+  }
+
   async records(event: BinlogEvent): Promise<readonly StreamItem[]> {
     const { body, position, second } = event
+    if (body?.kind === 'format') this.#readEnd = event.end
+    else if (this.#readEnd !== null) this.#readEnd = Math.max(this.#readEnd, event.end)
     // MariaDB sends annotate-rows events only on request, so they must not affect event numbering.
     if (body?.kind !== 'cause' || !this.#tables.catalog.server.isMariaDb) this.#eventIndex++
     switch (body?.kind) {
@@ -186,12 +199,19 @@ export class MySqlLog {
     const tables = this.#tables
     const statement = statementOf(body, tables.catalog.server)
     this.#checkFormat(statement)
-    return this.#emitUnsent(event, tables.apply(statement), (change, origin, checkpoint) => {
+    const scope = this.#config['ottla.table.mode'] ? unloggedRowChanges(statement) : 'none'
+    const items = this.#emitUnsent(event, tables.apply(statement), (change, origin, checkpoint) => {
       const schemaChangeRecords = tables.schemaChangeRecords(change, statement.sql, origin, checkpoint)
-      if (change.type !== 'TRUNCATE') return [...schemaChangeRecords, checkpoint]
+      if (change.type !== 'TRUNCATE') {
+        if (scope === 'none') return [...schemaChangeRecords, checkpoint]
+        return [{ event: 'stale', name: change.name, ...checkpoint }, ...schemaChangeRecords]
+      }
       const table = tables.captured(change.name, tables.history.get(change.name) ?? SEQUENCE_TABLE)
       const source = tables.source(change.name, origin)
-      return [...schemaChangeRecords, ...table.logged({ op: 't', before: null, after: null, source }, checkpoint)]
+      const truncation = table.logged({ op: 't', before: null, after: null, source }, checkpoint)
+      // A table event must precede every record with its offset.
+      return scope === 'none' ? [...schemaChangeRecords, ...truncation] : [...truncation, ...schemaChangeRecords]
     })
+    return scope === 'any table' ? [...items, { event: 'stale', name: null, ...this.#checkpoint(event.second) }] : items
   }
 }

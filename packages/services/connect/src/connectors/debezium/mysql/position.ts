@@ -64,3 +64,11 @@ export function mySqlOffsetOf(
     ...(history === '' ? {} : { [HISTORY_FIELD]: `${file}:${position}:${history}` }),
   }
 }
+
+export type FilePosition = Pick<MySqlPosition, 'file' | 'position'>
+
+/** Compares two positions in the log of one server. */
+export function isAtOrAfter(a: FilePosition, b: FilePosition): boolean {
+  const sequence = ({ file }: FilePosition): number => Number(file.slice(file.lastIndexOf('.') + 1))
+  return a.file === b.file ? a.position >= b.position : sequence(a) > sequence(b)
+}

@@ -72,7 +72,7 @@ async function acquireReadLock(database: MySql): Promise<void> {
   }
 }
 
-async function* readRows(
+export async function* readRows(
   database: MySql,
   config: MySqlConfig,
   tables: MySqlTables,

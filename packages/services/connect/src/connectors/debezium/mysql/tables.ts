@@ -8,7 +8,7 @@ import type { TableFilter, TableId } from '../table-filter.ts'
 import { resolveTableDefinition } from './binlog/columns.ts'
 import type { TableMap } from './binlog/events.ts'
 import type { MySqlCatalog } from './catalog.ts'
-import { capturedColumn } from './columns.ts'
+import { capturedColumn, exactColumn } from './columns.ts'
 import type { MySqlConfig } from './config.ts'
 import { type SchemaChange, SchemaHistory, type Statement } from './ddl/history.ts'
 import { keyColumnsOf, type TableDefinition } from './ddl/table.ts'
@@ -45,7 +45,7 @@ export class MySqlTables {
 
   captured(name: TableId, table: TableDefinition): CapturedTable {
     return this.tableFilter.capture(name, table.columns, keyColumnsOf(table), (column) =>
-      capturedColumn(column, this.#config),
+      (this.#config['ottla.table.mode'] ? exactColumn : capturedColumn)(column, this.#config),
     )
   }
 

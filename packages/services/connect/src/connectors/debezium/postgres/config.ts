@@ -19,6 +19,7 @@ export interface PostgresConfig extends CaptureConfig {
   readonly 'slot.drop.on.stop': boolean
   readonly 'publish.via.partition.root': boolean
   readonly 'replica.identity.autoset.values': string
+  readonly 'ottla.replica.identity.check': boolean
   readonly 'hstore.handling.mode': string
   readonly 'interval.handling.mode': string
   readonly 'money.fraction.digits': number
@@ -90,6 +91,10 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
       return validatePatterns(rules.map(({ pattern }) => pattern))
     },
   }),
+  'ottla.replica.identity.check': boolean(
+    'Whether to refuse to publish a table without a replica identity, because PostgreSQL would reject its updates and deletes. Ottla only.',
+    { default: true },
+  ),
   'hstore.handling.mode': modeSetting('How to represent hstore values: as JSON strings or as maps.', ['json', 'map']),
   'interval.handling.mode': modeSetting(
     'How to represent intervals: in microseconds, assuming 30.4375 days per month, or as strings.',

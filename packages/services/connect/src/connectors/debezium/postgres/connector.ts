@@ -1,4 +1,5 @@
 /** Change data capture for PostgreSQL, compatible with Debezium's settings, records and offsets. */
+
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
@@ -10,11 +11,13 @@ import type { StreamItem } from '../envelope.ts'
 import { snapshotPlan } from '../snapshot/plan.ts'
 import { type PostgresConfig, postgresConfig, validatePostgresConfig } from './config.ts'
 import { PostgresConnection } from './connection.ts'
+import { diagnosePostgres } from './diagnose.ts'
 import { PostgresLog } from './log.ts'
 import { otherPostgresSettings } from './other-settings.ts'
 import { offsetOf, type Position, parsePosition } from './position.ts'
 import { preparePublication } from './publication.ts'
 import { ReplicationStream } from './replication.ts'
+import { completeChanges, type IncompleteChange } from './reselect.ts'
 import {
   createSlot,
   createTemporarySlot,
@@ -26,6 +29,7 @@ import {
 } from './slot.ts'
 import { readSnapshot, snapshotDatabase } from './snapshot.ts'
 import { CONNECTOR_VERSION } from './source-info.ts'
+import { checkedTables, PostgresTableSource } from './table-source.ts'
 import { PostgresTables } from './tables.ts'
 
 type Context = SourceContext<typeof postgresConfig> & Partial<ReadContext>
@@ -36,6 +40,7 @@ export const postgresCdcSource: Connector = sourceConnector({
   config: postgresConfig,
   otherSettings: otherPostgresSettings,
   validate: validatePostgresConfig,
+  diagnose: diagnosePostgres,
   read: (context) => {
     const capture = new CaptureTask(context)
     return withReconnect(
@@ -56,6 +61,8 @@ class CaptureTask {
   #sentOffset: Fields | null = null
   #committedOffset: Fields | null = null
   #replication: ReplicationStream | null = null
+  /** The current connection has passed on all transactions that committed before this LSN. */
+  #streamedLsn = 0n
   readonly #clusterId: string | null
   /** True until an offset that was committed in another Kafka cluster has been checked against the slot. */
   #isForeignOffset: boolean
@@ -108,6 +115,7 @@ class CaptureTask {
       }
       return
     }
+    if (config['ottla.table.mode']) await checkedTables(connection, config, tables)
     await preparePublication(connection, config, tables)
     const state = await querySlotState(connection, config)
     const gap = await this.#findGap(connection, state === 'ready')
@@ -126,14 +134,17 @@ class CaptureTask {
         this.#position = { commit: slot?.lsn ?? 0n, change: null }
       } else {
         const start = slot ?? (await createTemporarySlot(replication, config))
-        yield* readSnapshot(connection, config, tables, start)
+        if (config['ottla.table.mode']) this.#stream.invalidateTables()
+        else yield* readSnapshot(connection, config, tables, start)
         if (slot === null) await dropTemporarySlot(replication, config)
         this.#position = { commit: start.lsn, change: null }
       }
     }
-    const changes = this.#changes(tables, replication, this.#position)
+    this.#streamedLsn = 0n
+    const tableSource = new PostgresTableSource(connection, config, tables, () => this.#streamedLsn)
+    const changes = this.#changes(tables, connection, replication, this.#position)
     const start = offsetOf(this.#position, BigInt(Date.now()) * 1000n)
-    yield* this.#stream.follow(changes, start, snapshotDatabase(connection, tables))
+    yield* this.#stream.follow(changes, start, snapshotDatabase(connection, tables), tableSource)
   }
 
   /** Explains why the slot cannot continue at the current position. Returns null if it can. */
@@ -153,12 +164,14 @@ class CaptureTask {
   async *#changes(
     tables: PostgresTables,
     connection: PostgresConnection,
+    replication: PostgresConnection,
     start: Position,
   ): AsyncIterable<readonly StreamItem[]> {
     const { 'slot.name': slot, 'publication.name': publication, 'status.update.interval.ms': intervalMs } = this.#config
     const log = new PostgresLog(this.#config, tables, start)
     const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
-    const hasMessages = Number(server!.server_version_num) >= 140_000
+    // Logical decoding messages belong to no table.
+    const hasMessages = Number(server!.server_version_num) >= 140_000 && !this.#config['ottla.table.mode']
     this.#replication = new ReplicationStream(
       slot,
       publication,
@@ -166,16 +179,19 @@ class CaptureTask {
       hasMessages,
       () => this.#committedOffset === this.#sentOffset,
     )
-    for await (const entries of this.#replication.entries(connection.client, intervalMs, this.#context.signal)) {
-      const records: StreamItem[] = []
+    for await (const entries of this.#replication.entries(replication.client, intervalMs, this.#context.signal)) {
+      const { receivedLsn } = this.#replication
+      const items: (StreamItem | IncompleteChange)[] = []
       try {
-        for (const entry of entries) records.push(...(await log.records(entry)))
+        for (const entry of entries) items.push(...(await log.records(entry)))
       } catch (error) {
         // The changes before the one that cannot be read are still sent.
-        if (classifyError(error) !== 'transient') yield records
+        if (classifyError(error) !== 'transient') yield await completeChanges(connection, tables, items)
         throw error
       }
+      const records = await completeChanges(connection, tables, items)
       this.#position = log.position
+      this.#streamedLsn = receivedLsn > log.position.commit ? receivedLsn : log.position.commit
       yield records
     }
   }

@@ -1,4 +1,5 @@
 /** Turns the messages of the log into records. */
+
 import type { Fields } from '../../../data/values.ts'
 import type { Checkpoint, StreamItem } from '../envelope.ts'
 import type { PostgresConfig } from './config.ts'
@@ -6,6 +7,7 @@ import { type MessageRecords, messageRecords } from './messages.ts'
 import type { EmittedMessage, Relation, RowChange } from './pgoutput.ts'
 import { isSent, offsetOf, type Position } from './position.ts'
 import type { LogEntry } from './replication.ts'
+import type { IncompleteChange } from './reselect.ts'
 import { type Origin, sourceInfoOf } from './source-info.ts'
 import type { PostgresTable, PostgresTables, TableName } from './tables.ts'
 
@@ -49,12 +51,13 @@ export class PostgresLog {
     return this.#position
   }
 
-  async records({ lsn, message }: LogEntry): Promise<readonly StreamItem[]> {
+  async records({ lsn, message }: LogEntry): Promise<readonly (StreamItem | IncompleteChange)[]> {
     switch (message.kind) {
       case 'begin':
         this.#transaction = message.transaction
         this.#commitUs = message.commitUs
         this.#origin = null
+        if (this.#config['ottla.table.mode']) this.#tables.trackTransaction(message.transaction)
         return []
       case 'origin':
         this.#origin = message
@@ -88,16 +91,27 @@ export class PostgresLog {
     return known
   }
 
-  async #onRowChange(lsn: bigint, { kind, relation: id, before, after }: RowChange): Promise<readonly StreamItem[]> {
+  async #onRowChange(
+    lsn: bigint,
+    { kind, relation: id, before, after }: RowChange,
+  ): Promise<readonly (StreamItem | IncompleteChange)[]> {
     const { relation, table, nullable } = this.#relationById(id)
     const checkpoint = this.#advance(lsn, kind)
     if (table === null || checkpoint === null) return []
+    const change = { op: OPERATIONS[kind], before, after, source: this.#source(table, lsn) }
+    if (this.#config['ottla.table.mode'] && after !== null) {
+      const row = table.captured.layout.columns.map((column, index) => {
+        if (column === null) return null
+        return after[index] === undefined ? (before?.[index] ?? undefined) : after[index]
+      })
+      if (row.includes(undefined)) return [{ incomplete: { ...change, after: row }, table, checkpoint }]
+      return table.captured.logged(change, checkpoint)
+    }
     // A column may have become NOT NULL after this change. Its NULL must not turn into a zero.
     const nulls = table.captured.layout.columns.flatMap((column, index) =>
       column !== null && column.schema.optional !== true && after?.[index] === null ? column.name : [],
     )
     if (nulls.length > 0) await this.#describe(relation, [...nullable, ...nulls])
-    const change = { op: OPERATIONS[kind], before, after, source: this.#source(table, lsn) }
     return this.#relationById(id).table!.captured.logged(change, checkpoint)
   }
 

@@ -1,9 +1,11 @@
 /** The publication of a connector, and the replica identities of its tables. They decide what is in the log. */
+
 import { ConfigError } from '../../../errors.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import { createNameMatcher } from '../patterns.ts'
 import { type PostgresConfig, parseIdentityRules } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
+import { checkReplicaIdentities } from './table-checks.ts'
 import { type ListedTable, type PostgresTables, sqlName } from './tables.ts'
 
 export async function preparePublication(
@@ -44,7 +46,13 @@ async function publishTables(
   ])
   const distinct = distinctTables(chosen, viaRoot)
   if (!viaRoot && found?.pubviaroot !== true) await checkPartitions(connection, distinct)
-  const tables = `TABLE ${distinct.map(sqlName).join(', ')}`
+  if (config['ottla.replica.identity.check']) {
+    const added = distinct.filter(({ isPublished }) => !isPublished).map(({ id }) => id)
+    if (mode === 'filtered') await checkReplicaIdentities(connection, added)
+    else if (mode === 'all_tables' && found === undefined) await checkReplicaIdentities(connection, 'all')
+  }
+  // Without ONLY, tables that inherit from a captured one would be published too.
+  const tables = `TABLE ${distinct.map((table) => `ONLY ${sqlName(table)}`).join(', ')}`
   if (mode === 'filtered' && distinct.length === 0) {
     throw new ConfigError('cannot configure the publication: no table matches table.include.list')
   }

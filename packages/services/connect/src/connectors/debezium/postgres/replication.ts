@@ -59,6 +59,11 @@ export class ReplicationStream {
     }
   }
 
+  /** When a batch is yielded, it completes the messages before this position. */
+  get receivedLsn(): bigint {
+    return this.#receivedLsn
+  }
+
   /** The next status update allows the server to discard WAL up to `lsn`. */
   confirm(lsn: bigint): void {
     if (lsn > this.#confirmedLsn) this.#confirmedLsn = lsn

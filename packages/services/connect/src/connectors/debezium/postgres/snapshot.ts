@@ -71,31 +71,47 @@ async function* readRows(
     : distinctTables(chosen, config['publish.via.partition.root'])
   for (const listed of read.filter(({ schema, table }) => tables.tableFilter.isInSnapshot([schema, table]))) {
     const table = await tables.current(listed)
-    const { columns } = table.captured.layout
-    // The user may lack permission to read excluded columns.
-    const selected = table.columns.map((name, index) => (columns[index] === null ? 'NULL' : quoteIdentifier(name)))
     const customQuery = tables.tableFilter.snapshotQuery([table.schema, table.table])
-    await connection.query(
-      `DECLARE page NO SCROLL CURSOR FOR ${customQuery ?? `SELECT ${selected.join(', ')} FROM ${fromClause(listed)}`}`,
-    )
-    for (let count = size; count === size; ) {
-      const page = await connection.texts(`FETCH ${size} FROM page`)
-      const reorder =
-        customQuery === null ? (row: TextRow): TextRow => row : columnReorderer(table.captured, page.columns)
-      count = page.rows.length
-      if (count > 0) yield page.rows.map((row) => ({ table, values: reorder(row) }))
+    for await (const rows of readTable(connection, listed, table, size, customQuery)) {
+      yield rows.map((values) => ({ table, values }))
     }
-    await connection.query('CLOSE page')
   }
 }
 
+/** Yields pages of at most `size` rows. Must run in a transaction. */
+export async function* readTable(
+  connection: PostgresConnection,
+  listed: ListedTable,
+  table: PostgresTable,
+  size: number,
+  customQuery: string | null = null,
+): AsyncIterable<readonly TextRow[]> {
+  const { columns } = table.captured.layout
+  // The user may lack permission to read excluded columns.
+  const selected = table.columns.map((name, index) => (columns[index] === null ? 'NULL' : quoteIdentifier(name)))
+  await connection.query(
+    `DECLARE page NO SCROLL CURSOR FOR ${customQuery ?? `SELECT ${selected.join(', ')} FROM ${fromClause(listed)}`}`,
+  )
+  for (let count = size; count === size; ) {
+    const page = await connection.texts(`FETCH ${size} FROM page`)
+    const rows = customQuery === null ? page.rows : page.rows.map(columnReorderer(table.captured, page.columns))
+    count = rows.length
+    if (count > 0) yield rows
+  }
+  await connection.query('CLOSE page')
+}
+
+/** Relies on `standard_conforming_strings`, which every connection sets. */
+export function quoteLiteral(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`
+}
+
 /** The log has the rows of a child table under its own name. A partitioned table has no rows of its own. */
-function fromClause(table: ListedTable): string {
+export function fromClause(table: Pick<ListedTable, 'schema' | 'table' | 'isPartitioned'>): string {
   return `${table.isPartitioned ? '' : 'ONLY '}${sqlName(table)}`
 }
 
 export function snapshotDatabase(connection: PostgresConnection, tables: PostgresTables): SnapshotDatabase {
-  const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`
   let listed: readonly ListedTable[] = []
   return {
     names: async () => {
@@ -109,7 +125,7 @@ export function snapshotDatabase(connection: PostgresConnection, tables: Postgre
         captured,
         from,
         source: { schema, table },
-        columns: columns.map((name) => ({ name, selected: quoteIdentifier(name), literal })),
+        columns: columns.map((name) => ({ name, selected: quoteIdentifier(name), literal: quoteLiteral })),
       }
     },
     rows: async (sql) => (await connection.texts(sql)).rows,

@@ -1,6 +1,6 @@
 /** Queries PostgreSQL's catalog for table definitions. */
 
-import { ConfigError } from '../../../errors.ts'
+import { ConfigError, RetriableError } from '../../../errors.ts'
 import { pause } from '../../../timers.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { CaptureContext } from '../config.ts'
@@ -18,6 +18,7 @@ interface ColumnRow {
   readonly type: number
   readonly modifier: number
   readonly isRequired: boolean
+  readonly isGenerated: boolean
   readonly default: string | null
   /** The zero-based position in the key. */
   readonly key: number | null
@@ -26,7 +27,7 @@ interface ColumnRow {
 /** Without a primary key, a unique index takes its place. */
 const COLUMNS_QUERY = `
 SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired",
-  pg_get_expr(d.adbin, d.adrelid) AS default, array_position(k.columns, a.attnum) AS key
+  pg_get_expr(d.adbin, d.adrelid) AS default, array_position(k.columns, a.attnum) AS key, attgenerated <> '' AS "isGenerated"
 FROM pg_attribute a
 LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum AND a.attgenerated = ''
 LEFT JOIN LATERAL (
@@ -69,10 +70,14 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`
 
 /** A transaction holds this lock until other connections see its changes. */
-const TRANSACTION_LOCK_QUERY = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
+const TRANSACTION_LOCK_QUERY = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = ANY ($1)`
 const POLL_INTERVAL_MS = 20
 /** With synchronous replication, the transaction may be waiting for this connector, so polling is bounded. */
 const MAX_POLLS = 250
+/** A transaction that is logged but not yet visible is among the latest ones. */
+const MAX_TRACKED_TRANSACTIONS = 10_000
+/** undefined_table and undefined_column. */
+const MISSING_OBJECT_CODES = ['42P01', '42703']
 
 export interface TableName {
   readonly schema: string
@@ -94,12 +99,16 @@ export interface PostgresTable extends TableName {
   readonly captured: CapturedTable
   /** All column names, in row order. */
   readonly columns: readonly string[]
+  /** The type of each column, as `OID:MODIFIER`. */
+  readonly types: readonly string[]
 }
 
 export class PostgresTables {
   readonly tableFilter: TableFilter
   readonly #connection: PostgresConnection
   readonly #config: PostgresConfig
+  /** Streamed transactions that queries may not see yet. */
+  #streamed: number[] = []
 
   constructor(connection: PostgresConnection, context: CaptureContext<PostgresConfig>) {
     const { config } = context
@@ -122,7 +131,11 @@ export class PostgresTables {
   /** A captured table as it is now. */
   async current(name: TableName): Promise<PostgresTable> {
     const columns = await this.#connection.query<ColumnRow>(COLUMNS_QUERY, [sqlName(name), null])
-    return await this.#describe(name, columns, keyColumnsOf(columns))
+    // The same order as in `logged`, so that both give the same schema.
+    const ordered = this.#config['ottla.table.mode']
+      ? columns.toSorted((a, b) => Number(a.isGenerated) - Number(b.isGenerated))
+      : columns
+    return await this.#describe(name, ordered, keyColumnsOf(columns))
   }
 
   /**
@@ -131,7 +144,7 @@ export class PostgresTables {
    */
   async logged(relation: Relation, transaction: number, nullable: readonly string[]): Promise<PostgresTable | null> {
     if (!this.tableFilter.has([relation.schema, relation.table])) return null
-    await this.#untilVisible(transaction)
+    await this.#untilVisible([transaction])
     const now = await this.#connection.query<ColumnRow>(COLUMNS_QUERY, [null, relation.id])
     const columns = relation.columns.map((column) => {
       const found = now.find(({ name }) => name === column.name)
@@ -143,12 +156,30 @@ export class PostgresTables {
         lacksOldValue: !column.isIdentity,
       }
     })
-    return await this.#describe(relation, columns, keyColumnsFromWal(relation, keyColumnsOf(now)))
+    const unlogged = now.filter(
+      ({ name, isGenerated }) => isGenerated && !columns.some((column) => column.name === name),
+    )
+    const all = this.#config['ottla.table.mode'] ? [...columns, ...unlogged] : columns
+    return await this.#describe(relation, all, keyColumnsFromWal(relation, keyColumnsOf(now)))
+  }
+
+  trackTransaction(transaction: number): void {
+    if (this.#streamed.push(transaction) > 2 * MAX_TRACKED_TRANSACTIONS) {
+      this.#streamed.splice(0, MAX_TRACKED_TRANSACTIONS)
+    }
+  }
+
+  /** Resolves once queries see all tracked transactions. Throws a RetriableError if that takes too long. */
+  async untilStreamedVisible(): Promise<void> {
+    if (!(await this.#untilVisible(this.#streamed))) {
+      throw new RetriableError('a logged transaction has not committed yet. Check synchronous_standby_names')
+    }
+    this.#streamed = []
   }
 
   async #describe(
     { schema, table }: TableName,
-    columns: readonly (Omit<ColumnRow, 'key'> & { readonly lacksOldValue?: boolean })[],
+    columns: readonly (Omit<ColumnRow, 'key' | 'isGenerated'> & { readonly lacksOldValue?: boolean })[],
     key: readonly string[],
   ): Promise<PostgresTable> {
     const rows = await this.#connection.query<TypeRow>(TYPES_QUERY, [columns.map(({ type }) => type)])
@@ -163,7 +194,13 @@ export class PostgresTables {
       }
       return this.#captureColumn(`${schema}.${table}.${column.name}`, whole, isKey, rows[0]?.moneyScale ?? 2)
     })
-    return { schema, table, captured, columns: columns.map(({ name }) => name) }
+    return {
+      schema,
+      table,
+      captured,
+      columns: columns.map(({ name }) => name),
+      types: columns.map(({ type, modifier }) => `${type}:${modifier}`),
+    }
   }
 
   #captureColumn(name: string, column: PostgresColumn, isKey: boolean, moneyScale: number): CapturedColumn | null {
@@ -180,11 +217,12 @@ export class PostgresTables {
   }
 
   /** A transaction reaches the log just before it becomes visible. Until then, catalog queries would miss its DDL. */
-  async #untilVisible(transaction: number): Promise<void> {
+  async #untilVisible(transactions: readonly number[]): Promise<boolean> {
     for (let polls = 0; polls < MAX_POLLS; polls++) {
-      if ((await this.#connection.query(TRANSACTION_LOCK_QUERY, [String(transaction)])).length === 0) return
+      if ((await this.#connection.query(TRANSACTION_LOCK_QUERY, [transactions])).length === 0) return true
       await pause(POLL_INTERVAL_MS)
     }
+    return false
   }
 }
 
@@ -216,4 +254,10 @@ function resolveType(types: ReadonlyMap<number, TypeRow>, id: number, modifier: 
 
 export function sqlName({ schema, table }: TableName): string {
   return `${quoteIdentifier(schema)}.${quoteIdentifier(table)}`
+}
+
+/** Rethrows an error. It becomes retriable if DDL has removed something that the catalog had just listed. */
+export function retryIfAltered(error: unknown): never {
+  const { code = '', message } = error as Error & { code?: string }
+  throw MISSING_OBJECT_CODES.includes(code) ? new RetriableError(message, { cause: error }) : error
 }

@@ -29,6 +29,7 @@ export interface TypeName {
 }
 
 export interface PostgresModes extends TypeModes {
+  readonly 'ottla.table.mode'?: boolean
   readonly 'hstore.handling.mode': string
   readonly 'interval.handling.mode': string
   readonly 'money.fraction.digits': number
@@ -78,10 +79,16 @@ const TYPES_BY_NAME: ReadonlyMap<string, ColumnType> = new Map(
   } satisfies Record<string, ColumnType>),
 )
 
+/** Debezium's representations lose the length or the offset, or are not valid input for the same type. */
+const TEXT_IN_TABLE_MODE: ReadonlySet<string | null> = new Set(['varbit', 'timetz', 'point'])
+
 /** null if the connector does not know this type, and leaves it out. */
 export function resolveColumnType(type: TypeName, modes: PostgresModes): ColumnType | null {
   const { element } = type
   if (element !== null) return arrayType(resolveColumnType(element, modes), element.name === 'box' ? ';' : ',')
+  if (modes['ottla.table.mode'] === true) {
+    return (TEXT_IN_TABLE_MODE.has(type.name) ? null : knownType(type, modes)) ?? STRING_TYPE
+  }
   const unknown = modes['include.unknown.datatypes'] ? binaryType((value) => Buffer.from(value), modes) : null
   return knownType(type, modes) ?? unknown
 }
@@ -136,7 +143,7 @@ function requireFinite(value: string): string {
   return value
 }
 
-const VARIABLE_DECIMAL: ColumnType = {
+export const VARIABLE_DECIMAL: ColumnType = {
   schema: struct(
     { scale: { type: 'int32' }, value: { type: 'bytes' } },
     { name: 'io.debezium.data.VariableScaleDecimal', version: 1, doc: 'Variable scaled decimal' },

@@ -58,6 +58,8 @@ export interface BinlogEvent {
   readonly server: number
   /** Where this event begins. */
   readonly position: number
+  /** Where the next event begins. 0 for an event that is not in the file. */
+  readonly end: number
   readonly body: BinlogBody | null
 }
 
@@ -116,7 +118,7 @@ export class BinlogReader {
       type === FORMAT_DESCRIPTION_EVENT
         ? { kind: 'format', fileId: `${server}@${second}` }
         : this.#readBody(type, server, cursor)
-    return { second, server, position: next - size, body }
+    return { second, server, position: next - size, end: next, body }
   }
 
   #readBody(type: number, server: number, cursor: BinlogCursor): BinlogBody | null {

@@ -1,0 +1,131 @@
+// Change data capture must not harm its source, and must refuse tables that it cannot capture completely.
+import { readFileSync } from 'node:fs'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { stopChild } from '../harness/process.ts'
+import { ALERT_RULES, startPrometheus } from '../harness/prometheus.ts'
+import { alertQueries } from '../operations/dashboard-queries.ts'
+import { type Database, startDatabaseServer } from './databases.ts'
+import { Platform } from './platform.ts'
+import { TIMEOUT_MS } from './round.ts'
+
+const POLL = { timeout: TIMEOUT_MS, interval: 500 }
+const [postgres, mariaDb, platform] = await Promise.all([
+  startDatabaseServer('postgres'),
+  startDatabaseServer('mariadb'),
+  Platform.start(1),
+])
+
+afterAll(async () => {
+  await platform[Symbol.asyncDispose]()
+  await postgres.stop()
+  await mariaDb.stop()
+})
+
+const capture = ({ url }: Database, tables: string, ...settings: string[]): Promise<string> =>
+  platform.cli('connect', 'create', url, '--tables', tables, '--changes', ...settings)
+const published = async (database: Database): Promise<unknown[]> =>
+  (await database.query('SELECT tablename FROM pg_publication_tables ORDER BY 1')).flat()
+const failures = async (): Promise<string> => (await platform.failures()).join('\n')
+
+async function warningsOf(connector: string): Promise<unknown> {
+  const response = await fetch(`${platform.connectUrl}/connectors/${connector}/diagnostics`)
+  return ((await response.json()) as { warnings: unknown }).warnings
+}
+
+/** Creates a connector, named after the database, with Debezium's defaults. */
+function createDebeziumConnector({ name, url }: Database, ...settings: string[]): Promise<string> {
+  const { hostname, port, username, password } = new URL(url)
+  const connection = { hostname, port, user: username, password: decodeURIComponent(password), dbname: name }
+  return platform.cli(
+    'connect',
+    'create',
+    name,
+    'connector.class=io.debezium.connector.postgresql.PostgresConnector',
+    ...Object.entries(connection).map(([key, value]) => `database.${key}=${value}`),
+    `topic.prefix=${name}`,
+    `slot.name=${name}`,
+    'table.include.list=public.orders',
+    ...settings,
+  )
+}
+
+test('the plan explains every unsuitable PostgreSQL table, and creates nothing', async () => {
+  await using database = await postgres.createDatabase('unsuitable')
+  await database.execute(`CREATE TABLE a_keyless (n int); CREATE TABLE b_deferred (id int PRIMARY KEY DEFERRABLE);
+    CREATE TABLE c_nothing (id int PRIMARY KEY); ALTER TABLE c_nothing REPLICA IDENTITY NOTHING;
+    CREATE UNLOGGED TABLE d_unlogged (id int PRIMARY KEY); CREATE VIEW e_view AS SELECT 1 AS id;
+    CREATE TABLE "f f" (id int PRIMARY KEY); CREATE TABLE f_f (id int PRIMARY KEY)`)
+  await expect(capture(database, '*')).rejects.toThrow(
+    /a_keyless: it has no primary key.*b_deferred: .*deferrable.*c_nothing REPLICA IDENTITY FULL.*d_unlogged: /s,
+  )
+  await expect(capture(database, 'e_view')).rejects.toThrow('not an ordinary table')
+  await expect(capture(database, 'f f,f_f')).rejects.toThrow('both map to topic unsuitable.public.f_f')
+  expect(await published(database)).toEqual([])
+})
+
+test('the plan refuses MariaDB tables without a key or with cascades', async () => {
+  await using database = await mariaDb.createDatabase('cascades')
+  await database.execute(`CREATE TABLE keyless (n int UNIQUE); CREATE TABLE parent (id int PRIMARY KEY);
+    CREATE TABLE child (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE)`)
+  await expect(capture(database, '*')).rejects.toThrow(/child: .*ON DELETE CASCADE.*keyless: it has no primary key/s)
+  await capture(database, 'parent,child', 'ottla.cascade.check=false')
+  expect(await warningsOf('cascades-changes')).toEqual([expect.stringContaining('change in cascades.child')])
+})
+
+test('a topic that would expire rows stops the connector', async () => {
+  await using database = await postgres.createDatabase('expiring')
+  await database.execute('CREATE TABLE orders (id int PRIMARY KEY)')
+  await platform.kafka.admin().topics.create({ name: 'expiring.public.orders' })
+  // The task may fail before or after the command returns.
+  await capture(database, 'orders').catch(() => {})
+  await expect.poll(failures, POLL).toContain('expiring.public.orders has cleanup.policy=delete')
+})
+
+test("Debezium's default publication is refused if it would block writes to another table", async () => {
+  await using database = await postgres.createDatabase('everything')
+  await database.execute('CREATE TABLE orders (id int PRIMARY KEY); CREATE TABLE audit (n int)')
+  await createDebeziumConnector(database)
+  await expect.poll(failures, POLL).toContain('cannot publish audit')
+  await database.execute('UPDATE audit SET n = 1')
+
+  await createDebeziumConnector(database, 'ottla.replica.identity.check=false')
+  await expect
+    .poll(() => warningsOf('everything'), POLL)
+    .toContainEqual(expect.stringContaining('without a replica identity: audit'))
+})
+
+test('a filtered publication omits inheriting tables, and the worker warns about incomplete records', async () => {
+  await using database = await postgres.createDatabase('filtered')
+  await database.execute(`CREATE TABLE orders (id int PRIMARY KEY, note text, consent boolean DEFAULT true, twice int GENERATED ALWAYS AS (id * 2) STORED);
+    CREATE TABLE old_orders () INHERITS (orders)`)
+  await createDebeziumConnector(database, 'publication.autocreate.mode=filtered')
+  await expect.poll(() => published(database), POLL).toEqual(['orders'])
+  await database.execute('DELETE FROM old_orders')
+  expect(String(await warningsOf('filtered'))).toMatch(
+    /TRUNCATE.*default in public.orders.consent.*placeholder.*orders.note.*generated columns public.orders.twice/,
+  )
+})
+
+test('a stopped connector reports its retained WAL, and deleting it prints statements that clean up', async () => {
+  await using database = await postgres.createDatabase('slots')
+  const slots = () => database.query("SELECT active FROM pg_replication_slots WHERE database = 'slots'")
+  await database.execute('CREATE TABLE orders (id int PRIMARY KEY)')
+  await capture(database, 'orders', '--name', 'orders')
+  await expect.poll(slots, POLL).toEqual([['t']])
+  await platform.cli('connect', 'stop', 'orders')
+  await expect.poll(slots, POLL).toEqual([['f']])
+  await database.execute('INSERT INTO orders SELECT generate_series(1, 50000)')
+  expect(await platform.cli('connect', 'status', 'orders')).toMatch(/RETAINED WAL.*\nconnector +STOPPED.* [\d.]+ Mi?B/)
+
+  const prometheus = await startPrometheus(platform.dir, {
+    static_configs: [{ targets: [new URL(platform.connectUrl).host] }],
+  })
+  onTestFinished(async () => void (await stopChild(prometheus.child)))
+  const retained = new Map(alertQueries(readFileSync(ALERT_RULES, 'utf8'))).get('KafkaConnectSlotRetainsWal')
+  const inactive = 'ALERTS{alertname="KafkaConnectSlotInactive", connector="orders"}'
+  await expect.poll(() => prometheus.values(`${retained} > 1e6 and on (connector) ${inactive}`), POLL).toHaveLength(1)
+
+  const output = await platform.cli('connect', 'delete', 'orders')
+  for (const [statement] of output.matchAll(/^ {2}.*;$/gm)) await database.execute(statement)
+  expect([await slots(), await published(database)]).toEqual([[], []])
+})

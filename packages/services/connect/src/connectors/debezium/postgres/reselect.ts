@@ -1,0 +1,92 @@
+/**
+ * Completes rows whose TOAST values or generated columns are missing from the log, like Debezium's
+ * ReselectColumnsPostProcessor. A selected value can be newer than its change, but then a later change follows.
+ */
+import { groupBy } from '@ottla/base'
+import { quoteIdentifier } from '../../jdbc/database.ts'
+import type { Change, Checkpoint, StreamItem, TextRow } from '../envelope.ts'
+import type { PostgresConnection } from './connection.ts'
+import { fromClause, quoteLiteral } from './snapshot.ts'
+import { type PostgresTable, type PostgresTables, retryIfAltered } from './tables.ts'
+
+const KEYS_PER_QUERY = 500
+
+export interface IncompleteChange {
+  readonly incomplete: Change & { readonly after: TextRow }
+  readonly table: PostgresTable
+  readonly checkpoint: Checkpoint
+}
+
+/** Replaces each incomplete change with its records. */
+export async function completeChanges(
+  connection: PostgresConnection,
+  tables: PostgresTables,
+  items: readonly (StreamItem | IncompleteChange)[],
+): Promise<readonly StreamItem[]> {
+  const byTable = groupBy(
+    items.filter((item) => 'incomplete' in item),
+    ({ table }) => table,
+  )
+  if (byTable.size > 0) await tables.untilStreamedVisible()
+  const selected = new Map<PostgresTable, ReadonlyMap<string, TextRow> | null>()
+  for (const [table, changes] of byTable) {
+    selected.set(
+      table,
+      await selectMissing(
+        connection,
+        table,
+        changes.map(({ incomplete }) => incomplete.after),
+      ),
+    )
+  }
+  return items.flatMap((item) => ('incomplete' in item ? complete(item, selected.get(item.table) ?? null) : item))
+}
+
+function complete(
+  { incomplete: change, table, checkpoint }: IncompleteChange,
+  rows: ReadonlyMap<string, TextRow> | null,
+): readonly StreamItem[] {
+  const { captured } = table
+  if (rows === null) return [{ event: 'stale', name: captured.layout.name, ...checkpoint }]
+  const current = rows.get(keyLiteral(table, change.after))
+  if (current !== undefined) {
+    const after = change.after.map((text, index) => (text === undefined ? current[index] : text))
+    return captured.logged({ ...change, after }, checkpoint)
+  }
+  // A later change deletes the row or gives it another key. If this one changed the key too, the old key must go.
+  return change.before === null ? [checkpoint] : captured.logged({ ...change, op: 'd', after: null }, checkpoint)
+}
+
+function keyLiteral({ captured, columns }: PostgresTable, row: TextRow): string {
+  return `(${captured.layout.keys.map((key) => quoteLiteral(row[columns.indexOf(key)] ?? '')).join(', ')})`
+}
+
+/** The current rows by their `keyLiteral`, or null if a needed column has been altered since the changes. */
+async function selectMissing(
+  connection: PostgresConnection,
+  table: PostgresTable,
+  rows: readonly TextRow[],
+): Promise<ReadonlyMap<string, TextRow> | null> {
+  const { keys } = table.captured.layout
+  const needed = table.columns.filter(
+    (name, index) => keys.includes(name) || rows.some((row) => row[index] === undefined),
+  )
+  const current = await connection.query<{ name: string; type: string; isPartitioned: boolean }>(
+    `SELECT attname AS name, atttypid || ':' || atttypmod AS type, relkind = 'p' AS "isPartitioned"
+     FROM pg_attribute JOIN pg_class c ON c.oid = attrelid WHERE c.oid = to_regclass(format('%I.%I', $1::text, $2::text))`,
+    [table.schema, table.table],
+  )
+  const isUnchanged = (name: string): boolean =>
+    current.find((column) => column.name === name)?.type === table.types[table.columns.indexOf(name)]
+  if (keys.length === 0 || !needed.every(isUnchanged)) return null
+  const selectList = table.columns.map((name) => (needed.includes(name) ? quoteIdentifier(name) : 'NULL'))
+  const select = `SELECT ${selectList.join(', ')} FROM ${fromClause({ ...table, isPartitioned: current[0]!.isPartitioned })}`
+  const literals = [...new Set(rows.map((row) => keyLiteral(table, row)))]
+  const found = new Map<string, TextRow>()
+  for (let start = 0; start < literals.length; start += KEYS_PER_QUERY) {
+    const condition = `(${keys.map(quoteIdentifier).join(', ')}) IN (${literals.slice(start, start + KEYS_PER_QUERY).join(', ')})`
+    const page = await connection.texts(`${select} WHERE ${condition}`).catch(retryIfAltered)
+    for (const row of page.rows) found.set(keyLiteral(table, row), row)
+  }
+  return found
+}

@@ -1,0 +1,207 @@
+/**
+ * Keeps each topic equal to its table where the log alone cannot: initially, after TRUNCATE, and after DDL that changes
+ * rows without logging them. docs/design/tables.md explains why a refresh converges.
+ */
+import { createHash } from 'node:crypto'
+import type { SourceRecord } from '../../../connector.ts'
+import type { Schema } from '../../../data/schema.ts'
+import type { Fields } from '../../../data/values.ts'
+import { ConfigError } from '../../../errors.ts'
+import type { CompactedTopics } from '../../../worker/compacted-topics.ts'
+import type { CaptureContext } from '../config.ts'
+import type { CapturedTable, Checkpoint, TableEvent, TextRow } from '../envelope.ts'
+import { tableTopic } from '../names.ts'
+import type { TableId } from '../table-filter.ts'
+import { checkDistinctTopics } from './validate.ts'
+
+const OFFSET_FIELD = 'ottla_tables'
+/** Matches no version of a table. */
+const STALE = ''
+
+export interface VersionedTable {
+  readonly name: TableId
+  /** Changes with the table's definition. */
+  readonly version: string
+}
+
+/** Blocks DDL on its table, but not writes. Closing the connection also releases it. */
+export interface TableScan {
+  readonly table: CapturedTable
+  /** The `source` field of the records. */
+  readonly source: Fields
+  /** Releases the table after the last page. */
+  readonly pages: AsyncIterable<readonly TextRow[]>
+}
+
+/** Belongs to one connection. */
+export interface TableSource {
+  /** How often to look for new versions. Infinity if the log reports DDL. */
+  readonly pollIntervalMs: number
+  /** Throws a ConfigError if a table cannot be captured completely. */
+  list(): Promise<readonly VersionedTable[]>
+  /** Resolves to a test of whether the stream has passed the current end of the log. */
+  barrier(): Promise<() => boolean>
+  /** Resolves once queries see every transaction that has been streamed. */
+  untilVisible(): Promise<void>
+  /** Resolves to null if the table no longer has this version. */
+  scan(table: VersionedTable): Promise<TableScan | null>
+}
+
+interface TopicState {
+  /** A digest of the key's encoding. */
+  readonly key?: string
+  /** A digest of the table version that all rows have. Absent until the first refresh completes. */
+  readonly version?: string
+}
+
+const digest = (value: unknown): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('base64url').slice(0, 11)
+
+/** Lives as long as the task. Its state is part of the offset, so a crash repeats whatever was not committed. */
+export class TableSync {
+  readonly #context: CaptureContext
+  readonly #topics: CompactedTopics
+  readonly #states: Map<string, TopicState>
+  readonly #preparedTopics = new Set<string>()
+  readonly #checkedKeySchemas = new WeakSet<Schema>()
+  #stored: Fields | null = null
+  #nextPollAtMs = 0
+  /** The tables to refresh once the stream has no more changes from their earlier versions. */
+  #pending: { readonly tables: readonly VersionedTable[]; readonly isReached: () => boolean } | null = null
+
+  constructor(context: CaptureContext, topics: CompactedTopics, offset: Fields | null) {
+    this.#context = context
+    this.#topics = topics
+    this.#states = new Map(JSON.parse((offset?.[OFFSET_FIELD] as string | undefined) ?? '[]') as [string, TopicState][])
+  }
+
+  /** The fields to add to each offset. */
+  get stored(): Fields {
+    this.#stored ??= { [OFFSET_FIELD]: JSON.stringify([...this.#states]) }
+    return this.#stored
+  }
+
+  /** Call for each new connection, before streaming. Throws a ConfigError for an unsuitable table or topic. */
+  async connect(source: TableSource): Promise<void> {
+    await this.#poll(source)
+  }
+
+  invalidateAll(): void {
+    for (const topic of this.#states.keys()) this.#invalidate(topic)
+  }
+
+  /** All earlier records must have been yielded to the worker. */
+  async apply({ event, name }: TableEvent): Promise<void> {
+    if (event === 'stale') {
+      if (name === null) this.invalidateAll()
+      else this.#invalidate(this.#topicOf(name))
+      this.#nextPollAtMs = 0
+      return
+    }
+    await this.#clear(this.#topicOf(name))
+  }
+
+  /** Throws a ConfigError if the record would not replace earlier records of its row. */
+  checkKey({ topic, keySchema }: SourceRecord): void {
+    if (keySchema === undefined) {
+      throw new ConfigError(`the table of topic ${topic} had no primary key when it was changed`)
+    }
+    if (this.#checkedKeySchemas.has(keySchema)) return
+    const key = digest([keySchema, this.#context.props['key.converter']])
+    if (key !== (this.#states.get(topic)?.key ?? key)) {
+      throw new ConfigError(
+        `the key of topic ${topic} has changed its columns, types or converter, so new records would not replace earlier ones. Set a new topic.prefix to capture the tables into new topics`,
+      )
+    }
+    this.#update(topic, { key })
+    this.#checkedKeySchemas.add(keySchema)
+  }
+
+  /** Call between batches. Yields the rows of outdated tables, and an empty batch whenever `stored` has changed. */
+  async *refresh(source: TableSource, checkpoint: () => Checkpoint): AsyncIterable<readonly SourceRecord[]> {
+    if (this.#pending === null && performance.now() >= this.#nextPollAtMs) await this.#poll(source)
+    if (this.#pending?.isReached() !== true) return
+    const { tables } = this.#pending
+    this.#pending = null
+    await source.untilVisible()
+    for (const table of tables) yield* this.#refreshTable(source, table, checkpoint)
+  }
+
+  async #poll(source: TableSource): Promise<void> {
+    const all = await source.list()
+    const topics = all.map(({ name }) => this.#topicOf(name))
+    checkDistinctTopics(
+      all.map(({ name }) => name.join('.')),
+      topics,
+    )
+    for (const topic of topics) await this.#prepare(topic)
+    // A table that is captured again later has missed changes.
+    const captured = new Set(topics)
+    for (const topic of this.#states.keys()) {
+      if (!captured.has(topic)) this.#invalidate(topic)
+    }
+    const tables = all.filter((table, index) => this.#states.get(topics[index]!)?.version !== this.#versionOf(table))
+    this.#pending = tables.length === 0 ? null : { tables, isReached: await source.barrier() }
+    this.#nextPollAtMs = performance.now() + source.pollIntervalMs
+  }
+
+  async *#refreshTable(
+    source: TableSource,
+    table: VersionedTable,
+    checkpoint: () => Checkpoint,
+  ): AsyncIterable<readonly SourceRecord[]> {
+    const topic = this.#topicOf(table.name)
+    const earlier = await this.#topics.written(topic)
+    const scan = await source.scan(table)
+    if (scan === null) {
+      this.#nextPollAtMs = 0
+      return
+    }
+    this.#context.logger.log('info', 'reading all rows of a table', { table: table.name.join('.') })
+    // Records of unknown origin may encode the same key differently. A later tombstone would delete the new row.
+    const isUnknown = this.#states.get(topic)?.version === undefined
+    if (isUnknown) await this.#topics.deleteKeys(topic, earlier)
+    for await (const rows of scan.pages) {
+      const records = rows.flatMap((after) =>
+        scan.table.records({ op: 'r', before: null, after, source: scan.source }, checkpoint()),
+      )
+      for (const record of records) this.checkKey(record)
+      yield records
+    }
+    if (!isUnknown) await this.#topics.deleteKeys(topic, earlier)
+    this.#update(topic, { version: this.#versionOf(table) })
+    yield []
+  }
+
+  async #clear(topic: string): Promise<void> {
+    await this.#prepare(topic)
+    await this.#topics.deleteKeys(topic, await this.#topics.written(topic))
+  }
+
+  async #prepare(topic: string): Promise<void> {
+    if (!this.#preparedTopics.has(topic)) await this.#topics.prepare(topic)
+    this.#preparedTopics.add(topic)
+  }
+
+  #invalidate(topic: string): void {
+    if (this.#states.get(topic)?.version !== undefined) this.#update(topic, { version: STALE })
+  }
+
+  #update(topic: string, change: TopicState): void {
+    this.#states.set(topic, { ...this.#states.get(topic), ...change })
+    this.#stored = null
+  }
+
+  /** Excluding or masking a column also changes every row. */
+  #versionOf({ version }: VersionedTable): string {
+    const { props } = this.#context
+    const rules = Object.keys(props)
+      .filter((name) => name.startsWith('column.'))
+      .sort()
+    return digest([version, rules.map((name) => [name, props[name]])])
+  }
+
+  #topicOf(name: TableId): string {
+    return tableTopic(this.#context.config, name)
+  }
+}

@@ -1,0 +1,46 @@
+/** Warns where Debezium's behaviour, which its configurations keep, loses or changes data. */
+import type { CaptureContext } from './config.ts'
+
+const MAX_LISTED_NAMES = 5
+const TABLE_MODE_ADVICE = 'Set ottla.table.mode=true if consumers keep a copy of the tables'
+
+/** Qualified column names. */
+export interface AffectedColumns {
+  readonly nullableWithDefault: readonly string[]
+  readonly toastable?: readonly string[]
+  readonly unloggedGenerated?: readonly string[]
+}
+
+/** A warning about `names`, or none if there are no names. */
+export function warningAbout(names: readonly string[], message: (list: string) => string): readonly string[] {
+  if (names.length === 0) return []
+  const rest = names.length - MAX_LISTED_NAMES
+  return [message(names.slice(0, MAX_LISTED_NAMES).join(', ') + (rest > 0 ? ` and ${rest} more` : ''))]
+}
+
+export function dataLossWarnings({ config, props }: CaptureContext, columns: AffectedColumns): readonly string[] {
+  if (config['ottla.table.mode']) return []
+  const { nullableWithDefault, toastable = [], unloggedGenerated = [] } = columns
+  const converterKeepsNull =
+    props['value.converter.replace.null.with.default'] === 'false' ||
+    props['value.converter.ignore.default.for.nullables'] === 'true'
+  const unwrapReplacesNull = Object.entries(props).some(
+    ([name, value]) =>
+      value.endsWith('ExtractNewRecordState') && props[name.replace(/type$/, 'replace.null.with.default')] !== 'false',
+  )
+  const unsent = config['skipped.operations'].includes('t') ? 'TRUNCATE and migrations' : 'migrations'
+  return [
+    `${unsent} such as ADD COLUMN with a default change rows without sending them. ${TABLE_MODE_ADVICE}`,
+    ...warningAbout(
+      converterKeepsNull && !unwrapReplacesNull ? [] : nullableWithDefault,
+      (list) =>
+        `NULL can be replaced with the column's default in ${list}. Set replace.null.with.default=false for JsonConverter and ExtractNewRecordState, and ignore.default.for.nullables=true for AvroConverter`,
+    ),
+    ...warningAbout(
+      toastable,
+      (list) =>
+        `updates contain a placeholder instead of large, unchanged values of ${list}. Set REPLICA IDENTITY FULL on their tables, or ottla.table.mode=true`,
+    ),
+    ...warningAbout(unloggedGenerated, (list) => `changes omit the generated columns ${list}. ${TABLE_MODE_ADVICE}`),
+  ]
+}
