@@ -178,3 +178,19 @@ groups:
         annotations:
           summary: "The source of the mirror {{ $labels.mirror }} has not responded for {{ $value | humanizeDuration }}"
           description: The source is down, it rejects the brokers, or the mirror is paused. `ottla mirror status NAME` shows the cause.
+
+      - alert: KafkaConnectSlotRetainsWal
+        expr: max by (connector, slot) (ottla_connect_slot_retained_bytes) > 5368709120
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The replication slot {{ $labels.slot }} retains {{ $value | humanize1024 }}B of WAL"
+          description: The database's disk can fill up. Check `ottla connect status NAME`, and look for long transactions.
+
+      - alert: KafkaConnectSlotInactive
+        expr: max by (connector, slot) (ottla_connect_slot_active) == 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The connector {{ $labels.connector }} is not reading its replication slot {{ $labels.slot }}"
+          description: PostgreSQL retains all new WAL meanwhile. Resume or repair the connector, or delete it and drop the slot.

@@ -1,4 +1,4 @@
-# Reads the metrics of Ottla on this machine. Write the addresses of your nodes into `targets`.
+# Reads the metrics of Ottla on this machine. Write the addresses of your nodes and Connect workers into `targets`.
 global:
   scrape_interval: 15s
 

@@ -33,8 +33,8 @@ function queries(): Map<string, string> {
     }
   }
   const all = [...found, ...alertQueries(readFileSync(ALERT_RULES, 'utf8'))]
-  // One broker has no followers. cluster-metrics.test.ts checks their lag.
-  return new Map(all.filter(([, query]) => !query.includes('ottla_follower_lag_records')))
+  // One broker has no followers. cluster-metrics.test.ts checks their lag, and pipelines/source-safety the slots.
+  return new Map(all.filter(([, query]) => !/ottla_follower_lag_records|ottla_connect_slot/.test(query)))
 }
 
 const dir = mkdtempSync(join(tmpdir(), 'interop-metrics-'))

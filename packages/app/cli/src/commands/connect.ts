@@ -3,6 +3,7 @@
 import type { Command } from 'commander'
 import { addClusterOptions } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
+import { fetchDiagnostics, printWarnings, slotAdvice } from '../client/connect-diagnostics.ts'
 import { addWorkerOptions, callWorker, connectClusters, type WorkerOptions } from '../client/connect-worker.ts'
 import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
 import { collect } from '../input/collect.ts'
@@ -103,16 +104,22 @@ function addStatusCommand(parent: Command): void {
     .addHelpText('after', '\nExample:\n  ottla connect status orders')
     .action(async (name: string, options: WorkerOptions & OutputOptions) => {
       const status = await callWorker(options, 'status', 'GET', `/connectors/${encodeURIComponent(name)}/status`)
+      const diagnostics = await fetchDiagnostics(name, options)
+      const { slot } = diagnostics
       const rows = [
-        { part: 'connector', ...status.connector },
+        { part: 'connector', ...status.connector, ...(slot === null ? {} : { slot }) },
         ...status.tasks.map((task) => ({ part: `task ${task.id}`, ...task })),
       ]
       printRows(rows, options.output, {
         PART: (row) => row.part,
         STATE: (row) => row.state,
         WORKER: (row) => row.worker_id,
+        ...(slot === null
+          ? {}
+          : { 'RETAINED WAL': (row) => ('slot' in row ? `${(slot.retainedBytes / 1024 ** 2).toFixed(1)} MiB` : null) }),
         ERROR: (row) => row.trace?.split('\n')[0] ?? null,
       })
+      printWarnings(diagnostics)
     })
 }
 
@@ -123,7 +130,11 @@ function addActionCommand(parent: Command, [name, done, description, method, pat
     .argument('<name>')
     .addHelpText('after', `\nExample:\n  ottla connect ${name} orders`)
     .action(async (connector: string, options: WorkerOptions) => {
-      await callWorker(options, 'accepted', method, `/connectors/${encodeURIComponent(connector)}${path}`)
-      print(`${done} ${connector}\n`)
+      const resource = `/connectors/${encodeURIComponent(connector)}`
+      // An unreadable config must not prevent the deletion.
+      const config =
+        method === 'DELETE' ? await callWorker(options, 'config', 'GET', `${resource}/config`).catch(() => ({})) : {}
+      await callWorker(options, 'accepted', method, resource + path)
+      print(`${done} ${connector}\n${slotAdvice(config)}`)
     })
 }

@@ -2,6 +2,7 @@
 
 import { isSecretName } from '@ottla/base'
 import type { ConfigInfo } from '@ottla/client/connect-rest'
+import { replicationSlotOf } from '@ottla/client/connect-rest'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Settings } from '../api-types.ts'
@@ -217,10 +218,13 @@ async function connectorPage(call: Call): Promise<ConnectorPage> {
     call.watcher.latest(),
   ])
   const expanded: ExpandedConnector = { status, info: { config } }
-  const [topics, positions] = await Promise.all([
+  const [topics, positions, diagnostics] = await Promise.all([
     fetchTopics(call, worker, expanded),
     fetchPositions(call, status.type),
+    // Apache Kafka's workers have no such endpoint.
+    worker.get('diagnostics', `${pathOf(call)}/diagnostics`, call.signal).catch(() => null),
   ])
+  const slot = replicationSlotOf(config)
   return {
     time: snapshot.time,
     connector: connectorRow(name, expanded, topics, snapshot, call.watcher),
@@ -232,6 +236,8 @@ async function connectorPage(call: Call): Promise<ConnectorPage> {
       trace: trace ?? null,
     })),
     positions,
+    slot: slot === null ? null : { ...slot, retainedBytes: diagnostics?.slot?.retainedBytes ?? null },
+    warnings: diagnostics?.warnings ?? [],
   }
 }
 

@@ -1,13 +1,13 @@
 /** One connector: its tasks, failures and offsets. */
 import type { ComponentChildren, VNode } from 'preact'
-import type { ConnectorPage, ConnectorPosition, ConnectorRow, ConnectorTaskRow } from '../../../src/api-types.ts'
+import type { ConnectorPage, ConnectorPosition, ConnectorTaskRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
 import { Duration } from '../../components/duration.tsx'
 import { ConnectorState } from '../../components/status.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Tabs } from '../../components/tabs.tsx'
 import { TopicLinks } from '../../components/topic-links.tsx'
-import { capitalize, formatCount, formatExact, formatRate } from '../../format.ts'
+import { capitalize, formatBytes, formatCount, formatExact, formatRate } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { navigate } from '../../state/route.ts'
@@ -17,9 +17,17 @@ import { ConnectFailure } from './failure.tsx'
 export function ConnectorTasks({ name }: { readonly name: string }): VNode {
   return (
     <ConnectorFrame name={name}>
-      {({ connector, parts, positions }) => (
+      {({ connector, parts, positions, warnings }) => (
         <>
           <Failures parts={parts} />
+          {warnings.length > 0 && (
+            <section aria-labelledby="warnings">
+              <h2 id="warnings">Warnings</h2>
+              {warnings.map((warning) => (
+                <p key={warning}>{capitalize(warning)}.</p>
+              ))}
+            </section>
+          )}
           <section aria-labelledby="tasks">
             <h2 id="tasks">Tasks</h2>
             <Table
@@ -112,9 +120,9 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
         <h1>{name}</h1>
         {data !== null && <ConnectorState of={data.connector} />}
         <span class="end" />
-        {data !== null && <Actions of={data.connector} />}
+        {data !== null && <Actions of={data} />}
       </div>
-      {data === null ? <p class="facts" /> : <Summary of={data.connector} />}
+      {data === null ? <p class="facts" /> : <Summary of={data} />}
       <Tabs
         label="Connector"
         tabs={[
@@ -133,9 +141,12 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
 }
 
 function Summary({
-  of: { group, type, kind, topics, perSecond, unread, lagMs },
+  of: {
+    connector: { group, type, kind, topics, perSecond, unread, lagMs },
+    slot,
+  },
 }: {
-  readonly of: ConnectorRow
+  readonly of: ConnectorPage
 }): VNode {
   return (
     <p class="facts">
@@ -146,6 +157,11 @@ function Summary({
       {perSecond !== null && (
         <span>
           <b>{formatRate(perSecond)}</b> records/s
+        </span>
+      )}
+      {slot !== null && slot.retainedBytes !== null && (
+        <span title={`Replication slot ${slot.name}`}>
+          retains <b>{formatBytes(slot.retainedBytes)}</b> of WAL
         </span>
       )}
       {unread !== null && (
@@ -164,7 +180,14 @@ function Summary({
   )
 }
 
-function Actions({ of: { name, status } }: { readonly of: ConnectorRow }): VNode {
+function Actions({
+  of: {
+    connector: { name, status },
+    slot,
+  },
+}: {
+  readonly of: ConnectorPage
+}): VNode {
   const path = `/api/connectors/${encodeURIComponent(name)}`
   const change = (action: string) => async (): Promise<void> => {
     await callApi(path, { method: 'POST', body: { do: action } })
@@ -178,6 +201,19 @@ function Actions({ of: { name, status } }: { readonly of: ConnectorRow }): VNode
     <span class="bar">
       <Action label="Delete" title={`Delete the connector ${name}`} run={remove}>
         <p>Its topics and records are kept. A new connector with the same name resumes from the same offsets.</p>
+        {slot !== null && (
+          <>
+            <p>
+              Its replication slot keeps retaining WAL, which can fill the database's disk. Afterwards, run in database{' '}
+              <b>{slot.database}</b>:
+            </p>
+            {slot.cleanup.map((statement) => (
+              <p key={statement}>
+                <code>{statement}</code>
+              </p>
+            ))}
+          </>
+        )}
       </Action>
       {isPausedOrStopped ? (
         <Action label="Resume" title={`Resume ${name}`} run={change('resume')}>
