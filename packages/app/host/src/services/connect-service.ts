@@ -38,7 +38,7 @@ export const DEV_CONNECT_PROPS: Readonly<Record<string, string>> = {
 
 export async function startConnect(options: ConnectServerOptions): Promise<LazyService> {
   const { host, port, tls, keepAlive } = options
-  return await LazyService.start({ host, port, tls, keepAlive, errorCode: 500 }, (address) =>
+  return await LazyService.start({ host, port, tls, keepAlive, errorCode: 500, forwardsMetrics: true }, (address) =>
     openConnect(options, address),
   )
 }
