@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { type Database, startDatabaseServer } from './databases.ts'
 import { Platform } from './platform.ts'
-import { passRetention } from './retention.ts'
+import { countLiveKeys, passRetention } from './retention.ts'
 import { TIMEOUT_MS } from './round.ts'
 
 /** `$t` stands for the table's name. Its columns `id` and `v` are compared. */
@@ -126,6 +126,21 @@ describe.each([
     await passRetention(platform, topics)
     const late = await createCopy('late')
     for (const table of tables) await expectEqual(late, table)
+  })
+
+  test('a polled table keeps its dates and bytes, also after retention', async () => {
+    const [type, bytes] = server === 'postgres' ? ['bytea', "'\\x00ff'"] : ['blob', "x'00ff'"]
+    await source.execute(
+      `CREATE TABLE polled (id int PRIMARY KEY, day date, token ${type}); INSERT INTO polled VALUES (1, '2024-02-29', ${bytes})`,
+    )
+    await copy.execute('CREATE TABLE polled (id int PRIMARY KEY, day date, token bytea)')
+    await platform.cli('connect', 'create', source.url, '--tables', 'polled')
+    await expect.poll(() => countLiveKeys(platform.kafka, 'app-polled'), { timeout: TIMEOUT_MS }).toBe(1)
+    await passRetention(platform, ['app-polled'])
+    await platform.cli('connect', 'create', copy.url, '--topics', 'app-polled', '--tables', 'polled')
+    await expect
+      .poll(() => copy.query('SELECT * FROM polled'), { timeout: TIMEOUT_MS })
+      .toEqual([['1', '2024-02-29', '\\x00ff']])
   })
 
   test('a different key stops the connector instead of duplicating rows', async () => {

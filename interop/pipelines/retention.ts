@@ -12,7 +12,7 @@ const SHORT_RETENTION = {
 }
 
 /**
- * Resolves when no superseded records remain, and the topics have their previous configs again. Tombstones stay,
+ * Resolves when no expired or old records remain, and the topics have their previous configs again. Tombstones stay,
  * because the cleaner removes them in a second pass, which needs new records.
  */
 export async function passRetention({ kafka }: Platform, topics: readonly string[]): Promise<void> {
@@ -27,7 +27,9 @@ export async function passRetention({ kafka }: Platform, topics: readonly string
 }
 
 async function isClean(kafka: Kafka, topic: string): Promise<boolean> {
-  return (await recordsByKey(kafka, topic)).every((records) => records.length === 1)
+  const [config] = await kafka.admin().configs.describe({ type: 'topic', name: topic }, { keys: ['cleanup.policy'] })
+  const keys = await recordsByKey(kafka, topic)
+  return config!.entries[0]!.value === 'compact' ? keys.every((records) => records.length === 1) : keys.length === 0
 }
 
 /** The number of records that remain once all tombstones have expired. */

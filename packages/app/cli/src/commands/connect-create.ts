@@ -105,7 +105,7 @@ async function createFromAddress(address: string, settings: Settings, options: C
   const formats = options.topics.length === 0 ? new Map() : await formatsOf(options.topics, options, settings)
   const { findRegistryUrl } = await import('../client/registry-address.ts')
   const changes = options.changes === true
-  const registryUrl = changes ? await findRegistryUrl(options) : undefined
+  const registryUrl = options.topics.length === 0 ? await findRegistryUrl(options) : undefined
   const found = await plansFor(address, { ...options, changes, formats, settings, registryUrl })
   // Overriding a converter also discards its derived settings.
   const isKept = ([name]: [string, string]): boolean => settings[/^\w+\.converter/.exec(name)?.[0] ?? ''] === undefined

@@ -4,7 +4,7 @@ import { ConfigError } from '../errors.ts'
 import { capturableTables } from './changes-checks.ts'
 import { planForChanges } from './changes-plan.ts'
 import { type DatabaseAddress, parseDatabaseAddress, withDatabase } from './database-address.ts'
-import { PLAIN_JSON_PROPS, type Plan, type PlanOptions, safeName, type TopicFormat } from './plan.ts'
+import { type Plan, type PlanOptions, safeName, type TopicFormat } from './plan.ts'
 import { chooseReadStrategy } from './read-strategy.ts'
 import { hasColumnTypes, rowFormatOf } from './rows.ts'
 import { selectTables } from './select-tables.ts'
@@ -17,19 +17,19 @@ export async function planForDatabase(address: string, options: PlanOptions): Pr
   return await withDatabase(location, async (database) => {
     const all = await listTables(database, location.kind)
     if (options.topics.length > 0) return await planForTopics(database, location, all, options)
-    if (!options.changes) return planForRows(location, selectTables(all, options.tables, location.name))
+    if (!options.changes) return planForRows(location, selectTables(all, options.tables, location.name), options)
     return [planForChanges(location, await capturableTables(database, location, all, options), options)]
   })
 }
 
 /** Tables that need the same settings share a connector. */
-function planForRows(location: DatabaseAddress, tables: readonly Table[]): readonly Plan[] {
+function planForRows(location: DatabaseAddress, tables: readonly Table[], options: PlanOptions): readonly Plan[] {
   const groups = new Map<
     string,
     { readonly tables: Table[]; readonly reading: ReturnType<typeof chooseReadStrategy> }
   >()
   for (const table of tables) {
-    const reading = chooseReadStrategy(table)
+    const reading = chooseReadStrategy(table, options)
     const id = JSON.stringify(reading)
     if (groups.has(id)) groups.get(id)!.tables.push(table)
     else groups.set(id, { tables: [table], reading })
@@ -48,7 +48,6 @@ function planForRows(location: DatabaseAddress, tables: readonly Table[]): reado
         'table.whitelist': group.map(({ name }) => name).join(','),
         'topic.prefix': prefix,
         ...reading.settings,
-        ...PLAIN_JSON_PROPS,
       },
     }
   })

@@ -5,6 +5,8 @@ import type { DatabaseAddress } from './database-address.ts'
 export interface TableColumn {
   readonly name: string
   readonly kind: 'whole number' | 'time' | 'other'
+  /** The database's name for the type. */
+  readonly type: string
   /** Whether the column is NOT NULL. */
   readonly isRequired: boolean
   readonly isKey: boolean
@@ -69,6 +71,7 @@ export async function listTables(database: Database, kind: DatabaseAddress['kind
     tables.set(name, table)
     table.columns.push({
       name: String(row['name']),
+      type: String(row['type']),
       kind: kindOf(String(row['type']), hasUtc, kind),
       isRequired: Boolean(row['required']),
       isKey: Boolean(row['key']),
