@@ -274,6 +274,7 @@ export const stages: readonly Stage[] = [
   interop('pipelines/capture', 150, { covers: CAPTURE }),
   interop('pipelines/generated', 150, { isNightly: true }),
   interop('pipelines/results', 70, { covers: ['packages/services/connect/src/discover/'] }),
+  interop('pipelines/pagila', 60, { isNightly: true }),
   interop('pipelines/source-safety', 45, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
   interop('console/console', 690, {
     covers: ['packages/services/console/'],

@@ -93,6 +93,11 @@ export const TIMESTAMP: ColumnType = type('timestamp', 'timestamp', 'datetime(6)
   '1969-12-31 23:59:59.999999',
   '9999-12-31 23:59:59.999999',
 ])
+export const TIMESTAMPTZ: ColumnType = type('timestamptz', 'timestamptz', 'timestamp(6)', [
+  '2024-03-31 01:30:00.000001',
+  '1970-01-01 00:00:01',
+  '2038-01-19 03:14:07.999999',
+])
 
 /** Run once in each PostgreSQL database. */
 export const POSTGRES_TYPE_DEFINITIONS = "CREATE TYPE mood AS ENUM ('ok', 'sad', 'very happy')"
@@ -130,11 +135,7 @@ export const COLUMN_TYPES: readonly ColumnType[] = [
   type('bytes', 'bytea', 'blob', ['6162', '', '00ff10', toasted('d')]),
   type('time', 'time', 'time(6)', ['12:34:56.789012', '00:00:00', '23:59:59.999999']),
   type('timestamp', 'timestamp(0)', 'datetime', ['2024-02-29 12:34:56', '1900-01-01 00:00:00']),
-  type('timestamptz', 'timestamptz', 'timestamp(6)', [
-    '2024-03-31 01:30:00.000001',
-    '1970-01-01 00:00:01',
-    '2038-01-19 03:14:07.999999',
-  ]),
+  TIMESTAMPTZ,
   type('json', 'jsonb', 'json', [
     '{"a": 1}',
     '[]',

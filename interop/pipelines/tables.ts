@@ -9,6 +9,7 @@ import {
   type Dialect,
   INT,
   TIMESTAMP,
+  TIMESTAMPTZ,
   UUID,
   VARCHAR,
 } from './column-types.ts'
@@ -53,6 +54,7 @@ const KEY_SHAPES: readonly Readonly<Record<string, ColumnType>>[] = [
   { created: TIMESTAMP },
   { day: DATE, 'Line No': INT },
   { price: DECIMAL },
+  { sensor: INT, measured: TIMESTAMPTZ },
 ]
 const ODD_NAMES = ['order', 'MixedCase', 'with space', 'größe', '2nd', 'a-b']
 

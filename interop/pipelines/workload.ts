@@ -32,7 +32,7 @@ function keyValue(type: ColumnType, number: number): string {
   if (type === UUID) return `123e4567-e89b-42d3-a456-426614${digits}`
   if (type === BIGINT && number % 3 === 0) return String(2n ** 53n + BigInt(number))
   if (type.kind === 'text') return `${['k', "o'k ", '東', ''][number % 4]}${number}`
-  if (type.kind === 'timestamp') return `2024-01-01 00:00:00.${digits}`
+  if (type.kind.startsWith('timestamp')) return `2024-01-01 00:00:00.${digits}`
   if (type.kind === 'date') return new Date(Date.UTC(1969, 11, 20 + number)).toISOString().slice(0, 10)
   return type.kind === 'decimal' ? `${number}.25` : String(number)
 }

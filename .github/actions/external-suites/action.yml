@@ -1,5 +1,5 @@
 name: External suites
-description: Checks out the test suites of KafkaJS, Karapace, ksqlDB and its tutorials, Strimzi's dashboards, and an earlier version of Ottla, and installs their dependencies.
+description: Checks out the test suites of KafkaJS, Karapace, ksqlDB and its tutorials, Strimzi's dashboards, the Pagila database, and an earlier version of Ottla, and installs their dependencies.
 runs:
   using: composite
   steps:
@@ -37,6 +37,12 @@ runs:
         persist-credentials: false
     - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       with:
+        repository: devrimgunduz/pagila
+        ref: fef9675714cfba1756df4719b5e36075a7ddf90e
+        path: suites/pagila
+        persist-credentials: false
+    - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+      with:
         ref: 62a1305bcd1383e182d03de43712f4d976dc56a5
         path: suites/previous
         persist-credentials: false
@@ -50,6 +56,7 @@ runs:
           echo "KSQL_CHECKOUT=$RUNNER_TEMP/suites/ksql"
           echo "TUTORIALS_CHECKOUT=$RUNNER_TEMP/suites/kafka-tutorials"
           echo "STRIMZI_CHECKOUT=$RUNNER_TEMP/suites/strimzi"
+          echo "PAGILA_CHECKOUT=$RUNNER_TEMP/suites/pagila"
           echo "PREVIOUS_CHECKOUT=$RUNNER_TEMP/suites/previous"
           echo "PYTHON=$RUNNER_TEMP/suites/python/bin/python"
         } >> "$GITHUB_ENV"

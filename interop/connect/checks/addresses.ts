@@ -48,8 +48,12 @@ export async function addressOfMySqlIsEnough(mySql: MariaDb, bootstrap: string):
   })
 }
 
+/** Without a registry, each key embeds its schema. */
 function keys(bootstrap: string, topic: string): () => Promise<string> {
-  return () => runOttla(['consume', topic, '-e', '-b', bootstrap, '-f', '%k\\n'])
+  return async () => {
+    const lines = await runOttla(['consume', topic, '-e', '-b', bootstrap, '-f', '%k\\n'])
+    return lines.replaceAll(/.+/g, (line) => JSON.stringify((JSON.parse(line) as { payload: unknown }).payload))
+  }
 }
 
 type Create = (...args: readonly string[]) => Promise<string>

@@ -83,7 +83,7 @@ export async function startDevServices(
   // With --http-port 0, the other services take any free port, too.
   const defaultPort = (port: number): number => (httpPort === 0 ? 0 : port)
   const registry: LazyService = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))
-  const connect = await start('connect', connectPort ?? defaultPort(CONNECT_PORT))
+  const connect = await start('connect', connectPort ?? defaultPort(CONNECT_PORT), { forwardsMetrics: true })
   const gateway = await start('gateway', gatewayPortOptions ?? defaultPort(GATEWAY_PORT), gatewayOptions)
   const sql = await start('sql', sqlPort ?? defaultPort(SQL_PORT), SQL_PORT_OPTIONS)
   const services: DevServices = { registry, gateway, connect, sql, audit: null }

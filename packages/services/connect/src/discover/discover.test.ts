@@ -55,14 +55,17 @@ it('tables of a database with the same kind of key share a connector', async () 
 
 it('uses a last-modified column only if it covers every row', () => {
   const column = (name: string, kind: TableColumn['kind'], isRequired = true): TableColumn => ({
+    type: kind,
     name,
     kind,
     isRequired,
     isKey: name === 'id',
   })
   const settingsFor = (...columns: TableColumn[]): object =>
-    chooseReadStrategy({ name: 'orders', isReadable: true, columns: [column('id', 'whole number'), ...columns] })
-      .settings
+    chooseReadStrategy(
+      { name: 'orders', isReadable: true, columns: [column('id', 'whole number'), ...columns] },
+      NOTHING,
+    ).settings
   const both = { mode: 'timestamp+incrementing', 'incrementing.column.name': 'id' }
   expect(settingsFor(column('updated_at', 'time'))).toMatchObject({ ...both, 'timestamp.column.name': 'updated_at' })
   const mayBeNull = column('lastModifiedDate', 'time', false)

@@ -68,7 +68,7 @@ export class MySqlTableSource implements TableSource {
       return isAtOrAfter(committed, { file, position: gtid === '' ? 0 : position + 1 })
     }
     if (this.#catalog.server.resumesByGtid) {
-      const [row] = await this.#database.query('SELECT GTID_SUBSET(?, @@global.gtid_executed) AS visible', [
+      const [row] = await this.#database.query('SELECT GTID_SUBSET($1, @@global.gtid_executed) AS visible', [
         `${gtids},${gtid}`,
       ])
       return Number(row!['visible']) === 1

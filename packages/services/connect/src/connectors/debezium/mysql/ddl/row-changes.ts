@@ -7,7 +7,9 @@ const INDEX_STATEMENT =
 
 /** Whose rows a DDL statement may change without row events. It errs towards too many, which only costs a refresh. */
 export function unloggedRowChanges({ sql, mode }: Statement): 'none' | 'own tables' | 'any table' {
-  const words = Array.from(flatTokens(sql, mode), ({ text }) => text.toUpperCase()).join(' ')
+  const words = Array.from(flatTokens(sql, mode), ({ kind, text }) =>
+    kind === 'word' || kind === 'symbol' ? text.toUpperCase() : '?',
+  ).join(' ')
   if (words.includes(' EXCHANGE PARTITION ')) return 'any table'
   return INDEX_STATEMENT.test(words) && TokenCursor.partsOf(sql, mode).length === 1 ? 'none' : 'own tables'
 }
