@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util'
 import { audit } from './audit.ts'
 import { compactedPerSecond } from './compaction.ts'
 import { compressed } from './compressed.ts'
-import { connect as measureConnect } from './connect.ts'
+import { jdbcSinks, connect as measureConnect } from './connect.ts'
 import { manyConnections } from './connections.ts'
 import { largeGroups, transactions } from './coordinators.ts'
 import { failover } from './failover.ts'
@@ -53,6 +53,7 @@ async function allRows(): Promise<void> {
   if (wanted('partitions')) rows.push(...(await manyPartitions(work, PAIRS)))
   if (wanted('compaction')) rows.push(...(await compaction()))
   if (wanted('connect')) await measureConnect(work, PAIRS, options.out)
+  if (wanted('jdbc')) await jdbcSinks(work, PAIRS, options.out)
   if (wanted('failover')) rows.push(await failover(work, PAIRS))
   if (wanted('replication')) rows.push(await leaderFailover(work, PAIRS, drive))
   mkdirSync(join(options.out, '..'), { recursive: true })

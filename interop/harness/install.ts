@@ -234,6 +234,7 @@ const INSTALLERS = {
   'java-client': (): void => maven('clients-4.4.0', 'Driver', 'Estate'),
   'java-client-2.8.2': (): void => maven('clients-2.8.2', 'Driver'),
   debezium: (): void => maven('debezium-3.7.1'),
+  'debezium-jdbc': (): void => maven('debezium-jdbc-3.5.0'),
   'debezium-mysql': (): void => maven('debezium-mysql-3.7.1'),
   'mongo-kafka': (): void => maven('mongo-kafka-2.0.1'),
   flink: (): void => maven('flink', 'FlinkJob'),
