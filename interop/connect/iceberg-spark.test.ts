@@ -77,3 +77,39 @@ test('Spark reads all types and merged manifests, and the sink goes on after its
   )
   expect(numbers).toEqual([1, 3, 4, 5, 6, 7, 8, 9])
 })
+
+test('Spark reads upserted rows, and later upserts find them in its files and in an old partition spec', async () => {
+  let sent = 0
+  const apply = async (changes: Readonly<Record<string, number | null>>): Promise<void> => {
+    const records = Object.entries(changes).map(([key, n]) => ({
+      key,
+      value: n === null ? null : JSON.stringify({ name: key, n }),
+    }))
+    await stage.kafka.producer().sendBatch('stock', records)
+    sent += records.length
+    await hasCommitted('stock', sent)
+  }
+  await create(worker, 'stock', {
+    ...sink('stock'),
+    ...PLAIN_JSON,
+    'iceberg.tables.upsert-mode-enabled': 'true',
+    'iceberg.tables.default-id-columns': 'name',
+    'iceberg.tables.default-partition-by': 'truncate(n, 10)',
+  })
+  await apply({ a: 1, b: 2, c: 3, d: 4, e: 5, f: 20 })
+  await apply({ a: 11, f: null })
+  await apply({ b: null })
+  const select = 'SELECT sort_array(collect_list(concat(name, n))) AS stock FROM lake.shop.stock'
+  const [before] = await spark([
+    select,
+    "CALL lake.system.rewrite_data_files(table => 'shop.stock', options => map('rewrite-all', 'true'))",
+  ])
+  expect(before).toEqual([{ stock: ['a11', 'c3', 'd4', 'e5'] }])
+  await lake.python('catalog.load_table("shop.stock").update_spec().add_identity("name").commit()')
+  await apply({ a: null, c: 33 })
+  await apply({ d: null, b: 7 })
+  expect(await spark([select])).toEqual([[{ stock: ['b7', 'c33', 'e5'] }]])
+  expect(
+    await lake.python('result = sorted(catalog.load_table("shop.stock").scan().to_arrow()["n"].to_pylist())'),
+  ).toEqual([5, 7, 33])
+})

@@ -296,3 +296,26 @@ test('rare values are copied byte for byte, and only bad documents are dropped',
   await createConnector(worker, 'to-view', { ...sink, collection: 'view' })
   await untilShown(worker, 'to-view/status', 'FAILED')
 })
+
+test('the plan for a table or a captured collection applies updates and deletes', async () => {
+  const worker = await startWorker('ottla', 'tables', broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  await kafka.admin().topics.create({ name: 'revenue', partitions: 1, configs: { 'cleanup.policy': 'compact' } })
+  await kafka.producer().sendBatch('revenue', [
+    { key: 'Chile', value: '{"total":1}' },
+    { key: 'Italy', value: '{"total":2}' },
+    { key: 'Chile', value: null },
+    { key: 'Italy', value: '{"total":3}' },
+  ])
+  const carts = collection('shop', 'carts')
+  await carts.insertMany([{ _id: 1 }, { _id: 2 }])
+  const cluster = ['-u', worker.url, '-b', broker.bootstrap]
+  await runOttla(['connect', 'create', `${mongo.uri}/shop`, '--tables', 'carts', ...cluster])
+  await runOttla(['consume', 'shop.carts', '-c', '2', '-b', broker.bootstrap])
+  await runOttla(['connect', 'create', `${mongo.uri}/mart`, '--topics', 'revenue,shop.carts', ...cluster])
+  await expect
+    .poll(() => collection('mart', 'revenue').find().toArray(), { timeout: 60_000 })
+    .toEqual([{ _id: { key: 'Italy' }, key: 'Italy', total: 3 }])
+  await carts.deleteOne({ _id: 1 })
+  await untilEqual(carts, collection('mart', 'shop.carts'), worker)
+})

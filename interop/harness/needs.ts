@@ -98,7 +98,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'operations/publishing': ['podman', 'helm', 'osv-scanner', 'docker-registry', 'npm-release'],
   'operations/share-tools': ['kafka'],
   'pipelines/capture': ['postgresql', 'mariadb', 'mysql'],
-  'pipelines/generated': ['postgresql', 'mariadb'],
+  'pipelines/generated': ['postgresql', 'mariadb', 'seaweedfs', 'python-iceberg', 'opensearch'],
   'pipelines/results': ['postgresql', 'mariadb'],
   'pipelines/pagila': ['postgresql'],
   'pipelines/source-safety': ['postgresql', 'mariadb', 'prometheus'],
