@@ -17,9 +17,16 @@ export async function startNewTablesTarget(): Promise<Target> {
         difference: async () => {
           // A table or column appears with the first record that has it. Until then, the source must have no values.
           const present = await copy.query(
-            `SELECT column_name FROM information_schema.columns WHERE table_schema IN ('public', '${id}') AND table_name = '${table.name}'`,
+            `SELECT column_name, data_type FROM information_schema.columns WHERE table_schema IN ('public', '${id}') AND table_name = '${table.name}'`,
           )
-          const columns = table.columns.filter(({ name }) => present.flat().includes(name))
+          const columns = table.columns.filter(({ name }) => present.some(([column]) => column === name))
+          const untyped = columns.find(
+            ({ name, type }) =>
+              type.kind !== 'text' &&
+              type.kind !== 'json' &&
+              present.some(([column, dataType]) => column === name && /text|char/.test(dataType!)),
+          )
+          if (untyped !== undefined) return `${untyped.name} (${untyped.type.kind}) is stored as text`
           const stored = columns.length === 0 ? [] : await readTable(copy, { ...table, columns })
           const rows = stored.map((row) => table.columns.map((column) => row[columns.indexOf(column)] ?? null))
           return compareRows(table.columns, table.key, await readTable(source, table), rows)

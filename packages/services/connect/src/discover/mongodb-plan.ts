@@ -4,7 +4,7 @@ import { createClient, loadDriver, parseUri } from '../connectors/mongodb/connec
 import { listCollections, NO_REPLICA_SET_CODE } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, type Plan, type PlanOptions, safeName, textConverterProps } from './plan.ts'
-import { describeRows, rowFormatOf, rowProps } from './rows.ts'
+import { describeRows, keyColumnsOf, rowFormatOf, rowProps } from './rows.ts'
 import { selectTables } from './select-tables.ts'
 import { COMPACTED_TOPIC_PROPS } from './source-topics.ts'
 import type { WriteStrategy } from './write-strategy.ts'
@@ -81,8 +81,14 @@ function chooseDocumentStrategy(topic: string, options: PlanOptions): WriteStrat
       settings: { ...textConverterProps(format), ...idFromOffset, 'delete.on.null.values': String(isCollection) },
     }
   }
+  const isKeyedById = keyColumnsOf(rows).join() === '_id'
+  if (rows.kind === 'table' && rows.valueFields.includes('_id') && !rows.keyFields.includes('_id')) {
+    throw new ConfigError(
+      `cannot copy topic ${topic}: its key would overwrite its column _id. Rename the column in a query`,
+    )
+  }
   const idFromKey = {
-    'document.id.strategy': `${strategies}.FullKeyStrategy`,
+    'document.id.strategy': `${strategies}.${isKeyedById ? 'ProvidedInKey' : 'FullKey'}Strategy`,
     'document.id.strategy.overwrite.existing': 'true',
     'delete.on.null.values': 'true',
   }

@@ -43,6 +43,9 @@ export function chooseRowStrategy(table: TargetTable, given: TopicFormat): Write
     ...(isTable ? checkOtherKeys(table, format) : []),
     ...(isNew ? ['The first row creates the table'] : []),
     ...(omitted.length > 0 ? [`Left out, because they have no column: ${omitted.join(', ')}`] : []),
+    ...(!isNew && hasColumnTypes(format)
+      ? ['The sink adds and widens columns as needed, unless auto.evolve=false']
+      : []),
   ]
   const settings = {
     ...(isTable && { 'insert.mode': 'upsert', 'pk.mode': 'record_key', 'delete.enabled': 'true' }),

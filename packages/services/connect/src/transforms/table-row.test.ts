@@ -66,3 +66,10 @@ it.each<[Schema, unknown, unknown]>([
 ])('converts %j to text', (schema, value, column) => {
   expect(transform(KEY, typed(schema, value), { 'logical.types': 'text' }).value.value).toEqual({ id: 1, column })
 })
+
+it.each(['keep', 'text'])('matches a variable-scale key with its fixed-scale column (logical.types=%s)', (types) => {
+  const key = typed(debezium('struct', 'data.VariableScaleDecimal'), { scale: 2, value: Buffer.of(50) })
+  expect(transform(key, typed(decimalSchema(3), '0.500'), { 'logical.types': types }).value.value).toEqual({
+    column: '0.500',
+  })
+})

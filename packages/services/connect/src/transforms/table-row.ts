@@ -4,13 +4,14 @@
  */
 import { createHash } from 'node:crypto'
 import { Decimal } from '@ottla/base'
+import { VARIABLE_SCALE_DECIMAL } from '@ottla/schema/type-mapping'
 import { list, string } from '../config/key.ts'
 import { type Config, readConfig } from '../config/read.ts'
 import { parseSchemaSetting } from '../converters/json-schema.ts'
 import { fromJson } from '../converters/json-value.ts'
 import { textOf } from '../converters/simple.ts'
 import { plainDecimal } from '../data/decimal.ts'
-import { type Conversion, textConversion } from '../data/logical-text.ts'
+import { type Conversion, formatVariableDecimal, TextType, textConversion } from '../data/logical-text.ts'
 import {
   type Data,
   type Field,
@@ -249,12 +250,14 @@ function mergeKey(keyCells: readonly Cell[], cells: readonly Cell[]): Cell[] {
   return [...onlyInKey, ...cells]
 }
 
-/** Unaffected by widening the column. */
+/** Unaffected by widening the column. A decimal may have a variable scale in the key, and a fixed one in the value. */
 function canonicalText({ schema, value }: Cell): string | null {
   if (value === null) return null
-  return schema?.name === LogicalType.decimal
-    ? plainDecimal(Decimal.of(value as string).trimmed())
-    : textOf(schema, value)
+  const isVariable = schema?.name === VARIABLE_SCALE_DECIMAL
+  if (!isVariable && schema?.name !== LogicalType.decimal && schema?.name !== TextType.decimal) {
+    return textOf(schema, value)
+  }
+  return plainDecimal(Decimal.of(isVariable ? formatVariableDecimal(value) : (value as string)).trimmed())
 }
 
 function idOf(keyCells: readonly Cell[]): string {

@@ -1,6 +1,6 @@
 /** Writes records into tables. Accepts the settings of Confluent's JDBC sink. */
 import { type Connector, type SinkRecord, sinkConnector } from '../../connector.ts'
-import { LogicalType, timestampSchema } from '../../data/schema.ts'
+import { findField, LogicalType, timestampSchema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
 import { floorDiv, parseEpochMicros } from '../debezium/times.ts'
 import { SqlType } from './database.ts'
@@ -54,7 +54,7 @@ function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkR
   const usesDefaults = config['replace.null.with.default']
   const converted = (cell: Cell): Cell => withTime(config, zone, config['ottla.replica'] ? plainCell(cell) : cell)
   const rule = { mode: config['pk.mode'], names: config['pk.fields'], prefix: 'pk', usesDefaults }
-  const keys = keyCellsOf(rule, record).map(converted)
+  const keys = keyCellsOf(rule, record).map((cell) => withColumnScale(converted(cell), record))
   const row = {
     table: tableNameOf(config, record.topic),
     keys,
@@ -70,6 +70,15 @@ function rowOf(config: SinkConfig, zone: DatabaseZone, given: SinkRecord): SinkR
     record.value,
     includedFields,
   )
+}
+
+/** A captured key has a variable scale, for which MySQL has no type. The value declares the column's real scale. */
+function withColumnScale(key: Cell, { valueSchema }: SinkRecord): Cell {
+  if (key.schema?.name !== SqlType.decimal || valueSchema === null) return key
+  const declared = findField(valueSchema, key.column)?.schema
+  return declared?.name === LogicalType.decimal
+    ? { ...key, schema: { ...declared, optional: key.schema.optional === true } }
+    : key
 }
 
 function tableNameOf(config: SinkConfig, topic: string): string {
