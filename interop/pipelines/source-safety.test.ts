@@ -1,6 +1,6 @@
 // Change data capture must not harm its source, and must refuse tables that it cannot capture completely.
 import { readFileSync } from 'node:fs'
-import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import { stopChild } from '../harness/process.ts'
 import { ALERT_RULES, startPrometheus } from '../harness/prometheus.ts'
 import { alertQueries } from '../operations/dashboard-queries.ts'
@@ -128,4 +128,48 @@ test('a stopped connector reports its retained WAL, and deleting it prints state
   const output = await platform.cli('connect', 'delete', 'orders')
   for (const [statement] of output.matchAll(/^ {2}.*;$/gm)) await database.execute(statement)
   expect([await slots(), await published(database)]).toEqual([[], []])
+})
+
+/** Creates a table `orders` with a composite key, and resolves to its topic. */
+async function createOrders(database: Database, count: number): Promise<string> {
+  const isPostgres = database.dialect === 'postgres'
+  await database.execute(`CREATE TABLE orders (id int, shop varchar(9), PRIMARY KEY (shop, id));
+    INSERT INTO orders SELECT seq, concat('s', seq % 3) FROM ${isPostgres ? `generate_series(1, ${count}) seq` : `seq_1_to_${count}`}`)
+  return `${database.name}.${isPostgres ? 'public' : database.name}.orders`
+}
+
+const endOffsetOf = async (topic: string): Promise<number> =>
+  (await platform.kafka.admin().offsets.list(topic, 'end'))[0]!.offset
+
+describe.each([
+  { dialect: 'postgres', server: postgres, lockTimeout: "SET lock_timeout = '5s'" },
+  { dialect: 'mariadb', server: mariaDb, lockTimeout: 'SET lock_wait_timeout = 5' },
+])('$dialect', ({ dialect, server, lockTimeout }) => {
+  // A migration that waits for a lock also blocks every later query on its table.
+  test('a snapshot that Kafka holds up does not block a migration', async () => {
+    await using database = await server.createDatabase(`locks_${dialect}`)
+    const topic = await createOrders(database, 200_000)
+    const slowly = [
+      'producer.override.linger.ms=1000',
+      'producer.override.buffer.memory=100000',
+      'snapshot.fetch.size=2',
+    ]
+    await capture(database, 'orders', '--name', database.name, ...slowly)
+    onTestFinished(async () => void (await platform.cli('connect', 'delete', database.name)))
+    await expect.poll(() => endOffsetOf(topic), POLL).toBeGreaterThan(0)
+    await database.execute(`${lockTimeout}; ALTER TABLE orders ADD COLUMN note text`)
+    expect(await endOffsetOf(topic)).toBeLessThan(200_000)
+  })
+
+  test('a deleted topic is filled again, and added partitions stop the connector', async () => {
+    await using database = await server.createDatabase(`topics_${dialect}`)
+    const topic = await createOrders(database, 100)
+    const { topics } = platform.kafka.admin()
+    await capture(database, 'orders', 'snapshot.fetch.size=7')
+    await expect.poll(() => endOffsetOf(topic), POLL).toBe(100)
+    await topics.delete(topic)
+    await expect.poll(() => endOffsetOf(topic), POLL).toBe(100)
+    await topics.addPartitions(topic, 2)
+    await expect.poll(failures, POLL).toContain(`${topic} has grown from 1 to 2 partitions`)
+  })
 })

@@ -1,7 +1,15 @@
 /** Lets a source delete the keys of its compacted topics without knowing them. */
 import { crc32 } from 'node:zlib'
 import { type Clock, sleep } from '@ottla/base'
-import { type ConsumerRecord, KafkaError, type OffsetRange, type ProducerRecord, readRanges } from '@ottla/client'
+import {
+  type ConsumerRecord,
+  KafkaError,
+  type OffsetRange,
+  type ProducerRecord,
+  partial,
+  readRanges,
+  type TopicInfo,
+} from '@ottla/client'
 import { ConfigError } from '../errors.ts'
 import type { Task } from './task.ts'
 import type { TaskClients } from './task-clients.ts'
@@ -43,6 +51,19 @@ export class CompactedTopics {
     throw new ConfigError(
       `topic ${topic} has cleanup.policy=${policy}, so unchanged rows would expire. Set cleanup.policy=compact on the topic`,
     )
+  }
+
+  /** Creates those of the topics that have been deleted. */
+  async describe(names: readonly string[]): Promise<readonly TopicInfo[]> {
+    if (names.length === 0) return []
+    const { topics } = this.#writer.clients.admin()
+    return await this.#retrying(async () => {
+      const { succeeded } = await partial(topics.describe(names))
+      if (succeeded.length === names.length) return succeeded
+      const existing = new Set(succeeded.map(({ name }) => name))
+      for (const name of names.filter((topic) => !existing.has(topic))) await this.#writer.prepare(name)
+      return await topics.describe(names)
+    })
   }
 
   /** The offsets of all records that the source has yielded so far. */

@@ -4,12 +4,13 @@ import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
 import type { Records } from '../change-stream.ts'
 import type { CapturedTable, TextRow } from '../envelope.ts'
-import type { SnapshotDatabase } from '../snapshot/chunks.ts'
+import type { SnapshotDatabase, SnapshotTable } from '../snapshot/chunks.ts'
 import { columnReorderer, snapshotPlan, withSnapshotMarkers } from '../snapshot/plan.ts'
+import type { TableId } from '../table-filter.ts'
 import type { CurrentTable, MySqlCatalog } from './catalog.ts'
 import { formatSqlLiteral, selectExpression } from './columns.ts'
 import type { MySqlConfig } from './config.ts'
-import type { MySqlColumn } from './ddl/table.ts'
+import type { MySqlColumn, TableDefinition } from './ddl/table.ts'
 import { type MySqlPosition, mySqlOffsetOf } from './position.ts'
 import { endOfLog } from './server.ts'
 import type { MySqlTables } from './tables.ts'
@@ -72,7 +73,7 @@ async function acquireReadLock(database: MySql): Promise<void> {
   }
 }
 
-export async function* readRows(
+async function* readRows(
   database: MySql,
   config: MySqlConfig,
   tables: MySqlTables,
@@ -123,16 +124,7 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
         return REPORTED_TYPES[type] === column.type ? { ...column, type } : column
       }
       const columns = current.definition.columns.map(asLogged)
-      return {
-        captured: tables.captured(name, { ...current.definition, columns }),
-        from: name.map(quoteIdentifier).join('.'),
-        source: { db: name[0], table: name[1], query: null },
-        columns: columns.map((column) => ({
-          name: column.name,
-          selected: selectExpression(column),
-          literal: (text) => formatSqlLiteral(column, text),
-        })),
-      }
+      return snapshotTable(tables, name, { ...current.definition, columns })
     },
     rows: async (sql) => {
       const all: TextRow[] = []
@@ -141,5 +133,18 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
     },
     execute: async (sql) => void (await database.query(sql)),
     isRetriable: (error) => database.failure(error) === 'transient',
+  }
+}
+
+export function snapshotTable(tables: MySqlTables, name: TableId, definition: TableDefinition): SnapshotTable {
+  return {
+    captured: tables.captured(name, definition),
+    from: name.map(quoteIdentifier).join('.'),
+    source: { db: name[0], table: name[1], query: null },
+    columns: definition.columns.map((column) => ({
+      name: column.name,
+      selected: selectExpression(column),
+      literal: (text) => formatSqlLiteral(column, text),
+    })),
   }
 }

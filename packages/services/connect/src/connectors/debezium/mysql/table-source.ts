@@ -3,7 +3,7 @@ import { RetriableError } from '../../../errors.ts'
 import { pause } from '../../../timers.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
-import type { TextRow } from '../envelope.ts'
+import { ChunkReader } from '../snapshot/chunks.ts'
 import type { TableScan, TableSource, VersionedTable } from '../table-mode/table-sync.ts'
 import { refuseTables } from '../table-mode/validate.ts'
 import { type CurrentTable, ignoreMissingTable, type MySqlCatalog } from './catalog.ts'
@@ -11,7 +11,7 @@ import type { MySqlConfig } from './config.ts'
 import type { MySqlLog } from './log.ts'
 import { isAtOrAfter } from './position.ts'
 import { endOfLog } from './server.ts'
-import { readRows } from './snapshot.ts'
+import { snapshotDatabase, snapshotTable } from './snapshot.ts'
 import { mySqlTableProblems } from './table-checks.ts'
 import type { MySqlTables } from './tables.ts'
 
@@ -78,19 +78,21 @@ export class MySqlTableSource implements TableSource {
     return true
   }
 
-  async scan({ name, version }: VersionedTable): Promise<TableScan | null> {
+  async withLock<T>({ name, version }: VersionedTable, read: () => Promise<T>): Promise<T | null> {
     const database = this.#database
     await database.query('SET TRANSACTION ISOLATION LEVEL READ COMMITTED')
     await database.query('START TRANSACTION')
     // Holds the metadata lock until the commit.
     await database.query(`SELECT 1 FROM ${name.map(quoteIdentifier).join('.')} LIMIT 0`).catch(ignoreMissingTable)
     const current = await this.#catalog.table(name)
-    if (current === null || versionOf(current) !== version) {
-      await database.query('COMMIT')
-      return null
-    }
+    const result = current !== null && versionOf(current) === version ? await read() : null
+    await database.query('COMMIT')
+    return result
+  }
+
+  async scan({ name }: VersionedTable): Promise<TableScan> {
     // The server reports some types differently than the logged DDL, and the schema should match that of the changes.
-    const definition = this.#tables.history.get(name) ?? current.definition
+    const definition = this.#tables.history.get(name) ?? (await this.#catalog.table(name))!.definition
     const source = this.#tables.source(name, {
       ...this.#log.position,
       snapshot: 'true',
@@ -100,13 +102,8 @@ export class MySqlTableSource implements TableSource {
       gtid: null,
       query: null,
     })
-    return { table: this.#tables.captured(name, definition), source, pages: this.#pages({ ...current, definition }) }
-  }
-
-  async *#pages(table: CurrentTable): AsyncIterable<readonly TextRow[]> {
-    for await (const rows of readRows(this.#database, this.#config, this.#tables, [table])) {
-      yield rows.map(({ values }) => values)
-    }
-    await this.#database.query('COMMIT')
+    const table = snapshotTable(this.#tables, name, definition)
+    const reader = new ChunkReader(snapshotDatabase(this.#database, this.#catalog, this.#tables), table, '', '')
+    return { table: table.captured, source, reader }
   }
 }

@@ -4,7 +4,7 @@ import { exactNumber } from '../../../converters/simple.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import { classifyError } from '../../jdbc/postgres-errors.ts'
 import type { TextRow } from '../envelope.ts'
-import type { SnapshotDatabase } from '../snapshot/chunks.ts'
+import type { SnapshotDatabase, SnapshotTable } from '../snapshot/chunks.ts'
 import { columnReorderer, snapshotPlan, withSnapshotMarkers } from '../snapshot/plan.ts'
 import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
@@ -79,12 +79,12 @@ async function* readRows(
 }
 
 /** Yields pages of at most `size` rows. Must run in a transaction. */
-export async function* readTable(
+async function* readTable(
   connection: PostgresConnection,
   listed: ListedTable,
   table: PostgresTable,
   size: number,
-  customQuery: string | null = null,
+  customQuery: string | null,
 ): AsyncIterable<readonly TextRow[]> {
   const { columns } = table.captured.layout
   // The user may lack permission to read excluded columns.
@@ -118,19 +118,21 @@ export function snapshotDatabase(connection: PostgresConnection, tables: Postgre
       listed = (await tables.list()).filter(({ isPublished }) => isPublished)
       return listed.map(({ schema, table }) => [schema, table])
     },
-    table: async ([schema, table]) => {
-      const { captured, columns } = await tables.current({ schema, table })
-      const from = fromClause(listed.find((candidate) => candidate.schema === schema && candidate.table === table)!)
-      return {
-        captured,
-        from,
-        source: { schema, table },
-        columns: columns.map((name) => ({ name, selected: quoteIdentifier(name), literal: quoteLiteral })),
-      }
-    },
+    table: ([schema, table]) =>
+      snapshotTable(tables, listed.find((candidate) => candidate.schema === schema && candidate.table === table)!),
     rows: async (sql) => (await connection.texts(sql)).rows,
     execute: async (sql) => void (await connection.query(sql)),
     isRetriable: (error) => classifyError(error) === 'transient',
     comparesRows: true,
+  }
+}
+
+export async function snapshotTable(tables: PostgresTables, listed: ListedTable): Promise<SnapshotTable> {
+  const { captured, columns } = await tables.current(listed)
+  return {
+    captured,
+    from: fromClause(listed),
+    source: { schema: listed.schema, table: listed.table },
+    columns: columns.map((name) => ({ name, selected: quoteIdentifier(name), literal: quoteLiteral })),
   }
 }

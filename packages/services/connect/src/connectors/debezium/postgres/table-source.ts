@@ -1,23 +1,23 @@
 /** Reads PostgreSQL tables for table mode. The log has no DDL, so the catalog is polled for it. */
 import { ConfigError } from '../../../errors.ts'
-import type { TextRow } from '../envelope.ts'
+import { ChunkReader } from '../snapshot/chunks.ts'
 import type { TableScan, TableSource, VersionedTable } from '../table-mode/table-sync.ts'
 import { refuseTables } from '../table-mode/validate.ts'
 import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import { distinctTables, preparePublication } from './publication.ts'
 import { parseLsn } from './replication.ts'
-import { fromClause, readTable } from './snapshot.ts'
+import { fromClause, snapshotDatabase, snapshotTable } from './snapshot.ts'
 import { sourceInfoOf } from './source-info.ts'
 import { oidArray, postgresTableProblems, TABLE_TREE } from './table-checks.ts'
-import { type ListedTable, type PostgresTable, type PostgresTables, retryIfAltered } from './tables.ts'
+import { type ListedTable, type PostgresTables, retryIfAltered } from './tables.ts'
 
-/** A rewrite, such as ALTER TYPE ... USING, gives a table a new file. So does truncating one of its partitions. */
-const VERSION = `md5(concat(
-  ARRAY(SELECT (oid, relfilenode) FROM pg_class WHERE oid = ANY (${TABLE_TREE}) ORDER BY oid),
+const COLUMNS_VERSION = `md5(concat(c.oid::regclass,
   ARRAY(SELECT (attname, atttypid, atttypmod,
       ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid IN (t.oid, t.typelem, t.typbasetype) ORDER BY oid))
     FROM pg_attribute LEFT JOIN pg_type t ON t.oid = atttypid WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum)))`
+/** A rewrite, such as ALTER TYPE ... USING, gives a table a new file. So does truncating one of its partitions. */
+const VERSION = `${COLUMNS_VERSION} || md5(ARRAY(SELECT (oid, relfilenode) FROM pg_class WHERE oid = ANY (${TABLE_TREE}) ORDER BY oid)::text)`
 
 /** Assigning a transaction id appends a commit record, which makes even an idle server flush its log past the LSN. */
 const LOG_END_QUERY = `
@@ -82,21 +82,26 @@ export class PostgresTableSource implements TableSource {
     return this.#tables.untilStreamedVisible()
   }
 
-  async scan({ name, version }: VersionedTable): Promise<TableScan | null> {
+  /** New files only cause another refresh, so that regular partition maintenance cannot keep a scan from finishing. */
+  async withLock<T>(table: VersionedTable, read: () => Promise<T>): Promise<T | null> {
     const connection = this.#connection
-    const listed = this.#listed.find(({ schema, table }) => schema === name[0] && table === name[1])!
+    const listed = this.#find(table)
     // The snapshot must be taken after the lock: a rewritten table looks empty to an earlier one.
     await connection.query('BEGIN ISOLATION LEVEL READ COMMITTED')
     await connection.query(`SELECT FROM ${fromClause(listed)} LIMIT 0`).catch(retryIfAltered)
     const [current] = await connection.query<{ version: string }>(
-      `SELECT ${VERSION} AS version FROM pg_class c WHERE c.oid = ${listed.id}`,
+      `SELECT ${COLUMNS_VERSION} AS version FROM pg_class c WHERE c.oid = ${listed.id}`,
     )
-    if (current?.version !== version) {
-      await connection.query('COMMIT')
-      return null
-    }
-    const table = await this.#tables.current(listed)
-    const source = sourceInfoOf(this.#config, table, {
+    const result = current !== undefined && table.version.startsWith(current.version) ? await read() : null
+    await connection.query('COMMIT')
+    return result
+  }
+
+  async scan(versioned: VersionedTable): Promise<TableScan> {
+    const listed = this.#find(versioned)
+    const table = await snapshotTable(this.#tables, listed)
+    const reader = new ChunkReader(snapshotDatabase(this.#connection, this.#tables), table, '', '')
+    const source = sourceInfoOf(this.#config, listed, {
       snapshot: 'true',
       lastCommit: null,
       lsn: this.#streamedLsn(),
@@ -104,12 +109,11 @@ export class PostgresTableSource implements TableSource {
       commitUs: BigInt(Date.now()) * 1000n,
       replicated: null,
     })
-    return { table: table.captured, source: { ...source, txId: null }, pages: this.#pages(listed, table) }
+    return { table: table.captured, source: { ...source, txId: null }, reader }
   }
 
-  async *#pages(listed: ListedTable, table: PostgresTable): AsyncIterable<readonly TextRow[]> {
-    yield* readTable(this.#connection, listed, table, this.#config['snapshot.fetch.size'])
-    await this.#connection.query('COMMIT')
+  #find({ name }: VersionedTable): ListedTable {
+    return this.#listed.find(({ schema, table }) => schema === name[0] && table === name[1])!
   }
 
   /** A table that was created or replaced after the task started is not in the publication yet. */

@@ -95,6 +95,12 @@ export class ChunkReader {
     return new Chunk(this.#table, this.#keyColumns, new Map([...byIdentity].slice(0, size)), end)
   }
 
+  /** The next rows in key order, for a table with a primary key. `end` is null after the last row. */
+  async page(after: Key | null, size: number): Promise<{ rows: readonly TextRow[]; end: Key | null }> {
+    const rows = await this.#select(after === null ? 'true' : this.#keyCondition(after, '>', '>'), '', size)
+    return { rows, end: rows.length < size ? null : this.#keyOf(rows.at(-1)!) }
+  }
+
   async #select(condition: string, direction: string, limit: number): Promise<readonly TextRow[]> {
     const { columns, captured, from } = this.#table
     const isNeeded = (columnIndex: number): boolean =>

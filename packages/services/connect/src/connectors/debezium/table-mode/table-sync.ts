@@ -9,14 +9,16 @@ import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
 import type { CompactedTopics } from '../../../worker/compacted-topics.ts'
 import type { CaptureContext } from '../config.ts'
-import type { CapturedTable, Checkpoint, TableEvent, TextRow } from '../envelope.ts'
+import type { CapturedTable, Checkpoint, TableEvent } from '../envelope.ts'
 import { tableTopic } from '../names.ts'
+import type { ChunkReader, Key } from '../snapshot/chunks.ts'
 import type { TableId } from '../table-filter.ts'
 import { checkDistinctTopics } from './validate.ts'
 
 const OFFSET_FIELD = 'ottla_tables'
 /** Matches no version of a table. */
 const STALE = ''
+const TOPIC_CHECK_INTERVAL_MS = 5000
 
 export interface VersionedTable {
   readonly name: TableId
@@ -24,13 +26,11 @@ export interface VersionedTable {
   readonly version: string
 }
 
-/** Blocks DDL on its table, but not writes. Closing the connection also releases it. */
 export interface TableScan {
   readonly table: CapturedTable
   /** The `source` field of the records. */
   readonly source: Fields
-  /** Releases the table after the last page. */
-  readonly pages: AsyncIterable<readonly TextRow[]>
+  readonly reader: ChunkReader
 }
 
 /** Belongs to one connection. */
@@ -43,13 +43,21 @@ export interface TableSource {
   barrier(): Promise<() => boolean>
   /** Resolves once queries see every transaction that has been streamed. */
   untilVisible(): Promise<void>
-  /** Resolves to null if the table no longer has this version. */
-  scan(table: VersionedTable): Promise<TableScan | null>
+  /**
+   * Blocks DDL, but not writes, during `read`. Resolves to null if the table's columns have changed. `read` must
+   * never wait for Kafka: a migration that waits for this lock also blocks all of the application's queries.
+   */
+  withLock<T>(table: VersionedTable, read: () => Promise<T>): Promise<T | null>
+  /** Requires the lock, as does the result's reader. */
+  scan(table: VersionedTable): Promise<TableScan>
 }
 
 interface TopicState {
+  /** A digest of the topic id. */
+  readonly id?: string
+  readonly partitions?: number
   /** A digest of the key's encoding. */
-  readonly key?: string
+  readonly key?: string | undefined
   /** A digest of the table version that all rows have. Absent until the first refresh completes. */
   readonly version?: string
 }
@@ -66,6 +74,8 @@ export class TableSync {
   readonly #checkedKeySchemas = new WeakSet<Schema>()
   #stored: Fields | null = null
   #nextPollAtMs = 0
+  #nextTopicCheckAtMs = 0
+  #capturedTopics: readonly string[] = []
   /** The tables to refresh once the stream has no more changes from their earlier versions. */
   #pending: { readonly tables: readonly VersionedTable[]; readonly isReached: () => boolean } | null = null
 
@@ -119,6 +129,7 @@ export class TableSync {
 
   /** Call between batches. Yields the rows of outdated tables, and an empty batch whenever `stored` has changed. */
   async *refresh(source: TableSource, checkpoint: () => Checkpoint): AsyncIterable<readonly SourceRecord[]> {
+    if (performance.now() >= this.#nextTopicCheckAtMs) await this.#checkTopics()
     if (this.#pending === null && performance.now() >= this.#nextPollAtMs) await this.#poll(source)
     if (this.#pending?.isReached() !== true) return
     const { tables } = this.#pending
@@ -135,6 +146,8 @@ export class TableSync {
       topics,
     )
     for (const topic of topics) await this.#prepare(topic)
+    this.#capturedTopics = topics
+    await this.#checkTopics()
     // A table that is captured again later has missed changes.
     const captured = new Set(topics)
     for (const topic of this.#states.keys()) {
@@ -145,6 +158,24 @@ export class TableSync {
     this.#nextPollAtMs = performance.now() + source.pollIntervalMs
   }
 
+  /** A recreated topic needs all rows again. Throws a ConfigError if keys would move to other partitions. */
+  async #checkTopics(): Promise<void> {
+    for (const { name: topic, id, partitions } of await this.#topics.describe(this.#capturedTopics)) {
+      const known = this.#states.get(topic)
+      if (known?.id !== digest(id)) {
+        if (known?.id !== undefined) await this.#topics.prepare(topic)
+        this.#update(topic, { id: digest(id), partitions: partitions.length, key: undefined })
+        this.#invalidate(topic)
+        this.#nextPollAtMs = 0
+      } else if (partitions.length > known.partitions!) {
+        throw new ConfigError(
+          `topic ${topic} has grown from ${known.partitions} to ${partitions.length} partitions, so new records would not replace earlier ones. Set a new topic.prefix to capture the tables into new topics`,
+        )
+      }
+    }
+    this.#nextTopicCheckAtMs = performance.now() + TOPIC_CHECK_INTERVAL_MS
+  }
+
   async *#refreshTable(
     source: TableSource,
     table: VersionedTable,
@@ -152,7 +183,7 @@ export class TableSync {
   ): AsyncIterable<readonly SourceRecord[]> {
     const topic = this.#topicOf(table.name)
     const earlier = await this.#topics.written(topic)
-    const scan = await source.scan(table)
+    const scan = await source.withLock(table, () => source.scan(table))
     if (scan === null) {
       this.#nextPollAtMs = 0
       return
@@ -161,13 +192,22 @@ export class TableSync {
     // Records of unknown origin may encode the same key differently. A later tombstone would delete the new row.
     const isUnknown = this.#states.get(topic)?.version === undefined
     if (isUnknown) await this.#topics.deleteKeys(topic, earlier)
-    for await (const rows of scan.pages) {
-      const records = rows.flatMap((after) =>
+    this.#invalidate(topic)
+    let lastKey: Key | null = null
+    const readPage = () => scan.reader.page(lastKey, this.#context.config['snapshot.fetch.size'])
+    do {
+      const page = await source.withLock(table, readPage)
+      if (page === null) {
+        this.#nextPollAtMs = 0
+        return
+      }
+      lastKey = page.end
+      const records = page.rows.flatMap((after) =>
         scan.table.records({ op: 'r', before: null, after, source: scan.source }, checkpoint()),
       )
       for (const record of records) this.checkKey(record)
       yield records
-    }
+    } while (lastKey !== null)
     if (!isUnknown) await this.#topics.deleteKeys(topic, earlier)
     this.#update(topic, { version: this.#versionOf(table) })
     yield []
