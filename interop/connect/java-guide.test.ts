@@ -65,12 +65,12 @@ test('the console distinguishes connectors that share a name', async () => {
   await check('list')
   await page.getByRole('link', { name: 'java:shop' }).click()
   await page.getByRole('button', { name: 'Pause' }).click()
-  await page.locator('dialog[open] button:text-is("Pause")').click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Pause' }).click()
   await expect
     .poll(async () => (await shell('npx ottla connect ls')).stdout, WAIT)
     .toMatch(/default\s+source\s+RUNNING.*java\s+source\s+PAUSED/s)
   await page.goto('/connectors/java%3Ashop/settings')
-  await page.getByText('public.orders', { exact: true }).waitFor()
+  await page.getByText(/^public\.orders$/).waitFor()
 })
 
 test('the console creates a connector in the cluster of its plugin', async () => {
