@@ -60,6 +60,7 @@ export {
 export { type OffsetResetPolicy, type Partitioner, type TopicNameExtractor, Topology } from './topology/topology.ts'
 /** @internal */
 export { Idleness } from './watermarks/idleness.ts'
+export { MAX_TIMESTAMP_AHEAD_MS, PartitionClock } from './watermarks/partition-clock.ts'
 /** @internal */
 export type { Upstream, UpstreamApplication } from './watermarks/upstream.ts'
 export {

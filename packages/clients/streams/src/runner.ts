@@ -51,7 +51,7 @@ export class TopologyRunner {
   /** Keyed by source topic. */
   readonly #globals = new Map<string, GlobalStore>()
   readonly #globalStores = new Map<string, StateStore>()
-  readonly #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 }
+  readonly #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 }
   readonly #lineage: Lineage | undefined
   #isStarted = false
   #uncommitted = 0

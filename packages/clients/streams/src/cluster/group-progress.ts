@@ -58,7 +58,11 @@ export class GroupProgress implements Progress {
     const path = lineage.withUpstream(topics)
     const sources = path.filter((topic) => !lineage.isRepartitionTopic(topic))
     const partitions = await this.#untilRead(sources, signal)
-    if (extent === 'watermarks') await this.#until((commits) => this.#isLevel(partitions, commits), signal)
+    if (extent === 'watermarks') {
+      // The target is fixed, because watermarks that follow the wall clock never stand still.
+      const initial = await this.#poll(() => this.commits(signal), signal)
+      await this.#until((commits) => this.#isLevel(partitions, initial, commits), signal)
+    }
     for (const topic of path.filter((name) => lineage.isRepartitionTopic(name))) {
       const ends = await this.#untilRead([topic], signal)
       partitions.push(...ends)
@@ -74,11 +78,11 @@ export class GroupProgress implements Progress {
   }
 
   /** True if idleness has brought all peers to the same time, or if it never will because records keep arriving. */
-  #isLevel(ends: readonly PartitionOffset[], commits: Commits): boolean {
+  #isLevel(ends: readonly PartitionOffset[], initial: Commits, commits: Commits): boolean {
     if (ends.some((end) => commits(end).offset > end.offset)) return true
     return [...new Set(ends.map(({ topic }) => topic))].every((topic) => {
       const peers = this.lineage.peersOf(topic)
-      const newest = Math.max(...ends.filter((end) => peers.includes(end.topic)).map((end) => commits(end).time))
+      const newest = Math.max(...ends.filter((end) => peers.includes(end.topic)).map((end) => initial(end).time))
       const expected = newest - this.writers.delayMs(topic)
       return ends.every((end) => end.topic !== topic || commits(end).watermark >= expected)
     })

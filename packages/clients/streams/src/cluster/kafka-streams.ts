@@ -44,7 +44,7 @@ export class KafkaStreams {
   readonly #registry: RegistryConnection | undefined
   readonly #queries: Queries
   readonly #groupProtocol: 'auto' | 'streams' | 'classic'
-  #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 }
+  #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
   /** Empty except on the main stream thread. */
   #workers: readonly StreamWorker[] = []
@@ -88,6 +88,7 @@ export class KafkaStreams {
     return {
       droppedRecords: sum('droppedRecords'),
       lateRecords: sum('lateRecords'),
+      unmatchedRecords: sum('unmatchedRecords'),
       restoredRecords: sum('restoredRecords'),
     }
   }

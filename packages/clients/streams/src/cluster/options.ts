@@ -12,6 +12,16 @@ export interface WatermarkOptions {
    * Default 60 s. `Infinity` waits for every partition.
    */
   readonly idleTimeoutMs?: number
+  /**
+   * The longest that a record takes from its event time to its topic, in ms. If set, event time follows the wall clock
+   * at this distance in every partition that is read to its end, so a quiet topic closes its last window.
+   */
+  readonly maxDelayMs?: number | undefined
+  /**
+   * How long a record waits for its row if a versioned table lacks it, in ms. The rows of one database transaction
+   * reach their topics in any order. Default 1 s.
+   */
+  readonly joinWaitMs?: number | undefined
   /** @internal */
   readonly upstream?: Upstream
 }
@@ -166,10 +176,21 @@ export function checkOptions(options: KafkaStreamsOptions): void {
 }
 
 export function checkWatermarks(topology: Topology, watermarks: WatermarkOptions): void {
-  const problem = optionsProblem('`watermarks`', watermarks, { idleTimeoutMs: option.number, upstream: option.object })
+  const problem = optionsProblem('`watermarks`', watermarks, {
+    idleTimeoutMs: option.number,
+    maxDelayMs: option.number,
+    joinWaitMs: option.number,
+    upstream: option.object,
+  })
   if (problem !== null) throw new StreamsError('INVALID_CONFIG', problem)
   if (!((watermarks.idleTimeoutMs ?? 1) > 0)) {
     throw new StreamsError('INVALID_CONFIG', '`watermarks.idleTimeoutMs` must be greater than 0')
+  }
+  for (const name of ['maxDelayMs', 'joinWaitMs'] as const) {
+    const ms = watermarks[name] ?? 0
+    if (!Number.isSafeInteger(ms) || ms < 0) {
+      throw new StreamsError('INVALID_CONFIG', `\`watermarks.${name}\` must be a non-negative integer`)
+    }
   }
   if ([...topology.stores.values()].some(({ layout }) => layout === 'grace')) {
     throw new StreamsError(

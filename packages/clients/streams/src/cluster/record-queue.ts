@@ -35,6 +35,8 @@ export class RecordQueue {
   isChanged = false
   /** Records from this offset on wait for a table. See `TableBarrier`. */
   offsetLimit: number = Infinity
+  /** Records from this offset on wait if a table lacks their key. */
+  missLimit: number = Infinity
   /** While this topic and all upstream of it are idle: the time of the last check, in multiples of the idle timeout. */
   idlePeriod: number | null = null
   readonly watermarks: PendingTimes = new PendingTimes()
@@ -43,8 +45,10 @@ export class RecordQueue {
   /** The `SourceWriters.idsOf` for which the ceilings hold. */
   writerIds = ''
   #release: () => void = () => {}
+  readonly #hasMatch: (key: Buffer) => boolean
 
-  constructor(topic: string, partition: number) {
+  constructor(topic: string, partition: number, hasMatch: (key: Buffer) => boolean = () => true) {
+    this.#hasMatch = hasMatch
     this.topic = topic
     this.partition = partition
   }
@@ -55,7 +59,12 @@ export class RecordQueue {
   }
 
   get isBlocked(): boolean {
-    return (this.head?.offset ?? -1) >= this.offsetLimit
+    const { head } = this
+    if (head === null) return false
+    return (
+      head.offset >= this.offsetLimit ||
+      (head.offset >= this.missLimit && head.key !== null && !this.#hasMatch(head.key))
+    )
   }
 
   /** Adds the next records. Resolves when they are processed, or when the consumer takes the rest back. */

@@ -29,7 +29,7 @@ test('waits for the end of a transaction that has written to the changelog', asy
         applicationId: 'app',
         isolationLevel: 'read_committed',
         saved: saved as unknown as SavedState,
-        metrics: { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 },
+        metrics: { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 },
       },
     )
   const restored = restoreAll()
@@ -81,7 +81,7 @@ test('decodes a large changelog a bounded batch at a time', async () => {
     'app-rows-changelog',
     Array.from({ length: 5000 }, (_, n) => ({ key: `${n}`, value: 'x' })),
   )
-  const metrics = { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 }
+  const metrics = { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 }
   // The metric advances after each batch.
   const batchStarts = new Set<number>()
   const stores = new Map([['rows', { restore: () => void batchStarts.add(metrics.restoredRecords) }]])

@@ -120,7 +120,9 @@ export class StreamThread {
       hasState: storesOf(topology, part).length > 0,
     }))
     this.#progress = options.watermarks && progressOf(kafka, options, options.watermarks.upstream)
-    this.#tableBarrier = this.#progress && new TableBarrier(this.#progress, this.#stopped.signal)
+    this.#tableBarrier =
+      this.#progress &&
+      new TableBarrier(this.#progress, this.#stopped.signal, this.#clock, options.watermarks?.joinWaitMs)
     this.#producer = createProducer(options)
     this.#savedState = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
@@ -166,9 +168,11 @@ export class StreamThread {
     this.#standbys.start()
     this.#reports.start()
     if (this.#progress !== undefined && !this.#options.isPaused) {
-      const { kafka, watermarks: { idleTimeoutMs = DEFAULT_IDLE_TIMEOUT_MS } = {} } = this.#options
+      const { kafka, watermarks: { idleTimeoutMs = DEFAULT_IDLE_TIMEOUT_MS, maxDelayMs } = {} } = this.#options
       this.#watch(
-        new WatermarkTracker(kafka.engine.world, this.#progress, this.#inputs, idleTimeoutMs).run(this.#stopped.signal),
+        new WatermarkTracker(kafka.engine.world, this.#progress, this.#inputs, idleTimeoutMs, maxDelayMs).run(
+          this.#stopped.signal,
+        ),
       )
     }
     reading.catch((error: unknown) => this.#fail(error))
@@ -349,7 +353,10 @@ export class StreamThread {
     if (writerIds !== input.writerIds) {
       for (const id of this.#tasksWith([input])) this.tasks.get(id)!.resetCeiling(input, writerIds)
     }
-    if (this.#tableBarrier !== undefined) this.#watch(this.#tableBarrier.admit(input, batch))
+    if (this.#tableBarrier !== undefined) {
+      this.#watch(this.#tableBarrier.admit(input, batch))
+      this.#watch(this.#tableBarrier.admitMisses(input, batch))
+    }
     const done = input.offer(batch)
     this.#wake()
     await done
@@ -499,7 +506,10 @@ export class StreamThread {
       throw error
     }
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
-    const inputs = partitions.map(({ topic }) => new RecordQueue(topic, partition))
+    const inputs = partitions.map(({ topic }) => {
+      const stores = this.#progress?.lineage.lookupStoresOf(topic) ?? []
+      return new RecordQueue(topic, partition, (key) => stores.every((store) => task.hasRow(store, key)))
+    })
     const writers = this.#progress?.writers
     for (const input of inputs) {
       input.writerIds = writers?.idsOf(input.topic) ?? ''

@@ -51,7 +51,7 @@ export class StreamWorker {
 
   constructor(module: string | URL, identity: Pick<WorkerSetup, 'applicationId' | 'processId' | 'number'>) {
     const url = String(module).startsWith('file:') ? String(module) : pathToFileURL(String(module)).href
-    const counters = new Float64Array(new SharedArrayBuffer(3 * Float64Array.BYTES_PER_ELEMENT))
+    const counters = new Float64Array(new SharedArrayBuffer(4 * Float64Array.BYTES_PER_ELEMENT))
     const streamsThread: WorkerSetup = { ...identity, module: url, counters }
     this.metrics = sharedMetrics(counters)
     this.#worker = new Worker(BOOTSTRAP_CODE, {
@@ -153,6 +153,12 @@ function sharedMetrics(counters: Float64Array): StreamsMetrics {
     },
     set lateRecords(count) {
       counters[2] = count
+    },
+    get unmatchedRecords() {
+      return counters[3]!
+    },
+    set unmatchedRecords(count) {
+      counters[3] = count
     },
   }
 }

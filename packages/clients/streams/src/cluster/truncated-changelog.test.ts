@@ -16,7 +16,7 @@ test('state with truncated records is neither promoted nor continued', { tags: '
   const send = (key: string) => kafka.producer().send(CHANGELOG, { key, value: 'x' })
   const stores = new Map([['counts', { restore: () => {} }]])
   const task = { partition: 0, stores, tables: new Map(), codecs: new Codecs(undefined) } as unknown as Task
-  const metrics = { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 }
+  const metrics = { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 }
   const options: RestoreOptions = {
     kafka,
     applicationId: 'app',

@@ -18,7 +18,7 @@ interface AuxiliaryStore {
 
 export interface Auxiliary {
   readonly store: string
-  /** Called once for each task. The returned function maps each value before the aggregator receives it. */
+  /** Called once for each task. The result maps each value, or each `Change` of a table, before it is aggregated. */
   readonly open: (store: AuxiliaryStore) => (value: unknown, timestamp: number) => unknown
 }
 

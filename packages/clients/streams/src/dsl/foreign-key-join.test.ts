@@ -44,7 +44,7 @@ test('an inner join converges, however its subscriptions and responses are delay
       logger: silentLogger,
       registry: undefined,
       handlers: {},
-      metrics: { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 },
+      metrics: { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 },
       globalStores: new Map(),
       partitionCount: () => 1,
       send: ({ topic, key, value }) => {

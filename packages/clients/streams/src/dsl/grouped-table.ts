@@ -1,6 +1,7 @@
 import { type KeyValueSerdes, long } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
 import { withCache } from '../state/record-cache.ts'
+import { auxiliaryStore, withAuxiliary } from './auxiliary-store.ts'
 import { changeSerde } from './change-serde.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import type { StoreOptions } from './options.ts'
@@ -77,7 +78,9 @@ export class KGroupedTable<K, V> {
     const parent = this.#source(store, options.name)
     const name = graph.name(prefix, options.name)
     const serdes = { key: this.#serdes.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, A>
-    const supplier = aggregateChanges(store, aggregation)
+    const { auxiliary, isEmpty } = options
+    const aggregate = aggregateChanges(store, aggregation, isEmpty as ((result: A) => boolean) | undefined)
+    const supplier = auxiliary === undefined ? aggregate : withAuxiliary(aggregate, store, auxiliary)
     const node = graph.add({
       name,
       store: options.store,
@@ -86,6 +89,7 @@ export class KGroupedTable<K, V> {
         topology
           .addStep({ name, supplier, parents })
           .addStateStore(withCache(keyValueStore(store, serdes), options), name)
+        if (auxiliary !== undefined) topology.addStateStore(auxiliaryStore(auxiliary), name)
       },
     })
     return this.#newTable(node, serdes, { sendOldValues: () => true, view: () => storeView(store) })

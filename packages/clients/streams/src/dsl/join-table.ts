@@ -3,15 +3,14 @@ import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.t
 import type { GraceBuffer } from '../state/grace-buffer.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 import { VersionedStore } from '../state/versioned-store.ts'
+import type { TableJoinOptions } from './options.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import type { TableView } from './table-view.ts'
 
-interface LookupOptions {
+interface LookupOptions
+  extends Pick<TableJoinOptions<unknown>, 'firstVersionTime' | 'backdateMs' | 'onBackdated' | 'onUnmatched'> {
   /** The store in which records wait for the grace period. */
   readonly bufferName?: string | undefined
-  /** See `TableJoinOptions`. */
-  readonly firstVersionTime?: (() => Awaitable<number>) | undefined
-  readonly onOnlyNewerVersions?: (() => void) | undefined
 }
 
 /**
@@ -32,9 +31,16 @@ export function joinTable<K, V, G, T>(
       const { key, value } = record
       const hasKey = tableKey !== null && tableKey !== undefined
       // Read the table now, because an async function may run after the next change of the table.
-      const found: Awaitable<ValueAndTimestamp<T> | null> = hasKey ? lookUp(tableKey, record) : null
-      const join = (stored: ValueAndTimestamp<T> | null): unknown =>
-        stored === null && !isLeft ? NO_MATCH : joiner(value, stored?.value ?? null, key)
+      const found = hasKey ? lookUp(tableKey, record) : null
+      const join = (match: Match<T>): unknown => {
+        if (match !== null && match !== 'late') return joiner(value, match.value, key)
+        if (isLeft) return joiner(value, null, key)
+        if (match === null) {
+          context.countUnmatched()
+          options.onUnmatched?.()
+        }
+        return NO_MATCH
+      }
       context.call(
         record,
         () => after(found, join),
@@ -58,30 +64,35 @@ export function joinTable<K, V, G, T>(
   }
 }
 
+type Match<T> = ValueAndTimestamp<T> | 'late' | null
+
 const NO_MATCH = Symbol('nothing')
 
 function openLookup<G, T>(
   context: ProcessorContext,
   view: TableView<G, T>,
-  { firstVersionTime, onOnlyNewerVersions }: LookupOptions,
-): (key: G, record: StreamRecord) => Awaitable<ValueAndTimestamp<T> | null> {
+  { firstVersionTime, backdateMs = 0, onBackdated }: LookupOptions,
+): (key: G, record: StreamRecord) => Awaitable<Match<T>> {
   const get = view.open(context)
   const versioned = view.stores.map((name) => context.store(name)).find((store) => store instanceof VersionedStore)
   if (versioned === undefined) return (key, { timestamp }) => get(key, timestamp)
   // Java does not count such a miss as a dropped record.
   const hasWatermarks = context.watermarkOf(view.stores[0]!) !== undefined
-  const onMiss = (key: G, record: StreamRecord): Awaitable<ValueAndTimestamp<T> | null> =>
-    after(get(key), (current) => {
-      if (current === null) return null
-      return after(firstVersionTime?.() ?? -1, (firstTime) => {
+  const firstVersion = (key: G, { timestamp }: StreamRecord): Awaitable<Match<T>> => {
+    const time = backdateMs > 0 ? versioned.firstTimeAfter(key, timestamp) : null
+    if (time === null || time - timestamp > backdateMs) return null
+    onBackdated?.(time - timestamp)
+    return get(key, time)
+  }
+  const onMiss = (key: G, record: StreamRecord): Awaitable<Match<T>> =>
+    after(get(key), (current) =>
+      after(current === null ? -1 : (firstVersionTime?.() ?? -1), (firstTime): Awaitable<Match<T>> => {
         if (record.timestamp < firstTime) return current
-        if (hasWatermarks && record.timestamp < versioned.historyStart) {
-          context.dropLate(record, 'the history of its table has expired')
-        } else if (!versioned.hasVersion(key, record.timestamp)) {
-          onOnlyNewerVersions?.()
-        }
-        return null
-      })
-    })
+        if (record.timestamp >= versioned.historyStart) return firstVersion(key, record)
+        if (current === null || !hasWatermarks) return null
+        context.dropLate(record, 'the history of its table has expired')
+        return 'late'
+      }),
+    )
   return (key, record) => after(get(key, record.timestamp), (found) => found ?? onMiss(key, record))
 }

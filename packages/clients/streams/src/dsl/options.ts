@@ -60,7 +60,9 @@ export interface StoreOptions<V> extends ValueOptions<V> {
    * Java's `withCachingDisabled`. Default: true. A versioned table never uses the cache.
    */
   readonly caching?: boolean
-  /** @internal Only for aggregations of a stream. */
+  /** @internal For aggregations of a table. Deletes a group whose result is empty after a change. */
+  readonly isEmpty?: (result: never) => boolean
+  /** @internal Only for aggregations. */
   readonly auxiliary?: Auxiliary | undefined
   /**
    * @internal For `aggregate` over a stream, without windows or with time windows. Keys must be primitives, the
@@ -127,8 +129,15 @@ export interface TableJoinOptions<V> extends ValueOptions<V> {
   readonly awaitsTable?: boolean
   /** @internal Records from before this time join the current version, because the table has no history for them. */
   readonly firstVersionTime?: (() => number | Promise<number>) | undefined
-  /** @internal Called for a record that finds no match because all versions of its row are newer. */
-  readonly onOnlyNewerVersions?: (() => void) | undefined
+  /**
+   * For a versioned table: how long before its first version a row already matches, in ms. Use it if the table's
+   * timestamps say when its rows were captured, which is after the events that refer to them. Default 0.
+   */
+  readonly backdateMs?: number | undefined
+  /** @internal Receives the ms by which a record is older than the first version that it has joined. */
+  readonly onBackdated?: ((ms: number) => void) | undefined
+  /** @internal Called for each record that an inner join omits, unless it is late. */
+  readonly onUnmatched?: (() => void) | undefined
 }
 
 export interface PrintOptions<K, V> extends StepOptions {

@@ -49,6 +49,7 @@ function isPresent(key: unknown): boolean {
 export function aggregateChanges<K, V, A>(
   storeName: string,
   { initial, add, remove }: ChangeAggregation<K, V, A>,
+  isEmpty: (result: A) => boolean = () => false,
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<KeyValueStore<K, A>>(storeName)
@@ -63,7 +64,10 @@ export function aggregateChanges<K, V, A>(
           change.newValue === null ? left : add(key, change.newValue, left ?? initial()),
         )
         const newest = Math.max(timestamp, stored?.timestamp ?? timestamp)
-        return after(result, (newValue) => ({ value: { newValue, oldValue }, timestamp: newest }))
+        return after(result, (newValue) => ({
+          value: { newValue: newValue === null || isEmpty(newValue) ? null : newValue, oldValue },
+          timestamp: newest,
+        }))
       }
       context.call(record, run, (result) => {
         const { newValue } = result.value

@@ -55,6 +55,8 @@ export interface ProcessorContext {
   readonly watermarkOf: (store: string) => Watermark | undefined
   /** Like `drop`, for a record that has missed its grace period. */
   readonly dropLate: (record: StreamRecord, reason: string) => void
+  /** Counts a record that an inner join omits. Joins also serve as filters, so it is not logged. */
+  readonly countUnmatched: () => void
   /** Counts and logs a record that this step cannot use. */
   readonly drop: (record: StreamRecord, reason: string) => void
 }

@@ -11,6 +11,7 @@ import {
   PUNCTUATOR_ORIGIN,
   type StreamRecord,
 } from '../record.ts'
+import { KeyValueStore } from '../state/key-value-store.ts'
 import { type CacheBudget, StoreCache } from '../state/record-cache.ts'
 import type { Changelog, StateStore } from '../state/store.ts'
 import { Codecs } from '../state/store-codec.ts'
@@ -80,6 +81,8 @@ export interface StreamsMetrics {
   droppedRecords: number
   /** The records that have missed the grace period of at least one window or join. */
   lateRecords: number
+  /** The stream records for which an inner join with a table found no row. */
+  unmatchedRecords: number
   /** The changelog records that were read to complete the state. */
   restoredRecords: number
 }
@@ -183,6 +186,12 @@ export class Task {
   /** The number of records that wait for an async function in this step. */
   waiting(step: string): number {
     return this.#calls.get(step)?.size ?? 0
+  }
+
+  /** False if this is a key-value store without a current value for the serialized key. */
+  hasRow(storeName: string, key: Buffer): boolean {
+    const store = this.stores.get(storeName)
+    return !(store instanceof KeyValueStore) || store.getById(key.toString('latin1')) !== null
   }
 
   reads(topic: string): boolean {
@@ -397,9 +406,14 @@ export class Task {
         for (const step of next) step(record)
       }
     }
-    const observe = this.watermarks?.observerFor(node)
+    const drop: ProcessorContext['drop'] = ({ origin }, reason) => this.#drop(node, origin, reason)
+    const observe = this.watermarks?.observerFor(node, { now: this.#options.now, drop })
+    const observeAndForward: ProcessorContext['forward'] = (record, to) => {
+      const observed = observe!(record)
+      if (observed !== null) forward(observed, to)
+    }
     return {
-      forward: observe ? (record, to) => forward(observe(record), to) : forward,
+      forward: observe ? observeAndForward : forward,
       call: (record, run, use) =>
         this.#spans === null
           ? calls.call(record, run, use)
@@ -422,7 +436,8 @@ export class Task {
       clock: this.#options.clock,
       hasEnded: () => this.#error !== null || this.#options.hasMoved?.() === true,
       limitPending: (limit) => void this.#pendingLimits.push(limit),
-      drop: ({ origin }, reason) => this.#drop(node, origin, reason),
+      drop,
+      countUnmatched: () => void this.#options.metrics.unmatchedRecords++,
       dropLate: (record, reason) => this.#dropLate(node, record, reason),
       watermarkOf: (store) => this.watermarks?.ofStore(store),
     }

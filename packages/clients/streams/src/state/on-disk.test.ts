@@ -44,7 +44,7 @@ async function run(dir: StateDir | null): Promise<{ output: string[]; task: Task
     logger: silentLogger,
     now: () => 0,
     handlers: {},
-    metrics: { droppedRecords: 0, lateRecords: 0, restoredRecords: 0 },
+    metrics: { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 },
     partitionCount: () => 1,
     openTable: dir === null ? undefined : (store) => dir.table(store),
     send: ({ topic, key, value }) => output.push(`${topic} ${key?.toString('hex')} ${value?.toString('hex')}`),

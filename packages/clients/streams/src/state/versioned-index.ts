@@ -26,19 +26,11 @@ export class VersionedIndex<K, V> extends VersionedStore<K, V> {
 
   override getById(id: string, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
     let newest: Stored | null = null
-    for (const prefix of this.#rowPrefixes(id)) {
+    for (const prefix of this.rowPrefixes(id)) {
       const version = this.versionAt(prefix, asOf)
       if (version !== null && (newest === null || this.#compare(version, newest) > 0)) newest = version
     }
     return newest
-  }
-
-  override hasVersion(key: K, asOf: number): boolean {
-    for (const prefix of this.#rowPrefixes(this.codec.idOf(key))) {
-      const [version] = this.versions(prefix, asOf)
-      if (version !== undefined) return true
-    }
-    return false
   }
 
   protected override prefixOf(id: string): string {
@@ -51,7 +43,7 @@ export class VersionedIndex<K, V> extends VersionedStore<K, V> {
   }
 
   /** Visits the rows that have had a value, and forgets those that lost it before the retained history. */
-  *#rowPrefixes(id: string): Generator<string> {
+  protected override *rowPrefixes(id: string): Generator<string> {
     const end = prefixUpperBound(lengthPrefixedKey(id))
     let visited = 0
     for (let from = lengthPrefixedKey(id); ; ) {

@@ -63,10 +63,22 @@ export class VersionedStore<K, V> extends KeyValueStore<K, V> {
     this.#releasableTime = this.#streamTime.value
   }
 
-  /** True if the key has a value or a tombstone at or before `asOf`. */
-  hasVersion(key: K, asOf: number): boolean {
-    const [row] = this.versions(lengthPrefixedKey(this.codec.idOf(key)), asOf)
-    return row !== undefined
+  /** The time of the key's first value, or null if it has none, or already had a version at `asOf`. */
+  firstTimeAfter(key: K, asOf: number): number | null {
+    let first: number | null = null
+    for (const prefix of this.rowPrefixes(this.codec.idOf(key))) {
+      const [earlier] = this.versions(prefix, asOf)
+      if (earlier !== undefined) return null
+      for (const { value, timestamp } of this.versions(prefix, Infinity)) {
+        if (!value.equals(DELETED)) first = Math.min(first ?? Infinity, timestamp)
+      }
+    }
+    return first
+  }
+
+  /** The prefixes of the rows that a lookup of this key considers. */
+  protected rowPrefixes(id: string): Iterable<string> {
+    return [lengthPrefixedKey(id)]
   }
 
   override put(key: K, value: V | null, timestamp: number): PutResult {

@@ -34,6 +34,9 @@ export class Idleness {
   /** Notes the newest event time, and returns the one that had been reached a whole timeout ago, or -1. */
   settle(newest: number, nowMs: number): number {
     if (this.#timeoutMs === Infinity) return -1
+    // The newest time falls back when a later record contradicts it. See `PartitionClock`.
+    this.#settledTime = Math.min(this.#settledTime, newest)
+    while ((this.#recent.at(-1)?.time ?? -Infinity) > newest) this.#recent.pop()
     if (newest > (this.#recent.at(-1)?.time ?? this.#settledTime)) this.#recent.push({ atMs: nowMs, time: newest })
     while (this.#recent.length > 0 && nowMs - this.#recent[0]!.atMs >= this.#timeoutMs) {
       this.#settledTime = this.#recent.shift()!.time

@@ -28,6 +28,7 @@ export class Lineage {
   readonly #storeInputs = new Map<string, Inputs>()
   readonly #topicInputs = new Map<string, Inputs>()
   readonly #tables = new Map<string, readonly string[]>()
+  readonly #lookupStores = new Map<string, readonly string[]>()
 
   constructor(topology: Topology, applicationId: string) {
     const nameOf = (topic: string): string => topicName(applicationId, topology, topic)
@@ -91,6 +92,11 @@ export class Lineage {
     return this.#tables.get(topic) ?? []
   }
 
+  /** The stores in which joins look up the keys of `topic`. */
+  lookupStoresOf(topic: string): readonly string[] {
+    return this.#lookupStores.get(topic) ?? []
+  }
+
   get hasTableLookups(): boolean {
     return this.topics.some((topic) => this.tablesOf(topic).length > 0)
   }
@@ -105,6 +111,7 @@ export class Lineage {
         // A stream that waited for a table built from its own records would wait forever.
         const independent = tables.filter((table) => !this.#waitsFor(table, stream))
         this.#tables.set(stream, [...this.tablesOf(stream), ...independent])
+        this.#lookupStores.set(stream, [...this.lookupStoresOf(stream), ...join.stores])
       }
     }
   }

@@ -7,7 +7,7 @@ export const partitionKey = ({ topic, partition }: TopicPartition): string => `$
 export type Commits = (partition: TopicPartition) => {
   readonly offset: number
   readonly watermark: number
-  /** What the watermark would be without a ceiling. */
+  /** What the watermark would be without a ceiling, once the partition is idle. */
   readonly time: number
 }
 

@@ -1,18 +1,26 @@
 import type { StreamRecord } from '../record.ts'
 import type { OffsetMetadata } from '../runtime/offset-metadata.ts'
+import type { ProcessorContext } from '../runtime/processor.ts'
 import type { Topology, TopologyNode } from '../topology/topology.ts'
 import { PARTITION_TIME_HEADER, readTimeHeader, withTimeHeader } from './headers.ts'
 import { combineWatermarks, type Inputs, type Lineage } from './lineage.ts'
+import { MAX_TIMESTAMP_AHEAD_MS, PartitionClock } from './partition-clock.ts'
 import { type Emission, Watermark } from './watermark.ts'
 
 /** The name of an input's watermark in the task's offset metadata. */
 export const watermarkKey = (topic: string): string => `watermark:${topic}`
 
-/** The newest event time in one input's committed metadata, or -1. In a self-join, that of the slower side. */
+/** The `PartitionClock.idleTime` in one input's committed metadata, or -1. In a self-join, that of the slower side. */
 export function committedPartitionTime(metadata: ReadonlyMap<string, number>): number {
-  const times = [...metadata].filter(([name]) => name.startsWith('time:')).map(([, time]) => time)
+  const times = [...metadata].filter(([name]) => name.startsWith('idleTime:')).map(([, time]) => time)
   return times.length === 0 ? -1 : Math.min(...times)
 }
+
+const CLOCK_FIELDS = ['time', 'candidate', 'idleTime'] as const
+
+/** Returns null for a record that it has dropped. */
+type Observer = (record: StreamRecord) => StreamRecord | null
+type ObserverContext = Pick<ProcessorContext, 'now' | 'drop'>
 
 export interface WatermarkSettings {
   readonly lineage: Lineage
@@ -32,8 +40,9 @@ export class TaskWatermarks {
   readonly #metadata: OffsetMetadata
   /** In topological order. */
   readonly #stores = new Map<string, Watermark>()
-  /** By source topic, the metadata names of its partition times. In a self-join, each side has its own. */
+  /** By source topic, the names of its partition clocks. In a self-join, each side has its own. */
   readonly #partitionTimeKeys = new Map<string, string[]>()
+  readonly #clocks = new Map<string, PartitionClock>()
   /** By input, the watermarks whose results may not all be emitted yet. Downstream tasks must not see them. */
   readonly #targets = new Map<string, number>()
   #isActive = false
@@ -72,15 +81,18 @@ export class TaskWatermarks {
   /** Yields the work of each store in turn. All earlier records must have reached a store before its work starts. */
   *advance(): Iterable<Emission> {
     this.#isActive = true
+    for (const [key, clock] of this.#clocks) {
+      for (const field of CLOCK_FIELDS) this.#metadata.set(`${field}:${key}`, clock[field])
+    }
     for (const [topic, keys] of this.#partitionTimeKeys) {
-      this.raise(topic, Math.min(...keys.map((key) => this.#metadata.get(key) ?? -1)))
+      this.raise(topic, Math.min(...keys.map((key) => this.#clockOf(key).time)))
     }
     for (const [name, watermark] of this.#stores) yield watermark.advance(this.#timeOfStore(name))
     for (const [topic, time] of this.#targets) this.#metadata.set(watermarkKey(topic), time)
   }
 
   /** Returns a function that sets `Origin.partitionTime` for the output of a step, or null if the step leaves it. */
-  observerFor(node: TopologyNode): ((record: StreamRecord) => StreamRecord) | null {
+  observerFor(node: TopologyNode, context: ObserverContext): Observer | null {
     const { lineage, isManual = false } = this.#settings
     const { nodes, timestampAssigners } = this.#topology
     const topics = [...lineage.ofNode(node.name).keys()]
@@ -88,27 +100,41 @@ export class TaskWatermarks {
       return node.type === 'source' ? restorePartitionTime : null
     }
     const hasEventTime = timestampAssigners.get(node.name)
-    if (hasEventTime !== undefined) return this.#trackPartitionTime(node.name, topics, hasEventTime)
+    if (hasEventTime !== undefined) return this.#trackPartitionTime(node.name, topics, hasEventTime, context)
     const isAssignedLater = [...timestampAssigners.keys()].some((name) => nodes.get(name)!.parents.includes(node.name))
-    return node.type === 'source' && !isAssignedLater ? this.#trackPartitionTime('', topics, () => true) : null
+    return node.type === 'source' && !isAssignedLater ? this.#trackPartitionTime('', topics, () => true, context) : null
   }
 
   #trackPartitionTime(
     assigner: string,
     topics: readonly string[],
     hasEventTime: (value: unknown) => boolean,
-  ): (record: StreamRecord) => StreamRecord {
-    const keys = new Map(topics.map((topic) => [topic, `time:${assigner}:${topic}`]))
+    { now, drop }: ObserverContext,
+  ): Observer {
+    const keys = new Map(topics.map((topic) => [topic, `${assigner}:${topic}`]))
     for (const [topic, key] of keys) {
       this.#partitionTimeKeys.set(topic, [...(this.#partitionTimeKeys.get(topic) ?? []), key])
     }
     return (record) => {
-      const key = keys.get(record.origin.topic)!
-      const newest = this.#metadata.get(key) ?? -1
-      if (record.timestamp > newest && hasEventTime(record.value)) this.#metadata.set(key, record.timestamp)
-      const partitionTime = this.#cap(record.origin.topic, newest)
+      const nowMs = now()
+      if (record.timestamp > nowMs + MAX_TIMESTAMP_AHEAD_MS) {
+        drop(record, 'its timestamp is too far in the future')
+        return null
+      }
+      const clock = this.#clockOf(keys.get(record.origin.topic)!)
+      if (hasEventTime(record.value)) clock.observe(record.timestamp, nowMs)
+      const partitionTime = this.#cap(record.origin.topic, clock.time)
       return record.timestamp < partitionTime ? { ...record, origin: { ...record.origin, partitionTime } } : record
     }
+  }
+
+  /** Created on first use, because the committed metadata is loaded after the task. */
+  #clockOf(key: string): PartitionClock {
+    if (!this.#clocks.has(key)) {
+      const committed = CLOCK_FIELDS.map((field) => [field, this.#metadata.get(`${field}:${key}`) ?? -1] as const)
+      this.#clocks.set(key, new PartitionClock(Object.fromEntries(committed)))
+    }
+    return this.#clocks.get(key)!
   }
 
   #timeOfStore(name: string): number {

@@ -31,6 +31,9 @@ interface TrackedInput extends Record<'watermarks' | 'ceilings', { add(offset: n
 export class WatermarkTracker {
   readonly #world: Environment
   readonly #idleTimeoutMs: number
+  readonly #maxDelayMs: number
+  /** When the brokers were last found unreachable or slow, or else when the tracker started. */
+  #disruptedAtMs: number
   readonly #progress: Progress
   readonly #inputs: ReadonlyMap<string, TrackedInput>
   readonly #sources: readonly { readonly topic: string; readonly peers: string[]; readonly idleness: Idleness }[]
@@ -45,10 +48,13 @@ export class WatermarkTracker {
     progress: Progress,
     inputs: ReadonlyMap<string, TrackedInput>,
     idleTimeoutMs: number,
+    maxDelayMs: number = Infinity,
   ) {
     const { lineage } = progress
     this.#world = world
     this.#idleTimeoutMs = idleTimeoutMs
+    this.#maxDelayMs = maxDelayMs
+    this.#disruptedAtMs = world.clock.monotonic()
     this.#progress = progress
     this.#inputs = inputs
     this.#sources = lineage.topics
@@ -73,6 +79,7 @@ export class WatermarkTracker {
         if (!(error instanceof KafkaError)) throw error
         // Producers were probably cut off too, so the outage must not count as idle time.
         this.#quiet.clear()
+        this.#disruptedAtMs = clock.monotonic()
         if (!signal.aborted) logger.log('info', 'failed to advance the watermarks', { reason: error.message })
       }
       await sleep(clock, POLL_INTERVAL_MS, signal)
@@ -97,6 +104,7 @@ export class WatermarkTracker {
         if (quiet.sinceMs <= nowMs) quiet.sinceMs += stalledMs
       }
     }
+    if (stalledMs > this.#maxDelayMs / 2) this.#disruptedAtMs = this.#world.clock.monotonic()
     const partitionsOf = (topic: string): typeof partitions =>
       partitions.filter((partition) => partition.topic === topic)
     const idleTopics = new Set<string>()
@@ -104,6 +112,7 @@ export class WatermarkTracker {
       const watermark = idleness.update(peers.flatMap(partitionsOf), nowMs)
       const idle = partitionsOf(topic).filter((partition) => idleness.isIdle(partition))
       for (const end of idle) this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, watermark)
+      if (!this.#progress.writers.has(topic)) this.#followClock(topic, partitionsOf(topic), nowMs)
       if (idle.length === partitionsOf(topic).length) idleTopics.add(topic)
     }
     for (const topic of lineage.topics.filter((topic) => lineage.isRepartitionTopic(topic))) {
@@ -115,6 +124,22 @@ export class WatermarkTracker {
     for (const input of this.#inputs.values()) {
       input.idlePeriod = idleTopics.has(input.topic) ? nowMs / this.#idleTimeoutMs : null
     }
+  }
+
+  /** The time applies at the end offsets, so it cannot overtake a backlog. */
+  #followClock(topic: string, ends: readonly PartitionOffset[], writtenUpToMs: number): void {
+    const { writers } = this.#progress
+    if (this.#maxDelayMs === Infinity) return
+    const time = this.#clockTime(writtenUpToMs) - writers.delayMs(topic)
+    for (const end of ends) this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, time)
+  }
+
+  /** The event time whose records had all arrived at a monotonic time, or -1. */
+  #clockTime(monotonicMs: number): number {
+    const { clock } = this.#world
+    // After an outage, producers first have to deliver what they have buffered.
+    if (monotonicMs - this.#disruptedAtMs < Math.min(this.#maxDelayMs, this.#idleTimeoutMs)) return -1
+    return Math.max(-1, Math.floor(clock.now() - (clock.monotonic() - monotonicMs) - this.#maxDelayMs))
   }
 
   async #followWriters(
@@ -143,10 +168,15 @@ export class WatermarkTracker {
     // These ends may include a part of a new writer's backlog.
     if (writers.idsOf(topic) !== writerIds) return
     const settledTime = idleness.settle(Math.max(...ends.map((end) => commits(end).time)), startMs)
-    const ceiling = isInterleaved ? settledTime - writers.delayMs(topic) : Infinity
+    const ceiling = isInterleaved ? Math.max(settledTime, this.#clockTime(startMs)) - writers.delayMs(topic) : Infinity
     for (const end of ends) {
       if (end.topic === topic) this.#inputs.get(partitionKey(end))?.ceilings.add(end.offset, ceiling)
     }
+    this.#followClock(
+      topic,
+      ends.filter((end) => end.topic === topic),
+      startMs,
+    )
     this.#writtenUpToMs.set(topic, startMs)
   }
 

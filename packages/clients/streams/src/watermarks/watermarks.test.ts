@@ -77,7 +77,8 @@ it('spreads a burst of final results over several transactions', async () => {
     Array.from({ length: windows + 1 }, (_, timestamp) => ({ partition: 0, value: '1', timestamp })),
   )
   await streams.caughtUp(signal, 'records')
-  await kafka.producer().send('clicks', { partition: 1, value: '1', timestamp: windows })
+  const jump = { partition: 1, value: '1', timestamp: windows }
+  await kafka.producer().sendBatch('clicks', [jump, jump])
   await streams.caughtUp(signal, 'watermarks')
   expect(emitted).toBe(windows)
   const markers = async (): Promise<number> =>
