@@ -49,7 +49,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     cases: { filter: [4], 'transform-array': [0], 'transform-map': [0, 1] },
   },
   {
-    outcome: 'different',
+    outcome: 'reported',
     reason: 'A record does not join a table row from its future.',
     cases: { 'join-with-custom-timestamp': [2] },
   },
@@ -61,7 +61,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     outcome: 'different',
     reason: 'EMIT FINAL writes every closed window, and the suite omits some.',
-    cases: { suppress: [4, 5, 6, 7, 8, 9, 11, 12, 14] },
+    cases: { suppress: [4, 5, 6, 8, 9, 11, 12, 14] },
   },
   { outcome: 'different', reason: '`*` never includes pseudocolumns.', cases: { 'partition-by': [16, 17] } },
   {
@@ -76,7 +76,36 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     cases: { 'extract-json-field': [2] },
   },
   { outcome: 'reported', reason: 'A year alone is not a timestamp.', cases: { 'magic-timestamp-conversion': [9] } },
-  { outcome: 'reported', reason: 'Dates are limited to the range of JavaScript.', cases: { 'min-group-by': [4] } },
+  {
+    outcome: 'reported',
+    reason: 'EMIT FINAL writes every closed window, and a null key is reported.',
+    cases: { suppress: [7] },
+  },
+  {
+    outcome: 'different',
+    reason: 'A comparison with null is null, not false.',
+    cases: {
+      bytes: [7],
+      date: [9, 10, 12, 13, 14, 15, 16],
+      decimal: [21, 22, 24, 25, 26, 27, 28, 29],
+      null: [8],
+      time: [8, 9, 11, 12, 13, 14, 15],
+      timestamp: [4, 5, 7, 8, 9, 10, 11],
+    },
+  },
+  {
+    outcome: 'different',
+    reason: 'An emptied group is deleted.',
+    cases: { count: [3, 4], 'group-by': [66, 67, 68, 72, 74, 76, 79, 80, 93, 95, 101, 111], 'multi-col-keys': [9, 10] },
+  },
+  { outcome: 'minor', reason: 'An emptied group is deleted.', cases: { attr: [6] } },
+  { outcome: 'different', reason: 'Nulls form a group.', cases: { 'group-by': [24, 27, 34, 37, 38] } },
+  {
+    outcome: 'different',
+    reason: 'The sum of no values and the deviation of one value are null.',
+    cases: { standarddeviation: [0, 1, 2, 3], sum: [1] },
+  },
+  { outcome: 'minor', reason: 'The sum of INT is BIGINT.', cases: { 'group-by': [50, 51, 52] } },
   {
     outcome: 'reported',
     reason: 'Time patterns must match the whole text, with an uppercase Z.',
@@ -154,7 +183,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       'fk-n-way-join': [0, 2],
       'group-by': [133],
       joins: [106, 139],
-      'multi-col-keys': [18],
+      'multi-col-keys': [17, 18],
       'multi-joins': [47],
       'stream-table-join': [3, 4],
     },
@@ -173,7 +202,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     outcome: 'accepted',
-    reason: 'An overflowing sum is null and reported, and the query continues.',
+    reason: 'A sum has a wider type than its argument.',
     cases: { sum: [5, 7] },
   },
   { outcome: 'accepted', reason: 'Persistent queries can read windowed tables.', cases: { 'windowed-source': [0] } },

@@ -44,5 +44,11 @@ export function withSourceLocation<T>(query: string, work: () => T): T {
 /** A record does not match its source's declaration. As in ksqlDB, queries skip and report such records. */
 export class BadRecord extends SqlError {}
 
-/** Receives non-fatal errors. `loss` is set if a record or row is missing from the result. */
-export type ProblemListener = (message: string, loss?: 'late' | 'skipped') => void
+/**
+ * How a result falls short of its input: a record was `late`, `skipped` or `unmatched` in a join, digits were
+ * `rounded` away, or an expression `failed` and became null.
+ */
+export type Loss = 'late' | 'skipped' | 'unmatched' | 'rounded' | 'failed'
+
+/** Receives non-fatal errors. */
+export type ProblemListener = (message: string, loss?: Loss) => void

@@ -2,7 +2,7 @@ export { Catalog, type Command, type PersistentQuery } from './catalog/catalog.t
 export { type Change, prepareCommand } from './catalog/commands.ts'
 export { type InspectionResult, inspectCatalog, rowsOf } from './catalog/inspect.ts'
 export { ambiguousName, type Column, type Encoding, type Format, type Source } from './catalog/source.ts'
-export { LocatedSqlError, SqlError } from './errors.ts'
+export { LocatedSqlError, type Loss, SqlError } from './errors.ts'
 export { connectSchema } from './formats/schema-types.ts'
 export { jsonText, ksqlText } from './functions/json.ts'
 export { parse, parseScript } from './language/statements.ts'

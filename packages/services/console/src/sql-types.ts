@@ -15,6 +15,9 @@ export interface SqlQueryRow {
   /** The records that the SQL server has dropped since it started. null without READ for the sources. */
   readonly lateRecords: number | null
   readonly skippedRecords: number | null
+  readonly unmatchedRecords: number | null
+  readonly roundedRecords: number | null
+  readonly failedExpressions: number | null
   /** Why the query has failed. null while it is running. */
   readonly failure: string | null
   /** Describes the last skipped record or failed expression. */

@@ -33,7 +33,8 @@ it('warns in the response if a join depends on the timing of another query', asy
   const { sql } = await setUp()
   await sql.execute(ORDERS + SALES)
   const join = 'as select o.region, s.total from orders o join sales s on o.region = s.region'
-  await expect(sql.execute(`create stream dated ${join}`)).rejects.toThrow('history of SALES')
+  const [byDefault] = await sql.execute(`create stream plain ${join}`)
+  expect(byDefault!.warnings).toEqual([{ message: expect.stringContaining('joins the current rows') as string }])
   const responses = await sql.execute(
     `set 'ottla.table.join' = 'temporal'; create stream dated ${join}; set 'ottla.table.join' = 'current'; create stream latest ${join}`,
   )

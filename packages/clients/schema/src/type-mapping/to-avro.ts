@@ -41,6 +41,8 @@ export const AVRO_LOGICAL_TYPES: Readonly<Record<string, string>> = {
 interface AvroOptions {
   /** Whether to write annotations such as `connect.name`. */
   readonly hasMetadata: boolean
+  /** Without metadata, still annotates the times for which Connect has no logical type. */
+  readonly keepsTimeUnits?: boolean
   /** Returns the default of a schema as Avro's JSON. */
   readonly encodeDefault?: (schema: Schema) => unknown
 }
@@ -143,10 +145,14 @@ class Writer {
     return this.#unnamedCount === 1 ? name : `${name}${this.#unnamedCount}`
   }
 
-  #props({ type, name, version, parameters }: Schema): Json {
+  #props({ type, name, avroLogicalType, version, parameters }: Schema): Json {
     const logical =
       name !== undefined && Object.hasOwn(AVRO_LOGICAL_TYPES, name) ? { logicalType: AVRO_LOGICAL_TYPES[name] } : {}
-    if (!this.#options.hasMetadata) return logical
+    if (!this.#options.hasMetadata) {
+      if (this.#options.keepsTimeUnits !== true) return logical
+      if (avroLogicalType !== undefined) return { logicalType: avroLogicalType }
+      return name?.startsWith('io.debezium.time.') === true ? { 'connect.name': name } : logical
+    }
     return {
       ...(version === undefined ? {} : { 'connect.version': version }),
       ...(parameters === undefined ? {} : { 'connect.parameters': parameters }),

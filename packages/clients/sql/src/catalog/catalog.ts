@@ -24,6 +24,8 @@ export interface PersistentQuery {
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
   readonly idleTimeoutMs?: number | undefined
+  readonly maxDelayMs?: number | undefined
+  readonly joinWaitMs?: number | undefined
   readonly joinsCurrentRows?: boolean
   /** A paused query keeps its group and serves pull queries, but processes nothing. */
   readonly isPaused?: boolean

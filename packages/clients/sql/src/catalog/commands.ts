@@ -22,7 +22,7 @@ import { applicationIdOf, commitStart, type Environment } from '../run/environme
 import { resolveInputs } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
 import { copyReader } from '../run/masking.ts'
-import { refuseUnstableHistories } from '../run/upstream.ts'
+import { withDefaultJoinMode } from '../run/upstream.ts'
 import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
 import { checkKey, declareSink, declareSource } from './declare.ts'
@@ -83,8 +83,6 @@ async function draftForExistingState(
       )
     }
   }
-  // Only new queries are refused, so that an existing script keeps running.
-  await refuseUnstableHistories(query, catalog, environment.kafka)
   return command
 }
 
@@ -142,6 +140,7 @@ export async function draftCommand(
   const query = await buildQuery(
     { id, statement: text, ownsSink: true, sources, sink, dialect: DIALECT_VERSION },
     select,
+    catalog,
     environment,
   )
   return createCommand(sink, query, replaces, catalog)
@@ -228,7 +227,8 @@ async function planPersistent(
       }
     }
   }
-  const sources = previous === undefined ? inputs.sources : upgradedSources(previous, select, inputs.sources)
+  const sources =
+    previous === undefined ? inputs.sources : upgradedSources(previous, select, inputs.sources, environment.onProblem)
   const options = {
     sources,
     read: localRows,
@@ -288,6 +288,7 @@ async function planInsert(
   return await buildQuery(
     { id, statement: text, ownsSink: false, sources, sink, dialect: DIALECT_VERSION },
     select,
+    catalog,
     environment,
   )
 }
@@ -302,6 +303,11 @@ export async function requireWritable(
     throw new SqlError(`stream or table ${declaredName(name)} does not exist. Declare it with CREATE STREAM`)
   }
   if (sink.isReadOnly) throw new SqlError(`cannot write to ${sink.name}: it is read-only`)
+  if (sink.isCaptured === true) {
+    throw new SqlError(
+      `cannot write to ${sink.name}: it is captured from a database. Change the row there, or declare the key as a struct`,
+    )
+  }
   await refuseControlTopic(sink.topic, environment)
   return sink
 }
@@ -315,18 +321,24 @@ export async function refuseControlTopic(topic: string, { kafka }: Pick<Environm
 
 type QueryParts = Omit<PersistentQuery, 'applicationId' | 'start' | 'unmask'>
 
-async function buildQuery(parts: QueryParts, select: Select, environment: Environment): Promise<PersistentQuery> {
+async function buildQuery(
+  parts: QueryParts,
+  select: Select,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<PersistentQuery> {
   const { sources, sink } = parts
   await refuseControlTopic(sink.topic, environment)
   if (sources.some(({ topic }) => topic === sink.topic)) {
     throw new SqlError(`a query cannot write to ${sink.topic}, because it reads that topic`)
   }
-  return {
+  const query = {
     ...parts,
     ...settingsOf(environment),
     applicationId: deriveApplicationId(parts),
     start: select.start ?? environment.start ?? 'beginning',
   }
+  return await withDefaultJoinMode(query, catalog, environment)
 }
 
 /** Covers the dialect, because without a server nothing else records it. */
@@ -336,12 +348,22 @@ function deriveApplicationId({ statement, sources, sink, ownsSink, dialect = 1 }
   return applicationIdOf(sink.topic, checksum([statement, ...declarations, ...version].join('\n')))
 }
 
-function settingsOf({ unmask, commitIntervalMs, cacheBytes, idleTimeoutMs, joinsCurrentRows }: Environment) {
+function settingsOf({
+  unmask,
+  commitIntervalMs,
+  cacheBytes,
+  idleTimeoutMs,
+  maxDelayMs,
+  joinWaitMs,
+  joinsCurrentRows,
+}: Environment) {
   return {
     unmask: unmask === true,
     ...(commitIntervalMs !== undefined && { commitIntervalMs }),
     ...(cacheBytes !== undefined && { cacheBytes }),
     ...(idleTimeoutMs !== undefined && { idleTimeoutMs }),
+    ...(maxDelayMs !== undefined && { maxDelayMs }),
+    ...(joinWaitMs !== undefined && { joinWaitMs }),
     ...(joinsCurrentRows !== undefined && { joinsCurrentRows }),
   }
 }
@@ -380,7 +402,7 @@ async function ensureTopic(
     if (partitions === undefined) {
       throw new SqlError(`topic "${name}" does not exist. To create it, set PARTITIONS in the WITH clause`)
     }
-    await createWriter(source, registry)
+    if (source.isCaptured !== true) await createWriter(source, registry)
     await topics.create({ name, partitions, configs, ...(replicationFactor !== undefined && { replicationFactor }) })
     return
   }

@@ -5,9 +5,11 @@ import { inferType, SCHEMA_TYPES } from '../formats/schemas.ts'
 import { type Create, declaredName } from '../language/syntax.ts'
 import type { QueryPlan } from '../plan/query.ts'
 import { isPseudoColumn } from '../plan/scope.ts'
-import { type SqlType, structOf, typeText } from '../types/type.ts'
+import { type SqlType, structOf, typeText, widestField } from '../types/type.ts'
+import { findCapturedTable } from './captured-table.ts'
 import {
   checkProperties,
+  explicitTypeRequired,
   isInexact,
   parseEncoding,
   parseTimestampColumn,
@@ -26,36 +28,9 @@ export async function declareSource(create: Create, statement: string, registry:
   if (topic === undefined) {
     throw new SqlError("KAFKA_TOPIC is required. Example: with (kafka_topic = 'orders', value_format = 'json')")
   }
-  const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
-  const value = parseEncoding(properties, 'VALUE', null)
-  const inferColumns = async (role: 'key' | 'value', encoding: Encoding): Promise<Column[]> => {
-    const hasColumns = create.columns.some((column) => column.role === role)
-    const isPinned = encoding.schemaId !== undefined
-    if (hasColumns && isPinned) {
-      throw new SqlError(
-        `${role.toUpperCase()}_SCHEMA_ID defines the ${role} columns, so the statement cannot list them`,
-      )
-    }
-    if (SCHEMA_TYPES[encoding.format] === undefined || hasColumns) return []
-    const type = await inferType(registry, `${topic}-${role}`, encoding)
-    if (type === null) return []
-    const isUnwrapped =
-      role === 'key' ? encoding.format !== 'PROTOBUF' : properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'
-    // As in ksqlDB, a schema id preserves the case of the names.
-    const inferred = isPinned ? type : upperCaseFields(type)
-    if (isInexact(inferred)) {
-      const name =
-        inferred.kind === 'STRUCT' ? inferred.fields.find((field) => isInexact(field.type))!.name : `the ${role}`
-      throw new SqlError(
-        `cannot derive a SQL type from the schema of ${topic} for ${name}. List the columns in the statement`,
-      )
-    }
-    if (!isUnwrapped && inferred.kind === 'STRUCT') return inferred.fields.map((field) => ({ ...field, role }))
-    if (isUnwrapped) return [{ name: role === 'key' ? 'ROWKEY' : 'ROWVAL', type: inferred, role }]
-    throw new SqlError(`cannot derive columns: the schema of ${topic} has no fields. Add wrap_single_value = false`)
-  }
-  const columns = [...(await inferColumns('key', key)), ...create.columns, ...(await inferColumns('value', value))]
-  if (!columns.some(({ role }) => role === 'value')) {
+  const { columns, key, value } = await resolveColumns(create, topic, registry)
+  // A captured table can consist of its primary key alone.
+  if (key.isRecord !== true && !columns.some(({ role }) => role === 'value')) {
     const reason =
       SCHEMA_TYPES[value.format] === undefined
         ? ''
@@ -65,8 +40,69 @@ export async function declareSource(create: Create, statement: string, registry:
   if (kind === 'table' && keyColumns({ columns }).length === 0) {
     throw new SqlError('a table requires a primary key, for example (id int primary key, ...)')
   }
-  const draft = { name: declaredName(create.name), kind, topic, columns, key, value, isReadOnly, statement }
+  const draft = {
+    name: declaredName(create.name),
+    kind,
+    topic,
+    columns,
+    key,
+    value,
+    isReadOnly,
+    statement,
+    ...(key.isRecord === true && { isCaptured: true }),
+  }
   return finalizeSource({ ...draft, window: parseWindowType(properties) }, create)
+}
+
+async function resolveColumns(
+  create: Create,
+  topic: string,
+  registry: RegistryClient,
+): Promise<Pick<Source, 'columns' | 'key' | 'value'>> {
+  const { kind, properties, columns: declared } = create
+  const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
+  const value = parseEncoding(properties, 'VALUE', null)
+  const mayBeCaptured = kind === 'table' && key.format in SCHEMA_TYPES && value.format in SCHEMA_TYPES
+  const isDeclared = (role: 'key' | 'value'): boolean => declared.some((column) => column.role === role)
+  const registeredType = async (role: 'key' | 'value', encoding: Encoding): Promise<SqlType | null> => {
+    const isPinned = encoding.schemaId !== undefined
+    if (isDeclared(role) && isPinned) {
+      throw new SqlError(
+        `${role.toUpperCase()}_SCHEMA_ID defines the ${role} columns, so the statement cannot list them`,
+      )
+    }
+    if (SCHEMA_TYPES[encoding.format] === undefined || (isDeclared(role) && !mayBeCaptured)) return null
+    const type = await inferType(registry, `${topic}-${role}`, encoding)
+    // As in ksqlDB, a schema id preserves the case of the names.
+    return type === null || isPinned ? type : upperCaseFields(type)
+  }
+  const types = { key: await registeredType('key', key), value: await registeredType('value', value) }
+  const captured = mayBeCaptured ? findCapturedTable(types.key, types.value, declared) : null
+  const inferColumns = (role: 'key' | 'value', { format }: Encoding, isUnwrapped: boolean): Column[] => {
+    const type = (captured ?? types)[role]
+    if (type === null || isDeclared(role)) return []
+    if (isInexact(type, format)) {
+      const name =
+        type.kind === 'STRUCT' ? type.fields.find((field) => isInexact(field.type, format))!.name : `the ${role}`
+      throw new SqlError(
+        `cannot derive a SQL type from the schema of ${topic} for ${name}. List the columns in the statement`,
+      )
+    }
+    if (isUnwrapped) return [{ name: role === 'key' ? 'ROWKEY' : 'ROWVAL', type, role }]
+    if (type.kind === 'STRUCT') return type.fields.map((field) => ({ ...field, role }))
+    throw new SqlError(`cannot derive columns: the schema of ${topic} has no fields. Add wrap_single_value = false`)
+  }
+  const keys = inferColumns('key', key, captured === null && key.format !== 'PROTOBUF')
+  return {
+    columns: [
+      // Primary keys outgrow their types, and the key of a query's result cannot be widened afterwards.
+      ...(captured !== null && key.format === 'AVRO' ? keys.map(widestField) : keys),
+      ...declared,
+      ...inferColumns('value', value, properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'),
+    ],
+    key: captured === null ? key : { ...key, isRecord: true },
+    value: captured?.isEnvelope === true ? { ...value, isEnvelope: true } : value,
+  }
 }
 
 /** `create stream large as select ...`. `first` is the source of `from`. */
@@ -92,6 +128,10 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
   if (isTyped({ key }) && value.format === 'AUTO') {
     throw new SqlError('VALUE_FORMAT is required when KEY_FORMAT is set')
   }
+  // The numbers of schemaless JSON would otherwise become Debezium's structs, which few readers expect.
+  const untyped =
+    isTyped(first) || value.format !== 'AVRO' ? undefined : values.find(({ type }) => isInexact(type, 'JSON'))
+  if (untyped !== undefined) throw explicitTypeRequired(value.format, untyped.name)
   const draft = {
     name,
     kind,

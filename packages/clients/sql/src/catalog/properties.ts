@@ -72,6 +72,7 @@ export function parseEncoding(properties: Properties, part: 'KEY' | 'VALUE', inh
   return {
     format,
     ...(delimiter !== undefined && { delimiter }),
+    ...(inherited?.isRecord === true && ['AVRO', 'JSON', 'JSON_SR'].includes(format) && { isRecord: true }),
     ...parseSchemaChoice(properties, part, format),
     ...parseNulls(properties, part, format, inherited),
   }
@@ -129,7 +130,9 @@ export function resolveEncoding(
   if (format === 'AUTO') return encoding
   checkStorable(format, part, columns)
   if (format === 'PROTOBUF_NOSR') plainProtobufCodec(encoding, columns)
-  return canUnwrap && (part === 'KEY' || wraps === 'false') ? { ...encoding, isUnwrapped: true } : encoding
+  return canUnwrap && (part === 'KEY' ? encoding.isRecord !== true : wraps === 'false')
+    ? { ...encoding, isUnwrapped: true }
+    : encoding
 }
 
 function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', columns: readonly Column[]): void {
@@ -138,10 +141,8 @@ function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', column
     throw new SqlError(`the format ${format} cannot store ${columns.map(({ name }) => name).join(' and ')}. ${advice}`)
   }
   for (const { name, type } of columns) {
-    if ((SCHEMA_TYPES[format] !== undefined || format === 'PROTOBUF_NOSR') && isInexact(type)) {
-      throw new SqlError(
-        `the format ${format} requires an explicit type for ${name}. Specify one, for example with cast(${name} as double)`,
-      )
+    if ((SCHEMA_TYPES[format] !== undefined || format === 'PROTOBUF_NOSR') && isInexact(type, format)) {
+      throw explicitTypeRequired(format, name)
     }
     if (format === 'KAFKA' ? !KAFKA_TYPES.includes(type.kind) : format === 'DELIMITED' && isNested(type)) {
       throw new SqlError(`the format ${format} cannot store ${name} ${typeText(type)}. ${advice}`)
@@ -149,12 +150,17 @@ function checkStorable(format: Encoding['format'], part: 'KEY' | 'VALUE', column
   }
 }
 
-/** True if the type contains ANY or a DECIMAL without precision. */
-export function isInexact(type: SqlType): boolean {
-  if (type.kind === 'STRUCT') return type.fields.some((field) => isInexact(field.type))
-  return 'item' in type
-    ? isInexact(type.item)
-    : type.kind === 'ANY' || (type.kind === 'DECIMAL' && type.precision === undefined)
+export function explicitTypeRequired(format: Format, name: string): SqlError {
+  return new SqlError(
+    `the format ${format} requires an explicit type for ${name}. Specify one, for example with cast(${name} as double)`,
+  )
+}
+
+/** True if the type contains ANY, or a DECIMAL without precision, for which only Avro has a schema. */
+export function isInexact(type: SqlType, format: Format): boolean {
+  if (type.kind === 'STRUCT') return type.fields.some((field) => isInexact(field.type, format))
+  if ('item' in type) return isInexact(type.item, format)
+  return type.kind === 'ANY' || (type.kind === 'DECIMAL' && type.precision === undefined && format !== 'AVRO')
 }
 
 export function parseTimestampColumn(properties: Properties, columns: readonly Column[]): Source['timestamp'] {

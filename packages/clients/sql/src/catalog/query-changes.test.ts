@@ -16,7 +16,12 @@ afterAll(async () => {
   await kafka.close()
   await server.stop()
 })
-const environment: Environment = { kafka, registry: new RegistryClient(server.registryUrl), onProblem: () => {} }
+const problems: string[] = []
+const environment: Environment = {
+  kafka,
+  registry: new RegistryClient(server.registryUrl),
+  onProblem: (problem) => void problems.push(problem),
+}
 
 const declare = (kind: string, name: string, columns: string): string =>
   `create or replace ${kind} ${name} (${columns}) with (kafka_topic = '${name}', value_format = 'json');`
@@ -96,10 +101,27 @@ it.each([
   await expect(catalogAfter(statement.replace(from, to), before)).rejects.toThrow(message)
 })
 
-it('appends a column to a source in use, which a join can never use', async () => {
+it('appends a column to a source in use, and lets a join select it', async () => {
   const catalog = await catalogAfter(SOURCES + LOOKUP + T.replace('y int', 'y int, w int') + LOOKUP)
-  await expect(catalogAfter(LOOKUP.replace('x from', 'x, w from'), catalog)).rejects.toThrow('without the new column W')
+  await catalogAfter(LOOKUP.replace('x from', 'x, w from'), catalog)
+  expect(problems.at(-1)).toContain('W is null in the rows of T that the join has already stored')
   await expect(catalogAfter(T, catalog)).rejects.toThrow('in use by CSAS_O_4: column W would be removed')
+})
+
+it('widens columns, unless stored keys or calculations depend on their types', async () => {
+  const wider = T.replace('x int', 'x bigint')
+  const replace = (select: string) => catalogAfter(SOURCES + table(select) + wider + table(select))
+  expect((await replace('id, x from t')).sources.get('O')!.columns[1]!.type.kind).toBe('BIGINT')
+  await replace('y, cast(sum(x) as bigint) as total, max(x) as top from t group by y')
+  await expect(replace('x, count(*) from t group by x')).rejects.toThrow('the key would change')
+  await expect(replace('y, count(1.0 / x) from t group by y')).rejects.toThrow('from X INTEGER to X BIGINT')
+  await expect(catalogAfter(T, await replace('id, x from t'))).rejects.toThrow('X BIGINT would change to X INTEGER')
+})
+
+it('widens a sum together with its decimal column', async () => {
+  const script = (type: string): string => T.replace('x int', `x ${type}`) + table('y, sum(x) from t group by y')
+  const catalog = await catalogAfter(script('decimal(7, 2)') + script('decimal(14, 4)'))
+  expect(catalog.sources.get('O')!.columns[1]!.type).toMatchObject({ precision: 24, scale: 4 })
 })
 
 it('does not start a second copy of an insert after its source was replaced', async () => {

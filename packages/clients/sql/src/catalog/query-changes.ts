@@ -1,5 +1,6 @@
 /** Decides whether a new version of a query can continue with the offsets, stores and repartition topics of the old. */
-import { SqlError } from '../errors.ts'
+import { type ProblemListener, SqlError } from '../errors.ts'
+import { aggregateNames } from '../functions/aggregates.ts'
 import { withStepLimit } from '../functions/work.ts'
 import { parse } from '../language/statements.ts'
 import { type Expression, type InsertSelect, isStar, mentionsColumn, type Select } from '../language/syntax.ts'
@@ -7,21 +8,27 @@ import { expressionIdentity } from '../plan/context.ts'
 import { hasGroups, planQuery } from '../plan/query.ts'
 import { Scope } from '../plan/scope.ts'
 import { localRows } from '../run/local-topology.ts'
+import { findByName, typeText } from '../types/type.ts'
 import type { PersistentQuery } from './catalog.ts'
 import { isTyped, type Source } from './source.ts'
-import { describeChange, incompatibleSourceChange, type Trait } from './source-changes.ts'
+import { describeChange, incompatibleSinkChange, type Trait } from './source-changes.ts'
 
 /** Throws SqlError with the first incompatible difference. */
 export function checkUpgrade(before: PersistentQuery, after: PersistentQuery): void {
   if (before.unmask && !after.unmask) {
     throw new SqlError(`${before.id} copies tagged fields, so its replacement also requires --unmask`)
   }
-  const problem = describeChange(traitsOf(before), traitsOf(after)) ?? incompatibleSourceChange(before.sink, after.sink)
+  const problem = describeChange(traitsOf(before), traitsOf(after)) ?? incompatibleSinkChange(before.sink, after.sink)
   if (problem !== null) throw upgradeError(before, problem)
 }
 
 /** The sources with which to plan `select` as the next version of a query. Throws SqlError. */
-export function upgradedSources(query: PersistentQuery, select: Select, current: readonly Source[]): Source[] {
+export function upgradedSources(
+  query: PersistentQuery,
+  select: Select,
+  current: readonly Source[],
+  onProblem: ProblemListener,
+): Source[] {
   const trait = (sources: readonly Source[]): Trait => ({
     name: 'the sources',
     text: sources
@@ -41,11 +48,14 @@ export function upgradedSources(query: PersistentQuery, select: Select, current:
     }
     if (select.joins.length === 0) return source
     const selectsAll = select.items.some((item) => isStar(item) && item.struct === null)
-    const missing = added.find(({ name }) => selectsAll || mentionsColumn(select, [name.toUpperCase()]))
-    if (missing !== undefined) {
-      throw upgradeError(query, `the join has stored rows of ${source.name} without the new column ${missing.name}`)
+    const used = added.filter(({ name }) => selectsAll || mentionsColumn(select, [name.toUpperCase()]))
+    for (const { name } of used) {
+      onProblem(
+        `${name} is null in the rows of ${source.name} that the join has already stored, until they change. If they have values, create the query again instead`,
+      )
     }
-    return { ...source, columns }
+    // The other new columns stay out, so that the replacement that first uses one gets this warning.
+    return { ...source, columns: source.columns.filter((column) => names.has(column.name) || used.includes(column)) }
   })
 }
 
@@ -95,9 +105,37 @@ function traitsOf({ statement, sources, joinsCurrentRows }: PersistentQuery): Tr
     clause('"having"', having === null ? [] : [having]),
     clause('the aggregates, which are stored in order,', [...aggregates.values()]),
     clause('"where" over a joined or grouped table', retracts && where !== null ? [where] : []),
+    {
+      name: 'the column types in calculations whose results are stored',
+      text: [
+        ...groupBy,
+        ...joins.map(({ on }) => on),
+        ...(retracts ? [...aggregates.values(), where ?? []].flat() : []),
+      ]
+        .flatMap((expression) => typeSensitiveColumns(expression, sources))
+        .join(', '),
+    },
     { name: 'the state stores', text: [...stores.keys()].sort().join(', ') },
     { name: 'the repartition topics', text: [...internalTopics].sort().join(', ') },
   ]
+}
+
+/** The results of these calls stay the same if an argument's type is widened. A quotient, for example, gains digits. */
+const TYPE_INDEPENDENT_CALLS = new Set([
+  ...aggregateNames,
+  ...'+ - * = <> < <= > >= in and or not case coalesce'.split(' '),
+  'is null',
+])
+
+function typeSensitiveColumns(expression: Expression, sources: readonly Source[], isSensitive = false): string[] {
+  if (expression.type === 'call') {
+    const areArgsSensitive = isSensitive || !TYPE_INDEPENDENT_CALLS.has(expression.name)
+    return expression.args.flatMap((arg) => typeSensitiveColumns(arg, sources, areArgsSensitive))
+  }
+  if (expression.type !== 'column' || !isSensitive) return []
+  return sources
+    .flatMap(({ columns }) => findByName(columns, expression.path.at(-1)!) ?? [])
+    .map(({ name, type }) => `${name} ${typeText(type)}`)
 }
 
 /** Rows carry these only if the query mentions them. See `RecordReader`. */

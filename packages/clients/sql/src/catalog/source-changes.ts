@@ -1,4 +1,4 @@
-import { typeText } from '../types/type.ts'
+import { isWidening, typeText } from '../types/type.ts'
 import { type Column, type Encoding, isTyped, keyColumns, type Source } from './source.ts'
 
 /** Something that a replacement must preserve. */
@@ -21,9 +21,30 @@ export function describeChange(before: readonly Trait[], after: readonly Trait[]
   return null
 }
 
-/** Why existing records, and queries planned with `before`, do not fit `after`. null if it only appends columns. */
+/** Why existing records, and queries planned with `before`, do not fit `after`. null if it adds or widens columns. */
 export function incompatibleSourceChange(before: Source, after: Source): string | null {
-  return describeChange(traitsOf(before), traitsOf(after)) ?? incompatibleColumnChange(before, after)
+  const widened = { ...before, columns: before.columns.map((column) => widenColumn(column, after)) }
+  return describeChange(traitsOf(widened), traitsOf(after)) ?? incompatibleColumnChange(widened, after)
+}
+
+/** A query must also keep the bytes of its keys, or its rows would change partition and escape compaction. */
+export function incompatibleSinkChange(before: Source, after: Source): string | null {
+  const trait = (source: Source): Trait => {
+    const { name, text } = keyTrait(source)
+    return { name, text, identity: source.key.format === 'JSON' ? text.replaceAll(' INTEGER', ' BIGINT') : text }
+  }
+  return incompatibleSourceChange(before, after) ?? describeChange([trait(before)], [trait(after)])
+}
+
+function widenColumn(column: Column, after: Source): Column {
+  const { type } = after.columns.find(({ name }) => name === column.name) ?? column
+  // This format stores INT in four bytes and BIGINT in eight.
+  const hasFixedWidth = (column.role === 'key' ? after.key : after.value).format === 'KAFKA'
+  return !hasFixedWidth && isWidening(column.type, type) ? { ...column, type } : column
+}
+
+function keyTrait(source: Source): Trait {
+  return { name: 'the key', text: isTyped(source) ? keyColumns(source).map(columnText).join(', ') : '' }
 }
 
 function traitsOf(source: Source): Trait[] {
@@ -32,7 +53,7 @@ function traitsOf(source: Source): Trait[] {
   return [
     { name: 'the kind', text: isReadOnly ? `source ${kind}` : kind },
     { name: 'the topic', text: topic },
-    { name: 'the key', text: isTyped(source) ? keyColumns(source).map(columnText).join(', ') : '' },
+    keyTrait(source),
     { name: 'the key format', text: encodingText(key) },
     { name: 'the value format', text: encodingText(valueEncoding) },
     { name: 'the window', text: window === null ? '' : `${window.type} (${window.sizeMs} ms)` },
@@ -67,10 +88,19 @@ function columnText({ name, type, role, header = '' }: Column): string {
   return `${name} ${typeText(type)}${role === 'header' ? ` HEADER(${header})` : ''}`
 }
 
-function encodingText({ format, delimiter = ',', isUnwrapped, schemaName, schemaId, nulls }: Encoding): string {
+function encodingText({
+  format,
+  delimiter = ',',
+  isUnwrapped,
+  isEnvelope,
+  schemaName,
+  schemaId,
+  nulls,
+}: Encoding): string {
   const details = [
     delimiter !== ',' && `delimiter '${delimiter}'`,
     isUnwrapped === true && 'unwrapped',
+    isEnvelope === true && 'change events',
     schemaName,
     schemaId !== undefined && `schema ${schemaId}`,
     nulls !== 'lost' && nulls,

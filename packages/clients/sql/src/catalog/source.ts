@@ -22,6 +22,10 @@ export interface Encoding {
   readonly delimiter?: string
   /** True if a single column is serialized as a bare value rather than as a field of an object. */
   readonly isUnwrapped?: boolean
+  /** True if the key is a record even with a single column, as in a captured table and the results of its queries. */
+  readonly isRecord?: boolean
+  /** True if the value is a Debezium change event, whose `after` holds the columns. */
+  readonly isEnvelope?: boolean
   /** The full name of the Avro record or the Protobuf message. */
   readonly schemaName?: string
   /** The registry id of the schema to write with. Default: the latest version of the subject, or a generated schema. */
@@ -44,6 +48,8 @@ export interface Source {
   /** The event time column, or null for the record timestamp. */
   readonly timestamp: { readonly column: string; readonly pattern: string | null } | null
   readonly isReadOnly: boolean
+  /** True for a database table. Writing to it would register schemas that break its connector. */
+  readonly isCaptured?: boolean
   /** The `create` statement. Empty for an undeclared topic. */
   readonly statement: string
   /** Other topics with this name that its owner was not authorized to shadow. A server sets this for its clients. */
@@ -58,6 +64,11 @@ export function ambiguousName(text: string, { kind, name, topic }: Source): SqlE
 
 /** False for undeclared topics and for results derived from them, whose types vary per record. */
 export const isTyped = (source: Pick<Source, 'key'>): boolean => source.key.format !== 'AUTO'
+
+/** A bare null would be a record without a key, and some formats write a null field like zero or an empty string. */
+export function canHoldNull({ format, nulls, isRecord }: Encoding, columnCount: number): boolean {
+  return format !== 'DELIMITED' && nulls !== 'lost' && (columnCount > 1 || isRecord === true)
+}
 
 export const keyColumns = ({ columns }: Pick<Source, 'columns'>): Column[] =>
   columns.filter(({ role }) => role === 'key')

@@ -33,6 +33,11 @@ export interface QueryInfo {
   /** Ottla: the records that the responding server has dropped since it started. null without READ for the sources. */
   readonly lateRecords: number | null
   readonly skippedRecords: number | null
+  /** Ottla: likewise, the stream records without a join partner, and the records that have lost digits. */
+  readonly unmatchedRecords: number | null
+  readonly roundedRecords: number | null
+  /** Ottla: likewise, the expressions that have failed and become null. */
+  readonly failedExpressions: number | null
   /** Ottla: the unprocessed records in source and repartition topics. Only `show queries` sets it. */
   readonly lag: number | null
 }

@@ -3,17 +3,27 @@
 import { type Awaitable, after, readKeyWindow, recover } from '@ottla/base'
 import type { RecordHeaders } from '@ottla/client'
 import { MASKED } from '@ottla/schema'
-import { type Column, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
+import { type Column, canHoldNull, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
 import { BadRecord, type ProblemListener, SqlError } from '../errors.ts'
+import { equalityKey } from '../functions/json.ts'
 import { timeOf } from '../functions/time.ts'
 import { parseWithPattern } from '../functions/time-patterns.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject, objectOf, type Row, type Window } from '../plan/row.ts'
 import type { RawRecord, RecordReader } from '../run/records.ts'
-import { coerce, coerceFields } from '../types/coerce.ts'
+import { coerce, coerceFields, losesDigits, type Unwrap } from '../types/coerce.ts'
+import { findByName, isNested, typeText, widestField } from '../types/type.ts'
+import { withoutEmbeddedSchema } from './embedded-schema.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
 import { windowSuffixBytes } from './writer.ts'
+
+interface Input {
+  readonly source: Source
+  readonly record: RawRecord
+  readonly reader: RecordReader
+  readonly onRounded: (message: string) => void
+}
 
 /**
  * Returns null for a record that does not fit a declared source, and reports it. Fails with SqlError for all other
@@ -25,14 +35,18 @@ export function readRow(
   reader: RecordReader,
   onProblem: ProblemListener,
 ): Awaitable<Row | null> {
+  let rounding: string | undefined
+  const input: Input = { source, record, reader, onRounded: (message) => void (rounding ??= message) }
+  const position = (): string => `${record.topic}, partition ${record.partition}, offset ${record.offset}`
+  const report = (row: Row): Row => {
+    if (rounding !== undefined) onProblem(`rounded a record of ${position()}: ${rounding}`, 'rounded')
+    return row
+  }
   return recover<Row | null>(
-    () =>
-      after(record.value && readValue(source, record.value, record, reader), (value) =>
-        completeRow(source, record, value, reader),
-      ),
+    () => after(record.value && readValue(input, record.value), (value) => after(completeRow(input, value), report)),
     (error) => {
       if (!(error instanceof SqlError)) throw error
-      const message = `${record.topic}, partition ${record.partition}, offset ${record.offset}: ${error.message}`
+      const message = `${position()}: ${error.message}`
       if (!(error instanceof BadRecord && isTyped(source))) throw new SqlError(message)
       onProblem(`skipped a record of ${message}`, 'skipped')
       return null
@@ -40,16 +54,32 @@ export function readRow(
   )
 }
 
-function completeRow(source: Source, record: RawRecord, value: Value, reader: RecordReader): Awaitable<Row> {
-  return after(readKey(source, record, reader), (key): Awaitable<Row> => {
+function completeRow(input: Input, value: Value): Awaitable<Row> {
+  const { source, record, reader } = input
+  return after(readKey(input), (key): Awaitable<Row> => {
     const { partition, offset } = record
     const time = source.timestamp === null || value === null ? record.timestamp : readTimestamp(source, key, value)
     let row: Row = { id: record.key && record.key.toString('latin1'), value, time, partition, offset, key }
     if (source.kind === 'table' && source.timestamp !== null) row = { ...row, recordTime: record.timestamp }
     if (windowSuffixBytes(source) > 0) row = { ...row, window: readWindow(record.key!, source) }
-    if (!reader.needsHeadersOrSize) return row
-    return reader.maskedHeaders(record).then((headers) => ({ ...row, ...headersAndSize(headers, record.value) }))
+    return after(source.kind === 'table' ? withDecodedId(input, row) : row, (identified): Awaitable<Row> => {
+      if (!reader.needsHeadersOrSize) return identified
+      return reader
+        .maskedHeaders(record)
+        .then((headers) => ({ ...identified, ...headersAndSize(headers, record.value) }))
+    })
   })
+}
+
+/** The bytes of a key change with its schema id, so they cannot identify the row of a table. */
+function withDecodedId({ source, record, reader }: Input, row: Row): Awaitable<Row> {
+  if (row.id === null || row.key.length === 0) return row
+  if (!isTyped(source)) {
+    return after(reader.keyIdentity(record), (id) => (id === null ? row : { ...row, id, keyBytes: row.id! }))
+  }
+  const id = equalityKey(row.window === undefined ? row.key : [...row.key, row.window.start, row.window.end])
+  // Masked keys all look alike.
+  return id.includes(MASKED) ? row : { ...row, id }
 }
 
 function headersAndSize(headers: RecordHeaders, value: Buffer | null): Pick<Row, 'headers' | 'size'> {
@@ -59,43 +89,43 @@ function headersAndSize(headers: RecordHeaders, value: Buffer | null): Pick<Row,
   return { headers: Object.fromEntries(last), size: value?.length ?? 0 }
 }
 
-function readValue(source: Source, bytes: Buffer, record: RawRecord, reader: RecordReader): Awaitable<Value> {
+function readValue(input: Input, bytes: Buffer): Awaitable<Value> {
+  const { source, record, reader } = input
   const { headers } = record
   if (source.value.format === 'AUTO') return reader.value(source.topic, bytes, headers)
   const headerColumns = source.columns.filter(({ role }) => role === 'header')
-  return after(
-    readColumns(source, 'value', valueColumns(source), bytes, headers, reader),
-    (values): Awaitable<Value> => {
-      if (values === null || headerColumns.length === 0) return values
-      return reader.maskedHeaders(record).then((visibleHeaders) => ({
-        ...values,
-        ...Object.fromEntries(headerColumns.map((column) => [column.name, headerValue(column, visibleHeaders)])),
-      }))
-    },
-  )
+  // A migration can widen a captured column at any time. Reading all digits keeps the state of queries exact, so that
+  // only a result that does not fit its own column is affected.
+  const columns = source.isCaptured === true ? valueColumns(source).map(widestField) : valueColumns(source)
+  return after(readColumns(input, 'value', columns, bytes), (values): Awaitable<Value> => {
+    if (values === null || headerColumns.length === 0) return values
+    return reader.maskedHeaders(record).then((visibleHeaders) => ({
+      ...values,
+      ...Object.fromEntries(headerColumns.map((column) => [column.name, headerValue(column, visibleHeaders)])),
+    }))
+  })
 }
 
-function readKey(source: Source, { topic, key, headers }: RawRecord, reader: RecordReader): Awaitable<Value[]> {
+function readKey(input: Input): Awaitable<Value[]> {
+  const { source, reader } = input
+  const { topic, key, headers } = input.record
   if (!isTyped(source)) return after(key && reader.key(topic, key, headers), (value) => [value])
   const windowBytes = windowSuffixBytes(source)
-  if (windowBytes === 0) return readKeyColumns(source, key, headers, reader)
+  if (windowBytes === 0) return readKeyColumns(input, key)
   if (key === null || key.length < windowBytes) throw new BadRecord('the record key is not a windowed key')
   return reader
     .checkWindowedKey(source.topic, key, headers, source.key.format)
-    .then(() => readKeyColumns(source, key.subarray(0, -windowBytes), headers, reader))
+    .then(() => readKeyColumns(input, key.subarray(0, -windowBytes)))
 }
 
-function readKeyColumns(
-  source: Source,
-  bytes: Buffer | null,
-  headers: RecordHeaders,
-  reader: RecordReader,
-): Awaitable<Value[]> {
+function readKeyColumns(input: Input, bytes: Buffer | null): Awaitable<Value[]> {
+  const { source } = input
   const columns = keyColumns(source)
-  if (bytes === null || columns.length === 0) return columns.map(() => null)
-  return after(readColumns(source, 'key', columns, bytes, headers, reader), (values) => {
+  if (columns.length === 0) return []
+  return after(bytes && readColumns(input, 'key', columns, bytes), (values) => {
     const key = columns.map(({ name }) => values?.[name] ?? null)
-    if (source.kind === 'table' && key.every((part) => part === null)) throw new BadRecord('a table row has a null key')
+    const isNull = values === null || (key.every((part) => part === null) && !canHoldNull(source.key, key.length))
+    if (source.kind === 'table' && isNull) throw new BadRecord('a table row has a null key')
     return key
   })
 }
@@ -106,21 +136,26 @@ function readWindow(bytes: Buffer, { window }: Source): Window {
 }
 
 function readColumns(
-  source: Source,
+  { source, record: { headers }, reader, onRounded }: Input,
   part: 'key' | 'value',
   columns: readonly Column[],
   bytes: Buffer,
-  headers: RecordHeaders,
-  reader: RecordReader,
 ): Awaitable<JsonObject | null> {
-  const { format, isUnwrapped, delimiter = ',' } = source[part]
+  const { format, isUnwrapped, isEnvelope, delimiter = ',' } = source[part]
+  const unwrapFormat = unwrapperFor(source[part])
+  const unwrap: Unwrap = (given, type, path) => {
+    const value = unwrapFormat === undefined ? given : unwrapFormat(given, type, path)
+    if (losesDigits(value, type)) {
+      onRounded(`${path} has more fractional digits than ${typeText(type)}. Widen it with "create or replace"`)
+    }
+    return value
+  }
   const all = (values: readonly Value[]): JsonObject =>
     objectOf(
       columns,
-      columns.map(({ name, type }, index) => coerce(values[index]!, type, name)),
+      columns.map(({ name, type }, index) => coerce(values[index]!, type, name, unwrap)),
     )
   const maskedRow = (): JsonObject => all(columns.map(() => MASKED))
-  const unwrap = unwrapperFor(source[part])
   if (format === 'KAFKA' || format === 'DELIMITED' || format === 'PROTOBUF_NOSR') {
     // These formats have no field names, so any tag masks all columns.
     return after(reader.isMasked(source.topic, bytes, headers, part), (isMasked) => {
@@ -133,12 +168,30 @@ function readColumns(
       )
     })
   }
-  return after(reader.value(source.topic, bytes, headers, part, format), (value) => {
+  return after(reader.value(source.topic, bytes, headers, part, format), (decoded) => {
+    const value = isEnvelope === true ? rowOfEnvelope(decoded) : withoutEmbeddedSchema(decoded, columns)
     if (value === null || value === MASKED) return value && maskedRow()
-    if (isUnwrapped === true) return all([value])
+    if (isUnwrapped === true) return all([part === 'key' ? bareKey(value, columns[0]!) : value])
     if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
+    if (part === 'key' && source.kind === 'table' && !Object.keys(value).some((name) => findByName(columns, name))) {
+      throw new BadRecord(`the key has no field ${columns[0]!.name}`)
+    }
     return coerceFields(value, columns, '', unwrap)
   })
+}
+
+/** The event of a deletion has no row. */
+function rowOfEnvelope(event: Value): Value {
+  if (!isObject(event)) return event
+  if (!Object.hasOwn(event, 'op')) throw new BadRecord('the value is not a change event')
+  return event['after'] ?? null
+}
+
+/** Connectors wrap even a single key column in a record. */
+function bareKey(key: Value, { name, type }: Column): Value {
+  if (!isObject(key) || isNested(type)) return key
+  const [field, ...others] = Object.keys(key)
+  return others.length === 0 && field?.toUpperCase() === name.toUpperCase() ? key[field]! : key
 }
 
 function headerValue({ header }: Column, headers: RecordHeaders): Value {

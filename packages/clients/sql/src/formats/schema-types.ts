@@ -1,12 +1,13 @@
 /** Converts between SQL types and the data types of `@ottla/schema`. */
 import type { FramedValue, JsonSchema } from '@ottla/schema'
+import { timeUnitByName } from '@ottla/schema/avro'
 import { LogicalType, type Schema } from '@ottla/schema/connect-schema'
 import * as mapping from '@ottla/schema/type-mapping'
 import type { Encoding } from '../catalog/source.ts'
 import { withSqlErrors } from '../functions/numbers.ts'
 import { arrayOf, mapOf, type SqlType, structOf } from '../types/type.ts'
+import { databaseTypeOf, MAX_TYPES } from './database-types.ts'
 
-const MAX_TYPES = 10_000
 const WRAPPER_NAME = /^google\.protobuf\.(?:Bool|Bytes|Double|Float|String|U?Int(?:32|64))Value$/
 const AVRO_NAME = 'io.confluent.ksql.avro_schemas.KsqlDataSourceSchema'
 
@@ -35,6 +36,15 @@ const CONNECT_SCHEMAS: Readonly<Record<string, Schema>> = {
   DATE: { type: 'int32', name: LogicalType.date },
   TIME: { type: 'int32', name: LogicalType.time },
   TIMESTAMP: { type: 'int64', name: LogicalType.timestamp },
+}
+
+const VARIABLE_DECIMAL: Schema = {
+  type: 'struct',
+  name: mapping.VARIABLE_SCALE_DECIMAL,
+  fields: [
+    { name: 'scale', schema: { type: 'int32' } },
+    { name: 'value', schema: { type: 'bytes' } },
+  ],
 }
 
 export type SchemaRoot = Pick<FramedValue, 'known' | 'message'>
@@ -80,6 +90,8 @@ export function inlineTypeOf({ document }: JsonSchema): SqlType {
 }
 
 function sqlType(type: mapping.DataType, isJson = false): SqlType {
+  const databaseType = isJson ? null : databaseTypeOf(type)
+  if (databaseType !== null) return databaseType
   const { logical } = type
   if (logical !== undefined) return { ...logical, kind: logical.kind.toUpperCase() as Uppercase<typeof logical.kind> }
   if (type.kind === 'array') return arrayOf(sqlType(type.items, isJson))
@@ -107,20 +119,31 @@ export function schemaText(type: SqlType, { format, schemaName, nulls = 'lost' }
     paths.add(path)
     return (schemaName ?? AVRO_NAME) + path
   }
-  const schema = connectSchema(type, nameOf)
-  if (format === 'AVRO') return mapping.toAvroSchema(schema, { hasMetadata: false })
+  const schema = connectSchema(type, nameOf, format === 'AVRO')
+  if (format === 'AVRO') return mapping.toAvroSchema(schema, { hasMetadata: false, keepsTimeUnits: true })
   return withSqlErrors(() => mapping.toProtobufSchema(schema, { nulls, hasNativeMaps: true }).text)
 }
 
 /** `nameOf` names each struct, outermost first. */
-export function connectSchema(type: SqlType, nameOf: ((path: string) => string) | null, path = ''): Schema {
+export function connectSchema(
+  type: SqlType,
+  nameOf: ((path: string) => string) | null,
+  isAvro = false,
+  path = '',
+): Schema {
   const inner = (child: SqlType, step: string): Schema => ({
-    ...connectSchema(child, nameOf, path + step),
+    ...connectSchema(child, nameOf, isAvro, path + step),
     optional: true,
   })
   if (type.kind === 'ARRAY') return { type: 'array', items: inner(type.item, '') }
   if (type.kind === 'MAP') return { type: 'map', keys: { type: 'string' }, values: inner(type.item, '_MapValue') }
+  if (isAvro && 'storedAs' in type) {
+    const { storedAs } = type
+    if (!storedAs.startsWith('io.debezium.')) return { type: 'int64', avroLogicalType: storedAs }
+    return { type: timeUnitByName(storedAs) === null ? 'string' : 'int64', name: storedAs }
+  }
   if (type.kind === 'DECIMAL') {
+    if (isAvro && type.precision === undefined) return VARIABLE_DECIMAL
     const parameters = { 'connect.decimal.precision': `${type.precision}`, scale: `${type.scale}` }
     return { type: 'bytes', name: LogicalType.decimal, parameters }
   }

@@ -17,7 +17,7 @@ import {
 import type { Encoding, Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { findByName, itemOf, type SqlType, typeText } from '../types/type.ts'
+import { findByName, isWidening, itemOf, type SqlType, typeText } from '../types/type.ts'
 import { declaredTypeOf, entryOf, inlineTypeOf, type SchemaRoot, schemaText, typeOfSchema } from './schema-types.ts'
 import { avroValue, jsonValue, protobufValue } from './values.ts'
 
@@ -135,6 +135,8 @@ interface WriteTarget {
   readonly part: 'key' | 'value'
   /** If false, an earlier version takes the place of a new registration. */
   readonly autoRegister: boolean
+  /** Called for a time that is more precise than the format or schema. */
+  readonly onRounded?: (() => void) | undefined
 }
 
 /**
@@ -143,7 +145,7 @@ interface WriteTarget {
  */
 export async function schemaWriter(
   registry: RegistryClient,
-  { autoRegister, ...destination }: WriteTarget,
+  { autoRegister, onRounded, ...destination }: WriteTarget,
   encoding: Encoding,
   type: SqlType,
 ): Promise<(value: Value) => Promise<Buffer>> {
@@ -152,7 +154,7 @@ export async function schemaWriter(
   const { path, ...target } = selectRoot(known, encoding)
   const [{ schema }, names] = [known, typeOfSchema(target)]
   const encode = (value: Value): Buffer => {
-    if (isAvro(schema)) return encodeValue(target, avroValue(value, schema.type))
+    if (isAvro(schema)) return encodeValue(target, avroValue(value, schema.type, onRounded))
     if (isProtobuf(schema)) return encodeValue(target, protobufValue(value, schema.parsed, target.message!))
     const data = encodeValue(target, jsonValue(value, names))
     const violation = findMismatch({ ...target, data })
@@ -206,6 +208,7 @@ function coversColumns(schema: SqlType, required: SqlType, schemaType: string): 
   if (schema.kind !== required.kind) {
     return isJson && JSON_COMPATIBLE_KINDS[schema.kind]?.includes(required.kind) === true
   }
+  if (schema.kind === 'DECIMAL') return isJson || isWidening(required, schema)
   if (schema.kind !== 'STRUCT' || required.kind !== 'STRUCT') {
     return coversColumns(itemOf(schema), itemOf(required), schemaType)
   }

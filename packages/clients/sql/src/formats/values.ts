@@ -11,9 +11,10 @@ import {
   TYPE_NAMES,
   timeUnitOf,
 } from '@ottla/schema'
-import { timeMessage } from '@ottla/schema/type-mapping'
+import { timeMessage, VARIABLE_SCALE_DECIMAL } from '@ottla/schema/type-mapping'
 import { parseJsonValue } from '../functions/json.ts'
-import { DAY_MS, Time } from '../functions/time.ts'
+import { isNumber } from '../functions/numbers.ts'
+import { DAY_MS, NANOS_PER_MS, Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
 import { ANY, findByName, itemOf, type SqlType } from '../types/type.ts'
@@ -32,16 +33,23 @@ function entryList(map: JsonObject, keyType: string): Value[] {
 }
 
 /** Converts a value to the schema's field names and time units. */
-export function avroValue(value: Value, given: Avro): unknown {
+export function avroValue(value: Value, given: Avro, onRounded?: () => void): unknown {
   const avro = withoutNull(given)
-  const unit = timeUnitOf(avro)
+  if (avro.kind === 'record' && avro.name === VARIABLE_SCALE_DECIMAL && isNumber(value)) {
+    // Equal numbers must have equal bytes, because they can be keys.
+    const trimmed = Decimal.of(value).trimmed()
+    const decimal = trimmed.withScale(Math.max(0, trimmed.scale))
+    return { scale: decimal.scale, value: decimal.toBytes() }
+  }
   if (value === null || typeof value !== 'object') return value
-  if ('nanos' in value && typeof value.nanos === 'bigint' && unit !== null) return (value as Time).nanos / unit[1]
-  if (avro.kind === 'array' && Array.isArray(value)) return value.map((value: Value) => avroValue(value, avro.items))
+  if (value instanceof Time) return avroTime(value, avro, onRounded)
+  if (avro.kind === 'array' && Array.isArray(value)) {
+    return value.map((value: Value) => avroValue(value, avro.items, onRounded))
+  }
   if (avro.kind === 'array' && isObject(value)) {
     const item = withoutNull(avro.items)
     const entry = item.kind === 'record' ? entryOf(item.fields) : null
-    if (entry !== null) return avroValue(entryList(value, withoutNull(entry.key.type).kind), avro)
+    if (entry !== null) return avroValue(entryList(value, withoutNull(entry.key.type).kind), avro, onRounded)
   }
   if (avro.kind !== 'map' && avro.kind !== 'record') return value
   return Object.fromEntries(
@@ -50,9 +58,24 @@ export function avroValue(value: Value, given: Avro): unknown {
       if (field === undefined) throw new TypeError(`cannot write the row as Avro: the schema has no field ${name}`)
       // As in ksqlDB, a field that cannot be null gets its default. The encoder fills it in.
       const usesDefault = item === null && 'default' in field && field.type.kind !== 'union'
-      return [field.name, usesDefault ? undefined : avroValue(item, field.type)]
+      return [field.name, usesDefault ? undefined : avroValue(item, field.type, onRounded)]
     }),
   )
+}
+
+function avroTime(time: Time, avro: Avro, onRounded?: () => void): unknown {
+  if (avro.kind === 'string') return time.kind === 'timestamp' ? String(time) : `${String(time)}Z`
+  const unit = timeUnitOf(avro)?.[1]
+  if (unit === undefined) return time
+  if (time.nanos % unit !== 0n) onRounded?.()
+  return time.nanos / unit
+}
+
+/** True if a format that stores times as milliseconds would truncate a part of the value. */
+export function hasSubMillisecondTime(value: Value): boolean {
+  if (value instanceof Time) return value.nanos % NANOS_PER_MS !== 0n
+  if (Array.isArray(value)) return value.some(hasSubMillisecondTime)
+  return isObject(value) && Object.values(value).some(hasSubMillisecondTime)
 }
 
 /** Encodes dates as epoch days, other times as ms and bytes as base64. Field names are spelled as in `type`. */

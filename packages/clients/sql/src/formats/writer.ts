@@ -1,6 +1,7 @@
 import { type Awaitable, after } from '@ottla/base'
 import type { RegistryClient } from '@ottla/schema'
-import { type Column, type Encoding, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
+import { type Column, canHoldNull, type Encoding, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
+import { BadRecord, type ProblemListener } from '../errors.ts'
 import { jsonText } from '../functions/json.ts'
 import { keyData, keyOf } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
@@ -10,7 +11,7 @@ import { structOf } from '../types/type.ts'
 import { toDelimited, toKafka } from './plain.ts'
 import { plainProtobufCodec } from './protobuf.ts'
 import { SCHEMA_TYPES, schemaWriter } from './schemas.ts'
-import { jsonValue } from './values.ts'
+import { hasSubMillisecondTime, jsonValue } from './values.ts'
 
 type Encode = (values: readonly Value[]) => Buffer | null | Promise<Buffer>
 
@@ -23,18 +24,36 @@ export interface EncodedRecord {
 export type Writer = (result: Omit<Result, 'order'>, id?: string | null) => Awaitable<EncodedRecord>
 
 /** With `autoRegister`, registers the schemas that the source needs. Rejects with SchemaError. */
-export async function createWriter(source: Source, registry: RegistryClient, autoRegister = true): Promise<Writer> {
+export async function createWriter(
+  source: Source,
+  registry: RegistryClient,
+  autoRegister = true,
+  onProblem?: ProblemListener,
+): Promise<Writer> {
   const [keys, values] = [keyColumns(source), valueColumns(source)]
   const { topic } = source
-  const encodeKey = await createEncoder(source.key, keys, registry, { topic, part: 'key', autoRegister })
-  const encodeValue = await createEncoder(source.value, values, registry, { topic, part: 'value', autoRegister })
+  let isRounded = false
+  const target = { topic, autoRegister, onRounded: () => void (isRounded = true) }
+  const reportRounding = (): void => {
+    if (isRounded) {
+      onProblem?.(`truncated a time in a row of ${source.name}, whose format or schema is less precise`, 'rounded')
+    }
+    isRounded = false
+  }
+  const encodeKey = await createEncoder(source.key, keys, registry, { ...target, part: 'key' })
+  const encodeValue = await createEncoder(source.value, values, registry, { ...target, part: 'value' })
   const keyOfResult = (
     { key, id, window }: Omit<Result, 'order'>,
     topologyKey?: string | null,
   ): Awaitable<Buffer | null> => {
     if (source.key.format !== 'AUTO') {
       // As in ksqlDB, several null columns still form a key, unless they come from a record without one.
-      const isNull = key.every((part) => part === null) && (key.length < 2 || id === null)
+      const isNull =
+        key.every((part) => part === null) && ((key.length < 2 && source.key.isRecord !== true) || id === null)
+      if (source.kind === 'table' && id === undefined && key.includes(null) && !canHoldNull(source.key, key.length)) {
+        const { name } = keys[key.indexOf(null)]!
+        throw new BadRecord(`its key ${name} is null, which the key format cannot store. Replace nulls with coalesce`)
+      }
       return after(isNull ? null : encodeKey(key), (bytes) =>
         bytes && source.window && window ? withWindow(bytes, window, source.window.type) : bytes,
       )
@@ -48,7 +67,11 @@ export async function createWriter(source: Source, registry: RegistryClient, aut
       ? Buffer.from(jsonText(row))
       : encodeValue(values.map(({ name }) => (Object.hasOwn(row, name) ? row[name]! : null)))
   return (result, id) =>
-    after(keyOfResult(result, id), (key) => after(result.row && valueOfRow(result.row), (value) => ({ key, value })))
+    after(keyOfResult(result, id), (key) => {
+      const encoded = result.row && valueOfRow(result.row)
+      reportRounding()
+      return after(encoded, (value) => ({ key, value }))
+    })
 }
 
 async function createEncoder(
@@ -61,8 +84,10 @@ async function createEncoder(
   if (format === 'AUTO' || format === 'NONE' || columns.length === 0) return () => null
   const type = isUnwrapped ? columns[0]!.type : structOf(columns)
   const withSchema = SCHEMA_TYPES[format] === undefined ? null : await schemaWriter(registry, target, encoding, type)
+  const storesMillis = format === 'JSON' || format === 'JSON_SR' || format === 'DELIMITED'
   return (rawValues) => {
     const values = columns.map((column, index) => coerce(rawValues[index] ?? null, column.type, column.name))
+    if (storesMillis && hasSubMillisecondTime(values)) target.onRounded?.()
     if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
     const value = isUnwrapped ? values[0]! : objectOf(columns, values)

@@ -1,29 +1,36 @@
 import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { BIGINT, DOUBLE, digitsOf, isNumeric, itemOf, NUMBER, type SqlType } from '../types/type.ts'
+import { BIGINT, DOUBLE, decimal, digitsOf, isNumeric, itemOf, NUMBER, type SqlType } from '../types/type.ts'
 import { compareValues, describeValue } from './comparisons.ts'
 import { correlation } from './correlation.ts'
 import { addDistinct, distinctCount, mergeDistinct } from './count-distinct.ts'
 import type { Numeric } from './define.ts'
 import type { DistinctSets } from './distinct-sets.ts'
 import { listAggregates } from './lists.ts'
+import { type Multiset, retractableDistinctCount, retractableExtreme } from './multiset.ts'
 import { divide, isExact, isNumber, negative, simplify } from './numbers.ts'
 import { reversibleMoments } from './reversible-moments.ts'
 import { reversibleAverage, reversibleSum } from './reversible-sum.ts'
+
+/** For state that is too large for the group's own row. A stream has `sets`, and a table has `multiset`. */
+interface Stores {
+  readonly sets?: DistinctSets | undefined
+  readonly multiset?: Multiset | undefined
+}
 
 /** Combines the values of a group. Its state is a value, so that it can be stored. */
 export interface Aggregate {
   readonly type: SqlType
   /** If true, `add` and `remove` also receive nulls. */
   readonly acceptsNull?: boolean
-  /** If true, `add` receives the sets of its task. */
-  readonly needsSets?: boolean
+  /** If true, `add` and `remove` receive `stores`. */
+  readonly needsStore?: boolean
   readonly initial: () => Value
   /** Must not mutate `state`, which earlier results may share. */
-  readonly add: (state: Value, value: Value, sets?: DistinctSets) => Value
+  readonly add: (state: Value, value: Value, stores?: Stores) => Value
   /** Retracts a value. Required for table aggregations. */
-  readonly remove?: (state: Value, value: Value) => Value
+  readonly remove?: (state: Value, value: Value, stores?: Stores) => Value
   /** Merges two session windows. `state` is the older one. */
   readonly merge: (state: Value, other: Value) => Value
   readonly result: (state: Value) => Value
@@ -34,8 +41,8 @@ export type AggregateFactory = (type: SqlType, options: readonly Value[], revers
 
 /** Present for a table, whose rows are retracted. That requires exact state. */
 export interface Reversibility {
-  /** False for a sampled type, which does not guarantee that all values are doubles. */
-  readonly sums: boolean
+  /** A sampled type does not guarantee that all values have it. */
+  readonly isSampled: boolean
 }
 
 /** The exact sum of integers and decimals, the floating-point sum with its compensation term, and the count. */
@@ -72,8 +79,8 @@ function mergeMoments([count, mean, squares]: Moments, other: Moments): Moments 
 }
 
 const sampleDeviation: AggregateFactory = (_type, _options, reversible) => {
-  const deviation = (count: number, squares: number): number =>
-    count < 2 ? 0 : Math.sqrt(Math.max(0, squares) / (count - 1))
+  const deviation = (count: number, squares: number): number | null =>
+    count < 2 ? null : Math.sqrt(Math.max(0, squares) / (count - 1))
   if (reversible !== undefined) return reversibleMoments((value) => [Number(requireNumber(value)), 0], deviation)
   return {
     type: DOUBLE,
@@ -96,16 +103,37 @@ const selectingAggregate =
     return { type, initial: () => null, add: either, merge: either, result: unchanged }
   }
 
-const countDistinct: AggregateFactory = () => ({
+const distinctCountOfStream: Aggregate = {
   type: BIGINT,
   // A null is not counted, but its record can extend or merge sessions.
   acceptsNull: true,
-  needsSets: true,
+  needsStore: true,
   initial: () => [],
-  add: addDistinct,
+  add: (state, value, stores) => addDistinct(state, value, stores?.sets),
   merge: mergeDistinct,
   result: distinctCount,
-})
+}
+
+const countDistinct: AggregateFactory = (_type, _options, reversible) =>
+  reversible === undefined ? distinctCountOfStream : retractableDistinctCount
+
+function extreme(name: 'min' | 'max'): AggregateFactory {
+  const sign = name === 'min' ? -1 : 1
+  const ofStream = selectingAggregate((state, value) => (sign * compareValues(value, state) > 0 ? value : state))
+  return (type, options, reversible) =>
+    reversible === undefined ? ofStream(type, options) : retractableExtreme(name, type, reversible.isSampled)
+}
+
+/** As in Spark. With a fixed precision, widening a column's scale would narrow the range of its sum. */
+const SUM_EXTRA_DIGITS = 10
+
+/** A stream's BIGINT sum keeps its type, on which the readers of ksqlDB's counters depend. */
+function sumType(type: SqlType, isTable: boolean): SqlType {
+  if (type.kind === 'INTEGER' || (type.kind === 'BIGINT' && !isTable)) return BIGINT
+  const digits = digitsOf(type)
+  if (digits === null) return isNumeric(type) ? type : NUMBER
+  return decimal(digits[0] + SUM_EXTRA_DIGITS, digits[1])
+}
 
 const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
   count: () => ({
@@ -119,12 +147,12 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
   count_distinct: countDistinct,
   'count distinct': countDistinct,
   sum: (type, _options, reversible) =>
-    reversible?.sums && type.kind === 'DOUBLE'
+    reversible?.isSampled === false && type.kind === 'DOUBLE'
       ? { ...reversibleSum, type }
       : {
           ...sumAggregate(type),
-          type: isNumeric(type) ? type : NUMBER,
-          result: (state) => total(state as Sum),
+          type: sumType(type, reversible?.isSampled === false),
+          result: (state) => ((state as Sum)[3] === 0 ? null : total(state as Sum)),
         },
   sum_list: (type, _options, reversible) => {
     const item = itemOf(type)
@@ -138,19 +166,26 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
         if (!Array.isArray(items)) throw new SqlError(`sum_list requires an array, not ${describeValue(items)}`)
         return (items as Value[]).reduce((sum, number) => (number === null ? sum : change(sum, number)), state)
       }
-    return { ...sum, add: forEachItem(sum.add), remove: forEachItem(sum.remove!) }
+    return {
+      ...sum,
+      add: forEachItem(sum.add),
+      remove: forEachItem(sum.remove!),
+      result: (state) => sum.result(state) ?? 0,
+    }
   },
   correlation,
   avg: (type, _options, reversible) => {
-    if (reversible?.sums && type.kind === 'DOUBLE') return { ...reversibleSum, type, result: reversibleAverage }
+    if (reversible?.isSampled === false && type.kind === 'DOUBLE') {
+      return { ...reversibleSum, type, result: reversibleAverage }
+    }
     const isDouble = type.kind === 'DOUBLE' || digitsOf(type) !== null
     const result = (state: Sum): Value =>
-      state[3] === 0 ? 0 : isDouble ? Number(total(state)) / state[3] : average(state)
+      state[3] === 0 ? null : isDouble ? Number(total(state)) / state[3] : average(state)
     return { ...sumAggregate(type), type: isDouble ? DOUBLE : NUMBER, result: (state) => result(state as Sum) }
   },
   stddev_sample: sampleDeviation,
-  min: selectingAggregate((state, value) => (compareValues(value, state) < 0 ? value : state)),
-  max: selectingAggregate((state, value) => (compareValues(value, state) > 0 ? value : state)),
+  min: extreme('min'),
+  max: extreme('max'),
   first: selectingAggregate(unchanged),
   last: selectingAggregate((_state, value) => value),
 }

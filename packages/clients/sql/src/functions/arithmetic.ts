@@ -36,7 +36,10 @@ export function resolveOperation(operator: Operator, left: SqlType, right: SqlTy
     const [left, right] = [Decimal.of(first), Decimal.of(second)]
     if (operator === '/') return right.unscaled === 0n ? null : left.dividedBy(right, scale)
     const exact = EXACT_OPERATORS[operator](left, right)
-    return exact === null ? null : withSqlErrors(() => Decimal.of(exact).withScale(scale, 'half up'))
+    if (exact === null) return null
+    // A captured column can have more digits than its type, and only the final result may round them.
+    const result = Decimal.of(exact)
+    return withSqlErrors(() => result.withScale(Math.max(scale, result.scale)))
   }
   return { type: decimal(precision, scale), run }
 }

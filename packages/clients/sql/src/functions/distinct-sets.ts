@@ -55,8 +55,7 @@ export class DistinctSets {
   }
 
   add(set: SetHandle, identity: string): SetHandle {
-    if (identity.length < DIGEST_LENGTH) return this.#insert(set, identity)
-    return this.#insert(set, createHash('sha256').update(identity).digest('base64').slice(0, DIGEST_LENGTH))
+    return this.#insert(set, digestOf(identity))
   }
 
   /** Moves the smaller set into the larger one, which keeps the amortized work of session merges logarithmic. */
@@ -102,6 +101,12 @@ export class DistinctSets {
     this.#store.put(key, '1')
     return { ...set, size: set.size + 1 }
   }
+}
+
+/** Bounds the length of an identity. A short one stands for itself. */
+export function digestOf(identity: string): string {
+  if (identity.length < DIGEST_LENGTH) return identity
+  return createHash('sha256').update(identity).digest('base64').slice(0, DIGEST_LENGTH)
 }
 
 function memberPrefix(id: number): string {

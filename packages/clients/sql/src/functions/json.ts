@@ -98,11 +98,11 @@ export function decodeTyped(value: unknown): unknown {
   return type === 'bytes' ? Buffer.from(text, 'base64') : new Time(type as TimeKind, BigInt(text))
 }
 
-function stringifyTyped(value: unknown): string {
+export function stringifyTyped(value: unknown): string {
   return JSON.stringify(mapLeaves(value, encodeTyped))
 }
 
-function parseTyped(text: string): unknown {
+export function parseTyped(text: string): unknown {
   const value = parseJson(text)
   return text.includes('\\u0000') ? mapLeaves(value, decodeTyped) : value
 }

@@ -31,7 +31,7 @@ function combine(state: Value, [otherCount, otherNonFinite, terms]: State, sign:
 /** `result` receives the count and the sums of products of deviations, which are NaN unless all values are finite. */
 export function reversibleMoments(
   pairOf: (value: Value) => readonly [x: number, y: number],
-  result: (count: number, xx: number, yy: number, xy: number) => number,
+  result: (count: number, xx: number, yy: number, xy: number) => number | null,
 ): Aggregate {
   return {
     type: DOUBLE,

@@ -23,14 +23,15 @@ export const reversibleSum = {
   add: (state: Value, value: Value): Value => merge(state, stateOf(Number(value), 1)),
   remove: (state: Value, value: Value): Value => merge(state, stateOf(Number(value), -1)),
   merge: (state: Value, other: Value): Value => merge(state, other),
-  result: (state: Value): number => {
-    const [finite, positive, negative] = state as State
+  result: (state: Value): number | null => {
+    const [finite, positive, negative, count] = state as State
+    if (count === 0) return null
     if (positive > 0) return negative > 0 ? Number.NaN : Infinity
     return negative > 0 ? -Infinity : Number(finite)
   },
 }
 
-export function reversibleAverage(state: Value): number {
+export function reversibleAverage(state: Value): number | null {
   const [, , , count] = state as State
-  return count === 0 ? 0 : reversibleSum.result(state) / count
+  return count === 0 ? null : reversibleSum.result(state)! / count
 }

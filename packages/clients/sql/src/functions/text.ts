@@ -22,10 +22,14 @@ export function keyText(value: Value): string {
 
 /** The string or the bytes that `keyText` was given, or the JSON of another value. */
 export function keyData(key: string): string | Buffer {
-  return decodeTyped(key) as string | Buffer
+  return key === NULL_KEY ? key : (decodeTyped(key) as string | Buffer)
 }
+
+/** Differs from the text 'null'. `keyText` never returns a lone NUL, which it escapes. */
+export const NULL_KEY = '\0'
 
 /** The key of a group or of a table's row. */
 export function keyOf(values: readonly Value[]): string {
-  return keyText(values.length === 1 ? values[0]! : values)
+  if (values.length !== 1) return keyText(values)
+  return values[0] === null ? NULL_KEY : keyText(values[0]!)
 }

@@ -1,6 +1,7 @@
 /** Temporal values, in nanoseconds so that no format loses precision. */
 import { Decimal } from '@ottla/base'
 import type { TimeKind } from '@ottla/schema'
+import { readTimeNanos } from '@ottla/schema/type-mapping'
 import { SqlError } from '../errors.ts'
 
 export const NANOS_PER_MS = 1_000_000n
@@ -84,6 +85,22 @@ function timeOfDay(text: string): Time | null {
   if (hours === undefined) return null
   const whole = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds)
   return new Time('time', BigInt(whole) * 1000n * NANOS_PER_MS + BigInt(fraction.padEnd(9, '0')))
+}
+
+/** Reads the values beyond `parseTime` that databases have, in the forms of Debezium and of `Time.toString`. */
+export function parseDatabaseTime(text: string, kind: TimeKind): Time | null {
+  if (kind === 'time') {
+    const [, sign, hours, rest] = /^(-?)(\d{2,3})(:\d\d:\d\d(?:\.\d+|(?=Z)))Z?$/.exec(text) ?? []
+    const withinHour = hours === undefined ? null : timeOfDay(`00${rest}`)
+    if (withinHour === null) return null
+    const nanos = BigInt(hours!) * 3_600_000n * NANOS_PER_MS + withinHour.nanos
+    return new Time(kind, sign === '-' ? -nanos : nanos)
+  }
+  if (kind === 'date' && /^-?infinity$/.test(text)) {
+    return new Time(kind, (text === 'infinity' ? 2n ** 31n - 1n : -(2n ** 31n)) * NANOS_PER_DAY)
+  }
+  const nanos = text[2] === ':' ? null : readTimeNanos({}, text)
+  return nanos === null ? null : new Time(kind, nanos)
 }
 
 /** Takes a time, a string for `parseTime`, or ms since 1970. null if it is none of them. */

@@ -1,10 +1,10 @@
 import type { KStream, StreamsBuilder } from '@ottla/streams'
 import { type ProblemListener, SqlError } from '../errors.ts'
 import { jsonText, parseJsonValue } from '../functions/json.ts'
-import { keyData } from '../functions/text.ts'
+import { keyData, NULL_KEY } from '../functions/text.ts'
 import { chargeFor, hasBudget, MAX_STEPS, spendSteps, WorkLimitError, withStepLimit } from '../functions/work.ts'
 import { declaredName, type Expression, type Name, type Value } from '../language/syntax.ts'
-import { coerce } from '../types/coerce.ts'
+import { coerce, losesDigits } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
 import type { Resolver } from './evaluate.ts'
 import type { CompiledExpression } from './fields.ts'
@@ -19,6 +19,8 @@ export const RESULTS_STORE = 'results'
 export interface Context {
   /** True for a `select` without `emit`, whose joins and groups behave as in a batch database. */
   readonly isBatch?: boolean
+  /** True if the results are written to a topic. */
+  readonly isPersistent?: boolean
   /** See `PlanOptions`. */
   readonly firstVersionTime?: ((sourceIndex: number) => number | Promise<number>) | undefined
   readonly onAggregate?: ((call: Expression) => void) | undefined
@@ -39,6 +41,8 @@ export interface Context {
 export interface KeyPart extends CompiledExpression<Rows> {
   /** Equivalent expressions. The first that the query selects becomes the key column. */
   readonly identities: readonly string[]
+  /** Those of `identities` that an outer join leaves null in unmatched rows. */
+  readonly paddedIdentities?: readonly string[]
   /** The column name in the expansion of `*` and in error messages. */
   readonly name: string
 }
@@ -63,10 +67,22 @@ export function nullOnError<Input>(
   }
 }
 
+/** Converts a computed value to the type of its column, and reports any rounding. Throws BadRecord. */
+export function fitResult(value: Value, type: SqlType, text: string, { onProblem }: Context): Value {
+  const result = coerce(value, type, 'the result')
+  if (losesDigits(value, type)) {
+    onProblem(
+      `rounded \`${text}\` to ${typeText(type)}. Widen its source and the query with "create or replace"`,
+      'rounded',
+    )
+  }
+  return result
+}
+
 const STEPS_PER_ERROR = 500
 
 export function reportFailure(onProblem: Context['onProblem'], text: string, error: SqlError): void {
-  onProblem(`\`${text}\` is null for a row: ${error.message}`)
+  onProblem(`\`${text}\` is null for a row: ${error.message}`, 'failed')
   spendSteps(STEPS_PER_ERROR + text.length / 8)
 }
 
@@ -111,13 +127,10 @@ export function expressionIdentity(expression: Expression, scope: Scope): string
   return `${name}(${[...parts, ...args.map((arg) => expressionIdentity(arg, scope))].join()})`
 }
 
-/** `keyOf` cannot tell null from the text 'null'. It never returns a lone NUL, which it escapes. */
-export const NULL_GROUP_KEY = '\0'
-
 /** The inverse of `keyOf`, for deleted rows, of which only the key is left. */
 export function keyValues(key: string, types: readonly SqlType[], { isTyped }: Scope): Value[] {
   if (!isTyped || types.length === 0) return []
-  if (key === NULL_GROUP_KEY) return [null]
+  if (key === NULL_KEY) return [null]
   const [data, type] = [keyData(key), types[0]!]
   if (types.length > 1) {
     return (parseJsonValue(key) as Value[]).map((value, index) => coerce(value, types[index]!, 'the key'))

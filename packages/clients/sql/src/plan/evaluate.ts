@@ -114,7 +114,7 @@ function compileOperation<Input>(
 ): CompiledExpression<Input> {
   const { name, names = [] } = call
   const first = args[0]!
-  if (OPERATORS.includes(name)) return compileOperator(call, args)
+  if (OPERATORS.includes(name)) return compileOperator(call, args, isTyped)
   if (name === 'and' || name === 'or') return compileLogical(call, first, args[1]!)
   if (name === 'case') return compileCase(call, args)
   if (name === '->') return compileFieldAccess(first, names[0]!, call.args[0]!.text)

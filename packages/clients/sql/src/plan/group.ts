@@ -1,7 +1,8 @@
 import { SqlError } from '../errors.ts'
 import { type Aggregate, aggregateNames, findAggregate } from '../functions/aggregates.ts'
-import type { DistinctSets } from '../functions/distinct-sets.ts'
+import type { DistinctSets, SetStore } from '../functions/distinct-sets.ts'
 import { detachedCopy } from '../functions/json.ts'
+import { Multiset } from '../functions/multiset.ts'
 import { Time } from '../functions/time.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
@@ -17,6 +18,8 @@ export interface GroupState {
   /** The values of `group by`. */
   readonly values: readonly Value[]
   readonly states: readonly Value[]
+  /** Only for a table: the number of rows in the group. */
+  readonly rowCount?: number
   /** True if the group has ever passed `having`. Otherwise it needs no tombstone. */
   readonly wasShown?: boolean
 }
@@ -31,8 +34,9 @@ export type Contribution = Pick<Group, 'values'> & {
   readonly args: readonly Value[]
   /** Set if the row has exceeded its work limit. */
   readonly isSkipped?: true
-  /** Attached by the aggregating task, and never serialized. */
+  /** The aggregating task attaches `sets` for a stream and `store` for a table. Neither is serialized. */
   readonly sets?: DistinctSets
+  readonly store?: SetStore
 }
 
 const WINDOW_BOUNDS: ReadonlyMap<string, CompiledExpression<Group>> = new Map<string, CompiledExpression<Group>>([
@@ -73,8 +77,8 @@ export class Grouping {
     }
   }
 
-  get needsSets(): boolean {
-    return this.#aggregates.some(({ aggregate }) => aggregate.needsSets === true)
+  get needsStore(): boolean {
+    return this.#aggregates.some(({ aggregate }) => aggregate.needsStore === true)
   }
 
   contribution(rows: Rows): Contribution {
@@ -88,13 +92,19 @@ export class Grouping {
     return { values: [], states: this.#aggregates.map(({ aggregate }) => aggregate.initial()) }
   }
 
-  change(operation: 'add' | 'remove', { values, args, sets }: Contribution, old: GroupState): GroupState {
-    const states = this.#aggregates.map(({ aggregate }, index) =>
-      args[index] === null && aggregate.acceptsNull !== true
-        ? old.states[index]!
-        : aggregate[operation]!(old.states[index]!, args[index]!, sets),
-    )
-    return { ...old, values, states }
+  change(
+    operation: 'add' | 'remove',
+    key: string,
+    { values, args, sets, store }: Contribution,
+    old: GroupState,
+  ): GroupState {
+    const states = this.#aggregates.map(({ aggregate }, index) => {
+      if (args[index] === null && aggregate.acceptsNull !== true) return old.states[index]!
+      const stores = aggregate.needsStore ? { sets, multiset: store && new Multiset(store, key, index) } : undefined
+      return aggregate[operation]!(old.states[index]!, args[index]!, stores)
+    })
+    if (this.#inputKind !== 'table') return { ...old, values, states }
+    return { ...old, values, states, rowCount: (old.rowCount ?? 0) + (operation === 'add' ? 1 : -1) }
   }
 
   merge(left: GroupState, right: GroupState): GroupState {
@@ -137,11 +147,11 @@ export class Grouping {
     const typed: CompiledExpression<Rows> =
       arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compileExpression(arg, this.#context.resolver)
     if (NUMERIC_AGGREGATES.includes(name)) checkKind('number', typed, arg!, name)
-    const reversible = { sums: typed.isSampled !== true }
+    const reversible = { isSampled: typed.isSampled === true }
     const aggregate = factory(typed.type, options, this.#inputKind === 'table' ? reversible : undefined)
     if (this.#inputKind === 'table' && aggregate.remove === undefined) {
       const advice =
-        'Tables support count, sum, sum_list, avg, stddev_sample, correlation, attr, collect_list and histogram'
+        'Tables support count, count_distinct, min, max, sum, sum_list, avg, stddev_sample, correlation, attr, collect_list and histogram'
       throw new SqlError(`${name} cannot retract the old value of a row. ${advice}`, at)
     }
     const stateIndex =

@@ -10,21 +10,13 @@ import {
 } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
 import { DistinctSets } from '../functions/distinct-sets.ts'
-import { keyOf } from '../functions/text.ts'
+import { keyOf, NULL_KEY } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, WindowClause } from '../language/syntax.ts'
 import { sizeOf } from '../run/size.ts'
 import { isNumeric, type SqlType } from '../types/type.ts'
-import {
-  type Context,
-  type KeyPart,
-  keyValues,
-  NULL_GROUP_KEY,
-  nullOnError,
-  RESULTS_STORE,
-  withRowBudget,
-} from './context.ts'
+import { type Context, type KeyPart, keyValues, nullOnError, RESULTS_STORE, withRowBudget } from './context.ts'
 import { compileCondition, compileExpression } from './evaluate.ts'
 import { type Contribution, type Group, Grouping, type GroupState } from './group.ts'
 import { keysOf, type Relation } from './join.ts'
@@ -75,8 +67,8 @@ export function planAggregation(
   const alwaysEmits = having === null || /window/i.test(having.text)
   const change =
     (operation: 'add' | 'remove') =>
-    (_key: string, contribution: Contribution, old: GroupState): GroupState => {
-      const state = grouping.change(operation, contribution, old)
+    (key: string, contribution: Contribution, old: GroupState): GroupState => {
+      const state = grouping.change(operation, key, contribution, old)
       if (alwaysEmits || state.wasShown === true) return state
       const passes = withRowBudget(context, () => passesHaving(state), null, steps)
       return passes === true ? { ...state, wasShown: true } : state
@@ -99,12 +91,12 @@ export function planAggregation(
   if ('table' in relation) {
     const groups = relation.table
       .mapValues(contribution, { name: 'group' })
-      .filter(groupFilter(context), { name: 'has-group' })
-      .groupBy((_key, contribution) => [groupKey(contribution), contribution], { name: 'groups' })
-    return table(groups.aggregate(initial, change('add'), change('remove'), { store: RESULTS_STORE }))
+      .filter(hasGroup, { name: 'has-group' })
+      .groupBy((_key, contribution) => [keyOf(contribution.values), contribution], { name: 'groups' })
+    return table(groups.aggregate(initial, change('add'), change('remove'), tableOptions(grouping, keys)))
   }
-  const groups = groupStream(relation.stream.mapValues(contribution, { name: 'group' }), partitioner, context)
-  const auxiliary = grouping.needsSets ? distinctStore(window) : undefined
+  const groups = groupStream(relation.stream.mapValues(contribution, { name: 'group' }), partitioner)
+  const auxiliary = grouping.needsStore ? distinctStore(window) : undefined
   if (window === null) return table(groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, auxiliary }))
   const graceMs = graceOf(window, emit)
   const states = aggregateWindows(groups, window, graceMs, { initial, add: change('add'), grouping, auxiliary })
@@ -117,11 +109,10 @@ export function planAggregation(
 function groupStream(
   contributions: KStream<string, Contribution>,
   partitioner: KeyPartitioner | undefined,
-  context: Context,
 ): KGroupedStream<string, Contribution> {
   const keyed = contributions
-    .filter(groupFilter(context), { name: 'has-group' })
-    .selectKey((_key, contribution) => groupKey(contribution), { name: 'groups' })
+    .filter(hasGroup, { name: 'has-group' })
+    .selectKey((_key, contribution) => keyOf(contribution.values), { name: 'groups' })
   return (partitioner ? repartition(keyed, 'groups', partitioner) : keyed).groupByKey({ name: 'groups' })
 }
 
@@ -129,13 +120,24 @@ function isSourceKey(keys: readonly KeyPart[], { scope }: Context): boolean {
   return keys.length === 1 && keys[0]!.identities[0] === keysOf(0, scope)[0]?.identities[0]
 }
 
-/** As in ksqlDB, a streaming query ignores rows with a null in `group by`. A one-time query follows standard SQL. */
-function groupFilter({ isBatch }: Context): (key: string, contribution: Contribution) => boolean {
-  return (_key, { values, isSkipped }) => isSkipped !== true && (isBatch === true || !values.includes(null))
+function hasGroup(_key: string, { isSkipped }: Contribution): boolean {
+  return isSkipped !== true
 }
 
-function groupKey({ values }: Contribution): string {
-  return values.length === 1 && values[0] === null ? NULL_GROUP_KEY : keyOf(values)
+function tableOptions(grouping: Grouping, keys: readonly KeyPart[]): StoreOptions<GroupState> {
+  const multisets: Aggregators['auxiliary'] = {
+    store: 'values',
+    open: (store) => (change) => {
+      const { newValue, oldValue } = change as Record<'newValue' | 'oldValue', Contribution | null>
+      return { newValue: newValue && { ...newValue, store }, oldValue: oldValue && { ...oldValue, store } }
+    },
+  }
+  return {
+    store: RESULTS_STORE,
+    auxiliary: grouping.needsStore ? multisets : undefined,
+    // Without `group by`, even an empty table has a result.
+    isEmpty: ({ rowCount }: GroupState) => rowCount === 0 && keys.length > 0,
+  }
 }
 
 function tombstoneFor(key: Result['key'], window: Window | undefined): Result {
@@ -154,7 +156,7 @@ function stepsPerWindow(window: WindowClause | null): number {
 /** A JSON list of the values of the group and the start of the window. */
 function windowKey(key: string, types: readonly SqlType[], { start }: Window): string {
   const isNumber = types.every(isNumeric) && /^-?\d/.test(key)
-  const values = types.length !== 1 ? key.slice(1, -1) : isNumber ? key : JSON.stringify(key)
+  const values = types.length !== 1 ? key.slice(1, -1) : isNumber ? key : JSON.stringify(key === NULL_KEY ? null : key)
   return `[${values}${types.length === 0 ? '' : ','}"${String(Time.ofMs(start))}"]`
 }
 

@@ -2,13 +2,11 @@
 import { JoinWindows, type KStream, type KTable } from '@ottla/streams'
 import { isTyped, keyColumns } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
-import { keyOf, keyText } from '../functions/text.ts'
-import type { Expression, Join } from '../language/syntax.ts'
-import { commonType, typeText } from '../types/type.ts'
-import { type Context, expressionIdentity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
-import { compileExpression } from './evaluate.ts'
+import { keyOf } from '../functions/text.ts'
+import type { Join } from '../language/syntax.ts'
+import type { Context, KeyPart } from './context.ts'
+import { alignWithKey, compileJoinCondition, joinKeyOf } from './join-condition.ts'
 import { lookupTable, newestRows } from './join-table.ts'
-import { implicitName } from './projection.ts'
 import type { Row, Rows } from './row.ts'
 import { columnIdentity, type Scope } from './scope.ts'
 
@@ -21,6 +19,9 @@ export interface KeyedRelation {
 
 /** As in ksqlDB, a join window without a grace period stays open for a day. */
 const DAY_MS = 86_400_000
+
+/** The longest ordinary time from the start of a database transaction until its rows are in Kafka. */
+const CAPTURE_DELAY_MS = 60_000
 
 /** A right join is a left join with its sides swapped. */
 const JOIN_METHODS = { inner: 'join', left: 'leftJoin', right: 'leftJoin', full: 'outerJoin' } as const
@@ -38,11 +39,11 @@ export function keysOf(sourceIndex: number, scope: Scope): KeyPart[] {
   }))
 }
 
-/** Reads the `from` source. `by` selects whether table rows are keyed by raw key bytes or decoded key values. */
-export function firstRelation(context: Context, by: 'bytes' | 'values'): Relation {
+/** Reads the `from` source. `by` selects whether table rows are keyed by `Row.id`, or by their key values. */
+export function firstRelation(context: Context, by: 'id' | 'values'): Relation {
   const { scope, read } = context
   if (scope.sources[0]!.kind === 'stream') return { stream: read(0).mapValues((row): Rows => [row], { name: 'rows' }) }
-  const key = (row: Row): string => (row.id === null || by === 'bytes' ? row.id! : keyOf(row.key))
+  const key = (row: Row): string => (row.id === null || by === 'id' ? row.id! : keyOf(row.key))
   return { table: newestRows(read(0), key, 'from', context).mapValues((row): Rows => [row], { name: 'rows' }) }
 }
 
@@ -56,70 +57,141 @@ export function planJoin(
   const { scope, read } = context
   const source = scope.sources[sourceIndex]!
   const name = `join-${sourceIndex}`
-  const refuse = (problem: string): never => {
-    throw new SqlError(problem, join.source.name.at)
-  }
+  const refuse = (problem: string): never => refuseJoin(join, problem)
   if (source.window !== null || scope.sources[0]!.window !== null) refuse('a windowed source cannot be joined')
-  const { leftSide, rightSide, key } = compileSides(join, sourceIndex, keys, context)
-  const nullRows: Rows = Array.from({ length: sourceIndex }, () => null)
-  const rightKey = (row: Row): string => rightSide.text([...nullRows, row])
-  const joiner = (rows: Rows | null, other: Row | null): Rows => [...(rows ?? nullRows), other]
-  const swappedJoiner = (other: Row, rows: Rows | null): Rows => joiner(rows, other)
-  const method = JOIN_METHODS[join.type]
-  const rightKeys = keysOf(sourceIndex, scope)
-  const isOnKey = rightKeys.length === 1 && rightKeys[0]!.identities.includes(rightSide.identity)
   if (join.within !== null && ('table' in relation || source.kind === 'table')) {
     refuse('WITHIN applies only to stream-stream joins')
   }
-  if ('table' in relation) {
-    if (source.kind !== 'table') refuse('a table cannot be joined with a stream. Put the stream after "from"')
-    if (!isOnKey) refuse(`a table-table join must use the primary key of the right table: ${rightKeys[0]!.name}`)
-    const left = relation.table
-    const right = newestRows(read(sourceIndex), rightKey, name, context)
-    if (key.isUnchanged) {
-      const table =
-        join.type === 'right'
-          ? right.leftJoin(left, swappedJoiner, { name })
-          : left[method as 'outerJoin'](right, joiner, { name })
-      return { relation: { table }, keys: [key] }
-    }
-    if (!isInnerOrLeft(join)) refuse('a foreign-key join must be an INNER or LEFT join')
-    return {
-      relation: { table: left[method as 'leftJoin'](right, (_key, rows) => leftSide.text(rows), joiner, { name }) },
-      keys,
-    }
-  }
-  const left = relation.stream.selectKey((_key, rows) => leftSide.text(rows), { name: `${name}-with` })
+  if ('table' in relation) return joinTables(relation.table, keys, join, sourceIndex, context)
+  const equalities = compileJoinCondition(join, sourceIndex, keys, context)
+  const { joiner, swappedJoiner } = joinersFor(sourceIndex)
+  const leftKey = reportingNulls(joinKeyOf(equalities, 'left'), join.type === 'left' || join.type === 'full', context)
+  const rightKeyOfRows = joinKeyOf(equalities, 'right')
+  const rightKey = (row: Row): string => rightKeyOfRows(joiner(null, row))
+  const joinedKeys = equalities.map(({ key }) => key)
+  const method = JOIN_METHODS[join.type]
+  const left = relation.stream.selectKey((_key, rows) => leftKey(rows), { name: `${name}-with` })
   if (join.within !== null) {
     const { beforeMs, afterMs, graceMs } = join.within
+    const streamKey = reportingNulls(rightKey, !isInnerOrLeft(join), context)
     const right = read(sourceIndex)
       .filter((_key, row) => row.value !== null, { name: `${name}-has-value` })
-      .selectKey((_key, row) => rightKey(row), { name: `${name}-key` })
+      .selectKey((_key, row) => streamKey(row), { name: `${name}-key` })
     const options = { name, store: name }
     const stream =
       join.type === 'right'
         ? right.leftJoin(left, swappedJoiner, joinWindows(afterMs, beforeMs, graceMs, context), options)
         : left[method as 'outerJoin'](right, joiner, joinWindows(beforeMs, afterMs, graceMs, context), options)
-    return { relation: { stream }, keys: [key] }
+    return { relation: { stream }, keys: joinedKeys }
   }
   if (source.kind === 'stream' && isTyped(source)) {
     refuse(`a stream-stream join requires a join window, for example: join ${source.name} within 1 hour on ...`)
   }
   if (!isInnerOrLeft(join)) refuse('a stream-table join must be an INNER or LEFT join')
+  const isOnKey = alignWithKey(equalities, 'right', keysOf(sourceIndex, scope)) !== null
   const table = lookupTable(read(sourceIndex), rightKey, name, { isTable: source.kind === 'table', isOnKey }, context)
-  const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, sourceIndex, context))
-  return { relation: { stream }, keys: [key] }
+  const stream = left[method as 'leftJoin'](table, joiner, lookupOptions(name, sourceIndex, isOnKey, context))
+  return { relation: { stream }, keys: joinedKeys }
 }
 
-function lookupOptions(name: string, sourceIndex: number, { firstVersionTime, scope, onProblem }: Context) {
+function refuseJoin(join: Join, problem: string): never {
+  throw new SqlError(problem, join.source.name.at)
+}
+
+function joinersFor(sourceIndex: number) {
+  const nullRows: Rows = Array.from({ length: sourceIndex }, () => null)
+  const joiner = (rows: Rows | null, other: Row | null): Rows => [...(rows ?? nullRows), other]
+  return { joiner, swappedJoiner: (other: Row, rows: Rows | null): Rows => joiner(rows, other) }
+}
+
+/** The condition must cover the key of one side. The result has a row for each row of the other side, and its key. */
+function joinTables(
+  left: KTable<string, Rows>,
+  leftKeys: readonly KeyPart[],
+  join: Join,
+  sourceIndex: number,
+  context: Context,
+): KeyedRelation {
+  const { kind, alias } = context.scope.sources[sourceIndex]!
+  if (kind !== 'table') refuseJoin(join, 'a table cannot be joined with a stream. Put the stream after "from"')
+  const name = `join-${sourceIndex}`
+  const method = JOIN_METHODS[join.type]
+  const { joiner, swappedJoiner } = joinersFor(sourceIndex)
+  const rightKeys = keysOf(sourceIndex, context.scope)
+  const equalities = compileJoinCondition(join, sourceIndex, leftKeys, context)
+  const onRightKey = alignWithKey(equalities, 'right', rightKeys)
+  // A column that an earlier outer join has left null must not match, although its row has a key.
+  const isPadded = equalities.some((equality) =>
+    leftKeys.some((key) => key.paddedIdentities?.includes(equality.left.identity)),
+  )
+  const onLeftKey = isPadded ? null : alignWithKey(equalities, 'left', leftKeys)
+  const rightTable = (key: (rows: Rows) => string): KTable<string, Row> =>
+    newestRows(context.read(sourceIndex), (row) => key(joiner(null, row)), name, context)
+  if (onLeftKey !== null && onRightKey !== null) {
+    const right = rightTable(joinKeyOf(onLeftKey, 'right'))
+    const table =
+      join.type === 'right'
+        ? right.leftJoin(left, swappedJoiner, { name })
+        : left[method as 'outerJoin'](right, joiner, { name })
+    return { relation: { table }, keys: onLeftKey.map(({ key }) => key) }
+  }
+  if (onRightKey !== null) {
+    if (!isInnerOrLeft(join)) refuseJoin(join, 'a foreign-key join must be an INNER or LEFT join')
+    const foreignKey = joinKeyOf(onRightKey, 'left')
+    const right = rightTable(joinKeyOf(onRightKey, 'right'))
+    const table = left[method as 'leftJoin'](right, (_key, rows) => foreignKey(rows), joiner, { name })
+    return { relation: { table }, keys: leftKeys }
+  }
+  if (onLeftKey === null || rightKeys.length === 0 || !context.scope.sources.every(isTyped)) {
+    refuseJoin(
+      join,
+      `a table-table join must use the primary key of the right table: ${rightKeys.map((key) => key.name).join(' and ')}`,
+    )
+  }
+  if (join.type === 'left' || join.type === 'full') {
+    refuseJoin(
+      join,
+      `a one-to-many join cannot keep unmatched rows, because its key is that of ${alias}. Use an INNER join, or first group ${alias} by the join column in a table of its own`,
+    )
+  }
+  const foreignKey = joinKeyOf(onLeftKey, 'right')
+  const right = rightTable((rows) => keyOf(rows[sourceIndex]!.key))
+  const table = right[method as 'leftJoin'](left, (_key, row) => foreignKey(joiner(null, row)), swappedJoiner, { name })
+  return { relation: { table }, keys: rightKeys }
+}
+
+/** Counts the records that a join omits for their null key, which the repartitioning drops before they reach it. */
+function reportingNulls<T>(
+  keyOfInput: (input: T) => string,
+  isKept: boolean,
+  { isBatch, onProblem }: Context,
+): (input: T) => string {
+  if (isKept || isBatch === true) return keyOfInput
+  return (input) => {
+    const key = keyOfInput(input)
+    if (key === null) onProblem('a record found no match, because its join key is null', 'unmatched')
+    return key
+  }
+}
+
+function lookupOptions(name: string, sourceIndex: number, isOnKey: boolean, context: Context) {
+  const { firstVersionTime, scope, onProblem, isBatch } = context
   const table = scope.sources[sourceIndex]!
-  const problem = `a record found no match in ${table.name}, because it is older than every version of its row. If compaction has removed earlier versions, raise min.compaction.lag.ms of ${table.topic}, or set 'ottla.table.join' = 'current'`
+  const backdated = `a record joined a newer row of ${table.name}, which has no version for its time. If compaction has removed it, raise min.compaction.lag.ms of ${table.topic}`
+  const unmatched = `a record found no match in ${table.name}. To keep such records, use a LEFT JOIN`
+  // A timestamp column states when a row becomes valid. A Kafka timestamp only says when it was captured.
+  const hasValidTime = table.timestamp !== null || table.topic === scope.sources[0]!.topic
+  // A row has always had its primary key, but any other column may have had another value.
+  const backdateMs = isOnKey ? Infinity : table.isCaptured === true ? CAPTURE_DELAY_MS : 0
   return {
     name,
     awaitsTable: true,
     firstVersionTime: firstVersionTime && (() => firstVersionTime(sourceIndex)),
-    // A timestamp column states when a row becomes valid, so older records are expected to miss it.
-    onOnlyNewerVersions: table.timestamp === null ? () => onProblem(problem) : undefined,
+    backdateMs: hasValidTime ? 0 : backdateMs,
+    onBackdated: (ms: number): void => {
+      if (ms > CAPTURE_DELAY_MS) onProblem(backdated)
+    },
+    onUnmatched: isBatch === true ? undefined : () => onProblem(unmatched, 'unmatched'),
   }
 }
 
@@ -131,83 +203,4 @@ function joinWindows(
 ): JoinWindows {
   const windows = new JoinWindows({ beforeMs, afterMs, graceMs: graceMs ?? Math.max(0, DAY_MS - beforeMs - afterMs) })
   return Object.assign(windows, { isEager: graceMs === null && !isBatch })
-}
-
-interface Side {
-  readonly identity: string
-  /** The join key. null never matches. */
-  readonly text: (rows: Rows) => string
-}
-
-interface Sides {
-  /** The relation joined so far. */
-  readonly leftSide: Side
-  /** The source being added. */
-  readonly rightSide: Side
-  /** The key after the join. `isUnchanged` is true if the left side is already keyed by it. */
-  readonly key: KeyPart & { readonly isUnchanged: boolean }
-}
-
-function compileSides(join: Join, sourceIndex: number, keys: readonly KeyPart[], context: Context): Sides {
-  const { scope } = context
-  const [leftSide, rightSide] = splitCondition(join, sourceIndex, scope).map((expression) => {
-    const typed = compileExpression(expression, resolverWithKeys(keys, context))
-    const evaluate = nullOnError(context, typed, expression.text)
-    const text = (rows: Rows): string => {
-      const value = evaluate(rows)
-      return (value === null ? null : keyText(value)) as string
-    }
-    return { ...typed, evaluate, text, expression, identity: expressionIdentity(expression, scope) }
-  }) as [Side & KeyPart & { expression: Expression }, Side & KeyPart & { expression: Expression }]
-  const type = commonType([leftSide.type, rightSide.type])
-  if (type === null && !leftSide.isSampled && !rightSide.isSampled) {
-    throw new SqlError(
-      `the join condition compares ${typeText(leftSide.type)} with ${typeText(rightSide.type)}. Cast one side`,
-      join.on.at,
-    )
-  }
-  const old = keys.length === 1 && keys[0]!.identities.includes(leftSide.identity) ? keys[0]! : null
-  const columns = [leftSide, rightSide].filter(({ expression }) => expression.type === 'column')
-  // As in ksqlDB, a synthetic key column is added if no column always holds the key.
-  const needsSyntheticKey = join.type === 'full' || columns.length === 0
-  const identities = needsSyntheticKey
-    ? [ROW_KEY]
-    : [...(old?.identities ?? []), ...columns.map((side) => side.identity)]
-  const name = needsSyntheticKey ? ROW_KEY : implicitName(columns[0]!.expression, context)!
-  const evaluate = (rows: Rows) => leftSide.evaluate(rows) ?? rightSide.evaluate(rows)
-  return {
-    leftSide,
-    rightSide,
-    key: { type: type ?? leftSide.type, evaluate, identities, name, isUnchanged: old !== null },
-  }
-}
-
-/** After a full join, `ROWKEY` is the key. */
-export function resolverWithKeys(keys: readonly KeyPart[], { resolver }: Context): Context['resolver'] {
-  const key = keys.find(({ identities }) => identities.includes(ROW_KEY))
-  return {
-    ...resolver,
-    resolveSpecial: (expression) => (key && isRowKey(expression) ? key : resolver.resolveSpecial?.(expression)),
-  }
-}
-
-/** Splits the `on` equality into its left-side and right-side expressions. */
-function splitCondition({ on }: Join, sourceIndex: number, scope: Scope): [Expression, Expression] {
-  if (on.type === 'call' && on.name === '=') {
-    const [left, right] = on.args as [Expression, Expression]
-    const [leftSources, rightSources] = [left, right].map((side) =>
-      sourceIndex > 1 && isRowKey(side) ? new Set([0]) : scope.sourcesOf(side),
-    )
-    const usesOnlyJoined = (side: ReadonlySet<number>): boolean => side.size === 1 && side.has(sourceIndex)
-    const usesOnlyEarlier = (side: ReadonlySet<number>): boolean =>
-      side.size > 0 && [...side].every((usedIndex) => usedIndex < sourceIndex)
-    if (usesOnlyJoined(rightSources!) && usesOnlyEarlier(leftSources!)) return [left, right]
-    if (usesOnlyJoined(leftSources!) && usesOnlyEarlier(rightSources!)) return [right, left]
-  }
-  const { alias } = scope.sources[sourceIndex]!
-  const example = `on ${scope.sources[0]!.alias}.id = ${alias}._key`
-  throw new SqlError(
-    `ON must compare a column of ${alias} with a column of a preceding source, for example: ${example}. Move other conditions to WHERE`,
-    on.at,
-  )
 }

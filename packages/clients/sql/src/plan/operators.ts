@@ -29,9 +29,10 @@ const CONCAT = define(['text', 'text'], STRING, (left, right) => joinStrings([le
 export function compileOperator<Input>(
   call: CallExpression,
   args: readonly CompiledExpression<Input>[],
+  isTyped: boolean,
 ): CompiledExpression<Input> {
   const [left, right] = args as [CompiledExpression<Input>, CompiledExpression<Input>]
-  if (Object.hasOwn(COMPARISONS, call.name)) return compileComparison(call, left, args.slice(1))
+  if (Object.hasOwn(COMPARISONS, call.name)) return compileComparison(call, left, args.slice(1), isTyped ? null : false)
   if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING')) {
     return compileCall(call, args, CONCAT)
   }
@@ -39,11 +40,15 @@ export function compileOperator<Input>(
   return compileCall(call, args, define(['number', 'number'], type, run))
 }
 
-/** As in ksqlDB, a comparison with null is false. `in` has several right operands. */
+/**
+ * `unknown` is the result of a comparison with null. For undeclared topics it is false, so that a negated filter also
+ * finds the records that lack the field. `in` has several right operands.
+ */
 function compileComparison<Input>(
   call: CallExpression,
   left: CompiledExpression<Input>,
   others: readonly CompiledExpression<Input>[],
+  unknown: null | false,
 ): CompiledExpression<Input> {
   const test = COMPARISONS[call.name]!
   const sides = others.map((right) => ({ evaluate: right.evaluate, compare: createComparator(call, left, right) }))
@@ -51,11 +56,14 @@ function compileComparison<Input>(
     type: BOOLEAN,
     evaluate: (input) => {
       const first = left.evaluate(input)
-      if (first === null) return false
-      return sides.some(({ evaluate, compare }) => {
+      if (first === null) return unknown
+      let result: null | false = false
+      for (const { evaluate, compare } of sides) {
         const second = evaluate(input)
-        return second !== null && test(compare(chargeFor(first), chargeFor(second)))
-      })
+        if (second === null) result = unknown
+        else if (test(compare(chargeFor(first), chargeFor(second)))) return true
+      }
+      return result
     },
   }
 }

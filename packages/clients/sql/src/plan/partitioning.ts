@@ -6,6 +6,7 @@ import { partitionOfKey } from '@ottla/client'
 import type { KStream } from '@ottla/streams'
 import { keyColumns, type Source } from '../catalog/source.ts'
 import { toKafka } from '../formats/plain.ts'
+import { NULL_KEY } from '../functions/text.ts'
 
 /** Returns the partition of a topology key. Stored state depends on it. */
 export type KeyPartitioner = (key: string, count: number) => number
@@ -13,7 +14,7 @@ export type KeyPartitioner = (key: string, count: number) => number
 /** Places keys where Kafka's default partitioner puts the source's records. Undefined if their bytes are unknown. */
 export function sourcePartitioner(source: Source): KeyPartitioner | undefined {
   const encode = keyEncoder(source)
-  return encode && ((key, count) => partitionOfKey(encode(key), count))
+  return encode && ((key, count) => (key === NULL_KEY ? 0 : partitionOfKey(encode(key), count)))
 }
 
 function keyEncoder(source: Source): ((key: string) => Buffer) | undefined {

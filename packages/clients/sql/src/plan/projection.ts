@@ -14,8 +14,7 @@ import {
   type Star,
   type Value,
 } from '../language/syntax.ts'
-import { coerce } from '../types/coerce.ts'
-import { type Context, expressionIdentity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
+import { type Context, expressionIdentity, fitResult, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
 import { compileExpression, type Resolver } from './evaluate.ts'
 import { type CompiledExpression, compileFieldAccess } from './fields.ts'
 import { isObject, type JsonObject, type Rows } from './row.ts'
@@ -43,7 +42,7 @@ export interface Projection<Input> {
   readonly timeKinds: ReadonlyMap<string, TimeKind | null>
   /** For each part of the key: the name of its column, or null if the query does not select it. */
   readonly keyNames: readonly (string | null)[]
-  /** Builds a result row, with temporal values as strings. */
+  /** Builds a result row. Temporal values become strings, unless a typed format will encode them. */
   readonly row: (input: Input, key: readonly Value[]) => JsonObject
 }
 
@@ -92,8 +91,13 @@ export function planProjection<Input>(
     const at = keyNames.indexOf(name)
     if (!resolver.isTyped) return (input) => chargeFor(evaluate(input))
     if (at >= 0) return (_input, key) => chargeFor(key[at] ?? null)
-    return nullOnError(context, { type, evaluate: (input: Input) => coerce(evaluate(input), type, 'the result') }, text)
+    return nullOnError(
+      context,
+      { type, evaluate: (input: Input) => fitResult(evaluate(input), type, text, context) },
+      text,
+    )
   }
+  const setColumn = context.isPersistent === true && resolver.isTyped ? setField : setDisplayedColumn
   type ColumnWriter = (row: Record<string, Value>, input: Input, key: readonly Value[]) => void
   const writers = parts.flatMap(({ columns, fields }): ColumnWriter | ColumnWriter[] => {
     if (fields !== undefined) {
@@ -118,7 +122,7 @@ export function planProjection<Input>(
   }
 }
 
-function setColumn(row: Record<string, Value>, name: string, value: Value): void {
+function setDisplayedColumn(row: Record<string, Value>, name: string, value: Value): void {
   setField(row, name, value instanceof Time ? String(value) : value)
 }
 

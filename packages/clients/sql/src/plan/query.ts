@@ -6,10 +6,10 @@ import { typedJson } from '../functions/json.ts'
 import { keyOf, keyText } from '../functions/text.ts'
 import { WorkLimitError, withStepLimit } from '../functions/work.ts'
 import { type Expression, isStar, type Select, type SourceKind, type Value } from '../language/syntax.ts'
-import { coerce } from '../types/coerce.ts'
 import {
   type Context,
   expressionIdentity,
+  fitResult,
   type KeyPart,
   keyValues,
   nullOnError,
@@ -21,7 +21,8 @@ import { compileCondition, compileExpression, type Resolver } from './evaluate.t
 import { planExplode } from './explode.ts'
 import { hasAggregate } from './group.ts'
 import { type PlanOutput, planAggregation } from './grouped-query.ts'
-import { firstRelation, type KeyedRelation, keysOf, planJoin, type Relation, resolverWithKeys } from './join.ts'
+import { firstRelation, type KeyedRelation, keysOf, planJoin, type Relation } from './join.ts'
+import { resolverWithKeys } from './join-condition.ts'
 import { originOf, type Update, withoutSuperseded } from './moved-keys.ts'
 import { repartition, sourcePartitioner } from './partitioning.ts'
 import { allColumns, implicitName, planProjection } from './projection.ts'
@@ -93,6 +94,7 @@ function contextFor(select: Select, options: PlanOptions): Context {
   const resolver = rowResolver(scope, options)
   const isBatch = lifetime === 'ends' && select.emit === null
   return {
+    isPersistent: lifetime === 'persistent',
     tracksMovedKeys: lifetime === 'persistent',
     sourcePartitioner: lifetime === 'persistent' && sources.length === 1 ? sourcePartitioner(sources[0]!) : undefined,
     builder,
@@ -126,7 +128,7 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
     return finish(planStateless(select, keys, base, lifetime === 'persistent'), keys)
   }
   const isByValues = select.joins.length > 0 && (scope.isTyped || joinsOnSourceKey(select, scope))
-  let relation = firstRelation(base, isByValues ? 'values' : 'bytes')
+  let relation = firstRelation(base, isByValues ? 'values' : 'id')
   if ('stream' in relation) {
     relation = { stream: relation.stream.filter((_key, [row]) => row!.value !== null, { name: 'has-value' }) }
   }
@@ -176,7 +178,7 @@ function planStateless(select: Select, keys: readonly KeyPart[], context: Contex
   const passesWhere = wherePredicate(select, context)
   const keepsKey = select.partitionBy.length === 0
   const resultsFor = (row: Row): Result[] => {
-    const keyFields = { ...(keepsKey && { id: row.id }), ...(row.window && { window: row.window }) }
+    const keyFields = { ...(keepsKey && { id: row.keyBytes ?? row.id }), ...(row.window && { window: row.window }) }
     const tombstone = (): Result[] => [
       { row: null, order: [], key: keys.map((key) => key.evaluate([row])), ...keyFields },
     ]
@@ -189,11 +191,12 @@ function planStateless(select: Select, keys: readonly KeyPart[], context: Contex
     return resultsOf([row]).map((result) => ({ ...result, ...keyFields }))
   }
   const isStored = kind === 'table' && isPersistent && window === null
-  const keyFor = (result: Result): [string, Result] => {
-    if (!keepsKey || (isStored && context.scope.isTyped)) return toKeyValue(result)
-    return [isStored ? keyText(Buffer.from(result.id ?? '', 'latin1')) : (result.id ?? ''), result]
+  const keyFor = (result: Result, { id, keyBytes }: Row): [string, Result] => {
+    if (!keepsKey) return toKeyValue(result)
+    if (isStored && context.scope.isTyped) return [keyOf(result.key), result]
+    return [isStored && keyBytes === undefined ? keyText(Buffer.from(id ?? '', 'latin1')) : (id ?? ''), result]
   }
-  const project = (row: Row): [string, Result][] => resultsFor(row).map(keyFor)
+  const project = (row: Row): [string, Result][] => resultsFor(row).map((result) => keyFor(result, row))
   if (isStored) {
     return { ...columns, ...materialize(partitionedChanges(project, context)), partitioner: context.sourcePartitioner }
   }
@@ -283,7 +286,9 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
       // A tombstone has no value columns to compute a key from.
       const readsValue = usesValue(expression)
       const evaluate = (rows: Rows): Value =>
-        readsValue && rows[0]?.value === null ? null : coerce(typed.evaluate(rows), typed.type, 'the key')
+        readsValue && rows[0]?.value === null
+          ? null
+          : fitResult(typed.evaluate(rows), typed.type, expression.text, context)
       return {
         ...typed,
         evaluate: nullOnError(context, context.scope.isTyped ? { ...typed, evaluate } : typed, expression.text),

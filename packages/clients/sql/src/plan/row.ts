@@ -8,8 +8,10 @@ export interface Window {
 
 /** A record of a topic, as a query sees it. */
 export interface Row {
-  /** The key bytes as a Latin-1 string. */
+  /** Identifies the row: the decoded key of a table, or else the key bytes as a Latin-1 string. */
   readonly id: string | null
+  /** The key bytes of an undeclared table, if `id` is decoded. */
+  readonly keyBytes?: string
   /** The values of the key columns. For an undeclared topic: the key as a string, or as bytes if it is binary. */
   readonly key: readonly Value[]
   /** The other columns. For an undeclared topic: JSON, a string or bytes. null if the record has no value. */

@@ -103,7 +103,7 @@ it.each([
   ['select k, latest_by_offset(n) as n from keyed group by k', '', 0],
   ['select * from prices', '', 0],
 ])(
-  'needs consent, and warns, only if the history of a joined table depends on timing: %s %s',
+  'warns only if the history of a joined table depends on timing: %s %s',
   async (select, setting, warnings) => {
     const { script } = await startScript({ events: PARTITIONS, lookups: 1, rates: 1 })
     await script.run(`create stream events (k string) with (kafka_topic = 'events', format = 'json');
@@ -113,10 +113,6 @@ it.each([
     create table rates (k string primary key, n int) with (kafka_topic = 'rates', format = 'json');
     create table derived as ${select}; ${setting}`)
     const join = 'select l.k, n from lookups l join derived d on l.k = d.k emit changes'
-    if (warnings > 0) {
-      await expect(script.run(`create stream found as ${join}`)).rejects.toThrow("set 'ottla.table.join'")
-      await script.run("set 'ottla.table.join' = 'temporal'")
-    }
     await script.run(`create stream found as ${join}; ${join}`)
     expect(script.problems.filter((problem) => problem.includes('history of DERIVED'))).toHaveLength(2 * warnings)
   },
@@ -131,14 +127,14 @@ it.each([
     'derived',
   ],
   ['a table that is read by its topic name', 'create stream mixed with (partitions = 2) as select * from a', 'totals'],
-])('needs consent to join the history of %s', { timeout: 60_000 }, async (_name, mixed, table) => {
+])('joins the current rows by default if a table derives from %s', { timeout: 60_000 }, async (_name, mixed, table) => {
   const { script } = await startScript({ a: 1, b: 1 })
   await script.run(`create stream a (k string, v int) with (kafka_topic = 'a', format = 'json');
     create stream b (k string, v int) with (kafka_topic = 'b', format = 'json'); ${mixed};
     create table derived with (kafka_topic = 'totals') as select k, sum(v) as n from mixed group by k`)
-  await expect(
-    script.run(`create stream found as select a.v, d.n from a join ${table} d on a.v = d.n`),
-  ).rejects.toThrow("set 'ottla.table.join'")
+  await script.run(`create stream found as select a.v, d.n from a join ${table} d on a.v = d.n`)
+  expect(script.catalog.ownerOf('FOUND')!.joinsCurrentRows).toBe(true)
+  expect(script.problems).toEqual([expect.stringContaining("set 'ottla.table.join'")])
 })
 
 it('drops nothing that a terminated query has interleaved', async () => {

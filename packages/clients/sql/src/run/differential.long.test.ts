@@ -170,7 +170,7 @@ it.each(RUNS)(
       expect(expected.length, pair.name).toBeGreaterThan(5)
       expect.soft(await sinkResult(kafka, pair), pair.name).toEqual(expected)
     }
-    expect(problems).toEqual([])
+    expect(problems.filter(isUnexpected)).toEqual([])
   },
   240_000,
 )
@@ -186,7 +186,12 @@ it.each([1, 6])(
       const rows = await script.run(streaming)
       expect.soft(normalize(rows.map((row) => Object.values(row))), name).toEqual(batchResult(events, batch))
     }
-    expect(script.problems).toEqual([])
+    expect(script.problems.filter(isUnexpected)).toEqual([])
   },
   120_000,
 )
+
+/** The generated orders include items without a price, which the batch join omits too. */
+function isUnexpected(problem: string): boolean {
+  return !problem.startsWith('a record found no match')
+}

@@ -31,6 +31,9 @@ export interface Environment {
   readonly cacheBytes?: number | undefined
   /** How long a silent partition holds back event time. The default depends on the query. */
   readonly idleTimeoutMs?: number | undefined
+  /** See `WatermarkOptions` of Streams. */
+  readonly maxDelayMs?: number | undefined
+  readonly joinWaitMs?: number | undefined
   /** Streams join the current rows of tables, instead of those that were valid at each record's time. */
   readonly joinsCurrentRows?: boolean | undefined
   /** Lets a running query follow the queries that fill its sources. */
@@ -67,6 +70,7 @@ export function withSetting(
 
 const MAX_COMMIT_INTERVAL_MS = 60_000
 const MAX_IDLE_TIMEOUT_MS = 86_400_000
+const MAX_JOIN_WAIT_MS = 60_000
 const MAX_CACHE_BYTES = 64 * 1024 * 1024
 
 /** `value` is null for `unset`. */
@@ -78,6 +82,8 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
   'cache.max.bytes.buffering': (name, value) => ({ cacheBytes: parseInteger(name, value, MAX_CACHE_BYTES) }),
   'statestore.cache.max.bytes': (name, value) => ({ cacheBytes: parseInteger(name, value, MAX_CACHE_BYTES) }),
   'ottla.idle.timeout.ms': (name, value) => ({ idleTimeoutMs: parseInteger(name, value, MAX_IDLE_TIMEOUT_MS, 1) }),
+  'ottla.max.delay.ms': (name, value) => ({ maxDelayMs: parseInteger(name, value, MAX_IDLE_TIMEOUT_MS) }),
+  'ottla.join.wait.ms': (name, value) => ({ joinWaitMs: parseInteger(name, value, MAX_JOIN_WAIT_MS) }),
   'ottla.table.join': (name, value) => ({
     joinsCurrentRows: value === null ? undefined : parseChoice(name, value, ['temporal', 'current']) === 'current',
   }),

@@ -24,7 +24,7 @@ async function setUp() {
 
 it('counts a bounded input in any order, unless the query sets a grace period', async () => {
   const { script, send } = await setUp()
-  await send(0, 9, 8, 7, 6)
+  await send(0, 9, 9, 8, 7, 6)
   expect(await script.run(daily())).toHaveLength(4)
   expect(script.problems).toEqual([])
   expect(await script.run(daily(', grace period 1 day'))).toHaveLength(2)
@@ -38,11 +38,11 @@ it('counts a bounded input in any order, unless the query sets a grace period', 
 
 it("judges lateness by a record's own partition, and reports it", async () => {
   const { script, send, valuesOf } = await setUp()
-  await send(0, 9, 1)
+  await send(0, 9, 9, 1)
   await script.run(`create table counts as ${daily()}`)
   await send(1, 1, 2)
   await script.caughtUp()
-  expect(await valuesOf('COUNTS')).toEqual(['{"N":1}', '{"N":1}', '{"N":1}'])
+  expect(await valuesOf('COUNTS')).toEqual(['{"N":1}', '{"N":2}', '{"N":1}', '{"N":1}'])
   expect(script.problems).toHaveLength(1)
 })
 
@@ -117,3 +117,44 @@ it('commits a watermark that closes a window without emitting a row', async () =
   )
   expect(await valuesOf('COUNTS')).toEqual([])
 })
+
+it('does not let one wrong timestamp in a backlog make later records late', async () => {
+  const { script, send } = await setUp()
+  await send(0, 1, 1, 9000, 1, 2, 2)
+  const expected = [{ N: 3 }, { N: 2 }, { N: 1 }]
+  expect(await script.run(`create table counts as ${daily()}; select n from counts order by windowstart`)).toEqual(
+    expected,
+  )
+  expect(await script.run(`${daily(', grace period 1 hour')} order by windowstart`)).toMatchObject(expected)
+  expect(script.problems).toEqual([])
+})
+
+it('passes a record from the future through a filter, and skips it in a window', async () => {
+  const { script, send, valuesOf } = await setUp()
+  await send(0, 1, 900_000, 1)
+  await script.run(
+    `create stream copied with (timestamp = 'ts') as select * from events; create table counts as ${daily()}`,
+  )
+  expect(await valuesOf('COPIED')).toHaveLength(3)
+  expect(await valuesOf('COUNTS')).toEqual(['{"N":1}', '{"N":2}'])
+  expect(script.problems).toEqual([expect.stringContaining('is in the future')])
+})
+
+it.each(['events', 'copied'])(
+  'closes the last window of %s by the clock, but only after the backlog',
+  { timeout: 60_000 },
+  async (source) => {
+    const { script, send, valuesOf } = await setUp()
+    const final = `${daily().replace('events', source)} emit final`
+    for (const partition of [0, 1]) await send(partition, ...Array.from({ length: 3000 }, () => 1))
+    await script.run(`set 'ottla.max.delay.ms' = '1000'; set 'ottla.idle.timeout.ms' = '86400000';
+    create stream copied as select * from events partition by k; create table counts as ${final}`)
+    await expect.poll(() => valuesOf('COUNTS')).toEqual(['{"N":6000}'])
+
+    const outcome = await script.execute(parse(`${final} limit 1`))
+    const rows: JsonObject[] = []
+    const view = { add: async (added: readonly JsonObject[]) => void rows.push(...added), caughtUp: async () => {} }
+    if (outcome.type === 'query') await outcome.query.run(view, new AbortController().signal)
+    expect(rows).toEqual([{ K: 'a', N: 6000 }])
+  },
+)

@@ -51,12 +51,12 @@ it.each([
   expect(await billedPrices(kafka, 'code', before)).toEqual([1])
 })
 
-it('continues a script whose join would now need an explicit setting', async () => {
+it('continues a script whose join defaults to the current rows', async () => {
   const { kafka, order } = await setUp()
-  for (const [run, setting] of ["set 'ottla.table.join' = 'temporal';", ''].entries()) {
+  for (const run of [0, 1]) {
     await order()
     await using script = new Script({ kafka, registry: new RegistryClient('http://127.0.0.1:1') })
-    await script.run(`${DECLARATIONS} ${setting} create table counts as select item, count(*) as n from orders group by item;
+    await script.run(`${DECLARATIONS} create table counts as select item, count(*) as n from orders group by item;
       create or replace stream counted as select o.item, n from orders o join counts c on o.item = c.item`)
     expect(await script.run('select n from counted')).toHaveLength(run + 1)
   }

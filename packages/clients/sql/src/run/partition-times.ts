@@ -1,8 +1,8 @@
 import type { PartitionRange } from '@ottla/client'
-import { Idleness } from '@ottla/streams'
+import { Idleness, PartitionClock } from '@ottla/streams'
 
 interface PartitionState {
-  time: number
+  readonly clock: PartitionClock
   quietMs: number
   /** The offset after the records that existed when the query started. */
   readonly historyEnd: number
@@ -20,15 +20,17 @@ export class PartitionTimes {
   #idleMs = 0
   /** If a query has interleaved the input, its times count only once they are a whole idle timeout old. */
   #ceiling = Infinity
+  readonly #now: () => number
 
-  constructor(idleTimeoutMs: number) {
+  constructor(idleTimeoutMs: number, now: () => number) {
+    this.#now = now
     this.#idleTimeoutMs = idleTimeoutMs
     this.#idleness = new Idleness(idleTimeoutMs)
   }
 
   /** The watermark while more records can arrive in any partition. */
   get watermark(): number {
-    return Math.max(this.#idleWatermark, Math.min(this.#ceiling, ...this.#partitions.map(({ time }) => time)))
+    return Math.max(this.#idleWatermark, Math.min(this.#ceiling, ...this.#partitions.map(({ clock }) => clock.time)))
   }
 
   /** The watermark of a query that reads only the existing records. */
@@ -36,12 +38,12 @@ export class PartitionTimes {
     return Math.min(
       this.#ceiling,
       this.newest,
-      ...this.#partitions.filter(({ hasHistory }) => hasHistory).map(({ time }) => time),
+      ...this.#partitions.filter(({ hasHistory }) => hasHistory).map(({ clock }) => clock.time),
     )
   }
 
   get newest(): number {
-    return Math.max(...this.#partitions.map(({ time }) => time))
+    return Math.max(...this.#partitions.map(({ clock }) => clock.idleTime))
   }
 
   markInterleaved(): void {
@@ -61,11 +63,11 @@ export class PartitionTimes {
     if (partitions === undefined) return -1
     if (!partitions.has(partition)) partitions.set(partition, newPartition(0, 0))
     const state = partitions.get(partition)!
-    state.time = Math.max(state.time, time)
+    if (time >= 0) state.clock.observe(time, this.#now())
     state.quietMs = 0
     this.#idleMs = 0
     state.hasHistory = offset + 1 < state.historyEnd
-    return Math.min(this.#ceiling, state.time)
+    return Math.min(this.#ceiling, state.clock.time)
   }
 
   /**
@@ -75,7 +77,8 @@ export class PartitionTimes {
   addWaitingTime(ms: number): boolean {
     this.#waitedMs += ms
     for (const state of this.#partitions) state.quietMs += ms
-    this.#idleWatermark = this.#idleness.update(this.#partitions, this.#waitedMs)
+    const activities = this.#partitions.map(({ clock, quietMs }) => ({ time: clock.idleTime, quietMs }))
+    this.#idleWatermark = this.#idleness.update(activities, this.#waitedMs)
     this.#ceiling = Math.max(this.#ceiling, this.#idleness.settle(this.newest, this.#waitedMs))
     this.#idleMs += ms
     if (this.#idleMs < this.#idleTimeoutMs) return false
@@ -89,5 +92,5 @@ export class PartitionTimes {
 }
 
 function newPartition(from: number, to: number): PartitionState {
-  return { time: -1, quietMs: 0, historyEnd: to, hasHistory: from < to }
+  return { clock: new PartitionClock(), quietMs: 0, historyEnd: to, hasHistory: from < to }
 }

@@ -41,7 +41,7 @@ export class RunningQuery {
   }
 
   private constructor(query: PersistentQuery, environment: Environment, parts: QueryTopology, options: StreamsOptions) {
-    const { applicationId, sources, commitIntervalMs, cacheBytes } = query
+    const { applicationId, sources, commitIntervalMs, cacheBytes, maxDelayMs, joinWaitMs } = query
     const { kafka, onProblem } = environment
     const { select, topology } = parts
     this.query = query
@@ -58,7 +58,7 @@ export class RunningQuery {
       applicationId,
       isPaused: query.isPaused === true,
       watermarks: usesEventTime(select, sources)
-        ? { idleTimeoutMs, upstream: upstreamOf(query, environment) }
+        ? { idleTimeoutMs, maxDelayMs, joinWaitMs, upstream: upstreamOf(query, environment) }
         : undefined,
       onLateRecord: (_record, reason) => onProblem(describeLateRecord(reason), 'late'),
       mayProcess: () => {

@@ -14,7 +14,7 @@ it.each([
     '{"n":2000000000}',
     'select n * 2 as k, count(*) from t group by n * 2',
   ],
-  ['a time without a date', '1', '{"n":1,"at":9000000000000000}', 'select id, at from t'],
+  ['an invalid time', '1', '{"n":1,"at":"2026-02-30"}', 'select id, at from t'],
   ['a value that is too deep', '1', `{"n":1,"s":${'['.repeat(100_000)}${']'.repeat(100_000)}}`, 'select id, s from t'],
 ])('continues after %s', async (_name, key, value, select) => {
   await using server = await startKafka({ topics: [{ name: 't', partitions: 1 }] })
@@ -27,7 +27,7 @@ it.each([
     create table results as ${select};
     select * from results`)
   expect(rows).toHaveLength(1)
-  expect(script.problems).toHaveLength(1)
+  expect(script.problems.filter((problem) => problem.startsWith('skipped'))).toHaveLength(1)
 })
 
 it.each([

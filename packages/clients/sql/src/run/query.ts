@@ -23,16 +23,18 @@ import { type Inputs, planWithRareColumns, resolveInputs } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
 import { PartitionTimes } from './partition-times.ts'
+import { ReadAhead } from './read-ahead.ts'
 import { RecordSteps, TooManyRows } from './record-steps.ts'
 import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
 import { SupersededRecords } from './superseded-records.ts'
-import { tablesFirst } from './tables-first.ts'
 import { TimeSlice } from './time-slice.ts'
 import { TimestampMerger } from './timestamp-merger.ts'
 import { isInterleaved, reportUnstableHistories } from './upstream.ts'
 
 const IDLE_CHECK_INTERVAL_MS = 250
+/** Shorter than in a persistent query, because it delays every record, not only those without a match. */
+const DEFAULT_JOIN_WAIT_MS = 250
 const SMALL_FETCHES = { fetchMaxBytes: 1024 * 1024, bufferBytes: 2 * 1024 * 1024 }
 
 export interface Progress {
@@ -178,7 +180,11 @@ export class Query implements ResultMetadata {
     this.#inputs = inputs
     results.forEach((key, result) => this.#collectResult(key, result), { name: 'result' })
     const hasWatermarks = usesEventTime(select, inputs.sources)
-    this.#times = hasWatermarks ? new PartitionTimes(environment.idleTimeoutMs ?? defaultIdleTimeoutMs(select)) : null
+    this.#times = hasWatermarks
+      ? new PartitionTimes(environment.idleTimeoutMs ?? defaultIdleTimeoutMs(select), () =>
+          environment.kafka.engine.world.clock.now(),
+        )
+      : null
     this.#dropsLateRecords = !ends || hasGracePeriod(select)
     this.#topology = new LocalTopology(builder.build(), {
       hasWatermarks,
@@ -298,28 +304,45 @@ export class Query implements ResultMetadata {
     view: View,
     options: ReadOptions,
   ): Promise<void> {
-    const { kafka } = this.#environment
+    const { kafka, maxDelayMs, joinWaitMs = DEFAULT_JOIN_WAIT_MS } = this.#environment
+    const { clock } = kafka.engine.world
     const ended = new AbortController()
     const signal = AbortSignal.any([options.signal!, ended.signal])
     const mutex = new Mutex()
+    const readOptions = { ...options, signal }
+    const readAhead = new ReadAhead(kafka, ranges, readOptions)
+    const topics = [...new Set(ranges.map(({ topic }) => topic))]
+    const tables = topics.filter((topic) => isOnlyLookedUp(topic, this.select, this.#inputs.sources))
+    const streams = topics.filter((topic) => !tables.includes(topic))
+    const process = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+      const last = records.at(-1)
+      if (last === undefined) return null
+      // A record must find all table updates that were written before it, or together with it.
+      if (tables.length > 0 && !tables.includes(last.topic)) {
+        const waitMs = Math.min(joinWaitMs, last.timestamp + joinWaitMs - clock.now())
+        if (waitMs > 0) await sleep(clock, waitMs, signal)
+        await readAhead.catchUp(tables, process)
+      }
+      await this.#checkWriters(this.#environment.currentCatalog?.())
+      return await this.#process(records, sourceIndexes, view, true)
+    }
     const watchIdleness = async (times: PartitionTimes): Promise<void> => {
       while (!this.#isLimitReached) {
-        await sleep(kafka.engine.world.clock, IDLE_CHECK_INTERVAL_MS, signal)
+        await sleep(clock, IDLE_CHECK_INTERVAL_MS, signal)
         if (signal.aborted) return
-        await mutex.runExclusive(() => {
+        await mutex.runExclusive(async () => {
           if (times.addWaitingTime(IDLE_CHECK_INTERVAL_MS)) this.#topology.releaseHistory()
-          return this.#process([], sourceIndexes, view, true)
+          const nowMs = Math.floor(clock.now())
+          if (maxDelayMs !== undefined && (await readAhead.catchUp(streams, process))) {
+            await this.#advanceWatermark(nowMs - maxDelayMs, view, true)
+          }
+          await this.#process([], sourceIndexes, view, true)
         })
       }
     }
-    const process = (records: readonly ConsumerRecord[]) =>
-      mutex.runExclusive(async () => {
-        await this.#checkWriters(this.#environment.currentCatalog?.())
-        return await this.#process(records, sourceIndexes, view, true)
-      })
-    const readOptions = { ...options, signal }
-    const tables = ranges.filter(({ topic }) => isOnlyLookedUp(topic, this.select, this.#inputs.sources))
-    const work = [readRanges(kafka, ranges, tablesFirst(kafka, tables, process, readOptions), readOptions)]
+    const processLive = (records: readonly ConsumerRecord[]) =>
+      mutex.runExclusive(() => process(readAhead.unprocessed(records)))
+    const work = [readRanges(kafka, ranges, processLive, readOptions)]
     if (this.#times !== null) work.push(watchIdleness(this.#times))
     await Promise.allSettled(work.map((task) => task.finally(() => ended.abort())))
     await Promise.all(work)
@@ -428,7 +451,7 @@ export class Query implements ResultMetadata {
         record,
         row !== null && hasEventTime(source, row) ? row.time : -1,
       )
-      if (row === null || this.#superseded.get(sourceIndex)?.accept(record) === false) return undefined
+      if (row === null || this.#superseded.get(sourceIndex)?.accept(record, row.id) === false) return undefined
       return recover(
         () => this.#topology.process(sourceIndex, row, this.#dropsLateRecords ? partitionTime : -1),
         (error) => {

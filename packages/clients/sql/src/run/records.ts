@@ -19,9 +19,11 @@ import {
 } from '@ottla/schema'
 import type { Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
+import { withDatabaseTypes } from '../formats/database-types.ts'
 import { typeOfSchema } from '../formats/schema-types.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
-import { parseJsonValue } from '../functions/json.ts'
+import { digestOf } from '../functions/distinct-sets.ts'
+import { equalityKey, parseJsonValue } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { mentionsColumn, type Select, type Value } from '../language/syntax.ts'
@@ -158,6 +160,18 @@ export class RecordReader {
     })
   }
 
+  /** A digest of the decoded key, or null if it has no schema. It is never shown, so masks do not apply. */
+  keyIdentity({ topic, key, headers }: RawRecord): Awaitable<string | null> {
+    const payload = key && detectSchema(key, headers[headerName('key')])
+    if (payload === null) return null
+    const { sampleTopic } = this.#options
+    const options = { topic, part: 'key', keepsCiphertext: true, mayBeBinary: true, sampleTopic, read } as const
+    return after(this.#decoder.decode(payload, options), (result) => {
+      if (result.kind === 'lookup-failed') throw this.#lookupFailure(result.error)
+      return result.kind === 'decoded' ? digestOf(equalityKey(result.value as Value)) : null
+    })
+  }
+
   /** null if no tag applies. */
   #maskOf(source: PayloadContext, payload: SchemaPayload | null): Awaitable<Mask | null> {
     const { topic, part } = source
@@ -242,8 +256,10 @@ export class RecordReader {
     const mask = await this.#maskOf(source, payload)
     // The errors of decoders and rules may quote the record, so they are hidden wherever a mask applies.
     switch (result.kind) {
-      case 'decoded':
-        return (mask === null ? result.value : mask.apply(result.value, result.writer)) as Value
+      case 'decoded': {
+        const value = (mask === null ? result.value : mask.apply(result.value, result.writer)) as Value
+        return source.format === undefined && !mayBeBinary ? withDatabaseTypes(value, result.writer.known) : value
+      }
       case 'plain':
         return mask === null ? undefined : MASKED
       case 'rule-failed':

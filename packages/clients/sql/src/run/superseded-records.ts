@@ -30,11 +30,14 @@ export class SupersededRecords {
   }
 
   /** Records an update, or returns false if another partition has a newer record of its key. */
-  accept({ key, timestamp, partition }: Pick<ConsumerRecord, 'key' | 'timestamp' | 'partition'>): boolean {
+  accept(
+    { key, timestamp, partition }: Pick<ConsumerRecord, 'key' | 'timestamp' | 'partition'>,
+    rowId: string | null = null,
+  ): boolean {
     // A topic can grow while a push query runs.
     this.#partitionCount = Math.max(this.#partitionCount, partition + 1)
     if (key === null || this.#partitionCount === 1) return true
-    const id = key.toString('latin1')
+    const id = rowId ?? key.toString('latin1')
     const origin: RecordOrigin = [timestamp, partition]
     const known = this.#newestByKey.get(id)
     if (known !== undefined && !isNewer(origin, known)) return known[1] === partition

@@ -1,3 +1,4 @@
+import { partitionOfKey } from '@ottla/client'
 import { expect, it } from 'vitest'
 import { parse } from '../language/statements.ts'
 import { recordsOf, startScript } from '../script.test-support.ts'
@@ -31,15 +32,22 @@ it('joins a row that was inserted again with a time before its tombstone', async
   expect(await billed()).toEqual(['{"PRICE":2}'])
 })
 
-it('reports a record that is older than all versions of its row, but not one whose row was deleted', async () => {
+it('joins the first version of a newer row, and reports deleted and unknown rows as unmatched', async () => {
   const { script, order, setPrice } = await setUp()
   await setPrice('deleted', 1, 1000)
   await setPrice('deleted', null, 1500)
   await setPrice('deleted', 2, 3000)
-  await setPrice('compacted', 2, 3000)
-  for (const item of ['deleted', 'compacted', 'unknown']) await order(item, 2000)
-  expect(await script.run(JOIN)).toEqual([])
-  expect(script.problems).toEqual([expect.stringContaining('min.compaction.lag.ms')])
+  await setPrice('new', 3, 2005)
+  await setPrice('new', 4, 3000)
+  await setPrice('compacted', 2, 300_000)
+  for (const item of ['deleted', 'new', 'compacted', 'unknown']) await order(item, 2000)
+  expect(await script.run(JOIN)).toEqual([
+    { ITEM: 'new', PRICE: 3 },
+    { ITEM: 'compacted', PRICE: 2 },
+  ])
+  expect(script.problems).toEqual(
+    ['no match', 'min.compaction.lag.ms', 'no match'].map((text): unknown => expect.stringContaining(text)),
+  )
 })
 
 it('expires old versions in a push query whose stream is idle', async () => {
@@ -144,3 +152,26 @@ it('fails if a lookup would visit too many rows', { timeout: 60_000 }, async () 
   await order('1', 2000)
   await expect(script.run(JOIN.replace('= id', '= cast(price as string)'))).rejects.toThrow('more than 10000 rows')
 })
+
+it.each(['temporal', 'current'])(
+  'waits in a %s join for a row that arrives after its record',
+  { timeout: 60_000 },
+  async (mode) => {
+    const { kafka, script, setPrice, billed } = await setUp()
+    await setPrice('known', 1, 1000)
+    await script.run(`set 'ottla.table.join' = '${mode}'; set 'ottla.join.wait.ms' = '60000';
+    create stream billed as ${JOIN}`)
+    // Both keys belong to one partition, so the first result shows that the join has reached the second record.
+    const item = ['a', 'b', 'c', 'd', 'e'].find(
+      (key) => partitionOfKey(Buffer.from(key), 2) === partitionOfKey(Buffer.from('known'), 2),
+    )!
+    await kafka.producer().sendBatch(
+      'orders',
+      ['known', item].map((item) => ({ value: JSON.stringify({ item }), timestamp: 2000 })),
+    )
+    await expect.poll(billed).toEqual(['{"PRICE":1}'])
+    await setPrice(item, 2, 2005)
+    await script.caughtUp()
+    expect(await billed()).toEqual(['{"PRICE":1}', '{"PRICE":2}'])
+  },
+)

@@ -3,11 +3,17 @@
 import { after, recover } from '@ottla/base'
 import { bytes, partitionOfKey, type RecordHeaders, type Serde, topic } from '@ottla/client'
 import { headerName } from '@ottla/schema'
-import type { KStream, Processor, StreamsBuilder, Topology } from '@ottla/streams'
+import {
+  type KStream,
+  MAX_TIMESTAMP_AHEAD_MS,
+  type Processor,
+  type StreamsBuilder,
+  type Topology,
+} from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { refuseControlTopic } from '../catalog/commands.ts'
 import { checkDialect } from '../catalog/dialect.ts'
-import { isTyped, valueColumns } from '../catalog/source.ts'
+import { isTyped, type Source, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
 import { readRow, rowTime } from '../formats/reader.ts'
 import { createWriter, type EncodedRecord, type Writer, windowSuffixBytes } from '../formats/writer.ts'
@@ -19,7 +25,7 @@ import type { Result, Row } from '../plan/row.ts'
 import { findByName } from '../types/type.ts'
 import { withQuota } from './cpu-quota.ts'
 import { type Environment } from './environment.ts'
-import { firstVersionTimes, hasEventTime } from './event-time.ts'
+import { firstVersionTimes, hasEventTime, usesEventTime } from './event-time.ts'
 import { copyReader } from './masking.ts'
 import { RecordSteps } from './record-steps.ts'
 import { createRetentionCheck } from './retention.ts'
@@ -55,6 +61,7 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   const topics = new Map<string, KStream<string, Buffer>>()
   const read = (builder: StreamsBuilder, sourceIndex: number): KStream<string, Row> => {
     const source = sources[sourceIndex]!
+    const timeOf = inputTimer(source, query, select, environment)
     // A topic is read once, even if a query joins it with itself.
     if (!topics.has(source.topic)) {
       topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytesSerde, value: bytes() })))
@@ -66,7 +73,9 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
         const record = { topic: source.topic, partition, offset, key: raw, value, timestamp, headers }
         return timeSlice.inOrder(readRow(source, record, reader, onProblem), (row) => {
           steps.reset()
-          if (row !== null) context.forward({ key, value: row, timestamp: row.time })
+          if (row === null) return
+          const time = timeOf(row)
+          if (time !== null) context.forward({ key, value: row, timestamp: time })
         })
       }
     return topics.get(source.topic)!.processValues(decode, {
@@ -104,14 +113,31 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   if (storePartitioner) {
     topology.storePartitioners.set(RESULTS_STORE, (key, count) => storePartitioner(key.toString(), count))
   }
-  return {
-    topology,
-    stored,
-    steps,
-    timeSlice,
-    hasWindows: select.window !== null,
-    select,
+  return { topology, stored, steps, timeSlice, hasWindows: select.window !== null, select }
+}
+
+/** Returns a function that gives the timestamp with which a row enters the topology, or null if it is skipped. */
+function inputTimer(
+  source: Source,
+  { sources, joinsCurrentRows }: PersistentQuery,
+  select: Select,
+  { kafka, onProblem }: Environment,
+): (row: Row) => number | null {
+  const needsEventTime = usesEventTime(select, sources) && !(source.kind === 'table' && joinsCurrentRows === true)
+  return ({ time, partition, offset }) => {
+    const storable = storableTime(time, kafka.engine.world.clock.now())
+    if (storable === time || !needsEventTime) return storable
+    onProblem(
+      `skipped a record of ${source.topic}, partition ${partition}, offset ${offset}: its timestamp ${time} is in the future. Check the producer's clock and the unit`,
+      'skipped',
+    )
+    return null
   }
+}
+
+/** A broker would reject a timestamp far in the future, and with it the transaction, on every retry. */
+function storableTime(time: number, nowMs: number): number {
+  return time > nowMs + MAX_TIMESTAMP_AHEAD_MS ? nowMs : time
 }
 
 function sinkEncoder(
@@ -120,7 +146,7 @@ function sinkEncoder(
   checkRetention: (timestamp: number) => void,
 ): Processor<string, Result, Buffer, Buffer> {
   let write: Writer = async (result, id) => {
-    write = await createWriter(sink, environment.registry, environment.autoRegister)
+    write = await createWriter(sink, environment.registry, environment.autoRegister, environment.onProblem)
     return await write(result, id)
   }
   const columns = valueColumns(sink)
@@ -142,7 +168,12 @@ function sinkEncoder(
           column === '' || result.row === null ? timestamp : rowTime(result.row[column] ?? null, column, pattern)
         checkRetention(time)
         const keepsKey = result.id !== undefined && !isTyped(sink)
-        context.forward({ key: key!, value: value!, timestamp: time, headers: withoutSchemaIds(headers, keepsKey) })
+        context.forward({
+          key: key!,
+          value: value!,
+          timestamp: storableTime(time, context.currentSystemTimeMs()),
+          headers: withoutSchemaIds(headers, keepsKey),
+        })
       }
       return recover(
         () => after(write(result, id), forward),

@@ -5,7 +5,6 @@ import type { KStream, StreamsBuilder, Upstream, UpstreamApplication } from '@ot
 import { Catalog, type PersistentQuery } from '../catalog/catalog.ts'
 import { checkDialect } from '../catalog/dialect.ts'
 import type { Source } from '../catalog/source.ts'
-import { SqlError } from '../errors.ts'
 import { parse } from '../language/statements.ts'
 import type { InsertSelect } from '../language/syntax.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
@@ -87,16 +86,20 @@ export async function reportUnstableHistories(
   for await (const problem of unstableHistories(sources, catalog, kafka)) onProblem(problem)
 }
 
-/**
- * The readers of a topic never see a warning, so storing such results takes an explicit choice. Rejects with SqlError.
- */
-export async function refuseUnstableHistories(query: PersistentQuery, catalog: Catalog, kafka: Kafka): Promise<void> {
-  if (query.joinsCurrentRows !== undefined) return
+/** A history that depends on timing is not worth storing, so such a query joins the current rows by default. */
+export async function withDefaultJoinMode(
+  query: PersistentQuery,
+  catalog: Catalog,
+  { kafka, onProblem }: Environment,
+): Promise<PersistentQuery> {
+  if (query.joinsCurrentRows !== undefined) return query
   for await (const problem of unstableHistories(query.sources, catalog, kafka)) {
-    throw new SqlError(
-      `${problem}. To run the join as it is, set 'ottla.table.join' to 'current', which joins the latest rows as ksqlDB does, or to 'temporal'`,
+    onProblem(
+      `${problem}. This query joins the current rows, as ksqlDB does. To choose, set 'ottla.table.join' to 'current' or 'temporal'`,
     )
+    return { ...query, joinsCurrentRows: true }
   }
+  return query
 }
 
 /**

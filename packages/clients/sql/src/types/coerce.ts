@@ -1,22 +1,23 @@
 /** Coerces values to SQL types. */
 import { Decimal, setField } from '@ottla/base'
 import { MASKED } from '@ottla/schema'
+import { readVariableDecimal } from '@ottla/schema/type-mapping'
 import { BadRecord, SqlError } from '../errors.ts'
 import { describeValue } from '../functions/comparisons.ts'
 import type { Numeric } from '../functions/define.ts'
 import { isNumber, roundTo, simplify, withSqlErrors } from '../functions/numbers.ts'
 import { asText } from '../functions/text.ts'
-import { DAY_MS, Time, timeOf } from '../functions/time.ts'
+import { DAY_MS, parseDatabaseTime, Time, timeOf } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
-import { type Field, type SqlType, STRING, typeText } from './type.ts'
+import { digitsOf, type Field, type SqlType, STRING, typeText } from './type.ts'
 
 /** Replaces a format's own representation of a value. It is applied at every level, before the conversion. */
-export type Unwrap = (value: Value, type: SqlType) => Value
+export type Unwrap = (value: Value, type: SqlType, path: string) => Value
 
 /** Accepts numeric strings as numbers, JSON as a string, and a mask as any type. Throws BadRecord. */
 export function coerce(given: Value, type: SqlType, path: string, unwrap?: Unwrap): Value {
-  const value = unwrap === undefined ? given : unwrap(given, type)
+  const value = unwrap === undefined ? given : unwrap(given, type, path)
   if (value === null || value === MASKED) return value
   try {
     const result = convert(value, type, path, unwrap)
@@ -107,19 +108,33 @@ function mapEntries(value: Value, unwrap: Unwrap = (key) => key): [string, Value
   if (isObject(value)) return Object.entries(value)
   const isEntry = (item: Value): item is JsonObject => isObject(item) && Object.hasOwn(item, 'key')
   if (!Array.isArray(value) || !value.every(isEntry)) return null
-  return value.map((entry) => [asText(unwrap(entry['key']!, STRING)), entry['value'] ?? null])
+  return value.map((entry) => [asText(unwrap(entry['key']!, STRING, 'a map key')), entry['value'] ?? null])
 }
 
 export function isNotFinite(value: Value): boolean {
   return value === 'NaN' || value === 'Infinity' || value === '-Infinity'
 }
 
-/** Converts a number, a numeric string or a time (as ms). Returns null for other values. */
+/** Converts a number, a numeric string, Debezium's decimal struct or a time (as ms). Returns null for other values. */
 export function numberOf(value: Value): Numeric | null {
   if (isNumber(value)) return value
   if (value instanceof Time) return simplify(new Decimal(value.nanos, 6))
+  if (isObject(value)) return withSqlErrors(() => readVariableDecimal(value))
   const isNumeric = typeof value === 'string' && /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i.test(value.trim())
   return isNumeric ? withSqlErrors(() => simplify(Decimal.of(value.trim()))) : null
+}
+
+/** True if `coerce` would round this value itself, as opposed to its items or fields. */
+export function losesDigits(value: Value, type: SqlType): boolean {
+  if (value === null || Number.isInteger(value)) return false
+  const scale = digitsOf(type)?.[1]
+  if (scale === undefined || (value instanceof Decimal && value.scale <= scale)) return false
+  try {
+    return Decimal.of(numberOf(value) ?? 0).trimmed().scale > scale
+  } catch {
+    // `coerce` rejects this value.
+    return false
+  }
 }
 
 function integerOf(value: Value, limit: number): Value {
@@ -144,6 +159,8 @@ function bytesOf(value: Value): Value {
 }
 
 function timeAs(value: Value, kind: Time['kind']): Value {
-  const time = timeOf(value)
+  const time = timeOf(value) ?? (typeof value === 'string' ? parseDatabaseTime(value, kind) : null)
+  // A database's time can be 24:00:00 or a duration, which must not wrap around.
+  if (time?.kind === 'time' && kind === 'time') return time
   return time === null || (time.kind === 'time' && kind !== 'time') ? null : time.as(kind)
 }

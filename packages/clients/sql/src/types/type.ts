@@ -9,7 +9,8 @@ export interface Field {
 
 /** `ANY` is the type of null, and of fields of undeclared topics whose type is not known. */
 export type SqlType =
-  | { readonly kind: PrimitiveKind | 'ANY' }
+  /** `storedAs` is the logical type of Avro or Debezium that a time finer than milliseconds was read from. */
+  | { readonly kind: PrimitiveKind | 'ANY'; readonly storedAs?: string }
   /** Without a precision, it is any exact number. The numbers of undeclared JSON have this type. */
   | { readonly kind: 'DECIMAL'; readonly precision?: number; readonly scale?: number }
   | { readonly kind: 'ARRAY'; readonly item: SqlType }
@@ -70,16 +71,9 @@ export function commonType(types: readonly SqlType[]): SqlType | null {
 }
 
 function widen(first: SqlType, second: SqlType): SqlType | null {
-  if (first.kind === 'ANY') return second
+  if (first.kind === 'ANY' || (first.kind === second.kind && 'storedAs' in second)) return second
   if (second.kind === 'ANY' || typeText(first) === typeText(second)) return first
-  if (isNumeric(first) && isNumeric(second)) {
-    if (first.kind === 'DOUBLE' || second.kind === 'DOUBLE') return DOUBLE
-    if (isInteger(first) && isInteger(second)) return BIGINT
-    const [left, right] = [digitsOf(first), digitsOf(second)]
-    if (left === null || right === null) return NUMBER
-    const scale = Math.max(left[1], right[1])
-    return decimal(Math.max(left[0] - left[1], right[0] - right[1]) + scale, scale)
-  }
+  if (isNumeric(first) && isNumeric(second)) return widenNumeric(first, second)
   if ('item' in first && first.kind === second.kind) {
     const item = widen(first.item, itemOf(second))
     return item && { ...first, item }
@@ -90,6 +84,28 @@ function widen(first: SqlType, second: SqlType): SqlType | null {
     return both === null ? [] : [{ name, type: both }]
   })
   return fields.length === first.fields.length ? structOf(fields) : null
+}
+
+function widenNumeric(first: SqlType, second: SqlType): SqlType {
+  if (first.kind === 'DOUBLE' || second.kind === 'DOUBLE') return DOUBLE
+  if (isInteger(first) && isInteger(second)) return BIGINT
+  const [left, right] = [digitsOf(first), digitsOf(second)]
+  if (left === null || right === null) return NUMBER
+  const scale = Math.max(left[1], right[1])
+  return decimal(Math.max(left[0] - left[1], right[0] - right[1]) + scale, scale)
+}
+
+/** True if `to` holds every value of `from` exactly, and formats can read the one as the other. */
+export function isWidening(from: SqlType, to: SqlType): boolean {
+  if ('item' in from && from.kind === to.kind) return isWidening(from.item, itemOf(to))
+  if (from.kind === 'INTEGER' && to.kind === 'BIGINT') return true
+  return typeText(from.kind === 'DECIMAL' && to.kind === 'DECIMAL' ? widen(from, to)! : from) === typeText(to)
+}
+
+/** Gives a numeric field the type that holds every widening of it. */
+export function widestField<F extends Field>(field: F): F {
+  const { kind } = field.type
+  return kind === 'INTEGER' || kind === 'DECIMAL' ? { ...field, type: kind === 'INTEGER' ? BIGINT : NUMBER } : field
 }
 
 /** Finds an exact match, or else a unique case-insensitive one. */

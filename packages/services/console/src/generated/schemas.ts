@@ -5200,6 +5200,36 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ]
       },
+      "unmatchedRecords": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
+      "roundedRecords": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
+      "failedExpressions": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
       "failure": {
         "anyOf": [
           {
@@ -5276,6 +5306,9 @@ export const schemas: Readonly<Record<string, object>> = {
       "isPaused",
       "lateRecords",
       "skippedRecords",
+      "unmatchedRecords",
+      "roundedRecords",
+      "failedExpressions",
       "failure",
       "problem",
       "reads",

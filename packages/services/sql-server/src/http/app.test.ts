@@ -35,7 +35,7 @@ it('runs statements, and responds in the shapes of ksqlDB', async () => {
   await expect(sql.execute('describe function constructor')).rejects.toThrow('function constructor does not exist')
   expect(await sql.execute('show streams; describe sales; explain CTAS_SALES_1')).toMatchObject([
     { streams: [{ type: 'STREAM', name: 'ORDERS', topic: 'orders', valueFormat: 'JSON' }] },
-    { sourceDescription: { fields: [{ name: 'REGION', type: 'KEY' }, { schema: { type: 'INTEGER' } }] } },
+    { sourceDescription: { fields: [{ name: 'REGION', type: 'KEY' }, { schema: { type: 'BIGINT' } }] } },
     { queryDescription: { sources: ['ORDERS'], state: 'RUNNING' } },
   ])
   await sql.caughtUp()

@@ -32,6 +32,9 @@ export async function metricsResponse({ server, caller }: Call): Promise<Respons
     }
     metrics.meter(id('late-records')).mark(losses.late)
     metrics.meter(id('skipped-records')).mark(losses.skipped)
+    metrics.meter(id('unmatched-records')).mark(losses.unmatched)
+    metrics.meter(id('rounded-records')).mark(losses.rounded)
+    metrics.meter(id('failed-expressions')).mark(losses.failed)
     metrics.meter(id('restored-records')).mark(running?.streams.metrics().restoredRecords ?? 0)
     const lag = lags.get(query.id)
     if (lag !== undefined) metrics.gauge(id('lag-records'), () => lag)

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, type Clock, type CpuQuota, type Logger, type Random, sleep } from '@ottla/base'
-import { cleanUp, type Environment, type PersistentQuery, RunningQuery } from '@ottla/sql'
+import { cleanUp, type Environment, type Loss, type PersistentQuery, RunningQuery } from '@ottla/sql'
 import type { CommandLog } from '../statements/command-log.ts'
 import type { Peers } from './peers.ts'
 import { type QueryAuthorizer, RECHECK_INTERVAL_MS } from './query-authorizer.ts'
@@ -14,6 +14,7 @@ const MAX_BACKOFF_MS = 60_000
 const CLEANUP_BACKOFF_MS = 200
 const STATE_CHECK_INTERVAL_MS = 1000
 const MAX_PROBLEMS = 10
+const NO_LOSSES = { late: 0, skipped: 0, unmatched: 0, rounded: 0, failed: 0 } as const
 const MAX_MESSAGE_LENGTH = 2000
 
 export interface RunnersOptions {
@@ -51,7 +52,7 @@ class Runner {
   /** Cleared only once the query has passed the records on which it failed. */
   error: string | null = null
   readonly problems: string[]
-  readonly losses: { late: number; skipped: number }
+  readonly losses: Record<Loss, number>
   readonly #options: RunnersOptions
   readonly #ended: Promise<void>
   #lastAccounts: Accounts | undefined
@@ -70,7 +71,7 @@ class Runner {
   ) {
     this.query = query
     this.problems = replaced?.problems ?? []
-    this.losses = replaced?.losses ?? { late: 0, skipped: 0 }
+    this.losses = replaced?.losses ?? { ...NO_LOSSES }
     this.#options = options
     this.applicationId = query.applicationId
     this.#ended = Promise.resolve(predecessor).then(() => this.#keepRunning(query))
@@ -144,6 +145,8 @@ class Runner {
     const cpu = cpuOf(principal)
     const onProblem: Environment['onProblem'] = (message, loss) => {
       if (loss !== undefined) this.losses[loss]++
+      // A join that serves as a filter would otherwise displace all other problems.
+      if (loss === 'unmatched' && this.problems.includes(message)) return
       if (this.problems.push(message.slice(0, MAX_MESSAGE_LENGTH)) > MAX_PROBLEMS) this.problems.shift()
     }
     // Kept short, because a dead server's open transaction blocks consumers of the results.
@@ -261,7 +264,7 @@ export class Runners {
   }
 
   stateOf(id: string): Readonly<Pick<Runner, 'running' | 'error' | 'problems' | 'losses'>> {
-    return this.#runners.get(id) ?? { running: null, error: null, problems: [], losses: { late: 0, skipped: 0 } }
+    return this.#runners.get(id) ?? { running: null, error: null, problems: [], losses: NO_LOSSES }
   }
 
   /**

@@ -39,7 +39,9 @@ export async function executeChange(
     const visible = await catalogFor(namesIn(statement), call, catalog)
     await authorizeReplacement(statement, catalog, call)
     let authorization: Authorization = {}
-    const command = await prepareCommand(statement, visible, call.environment, async (draft) => {
+    const warnings: { message: string }[] = []
+    const environment = { ...call.environment, onProblem: (message: string) => void warnings.push({ message }) }
+    const command = await prepareCommand(statement, visible, environment, async (draft) => {
       authorization = await authorizeChange(draft, catalog, call)
     })
     if (command === null) {
@@ -47,7 +49,9 @@ export async function executeChange(
         statement.type === 'drop' ? 'There is nothing to drop.' : 'A source with this name already exists.'
       return { '@type': 'warning_entity', message }
     }
-    const warnings = await warningsFor(command, catalog, call)
+    if ('query' in command && command.query !== null && command.query.joinsCurrentRows !== true) {
+      await reportUnstableHistories(command.query.sources, catalog, environment)
+    }
     const commandId = idOf(command, catalog)
     const removes = command.type !== 'insert' && (command.type !== 'create' || command.replaces)
     const version = removes ? catalog.version : null
@@ -73,15 +77,6 @@ export async function executeChange(
     }
   }
   throw new ServerError(50_300, 'the statement conflicted repeatedly with concurrent catalog changes. Try again')
-}
-
-async function warningsFor(command: Command, catalog: Catalog, { environment }: Call): Promise<Entity['warnings']> {
-  const warnings: { message: string }[] = []
-  const onProblem = (message: string): void => void warnings.push({ message })
-  if ('query' in command && command.query !== null && command.query.joinsCurrentRows !== true) {
-    await reportUnstableHistories(command.query.sources, catalog, { ...environment, onProblem })
-  }
-  return warnings
 }
 
 function queriesRestartedBy(command: Command, catalog: Catalog): PersistentQuery[] {

@@ -51,6 +51,9 @@ export async function inspectionResponse(
       problems: isHidden ? [] : problems,
       lateRecords: maySeeCounts ? losses.late : null,
       skippedRecords: maySeeCounts ? losses.skipped : null,
+      unmatchedRecords: maySeeCounts ? losses.unmatched : null,
+      roundedRecords: maySeeCounts ? losses.rounded : null,
+      failedExpressions: maySeeCounts ? losses.failed : null,
       lag: maySeeCounts ? (lags.get(id) ?? null) : null,
     }
   }
@@ -60,8 +63,18 @@ export async function inspectionResponse(
   return { ...body, rows: rowsOf(shown).map((row, index) => ({ ...states[index], ...row })) }
 }
 
-function statusColumns({ id, state, lag, lateRecords, skippedRecords, error }: QueryInfo) {
-  return { id, state, lag, late: lateRecords, skipped: skippedRecords, error }
+function statusColumns({ id, state, lag, error, ...counts }: QueryInfo) {
+  return {
+    id,
+    state,
+    lag,
+    late: counts.lateRecords,
+    skipped: counts.skippedRecords,
+    unmatched: counts.unmatchedRecords,
+    rounded: counts.roundedRecords,
+    failed: counts.failedExpressions,
+    error,
+  }
 }
 
 function topicsIn(found: InspectionResult): string[] {

@@ -12,7 +12,7 @@ export const aggregates: Category = {
     },
     avg: {
       signatures: ['(value N) -> DOUBLE'],
-      description: 'Returns the arithmetic mean, or 0 if all values are null.',
+      description: 'Returns the arithmetic mean, or null if all values are null.',
       example: { expression: 'avg(x)', x: [10, null, 20], result: '15' },
     },
     collect_list: {
@@ -86,12 +86,12 @@ export const aggregates: Category = {
     },
     stddev_sample: {
       signatures: ['(value N) -> DOUBLE'],
-      description: 'Returns the sample standard deviation, or 0 for fewer than two values.',
+      description: 'Returns the sample standard deviation, or null for fewer than two values.',
       example: { expression: 'stddev_sample(x)', x: [30, 10, 20], result: '10' },
     },
     sum: {
       signatures: ['(value N) -> N'],
-      description: 'Returns the sum, or 0 if all values are null.',
+      description: 'Returns the sum in a type with room for it, or null if all values are null.',
       example: { expression: 'sum(x)', x: [30, 10, 20], result: '60' },
     },
     sum_list: {

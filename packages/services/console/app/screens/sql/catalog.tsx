@@ -36,9 +36,17 @@ function statusCell({ isPaused, failure, lagMs }: SqlQueryRow): VNode {
   return (lagMs ?? 0) > CATCH_UP_LAG_MS ? <span class="is warn">Catching up</span> : <span class="is ok">Running</span>
 }
 
-const droppedCell = (records: number | null): VNode => (
-  <span class={records ? 'warn-text' : undefined}>{formatCount(records)}</span>
-)
+function problemsCell(query: SqlQueryRow): VNode {
+  const counts = Object.entries({
+    late: query.lateRecords,
+    skipped: query.skippedRecords,
+    unmatched: query.unmatchedRecords,
+    rounded: query.roundedRecords,
+    failed: query.failedExpressions,
+  }).flatMap(([label, count]) => (count ? `${formatCount(count)} ${label}` : []))
+  if (counts.length === 0) return <span>{formatCount(query.lateRecords)}</span>
+  return <span class="warn-text">{counts.join(', ')}</span>
+}
 
 function actionsCell({ id, statement, isPaused }: SqlQueryRow): VNode {
   return (
@@ -76,8 +84,7 @@ const queryColumns: readonly Column<SqlQueryRow>[] = [
   { id: 'speed', head: 'Records/s', kind: 'n wide', cell: ({ perSecond }) => formatRate(perSecond) },
   { id: 'unread', head: 'Lag', kind: 'n', cell: ({ unread }) => formatCount(unread) },
   { id: 'behind', head: 'Time lag', kind: 'n wide', cell: ({ lagMs }) => <TimeLag ms={lagMs} /> },
-  { id: 'late', head: 'Late', kind: 'n wide', cell: ({ lateRecords }) => droppedCell(lateRecords) },
-  { id: 'skipped', head: 'Skipped', kind: 'n wide', cell: ({ skippedRecords }) => droppedCell(skippedRecords) },
+  { id: 'problems', head: 'Problems', kind: 'n wide', cell: problemsCell },
   { id: 'end', head: 'Actions', kind: 'n wide', cell: actionsCell },
 ]
 

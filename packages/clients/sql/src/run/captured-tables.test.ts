@@ -1,0 +1,156 @@
+import { Decimal } from '@ottla/base'
+import { Kafka } from '@ottla/client'
+import { encodePrefix, encodeValue, RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { expect, it, onTestFinished } from 'vitest'
+import { jsonText } from '../functions/json.ts'
+import { recordsOf, Script } from '../script.test-support.ts'
+
+type Fields = Readonly<Record<string, unknown>>
+
+const record = (name: string, fields: Fields): object => ({
+  type: 'record',
+  name,
+  fields: Object.entries(fields).map(([field, type]) => ({ name: field, type })),
+})
+const decimal = (precision: number, scale: number): object => ({
+  type: 'bytes',
+  logicalType: 'decimal',
+  precision,
+  scale,
+})
+const declare = (name: string, columns = ''): string =>
+  `create table ${name} ${columns} with (kafka_topic = '${name}', format = 'avro');`
+
+async function setUp() {
+  const server = await startKafka({
+    registry: true,
+    topics: ['items', 'lines'].map((name) => ({ name, partitions: 2 })),
+  })
+  const kafka = new Kafka({ brokers: server.brokers })
+  const registry = new RegistryClient(server.registryUrl)
+  const script = new Script({ kafka, registry })
+  onTestFinished(async () => {
+    await script.close()
+    await kafka.close()
+    await server.stop()
+  })
+  const producer = kafka.producer()
+  const encode = async (subject: string, fields: Fields, value: Fields): Promise<Buffer> => {
+    const body = { schema: JSON.stringify(record('Row', fields)) }
+    const { id } = (await registry.call('POST', `/subjects/${subject}/versions`, body)) as { id: number }
+    const data = encodeValue({ known: await registry.byId(id, subject), message: null }, value)
+    return Buffer.concat([encodePrefix({ id }, null), data])
+  }
+  /** Returns a function that writes a row or a tombstone. Unless the value is an envelope, it repeats the key. */
+  const table = (topic: string, keyFields: Fields, fields: Fields) => async (key: Fields, row: Fields | null) => {
+    const isFlat = !('op' in fields)
+    await producer.send(topic, {
+      partition: 0,
+      key: await encode(`${topic}-key`, keyFields, key),
+      value:
+        row &&
+        (await encode(`${topic}-value`, { ...(isFlat && keyFields), ...fields }, { ...(isFlat && key), ...row })),
+    })
+  }
+  const select = async (text: string): Promise<string[]> =>
+    (await script.run(text)).map((row) => jsonText(Object.values(row))).sort()
+  return { kafka, script, table, select }
+}
+
+it('keeps totals exact when a migration widens the key and a decimal', async () => {
+  const { script, table, select } = await setUp()
+  const before = table('items', { id: 'int' }, { price: decimal(5, 2) })
+  for (const id of [1, 2, 3]) await before({ id }, { price: Decimal.of('999.99') })
+  await script.run(
+    `${declare('items')} create table totals as select 1 as k, count(*), sum(price) from items group by 1`,
+  )
+  expect(await select('select * from totals')).toEqual(['[1,3,2999.97]'])
+  const after = table('items', { id: 'long' }, { price: decimal(12, 4) })
+  for (const id of [1, 2 ** 40]) await after({ id }, { price: Decimal.of('0.005') })
+  await after({ id: 2 }, null)
+  expect(await select('select * from totals')).toEqual(['[1,3,1000.00]'])
+  expect(script.problems).toContainEqual(expect.stringContaining('rounded `sum(price)` to DECIMAL(15, 2)'))
+  const ids = [`[${2 ** 40}]`, '[1]', '[3]']
+  expect(await select('select id from items')).toEqual(ids)
+  expect(await select('drop table totals; drop table items; select id from table items')).toEqual(ids)
+})
+
+it('retracts extremes and distinct values, keeps the null group, and deletes an emptied group', async () => {
+  const { kafka, script, table, select } = await setUp()
+  const write = table('items', { id: 'int' }, { kind: ['null', 'string'], n: ['null', 'int'] })
+  const rows = [
+    ['a', 1],
+    ['a', 1],
+    ['a', 5],
+    ['a', 9],
+    ['b', 2],
+    [null, null],
+    ['null', 7],
+  ] as const
+  for (const [id, [kind, n]] of rows.entries()) await write({ id }, { kind, n })
+  const query = 'select kind, min(n), max(n), count(distinct n), sum(n) from items group by kind'
+  await script.run(`${declare('items')} create table totals as ${query}`)
+  for (const id of [0, 3, 4]) await write({ id }, null)
+  const expected = ['["a",1,5,2,6]', '["null",7,7,1,7]', '[null,null,null,0,null]']
+  expect(await select('select * from totals')).toEqual(expected)
+  expect(await select(query)).toEqual(expected)
+  expect((await recordsOf(kafka, 'TOTALS')).filter(({ value }) => value === null)).toHaveLength(1)
+})
+
+it('joins on a composite key from either side', async () => {
+  const { script, table, select } = await setUp()
+  for (const id of [1, 2]) await table('items', { shop: 'string', id: 'int' }, {})({ shop: 'x', id }, {})
+  for (const id of [7, 8]) {
+    await table('lines', { id: 'int' }, { shop: 'string', item: 'int' })({ id }, { shop: 'x', item: 2 })
+  }
+  await expect(script.run(declare('items', '(id int primary key)'))).rejects.toThrow('which is (SHOP, ID)')
+  await script.run(declare('items') + declare('lines', '(id int primary key)'))
+  for (const tables of ['lines l join items i', 'items i join lines l']) {
+    expect(await select(`select l.id, i.id from ${tables} on l.item = i.id and i.shop = l.shop`)).toEqual([
+      '[7,2]',
+      '[8,2]',
+    ])
+  }
+  await expect(script.run("insert into items values ('y', 1)")).rejects.toThrow('captured from a database')
+})
+
+it('reads change events, and copies plain numerics and precise times without loss', async () => {
+  const { script, table, select } = await setUp()
+  const row = record('Value', {
+    id: 'int',
+    n: record('io.debezium.data.VariableScaleDecimal', { scale: 'int', value: 'bytes' }),
+    seen: { type: 'string', 'connect.name': 'io.debezium.time.ZonedTimestamp' },
+    clock: { type: 'long', 'connect.name': 'io.debezium.time.MicroTime' },
+  })
+  const write = table('items', { id: 'int' }, { before: 'null', after: ['null', row], source: 'null', op: 'string' })
+  const change = (id: number, after: Fields | null) =>
+    write({ id }, { before: null, after, source: null, op: after ? 'c' : 'd' })
+  const n = { scale: 3, value: Buffer.of(1) }
+  await change(1, { id: 1, n, seen: '2026-01-01T01:00:00.000001+01:00', clock: 1 })
+  for (const id of [2, 3]) await change(id, { id, n, seen: 'infinity', clock: 86_400_000_000 })
+  await change(3, null)
+  expect(await select('select sum(after->n) from items')).toEqual(['[0.003]'])
+  expect(await select(`${declare('items')} create table copied as select * from items; select * from copied`)).toEqual([
+    '[1,0.001,"2026-01-01T00:00:00.000001Z","00:00:00.000001"]',
+    '[2,0.001,"infinity","24:00:00.000"]',
+  ])
+  expect(script.problems).toEqual([])
+  await script.run("create table coarse with (format = 'json') as select id, clock from items")
+  expect(script.problems).toEqual([expect.stringContaining('truncated a time')])
+})
+
+it('reads JSON with embedded schemas, and reports a value that its column rounds', async () => {
+  const { kafka, script, select } = await setUp()
+  const price = {
+    field: 'price',
+    type: 'bytes',
+    name: 'org.apache.kafka.connect.data.Decimal',
+    parameters: { scale: '2' },
+  }
+  const wrap = (payload: Fields): string => JSON.stringify({ schema: { type: 'struct', fields: [price] }, payload })
+  await kafka.producer().send('items', { key: wrap({ id: 1 }), value: wrap({ id: 1, price: 'ew==' }) })
+  await script.run(declare('items', '(id int primary key, price decimal(4, 1))').replace('avro', 'json'))
+  expect(await select('select * from items')).toEqual(['[1,1.2]'])
+  expect(script.problems).toEqual([expect.stringContaining('PRICE has more fractional digits')])
+})
