@@ -27,9 +27,13 @@ export function startDatabaseServer(kind: Dialect | 'mysql'): Promise<DatabaseSe
 }
 
 /** Reads the current columns of a table, or of its copy with the same name. */
-export function readTable(database: Database, { name, columns }: Table): Promise<readonly Row[]> {
+export function readTable(
+  database: Database,
+  { name, columns }: Table,
+  from: string = quote(name),
+): Promise<readonly Row[]> {
   return database.query(
-    `SELECT ${columns.map((column) => selectColumn(database.dialect, column)).join(', ')} FROM ${quote(name)}`,
+    `SELECT ${columns.map((column) => selectColumn(database.dialect, column)).join(', ')} FROM ${from}`,
   )
 }
 
