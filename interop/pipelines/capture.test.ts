@@ -126,6 +126,7 @@ describe.each([
     await passRetention(platform, topics)
     const late = await createCopy('late')
     for (const table of tables) await expectEqual(late, table)
+    expect(await countLiveKeys(platform.kafka, topics[tables.indexOf('key_widened')]!)).toBe(2)
   })
 
   test('a polled table keeps its dates and bytes, also after retention', async () => {

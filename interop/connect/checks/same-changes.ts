@@ -36,7 +36,13 @@ export function inPostgres(postgres: Postgres): Database {
     changes: CHANGES,
     tables: TABLES.map((table) => `public.${table}`),
     followers: 'SELECT count(*) FROM pg_replication_slots WHERE active AND NOT temporary',
-    settings: (kind) => ({ ...postgres.changes, 'slot.name': kind, 'publication.name': kind }),
+    settings: (kind) => ({
+      ...postgres.changes,
+      'slot.name': kind,
+      'publication.name': kind,
+      // The table without a key gets its replica identity just before its first delete.
+      'ottla.replica.identity.check': 'false',
+    }),
   }
 }
 

@@ -50,7 +50,11 @@ export async function detectFormat(topic: string, sources: Sources): Promise<Top
     const records = kafka === null ? [] : await sampleRecords(kafka, topic, side)
     if (records.length > 0) return await formatFromRecords(records, sources, isTable)
   }
-  return formatFromSource(source) ?? (await formatFromSubject(topic, sources, isTable))
+  return (
+    formatFromSource(source) ??
+    formatFromPoller(topic, connectors) ??
+    (await formatFromSubject(topic, sources, isTable))
+  )
 }
 
 function capturesInto(connector: Props, topic: string): boolean {
@@ -222,6 +226,14 @@ function formatFromSource(source: Props | undefined): TopicFormat | null {
     isKeyNamed: true,
     valueFields: [],
   }
+}
+
+/** A polled table has no deletes, so its values are all that a sink needs. */
+function formatFromPoller(topic: string, connectors: readonly Props[]): TopicFormat | null {
+  const pollsInto = ({ 'table.whitelist': tables, 'topic.prefix': prefix = '' }: Props): boolean =>
+    tables?.split(',').some((table) => topic === prefix + table.slice(table.lastIndexOf('.') + 1)) === true
+  const format = formatFromSource(connectors.find(pollsInto))
+  return format && { ...format, kind: 'records', isKeyNamed: false }
 }
 
 async function formatFromSubject(topic: string, sources: Sources, isTable: boolean): Promise<TopicFormat | null> {
