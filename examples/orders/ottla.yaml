@@ -34,6 +34,7 @@ connectors:
     database.user: ${env:PGUSER}
     database.password: ${env:PGPASSWORD}
     table.include.list: public.products
+    publication.autocreate.mode: filtered
     topic.prefix: shop
     # Keep only the new row, take its id as the key, and write to the topic "products".
     transforms: row,key,topic

@@ -5,6 +5,8 @@ import type { MariaDb } from '../servers/mariadb.ts'
 import { PASSWORD, type Postgres, USER } from '../servers/postgres.ts'
 import { type ConnectWorker, createConnector, SHORT_SESSIONS, startWorker } from '../workers.ts'
 
+const ONLY_STOCK = { 'table.include.list': 'public.stock', 'publication.autocreate.mode': 'filtered' }
+
 const LIMIT_MS = 120_000
 const KILLS = 2
 const ROWS = 600
@@ -97,7 +99,7 @@ function copiesOf(postgres: Postgres, mariaDb: MariaDb): readonly Copy[] {
         UPDATE stock SET count = count + 1 WHERE id % 10 = ${round};
         UPDATE stock SET id = -id WHERE id % 10 = ${round + 4} AND id > 0;
         DELETE FROM stock WHERE abs(id % 10) = ${round + 3}`,
-      source: { ...FOLLOWING, ...postgres.changes, 'topic.prefix': 'log', 'table.include.list': 'public.stock' },
+      source: { ...FOLLOWING, ...postgres.changes, ...ONLY_STOCK, 'topic.prefix': 'log' },
       sink: { ...SINK_OF_LOG, ...inPostgres, topics: 'log.public.stock' },
     },
     {

@@ -73,6 +73,7 @@ function connectorsOf(postgres: Postgres, mariaDb: MariaDb): Record<string, Reco
       'topic.prefix': 'pg',
       'table.include.list': 'public.kinds',
       'slot.name': 'kinds',
+      'publication.autocreate.mode': 'filtered',
       'slot.drop.on.stop': 'true',
     },
     'pg-events': { ...DEBEZIUM_SINK, 'connection.url': pg, topics: 'pg.public.kinds' },
