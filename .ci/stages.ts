@@ -271,14 +271,14 @@ export const stages: readonly Stage[] = [
   }),
   interop('connect/sinks', 50, { requiredBy: CONNECT }),
   interop('connect/transforms', 10, { requiredBy: CONNECT }),
-  interop('pipelines/campaign', 800, { isNightly: true }),
+  interop('pipelines/campaign', 800, { covers: CAPTURE, isNightly: true }),
   interop('pipelines/capture', 150, { covers: CAPTURE }),
   interop('pipelines/generated', 150, {
     covers: [...CAPTURE, 'interop/pipelines/'],
     relatedTo: [...CONNECT, 'packages/clients/sql/'],
   }),
   interop('pipelines/results', 70, { covers: ['packages/services/connect/src/discover/'] }),
-  interop('pipelines/pagila', 60, { isNightly: true }),
+  interop('pipelines/pagila', 60, { covers: CAPTURE, isNightly: true }),
   interop('pipelines/source-safety', 45, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
   interop('console/console', 690, {
     covers: ['packages/services/console/'],
