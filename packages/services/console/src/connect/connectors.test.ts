@@ -77,3 +77,34 @@ it('shows failed connectors, and no passwords', async () => {
   const { error } = (await (await fetch(`${none}/api/connectors`)).json()) as { error: { code: string } }
   expect(error.code).toBe('NO_WORKER')
 })
+
+it.each([
+  { diagnostics: { slot: { isActive: true, retainedBytes: 4096 }, warnings: [] }, retainedBytes: 4096 },
+  { diagnostics: undefined, retainedBytes: null },
+])('explains how to drop a replication slot of size $retainedBytes', async ({ diagnostics, retainedBytes }) => {
+  const responses: Readonly<Record<string, unknown>> = {
+    '/connectors/shop/status': {
+      name: 'shop',
+      type: 'source',
+      connector: { state: 'RUNNING', worker_id: 'here:8083' },
+      tasks: [],
+    },
+    '/connectors/shop/config': { 'connector.class': 'io.debezium.connector.postgresql.PostgresConnector' },
+    '/connectors/shop/diagnostics': diagnostics,
+  }
+  await using worker = createServer((request, response) => {
+    const body = responses[request.url!]
+    response.writeHead(body === undefined ? 404 : 200).end(JSON.stringify(body))
+  })
+  await new Promise<void>((resolve) => worker.listen(0, '127.0.0.1', resolve))
+  const broker = await startKafka()
+  onTestFinished(() => broker.stop())
+  const url = await serveConsole(
+    broker.bootstrapServers,
+    undefined,
+    `http://127.0.0.1:${(worker.address() as AddressInfo).port}`,
+  )
+  expect(await (await fetch(`${url}/api/connectors/shop`)).json()).toMatchObject({
+    slot: { retainedBytes, cleanup: ["SELECT pg_drop_replication_slot('debezium');"] },
+  })
+})
