@@ -100,7 +100,7 @@ test('a query shows its skipped records, and can be paused and resumed', async (
   await run(`create stream typed (total int) with (kafka_topic = 'orders', value_format = 'json');
 create stream copied as select * from typed`)
   await producer.send('orders', { value: 'not JSON' })
-  await row(/Running orders COPIED \S+ 0 .* 0 1 Pause/)
+  await row(/Running orders COPIED \S+ 0 .* 1 skipped Pause/)
   await confirm('Pause')
   await page.getByRole('dialog').waitFor({ state: 'detached' })
   await producer.sendBatch('orders', [order('EU', 1), order('US', 2)])
