@@ -280,6 +280,7 @@ export const stages: readonly Stage[] = [
   interop('pipelines/results', 70, { covers: ['packages/services/connect/src/discover/'] }),
   interop('pipelines/pagila', 60, { covers: CAPTURE, isNightly: true }),
   interop('pipelines/source-safety', 45, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
+  interop('pipelines/guide', 40, { requiredBy: [...CONNECT, ...SQL], reads: ['docs/pipeline.md'] }),
   interop('console/console', 690, {
     covers: ['packages/services/console/'],
     relatedTo: [...CLIENT, ...APP, 'packages/services/console/'],

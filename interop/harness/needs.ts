@@ -104,6 +104,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'pipelines/pagila': ['postgresql'],
   'pipelines/source-safety': ['postgresql', 'mariadb', 'prometheus'],
   'project/disaster-drill': [],
+  'pipelines/guide': ['postgresql'],
   'project/shop': ['postgresql'],
   'protocol/differential': ['kafka'],
   'protocol/scenarios': ['kafka', ...DRIVERS],

@@ -1,4 +1,4 @@
-/** Reads docs/tutorial.md as a reader does: files to write, commands to run, and what they must print. */
+/** Reads a guide as a reader does: files to write, commands to run, and what they must print. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -12,13 +12,14 @@ export type Step =
 
 export const SHOP_DIR: string = join(import.meta.dirname, '..', '..', 'examples', 'orders')
 
-/** Throws an error for a block of code that is none of the steps, so that no block stays unchecked. */
-export function tutorialSteps(): Step[] {
-  const page = readFileSync(join(import.meta.dirname, '..', '..', 'docs', 'tutorial.md'), 'utf8')
+/** Throws an error for a block of code that is none of the steps, so that no block stays unchecked. Skips diagrams. */
+export function tutorialSteps(file: string = 'tutorial.md'): Step[] {
+  const page = readFileSync(join(import.meta.dirname, '..', '..', 'docs', file), 'utf8')
   return [...page.matchAll(/([\s\S]*?)^```(\w*)\n([\s\S]*?)^```$/gm)].flatMap(([, before, language, text]) => {
     const prose = before!.replace(/\s+/g, ' ').trim()
     const stop: Step[] = /\bstop [^.]* with ctrl-c/i.test(prose) ? [{ kind: 'ctrl-c' }] : []
     if (language === 'console') return [...stop, ...commandsOf(text!, /leave \w+ running:$/.test(prose))]
+    if (language === 'text') return stop
     const [, verb, path] = /(save this as|add this to the end of) `([^`]+)`:$/i.exec(prose) ?? []
     if (path === undefined) throw new Error(`the tutorial does not say what to do with this block:\n${text}`)
     return [...stop, { kind: 'file', path, text: text!, isAdded: /^add/i.test(verb!) }]
