@@ -97,7 +97,7 @@ async function bodyOf(
   found: InspectionResult,
   infoOf: (query: PersistentQuery) => QueryInfo,
   isDraft: boolean,
-  { caller }: Call,
+  call: Call,
 ): Promise<EntityBody> {
   switch (found.type) {
     case 'streams':
@@ -121,13 +121,10 @@ async function bodyOf(
     }
     case 'source': {
       const { source, readers, writers } = found
-      const { succeeded } = await partial(caller.kafka.admin().topics.describe([source.topic]))
-      const partitions = succeeded[0]?.partitions ?? []
       const sourceDescription = {
         ...sourceInfo(source),
         windowType: source.window?.type.toUpperCase() ?? null,
-        partitions: partitions.length,
-        replication: partitions[0]?.replicas.length ?? 0,
+        ...(await fetchTopicSize(source.topic, call)),
         fields: source.columns.map(fieldOf),
         readQueries: readers.map(infoOf),
         writeQueries: writers.map(infoOf),
@@ -151,6 +148,12 @@ async function bodyOf(
       return { '@type': 'queryDescription', queryDescription }
     }
   }
+}
+
+async function fetchTopicSize(topic: string, { caller }: Call): Promise<{ partitions: number; replication: number }> {
+  const { succeeded } = await partial(caller.kafka.admin().topics.describe([topic]))
+  const partitions = succeeded[0]?.partitions ?? []
+  return { partitions: partitions.length, replication: partitions[0]?.replicas.length ?? 0 }
 }
 
 function sourceInfo({ kind, name, topic, key, value, window }: Source): SourceInfo {

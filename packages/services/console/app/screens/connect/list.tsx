@@ -51,7 +51,7 @@ const columns: readonly Column<ConnectorRow>[] = [
 
 export function Connectors(): VNode {
   const { data, error, errorCode } = useLive<ConnectorList>('/api/connectors').value
-  const connectors = data?.connectors ?? null
+  const { connectors, errors } = data ?? { connectors: null, errors: [] }
   const isSelected = pageFilter()
   const shown = connectors?.filter(({ name, kind, topics }) => isSelected(name, kind, ...topics)) ?? null
   const failed = connectors?.filter(({ status }) => status === 'failed') ?? []
@@ -71,7 +71,7 @@ export function Connectors(): VNode {
         {failed.length > 0 && <span class="bad-text">{failed.length} failed</span>}
       </p>
       {error !== null && <ConnectFailure text={error} code={errorCode} />}
-      {data?.errors.map((text) => (
+      {errors.map((text) => (
         <FailureNotice key={text} text={text} />
       ))}
       {failed.length > 0 && <FailedConnectors connectors={failed} />}
