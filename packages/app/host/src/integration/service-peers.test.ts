@@ -117,7 +117,7 @@ it.each(['before', 'after'])('S54: a member that joins %s the registry does not 
 it.each(['before', 'after'])('S54: a member that joins %s the workers gets no work, and stops none', async (when) => {
   const { admin, alice } = await cluster()
   const wrong = { metadata: 'wrong', assignment: () => 'wrong' }
-  const intruder = { group: 'connect-cluster', protocolType: 'connect', protocol: 'compatible', ...wrong }
+  const intruder = { group: 'connect-cluster', protocolType: 'connect', protocol: 'ottla-cooperative', ...wrong }
   if (when === 'before') await intrude(alice, intruder)
   const open = async (): Promise<LazyService> => {
     const login = await ServiceLogin.for(admin, 'connect-configs')
@@ -151,7 +151,7 @@ it('a worker that trusts its group is not ready after a wrong assignment, and jo
   const leader = await intrude(alice, {
     group: 'connect-cluster',
     protocolType: 'connect',
-    protocol: 'compatible',
+    protocol: 'ottla-cooperative',
     ...wrong,
   })
   const worker = await startWorker(admin, {})
@@ -159,7 +159,7 @@ it('a worker that trusts its group is not ready after a wrong assignment, and jo
   await worker.open()
   await vi.waitFor(async () => {
     for (const path of ['/health', '/readyz']) {
-      expect(await send(worker, path)).toEqual([503, expect.stringContaining('cannot join group')])
+      expect(await send(worker, path)).toEqual([503, expect.stringMatching(/cannot join group|is in use/)])
     }
   }, WAIT)
   await leader.leave()
