@@ -36,7 +36,7 @@ export interface Table {
   columns: readonly Column[]
 }
 
-export const QUERY_COLUMNS: readonly Column[] = [
+const QUERY_COLUMNS: readonly Column[] = [
   {
     name: 'category',
     type: { kind: 'integer', postgres: 'integer', mariadb: 'int', values: ['0', '1', '2', '3', '4'] },
@@ -123,3 +123,6 @@ export function createTable(dialect: Dialect, { name, key, columns, isPartitione
   )
   return [`${create} PARTITION BY HASH (${keyList})`, ...partitions].join('; ')
 }
+
+/** No query names these columns, because the database itself could not run it after they are dropped. */
+export const DROPPABLE_COLUMNS: RegExp = /^(?:c[01]$|added)/

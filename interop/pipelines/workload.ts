@@ -4,10 +4,10 @@ import { BIGINT, type ColumnType, type Dialect, UUID } from './column-types.ts'
 import {
   type Column,
   columnDefinition,
+  DROPPABLE_COLUMNS,
   generateColumn,
   literal,
   pick,
-  QUERY_COLUMNS,
   quote,
   type Table,
 } from './tables.ts'
@@ -103,7 +103,7 @@ export class Workload {
       this.table.columns = columns.with(columns.indexOf(old), column)
       return { kind: 'widen', column }
     }
-    const droppable = this.#writableColumns().filter(({ name }) => !QUERY_COLUMNS.some((kept) => kept.name === name))
+    const droppable = this.#writableColumns().filter(({ name }) => DROPPABLE_COLUMNS.test(name))
     if (choice === 3 && droppable.length > 0) {
       const column = pick(this.#random, droppable)
       this.table.columns = columns.filter((other) => other !== column)

@@ -3,7 +3,7 @@ import { SqlClient } from '@ottla/sql/client'
 import { until } from '../../harness/process.ts'
 import { type Database, readTable, startDatabaseServer } from '../databases.ts'
 import { compareRows } from '../rows.ts'
-import { createTable, pick, quote, type Table } from '../tables.ts'
+import { createTable, DROPPABLE_COLUMNS, pick, quote, type Table } from '../tables.ts'
 import { copyQuery, generateQueries, type Names, type Query } from './sql-queries.ts'
 import type { BuildContext, Pipeline, Target } from './target.ts'
 
@@ -35,7 +35,7 @@ async function build(
   // Its declaration is never replaced, so it omits the columns that a migration can widen.
   const copied = pick(random, tables)
   const copiedColumns = copied.columns.filter(
-    ({ name, type }) => /^c(\d+|ategory)$/.test(name) && type.wider === undefined,
+    ({ name, type }) => /^c(\d+|ategory)$/.test(name) && !DROPPABLE_COLUMNS.test(name) && type.wider === undefined,
   )
   const projection = copyQuery(copied, copiedColumns)
   for (const table of tables) await execute(client, declare(table, declared, queryColumns(table)))

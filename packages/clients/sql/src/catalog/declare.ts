@@ -1,7 +1,7 @@
 /** Builds the source that a `create` statement declares. */
 import type { RegistryClient } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
-import { inferType, SCHEMA_TYPES } from '../formats/schemas.ts'
+import { inferType, latestSchema, SCHEMA_TYPES } from '../formats/schemas.ts'
 import { type Create, declaredName } from '../language/syntax.ts'
 import type { QueryPlan } from '../plan/query.ts'
 import { isPseudoColumn } from '../plan/scope.ts'
@@ -49,7 +49,10 @@ export async function declareSource(create: Create, statement: string, registry:
     value,
     isReadOnly,
     statement,
-    ...(key.isRecord === true && { isCaptured: true }),
+    ...(key.isRecord === true && {
+      isCaptured: true,
+      declaredSchemaId: (await latestSchema(registry, `${topic}-value`, value))?.id,
+    }),
   }
   return finalizeSource({ ...draft, window: parseWindowType(properties) }, create)
 }

@@ -50,6 +50,8 @@ export interface Source {
   readonly isReadOnly: boolean
   /** True for a database table. Writing to it would register schemas that break its connector. */
   readonly isCaptured?: boolean
+  /** For a database table, the id of its latest value schema when it was declared. Higher ids stem from migrations. */
+  readonly declaredSchemaId?: number | undefined
   /** The `create` statement. Empty for an undeclared topic. */
   readonly statement: string
   /** Other topics with this name that its owner was not authorized to shadow. A server sets this for its clients. */

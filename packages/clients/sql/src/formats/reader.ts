@@ -14,6 +14,7 @@ import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields, losesDigits, type Unwrap } from '../types/coerce.ts'
 import { findByName, isNested, typeText, widestField } from '../types/type.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
+import { isMigrated, withoutChangedColumns } from './migrated-rows.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
 import { windowSuffixBytes } from './writer.ts'
@@ -136,11 +137,12 @@ function readWindow(bytes: Buffer, { window }: Source): Window {
 }
 
 function readColumns(
-  { source, record: { headers }, reader, onRounded }: Input,
+  { source, record, reader, onRounded }: Input,
   part: 'key' | 'value',
   columns: readonly Column[],
   bytes: Buffer,
 ): Awaitable<JsonObject | null> {
+  const { headers } = record
   const { format, isUnwrapped, isEnvelope, delimiter = ',' } = source[part]
   const unwrapFormat = unwrapperFor(source[part])
   const unwrap: Unwrap = (given, type, path) => {
@@ -176,7 +178,11 @@ function readColumns(
     if (part === 'key' && source.kind === 'table' && !Object.keys(value).some((name) => findByName(columns, name))) {
       throw new BadRecord(`the key has no field ${columns[0]!.name}`)
     }
-    return coerceFields(value, columns, '', unwrap)
+    const row =
+      part === 'value' && isMigrated(source, record)
+        ? withoutChangedColumns(value, columns, source, reader.select)
+        : value
+    return coerceFields(row, columns, '', unwrap)
   })
 }
 

@@ -35,6 +35,7 @@ async function setUp() {
     await kafka.close()
     await server.stop()
   })
+  await registry.call('PUT', '/config', { compatibility: 'NONE' })
   const producer = kafka.producer()
   const encode = async (subject: string, fields: Fields, value: Fields): Promise<Buffer> => {
     const body = { schema: JSON.stringify(record('Row', fields)) }
@@ -74,6 +75,27 @@ it('keeps totals exact when a migration widens the key and a decimal', async () 
   const ids = [`[${2 ** 40}]`, '[1]', '[3]']
   expect(await select('select id from items')).toEqual(ids)
   expect(await select('drop table totals; drop table items; select id from table items')).toEqual(ids)
+})
+
+it.for<[string, unknown, Fields, Fields]>([
+  ['is renamed', 'int', { amount: 'int' }, { amount: 2 }],
+  ['becomes a double', 'int', { n: 'double' }, { n: 2.5 }],
+  ['becomes text', 'int', { n: 'string' }, { n: 'many' }],
+  [
+    'gains a time of day',
+    { type: 'int', logicalType: 'date' },
+    { n: { type: 'long', logicalType: 'timestamp-millis' } },
+    { n: 5 },
+  ],
+])('stops only the queries that use a column when it %s', async ([, type, fields, row]) => {
+  const { script, table, select } = await setUp()
+  await table('items', { id: 'int' }, { n: type })({ id: 1 }, { n: 1 })
+  await script.run(declare('items'))
+  for (const id of [1, 2]) await table('items', { id: 'int' }, fields)({ id }, row)
+  expect(await select('select count(*) from items')).toEqual(['[2]'])
+  await expect(select('select max(n) from items')).rejects.toThrow('a migration has')
+  const [column] = Object.keys(fields)
+  expect(await select(`drop table items; ${declare('items')} select count(${column}) from items`)).toEqual(['[2]'])
 })
 
 it('retracts extremes and distinct values, keeps the null group, and deletes an emptied group', async () => {

@@ -69,6 +69,7 @@ interface PayloadContext {
 export class RecordReader {
   /** True if the query names `_headers` or `_size`. */
   readonly needsHeadersOrSize: boolean
+  readonly select: Select | null
   readonly #decoder: RecordDecoder
   readonly #readsKeys: boolean
   readonly #options: ReaderOptions
@@ -77,6 +78,7 @@ export class RecordReader {
   /** Most queries do not use the keys, which then need no registry. Without `select`, only values are read. */
   constructor(decoder: RecordDecoder, select: Select | null, options: ReaderOptions) {
     this.#options = options
+    this.select = select
     this.#decoder = decoder
     this.needsHeadersOrSize = select !== null && mentionsColumn(select, ['_HEADERS', '_SIZE'])
     this.#readsKeys = select !== null && mentionsColumn(select, ['_KEY'])

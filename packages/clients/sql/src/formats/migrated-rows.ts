@@ -1,0 +1,60 @@
+/** Reads the rows of a captured table whose columns have changed since it was declared. */
+import { detectSchema, headerName } from '@ottla/schema'
+import type { Column, Source } from '../catalog/source.ts'
+import { BadRecord, SqlError } from '../errors.ts'
+import { timeOf } from '../functions/time.ts'
+import { isStar, mentionsColumn, type Select } from '../language/syntax.ts'
+import type { JsonObject } from '../plan/row.ts'
+import type { RawRecord } from '../run/records.ts'
+import { coerce, losesDigits } from '../types/coerce.ts'
+import { findByName } from '../types/type.ts'
+
+/** Older rows may lack columns too, but the connector has sent them again since. */
+export function isMigrated({ declaredSchemaId }: Source, { value, headers }: RawRecord): boolean {
+  if (declaredSchemaId === undefined || value === null) return false
+  const frame = detectSchema(value, headers[headerName('value')])?.frame
+  return frame !== undefined && 'id' in frame.schema && frame.schema.id > declaredSchemaId
+}
+
+/**
+ * Throws SqlError if the query depends on a column that is gone or no longer fits its declaration, because the
+ * connector resends all rows, which would overwrite the whole result. Other such columns become null.
+ */
+export function withoutChangedColumns(
+  row: JsonObject,
+  columns: readonly Column[],
+  source: Source,
+  select: Select | null,
+): JsonObject {
+  const fields = new Map(Object.keys(row).map((field) => [field.toUpperCase(), field]))
+  let result = row
+  for (const column of columns) {
+    const field = Object.hasOwn(row, column.name) ? column.name : fields.get(column.name.toUpperCase())
+    if (field !== undefined && fits(row, field, column)) continue
+    // `*` outlives a dropped column, but a new field may be the same column under another name.
+    const affectsStar = field !== undefined || Object.keys(row).some((name) => !findByName(source.columns, name))
+    if (
+      select !== null &&
+      ((affectsStar && select.items.some(isStar)) || mentionsColumn(select, [column.name.toUpperCase()]))
+    ) {
+      const change = field === undefined ? 'renamed or dropped' : 'changed the type of'
+      throw new SqlError(
+        `a migration has ${change} column ${column.name} since ${source.name} was declared. Drop the declaration and its queries, and create them again`,
+      )
+    }
+    if (field !== undefined) result = { ...result, [field]: null }
+  }
+  return result
+}
+
+function fits(row: JsonObject, field: string, { name, type }: Column): boolean {
+  try {
+    const value = row[field]!
+    coerce(value, type, name)
+    if (type.kind === 'DATE') return timeOf(value)?.nanos === timeOf(value)?.as('date').nanos
+    return !losesDigits(value, type)
+  } catch (error) {
+    if (error instanceof BadRecord) return false
+    throw error
+  }
+}
