@@ -281,6 +281,7 @@ export const stages: readonly Stage[] = [
   interop('pipelines/pagila', 60, { covers: CAPTURE, isNightly: true }),
   interop('pipelines/source-safety', 45, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
   interop('pipelines/guide', 40, { requiredBy: [...CONNECT, ...SQL], reads: ['docs/pipeline.md'] }),
+  interop('pipelines/migrations', 60, { covers: [...CAPTURE, 'packages/services/connect/src/connectors/jdbc/'] }),
   interop('console/console', 690, {
     covers: ['packages/services/console/'],
     relatedTo: [...CLIENT, ...APP, 'packages/services/console/'],

@@ -105,6 +105,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'pipelines/source-safety': ['postgresql', 'mariadb', 'prometheus'],
   'project/disaster-drill': [],
   'pipelines/guide': ['postgresql'],
+  'pipelines/migrations': ['postgresql', 'mariadb'],
   'project/shop': ['postgresql'],
   'protocol/differential': ['kafka'],
   'protocol/scenarios': ['kafka', ...DRIVERS],

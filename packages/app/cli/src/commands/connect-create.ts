@@ -119,6 +119,16 @@ async function createFromAddress(address: string, settings: Settings, options: C
     return
   }
   for (const plan of plans) print(describePlan(plan))
+  for (const { config, topics } of plans as readonly Plan[]) {
+    if (
+      config['ottla.table.mode'] !== 'true' ||
+      registryUrl === undefined ||
+      config['value.converter.schema.registry.url'] !== registryUrl
+    ) {
+      continue
+    }
+    await (await import('../client/captured-subjects.ts')).allowMigrations(topics, options)
+  }
   const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
   for (const { name, config } of plans) await putConnectorConfig(name, config, options)
   for (const [index, { name }] of plans.entries()) await waitUntilRunning(name, before[index]!.find(hasFailed), options)

@@ -9,6 +9,8 @@ import { type Plan, type PlanOptions, safeName } from './plan.ts'
 import { COMPACTED_TOPIC_PROPS, typedConverterProps } from './source-topics.ts'
 
 const MAX_SLOT_NAME = 63
+/** One row above the limit stops the capture of all tables, and the brokers' default of 1 MB is easily exceeded. */
+const MAX_ROW_BYTES = 16 * 1024 * 1024
 
 export function planForChanges(
   { kind, name: database, connection }: DatabaseAddress,
@@ -48,6 +50,7 @@ export function planForChanges(
       // By default, JsonConverter would write the text `null`, which compaction keeps.
       'transforms.row.delete.tombstone.handling.mode': 'delete-to-tombstone',
       ...COMPACTED_TOPIC_PROPS,
+      'topic.creation.default.max.message.bytes': String(MAX_ROW_BYTES),
       ...typedConverterProps('key', options),
       ...typedConverterProps('value', options),
     },

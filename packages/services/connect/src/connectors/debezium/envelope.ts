@@ -45,6 +45,8 @@ export function timestampFields(us: bigint): Fields {
 }
 
 export interface CapturedColumn {
+  /** In table mode, the type that a migration may widen the column to, if that has another representation. */
+  readonly widest?: CapturedColumn
   readonly name: string
   readonly schema: Schema
   /** The type in the database, such as `varchar`, with the length and scale that JDBC reports for it. */
@@ -149,6 +151,10 @@ export class CapturedTable {
   logged(change: Change, checkpoint: Checkpoint): readonly StreamItem[] {
     if (change.op === 't' && this.#context.config['ottla.table.mode']) {
       return [{ event: 'truncated', name: this.layout.name, ...checkpoint }]
+    }
+    // A migration may have removed the key only briefly. The refresh refuses the table if it is still missing.
+    if (this.layout.keys.length === 0 && this.#context.config['ottla.table.mode']) {
+      return [{ event: 'stale', name: this.layout.name, ...checkpoint }]
     }
     const records = this.records(change, checkpoint)
     if (this.#context.config['signal.data.collection'] === '') return records

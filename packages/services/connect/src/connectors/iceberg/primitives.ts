@@ -1,6 +1,8 @@
 /** Iceberg's primitive types: their values, and their forms in Parquet, in Avro and in bounds. */
+
 import { Decimal, stringifyJson } from '@ottla/base'
 import type { SchemaElement } from 'hyparquet'
+import { TextType } from '../../data/logical-text.ts'
 import type { Schema } from '../../data/schema.ts'
 import { integerTimeOf, parseIsoNanos } from '../../data/times.ts'
 import { MS_PER_DAY } from '../../data/values.ts'
@@ -70,7 +72,9 @@ function inRange(micros: bigint): bigint | undefined {
 function toDays(value: unknown, schema?: Schema): number | undefined {
   const isDays = Number.isInteger(value) && integerTimeOf(schema, value) === null
   const time = toMicros(isDays ? (value as number) * MS_PER_DAY : value, schema, 'date')
-  return time === undefined ? undefined : Number(floorDiv(time, DAY_US))
+  // A captured column that has become a timestamp must not lose its time of day.
+  const isCaptured = schema?.name === TextType.timestamp || schema?.name === TextType.zonedTimestamp
+  return time === undefined || (isCaptured && time % DAY_US !== 0n) ? undefined : Number(floorDiv(time, DAY_US))
 }
 
 function timeOfDay(value: unknown, schema?: Schema): bigint | undefined {

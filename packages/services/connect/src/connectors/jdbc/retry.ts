@@ -34,7 +34,8 @@ export async function backOffOrThrow(
   if (error instanceof ConfigError) throw error
   const message = error instanceof Error ? error.message : String(error)
   if (database.failure(error) !== 'transient' || retriesLeft <= 0 || signal.aborted) {
-    throw new Error(`database unavailable: ${message}`, { cause: error })
+    const problem = database.failure(error) === 'transient' ? 'database unavailable' : 'database error'
+    throw new Error(`${problem}: ${message}`, { cause: error })
   }
   reportRetry(message)
   await database.close().catch(() => {})

@@ -1,4 +1,5 @@
 /** Finds the values that a column would reject or silently round, after their source column was widened. */
+import { Decimal } from '@ottla/base'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { type DeclaredColumn, SqlType } from './database.ts'
 
@@ -7,6 +8,17 @@ const MYSQL_MAX_PRECISION = 65
 /** Longer columns might exceed the maximum size of an index key or a row. */
 const MYSQL_MAX_VARCHAR = 768
 
+const EXACT_TYPES = /^(?:(?:tiny|small|medium|big)?int|integer|numeric|decimal)$/
+const FLOAT_TYPES = /^(?:real|float|double|double precision)$/
+/** The strings that a column of another kind stores without changing their meaning. */
+const TEXT_FORMS: readonly (readonly [types: RegExp, text: RegExp])[] = [
+  [/^(?:(?:tiny|small|medium|big)?int|integer)$/, /^(?:0|-?[1-9]\d*)$/],
+  [/^(?:numeric|decimal|real|float|double precision|double)$/, /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/],
+  [/^date$/, /^\d{4}-\d\d-\d\d$/],
+  [/^boolean$/, /^(?:true|false)$/],
+  [/^uuid$/, /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i],
+]
+
 /** See `Database.widerType`. `value` is not null. */
 export function widerType(
   dialect: 'postgres' | 'mysql',
@@ -14,9 +26,11 @@ export function widerType(
   schema: Schema,
   value: unknown,
 ): string | null {
-  const { type, fullType } = column
+  const { type } = column
+  const otherKind = typeForOtherKind(dialect, column, schema, value)
+  if (otherKind !== null) return otherKind
   if (Object.hasOwn(INTEGER_BITS, type)) {
-    const limit = 2 ** (INTEGER_BITS[type]! - (fullType.includes('unsigned') ? 0 : 1))
+    const limit = integerLimitOf(column)
     const isInteger = typeof value === 'bigint' || Number.isInteger(value)
     if (isInteger) return Number(value) >= limit || Number(value) < -limit ? 'BIGINT' : null
   }
@@ -26,8 +40,40 @@ export function widerType(
   if (/^(?:time|datetime)/.test(type)) return widerTime(dialect, column, value)
   if (typeof value !== 'string') return null
   if (type === 'varchar' || type === 'character varying') return widerText(dialect, column, value)
-  const isDecimal = schema.name === LogicalType.decimal || schema.name === SqlType.decimal
+  const isDecimal = schema.name === undefined || schema.name === LogicalType.decimal || schema.name === SqlType.decimal
   return isDecimal ? widerDecimal(dialect, column, value) : null
+}
+
+/** Databases convert between kinds without complaint: 2.5 to an integer, a timestamp to a date, or '007' to 7. */
+function typeForOtherKind(dialect: string, column: DeclaredColumn, schema: Schema, value: unknown): string | null {
+  const { type } = column
+  const isPostgres = dialect === 'postgres'
+  if (schema.type === 'string' && schema.name === undefined) {
+    const pattern = TEXT_FORMS.find(([types]) => types.test(type))?.[1]
+    return pattern?.test(value as string) === false ? (isPostgres ? 'TEXT' : 'LONGTEXT') : null
+  }
+  if (type === 'date') {
+    const hasTimeOfDay = /\d[T ][\d:.]*[1-9]/.test(String(value instanceof Date ? value.toJSON() : value))
+    return hasTimeOfDay ? (isPostgres ? 'TIMESTAMP' : 'DATETIME(6)') : null
+  }
+  if (schema.type === 'float' || schema.type === 'double') {
+    if (!EXACT_TYPES.test(type) || column.fullType === 'numeric') return null
+    const fits = !/[a-z]/i.test(String(value)) && widerDecimal(dialect, column, String(value)) === null
+    return fits ? null : 'DOUBLE PRECISION'
+  }
+  return FLOAT_TYPES.test(type) ? exactTypeFor(dialect, type, String(value)) : null
+}
+
+/** null if a floating-point column returns the same digits. */
+function exactTypeFor(dialect: string, type: string, text: string): string | null {
+  if (!/^-?[\d.]+$/.test(text)) return null
+  const digits = String(Decimal.of(text).trimmed().unscaled).replace('-', '').length
+  if (digits <= (type.startsWith('double') ? 15 : 6)) return null
+  return dialect === 'postgres' ? 'NUMERIC' : `DECIMAL(${MYSQL_MAX_PRECISION}, ${text.split('.')[1]?.length ?? 0})`
+}
+
+function integerLimitOf({ type, fullType }: DeclaredColumn): number {
+  return 2 ** ((INTEGER_BITS[type] ?? 64) - (fullType.includes('unsigned') ? 0 : 1))
 }
 
 function modifiersOf({ fullType }: DeclaredColumn): number[] {
@@ -54,7 +100,8 @@ function widerText(dialect: string, column: DeclaredColumn, text: string): strin
 function widerDecimal(dialect: string, column: DeclaredColumn, text: string): string | null {
   const isInteger = column.type === 'bigint' || Object.hasOwn(INTEGER_BITS, column.type)
   if (!isInteger && column.type !== 'numeric' && column.type !== 'decimal') return null
-  const [precision, scale = 0] = isInteger ? [20] : modifiersOf(column)
+  if (isInteger && fractionDigits(text) === 0 && Math.abs(Number(text)) < integerLimitOf(column)) return null
+  const [precision, scale = 0] = isInteger ? [0] : modifiersOf(column)
   if (precision === undefined) return null
   const integerDigits = /^-?0*(\d*)/.exec(text)![1]!.length
   if (fractionDigits(text) <= scale && integerDigits <= precision - scale) return null

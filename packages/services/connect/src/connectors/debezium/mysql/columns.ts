@@ -29,6 +29,11 @@ export function exactColumn(column: MySqlColumn, modes: MySqlModes): CapturedCol
     { ...column, type: column.type === 'boolean' ? 'tinyint' : column.type, isRequired: false },
     modes,
   )
+  if (column.isUnsigned === true && column.type.endsWith('int')) {
+    const widest = capturedColumn({ ...column, type: 'bigint', isRequired: false }, modes)
+    // The log omits signedness, so only the column's own type can interpret its bits.
+    return { ...captured, widest: { ...widest, read: (text) => widest.read(String(captured.read(text))) } }
+  }
   if (!DATE_TYPES.test(column.type)) return captured
   const read = (text: string): unknown => {
     const value = captured.read(text)

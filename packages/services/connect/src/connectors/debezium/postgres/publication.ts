@@ -5,7 +5,7 @@ import { quoteIdentifier } from '../../jdbc/database.ts'
 import { createNameMatcher } from '../patterns.ts'
 import { type PostgresConfig, parseIdentityRules } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
-import { checkReplicaIdentities } from './table-checks.ts'
+import { checkReplicaIdentities, tablesWithoutIdentity } from './table-checks.ts'
 import { type ListedTable, type PostgresTables, sqlName } from './tables.ts'
 
 export async function preparePublication(
@@ -25,6 +25,23 @@ export async function preparePublication(
     tables.tableFilter.warnOnce(`an included table is not captured, because it is not in the publication${advice}`, {
       table: `${schema}.${table}`,
     })
+  }
+}
+
+/** Withdraws the tables that have lost their replica identity, whose updates and deletes PostgreSQL now rejects. */
+export async function unpublishUnwritable(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+  tables: readonly ListedTable[],
+): Promise<void> {
+  const published = tables.filter(({ isPublished }) => isPublished)
+  const ids = published.map(({ id }) => id)
+  if ((await tablesWithoutIdentity(connection, ids)).length === 0) return
+  for (const table of published) {
+    if ((await tablesWithoutIdentity(connection, [table.id])).length === 0) continue
+    await connection.query(
+      `ALTER PUBLICATION ${quoteIdentifier(config['publication.name'])} DROP TABLE ONLY ${sqlName(table)}`,
+    )
   }
 }
 

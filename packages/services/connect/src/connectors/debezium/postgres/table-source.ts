@@ -5,7 +5,7 @@ import type { TableScan, TableSource, VersionedTable } from '../table-mode/table
 import { refuseTables } from '../table-mode/validate.ts'
 import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
-import { distinctTables, preparePublication } from './publication.ts'
+import { distinctTables, preparePublication, unpublishUnwritable } from './publication.ts'
 import { parseLsn } from './replication.ts'
 import { fromClause, snapshotDatabase, snapshotTable } from './snapshot.ts'
 import { sourceInfoOf } from './source-info.ts'
@@ -19,6 +19,10 @@ const COLUMNS_VERSION = `md5(concat(c.oid::regclass,
 /** A rewrite, such as ALTER TYPE ... USING, gives a table a new file. So does truncating one of its partitions. */
 const VERSION = `${COLUMNS_VERSION} || md5(ARRAY(SELECT (oid, relfilenode) FROM pg_class WHERE oid = ANY (${TABLE_TREE}) ORDER BY oid)::text)`
 
+/** A table has missed changes while it was not in the publication. */
+const MEMBERSHIP =
+  '(SELECT r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = c.oid AND pubname = $1)'
+
 /** Assigning a transaction id appends a commit record, which makes even an idle server flush its log past the LSN. */
 const LOG_END_QUERY = `
 SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()
@@ -31,6 +35,7 @@ export async function checkedTables(
   tables: PostgresTables,
 ): Promise<readonly ListedTable[]> {
   const listed = distinctTables(await tables.list(), config['publish.via.partition.root'])
+  if (config['publication.autocreate.mode'] === 'filtered') await unpublishUnwritable(connection, config, listed)
   refuseTables(
     await postgresTableProblems(
       connection,
@@ -65,7 +70,8 @@ export class PostgresTableSource implements TableSource {
     const unpublished = this.#listed.find(({ isPublished }) => !isPublished)
     if (unpublished !== undefined) await this.#publish(unpublished)
     const rows = await this.#connection.query<{ id: number; version: string }>(
-      `SELECT c.oid AS id, ${VERSION} AS version FROM pg_class c WHERE c.oid = ANY (${oidArray(this.#listed.map(({ id }) => id))})`,
+      `SELECT c.oid AS id, concat(${VERSION}, ${MEMBERSHIP}) AS version FROM pg_class c WHERE c.oid = ANY (${oidArray(this.#listed.map(({ id }) => id))})`,
+      [this.#config['publication.name']],
     )
     const versions = new Map(rows.map(({ id, version }) => [id, version]))
     return this.#listed

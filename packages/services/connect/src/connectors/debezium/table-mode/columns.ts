@@ -16,6 +16,7 @@ export function valueColumn(column: CapturedColumn, isKey: boolean): CapturedCol
 
 /** A column as it appears in a record's key. */
 export function keyColumn(column: CapturedColumn): CapturedColumn {
+  if (column.widest !== undefined) return keyColumn(column.widest)
   const schema = bareSchema(column.schema)
   if (schema.name === undefined && schema.type.startsWith('int')) return { ...column, schema: { type: 'int64' } }
   if (schema.name !== LogicalType.decimal) return { ...column, schema, read: readerOf(column) }
