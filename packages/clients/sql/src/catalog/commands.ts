@@ -380,8 +380,9 @@ async function ensureTopic(
   source: Source,
   query: PersistentQuery | null,
   properties: Properties,
-  { kafka, registry, runner = kafka }: Environment,
+  environment: Environment,
 ): Promise<void> {
+  const { kafka, registry, runner = kafka } = environment
   const [{ topics }, { groups }] = [kafka.admin(), runner.admin()]
   const { topic: name, kind, window } = source
   const all = await topics.list({ internal: true })
@@ -424,7 +425,21 @@ async function ensureTopic(
     const advice = `Choose another name. If another query created it: \`ottla sql "drop ${kind} ${name} delete topic"\``
     throw new SqlError(`topic ${name} already exists and was not created by this query. ${advice}`)
   }
+  if (kind === 'table') await checkEarlierRows(query, 'KAFKA_TOPIC' in properties, environment)
   await createWriter(source, registry)
+}
+
+/** A new query never deletes the rows that another has left in its topic. Naming the topic allows a takeover. */
+async function checkEarlierRows(
+  { applicationId, sink: { topic } }: PersistentQuery,
+  isTopicNamed: boolean,
+  { kafka, runner = kafka, onProblem }: Environment,
+): Promise<void> {
+  if ((await runner.admin().groups.committed(applicationId)).length > 0) return
+  if ((await kafka.admin().offsets.list(topic, 'end')).every(({ offset }) => offset === 0)) return
+  const problem = `topic ${topic} already has records, which stay in the table unless this query replaces their keys`
+  if (!isTopicNamed) throw new SqlError(`${problem}. Choose another name, or run \`ottla topic delete ${topic}\``)
+  onProblem(problem)
 }
 
 export async function describeTopicConfigs(

@@ -98,6 +98,14 @@ it.for<[string, unknown, Fields, Fields]>([
   expect(await select(`drop table items; ${declare('items')} select count(${column}) from items`)).toEqual(['[2]'])
 })
 
+it('refuses to build a table on top of the rows of a dropped query', async () => {
+  const { script, table, select } = await setUp()
+  for (const id of [1, 2]) await table('items', { id: 'int' }, { n: 'int' })({ id }, { n: id })
+  const create = (minimum: number): string => `create table large as select * from items where n >= ${minimum};`
+  await select(`${declare('items')} ${create(1)} select * from large`)
+  await expect(script.run(`drop table large; ${create(2)}`)).rejects.toThrow('already has records')
+})
+
 it('retracts extremes and distinct values, keeps the null group, and deletes an emptied group', async () => {
   const { kafka, script, table, select } = await setUp()
   const write = table('items', { id: 'int' }, { kind: ['null', 'string'], n: ['null', 'int'] })
