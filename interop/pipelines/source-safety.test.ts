@@ -130,6 +130,16 @@ test('a stopped connector reports its retained WAL, and deleting it prints state
   expect([await slots(), await published(database)]).toEqual([[], []])
 })
 
+test('a connector that starts during a migration holds no lock that the migration needs', async () => {
+  await using database = await postgres.createDatabase('deadlock')
+  await database.execute('CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int PRIMARY KEY)')
+  await database.execute("BEGIN; SET LOCAL lock_timeout = '500ms'; LOCK b IN SHARE MODE")
+  await capture(database, 'a,b')
+  await expect.poll(() => database.query('SELECT 1 FROM pg_locks WHERE NOT granted'), POLL).toHaveLength(1)
+  await database.execute('ALTER TABLE a ADD COLUMN n int; COMMIT')
+  await expect.poll(() => published(database), POLL).toEqual(['a', 'b'])
+})
+
 /** Creates a table `orders` with a composite key, and resolves to its topic. */
 async function createOrders(database: Database, count: number): Promise<string> {
   const isPostgres = database.dialect === 'postgres'
@@ -159,6 +169,16 @@ describe.each([
     await expect.poll(() => endOffsetOf(topic), POLL).toBeGreaterThan(0)
     await database.execute(`${lockTimeout}; ALTER TABLE orders ADD COLUMN note text`)
     expect(await endOffsetOf(topic)).toBeLessThan(200_000)
+  })
+
+  test('a second command cannot drop tables unnoticed, and a renamed table is reported', async () => {
+    await using database = await server.createDatabase(`selection_${dialect}`)
+    for (const table of 'abcd') await database.execute(`CREATE TABLE ${table} (id int PRIMARY KEY)`)
+    await capture(database, 'a,b')
+    await expect(capture(database, 'c,d')).rejects.toThrow('would stop reading')
+    await capture(database, 'a,b,c')
+    await database.execute('ALTER TABLE b RENAME TO renamed')
+    expect(await warningsOf(`${database.name}-changes`)).toEqual([expect.stringMatching(/no table matches .*\.b\b/)])
   })
 
   test('a deleted topic is filled again, and added partitions stop the connector', async () => {

@@ -13,6 +13,7 @@ import { fetchDiagnostics, printWarnings, slotAdvice } from '../client/connect-d
 import { addWorkerOptions, callWorker, connectCommandLine, type WorkerOptions } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
+import { refuseReplacedSource } from '../client/replaced-source.ts'
 
 interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
   readonly file?: string
@@ -117,6 +118,9 @@ async function createFromAddress(address: string, settings: Settings, options: C
   if (options.dryRun === true) {
     print(formatJson(plans))
     return
+  }
+  if (options.name === undefined && options.topics.length === 0) {
+    for (const plan of plans) await refuseReplacedSource(plan, options)
   }
   for (const plan of plans) print(describePlan(plan))
   for (const { config, topics } of plans as readonly Plan[]) {

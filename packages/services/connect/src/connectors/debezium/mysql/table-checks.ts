@@ -1,6 +1,6 @@
 /** Finds out which MySQL or MariaDB tables can be captured completely. */
 import type { CaptureContext } from '../config.ts'
-import { dataLossWarnings, warningAbout } from '../warnings.ts'
+import { dataLossWarnings, missingTableWarnings, warningAbout } from '../warnings.ts'
 import type { CurrentTable } from './catalog.ts'
 import { keyColumnsOf } from './ddl/table.ts'
 
@@ -43,6 +43,10 @@ export function mySqlWarnings(context: CaptureContext, tables: readonly CurrentT
       cascading,
       (list) =>
         `the binary log omits the rows that cascading foreign keys change in ${list}. Replace the actions with RESTRICT or triggers`,
+    ),
+    ...missingTableWarnings(
+      context,
+      tables.map(({ name }) => name.join('.')),
     ),
     ...dataLossWarnings(context, { nullableWithDefault }),
   ]

@@ -1,7 +1,7 @@
 /** Reports how a connector affects its PostgreSQL server, and what its records omit. */
 import type { Diagnosis } from '../../../connector.ts'
 import type { CaptureContext } from '../config.ts'
-import { dataLossWarnings, warningAbout } from '../warnings.ts'
+import { dataLossWarnings, missingTableWarnings, warningAbout } from '../warnings.ts'
 import type { PostgresConfig } from './config.ts'
 import { PostgresConnection } from './connection.ts'
 import { oidArray, tablesWithoutIdentity } from './table-checks.ts'
@@ -23,11 +23,20 @@ export async function diagnosePostgres(context: CaptureContext<PostgresConfig>):
     const [slot] = await connection.query<{ active: boolean; bytes: string | null }>(SLOT_QUERY, [
       context.config['slot.name'],
     ])
+    const tables = await new PostgresTables(connection, context).list()
     return {
       slot: slot === undefined ? null : { isActive: slot.active, retainedBytes: Math.max(0, Number(slot.bytes)) },
       warnings: [
         ...(await publicationWarnings(connection, context.config)),
-        ...(await columnWarnings(connection, context)),
+        ...missingTableWarnings(
+          context,
+          tables.map(({ schema, table }) => `${schema}.${table}`),
+        ),
+        ...(await columnWarnings(
+          connection,
+          context,
+          tables.map(({ id }) => id),
+        )),
       ],
     }
   } finally {
@@ -60,9 +69,8 @@ async function publicationWarnings(connection: PostgresConnection, config: Postg
 async function columnWarnings(
   connection: PostgresConnection,
   context: CaptureContext<PostgresConfig>,
+  ids: readonly number[],
 ): Promise<readonly string[]> {
-  const tables = new PostgresTables(connection, context)
-  const ids = (await tables.list()).map(({ id }) => id)
   const columns = await connection.query<{
     name: string
     hasDefault: boolean

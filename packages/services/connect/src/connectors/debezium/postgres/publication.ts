@@ -6,7 +6,7 @@ import { createNameMatcher } from '../patterns.ts'
 import { type PostgresConfig, parseIdentityRules } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import { checkReplicaIdentities, tablesWithoutIdentity } from './table-checks.ts'
-import { type ListedTable, type PostgresTables, sqlName } from './tables.ts'
+import { type ListedTable, type PostgresTables, retryIfAltered, sqlName } from './tables.ts'
 
 export async function preparePublication(
   connection: PostgresConnection,
@@ -68,8 +68,6 @@ async function publishTables(
     if (mode === 'filtered') await checkReplicaIdentities(connection, added)
     else if (mode === 'all_tables' && found === undefined) await checkReplicaIdentities(connection, 'all')
   }
-  // Without ONLY, tables that inherit from a captured one would be published too.
-  const tables = `TABLE ${distinct.map((table) => `ONLY ${sqlName(table)}`).join(', ')}`
   if (mode === 'filtered' && distinct.length === 0) {
     throw new ConfigError('cannot configure the publication: no table matches table.include.list')
   }
@@ -80,18 +78,37 @@ async function publishTables(
         `publication ${name} does not exist. Create it, or set publication.autocreate.mode=all_tables`,
       )
     }
-    const members = { all_tables: 'FOR ALL TABLES', filtered: `FOR ${tables}` }[mode] ?? ''
+    const members = mode === 'all_tables' ? 'FOR ALL TABLES' : ''
     await connection.query(`CREATE PUBLICATION ${name} ${members} ${viaRoot ? `WITH ${option}` : ''}`)
-    return
   }
-  if (mode === 'filtered') await connection.query(`ALTER PUBLICATION ${name} SET ${tables}`)
-  if (!viaRoot || found.pubviaroot === true) return
+  if (mode === 'filtered') await setMembers(connection, config['publication.name'], distinct)
+  if (!viaRoot || (found?.pubviaroot ?? true)) return
   // Others may read a publication that the connector does not manage.
   const change = `ALTER PUBLICATION ${name} SET ${option}`
   if (mode !== 'filtered') {
     throw new ConfigError(`publish.via.partition.root requires altering the publication: ${change}`)
   }
   await connection.query(change)
+}
+
+/** Each statement locks one table. Locking several could deadlock with a migration, and PostgreSQL may abort either. */
+async function setMembers(
+  connection: PostgresConnection,
+  publication: string,
+  tables: readonly ListedTable[],
+): Promise<void> {
+  const members = await connection.query<{ id: number; name: string }>(
+    'SELECT prrelid AS id, prrelid::regclass::text AS name FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = $1',
+    [publication],
+  )
+  const alter = `ALTER PUBLICATION ${quoteIdentifier(publication)}`
+  for (const table of tables.filter(({ id }) => !members.some((member) => member.id === id))) {
+    // Without ONLY, tables that inherit from a captured one would be published too.
+    await connection.query(`${alter} ADD TABLE ONLY ${sqlName(table)}`).catch(retryIfAltered)
+  }
+  for (const { name } of members.filter(({ id }) => !tables.some((table) => table.id === id))) {
+    await connection.query(`${alter} DROP TABLE ONLY ${name}`).catch(retryIfAltered)
+  }
 }
 
 /** The log attributes rows to partitions. If only the parent table is captured, no row would ever arrive. */
