@@ -140,3 +140,15 @@ test('finds rows that were written after the previously last one', async () => {
     expect(contents(table, key, `${key}\0`)).toEqual([[key, 'stored', 5]])
   }
 })
+
+test.each(['\0', '\0\0', '\x01', '\x05'])('finds and deletes a stored row if the only key is %j', async (key) => {
+  const table = dir.table('counts/0')
+  set(table, key, '1')
+  await dir.write([{ table, checkpoint: markAt(1) }])
+  expect(String(table.get(key)?.value)).toBe('1')
+  expect(contents(table, key)).toEqual([[key, '1', 5]])
+  table.deleteBefore('a')
+  set(table, 'b', '2')
+  await dir.write([{ table, checkpoint: markAt(2) }])
+  expect(contents(table)).toEqual([['b', '2', 5]])
+})

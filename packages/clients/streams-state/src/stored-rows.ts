@@ -5,7 +5,9 @@ import { createHash } from 'node:crypto'
 export interface Database {
   get(key: Buffer): Buffer | undefined
   getRange(range: { start: Buffer; end: Buffer }): Iterable<{ readonly key: Buffer; readonly value: Buffer }>
-  getKeys(range: { end: Buffer } | { start: Buffer; reverse: true; limit: number }): Iterable<Buffer>
+  getKeys(
+    range: { end: Buffer } | { start: Buffer; inclusiveEnd: true; reverse: true; limit: number },
+  ): Iterable<Buffer>
   putSync(key: Buffer, value: Buffer): unknown
   removeSync(key: Buffer): unknown
   clearSync(): void
@@ -65,7 +67,8 @@ export function* readRows(db: Database, from: string, to: string): Generator<Row
 
 /** Returns an upper bound for the ids of all rows before `limit`, which must be short enough to be stored unhashed. */
 export function lastIdBefore(db: Database, limit: string): string {
-  const [key] = db.getKeys({ start: Buffer.from(limit, 'latin1'), reverse: true, limit: 1 })
+  // A reverse scan ends at the key 0x00, which lmdb excludes by default.
+  const [key] = db.getKeys({ start: Buffer.from(limit, 'latin1'), inclusiveEnd: true, reverse: true, limit: 1 })
   if (key === undefined) return ''
   // Digests hide the order of long keys.
   return key.length > MAX_KEY_BYTES ? limit : key.toString('latin1')
