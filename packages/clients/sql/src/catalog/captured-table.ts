@@ -1,6 +1,6 @@
 /** Recognizes a database table in the schemas of a topic. See docs/design/tables.md. */
 import { SqlError } from '../errors.ts'
-import { type Field, findByName, isNested, type SqlType, structOf } from '../types/type.ts'
+import { type Field, findByName, isNested, type SqlType, structOf, typeText } from '../types/type.ts'
 import { type Column, keyColumns } from './source.ts'
 
 export interface CapturedTable {
@@ -39,6 +39,13 @@ export function findCapturedTable(
     value: structOf(row.fields.filter(({ name }) => !has(key.fields, name))),
     isEnvelope,
   }
+}
+
+/** A declaration cannot express the precision of a time, so a column of the same type takes it from the schema. */
+export function withCapturedPrecision(column: Column, table: CapturedTable | null): Column {
+  const record = column.role === 'key' ? table?.key : table?.value
+  const type = record?.kind === 'STRUCT' ? findByName(record.fields, column.name)?.type : undefined
+  return type !== undefined && typeText(type) === typeText(column.type) ? { ...column, type } : column
 }
 
 function has(fields: readonly Field[], name: string): boolean {

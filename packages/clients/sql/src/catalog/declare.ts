@@ -6,7 +6,7 @@ import { type Create, declaredName } from '../language/syntax.ts'
 import type { QueryPlan } from '../plan/query.ts'
 import { isPseudoColumn } from '../plan/scope.ts'
 import { type SqlType, structOf, typeText, widestField } from '../types/type.ts'
-import { findCapturedTable } from './captured-table.ts'
+import { findCapturedTable, withCapturedPrecision } from './captured-table.ts'
 import {
   checkProperties,
   explicitTypeRequired,
@@ -100,7 +100,7 @@ async function resolveColumns(
     columns: [
       // Primary keys outgrow their types, and the key of a query's result cannot be widened afterwards.
       ...(captured !== null && key.format === 'AVRO' ? keys.map(widestField) : keys),
-      ...declared,
+      ...declared.map((column) => withCapturedPrecision(column, captured)),
       ...inferColumns('value', value, properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'),
     ],
     key: captured === null ? key : { ...key, isRecord: true },

@@ -66,6 +66,10 @@ function joinedKey(left: Operand, right: Operand, join: Join, keys: readonly Key
   // As in ksqlDB, a synthetic key column is added if no column always holds the key.
   if (join.type === 'full' || columns.length === 0) return { type, evaluate, identities: [ROW_KEY], name: ROW_KEY }
   const old = keys.find(({ identities }) => identities.includes(left.identity))
+  // ksqlDB lets either column become the key, which fills it in unmatched rows. Database tables follow standard SQL.
+  if (join.type !== 'inner' && context.scope.sources.some(({ key }) => key.isRecord === true)) {
+    return join.type === 'left' ? preservedKey(left, old?.identities) : preservedKey(right)
+  }
   const padded = { inner: [], left: [right.identity], right: old?.identities ?? [] }[join.type]
   return {
     type,
@@ -74,6 +78,14 @@ function joinedKey(left: Operand, right: Operand, join: Join, keys: readonly Key
     paddedIdentities: [...(old?.paddedIdentities ?? []), ...padded],
     name: implicitName(columns[0]!.expression, context)!,
   }
+}
+
+/** The key of an outer join, taken from the side whose rows are all kept. */
+function preservedKey(
+  { type, evaluate, expression, identity }: Operand,
+  identities: readonly string[] = [identity],
+): KeyPart {
+  return { type, evaluate, identities, name: isRowKey(expression) ? ROW_KEY : expression.text }
 }
 
 /** The equalities in the order of `keys`, or null unless one side of them is exactly that key. */

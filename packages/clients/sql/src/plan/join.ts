@@ -5,7 +5,7 @@ import { SqlError } from '../errors.ts'
 import { keyOf } from '../functions/text.ts'
 import type { Join } from '../language/syntax.ts'
 import type { Context, KeyPart } from './context.ts'
-import { alignWithKey, compileJoinCondition, joinKeyOf } from './join-condition.ts'
+import { alignWithKey, compileJoinCondition, type Equality, joinKeyOf } from './join-condition.ts'
 import { lookupTable, newestRows } from './join-table.ts'
 import type { Row, Rows } from './row.ts'
 import { columnIdentity, type Scope } from './scope.ts'
@@ -128,11 +128,7 @@ function joinTables(
   const rightTable = (key: (rows: Rows) => string): KTable<string, Row> =>
     newestRows(context.read(sourceIndex), (row) => key(joiner(null, row)), name, context)
   if (onLeftKey !== null && onRightKey !== null) {
-    const right = rightTable(joinKeyOf(onLeftKey, 'right'))
-    const table =
-      join.type === 'right'
-        ? right.leftJoin(left, swappedJoiner, { name })
-        : left[method as 'outerJoin'](right, joiner, { name })
+    const table = joinOnBothKeys(left, onLeftKey, join, sourceIndex, context)
     return { relation: { table }, keys: onLeftKey.map(({ key }) => key) }
   }
   if (onRightKey !== null) {
@@ -158,6 +154,36 @@ function joinTables(
   const right = rightTable((rows) => keyOf(rows[sourceIndex]!.key))
   const table = right[method as 'leftJoin'](left, (_key, row) => foreignKey(joiner(null, row)), swappedJoiner, { name })
   return { relation: { table }, keys: rightKeys }
+}
+
+function joinOnBothKeys(
+  left: KTable<string, Rows>,
+  equalities: readonly Equality[],
+  join: Join,
+  sourceIndex: number,
+  context: Context,
+): KTable<string, Rows> {
+  const name = `join-${sourceIndex}`
+  const { joiner } = joinersFor(sourceIndex)
+  const keyValuesOf = (row: Row) => equalities.map(({ right }) => right.evaluate(joiner(null, row)))
+  const canMatch = (row: Row): boolean => !keyValuesOf(row).includes(null)
+  // The null group of an aggregate is a row that matches nothing, whereas a record without a key is not a row.
+  const isKept = (row: Row): boolean => canMatch(row) || (!isInnerOrLeft(join) && row.id !== null)
+  const rightKey = (row: Row): string => (isKept(row) ? keyOf(keyValuesOf(row)) : null) as string
+  const right = newestRows(context.read(sourceIndex), rightKey, name, context)
+  if (join.type === 'right') {
+    return right.leftJoin(left, (row, rows) => joiner(canMatch(row) ? rows : null, row), { name })
+  }
+  if (join.type !== 'full') return left[JOIN_METHODS[join.type] as 'leftJoin'](right, joiner, { name })
+  const fullJoiner = (rows: Rows | null, row: Row | null): Rows => {
+    if (rows === null || row === null || canMatch(row)) return joiner(rows, row)
+    context.onProblem(
+      `skipped a row of ${context.scope.sources[sourceIndex]!.name}: both sides of a FULL join have a null key, and the result can hold only one. Replace nulls with coalesce`,
+      'skipped',
+    )
+    return joiner(rows, null)
+  }
+  return left.outerJoin(right, fullJoiner, { name })
 }
 
 /** Counts the records that a join omits for their null key, which the repartitioning drops before they reach it. */

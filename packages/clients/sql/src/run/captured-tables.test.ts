@@ -145,6 +145,58 @@ it('joins on a composite key from either side', async () => {
   await expect(script.run("insert into items values ('y', 1)")).rejects.toThrow('captured from a database')
 })
 
+/** Items 1 and 2, and lines 2 and 3. Line 3 refers to no item. */
+async function setUpOuterJoin() {
+  const context = await setUp()
+  const { script, table } = context
+  const writeLine = table('lines', { id: 'int' }, { item: ['null', 'int'] })
+  for (const id of [1, 2]) await table('items', { id: 'int' }, {})({ id }, {})
+  await writeLine({ id: 2 }, { item: 2 })
+  await writeLine({ id: 3 }, { item: null })
+  await script.run(declare('items') + declare('lines'))
+  return { ...context, writeLine }
+}
+
+it('leaves the join column of the missing side null in an outer join', async () => {
+  const { script, select } = await setUpOuterJoin()
+  await script.run(`create stream views (id bigint) with (kafka_topic = 'views', partitions = 1, format = 'json');
+    insert into views values (1); insert into views values (2)`)
+  const results = {
+    'b.id, a.id from items a left join lines b on a.id = b.id': '[2,2] [null,1]',
+    'b.id from items a left join lines b on a.id = b.id where b.id is null': '[null]',
+    'a.id, b.id from items a right join lines b on a.id = b.id': '[2,2] [null,3]',
+    '* from items a right join lines b on b.id = a.id': '[2,2,2] [null,3,null]',
+    'a.id, b.id from items a full join lines b on a.id = b.id': '[1,null] [2,2] [null,3]',
+    'b.id from views a left join lines b on a.id = b.id': '[2] [null]',
+    'a.id, b.id from views a left join lines b on a.id + 2 = b.id': '[1,3] [2,null]',
+    'a.id, c.id from views a left join lines b on a.id = b.id left join items c on b.id = c.id': '[1,null] [2,2]',
+    'b.id, c.id from items a right join lines b on a.id = b.id left join lines c on a.id = c.id': '[2,2] [3,null]',
+  }
+  for (const [query, rows] of Object.entries(results)) {
+    expect.soft((await select(`select ${query}`)).join(' '), query).toBe(rows)
+  }
+  const from = 'from items a right join lines b on a.id = b.id'
+  await script.run(`create table pairs as select a.id, b.id ${from}`)
+  expect.soft(await select('select a_id, b_id from pairs')).toEqual(['[2,2]', '[null,3]'])
+  await expect(script.run(`create table keyless as select a.id, b.item ${from}`)).rejects.toThrow("result's key, b.id")
+})
+
+it('keeps the null group in an outer join, but never matches it', async () => {
+  const { script, select, writeLine } = await setUpOuterJoin()
+  const selfJoin = (type: string): string => `a.n, b.n from counts a ${type} join counts b on a.item = b.item`
+  await script.run(`create table counts as select item, count(*) as n from lines group by item;
+    create table pairs as select rowkey, a.id, b.n from items a full join counts b on a.id = b.item`)
+  expect.soft(await select('select id, n from pairs')).toEqual(['[1,null]', '[2,1]', '[null,1]'])
+  expect.soft(await select(`select ${selfJoin('inner')}`)).toEqual(['[1,1]'])
+  expect.soft(await select(`select ${selfJoin('left')}`)).toEqual(['[1,1]', '[1,null]'])
+  expect.soft(await select(`select ${selfJoin('right')}`)).toEqual(['[1,1]', '[null,1]'])
+  expect(script.problems).toEqual([])
+  await select(`select ${selfJoin('full')}`)
+  expect(script.problems).toContainEqual(expect.stringContaining('both sides of a FULL join have a null key'))
+  await writeLine({ id: 3 }, null)
+  expect(await select('select id, n from pairs')).toEqual(['[1,null]', '[2,1]'])
+})
+
 it('reads change events, and copies plain numerics and precise times without loss', async () => {
   const { script, table, select } = await setUp()
   const row = record('Value', {
@@ -168,6 +220,15 @@ it('reads change events, and copies plain numerics and precise times without los
   expect(script.problems).toEqual([])
   await script.run("create table coarse with (format = 'json') as select id, clock from items")
   expect(script.problems).toEqual([expect.stringContaining('truncated a time')])
+})
+
+it('keeps the microseconds of a time column when a replacement lists it', async () => {
+  const { script, table, select } = await setUp()
+  const clock = { type: 'long', 'connect.name': 'io.debezium.time.MicroTime' }
+  await table('items', { id: 'int' }, { n: 'int', clock })({ id: 1 }, { n: 1, clock: 1 })
+  const replacement = declare('items', '(n bigint, clock time)').replace('create', 'create or replace')
+  await script.run(`${declare('items')} ${replacement} create table copied as select * from items`)
+  expect(await select('select * from copied')).toEqual(['[1,1,"00:00:00.000001"]'])
 })
 
 it('reads JSON with embedded schemas, and reports a value that its column rounds', async () => {
