@@ -1,12 +1,16 @@
 // Generates queries whose text is valid both in Ottla and in the source database, apart from names.
 import type { Random } from '@ottla/base'
-import { BIGINT, COLUMN_TYPES } from '../column-types.ts'
+import { BIGINT, COLUMN_TYPES, type Dialect } from '../column-types.ts'
 import { type Column, pick, type Table } from '../tables.ts'
 
 /** How one system spells the names of the source. */
 export interface Names {
   table(table: Table): string
   column(name: string): string
+  /** Refers to the result of an earlier query. */
+  result(query: Query): string
+  /** The key of a full join on these columns. */
+  fullJoinKey(left: string, right: string): string
 }
 
 export interface Query {
@@ -62,7 +66,7 @@ export function copyQuery(table: Table, columns: readonly Column[]): Query {
 }
 
 /** One query of each shape over `category`, `ref` and `amount`. The first table has the integer key `id`. */
-export function generateQueries(random: Random, tables: readonly Table[]): Query[] {
+export function generateQueries(random: Random, dialect: Dialect, tables: readonly Table[]): Query[] {
   const parent = tables[0]!
   const amounts: Item[] = [
     ['a.amount', NUMERIC],
@@ -99,14 +103,13 @@ export function generateQueries(random: Random, tables: readonly Table[]): Query
         return `${names.table(table)} a ${type} join ${names.table(other)} b on ${on}`
       })
     },
-    // The target's primary key cannot be null, hence the `coalesce`.
     (table) => {
       const having = pick(random, ['', 'having count(*) > 2', 'having min(a.amount) < 0'])
-      const group = 'coalesce(a.category, -1)'
+      const group = pick(random, ['a.category', 'a.category', 'coalesce(a.category, -1)'])
       return query('grouped', [[group, BIGINT]], AGGREGATES, scan(table, `${where()} group by ${group} ${having}`))
     },
     (table) => {
-      const groups = ['coalesce(a.category, -1)', 'coalesce(b.category, -1)']
+      const groups = ['a.category', 'b.category']
       const from = join(table, pick(random, ['inner', 'left']), `${where()} group by ${groups.join(', ')}`)
       return query(
         'grouped_join',
@@ -116,5 +119,33 @@ export function generateQueries(random: Random, tables: readonly Table[]): Query
       )
     },
   ]
-  return shapes.map((generate) => generate(pick(random, tables)))
+  return [
+    ...shapes.map((generate) => generate(pick(random, tables))),
+    ...outerJoins(random, dialect, parent, pick(random, tables)),
+  ]
+}
+
+/** Counts the rows of `child`, and joins the counts to `parent`. Both have unmatched keys, including a null group. */
+function outerJoins(random: Random, dialect: Dialect, parent: Table, child: Table): Query[] {
+  const group = 'a.category * 5 - 5'
+  const counts = query(
+    'counts',
+    [[group, BIGINT]],
+    [['count(*)', BIGINT]],
+    (names) => `${names.table(child)} a group by ${group}`,
+  )
+  const join = (type: string, key: Item[0], values: readonly string[]): Query => {
+    const on = pick(random, ['a.id = b.k0', 'b.k0 = a.id'])
+    const where = pick(random, ['', '', `where ${values[0]} is null`])
+    return query(
+      `${type}_outer`,
+      [[key, BIGINT]],
+      [...values, 'b.v0'].map((value) => [value, BIGINT]),
+      (names) => `${names.table(parent)} a ${type} join ${names.result(counts)} b on ${on} ${where}`,
+    )
+  }
+  const queries = [counts, join('left', 'a.id', ['b.k0']), join('right', 'b.k0', ['a.id'])]
+  // MariaDB has no full join.
+  if (dialect === 'postgres') queries.push(join('full', (names) => names.fullJoinKey('a.id', 'b.k0'), ['a.id', 'b.k0']))
+  return queries
 }

@@ -1,13 +1,28 @@
-// Runs generated queries on a SQL server, and copies their results to PostgreSQL.
+// Runs generated queries on a SQL server, and copies their results to PostgreSQL, as in docs/pipeline.md.
 import { SqlClient } from '@ottla/sql/client'
 import { until } from '../../harness/process.ts'
 import { type Database, readTable, startDatabaseServer } from '../databases.ts'
-import { compareRows } from '../rows.ts'
-import { createTable, DROPPABLE_COLUMNS, pick, quote, type Table } from '../tables.ts'
+import { compareRows, type Row } from '../rows.ts'
+import { DROPPABLE_COLUMNS, pick, quote, type Table } from '../tables.ts'
 import { copyQuery, generateQueries, type Names, type Query } from './sql-queries.ts'
 import type { BuildContext, Pipeline, Target } from './target.ts'
 
-const DATABASE_NAMES: Names = { table: ({ name }) => quote(name), column: quote }
+/** The columns that queries use and a migration can widen. */
+const WIDENED_COLUMNS = ['ref', 'amount']
+
+const DATABASE_NAMES: Names = {
+  table: ({ name }) => quote(name),
+  column: quote,
+  result: (query) => `(${query.text(DATABASE_NAMES)})`,
+  fullJoinKey: (left, right) => `coalesce(${left}, ${right})`,
+}
+
+/** A row of `describe`. */
+interface DescribedColumn {
+  readonly name: string
+  readonly type: string
+  readonly role: string
+}
 
 export async function startSqlTarget(): Promise<Target> {
   const server = await startDatabaseServer('postgres')
@@ -22,34 +37,42 @@ async function build(
   copy: Database,
 ): Promise<Pipeline[]> {
   const client = new SqlClient({ url: await platform.service('OTTLA_SQL', ['sql', 'server'], '/healthcheck') })
-  const namesOf = (prefix: string): Names => ({
-    table: (table) => `${id}_${prefix}${tables.indexOf(table)}`,
+  const nameOf = ({ result }: Query): string => `${id}_${result.name}`
+  const names: Names = {
+    table: (table) => `${id}_table${tables.indexOf(table)}`,
     column: (name) => quote(name.replaceAll(' ', '_')),
-  })
-  const [declared, inferred] = [namesOf('declared'), namesOf('inferred')]
-  const declare = (table: Table, names: Names, columns = ''): string =>
+    result: nameOf,
+    fullJoinKey: () => 'rowkey',
+  }
+  const declaration = (table: Table, columns = ''): string =>
     `create or replace table ${names.table(table)} ${columns} with (kafka_topic = '${topics[tables.indexOf(table)]}', format = 'avro');`
-  const create = (query: Query, names: Names): string =>
-    `create or replace table ${id}_${query.result.name} as ${query.text(names)};`
-  const queries = generateQueries(random, tables)
-  // Its declaration is never replaced, so it omits the columns that a migration can widen.
+  const create = (query: Query): string => `create or replace table ${nameOf(query)} as ${query.text(names)};`
+  const queries = generateQueries(random, source.dialect, tables)
+  // The projection is never replaced, so it omits the columns that a migration can widen.
   const copied = pick(random, tables)
   const copiedColumns = copied.columns.filter(
     ({ name, type }) => /^c(\d+|ategory)$/.test(name) && !DROPPABLE_COLUMNS.test(name) && type.wider === undefined,
   )
   const projection = copyQuery(copied, copiedColumns)
-  for (const table of tables) await execute(client, declare(table, declared, queryColumns(table)))
-  await execute(client, declare(copied, inferred) + create(projection, inferred))
-  for (const query of queries) await execute(client, create(query, declared))
-
-  const results = [projection, ...queries].map(({ result }) => result)
-  await copyResults(results, copy, { platform, id })
+  const inferredColumns = new Map<Table, readonly DescribedColumn[]>()
+  for (const table of tables) {
+    await execute(client, declaration(table))
+    inferredColumns.set(table, await describe(platform, names.table(table)))
+  }
+  for (const query of [projection, ...queries]) await execute(client, create(query))
+  const resultTopics = [projection, ...queries].map((query) => nameOf(query).toUpperCase())
+  await platform.cli('connect', 'create', copy.url, '--topics', resultTopics.join())
 
   const difference = async (query: Query, copiedAs = query.result): Promise<string | null> => {
     const { result } = query
     const text = query.text(DATABASE_NAMES)
     const expected = await readTable(source, result, `(${text}) result`)
-    const found = compareRows(result.columns, result.key, expected, await readTable(copy, copiedAs))
+    const found = compareRows(
+      result.columns,
+      result.key,
+      expected,
+      await readCopy(copy, { ...copiedAs, name: nameOf(query) }),
+    )
     return found && `${found} in ${text}`
   }
   return [
@@ -68,10 +91,10 @@ async function build(
       (query): Pipeline => ({
         name: query.result.name,
         beforeMigration: async (table, { column }) => {
-          if (!['ref', 'amount'].includes(column.name) || !query.text(declared).includes(`${declared.table(table)} `)) {
+          if (!WIDENED_COLUMNS.includes(column.name) || !query.text(names).includes(`${names.table(table)} `)) {
             return
           }
-          await execute(client, declare(table, declared, queryColumns(table)) + create(query, declared))
+          await execute(client, declaration(table, widenedColumns(table, inferredColumns.get(table)!)) + create(query))
         },
         difference: () => difference(query),
       }),
@@ -79,34 +102,27 @@ async function build(
   ]
 }
 
-async function copyResults(
-  results: readonly Table[],
-  copy: Database,
-  { platform, id }: Pick<BuildContext, 'platform' | 'id'>,
-): Promise<void> {
-  for (const result of results) {
-    const columns = result.columns.map((column) => ({
-      ...column,
-      type: column.type.wider ?? column.type,
-      isRequired: result.key.includes(column.name),
-    }))
-    await copy.execute(createTable('postgres', { ...result, columns }))
-  }
-  const resultTopics = results.map(({ name }) => `${id}_${name}`.toUpperCase())
-  await platform.cli(
-    'connect',
-    'create',
-    copy.url,
-    '--topics',
-    resultTopics.join(),
-    '--tables',
-    results.map(({ name }) => name).join(),
-  )
+async function describe(platform: BuildContext['platform'], name: string): Promise<readonly DescribedColumn[]> {
+  const lines = (await platform.cli('sql', `describe ${name}`)).trim().split('\n')
+  return lines.map((line) => JSON.parse(line) as DescribedColumn)
 }
 
-function queryColumns({ columns }: Table): string {
-  const used = columns.filter(({ name }) => ['category', 'ref', 'amount'].includes(name))
-  return `(${used.map(({ name, type }) => `${name} ${type.postgres}`).join(', ')})`
+/** The sink creates a table with its first row. */
+async function readCopy(copy: Database, table: Table): Promise<readonly Row[]> {
+  const found = await copy.query(`SELECT 1 FROM pg_tables WHERE tablename = '${table.name}'`)
+  return found.length === 0 ? [] : readTable(copy, table)
+}
+
+/** The column list that replaces an inferred declaration before a migration. */
+function widenedColumns(table: Table, inferred: readonly DescribedColumn[]): string {
+  const widened = table.columns.filter(({ name }) => WIDENED_COLUMNS.includes(name))
+  const definitions = inferred
+    .filter(({ role }) => role === 'value')
+    .map(
+      ({ name, type }) =>
+        `${quote(name)} ${widened.find((column) => column.name === name.toLowerCase())?.type.postgres ?? type}`,
+    )
+  return `(${definitions.join(', ')})`
 }
 
 /** Retries, because any process may be down, and the snapshot may not have registered its schemas yet. */
