@@ -425,17 +425,17 @@ async function ensureTopic(
     const advice = `Choose another name. If another query created it: \`ottla sql "drop ${kind} ${name} delete topic"\``
     throw new SqlError(`topic ${name} already exists and was not created by this query. ${advice}`)
   }
-  if (kind === 'table') await checkEarlierRows(query, 'KAFKA_TOPIC' in properties, environment)
+  await checkEarlierRows(query, 'KAFKA_TOPIC' in properties, environment)
   await createWriter(source, registry)
 }
 
 /** A new query never deletes the rows that another has left in its topic. Naming the topic allows a takeover. */
 async function checkEarlierRows(
-  { applicationId, sink: { topic } }: PersistentQuery,
+  { applicationId, sink: { kind, topic } }: PersistentQuery,
   isTopicNamed: boolean,
   { kafka, runner = kafka, onProblem }: Environment,
 ): Promise<void> {
-  if ((await runner.admin().groups.committed(applicationId)).length > 0) return
+  if (kind !== 'table' || (await runner.admin().groups.committed(applicationId)).length > 0) return
   if ((await kafka.admin().offsets.list(topic, 'end')).every(({ offset }) => offset === 0)) return
   const problem = `topic ${topic} already has records, which stay in the table unless this query replaces their keys`
   if (!isTopicNamed) throw new SqlError(`${problem}. Choose another name, or run \`ottla topic delete ${topic}\``)
