@@ -282,6 +282,10 @@ export const stages: readonly Stage[] = [
   interop('pipelines/source-safety', 45, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
   interop('pipelines/guide', 40, { requiredBy: [...CONNECT, ...SQL], reads: ['docs/pipeline.md'] }),
   interop('pipelines/migrations', 60, { covers: [...CAPTURE, 'packages/services/connect/src/connectors/jdbc/'] }),
+  interop('pipelines/life-cycle', 180, {
+    covers: ['packages/services/connect/src/worker/table-copy.ts', 'packages/app/cli/src/client/table-copies.ts'],
+    relatedTo: CONNECT,
+  }),
   interop('console/console', 690, {
     covers: ['packages/services/console/'],
     relatedTo: [...CLIENT, ...APP, 'packages/services/console/'],

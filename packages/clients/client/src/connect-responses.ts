@@ -42,6 +42,7 @@ export interface ConnectResponses {
   /** The status 202 or 204 is the confirmation. */
   accepted: unknown
   worker: { kafka_cluster_id: string }
+  message: { message: string }
   names: string[]
   connector: { name: string; config: Config }
   config: Config
@@ -92,6 +93,7 @@ const valueSchema = v.object({
 export const responseSchemas: { readonly [Kind in keyof ConnectResponses]: ResponseSchema<ConnectResponses[Kind]> } = {
   accepted: v.unknown(),
   worker: v.object({ kafka_cluster_id: v.string() }),
+  message: v.object({ message: v.string() }),
   names: stringsSchema,
   connector: v.object({ name: v.string(), config: configSchema }),
   config: v.pipe(configSchema, v.minEntries(1)),

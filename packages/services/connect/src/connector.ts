@@ -135,6 +135,11 @@ export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
    * current `write`. It commits all earlier batches, so a buffering sink must not call it.
    */
   readonly confirmOwnership?: () => Promise<void>
+  /**
+   * @internal Set if the sink copies a table. Call it before creating a missing target, such as `table orders`. Rejects
+   * with a ConfigError if the new target would lack rows that the connector has already consumed.
+   */
+  readonly confirmNewTarget?: ((target: string) => Promise<void>) | undefined
 }
 
 export interface TopicOffset {

@@ -52,7 +52,7 @@ export async function formatsOf(
       return null
     })
     if (format !== null) {
-      formats.set(topic, format)
+      formats.set(topic, { ...format, topicId: await fetchTopicId(sources.kafka, topic) })
     } else {
       process.stderr.write(
         `warning: the format of ${topic} is unknown, so the sink expects JSON or strings, and may ignore keys and deletes: ${why}\n`,
@@ -60,6 +60,14 @@ export async function formatsOf(
     }
   }
   return formats
+}
+
+async function fetchTopicId(kafka: Kafka | null, topic: string): Promise<string | undefined> {
+  const topics = await kafka
+    ?.admin()
+    .topics.describe([topic])
+    .catch(() => [])
+  return topics?.[0]?.id
 }
 
 async function fetchQueryResults(

@@ -14,6 +14,7 @@ import { addWorkerOptions, callWorker, connectCommandLine, type WorkerOptions } 
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 import { refuseReplacedSource } from '../client/replaced-source.ts'
+import { checkTableCopies, isTableCopy, startTableCopy } from '../client/table-copies.ts'
 
 interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
   readonly file?: string
@@ -122,6 +123,7 @@ async function createFromAddress(address: string, settings: Settings, options: C
   if (options.name === undefined && options.topics.length === 0) {
     for (const plan of plans) await refuseReplacedSource(plan, options)
   }
+  await checkTableCopies(plans, options)
   for (const plan of plans) print(describePlan(plan))
   for (const { config, topics } of plans as readonly Plan[]) {
     if (
@@ -134,9 +136,16 @@ async function createFromAddress(address: string, settings: Settings, options: C
     await (await import('../client/captured-subjects.ts')).allowMigrations(topics, options)
   }
   const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
-  for (const { name, config } of plans) await putConnectorConfig(name, config, options)
+  for (const plan of plans) await applyPlan(plan, options)
   for (const [index, { name }] of plans.entries()) await waitUntilRunning(name, before[index]!.find(hasFailed), options)
   print(helpWithInvokedCommand(nextSteps(plans, options)))
+}
+
+async function applyPlan(plan: Plan, options: CreateOptions): Promise<void> {
+  const putConfig = (): Promise<void> => putConnectorConfig(plan.name, plan.config, options)
+  if (!isTableCopy(plan)) return await putConfig()
+  await startTableCopy(plan, options, putConfig)
+  print(`${plan.name} copies the topic from its beginning. If the target has rows with other keys, they remain\n`)
 }
 
 function describePlan({ name, config, summary }: Plan): string {

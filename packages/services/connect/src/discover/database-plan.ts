@@ -6,11 +6,13 @@ import { planForChanges } from './changes-plan.ts'
 import { type DatabaseAddress, parseDatabaseAddress, withDatabase } from './database-address.ts'
 import { type Plan, type PlanOptions, safeName, type TopicFormat } from './plan.ts'
 import { chooseReadStrategy } from './read-strategy.ts'
-import { hasColumnTypes, rowFormatOf } from './rows.ts'
+import { hasColumnTypes, rowFormatOf, tableCopyProps } from './rows.ts'
 import { selectTables } from './select-tables.ts'
 import { listTables, type Table } from './tables.ts'
 import { listUniqueKeys } from './unique-keys.ts'
 import { chooseRecordStrategy, chooseRowStrategy } from './write-strategy.ts'
+
+const MAX_POSTGRES_NAME_BYTES = 63
 
 export async function planForDatabase(address: string, options: PlanOptions): Promise<readonly Plan[]> {
   const location = await parseDatabaseAddress(address)
@@ -68,6 +70,7 @@ async function planForTopics(
   for (const [index, topic] of topics.entries()) {
     const format = rowFormatOf(topic, options)
     const name = tables[index] ?? defaultTableName(topic, format, all)
+    checkNameLength(name, location)
     const newTable = format !== null && hasColumnTypes(format) ? { name, columns: [], isReadable: true } : undefined
     const table = all.find((candidate) => candidate.name === name || `public.${candidate.name}` === name) ?? newTable
     if (table === undefined) {
@@ -90,12 +93,22 @@ async function planForTopics(
         'connector.class': 'io.confluent.connect.jdbc.JdbcSinkConnector',
         ...location.connection,
         topics: topic,
+        ...tableCopyProps(topic, options),
         'table.name.format': name,
         ...settings,
       },
     })
   }
   return plans
+}
+
+/** PostgreSQL silently truncates names, so that two topics could share a table. MySQL reports an error itself. */
+function checkNameLength(name: string, { kind }: DatabaseAddress): void {
+  if (kind === 'postgres' && name.split('.').some((part) => Buffer.byteLength(part) > MAX_POSTGRES_NAME_BYTES)) {
+    throw new ConfigError(
+      `table name ${name} exceeds PostgreSQL's limit of ${MAX_POSTGRES_NAME_BYTES} bytes. Specify a shorter name with --tables`,
+    )
+  }
 }
 
 /** Keeps a captured topic's prefix, so that a copy in the same database never writes to its source table. */

@@ -3,7 +3,7 @@
 import { HttpClient, type HttpClientError } from '@ottla/http-client'
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, PLAIN_JSON_PROPS, type Plan, type PlanOptions, STRING_CONVERTER, safeName } from './plan.ts'
-import { describeRows, keyColumnsOf, rowFormatOf, rowProps } from './rows.ts'
+import { describeRows, keyColumnsOf, rowFormatOf, rowProps, tableCopyProps } from './rows.ts'
 import type { WriteStrategy } from './write-strategy.ts'
 
 const PROBE_TIMEOUT_MS = 3000
@@ -39,6 +39,7 @@ export async function planForIceberg(address: string, options: PlanOptions): Pro
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
         topics: topic,
+        ...tableCopyProps(topic, options),
         'iceberg.tables': table,
         'iceberg.tables.auto-create-enabled': 'true',
         'iceberg.tables.evolve-schema-enabled': 'true',

@@ -4,7 +4,7 @@ import { createClient, loadDriver, parseUri } from '../connectors/mongodb/connec
 import { listCollections, NO_REPLICA_SET_CODE } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, type Plan, type PlanOptions, safeName, textConverterProps } from './plan.ts'
-import { describeRows, keyColumnsOf, rowFormatOf, rowProps } from './rows.ts'
+import { describeRows, keyColumnsOf, rowFormatOf, rowProps, tableCopyProps } from './rows.ts'
 import { selectTables } from './select-tables.ts'
 import { COMPACTED_TOPIC_PROPS } from './source-topics.ts'
 import type { WriteStrategy } from './write-strategy.ts'
@@ -13,7 +13,7 @@ const CONNECTOR_PACKAGE = 'com.mongodb.kafka.connect'
 
 export async function planForMongoDb(uri: string, options: PlanOptions): Promise<readonly Plan[]> {
   const { topics, tables } = options
-  const { database } = parseUri(uri)
+  const { servers, database } = parseUri(uri)
   if (database === '') throw new ConfigError('include the database in the address: mongodb://HOST/DATABASE')
   const { collections, isReplicaSet } = await inspectDatabase(uri)
   const common = { 'connection.uri': uri, database }
@@ -33,6 +33,8 @@ export async function planForMongoDb(uri: string, options: PlanOptions): Promise
           ...common,
           collection,
           topics: topic,
+          ...tableCopyProps(topic, options),
+          'ottla.target.address': `${servers}/${database}`,
           ...settings,
         },
       }

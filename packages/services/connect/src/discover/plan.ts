@@ -46,6 +46,8 @@ export interface TopicFormat {
   readonly valueFields: readonly string[]
   /** Set if the topic is the result of a SQL query. `schemas` are settings of TableRow. */
   readonly query?: { readonly windowFields: readonly string[]; readonly schemas: Props }
+  /** Unknown if the topic does not exist yet, or cannot be described. */
+  readonly topicId?: string | undefined
   /** Why the records cannot be decoded as rows, and what to do. */
   readonly problem?: string
 }

@@ -39,6 +39,13 @@ export function rowProps({ key, value, kind, keyFields, query }: TopicFormat, se
   }
 }
 
+/** Ties the copy of a table to its topic and its target. Empty for other topics. */
+export function tableCopyProps(topic: string, { formats, settings }: PlanOptions): Props {
+  const format = formats?.get(topic)
+  if (format?.kind !== 'table' || settings?.['ottla.table.copy'] === 'false') return {}
+  return { 'ottla.table.copy': 'true', ...(format.topicId !== undefined && { 'ottla.topic.id': format.topicId }) }
+}
+
 /** `unit` is what the target stores, such as `row`. */
 export function describeRows(format: TopicFormat, unit: string): string {
   if (format.kind !== 'table') return `a new ${unit} for each record`

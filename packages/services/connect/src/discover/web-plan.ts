@@ -13,7 +13,7 @@ import {
   sharedFormat,
   textConverterProps,
 } from './plan.ts'
-import { describeLostKeys, describeRows, rowFormatOf, rowProps } from './rows.ts'
+import { describeLostKeys, describeRows, rowFormatOf, rowProps, tableCopyProps } from './rows.ts'
 import type { WriteStrategy } from './write-strategy.ts'
 
 const http = new HttpClient({ timeoutMs: 30_000, redirect: 'manual' })
@@ -41,6 +41,7 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
           'connection.url': url.origin,
           ...(user === '' ? {} : { 'connection.username': user, 'connection.password': password }),
           topics: topic,
+          ...tableCopyProps(topic, options),
           'behavior.on.null.values': 'delete',
           ...settings,
         },

@@ -77,6 +77,9 @@ export const otherCommonSettings: readonly OtherSettings[] = [
 export interface SinkConfig extends CommonConfig {
   readonly topics: readonly string[]
   readonly 'topics.regex': string
+  readonly 'ottla.table.copy': boolean
+  readonly 'ottla.topic.id': string
+  readonly 'ottla.target.address': string
   readonly 'errors.deadletterqueue.topic.name': string
   readonly 'errors.deadletterqueue.topic.replication.factor': number
   readonly 'errors.deadletterqueue.context.headers.enable': boolean
@@ -88,6 +91,18 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   'topics.regex': string('A regular expression for the topics to read, as an alternative to `topics`.', {
     default: '',
   }),
+  'ottla.table.copy': boolean(
+    'Whether to fail if the topic is recreated, or if the table, index or collection that copies it is dropped.',
+    { default: false },
+  ),
+  'ottla.topic.id': string(
+    'With `ottla.table.copy`, the id that the topic must have. Default: the first id that the task sees.',
+    { default: '' },
+  ),
+  'ottla.target.address': string(
+    'Identifies the target to `ottla connect create` if its URL is a secret. The task does not use it.',
+    { default: '' },
+  ),
   'errors.deadletterqueue.topic.name': string('The dead letter topic for records that cannot be processed.', {
     default: '',
   }),

@@ -29,6 +29,7 @@ import {
 import { DeadLetterQueue, sendRuleDeadLetters } from './dead-letters.ts'
 import { InternalSinkRecord } from './internal-sink-record.ts'
 import { SinkPositions } from './sink-positions.ts'
+import { TableCopy } from './table-copy.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 import { ErrorTolerance, runStage, StageError, withoutSecrets } from './tolerance.ts'
@@ -62,6 +63,7 @@ class WorkerSinkTask {
   readonly #deadLetters: DeadLetterQueue | null
   readonly #kafka: Kafka
   readonly #consumer: Consumer
+  readonly #copy: TableCopy | null
   readonly #maxRecords: number
   #sink: SinkTask | null = null
   /** The batch that the connector is writing. */
@@ -92,6 +94,12 @@ class WorkerSinkTask {
     this.#maxRecords = clients.maxPollRecords
     this.#committedAt = host.clock.monotonic()
     this.#kafka = clients.kafka('consumer')
+    this.#copy = TableCopy.of(this.#config, {
+      kafka: this.#kafka,
+      groupId: clients.consumerOptions.groupId,
+      signal: task.signal,
+      isRow: (record) => this.#isRow(record),
+    })
     this.#consumer = this.#kafka.consumer<never>({
       ...clients.consumerOptions,
       topics: topicsOf(this.#config, task.props) as never[],
@@ -151,6 +159,20 @@ class WorkerSinkTask {
       fingerprintAt: (position) => fingerprintAt(this.#kafka, position, signal).catch(retryKafkaError),
       throwIfStale: () => this.#throwIfStale(),
       confirmOwnership: () => this.#confirmOwnership().catch(retryKafkaError),
+      ...(this.#copy !== null && {
+        confirmNewTarget: (target: string) => this.#copy!.confirmNewTarget(target).catch(retryKafkaError),
+      }),
+    }
+  }
+
+  /** A record that cannot be converted now may have been written earlier, so it counts as a row. */
+  async #isRow(original: ConsumerRecord): Promise<boolean> {
+    try {
+      const record = await this.#convert(original, { ...this.#batch!.log, partition: original.partition })
+      return record !== null && record.value !== null
+    } catch (error) {
+      if (!(error instanceof StageError)) throw error
+      return true
     }
   }
 
@@ -179,6 +201,7 @@ class WorkerSinkTask {
 
   /** Returns false if the batch was abandoned. */
   async #deliver(batch: RecordBatch): Promise<boolean> {
+    this.#copy?.checkTopicId(batch.log.topicId)
     if (!this.#positions.isContinuedBy(batch) && !(await this.#withRetries(() => this.#finishLog(batch)))) return false
     this.#positions.markDelivered(batch)
     const records: SinkRecord[] = []
@@ -197,6 +220,7 @@ class WorkerSinkTask {
       }
       const slice = records.slice(at, at + this.#maxRecords)
       if (!(await this.#withRetries(() => this.#sink!.write(slice)))) return false
+      this.#copy?.markWritten(slice)
       batch.touch()
     }
     return true
@@ -358,7 +382,9 @@ class WorkerSinkTask {
     const { clock } = this.#host
     while (!signal.aborted) {
       await sleep(clock, this.#host.worker['offset.flush.interval.ms'], signal)
-      if (!signal.aborted) await this.#commit()
+      if (signal.aborted) return
+      this.#copy?.checkIdleTopic()
+      await this.#commit()
     }
   }
 

@@ -1,6 +1,6 @@
 /** Creates indexes, and extends their mappings. */
 import * as v from 'valibot'
-import type { SinkRecord } from '../../connector.ts'
+import type { SinkContext, SinkRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
 import { requireSuccess, type SearchClient } from './client.ts'
 import type { SearchConfig } from './config.ts'
@@ -17,12 +17,22 @@ const MappingsByIndex = v.record(
 export class Indexes {
   readonly #client: SearchClient
   readonly #config: SearchConfig
+  readonly #confirmNewTarget: SinkContext<never>['confirmNewTarget']
   /** The fields that are known to be mapped, for each topic whose index exists. */
   readonly #fieldsByTopic = new Map<string, Set<string>>()
 
-  constructor(client: SearchClient, config: SearchConfig) {
+  constructor(client: SearchClient, config: SearchConfig, confirmNewTarget: SinkContext<never>['confirmNewTarget']) {
     this.#client = client
     this.#config = config
+    this.#confirmNewTarget = confirmNewTarget
+  }
+
+  /** A bulk request would silently recreate the dropped index of a table's copy. */
+  async forgetDropped(): Promise<void> {
+    if (this.#confirmNewTarget === undefined) return
+    for (const topic of this.#fieldsByTopic.keys()) {
+      if (!(await this.#exists(topic))) this.#fieldsByTopic.delete(topic)
+    }
   }
 
   async prepare({ topic, valueSchema }: SinkRecord): Promise<void> {
@@ -41,19 +51,23 @@ export class Indexes {
     for (const { name } of schema.fields!) mapped.add(name)
   }
 
-  async #createIfMissing(topic: string, schema: Schema | null): Promise<void> {
-    const path = this.#pathOf(topic)
-    const status = await this.#client.request('HEAD', path, null, (response) => {
+  async #exists(topic: string): Promise<boolean> {
+    const status = await this.#client.request('HEAD', this.#pathOf(topic), null, (response) => {
       // Mistaking a login page for the index would leave it without its mapping.
       const isWebPage = response.ok && response.headers['content-type']?.startsWith('text/html')
       if (isWebPage) throw response.invalid('the response is a web page')
       return response.status
     })
-    if (status !== NOT_FOUND) return
+    return status !== NOT_FOUND
+  }
+
+  async #createIfMissing(topic: string, schema: Schema | null): Promise<void> {
+    if (await this.#exists(topic)) return
+    await this.#confirmNewTarget?.(`index ${indexNameOf(this.#config, topic)}`)
     // An evolving mapping is added afterwards, so that index templates take precedence.
     const isMapped = schema !== null && !this.#config['ottla.evolve.mapping']
     const body = isMapped ? JSON.stringify({ mappings: mappingOf(schema, false) }) : null
-    await this.#client.request('PUT', path, body, (response) => {
+    await this.#client.request('PUT', this.#pathOf(topic), body, (response) => {
       // Another task may have created it meanwhile.
       if (response.text.includes('resource_already_exists')) return
       requireSuccess(response, `create the index for ${topic}`).json(Acknowledged)

@@ -23,7 +23,7 @@ export const elasticsearchSink: Connector = sinkConnector({
   open: async (context): Promise<SinkTask> => {
     const { config, name, signal, logger, reject, hasSecrets } = context
     const client = new SearchClient(config, await loadTlsOptions(config), signal)
-    const indexes = new Indexes(client, config)
+    const indexes = new Indexes(client, config, context.confirmNewTarget)
 
     const warn = ({ topic, partition, offset }: SinkRecord, type: string, reason: string): void => {
       const error = `${type}: ${hasSecrets?.() === true ? HIDDEN_REASON : reason}`
@@ -42,6 +42,7 @@ export const elasticsearchSink: Connector = sinkConnector({
     await client.request('GET', '/', null, (response) => requireSuccess(response, 'connect').json(ServerInfo))
     return {
       write: async (all) => {
+        await indexes.forgetDropped()
         for (let at = 0; at < all.length; at += config['batch.size']) {
           const operations: Operation[] = []
           for (const record of all.slice(at, at + config['batch.size'])) {

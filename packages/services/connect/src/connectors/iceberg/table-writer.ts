@@ -42,7 +42,7 @@ const MAX_WARNINGS = 100
 /** Expiry reads all manifest lists, so it runs only this many times per maximum snapshot age. */
 const EXPIRY_RUNS_PER_MAX_AGE = 100
 
-export interface WriterContext extends Pick<SinkContext<never>, 'fingerprintAt'> {
+export interface WriterContext extends Pick<SinkContext<never>, 'fingerprintAt' | 'confirmNewTarget'> {
   readonly name: string
   readonly config: IcebergConfig
   readonly props: Props
@@ -279,6 +279,7 @@ export class TableWriter {
 
   async #create(draft: TableSchema): Promise<void> {
     const { config, props, catalog } = this.#context
+    await this.#context.confirmNewTarget?.(`table ${this.#name}`)
     const partitionBy =
       props[`iceberg.table.${this.#name}.partition-by`] ?? config['iceberg.tables.default-partition-by']
     const keyed = config['iceberg.tables.upsert-mode-enabled'] ? this.#idsOf(draft).declared() : draft
@@ -292,7 +293,11 @@ export class TableWriter {
   async #load(): Promise<void> {
     const table = await this.#context.catalog.load(this.#name)
     if (this.#table !== null && table?.['table-uuid'] !== this.#table['table-uuid']) {
-      throw new ConfigError(`table ${this.#name} was dropped. Restart the connector to continue with a new one`)
+      const remedy =
+        this.#context.confirmNewTarget === undefined
+          ? 'Restart the connector to continue with a new one'
+          : 'Repeat `ottla connect create` to copy all rows again'
+      throw new ConfigError(`table ${this.#name} was dropped. ${remedy}`)
     }
     if (table !== null) await this.#setTable(table)
   }

@@ -28,7 +28,12 @@ type Reject = (record: SinkRecord, error: Error) => Promise<void>
 
 export async function openSink(
   plan: SinkPlan,
-  { reject, signal, reportRetry }: Pick<SinkContext<never>, 'reject' | 'signal' | 'reportRetry'>,
+  {
+    reject,
+    signal,
+    reportRetry,
+    confirmNewTarget,
+  }: Pick<SinkContext<never>, 'confirmNewTarget' | 'reject' | 'signal' | 'reportRetry'>,
 ): Promise<SinkTask> {
   const context = { config: plan.connection, signal, reportRetry }
   const database = await openDatabase(plan.connection, 'write')
@@ -46,7 +51,7 @@ export async function openSink(
     return entries
   }
   const store = async (entries: readonly Entry[]): Promise<void> => {
-    const tables = new Tables(database, plan)
+    const tables = new Tables(database, { ...plan, confirmNewTarget })
     const writable: Entry[] = []
     for (const entry of entries) {
       const row = await tables.prepare(entry.row)
@@ -64,6 +69,7 @@ export async function openSink(
         await store(entries)
         failures = 0
       } catch (error) {
+        if (error instanceof RetriableError) throw error
         await backOffOrThrow(error, database, context, retryLimit(plan.connection) - failures++)
         // The worker retries, so that it can give up the partition during an outage.
         throw new RetriableError((error as Error).message, { cause: error })

@@ -1,3 +1,4 @@
+import type { SinkContext } from '../../connector.ts'
 import { LogicalType, optional } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import { type Database, type DeclaredColumn, SqlType } from './database.ts'
@@ -5,7 +6,7 @@ import type { Cell, SinkRow } from './sink-row.ts'
 import { addColumnSql, createTableSql } from './sink-sql.ts'
 import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
 
-export interface TableRules {
+export interface TableRules extends Pick<SinkContext<never>, 'confirmNewTarget'> {
   readonly mayCreate: boolean
   readonly mayEvolve: boolean
   /** See the setting `ottla.replica`. */
@@ -125,6 +126,7 @@ export class Tables {
   async #createOrAlter(row: SinkRow): Promise<void> {
     const { mayCreate, mayEvolve, remedies } = this.#rules
     if (this.#columns.get(row.table)!.size === 0) {
+      await this.#rules.confirmNewTarget?.(`table ${row.table}`)
       if (!mayCreate) throw new ConfigError(`table ${row.table} does not exist. Create it, or set ${remedies.create}`)
       await this.#database.query(createTableSql(this.#database, row))
       return

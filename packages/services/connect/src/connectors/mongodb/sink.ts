@@ -17,7 +17,7 @@ export const mongoSink: Connector = sinkConnector({
   config: mongoSinkConfig,
   otherSettings: otherMongoSinkSettings,
   validate: (_config, props) => validateTolerance(props),
-  open: async ({ config, props, reject }) => {
+  open: async ({ config, props, reject, confirmNewTarget }) => {
     const driver = await loadDriver()
     const client = await createClient(driver, config['connection.uri'])
     // Report a wrong address or password at startup, rather than at the first record.
@@ -25,6 +25,13 @@ export const mongoSink: Connector = sinkConnector({
       await client.close()
       throw connectorErrorOf(driver, error)
     })
+    // A write would silently recreate the dropped collection of a table's copy.
+    const checkCollection = async (database: string, name: string): Promise<void> => {
+      if (confirmNewTarget === undefined) return
+      const options = { nameOnly: true, authorizedCollections: true }
+      const found = await client.db(database).listCollections({ name }, options).toArray()
+      if (found.length === 0) await confirmNewTarget(`collection ${name}`)
+    }
     return {
       write: async (all) => {
         for (const [topic, records] of groupBy(all, (record) => record.topic)) {
@@ -45,12 +52,10 @@ export const mongoSink: Connector = sinkConnector({
               await reject(record, error as Error)
             }
           }
-          const writer = new CollectionWriter(
-            driver,
-            client.db(own.database).collection(own.collection || topic),
-            reject,
-          )
+          const collection = own.collection || topic
+          const writer = new CollectionWriter(driver, client.db(own.database).collection(collection), reject)
           try {
+            await checkCollection(own.database, collection)
             await writer.insert(inserts)
             await writer.write(writes)
           } catch (error) {

@@ -1,0 +1,191 @@
+// Targets that are dropped, topics that are recreated, and names that collide. Each refusal's remedy is followed.
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { startMongoDb } from '../connect/servers/mongodb.ts'
+import { startOpenSearch } from '../connect/servers/opensearch.ts'
+import { startLake } from '../connect/servers/seaweedfs.ts'
+import { startDatabaseServer } from './databases.ts'
+import { Platform } from './platform.ts'
+import { TIMEOUT_MS } from './round.ts'
+
+interface Store {
+  /** The arguments of `connect create` that copy `topic` to `table`. */
+  readonly args: (topic: string, table: string) => readonly string[]
+  readonly count: (table: string) => Promise<unknown>
+  readonly drop: (table: string) => Promise<unknown>
+  readonly stop: () => Promise<void>
+}
+
+const POLL = { timeout: TIMEOUT_MS, interval: 200 }
+const STORES: Readonly<Record<string, () => Promise<Store>>> = {
+  postgres: async () => {
+    const server = await startDatabaseServer('postgres')
+    const database = await server.createDatabase('reports')
+    return {
+      args: (_topic, table) => [database.url, '--tables', table],
+      count: async (table) => (await database.query(`SELECT id FROM ${table}`)).length,
+      drop: (table) => database.execute(`DROP TABLE ${table}`),
+      stop: async () => {
+        await database[Symbol.asyncDispose]()
+        await server.stop()
+      },
+    }
+  },
+  mongodb: async () => {
+    const { uri, client, stop } = await startMongoDb()
+    const url = Object.assign(new URL(uri), { pathname: '/reports' }).href
+    return {
+      args: (_topic, table) => [url, '--tables', table],
+      count: (table) => client.db('reports').collection(table).countDocuments(),
+      drop: (table) => client.db('reports').dropCollection(table),
+      stop,
+    }
+  },
+  opensearch: async () => {
+    const { url, stop } = await startOpenSearch()
+    return {
+      args: (topic, table) => [url, `topic.index.map=${topic}:${table}`],
+      count: async (table) => ((await (await fetch(`${url}/${table}/_count`)).json()) as { count: number }).count,
+      drop: (table) => fetch(`${url}/${table}`, { method: 'DELETE' }),
+      stop,
+    }
+  },
+  iceberg: async () => {
+    const lake = await startLake()
+    const settings = Object.entries({ ...lake.settings, 'iceberg.control.commit.interval-ms': 500 }).map((setting) =>
+      setting.join('='),
+    )
+    return {
+      args: (_topic, table) => [`iceberg+${lake.catalog['uri']}`, '--tables', `reports.${table}`, ...settings],
+      count: (table) => lake.python(`result = len(catalog.load_table("reports.${table}").scan().to_arrow())`),
+      drop: (table) => lake.python(`result = catalog.drop_table("reports.${table}")`),
+      stop: lake.stop,
+    }
+  },
+}
+
+let platform: Platform
+beforeAll(async () => {
+  platform = await Platform.start(3)
+})
+afterAll(() => platform[Symbol.asyncDispose]())
+
+async function send(topic: string, ids: readonly number[], isDelete = false): Promise<void> {
+  const schema = { type: 'struct', fields: [{ field: 'id', type: 'int32' }] }
+  await using producer = platform.kafka.producer()
+  for (const id of ids) {
+    const key = JSON.stringify({ schema, payload: { id } })
+    await producer.send(topic, { key, value: isDelete ? null : key })
+  }
+}
+
+async function createTopic(name: string, ids: readonly number[]): Promise<void> {
+  await platform.kafka.admin().topics.create({ name, configs: { 'cleanup.policy': 'compact' } })
+  await send(name, ids)
+}
+
+async function expectFailure(connector: string, reason: RegExp): Promise<void> {
+  await vi.waitFor(async () => {
+    expect((await platform.failures()).filter((text) => text.startsWith(`${connector}:`)).join()).toMatch(reason)
+  }, POLL)
+}
+
+async function waitForCommit(connector: string, records: number): Promise<void> {
+  await vi.waitFor(async () => {
+    const response = await fetch(`${platform.connectUrl}/connectors/${connector}/offsets`)
+    const { offsets } = (await response.json()) as { offsets: { offset: { kafka_offset: number } }[] }
+    expect(offsets.reduce((sum, { offset }) => sum + offset.kafka_offset, 0)).toBe(records)
+  }, POLL)
+}
+
+describe.each(Object.keys(STORES))('%s', (kind) => {
+  let store: Store
+  beforeAll(async () => {
+    store = await STORES[kind]!()
+  })
+  afterAll(() => store.stop())
+
+  /** Resolves to the connector's name. */
+  async function copy(topic: string, table = topic, ...more: readonly string[]): Promise<string> {
+    const output = await platform.cli('connect', 'create', ...store.args(topic, table), '--topics', topic, ...more)
+    return /^ {2}connector (\S+)/m.exec(output)![1]!
+  }
+
+  async function expectRows(table: string, count: number): Promise<void> {
+    await vi.waitFor(async () => expect(await store.count(table), String(await platform.failures())).toBe(count), POLL)
+  }
+
+  async function startCopy(name: string): Promise<{ topic: string; connector: string }> {
+    const topic = `${kind}_${name}`
+    await createTopic(topic, [1, 2, 3, 4])
+    const connector = await copy(topic)
+    await waitForCommit(connector, 4)
+    return { topic, connector }
+  }
+
+  test.concurrent('a rebuilt copy does not inherit the offsets of a deleted connector', async () => {
+    const { topic, connector } = await startCopy('rebuilt')
+    await platform.cli('connect', 'delete', connector)
+    await store.drop(topic)
+    await copy(topic)
+    await send(topic, [5])
+    await expectRows(topic, 5)
+  })
+
+  test.concurrent.each(['running', 'stopped'])('a target is dropped while its sink is %s', async (state) => {
+    const { topic, connector } = await startCopy(state)
+    if (state === 'stopped') await platform.cli('connect', 'stop', connector)
+    await store.drop(topic)
+    if (state === 'stopped') await platform.cli('connect', 'resume', connector)
+    await send(topic, [5])
+    await expectFailure(connector, /dropped/)
+    await copy(topic)
+    await expectRows(topic, 5)
+  })
+
+  test.concurrent('a recreated topic stops its sink, even while it is empty', async () => {
+    const { topic, connector } = await startCopy('recreated')
+    await platform.kafka.admin().topics.delete(topic)
+    await createTopic(topic, [])
+    await expectFailure(connector, /was recreated/)
+    await send(topic, [9])
+    await expect(copy(topic)).rejects.toThrow('was recreated')
+    await expectRows(topic, 4)
+    await platform.cli('connect', 'delete', connector)
+    await store.drop(topic)
+    await copy(topic)
+    await expectRows(topic, 1)
+  })
+
+  test.concurrent('a second copy takes neither the name nor the target of the first', async () => {
+    const { topic } = await startCopy('first')
+    const second = `${kind}_second`
+    await expect(copy(topic, second)).rejects.toThrow('already exists')
+    await copy(topic, second, '--name', second)
+    await expectRows(second, 4)
+    await createTopic(second, [1])
+    await expect(copy(second, topic)).rejects.toThrow('would overwrite each other')
+  })
+
+  test.runIf(kind === 'postgres')('generated table names that would coincide are refused', async () => {
+    const long = 'x'.repeat(64)
+    for (const topic of [long, 'a-b', 'A.b']) await createTopic(topic, [1])
+    const create = (topics: string): Promise<string> =>
+      platform.cli('connect', 'create', store.args('', '')[0]!, '--topics', topics)
+    await expect(create(long)).rejects.toThrow('63 bytes')
+    await expect(create('a-b,A.b')).rejects.toThrow('would overwrite each other')
+    await copy(`${long},a-b,A.b`, 'x,y,z')
+    for (const table of ['x', 'y', 'z']) await expectRows(table, 1)
+  })
+
+  test.runIf(kind === 'postgres')('a sink that has seen only deletes still creates its table', async () => {
+    await createTopic('sample', [1])
+    const plan = await platform.cli('connect', 'create', ...store.args('', 'late'), '--topics', 'sample', '--dry-run')
+    const config = { ...(JSON.parse(plan) as { config: object }).config, topics: 'late', 'ottla.topic.id': '' }
+    await createTopic('late', [])
+    await send('late', [1, 2], true)
+    await platform.cli('connect', 'create', 'late', ...Object.entries(config).map((setting) => setting.join('=')))
+    await waitForCommit('late', 2)
+    await send('late', [3])
+    await expectRows('late', 1)
+  })
+})
