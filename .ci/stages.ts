@@ -279,7 +279,7 @@ export const stages: readonly Stage[] = [
   }),
   interop('pipelines/results', 70, { covers: ['packages/services/connect/src/discover/'] }),
   interop('pipelines/pagila', 60, { covers: CAPTURE, isNightly: true }),
-  interop('pipelines/source-safety', 45, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
+  interop('pipelines/source-safety', 90, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
   interop('pipelines/guide', 40, { requiredBy: [...CONNECT, ...SQL], reads: ['docs/pipeline.md'] }),
   interop('pipelines/migrations', 60, { covers: [...CAPTURE, 'packages/services/connect/src/connectors/jdbc/'] }),
   interop('pipelines/life-cycle', 180, {

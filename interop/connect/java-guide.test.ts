@@ -88,6 +88,19 @@ test('the console creates a connector in the cluster of its plugin', async () =>
   expect(await (await fetch(`${javaUrl}/connectors`)).json()).toContain('lines')
 })
 
+test("the console shows the slot and warnings of the same configuration in Ottla's worker", async () => {
+  const config = (await (await fetch(`${javaUrl}/connectors/shop/config`)).json()) as object
+  writeFileSync(join(dir, 'shop.json'), JSON.stringify(config))
+  await shell(`npx ottla connect create native -f ${dir}/shop.json slot.name=native topic.prefix=native`)
+  await page.goto('/connectors/native')
+  await page.getByText(/retains .* of WAL/).waitFor()
+  await page.getByRole('heading', { name: 'Warnings' }).waitFor()
+  await page.getByRole('button', { name: 'Delete' }).click()
+  await page.getByText("pg_drop_replication_slot('native')").waitFor()
+  await check('slot')
+  await shell('npx ottla connect delete native')
+})
+
 test('an unreachable cluster is reported, and does not hide the other', async () => {
   await stopChild(java, 60_000)
   const { code, stdout, stderr } = await shell('npx ottla connect ls')

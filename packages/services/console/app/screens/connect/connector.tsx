@@ -82,7 +82,12 @@ const taskColumns: readonly Column<ConnectorTaskRow>[] = [
 
 const positionColumns: readonly Column<ConnectorPosition>[] = [
   { id: 'part', head: 'Partition', kind: 'data', cell: ({ part }) => <span class="name">{part}</span> },
-  { id: 'position', head: 'Offset', kind: 'data', cell: ({ position }) => position },
+  {
+    id: 'position',
+    head: 'Offset',
+    kind: 'data offset',
+    cell: ({ position }) => position,
+  },
 ]
 
 /** Tasks often fail for the same reason. */
