@@ -148,3 +148,22 @@ test('a replay through an alias of several indices duplicates nothing', async ()
     hits: { hits: [0, 1].map((n) => ({ _index: 'rolled-000002', _id: `rolled+0+${n}` })) },
   })
 })
+
+test('an integer field that the sink has mapped refuses a fraction instead of indexing it truncated', async () => {
+  const worker = await startWorker('ottla', 'prices', broker.bootstrap, dir)
+  onTestFinished(() => worker.stop())
+  const record = (type: string, n: number) => ({
+    key: 'a',
+    value: JSON.stringify({ schema: { type: 'struct', fields: [{ field: 'n', type }] }, payload: { n } }),
+  })
+  await kafka.producer().sendBatch('prices', [record('int64', 1), record('double', 1.75)])
+  await worker.ask('PUT', '/connectors/prices/config', {
+    'connector.class': 'io.confluent.connect.elasticsearch.ElasticsearchSinkConnector',
+    topics: 'prices',
+    'connection.url': server.url,
+    'ottla.evolve.mapping': 'true',
+  })
+  await expect
+    .poll(async () => JSON.stringify(await worker.ask('GET', '/connectors/prices/status')), { timeout: LIMIT_MS / 2 })
+    .toMatch(/FAILED.*\[long\]/)
+})

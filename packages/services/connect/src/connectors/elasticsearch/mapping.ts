@@ -32,10 +32,14 @@ const TEXT_TYPE_MAPPINGS: ReadonlyMap<string | undefined, object> = new Map<stri
   [TextType.decimal, LENIENT_DOUBLE],
 ])
 
+/** After a column has become a decimal, the server would otherwise index 1.75 as 1. */
+const STRICT_LONG = { type: 'long', coerce: false }
+
 const WIDE_MAPPINGS: Readonly<Record<string, object>> = {
-  byte: { type: 'long' },
-  short: { type: 'long' },
-  integer: { type: 'long' },
+  byte: STRICT_LONG,
+  short: STRICT_LONG,
+  integer: STRICT_LONG,
+  long: STRICT_LONG,
   float: LENIENT_DOUBLE,
   double: LENIENT_DOUBLE,
 }

@@ -1,4 +1,5 @@
 /** Converts the values of records into rows of a table. */
+import { Decimal } from '@ottla/base'
 import type { Schema } from '../../data/schema.ts'
 import { entriesOf, type Fields, isFields, kindOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
@@ -40,7 +41,14 @@ export function createRowReader(
   }
 
   function typeConverter(type: Column['type'], path: string): Convert {
-    if (typeof type === 'string') return requirePrimitive(type).read
+    if (typeof type === 'string') {
+      const { read } = requirePrimitive(type)
+      if (!/^(?:int|long|double|decimal)/.test(type)) return read
+      return (value, schema) => {
+        const number = read(value, schema)
+        return number === undefined || preservesText(number, value, schema) ? number : undefined
+      }
+    }
     const below = path === '' ? '' : `${path}.`
     const columns = childrenOf(type)
     const converters = columns.map((column) => columnConverter(column, below + column.name))
@@ -91,4 +99,11 @@ export function valueAt(row: Fields, path: readonly string[]): Value | null {
   let value: unknown = row
   for (const name of path) value = (value as Fields | null)?.[name] ?? null
   return value as Value | null
+}
+
+/** A column that has become text or a decimal in its source must not lose leading zeros or digits as a number. */
+function preservesText(number: unknown, value: unknown, schema: Schema | undefined): boolean {
+  if (typeof value !== 'string' || schema === undefined) return true
+  if (schema.name === undefined) return /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(value)
+  return typeof number !== 'number' || Decimal.of(number).compare(Decimal.of(value)) === 0
 }
