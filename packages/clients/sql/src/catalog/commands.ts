@@ -52,6 +52,7 @@ export async function prepareCommand(
   await check?.(command)
   if (command.type === 'create') {
     await ensureTopic(command.source, command.query, (statement as Create).properties, environment)
+    if (command.query === null) await warnIfStreamOfRows(command.source, environment)
   }
   // Register the schemas as the author, because the account that runs the query may have more permissions.
   if (command.type === 'insert') await createWriter(command.query.sink, environment.registry)
@@ -427,6 +428,16 @@ async function ensureTopic(
   }
   await checkEarlierRows(query, 'KAFKA_TOPIC' in properties, environment)
   await createWriter(source, registry)
+}
+
+async function warnIfStreamOfRows({ kind, topic }: Source, environment: Environment): Promise<void> {
+  if (kind !== 'stream') return
+  // Reading a topic does not require the permission to see its configs.
+  const configs = await describeTopicConfigs(topic, environment).catch(() => null)
+  if (configs?.['cleanup.policy'] !== 'compact') return
+  environment.onProblem(
+    `topic ${topic} is compacted, so it probably holds a table. A stream counts a row again whenever it is updated or resent, as after a migration. For exact totals, declare a table`,
+  )
 }
 
 /** A new query never deletes the rows that another has left in its topic. Naming the topic allows a takeover. */

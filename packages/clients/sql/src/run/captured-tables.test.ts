@@ -106,6 +106,16 @@ it('refuses to build a table on top of the rows of a dropped query', async () =>
   await expect(script.run(`drop table large; ${create(2)}`)).rejects.toThrow('already has records')
 })
 
+it('warns that a stream over a compacted topic repeats rows', async () => {
+  const { kafka, script, table } = await setUp()
+  await kafka.admin().topics.create({ name: 'orders', configs: { 'cleanup.policy': 'compact' } })
+  for (const topic of ['items', 'orders']) {
+    await table(topic, { id: 'int' }, { n: 'int' })({ id: 1 }, { n: 1 })
+    await script.run(declare(topic).replace('table', 'stream'))
+  }
+  expect(script.problems).toEqual([expect.stringContaining('topic orders is compacted')])
+})
+
 it('retracts extremes and distinct values, keeps the null group, and deletes an emptied group', async () => {
   const { kafka, script, table, select } = await setUp()
   const write = table('items', { id: 'int' }, { kind: ['null', 'string'], n: ['null', 'int'] })
