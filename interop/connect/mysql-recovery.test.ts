@@ -145,3 +145,20 @@ test('the offset does not move past an event that cannot be read', async () => {
   await capture.expectStatus(/FAILED.*compressed transaction/)
   await capture.expectChanges('r1 c2')
 })
+
+test('a snapshot gives up its global lock request, which blocks all writes while a long query runs', async () => {
+  await mysql.sql('CREATE TABLE reported (id int PRIMARY KEY); INSERT INTO reported VALUES (1)')
+  const report = mysql.sql('SELECT sleep(600) FROM reported').catch(() => {})
+  const findReport = () => mysql.sql("SELECT id FROM information_schema.processlist WHERE state = 'User sleep'")
+  await expect.poll(findReport, POLL).toMatch(/\d/)
+  onTestFinished(async () => {
+    await mysql.sql(`KILL ${await findReport()}`)
+    await Promise.all([report, worker.ask('DELETE', '/connectors/locked')])
+  })
+  const settings = { 'database.server.id': '99', 'topic.prefix': 'locked', 'snapshot.lock.timeout.ms': '1000' }
+  await create(worker, 'locked', { ...mysql.changes, ...PLAIN_JSON, ...settings })
+  await expect
+    .poll(async () => JSON.stringify(await worker.ask('GET', '/connectors/locked/status')), { timeout: 30_000 })
+    .toMatch(/FAILED.*snapshot.lock.timeout.ms/)
+  await mysql.sql('SET lock_wait_timeout = 5; CREATE TABLE writable (id int PRIMARY KEY)')
+})

@@ -31,7 +31,6 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     'snapshot.max.threads.*',
     'legacy.snapshot.max.threads',
     'snapshot.tables.order.by.row.count',
-    'snapshot.lock.timeout.ms',
   ]),
   noEffect('The connector always reads the definitions of its tables.', [
     'snapshot.mode.configuration.based.snapshot.schema',

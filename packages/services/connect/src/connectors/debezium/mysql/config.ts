@@ -16,6 +16,7 @@ export interface MySqlConfig extends CaptureConfig {
   readonly 'database.user': string
   readonly 'database.password': string | null
   readonly 'database.server.id': number
+  readonly 'snapshot.lock.timeout.ms': number
   readonly 'ottla.cascade.check': boolean
   readonly 'database.ssl.mode': string
   readonly 'database.initial.statements': string
@@ -71,6 +72,10 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   'inconsistent.schema.handling.mode': modeSetting(
     'How to handle a change whose columns are unknown. fail stops the task, and the other modes skip the change.',
     ['fail', 'warn', 'skip', 'ignore'],
+  ),
+  'snapshot.lock.timeout.ms': long(
+    'How long a snapshot waits for its global lock before it fails. Writes are blocked meanwhile.',
+    { default: 10_000 },
   ),
   'ottla.cascade.check': boolean(
     'Whether table mode refuses tables with cascading foreign keys, whose changes the binary log omits. Ottla only.',

@@ -25,7 +25,7 @@ export async function* readMySqlSnapshot(
 ): AsyncGenerator<Records, MySqlPosition> {
   const locking = readsRows ? config['snapshot.locking.mode'] : 'none'
   // Briefly blocks writers, so that the log position is exact.
-  if (locking !== 'none') await acquireReadLock(database)
+  if (locking !== 'none') await acquireReadLock(database, config['snapshot.lock.timeout.ms'])
   const end = await endOfLog(database, catalog.server)
   await database.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ')
   await database.query('START TRANSACTION WITH CONSISTENT SNAPSHOT')
@@ -58,11 +58,20 @@ export async function* readMySqlSnapshot(
 }
 
 const ACCESS_DENIED_ERRORS = [1045, 1227]
+const ER_LOCK_WAIT_TIMEOUT = 1205
 
-async function acquireReadLock(database: MySql): Promise<void> {
+/** A timeout is not retried, because each attempt blocks all writes on the server. */
+async function acquireReadLock(database: MySql, timeoutMs: number): Promise<void> {
   try {
+    await database.query(`SET lock_wait_timeout = ${Math.max(1, Math.ceil(timeoutMs / 1000))}`)
     await database.query('FLUSH TABLES WITH READ LOCK')
   } catch (error) {
+    const cause = (error as Error).cause ?? error
+    if ((cause as { errno?: number }).errno === ER_LOCK_WAIT_TIMEOUT) {
+      throw new ConfigError(
+        'cannot lock the tables within snapshot.lock.timeout.ms, because a long statement is running. Restart the connector when it has finished, or set snapshot.locking.mode=none',
+      )
+    }
     if (!ACCESS_DENIED_ERRORS.includes((error as { errno: number }).errno)) throw error
     throw new ConfigError(
       'the user is not permitted to lock the tables. Grant RELOAD, or set snapshot.locking.mode=none',

@@ -6,6 +6,7 @@ export const otherPostgresSettings: readonly OtherSettings[] = [
   ...otherCaptureSettings,
   noEffect("A snapshot takes no locks, and sees the tables as they were at the slot's starting position.", [
     'snapshot.isolation.mode',
+    'snapshot.lock.timeout.ms',
     'snapshot.locking.mode',
   ]),
   noEffect('The connector reconnects until it succeeds, and it always uses TCP keep-alive.', [
