@@ -13,8 +13,8 @@ import { isObject, type JsonObject, objectOf, type Row, type Window } from '../p
 import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields, losesDigits, type Unwrap } from '../types/coerce.ts'
 import { findByName, isNested, typeText, widestField } from '../types/type.ts'
+import { checkCapturedRow } from './captured-rows.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
-import { isMigrated, withoutChangedColumns } from './migrated-rows.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
 import { windowSuffixBytes } from './writer.ts'
@@ -178,11 +178,9 @@ function readColumns(
     if (part === 'key' && source.kind === 'table' && !Object.keys(value).some((name) => findByName(columns, name))) {
       throw new BadRecord(`the key has no field ${columns[0]!.name}`)
     }
-    const row =
-      part === 'value' && isMigrated(source, record)
-        ? withoutChangedColumns(value, columns, source, reader.select)
-        : value
-    return coerceFields(row, columns, '', unwrap)
+    const isCapturedRow = part === 'value' && source.isCaptured === true
+    const row = isCapturedRow ? checkCapturedRow(value, columns, source, record, reader.select) : value
+    return row && coerceFields(row, columns, '', unwrap)
   })
 }
 

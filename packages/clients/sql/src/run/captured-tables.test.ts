@@ -116,6 +116,24 @@ it('warns that a stream over a compacted topic repeats rows', async () => {
   expect(script.problems).toEqual([expect.stringContaining('topic orders is compacted')])
 })
 
+it('omits rows that are marked as deleted, unless the query names the marker', async () => {
+  const { script, table, select } = await setUp()
+  for (const id of [1, 2]) {
+    await table('items', { id: 'int' }, { __deleted: 'string' })({ id }, { __deleted: `${id === 2}` })
+  }
+  await script.run(declare('items'))
+  expect(await select('select id from items')).toEqual(['[1]'])
+  expect(await select("select id from items where __deleted = 'true'")).toEqual(['[2]'])
+})
+
+it("stops a query that would take Debezium's placeholder for a value", async () => {
+  const { script, table, select } = await setUp()
+  await table('items', { id: 'int' }, { bio: 'string' })({ id: 1 }, { bio: '__debezium_unavailable_value' })
+  await script.run(declare('items'))
+  expect(await select('select id from items')).toEqual(['[1]'])
+  await expect(select('select * from items')).rejects.toThrow('BIO contains a placeholder')
+})
+
 it('retracts extremes and distinct values, keeps the null group, and deletes an emptied group', async () => {
   const { kafka, script, table, select } = await setUp()
   const write = table('items', { id: 'int' }, { kind: ['null', 'string'], n: ['null', 'int'] })

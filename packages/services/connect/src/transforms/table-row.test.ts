@@ -20,6 +20,11 @@ it('unwraps change events, and adds the key columns', () => {
   expect(transform(KEY, event('d', null)).value).toEqual(NULL_DATA)
 })
 
+it('deletes a row that Debezium has rewritten as deleted', () => {
+  expect(transform(KEY, plain({ id: 1, __deleted: 'true' })).value).toEqual(NULL_DATA)
+  expect(transform(KEY, plain({ id: 1, __deleted: 'false' })).value.value).toMatchObject({ id: 1 })
+})
+
 it('removes the default that could replace a NULL', () => {
   const { schema, value } = transform(KEY, typed(optional({ type: 'boolean', default: true }), null)).value
   expect([schema!.fields![1]!.schema, value]).toEqual([optional({ type: 'boolean' }), { id: 1, column: null }])

@@ -127,6 +127,8 @@ class RowReader {
   }
 
   #unwrap(value: Data): Data {
+    // ExtractNewRecordState's `rewrite` mode marks a deletion in this way.
+    if (this.#config.mode === 'table' && isFields(value.value) && value.value['__deleted'] === 'true') return NULL_DATA
     if (!isChangeEvent(value)) return value
     const { op } = value.value as Fields
     if (op === 't') {

@@ -1,4 +1,4 @@
-/** Reads the rows of a captured table whose columns have changed since it was declared. */
+/** Reads the rows of a captured table that Debezium has marked, or whose columns have changed. */
 import { detectSchema, headerName } from '@ottla/schema'
 import type { Column, Source } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
@@ -9,8 +9,38 @@ import type { RawRecord } from '../run/records.ts'
 import { coerce, losesDigits } from '../types/coerce.ts'
 import { findByName } from '../types/type.ts'
 
+/** Stands for a large value that an UPDATE has not changed. */
+const PLACEHOLDER = '__debezium_unavailable_value'
+const PLACEHOLDER_BYTES = Buffer.from(PLACEHOLDER)
+
+/** Returns null for a deleted row. Throws SqlError if the row would make the query's result wrong. */
+export function checkCapturedRow(
+  row: JsonObject,
+  columns: readonly Column[],
+  source: Source,
+  record: RawRecord,
+  select: Select | null,
+): JsonObject | null {
+  const mentions = (name: string): boolean => select !== null && mentionsColumn(select, [name.toUpperCase()])
+  // ExtractNewRecordState's `rewrite` mode marks a deletion in this way.
+  if (row['__deleted'] === 'true' && !mentions('__deleted')) return null
+  for (const field in row) {
+    const column = isPlaceholder(row[field]) ? findByName(columns, field) : undefined
+    if (column === undefined || !(mentions(field) || select?.items.some(isStar))) continue
+    throw new SqlError(
+      `column ${column.name} contains a placeholder, because the database did not log its unchanged value. Capture the table with \`ottla connect create URL --changes\`, or leave the column out`,
+    )
+  }
+  return isMigrated(source, record) ? withoutChangedColumns(row, columns, source, select) : row
+}
+
+function isPlaceholder(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length === 1 && isPlaceholder(value[0])
+  return value === PLACEHOLDER || (Buffer.isBuffer(value) && value.equals(PLACEHOLDER_BYTES))
+}
+
 /** Older rows may lack columns too, but the connector has sent them again since. */
-export function isMigrated({ declaredSchemaId }: Source, { value, headers }: RawRecord): boolean {
+function isMigrated({ declaredSchemaId }: Source, { value, headers }: RawRecord): boolean {
   if (declaredSchemaId === undefined || value === null) return false
   const frame = detectSchema(value, headers[headerName('value')])?.frame
   return frame !== undefined && 'id' in frame.schema && frame.schema.id > declaredSchemaId
@@ -20,7 +50,7 @@ export function isMigrated({ declaredSchemaId }: Source, { value, headers }: Raw
  * Throws SqlError if the query depends on a column that is gone or no longer fits its declaration, because the
  * connector resends all rows, which would overwrite the whole result. Other such columns become null.
  */
-export function withoutChangedColumns(
+function withoutChangedColumns(
   row: JsonObject,
   columns: readonly Column[],
   source: Source,
