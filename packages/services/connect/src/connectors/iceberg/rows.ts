@@ -41,14 +41,7 @@ export function createRowReader(
   }
 
   function typeConverter(type: Column['type'], path: string): Convert {
-    if (typeof type === 'string') {
-      const { read } = requirePrimitive(type)
-      if (!/^(?:int|long|double|decimal)/.test(type)) return read
-      return (value, schema) => {
-        const number = read(value, schema)
-        return number === undefined || preservesText(number, value, schema) ? number : undefined
-      }
-    }
+    if (typeof type === 'string') return primitiveConverter(type)
     const below = path === '' ? '' : `${path}.`
     const columns = childrenOf(type)
     const converters = columns.map((column) => columnConverter(column, below + column.name))
@@ -99,6 +92,15 @@ export function valueAt(row: Fields, path: readonly string[]): Value | null {
   let value: unknown = row
   for (const name of path) value = (value as Fields | null)?.[name] ?? null
   return value as Value | null
+}
+
+function primitiveConverter(type: string): Convert {
+  const { read } = requirePrimitive(type)
+  if (!/^(?:int|long|double|decimal)/.test(type)) return read
+  return (value, schema) => {
+    const number = read(value, schema)
+    return number === undefined || preservesText(number, value, schema) ? number : undefined
+  }
 }
 
 /** A column that has become text or a decimal in its source must not lose leading zeros or digits as a number. */
