@@ -26,7 +26,6 @@ import { Catalog } from '../../packages/services/connect/src/connectors/iceberg/
 import { icebergSink } from '../../packages/services/connect/src/connectors/iceberg/sink.ts'
 import { planForIceberg } from '../../packages/services/connect/src/discover/iceberg-plan.ts'
 import { planForWeb } from '../../packages/services/connect/src/discover/web-plan.ts'
-import { Connectors } from '../../packages/services/connect/src/http/connectors.ts'
 import { AllBrokers } from '../../packages/services/console/src/brokers/all-brokers.ts'
 import { ConnectWorker } from '../../packages/services/console/src/connect/worker.ts'
 import { forwardToPrimary } from '../../packages/services/registry/src/http/forward.ts'
@@ -216,14 +215,6 @@ export const callers: Readonly<Record<string, Caller>> = {
       return (await brokers.gatherState(cluster as never, signal)).silent.length === 0
     },
     body: () => ({ broker: 2, clusterId: 'c' }),
-    isPeer: true,
-  },
-  'Connect peer': {
-    call: (url) => {
-      const configs = new Map([['c', { tasks: [{}] }]])
-      const host = { statuses: { get: () => ({ worker: new URL(url).host }) } }
-      return new Connectors({ configs, host, owns: () => false } as never).restartTask('c', 0)
-    },
     isPeer: true,
   },
   'registry peer': {
