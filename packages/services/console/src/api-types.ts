@@ -513,14 +513,17 @@ export interface ConnectorPage {
   readonly parts: readonly ConnectorTaskRow[]
   /** The source offsets. null for sinks, and if the worker does not report them. */
   readonly positions: readonly ConnectorPosition[] | null
-  /** The PostgreSQL replication slot. `cleanup` holds the SQL statements that release it. */
-  readonly slot: {
-    readonly name: string
-    readonly database: string
-    readonly cleanup: readonly string[]
-    readonly retainedBytes: number | null
-  } | null
+  readonly slot: ConnectorSlot | null
   readonly warnings: readonly string[]
+}
+
+/** A PostgreSQL replication slot. */
+export interface ConnectorSlot {
+  readonly name: string
+  readonly database: string
+  /** The SQL statements that release it. */
+  readonly cleanup: readonly string[]
+  readonly retainedBytes: number | null
 }
 
 /** The connector itself, or one of its tasks. */

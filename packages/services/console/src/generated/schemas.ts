@@ -2023,14 +2023,67 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ],
         "description": "The source offsets. null for sinks, and if the worker does not report them."
+      },
+      "slot": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/ConnectorSlot"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
+      "warnings": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
       }
     },
     "required": [
       "time",
       "connector",
       "parts",
-      "positions"
+      "positions",
+      "slot",
+      "warnings"
     ]
+  },
+  "ConnectorSlot": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "database": {
+        "type": "string"
+      },
+      "cleanup": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "The SQL statements that release it."
+      },
+      "retainedBytes": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      }
+    },
+    "required": [
+      "name",
+      "database",
+      "cleanup",
+      "retainedBytes"
+    ],
+    "description": "A PostgreSQL replication slot."
   },
   "ConnectorTaskRow": {
     "type": "object",
