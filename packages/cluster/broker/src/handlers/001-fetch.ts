@@ -379,6 +379,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
       if (this.#replicaId >= 0) {
         broker.replicationQuota.copied(partition, this.#replicaId, bytes)
       } else if (bytes > 0) {
+        partition.bytesOut.mark(bytes, broker.clock.monotonic())
         this.#call.transferred({ api: 'Fetch', topic: partition.topic, partition: partition.index, from, to, bytes })
       }
     }

@@ -139,6 +139,7 @@ function buildResponse(
     const topic = name ?? topicId
     const size = bytes.reduce((sum, { length }) => sum + length, 0)
     if (name !== undefined) call.broker.topicMetrics.mark(name, 'BytesOutPerSec', size)
+    call.broker.replicas.get(topicId, partition)?.bytesOut.mark(size, call.broker.clock.monotonic())
     for (const [index, { first, last }] of acquired.entries()) {
       call.transferred({
         api: 'ShareFetch',

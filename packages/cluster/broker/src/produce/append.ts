@@ -186,6 +186,7 @@ class BatchAppender {
     const count = result.lastOffset - result.baseOffset + 1
     const writes = connection.client?.writes
     writes?.set(topic.name, (writes.get(topic.name) ?? 0) + count)
+    broker.replicas.get(topic.id, index)?.bytesIn.mark(bytes, broker.clock.monotonic())
     topicMetrics.mark(topic.name, 'BytesInPerSec', bytes)
     topicMetrics.mark(topic.name, 'MessagesInPerSec', count)
     this.#work.call.transferred({

@@ -16,6 +16,7 @@ import { LEADER_RECOVERING, type PartitionRegistration } from '@ottla/metadata'
 import { batchProducerId, ErrorCode, type RecordSummary } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
 import type { TopicMirror } from '../config/topic-mirror.ts'
+import { TrafficMeter } from '../telemetry/traffic-meter.ts'
 import { VerificationGuards } from '../transactions/verification-guards.ts'
 import { FollowerRole } from './follower-role.ts'
 import type { ReplicationContext } from './in-sync-replicas.ts'
@@ -72,6 +73,10 @@ export class Partition {
   readonly log: PartitionLog | null
   /** Guards for transactions that are being verified with their coordinator. */
   readonly verificationGuards: VerificationGuards = new VerificationGuards()
+  /** Bytes that producers have appended to this replica. Replication is excluded. */
+  readonly bytesIn: TrafficMeter = new TrafficMeter()
+  /** Bytes that consumers have fetched from this replica. Replication is excluded. */
+  readonly bytesOut: TrafficMeter = new TrafficMeter()
   readonly #options: PartitionOptions
   #hasFollowed = false
   #repairDeadlineMs: number | null = null
