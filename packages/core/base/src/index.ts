@@ -121,6 +121,7 @@ export type {
   SaslOptions,
   ScramOptions,
 } from './sasl-options.ts'
+export { type ScheduledTask, Scheduler } from './scheduler.ts'
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
 export type { SecurityContext } from './security-context.ts'
 export { setField } from './set-field.ts'
@@ -134,6 +135,7 @@ export {
   type SwitchRecord,
   schemaIdGapRecord,
 } from './switch-records.ts'
+export { TimeSlicer } from './time-slicer.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'
 export { TimerQueue } from './timer-queue.ts'
 export { TokenBucket } from './token-bucket.ts'

@@ -12,8 +12,11 @@ export interface Metrics {
    */
   gauge(id: MetricId, read: () => number): void
   histogram(id: MetricId): Histogram
-  /** Registers a collector for a changing set of metrics, such as one per group. `read` runs on every collection. */
-  source(read: () => readonly MetricSample[]): void
+  /**
+   * Registers a collector for a changing set of metrics, such as one per group. `read` runs on every collection. Use a
+   * generator for a large set: a collection can then pause between samples, during which state may change.
+   */
+  source(read: () => Iterable<MetricSample>): void
   /** Removes every metric that has all of `tags`, for example after a topic was deleted or a partition closed. */
   remove(tags: Readonly<Record<string, string>>): void
 }
@@ -47,7 +50,7 @@ export class MetricRegistry implements Metrics, MetricReader {
   readonly #meters = new Map<string, { id: MetricId; meter: CountingMeter }>()
   readonly #gauges = new Map<string, { id: MetricId; read: () => number }>()
   readonly #histograms = new Map<string, { id: MetricId; histogram: ReservoirHistogram }>()
-  readonly #sources: (() => readonly MetricSample[])[] = []
+  readonly #sources: (() => Iterable<MetricSample>)[] = []
   /** Keys by their tag `topic`. Without this, deleting thousands of topics would search all metrics for each topic. */
   readonly #byTopic = new Map<string, Set<string>>()
 
@@ -79,7 +82,7 @@ export class MetricRegistry implements Metrics, MetricReader {
     return entry.histogram
   }
 
-  source(read: () => readonly MetricSample[]): void {
+  source(read: () => Iterable<MetricSample>): void {
     this.#sources.push(read)
   }
 

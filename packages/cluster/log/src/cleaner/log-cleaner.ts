@@ -1,9 +1,8 @@
 /** Compacts the logs of a broker one at a time, dirtiest first. */
-import { DiskError } from '@ottla/base'
+import { DiskError, type Scheduler } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
 import { isNoSpace } from '../directory/no-space.ts'
 import type { CurrentLog } from '../manager/current-logs.ts'
-import type { Scheduler } from '../manager/scheduler.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import type { LogWorld } from '../types.ts'
 import { UncleanableError } from './batch-windows.ts'
@@ -73,9 +72,8 @@ export class LogCleaner {
 
   /** Starts the periodic compaction runs. */
   start(scheduler: Scheduler): void {
-    scheduler.after(this.#options.settings().backoffMs, () => {
-      this.#running = (this.#extraRun ?? this.run()).finally(() => this.start(scheduler))
-    })
+    const backoffMs = (): number => this.#options.settings().backoffMs
+    scheduler.every('log compaction', backoffMs, () => (this.#running = this.#extraRun ?? this.run()))
   }
 
   /** Resolves once any running compaction has ended. */

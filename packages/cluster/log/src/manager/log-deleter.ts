@@ -1,14 +1,13 @@
 /**
  * Removes partitions from the broker. Their directories are renamed first, and removed later or kept for an operator.
  */
-import { awaitAll, DiskError, Semaphore } from '@ottla/base'
+import { awaitAll, DiskError, type Scheduler, Semaphore } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
 import type { OffsetCheckpoints } from '../directory/offset-checkpoints.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import { suffixedDirName } from '../segment/format.ts'
 import type { LogWorld } from '../types.ts'
 import type { CurrentLogs, PartitionName } from './current-logs.ts'
-import type { Scheduler } from './scheduler.ts'
 
 export interface LogDeleterOptions {
   readonly world: LogWorld
@@ -54,9 +53,7 @@ export class LogDeleter {
   /** Removes a directory that was renamed. */
   removeLater(dir: LogDir, path: string, delayMs: number): void {
     const { scheduler, onFailure } = this.#options
-    scheduler.after(delayMs, () => {
-      this.#remove(path).catch((error: Error) => onFailure(dir, error))
-    })
+    scheduler.after('log removal', delayMs, () => this.#remove(path).catch((error: Error) => onFailure(dir, error)))
   }
 
   /** Removes the files first, as Kafka does: if `path` is a symbolic link, `removeDir` would leave them behind. */

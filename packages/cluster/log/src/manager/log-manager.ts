@@ -2,7 +2,7 @@
  * Owns all logs of a broker: loads them at startup, creates and deletes them, runs their periodic tasks and closes them
  * at shutdown.
  */
-import { DiskError, forEachConcurrently, Semaphore, type Uuid } from '@ottla/base'
+import { DiskError, forEachConcurrently, Scheduler, Semaphore, TimeSlicer, type Uuid } from '@ottla/base'
 import { DEFAULT_TAIL_BYTES, TailBudget } from '../append/tail-budget.ts'
 import { UnwrittenBudget } from '../append/unwritten-budget.ts'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from '../cleaner/log-cleaner.ts'
@@ -31,7 +31,6 @@ import { LogCreator } from './log-creator.ts'
 import { LogDeleter } from './log-deleter.ts'
 import { LogMover, type MovingLog } from './log-mover.ts'
 import { MoveMarkers } from './move-markers.ts'
-import { Scheduler } from './scheduler.ts'
 import { UNLINKED_FILE_CHECK_INTERVAL_MS, UnlinkedFileMonitor } from './unlinked-file-monitor.ts'
 
 export interface LogManagerOptions {
@@ -422,20 +421,23 @@ export class LogManager {
     }
     this.#cleaner.start(scheduler)
     this.#scrubber.start(scheduler)
-    scheduler.every(options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_MS, () => this.#runRetention())
-    scheduler.every(READ_BUFFER_EXPIRY_MS, async () => this.limits.readBuffers?.clear())
-    scheduler.every(FULL_DISK_CHECK_MS, async () => {
+    scheduler.every('log retention', options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_MS, () =>
+      this.#runRetention(),
+    )
+    scheduler.every('read buffer expiry', READ_BUFFER_EXPIRY_MS, () => this.limits.readBuffers?.clear())
+    scheduler.every('log retention on a full disk', FULL_DISK_CHECK_MS, async () => {
       for (const { state } of this.logs()) {
         if (state === 'full') return await this.#runRetention()
       }
     })
     for (const dir of this.dirs) {
-      scheduler.every(FREE_SPACE_CHECK_MS, async () => {
+      scheduler.every('free space check', FREE_SPACE_CHECK_MS, async () => {
         if (dir.online) await this.#spaceGuards.get(dir)!.recheck()
       })
       const monitor = new UnlinkedFileMonitor(() => this.#logs.inDir(dir))
-      scheduler.every(UNLINKED_FILE_CHECK_INTERVAL_MS, () => monitor.check())
+      scheduler.every('deleted file check', UNLINKED_FILE_CHECK_INTERVAL_MS, () => monitor.check())
       scheduler.every(
+        'recovery-point-offset-checkpoint',
         () => this.#recoveryPointIntervalMs(dir),
         async () => {
           // Recovery reads no segment below the recovery point, so the inventory must describe them first.
@@ -453,7 +455,7 @@ export class LogManager {
       ],
     ] as const
     for (const [name, intervalMs] of checkpoints) {
-      scheduler.every(intervalMs, async () => {
+      scheduler.every(name, intervalMs, async () => {
         for (const dir of this.dirs) await this.#checkpoints.write(dir, name)
       })
     }
@@ -746,14 +748,14 @@ export class LogManager {
     if (this.#isRetentionRunning) return
     this.#isRetentionRunning = true
     try {
-      for (const log of this.logs()) {
+      await TimeSlicer.of(this.#options.world.clock).forEach(this.logs(), async (log) => {
         log.expireProducers()
         log.rollForCompaction()
         // The log has already handled its disk error. Other logs may still free space.
         await log.deleteOldSegments().catch((error: Error) => {
           if (!(error instanceof DiskError)) throw error
         })
-      }
+      })
       for (const [dir, records] of this.#truncatedRecords) {
         if (dir.online) await records.deleteExpiredTails()
       }

@@ -1,8 +1,7 @@
 /** Scrubs all logs continuously at a low rate, to find corruption while other replicas can still repair it. */
-import type { DiskFile, Meter } from '@ottla/base'
+import type { DiskFile, Meter, Scheduler } from '@ottla/base'
 import { Throttler } from '../cleaner/throttler.ts'
 import type { LogCore } from '../log-core.ts'
-import type { Scheduler } from '../manager/scheduler.ts'
 import { LOG_SUFFIX } from '../segment/format.ts'
 import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -38,7 +37,8 @@ export class Scrubber {
   }
 
   start(scheduler: Scheduler): void {
-    if (this.#bytesPerSecond > 0) scheduler.every(PASS_INTERVAL_MS, () => (this.#running = this.#pass()))
+    if (this.#bytesPerSecond > 0)
+      scheduler.every('log scrubbing', PASS_INTERVAL_MS, () => (this.#running = this.#pass()))
   }
 
   /** Resolves once the current pass has closed its files. */
