@@ -80,6 +80,37 @@ describe.each([
     await expectEqual('documents', 'md5(v)')
   })
 
+  test('windows over a stream of captured rows survive a migration and a crash', async () => {
+    const insert = (id: number, day: string): Promise<unknown> =>
+      source.execute(`INSERT INTO payments (id, shop, paid) VALUES (${id}, ${id % 2}, '${day} 12:00:00')`)
+    const expectTotals = async (): Promise<void> => {
+      const expected = await source.query('SELECT shop, date(paid), count(*) FROM payments GROUP BY 1, 2 ORDER BY 1, 2')
+      const query = 'SELECT shop, date(windowstart), n FROM daily ORDER BY 1, 2'
+      await vi.waitFor(async () => expect(await copy.query(query)).toEqual(expected), POLL)
+    }
+    await source.execute(
+      `CREATE TABLE payments (id int PRIMARY KEY, shop int, paid ${isPostgres ? 'timestamp' : 'datetime'})`,
+    )
+    for (let id = 0; id < 30; id++) await insert(id, `2024-0${9 - Math.floor(id / 4)}-01`)
+    await platform.cli('connect', 'create', source.url, '--tables', [...tables, 'payments'].join(), '--changes')
+    await platform.service('OTTLA_SQL', ['sql', 'server'], '/healthcheck')
+    const stream = `create stream payments with (kafka_topic = '${prefix}.payments', format = 'avro', timestamp = 'paid'`
+    await vi.waitFor(() => expect(platform.cli('sql', `${stream})`)).rejects.toThrow('deduplicate = true'), POLL)
+    await platform.cli(
+      'sql',
+      `${stream}, deduplicate = true); create table daily with (retention_ms = -1) as
+      select shop, count(*) as n from payments window tumbling (size 1 day) group by shop`,
+    )
+    await platform.cli('connect', 'create', copy.url, '--topics', 'DAILY')
+    await expectTotals()
+    await platform.crash('sql')
+    await source.execute('ALTER TABLE payments ADD COLUMN fee int DEFAULT 7')
+    const resent = `select count(*) as n from table "${prefix}.payments" where fee = 7`
+    await vi.waitFor(async () => expect(await platform.cli('sql', resent)).toContain('30'), POLL)
+    for (let id = 30; id < 40; id++) await insert(id, '2024-03-01')
+    await expectTotals()
+  })
+
   test.runIf(!isPostgres)('an unsigned key is widened', async () => {
     await source.execute(`ALTER TABLE documents MODIFY id bigint unsigned;
       DELETE FROM documents WHERE id <> 2; INSERT INTO documents VALUES (18446744073709551615, 'last')`)

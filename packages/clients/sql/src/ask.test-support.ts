@@ -13,6 +13,8 @@ import { coerceFields } from './types/coerce.ts'
 
 const START = Date.parse('2026-02-14T08:00:00Z')
 
+const NO_TOPICS = { isCompacted: async () => false, embeddedTypes: async () => null }
+
 interface Asked {
   readonly columns: readonly Column[]
   readonly changes: JsonObject[]
@@ -81,7 +83,9 @@ export type Given = readonly [source: string, columns: JsonObject, isTombstone?:
 /** Runs a query over the sources that `declarations` creates, with the records in this order. */
 export async function askDeclared(declarations: string, query: string, records: readonly Given[]): Promise<Asked> {
   const all = await Promise.all(
-    parseScript(declarations).map((one) => declareSource(one as Create, one.text, null as unknown as RegistryClient)),
+    parseScript(declarations).map((one) =>
+      declareSource(one as Create, one.text, null as unknown as RegistryClient, NO_TOPICS),
+    ),
   )
   const sourceOf = (name: string): Source => all.find((one) => one.name === name.toUpperCase())!
   const rows = records.map(([name, columns, isTombstone], offset): Named => {

@@ -4,6 +4,7 @@
  */
 export type { DataType } from './data-type.ts'
 export { fromAvro } from './from-avro.ts'
+export { fromEmbeddedSchema } from './from-embedded-schema.ts'
 export { fromJsonSchema, requiredProperties } from './from-json-schema.ts'
 export { fromProtobuf } from './from-protobuf.ts'
 export { fromSchema } from './from-schema.ts'

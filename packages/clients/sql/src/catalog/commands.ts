@@ -19,7 +19,7 @@ import { tokenize } from '../language/tokens.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import { withQuota } from '../run/cpu-quota.ts'
 import { applicationIdOf, commitStart, type Environment } from '../run/environment.ts'
-import { resolveInputs } from '../run/inputs.ts'
+import { resolveInputs, warnIfAggregatesHistory } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
 import { copyReader } from '../run/masking.ts'
 import { withDefaultJoinMode } from '../run/upstream.ts'
@@ -31,6 +31,7 @@ import { checkProperties, integerProperty } from './properties.ts'
 import { checkUpgrade, upgradedSources } from './query-changes.ts'
 import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
 import { incompatibleSourceChange } from './source-changes.ts'
+import { describeTopicConfigs, topicInspector } from './topic-inspector.ts'
 
 export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | QueryAction }>
 
@@ -52,7 +53,7 @@ export async function prepareCommand(
   await check?.(command)
   if (command.type === 'create') {
     await ensureTopic(command.source, command.query, (statement as Create).properties, environment)
-    if (command.query === null) await warnIfStreamOfRows(command.source, environment)
+    if (command.query === null) await warnIfStreamOfRows(command.source, statement as Create, environment)
   }
   // Register the schemas as the author, because the account that runs the query may have more permissions.
   if (command.type === 'insert') await createWriter(command.query.sink, environment.registry)
@@ -128,7 +129,8 @@ export async function draftCommand(
   if (ifExists === 'skip' && existing !== undefined) return null
   const replaces = ifExists === 'replace'
   if (select === null) {
-    return createCommand(await declareSource(statement, text, environment.registry), null, replaces, catalog)
+    const source = await declareSource(statement, text, environment.registry, topicInspector(environment))
+    return createCommand(source, null, replaces, catalog)
   }
   const owner = replaces && existing !== undefined ? catalog.ownerOf(existing.name) : undefined
   if (owner !== undefined) {
@@ -220,6 +222,7 @@ async function planPersistent(
   const inputs = await resolveInputs(select, catalog, environment, (topics) =>
     copyReader(select, topics, environment, true),
   )
+  await warnIfAggregatesHistory(select, inputs.sources[0]!, environment)
   // A replacement can select the keys that its stores already hold, without reading their records again.
   if (previous !== undefined) {
     for (const source of inputs.sources) {
@@ -344,7 +347,10 @@ async function buildQuery(
 
 /** Covers the dialect, because without a server nothing else records it. */
 function deriveApplicationId({ statement, sources, sink, ownsSink, dialect = 1 }: QueryParts): string {
-  const declarations = [...sources, ...(ownsSink ? [] : [sink])].map((source) => source.statement)
+  const declarations = [...sources, ...(ownsSink ? [] : [sink])].map(
+    // Whether a table is captured decides the encoding of result keys, and an empty topic does not reveal it.
+    (source) => (source.isCaptured === true ? `${source.statement} captured` : source.statement),
+  )
   const version = dialect === 1 ? [] : [`dialect ${dialect}`]
   return applicationIdOf(sink.topic, checksum([statement, ...declarations, ...version].join('\n')))
 }
@@ -430,13 +436,12 @@ async function ensureTopic(
   await createWriter(source, registry)
 }
 
-async function warnIfStreamOfRows({ kind, topic }: Source, environment: Environment): Promise<void> {
-  if (kind !== 'stream') return
-  // Reading a topic does not require the permission to see its configs.
-  const configs = await describeTopicConfigs(topic, environment).catch(() => null)
-  if (configs?.['cleanup.policy'] !== 'compact') return
+/** Covers the tables that a declaration cannot recognize, such as one without rows. */
+async function warnIfStreamOfRows({ kind, topic }: Source, create: Create, environment: Environment): Promise<void> {
+  if (kind !== 'stream' || 'DEDUPLICATE' in create.properties) return
+  if (!(await topicInspector(environment).isCompacted(topic))) return
   environment.onProblem(
-    `topic ${topic} is compacted, so it probably holds a table. A stream counts a row again whenever it is updated or resent, as after a migration. For exact totals, declare a table`,
+    `topic ${topic} is compacted, so it probably holds a table. A stream counts a row again whenever it is updated or resent. For exact totals, declare a table, or add deduplicate = true`,
   )
 }
 
@@ -451,12 +456,4 @@ async function checkEarlierRows(
   const problem = `topic ${topic} already has records, which stay in the table unless this query replaces their keys`
   if (!isTopicNamed) throw new SqlError(`${problem}. Choose another name, or run \`ottla topic delete ${topic}\``)
   onProblem(problem)
-}
-
-export async function describeTopicConfigs(
-  topic: string,
-  { kafka }: Pick<Environment, 'kafka'>,
-): Promise<Record<string, string | null | undefined>> {
-  const [configs] = await kafka.admin().configs.describe({ type: 'topic', name: topic })
-  return Object.fromEntries(configs!.entries.map(({ name, value }) => [name, value]))
 }

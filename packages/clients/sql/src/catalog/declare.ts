@@ -6,29 +6,38 @@ import { type Create, declaredName } from '../language/syntax.ts'
 import type { QueryPlan } from '../plan/query.ts'
 import { isPseudoColumn } from '../plan/scope.ts'
 import { type SqlType, structOf, typeText, widestField } from '../types/type.ts'
-import { findCapturedTable, withCapturedPrecision } from './captured-table.ts'
+import { type CapturedTable, findCapturedTable, withCapturedPrecision } from './captured-table.ts'
 import {
   checkProperties,
   explicitTypeRequired,
   isInexact,
+  parseDeduplicate,
   parseEncoding,
   parseTimestampColumn,
   parseWindowType,
   resolveEncoding,
 } from './properties.ts'
 import { type Column, type Encoding, isTyped, keyColumns, type Source, valueColumns } from './source.ts'
+import type { EmbeddedTypes, TopicInspector } from './topic-inspector.ts'
 
 const HEADERS_TYPE = 'ARRAY<STRUCT<`KEY` STRING, `VALUE` BYTES>>'
 
 /** `create stream orders (...) with (...)`. Missing columns come from the registry. */
-export async function declareSource(create: Create, statement: string, registry: RegistryClient): Promise<Source> {
+export async function declareSource(
+  create: Create,
+  statement: string,
+  registry: RegistryClient,
+  topics: TopicInspector,
+): Promise<Source> {
   const { kind, properties, isReadOnly } = create
   checkProperties(properties, 'declaration')
   const topic = properties['KAFKA_TOPIC']
   if (topic === undefined) {
     throw new SqlError("KAFKA_TOPIC is required. Example: with (kafka_topic = 'orders', value_format = 'json')")
   }
-  const { columns, key, value } = await resolveColumns(create, topic, registry)
+  const isDeduplicated = parseDeduplicate(properties, kind)
+  if (kind === 'stream' && isDeduplicated === undefined) await refuseStreamOfRows(create, topic, registry, topics)
+  const { columns, key, value, declaredRecordTime } = await resolveColumns(create, topic, registry, topics)
   // A captured table can consist of its primary key alone.
   if (key.isRecord !== true && !columns.some(({ role }) => role === 'value')) {
     const reason =
@@ -51,21 +60,47 @@ export async function declareSource(create: Create, statement: string, registry:
     statement,
     ...(key.isRecord === true && {
       isCaptured: true,
-      declaredSchemaId: (await latestSchema(registry, `${topic}-value`, value))?.id,
+      ...(value.format === 'JSON'
+        ? { declaredRecordTime }
+        : { declaredSchemaId: (await latestSchema(registry, `${topic}-value`, value))?.id }),
     }),
+    ...(isDeduplicated === true && { isDeduplicated }),
   }
   return finalizeSource({ ...draft, window: parseWindowType(properties) }, create)
+}
+
+/** A connector resends rows after a crash or a migration, so the user must decide what a stream of them means. */
+async function refuseStreamOfRows(
+  { properties }: Create,
+  topic: string,
+  registry: RegistryClient,
+  topics: TopicInspector,
+): Promise<void> {
+  const { format } = parseEncoding(properties, 'VALUE', null)
+  if ((format !== 'JSON' && format !== 'AVRO') || !(await topics.isCompacted(topic))) return
+  // Streams often omit the key's format, which is that of the value in a captured table.
+  const registered = (role: string): Promise<SqlType | null> => inferType(registry, `${topic}-${role}`, { format })
+  const types =
+    format === 'JSON'
+      ? await topics.embeddedTypes(topic)
+      : { key: await registered('key'), value: await registered('value') }
+  if (types === null || findCapturedTable(types.key, types.value, []) === null) return
+  throw new SqlError(
+    `topic ${topic} holds a database table, whose rows recur after updates, migrations and connector restarts. Use CREATE TABLE to follow updates and deletes. For a stream, add deduplicate = true to read each row once, or deduplicate = false to read every record`,
+  )
 }
 
 async function resolveColumns(
   create: Create,
   topic: string,
   registry: RegistryClient,
-): Promise<Pick<Source, 'columns' | 'key' | 'value'>> {
+  topics: TopicInspector,
+): Promise<Pick<Source, 'columns' | 'key' | 'value' | 'declaredRecordTime'>> {
   const { kind, properties, columns: declared } = create
   const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
   const value = parseEncoding(properties, 'VALUE', null)
-  const mayBeCaptured = kind === 'table' && key.format in SCHEMA_TYPES && value.format in SCHEMA_TYPES
+  const readsRows = kind === 'table' || parseDeduplicate(properties, kind) === true
+  const mayBeCaptured = readsRows && key.format in SCHEMA_TYPES && value.format in SCHEMA_TYPES
   const isDeclared = (role: 'key' | 'value'): boolean => declared.some((column) => column.role === role)
   const registeredType = async (role: 'key' | 'value', encoding: Encoding): Promise<SqlType | null> => {
     const isPinned = encoding.schemaId !== undefined
@@ -80,11 +115,15 @@ async function resolveColumns(
     return type === null || isPinned ? type : upperCaseFields(type)
   }
   const types = { key: await registeredType('key', key), value: await registeredType('value', value) }
-  const captured = mayBeCaptured ? findCapturedTable(types.key, types.value, declared) : null
+  const embedded =
+    readsRows && key.format === 'JSON' && value.format === 'JSON' ? await topics.embeddedTypes(topic) : null
+  const captured = mayBeCaptured
+    ? findCapturedTable(types.key, types.value, declared)
+    : findEmbeddedTable(embedded, declared)
   const inferColumns = (role: 'key' | 'value', { format }: Encoding, isUnwrapped: boolean): Column[] => {
     const type = (captured ?? types)[role]
     if (type === null || isDeclared(role)) return []
-    if (isInexact(type, format)) {
+    if (format !== 'JSON' && isInexact(type, format)) {
       const name =
         type.kind === 'STRUCT' ? type.fields.find((field) => isInexact(field.type, format))!.name : `the ${role}`
       throw new SqlError(
@@ -99,13 +138,21 @@ async function resolveColumns(
   return {
     columns: [
       // Primary keys outgrow their types, and the key of a query's result cannot be widened afterwards.
-      ...(captured !== null && key.format === 'AVRO' ? keys.map(widestField) : keys),
+      ...(captured !== null && ['AVRO', 'JSON'].includes(key.format) ? keys.map(widestField) : keys),
       ...declared.map((column) => withCapturedPrecision(column, captured)),
       ...inferColumns('value', value, properties['WRAP_SINGLE_VALUE']?.toLowerCase() === 'false'),
     ],
     key: captured === null ? key : { ...key, isRecord: true },
     value: captured?.isEnvelope === true ? { ...value, isEnvelope: true } : value,
+    declaredRecordTime: embedded?.timestamp,
   }
+}
+
+function findEmbeddedTable(types: EmbeddedTypes | null, declared: readonly Column[]): CapturedTable | null {
+  if (!types?.key || !types.value) return null
+  // As in ksqlDB, the columns may describe the wrapper of `schema` and `payload`.
+  if (declared.some(({ name, type }) => name.toUpperCase() === 'PAYLOAD' && type.kind === 'STRUCT')) return null
+  return findCapturedTable(upperCaseFields(types.key), upperCaseFields(types.value), declared)
 }
 
 /** `create stream large as select ...`. `first` is the source of `from`. */

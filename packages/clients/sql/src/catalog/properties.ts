@@ -7,7 +7,7 @@ import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { datePattern } from '../functions/time-patterns.ts'
 import { Cursor } from '../language/cursor.ts'
 import { parseDuration } from '../language/durations.ts'
-import type { Properties } from '../language/syntax.ts'
+import type { Properties, SourceKind } from '../language/syntax.ts'
 import { findByName, isNested, type SqlType, typeText } from '../types/type.ts'
 import type { Column, Encoding, Format, Source } from './source.ts'
 
@@ -18,7 +18,7 @@ const COMMON_PROPERTIES =
   TIMESTAMP_FORMAT KEY_SCHEMA_ID VALUE_SCHEMA_ID KEY_PROTOBUF_NULLABLE_REPRESENTATION
   VALUE_PROTOBUF_NULLABLE_REPRESENTATION`.split(/\s+/)
 const ALLOWED_PROPERTIES = {
-  declaration: [...COMMON_PROPERTIES, 'WINDOW_TYPE', 'WINDOW_SIZE'],
+  declaration: [...COMMON_PROPERTIES, 'WINDOW_TYPE', 'WINDOW_SIZE', 'DEDUPLICATE'],
   query: COMMON_PROPERTIES,
   insert: ['QUERY_ID'],
 }
@@ -48,6 +48,13 @@ export function integerProperty(properties: Properties, name: string, min: numbe
     return text === undefined ? text : Number(text)
   }
   throw new SqlError(`${name} must be an integer of at least ${min}`)
+}
+
+export function parseDeduplicate(properties: Properties, kind: SourceKind): boolean | undefined {
+  const text = properties['DEDUPLICATE']?.toLowerCase()
+  if (text === undefined) return undefined
+  if (kind === 'stream' && (text === 'true' || text === 'false')) return text === 'true'
+  throw new SqlError('DEDUPLICATE must be true or false, and applies only to streams')
 }
 
 /** Parses the key or value format and its settings, defaulting to `inherited`. */

@@ -57,6 +57,7 @@ function traitsOf(source: Source): Trait[] {
     { name: 'the key format', text: encodingText(key) },
     { name: 'the value format', text: encodingText(valueEncoding) },
     { name: 'the window', text: window === null ? '' : `${window.type} (${window.sizeMs} ms)` },
+    { name: 'DEDUPLICATE', text: String(source.isDeduplicated === true) },
     { name: 'the timestamp column', text: timestamp?.column ?? '' },
     { name: 'the timestamp format', text: timestamp?.pattern ?? '' },
   ]

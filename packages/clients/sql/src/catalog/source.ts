@@ -52,6 +52,10 @@ export interface Source {
   readonly isCaptured?: boolean
   /** For a database table, the id of its latest value schema when it was declared. Higher ids stem from migrations. */
   readonly declaredSchemaId?: number | undefined
+  /** Replaces `declaredSchemaId` for embedded schemas: the timestamp of the record from which the columns stem. */
+  readonly declaredRecordTime?: number | undefined
+  /** True for a stream that contains only the first record of each key. */
+  readonly isDeduplicated?: boolean
   /** The `create` statement. Empty for an undeclared topic. */
   readonly statement: string
   /** Other topics with this name that its owner was not authorized to shadow. A server sets this for its clients. */

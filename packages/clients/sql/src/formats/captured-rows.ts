@@ -4,7 +4,7 @@ import type { Column, Source } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import { timeOf } from '../functions/time.ts'
 import { isStar, mentionsColumn, type Select } from '../language/syntax.ts'
-import type { JsonObject } from '../plan/row.ts'
+import { isObject, type JsonObject } from '../plan/row.ts'
 import type { RawRecord } from '../run/records.ts'
 import { coerce, losesDigits } from '../types/coerce.ts'
 import { findByName } from '../types/type.ts'
@@ -34,13 +34,27 @@ export function checkCapturedRow(
   return isMigrated(source, record) ? withoutChangedColumns(row, columns, source, select) : row
 }
 
+/** Throws BadRecord for a change event in which every column would be null, because its row is nested in `after`. */
+export function refuseChangeEvent(value: JsonObject, columns: readonly Column[]): void {
+  const event = isObject(value['payload']) ? value['payload'] : value
+  if (event['op'] === undefined || event['after'] === undefined || event['source'] === undefined) return
+  if (Object.keys(value).some((name) => findByName(columns, name))) return
+  throw new BadRecord(
+    'the value is a change event. Declare its row as `after struct<...>`, or flatten it with ExtractNewRecordState',
+  )
+}
+
 function isPlaceholder(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 1 && isPlaceholder(value[0])
   return value === PLACEHOLDER || (Buffer.isBuffer(value) && value.equals(PLACEHOLDER_BYTES))
 }
 
 /** Older rows may lack columns too, but the connector has sent them again since. */
-function isMigrated({ declaredSchemaId }: Source, { value, headers }: RawRecord): boolean {
+function isMigrated(
+  { declaredSchemaId, declaredRecordTime }: Source,
+  { value, headers, timestamp }: RawRecord,
+): boolean {
+  if (declaredRecordTime !== undefined) return timestamp > declaredRecordTime
   if (declaredSchemaId === undefined || value === null) return false
   const frame = detectSchema(value, headers[headerName('value')])?.frame
   return frame !== undefined && 'id' in frame.schema && frame.schema.id > declaredSchemaId

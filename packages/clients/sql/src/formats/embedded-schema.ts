@@ -7,14 +7,17 @@ import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
 import { type Field, findByName } from '../types/type.ts'
 
-/** Returns the payload of such a value, unless the columns describe the wrapper itself. Throws BadRecord. */
-export function withoutEmbeddedSchema(value: Value, columns: readonly Field[]): Value {
+/**
+ * Returns the payload of such a value, unless the columns describe the wrapper itself. `columns` is null for a
+ * captured table, where they never do. Throws BadRecord.
+ */
+export function withoutEmbeddedSchema(value: Value, columns: readonly Field[] | null): Value {
   if (!isObject(value)) return value
   const { schema, payload } = value
   if (!isObject(schema) || payload === undefined || Object.keys(value).length !== 2) return value
   const fields = isObject(payload) ? Object.keys(payload) : []
   const isRowField = (name: string): boolean =>
-    !['schema', 'payload'].includes(name) && findByName(columns, name) !== undefined
+    columns === null || (!['schema', 'payload'].includes(name) && findByName(columns, name) !== undefined)
   if (schema['type'] !== 'struct' || !fields.some(isRowField)) return value
   try {
     return decode(payload, schema)

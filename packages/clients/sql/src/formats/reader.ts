@@ -13,7 +13,7 @@ import { isObject, type JsonObject, objectOf, type Row, type Window } from '../p
 import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields, losesDigits, type Unwrap } from '../types/coerce.ts'
 import { findByName, isNested, typeText, widestField } from '../types/type.ts'
-import { checkCapturedRow } from './captured-rows.ts'
+import { checkCapturedRow, refuseChangeEvent } from './captured-rows.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
@@ -63,7 +63,8 @@ function completeRow(input: Input, value: Value): Awaitable<Row> {
     let row: Row = { id: record.key && record.key.toString('latin1'), value, time, partition, offset, key }
     if (source.kind === 'table' && source.timestamp !== null) row = { ...row, recordTime: record.timestamp }
     if (windowSuffixBytes(source) > 0) row = { ...row, window: readWindow(record.key!, source) }
-    return after(source.kind === 'table' ? withDecodedId(input, row) : row, (identified): Awaitable<Row> => {
+    const needsIdentity = source.kind === 'table' || source.isDeduplicated === true
+    return after(needsIdentity ? withDecodedId(input, row) : row, (identified): Awaitable<Row> => {
       if (!reader.needsHeadersOrSize) return identified
       return reader
         .maskedHeaders(record)
@@ -171,7 +172,8 @@ function readColumns(
     })
   }
   return after(reader.value(source.topic, bytes, headers, part, format), (decoded) => {
-    const value = isEnvelope === true ? rowOfEnvelope(decoded) : withoutEmbeddedSchema(decoded, columns)
+    const payload = withoutEmbeddedSchema(decoded, source.isCaptured === true ? null : columns)
+    const value = isEnvelope === true ? rowOfEnvelope(payload) : payload
     if (value === null || value === MASKED) return value && maskedRow()
     if (isUnwrapped === true) return all([part === 'key' ? bareKey(value, columns[0]!) : value])
     if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
@@ -179,6 +181,7 @@ function readColumns(
       throw new BadRecord(`the key has no field ${columns[0]!.name}`)
     }
     const isCapturedRow = part === 'value' && source.isCaptured === true
+    if (!isCapturedRow) refuseChangeEvent(value, columns)
     const row = isCapturedRow ? checkCapturedRow(value, columns, source, record, reader.select) : value
     return row && coerceFields(row, columns, '', unwrap)
   })

@@ -61,6 +61,11 @@ export function declaredTypeOf(root: SchemaRoot): SqlType {
   return withSqlErrors(() => sqlType(collapse(mapping.fromSchema(root, MAX_TYPES)), root.known.schemaType === 'JSON'))
 }
 
+/** The type that a declaration infers from the `schema` of Connect's JSON. Throws SqlError if it is too large. */
+export function embeddedTypeOf(schema: unknown): SqlType {
+  return withSqlErrors(() => sqlType(mapping.fromEmbeddedSchema(schema, MAX_TYPES)))
+}
+
 function collapse(type: mapping.DataType): mapping.DataType {
   if (type.kind === 'struct') {
     return { ...type, fields: type.fields.map((field) => ({ ...field, type: collapseChild(field.type) })) }

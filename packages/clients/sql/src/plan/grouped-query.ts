@@ -25,6 +25,7 @@ import { type Projection, planProjection } from './projection.ts'
 import type { Result, Rows, Window } from './row.ts'
 
 const STORE_OPTIONS = { store: RESULTS_STORE, miniBatch: { sizeOf } }
+const CENTURY_MS = 100 * 365 * 86_400_000
 
 export interface PlanOutput extends Omit<Projection<never>, 'row'> {
   readonly results: KStream<string, Result>
@@ -41,8 +42,13 @@ export function planAggregation(
   keys: readonly KeyPart[],
   context: Context,
 ): PlanOutput {
-  const { window, having, orderBy, emit } = select
-  if (window !== null && 'table' in relation) throw new SqlError('WINDOW requires a stream, not a table')
+  const { having, orderBy, emit } = select
+  const window = windowOf(select, context)
+  if (window !== null && 'table' in relation) {
+    throw new SqlError(
+      "WINDOW requires a stream, not a table. Group a table by an expression such as format_timestamp(created_at, 'yyyy-MM-dd')",
+    )
+  }
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
   const { resolver } = grouping
   const { row, ...columns } = planProjection(select.items, context, { resolver, keys, expand: rejectStar })
@@ -104,6 +110,15 @@ export function planAggregation(
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
   return { ...columns, results, stored, partitioner }
+}
+
+/**
+ * A snapshot delivers a table in the order of its keys, so any default grace period would discard rows as late.
+ * Deduplication already keeps state for every row, so these windows can afford to stay open.
+ */
+function windowOf({ window, emit }: Select, { scope }: Context): WindowClause | null {
+  if (window === null || window.hasGrace || window.retentionMs !== null || emit === 'final') return window
+  return scope.sources[0]!.isDeduplicated === true ? { ...window, graceMs: CENTURY_MS } : window
 }
 
 function groupStream(

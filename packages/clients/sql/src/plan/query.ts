@@ -17,6 +17,7 @@ import {
   reportFailure,
   withRowBudget,
 } from './context.ts'
+import { deduplicate } from './deduplication.ts'
 import { compileCondition, compileExpression, type Resolver } from './evaluate.ts'
 import { planExplode } from './explode.ts'
 import { hasAggregate } from './group.ts'
@@ -100,7 +101,11 @@ function contextFor(select: Select, options: PlanOptions): Context {
     builder,
     scope,
     resolver,
-    read: (sourceIndex) => read(builder, sourceIndex),
+    read: (sourceIndex) => {
+      const rows = read(builder, sourceIndex)
+      const { kind, isDeduplicated } = sources[sourceIndex]!
+      return kind === 'stream' && isDeduplicated === true ? deduplicate(rows, `seen-keys-${sourceIndex}`) : rows
+    },
     onProblem,
     onSteps,
     onAggregate: options.onAggregate,

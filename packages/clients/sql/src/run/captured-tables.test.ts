@@ -106,14 +106,54 @@ it('refuses to build a table on top of the rows of a dropped query', async () =>
   await expect(script.run(`drop table large; ${create(2)}`)).rejects.toThrow('already has records')
 })
 
-it('warns that a stream over a compacted topic repeats rows', async () => {
-  const { kafka, script, table } = await setUp()
-  await kafka.admin().topics.create({ name: 'orders', configs: { 'cleanup.policy': 'compact' } })
-  for (const topic of ['items', 'orders']) {
-    await table(topic, { id: 'int' }, { n: 'int' })({ id: 1 }, { n: 1 })
-    await script.run(declare(topic).replace('table', 'stream'))
+async function setUpOrders() {
+  const context = await setUp()
+  await context.kafka.admin().topics.create({ name: 'orders', configs: { 'cleanup.policy': 'compact' } })
+  const write = context.table('orders', { id: 'long' }, { shop: 'int', placed: 'long' })
+  // A snapshot follows the primary key, which need not be the order of time.
+  const snapshot = async (): Promise<void> => {
+    for (const [id, day] of [400, 400, 400, 1].entries()) await write({ id }, { shop: 7, placed: day * 86_400_000 })
   }
+  await snapshot()
+  return { ...context, write, snapshot }
+}
+
+it.for(['format', 'value_format'])('refuses a stream that would repeat rows unnoticed, given its %s', async (name) => {
+  const { script, select, snapshot } = await setUpOrders()
+  const stream = `create stream orders with (kafka_topic = 'orders', ${name} = 'avro'`
+  await expect(script.run(`${stream})`)).rejects.toThrow('deduplicate = true')
+  await snapshot()
+  expect(await select(`${stream}, deduplicate = false); select count(*) from orders`)).toEqual(['[8]'])
+  await script.run('drop stream orders')
+  expect(await select(`${stream}, deduplicate = true); select count(*) from orders`)).toEqual(['[4]'])
+})
+
+it('counts each row of a deduplicated stream once, in its own window', async () => {
+  const { script, select, write, snapshot } = await setUpOrders()
+  await select(`create stream orders with (kafka_topic = 'orders', format = 'avro', timestamp = 'placed', deduplicate = true);
+    create table daily with (retention_ms = -1) as select shop, count(*) as n from orders window tumbling (size 1 day) group by shop;
+    select * from daily`)
+  // A connector that crashes during its first snapshot deletes the rows that it has sent, and starts over.
+  await write({ id: 0 }, null)
+  await snapshot()
+  await write({ id: 9 }, { shop: 7, placed: 86_400_000 })
+  expect(await select('select windowstart / 86400000, n from daily')).toEqual(['[1,2]', '[400,3]'])
+  expect(script.problems).toEqual([])
+})
+
+it('warns that a stream over an empty, compacted topic may repeat rows', async () => {
+  const { kafka, script } = await setUp()
+  await kafka.admin().topics.create({ name: 'orders', configs: { 'cleanup.policy': 'compact' } })
+  for (const topic of ['items', 'orders']) await script.run(declare(topic, '(n int)').replace('table', 'stream'))
   expect(script.problems).toEqual([expect.stringContaining('topic orders is compacted')])
+})
+
+it('warns when a query aggregates every record of an undeclared, compacted topic', async () => {
+  const { script, select } = await setUpOrders()
+  await select('select count(*) from table orders; select * from orders')
+  expect(script.problems).toEqual([])
+  await select('select count(*) from orders')
+  expect(script.problems).toEqual([expect.stringContaining('from table orders')])
 })
 
 it('omits rows that are marked as deleted, unless the query names the marker', async () => {
@@ -272,4 +312,44 @@ it('reads JSON with embedded schemas, and reports a value that its column rounds
   await script.run(declare('items', '(id int primary key, price decimal(4, 1))').replace('avro', 'json'))
   expect(await select('select * from items')).toEqual(['[1,1.2]'])
   expect(script.problems).toEqual([expect.stringContaining('PRICE has more fractional digits')])
+})
+
+it.for(['rows', 'envelopes'])('recognizes a table that is captured as JSON %s', async (shape) => {
+  const { kafka, script, select } = await setUp()
+  const struct = (fields: readonly object[], field?: string): object => ({ type: 'struct', fields, field })
+  const id = { field: 'id', type: 'int64' }
+  const decimal = { type: 'bytes', name: 'org.apache.kafka.connect.data.Decimal', parameters: { scale: '2' } }
+  const write = async (topic: string, key: number, column: string, timestamp: number): Promise<void> => {
+    const fields = [id, { ...decimal, field: column }]
+    const row = { id: key, [column]: 'ew==' }
+    const parts = [struct(fields, 'before'), struct(fields, 'after'), struct([], 'source')]
+    const envelope = {
+      schema: struct([...parts, { field: 'op', type: 'string' }]),
+      payload: { before: null, after: row, source: {}, op: 'c' },
+    }
+    await kafka.producer().send(topic, {
+      key: JSON.stringify({ schema: struct([id]), payload: { id: key } }),
+      value: JSON.stringify(shape === 'rows' ? { schema: struct(fields), payload: row } : envelope),
+      timestamp,
+    })
+  }
+  const now = Date.now()
+  for (const key of [1, 2]) await write('items', key, 'price', now)
+  await write('lines', 2, 'price', now)
+  await script.run((declare('items') + declare('lines')).replaceAll('avro', 'json'))
+  const join = 'select b.id, a.price from items a left join lines b on a.id = b.id'
+  expect(await select(join)).toEqual(['[2,1.23]', '[null,1.23]'])
+  await write('items', 1, 'cost', now + 1)
+  await expect(select(join)).rejects.toThrow('a migration has renamed or dropped column PRICE')
+})
+
+it('reports a change event that is declared as a flat row, instead of reading nulls', async () => {
+  const { kafka, script, select } = await setUp()
+  const event = { before: null, after: { id: 1, n: 2 }, source: {}, op: 'c' }
+  for (const value of [event, { schema: { type: 'struct' }, payload: event }]) {
+    await kafka.producer().send('items', { key: '{"id":1}', value: JSON.stringify(value) })
+  }
+  await script.run(declare('items', '(id int primary key, n int)').replace('avro', 'json'))
+  expect(await select('select * from items')).toEqual([])
+  expect(script.problems).toContainEqual(expect.stringContaining('is a change event'))
 })

@@ -3,8 +3,10 @@ import { after, RECORD_OVERHEAD_BYTES, sizeOfRecords } from '@ottla/base'
 import { type ConsumerRecord, readRanges } from '@ottla/client'
 import type { Catalog } from '../catalog/catalog.ts'
 import { ambiguousName, type Column, isTyped, type Source, undeclaredSource } from '../catalog/source.ts'
+import { topicInspector } from '../catalog/topic-inspector.ts'
 import { NotInSampleError, withSourceLocation } from '../errors.ts'
 import { isStar, type Select, type Value } from '../language/syntax.ts'
+import { hasGroups } from '../plan/query.ts'
 import { isObject } from '../plan/row.ts'
 import { refineType, TypeInference } from '../types/infer.ts'
 import { ANY, type SqlType } from '../types/type.ts'
@@ -58,6 +60,16 @@ export async function resolveInputs(
     inputs.bounds.push(bounds)
   }
   return inputs
+}
+
+/** An undeclared topic is read as a stream, which is rarely meant if it is compacted. */
+export async function warnIfAggregatesHistory(select: Select, source: Source, environment: Environment): Promise<void> {
+  const { kind, topic, statement } = source
+  if (kind !== 'stream' || statement !== '' || !hasGroups(select)) return
+  if (!(await topicInspector(environment).isCompacted(topic))) return
+  environment.onProblem(
+    `topic ${topic} is compacted, and this query also counts the earlier versions of its rows. For the current rows, write: from table ${topic}`,
+  )
 }
 
 /** Calls `plan`, and samples older records while it misses a column. Updates `inputs.sources` in place. */

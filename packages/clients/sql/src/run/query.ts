@@ -19,7 +19,7 @@ import {
   usesEventTime,
 } from './event-time.ts'
 import { fetchHistoryRanges } from './history.ts'
-import { type Inputs, planWithRareColumns, resolveInputs } from './inputs.ts'
+import { type Inputs, planWithRareColumns, resolveInputs, warnIfAggregatesHistory } from './inputs.ts'
 import { LocalTopology, localRows } from './local-topology.ts'
 import { queryReader } from './masking.ts'
 import { PartitionTimes } from './partition-times.ts'
@@ -150,6 +150,7 @@ export class Query implements ResultMetadata {
     const query = new Query(plan, inputs, environment, { ends, isLog: emitsChangelog, onMemory, work })
     if (!isTemporal || inputs.sources[0]!.kind === 'table') query.#trackMovedKeys()
     await query.#checkWriters(catalog)
+    await warnIfAggregatesHistory(select, inputs.sources[0]!, environment)
     if (isTemporal) await reportUnstableHistories(inputs.sources, catalog, environment)
     return query
   }

@@ -1,5 +1,5 @@
 import { KafkaError } from '@ottla/client'
-import { describeTopicConfigs } from '../catalog/commands.ts'
+import { describeTopicConfigs } from '../catalog/topic-inspector.ts'
 import type { Environment } from './environment.ts'
 
 /**

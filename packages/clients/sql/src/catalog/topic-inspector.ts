@@ -1,0 +1,90 @@
+/** What a topic reveals about its records before a query reads them. */
+import { type ConsumerRecord, KafkaError, readRanges } from '@ottla/client'
+import { embeddedTypeOf } from '../formats/schema-types.ts'
+import type { Environment } from '../run/environment.ts'
+import { fetchBounds } from '../run/history.ts'
+import type { SqlType } from '../types/type.ts'
+
+/** Offsets per partition. The deeper samples are needed only after a bulk deletion. */
+const SAMPLE_DEPTHS = [10, 1000, 100_000]
+const MAX_SCHEMA_BYTES = 1024 * 1024
+/** JsonConverter writes the schema first and without spaces, so a large payload need not be parsed. */
+const SCHEMA_PREFIX = '{"schema":'
+
+export interface EmbeddedTypes {
+  readonly key: SqlType | null
+  readonly value: SqlType | null
+  readonly timestamp: number
+}
+
+/** A topic that is missing, or that the user may not inspect, reveals nothing. */
+export interface TopicInspector {
+  isCompacted(topic: string): Promise<boolean>
+  /** The types of the newest row, if it is Connect's JSON with embedded schemas. */
+  embeddedTypes(topic: string): Promise<EmbeddedTypes | null>
+}
+
+export function topicInspector(environment: Environment): TopicInspector {
+  return {
+    async isCompacted(topic) {
+      const { kafka, runner = kafka } = environment
+      const configs = await describeTopicConfigs(topic, { kafka: runner }).catch(ignoreInaccessible)
+      return configs?.['cleanup.policy'] === 'compact'
+    },
+    async embeddedTypes(topic) {
+      const row = await newestRow(topic, environment).catch(ignoreInaccessible)
+      return row && { key: typeOf(row.key), value: typeOf(row.value), timestamp: row.timestamp }
+    },
+  }
+}
+
+export async function describeTopicConfigs(
+  topic: string,
+  { kafka }: Pick<Environment, 'kafka'>,
+): Promise<Record<string, string | null | undefined>> {
+  const [configs] = await kafka.admin().configs.describe({ type: 'topic', name: topic })
+  return Object.fromEntries(configs!.entries.map(({ name, value }) => [name, value]))
+}
+
+async function newestRow(topic: string, { kafka, responseBudget = null }: Environment): Promise<ConsumerRecord | null> {
+  // The client would wait for a missing topic to appear.
+  if (!(await kafka.admin().topics.list()).some(({ name }) => name === topic)) return null
+  const { starts, ends } = await fetchBounds(kafka, topic)
+  let newest: ConsumerRecord | null = null
+  const keepNewest = async (records: readonly ConsumerRecord[]): Promise<null> => {
+    for (const record of records) {
+      if (record.value !== null && record.timestamp >= (newest?.timestamp ?? -1)) newest = record
+    }
+    return null
+  }
+  for (const depth of SAMPLE_DEPTHS) {
+    const ranges = ends
+      .map(({ partition, offset }, index) => ({
+        topic,
+        partition,
+        from: Math.max(starts[index]!.offset, offset - depth),
+        to: offset,
+      }))
+      .filter(({ from, to }) => from < to)
+    if (newest !== null || ranges.length === 0) break
+    await readRanges(kafka, ranges, keepNewest, { responseBudget })
+  }
+  return newest
+}
+
+function typeOf(bytes: Buffer | null): SqlType | null {
+  if (bytes?.toString('latin1', 0, SCHEMA_PREFIX.length) !== SCHEMA_PREFIX) return null
+  const schemaEnd = bytes.subarray(0, MAX_SCHEMA_BYTES).indexOf(',"payload":')
+  try {
+    return embeddedTypeOf(JSON.parse(bytes.toString('utf8', SCHEMA_PREFIX.length, schemaEnd)))
+  } catch (error) {
+    if (error instanceof SyntaxError) return null
+    throw error
+  }
+}
+
+function ignoreInaccessible(error: unknown): null {
+  const codes = ['UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_TOPIC_EXCEPTION', 'TOPIC_AUTHORIZATION_FAILED']
+  if (error instanceof KafkaError && codes.includes(error.code)) return null
+  throw error
+}
