@@ -33,13 +33,25 @@ export async function checkTableCopies(plans: readonly Plan[], options: WorkerOp
   }
 }
 
+/** Throws a CliError if a generated name belongs to a sink that writes something that the plan does not. */
+export async function refuseReplacedSink({ name, config }: Plan, options: WorkerOptions): Promise<void> {
+  const all = await callWorker(options, 'configs', 'GET', '/connectors?expand=info')
+  if (!Object.hasOwn(all, name)) return
+  const previous = all[name]!.info.config
+  const planned = config['topics']?.split(',') ?? []
+  const keepsTopics = previous['topics']?.split(',').every((topic) => planned.includes(topic)) === true
+  if (!keepsTopics || targetOf(previous) !== targetOf(config)) throw nameInUse(name, options)
+}
+
+function nameInUse(name: string, options: WorkerOptions): CliError {
+  return new CliError(
+    `connector ${name} already exists with another topic or target. Add --name to create a second connector, or run \`${connectCommandLine(options, `delete ${name}`)}\` to replace it`,
+  )
+}
+
 function checkReplacement(name: string, previous: Config, config: Config, options: WorkerOptions): void {
   const deletion = `\`${connectCommandLine(options, `delete ${name}`)}\``
-  if (previous['topics'] !== config['topics'] || targetOf(previous) !== targetOf(config)) {
-    throw new CliError(
-      `connector ${name} already exists with another topic or target. Add --name to create a second connector, or run ${deletion} to replace it`,
-    )
-  }
+  if (previous['topics'] !== config['topics'] || targetOf(previous) !== targetOf(config)) throw nameInUse(name, options)
   const [oldId, newId] = [previous['ottla.topic.id'], config['ottla.topic.id']]
   if (oldId && newId && oldId !== newId) {
     throw new CliError(
@@ -48,8 +60,13 @@ function checkReplacement(name: string, previous: Config, config: Config, option
   }
 }
 
-/** Identifies a sink's target, without credentials. Names are folded, because most targets ignore their case. */
+/**
+ * Identifies a sink's target, without a database's credentials.
+ * Names are folded, because most targets ignore their case.
+ */
 function targetOf(config: Config): string {
+  const location = config['file'] ?? config['http.url']
+  if (location !== undefined) return location
   const topic = config['topics'] ?? ''
   const url = config['ottla.target.address'] ?? config['connection.url'] ?? config['iceberg.catalog.uri'] ?? ''
   const address = url.replace(/\?.*/, '').replace(/\/\/.*@/, '//')

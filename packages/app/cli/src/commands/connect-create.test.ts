@@ -113,3 +113,16 @@ it('reports an invalid Iceberg catalog URL, and ignores the previous failure', a
     out: expect.stringMatching(/warning: this machine cannot reach .*ECONNREFUSED/) as unknown,
   })
 })
+
+it('refuses to replace a sink that has the same generated name but another target', async () => {
+  const { kafka } = await start()
+  await kafka.producer().send('orders', { value: '{"id":1}' })
+  const server = createServer((_, response) => response.end())
+  await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
+  onTestFinished(() => void server.close())
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const create = (path: string) => run('connect', 'create', address + path, '--topics', 'orders')
+  expect((await create('/billing')).code).toBe(0)
+  expect((await create('/billing')).code).toBe(0)
+  expect((await create('/shipping')).err).toContain('already exists with another topic or target')
+})

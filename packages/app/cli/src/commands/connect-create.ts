@@ -14,7 +14,7 @@ import { addWorkerOptions, callWorker, connectCommandLine, type WorkerOptions } 
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 import { refuseReplacedSource } from '../client/replaced-source.ts'
-import { checkTableCopies, isTableCopy, startTableCopy } from '../client/table-copies.ts'
+import { checkTableCopies, isTableCopy, refuseReplacedSink, startTableCopy } from '../client/table-copies.ts'
 
 interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
   readonly file?: string
@@ -120,8 +120,11 @@ async function createFromAddress(address: string, settings: Settings, options: C
     print(formatJson(plans))
     return
   }
-  if (options.name === undefined && options.topics.length === 0) {
-    for (const plan of plans) await refuseReplacedSource(plan, options)
+  const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
+  for (const [index, plan] of options.name === undefined ? plans.entries() : []) {
+    if (options.topics.length === 0) await refuseReplacedSource(plan, options)
+    // Repeating the command is how a user corrects the address of a failed sink.
+    else if (!before[index]!.some(hasFailed)) await refuseReplacedSink(plan, options)
   }
   await checkTableCopies(plans, options)
   for (const plan of plans) print(describePlan(plan))
@@ -135,7 +138,6 @@ async function createFromAddress(address: string, settings: Settings, options: C
     }
     await (await import('../client/captured-subjects.ts')).allowMigrations(topics, options)
   }
-  const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
   for (const plan of plans) await applyPlan(plan, options)
   for (const [index, { name }] of plans.entries()) await waitUntilRunning(name, before[index]!.find(hasFailed), options)
   print(helpWithInvokedCommand(nextSteps(plans, options)))
