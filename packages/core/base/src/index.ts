@@ -64,6 +64,7 @@ export {
 export { LinkedList, type ListNode } from './linked-list.ts'
 export { LogLevels } from './log-levels.ts'
 export { compareLogs, describeLogMismatch, type LogIdentity, type LogPosition } from './log-position.ts'
+export { LogSummarizer } from './log-summarizer.ts'
 export { type Logger, type LogLevel, silentLogger } from './logger.ts'
 export { LoginThrottle, THROTTLED } from './login-throttle.ts'
 export { LoopBudget } from './loop-budget.ts'

@@ -43,6 +43,11 @@ export class LruCache<K extends {}, V> {
     return value
   }
 
+  /** Does not count as a use of the entries. */
+  values(): Iterable<V> {
+    return this.#entries?.values() ?? []
+  }
+
   delete(key: K): void {
     this.#entries?.delete(key)
   }

@@ -1,7 +1,7 @@
 /** The connection of one device, from CONNECT to its end. */
 
 import { randomUUID } from 'node:crypto'
-import { type Clock, drained, type Meter, Mutex } from '@ottla/base'
+import { type Clock, drained, type LogSummarizer, type Meter, Mutex } from '@ottla/base'
 import type { ProducerRecord } from '@ottla/client'
 import type { Authenticator } from '@ottla/http/auth'
 import type { Caller } from '@ottla/service-kit'
@@ -13,7 +13,6 @@ import { MqttError, ReasonCode, toMqttError } from './errors.ts'
 import { ConnectionClosedError, type PacketStream } from './packet-stream.ts'
 import { type Message, recordOf } from './record.ts'
 import type { Routes } from './routes.ts'
-import type { ThrottledWarnings } from './warnings.ts'
 
 /** Covers the TLS handshake and CONNECT. */
 const CONNECT_TIMEOUT_MS = 10_000
@@ -43,7 +42,7 @@ export interface DeviceHost {
   readonly written: Meter
   readonly routes: Routes
   readonly maxPacketBytes: number
-  readonly warnings: ThrottledWarnings
+  readonly warnings: LogSummarizer
   /** Closes the user's older connection with this client id, and returns the user's limits. Throws MqttError. */
   readonly enter: (device: DeviceConnection, caller: Caller, clientId: string) => ByteLimits
 }
@@ -268,7 +267,7 @@ export class DeviceConnection {
   #log(message: string, refusal: MqttError | null): void {
     const details = { clientId: this.#clientId.slice(0, MAX_REASON_LENGTH), reason: refusal?.message }
     if (refusal !== null && this.#caller !== null) {
-      this.#host.warnings.log(this.#caller.logger, message, details)
+      this.#host.warnings.wrap(this.#caller.logger).log('warn', message, details)
     }
   }
 

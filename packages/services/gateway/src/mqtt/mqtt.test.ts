@@ -1,17 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { type Logger, silentLogger } from '@ottla/base'
 import { type ConsumerRecord, Kafka } from '@ottla/client'
 import { startGateway } from '@ottla/host'
-import { SimClock } from '@ottla/io-sim'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { generate, type IConnectPacket, type IPublishPacket, type Packet, parser } from 'mqtt-packet'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ByteSemaphore } from './byte-semaphore.ts'
 import { Routes } from './routes.ts'
 import type { MqttOptions } from './server.ts'
-import { ThrottledWarnings } from './warnings.ts'
 
 const WAIT = { timeout: 60_000, interval: 5 }
 const SECURED = {
@@ -330,15 +327,6 @@ it('one user cannot take all connections', async () => {
   for (const clientId of ['a', 'b']) expect(await enter('alice', clientId)).toMatchObject({ reasonCode: 0 })
   expect(await enter('alice', 'c')).not.toMatchObject({ reasonCode: 0 })
   expect(await enter('bob', 'a')).toMatchObject({ reasonCode: 0 })
-})
-
-it('logs a limited number of warnings, and counts the others', async () => {
-  const clock = new SimClock({ barrier: () => Promise.resolve() })
-  const [warnings, log] = [new ThrottledWarnings(clock), vi.fn<Logger['log']>()]
-  for (let n = 0; n < 100; n++) warnings.log({ ...silentLogger, log }, 'refused', {})
-  await clock.runFor(60_000)
-  warnings.log({ ...silentLogger, log }, 'refused', {})
-  expect([log.mock.calls.length, log.mock.lastCall]).toEqual([61, ['warn', 'refused', { warningsLeftOut: 40 }]])
 })
 
 it('routes nothing to a control topic', async () => {

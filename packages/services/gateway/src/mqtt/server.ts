@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
-import { ByAddress, formatAddress } from '@ottla/base'
+import { ByAddress, formatAddress, LogSummarizer } from '@ottla/base'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { ByteSemaphore } from './byte-semaphore.ts'
@@ -10,7 +10,6 @@ import { type ByteLimits, DeviceConnection, type DeviceHost } from './device.ts'
 import { MqttError, ReasonCode } from './errors.ts'
 import { PacketStream } from './packet-stream.ts'
 import { Routes } from './routes.ts'
-import { ThrottledWarnings } from './warnings.ts'
 
 const MIB = 1024 * 1024
 /** Limits on unacknowledged bytes, in total and per user. Incomplete packets have separate, equal limits. */
@@ -70,7 +69,7 @@ export class MqttServer {
       ...gateway,
       routes: new Routes(routes),
       maxPacketBytes,
-      warnings: new ThrottledWarnings(gateway.clock),
+      warnings: new LogSummarizer(gateway.clock, ['clientId', 'reason']),
     }
     this.#tls = tls === undefined ? null : createSecureContext(tls)
     this.#maxConnections = maxConnections
@@ -98,6 +97,7 @@ export class MqttServer {
     for (const device of this.#devices) device.end(new MqttError(ReasonCode.stopping, 'This gateway is shutting down'))
     for (const socket of this.#sockets.keys()) socket.destroy()
     await closed
+    this.#host.warnings.flush()
   }
 
   #accept(plain: Socket): void {
