@@ -1,5 +1,5 @@
 /** Runs the controller of a node. It is active while this node leads the quorum. Each term gets a new shard. */
-import type { Clock, Logger, Random } from '@ottla/base'
+import { type Clock, type Logger, LogSummarizer, type Random } from '@ottla/base'
 import { ErrorCode, type MetadataRecord } from '@ottla/protocol'
 import { AppendError, type ReplicatedLog, Runtime } from '@ottla/state-machine'
 import { Controller } from './controller.ts'
@@ -19,11 +19,13 @@ type ControllerRuntime = Runtime<MetadataRecord, ControllerShard>
 
 export class ControllerTerms {
   readonly #options: ControllerTermsOptions
+  readonly #summarizer: LogSummarizer
   #active: { readonly controller: Controller; readonly runtime: ControllerRuntime } | null = null
   #activation: Promise<void> = Promise.resolve()
 
   constructor(options: ControllerTermsOptions) {
     this.#options = options
+    this.#summarizer = new LogSummarizer(options.clock, ['topic', 'reason', 'added', 'removed'])
   }
 
   /**
@@ -42,12 +44,13 @@ export class ControllerTerms {
   lead(term: ReplicatedLog<MetadataRecord>): void {
     const { options, clock, random, logger, onFailure, voters } = this.#options
     this.close()
+    const host = { voters, logger: this.#summarizer.wrap(logger), nextOffset: () => term.endOffset }
     const runtime: ControllerRuntime = new Runtime({
       log: term,
       clock,
       logger,
       errorCodes: { loading: ErrorCode.NOT_CONTROLLER, closed: ErrorCode.NOT_CONTROLLER },
-      makeShard: (timers) => new ControllerShard(options, { timers, voters, nextOffset: () => term.endOffset }, random),
+      makeShard: (timers) => new ControllerShard(options, { ...host, timers }, random),
       onFatal: (error) => onFailure(term, error),
     })
     const controller = new Controller(runtime.shard, {
@@ -69,6 +72,7 @@ export class ControllerTerms {
   /** Waiting requests get the error NOT_CONTROLLER. Idempotent. */
   close(): void {
     this.#active?.runtime.close(new AppendError(ErrorCode.NOT_CONTROLLER, 'the controller is shutting down'))
+    this.#summarizer.flush()
   }
 }
 

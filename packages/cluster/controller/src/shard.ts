@@ -1,4 +1,4 @@
-import type { Random, Timeline } from '@ottla/base'
+import { type Logger, type Random, type Timeline } from '@ottla/base'
 import type { RequestContext } from '@ottla/dispatch'
 import { ConfigResourceType, versionedRecord } from '@ottla/metadata'
 import {
@@ -64,6 +64,7 @@ import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
 import { AclControl } from './acls/acl-control.ts'
 import { activationRecords } from './bootstrap.ts'
 import { BrokerControl, type VoterStatus } from './brokers.ts'
+import { type Cause, describeChanges, heartbeatCause } from './change-log.ts'
 import { alterClientQuotas } from './client-quotas.ts'
 import { alterConfigs, incrementalAlterConfigs } from './config-requests.ts'
 import { ConfigControl } from './configs.ts'
@@ -86,6 +87,8 @@ type ControllerResult<T> = Decision<MetadataRecord, T>
 
 export interface ControllerHost {
   readonly timers: ShardTimers<MetadataRecord>
+  /** Receives a line for each change of a broker or partition, so it should summarize. */
+  readonly logger?: Logger
   /** The offset of the first record of the current operation. */
   nextOffset(): number
   /** The voters as the quorum leader sees them. Absent if the log is not replicated. */
@@ -253,7 +256,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
 
   electLeaders(request: ElectLeadersRequest): ControllerResult<ElectLeadersResponse> {
     const { records, response } = this.#elections.electLeaders(request)
-    return { records, reply: response }
+    return this.#logged(records, response, { reason: 'an administrator requested an election' })
   }
 
   updateFeatures(updates: readonly FeatureUpdate[], validateOnly: boolean): ControllerResult<void> {
@@ -263,14 +266,14 @@ export class ControllerShard implements Shard<MetadataRecord> {
 
   alterPartition(request: AlterPartitionRequest, apiVersion: number): ControllerResult<AlterPartitionResponse> {
     const { records, response } = this.#elections.alterPartition(request, apiVersion)
-    return { records, reply: response }
+    return this.#logged(records, response, { reason: `requested by the leader, broker ${request.brokerId}` })
   }
 
   alterPartitionReassignments(
     request: AlterPartitionReassignmentsRequest,
   ): ControllerResult<AlterPartitionReassignmentsResponse> {
     const { records, response } = this.#reassignments.alter(request)
-    return { records, reply: response }
+    return this.#logged(records, response, { reason: 'a reassignment was requested' })
   }
 
   listPartitionReassignments(
@@ -281,13 +284,17 @@ export class ControllerShard implements Shard<MetadataRecord> {
 
   assignReplicasToDirs(request: AssignReplicasToDirsRequest): ControllerResult<AssignReplicasToDirsResponse> {
     const { records, response } = this.#directories.assign(request)
-    return { records, reply: response }
+    return this.#logged(records, response, {
+      reason: `broker ${request.brokerId} reported a lost, slow or recovered replica; see its log`,
+    })
   }
 
   registerBroker(request: BrokerRegistrationRequest): ControllerResult<BrokerRegistrationResponse> {
     const { records, brokerEpoch } = this.#brokers.register(request, this.#host.nextOffset())
     this.#extendSession(request.brokerId, brokerEpoch)
-    return { records, reply: createBrokerRegistrationResponse({ brokerEpoch }) }
+    return this.#logged(records, createBrokerRegistrationResponse({ brokerEpoch }), {
+      reason: `broker ${request.brokerId} restarted`,
+    })
   }
 
   brokerHeartbeat(request: BrokerHeartbeatRequest): ControllerResult<BrokerHeartbeatResponse> {
@@ -295,17 +302,20 @@ export class ControllerShard implements Shard<MetadataRecord> {
     const { records, isCaughtUp, isFenced, shouldShutDown } = decided
     this.#extendSession(request.brokerId)
     const reply = createBrokerHeartbeatResponse({ isCaughtUp, isFenced, shouldShutDown })
-    return { records, reply }
+    return this.#logged(records, reply, heartbeatCause(this.state, request))
   }
 
   unregisterBroker(request: UnregisterBrokerRequest): ControllerResult<UnregisterBrokerResponse> {
     const records = [...this.#brokers.unregister(request.brokerId), ...this.configs.uncordon(request.brokerId)]
-    return { records, reply: createUnregisterBrokerResponse() }
+    return this.#logged(records, createUnregisterBrokerResponse(), {
+      reason: `broker ${request.brokerId} was unregistered`,
+    })
   }
 
   /** Moves the leaderships of a broker whose process has died, without waiting for its session to expire. */
   fenceDeadBroker(brokerId: number, epoch: number): ControllerResult<void> {
-    return { records: this.#brokers.fenceDead(brokerId, epoch), reply: undefined }
+    const reason = `broker ${brokerId} closed its connections and refuses new ones`
+    return this.#logged(this.#brokers.fenceDead(brokerId, epoch), undefined, { reason, isFailure: true })
   }
 
   registerController(request: ControllerRegistrationRequest): ControllerResult<ControllerRegistrationResponse> {
@@ -333,10 +343,22 @@ export class ControllerShard implements Shard<MetadataRecord> {
   }
 
   #extendSession(brokerId: number, epoch = this.state.brokers.get(brokerId)?.epoch ?? -1): void {
-    this.#host.timers.schedule(sessionKey(brokerId), this.#options.sessionTimeoutMs, () => ({
-      records: this.#brokers.expire(brokerId, epoch),
-      reply: undefined,
-    }))
+    const { sessionTimeoutMs } = this.#options
+    this.#host.timers.schedule(sessionKey(brokerId), sessionTimeoutMs, () => {
+      const reason = `broker ${brokerId} sent no heartbeat for ${sessionTimeoutMs} ms`
+      return this.#logged(this.#brokers.expire(brokerId, epoch), undefined, { reason, isFailure: true })
+    })
+  }
+
+  /** Returns a decision that logs its changes to brokers and partitions once they are committed. */
+  #logged<T>(records: readonly MetadataRecord[], reply: T, cause: Cause): ControllerResult<T> {
+    const { logger } = this.#host
+    if (logger === undefined || records.length === 0) return { records, reply }
+    const lines = describeChanges(this.state, records, cause)
+    const onCommitted = (): void => {
+      for (const [level, message, fields] of lines) logger.log(level, message, fields)
+    }
+    return { records, reply, onCommitted }
   }
 
   #scheduleTokenCheck(): void {
@@ -355,7 +377,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     this.#host.timers.schedule('balance', delayMs, () => {
       const records = this.#elections.balanceLeaders()
       this.#scheduleBalance(records.length === MAX_BALANCED_PARTITIONS ? 0 : leaderBalanceIntervalMs)
-      return { records, reply: undefined }
+      return this.#logged(records, undefined, { reason: 'automatic preferred leader election' })
     })
   }
 
@@ -363,7 +385,9 @@ export class ControllerShard implements Shard<MetadataRecord> {
   #scheduleUncleanElections(): void {
     this.#host.timers.schedule('unclean-elections', this.#options.uncleanElectionIntervalMs, () => {
       this.#scheduleUncleanElections()
-      return { records: this.#partitions.uncleanElections(), reply: undefined }
+      return this.#logged(this.#partitions.uncleanElections(), undefined, {
+        reason: 'unclean.leader.election.enable is set',
+      })
     })
   }
 
