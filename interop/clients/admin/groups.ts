@@ -1,5 +1,6 @@
 // Groups with and without members, and transactions.
 import { type ConsumerOptions, partial } from '@ottla/client'
+import { expect } from 'vitest'
 import { until } from '../../harness/process.ts'
 import { expectPartial, fill, refused, type Stage, type StagedChecks } from './stage.ts'
 
@@ -93,10 +94,12 @@ export const groupChecks: StagedChecks = {
     const open = await transactions.producers('paid')
     expectPartial(open, [{ topic: 'paid', partition: 0, producerId: described.producerId, openSince: 0 }])
     expectPartial(await offsets.list('paid', 'end', { isolation: 'committed' }), [{ offset: 0 }])
-    await transactions.abort(open[0]!)
+    expect(await transactions.findHanging({ topics: ['paid'] })).toEqual([])
+    await refused(transactions.abort(open[0]!, { force: true }), 'INVALID_TXN_STATE')
+    await transactions.terminate('payments')
     expectPartial(await transactions.producers('paid'), [{ openSince: null }])
     expectPartial(await offsets.list('paid', 'end', { isolation: 'committed' }), [{ offset: 2 }])
-    await transaction.abort()
+    await refused(transaction.abort(), 'PRODUCER_FENCED')
     await refused(transactions.describe('nobody'), 'TRANSACTIONAL_ID_NOT_FOUND')
   },
 }

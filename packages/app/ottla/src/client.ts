@@ -56,6 +56,7 @@ export {
   type GroupOffsetsOptions,
   type GroupOptions,
   type Groups,
+  type HangingTransaction,
   type Health,
   type HealthOptions,
   inTraceOf,

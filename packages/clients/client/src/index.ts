@@ -42,7 +42,13 @@ export type { Quota, QuotaEntity, Quotas } from './admin/quotas.ts'
 export type { Reassignment, Replicas } from './admin/replicas.ts'
 export type { DelegationToken, Tokens } from './admin/tokens.ts'
 export type { ChangeOptions, CreatedTopic, NewTopic, Topics } from './admin/topics.ts'
-export type { ActiveProducer, ListedTransaction, TransactionDescription, Transactions } from './admin/transactions.ts'
+export type {
+  ActiveProducer,
+  HangingTransaction,
+  ListedTransaction,
+  TransactionDescription,
+  Transactions,
+} from './admin/transactions.ts'
 export type { NewPassword, ScramCredential, ScramUser, Users } from './admin/users.ts'
 export { type ClientPropertiesOptions, readClientProperties } from './client-properties.ts'
 export type { RecordBatch } from './consumer/batch.ts'

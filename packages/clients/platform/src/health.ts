@@ -145,16 +145,23 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
   const type = MetadataRequestType
   const { topics } = await engine.call(type, type.create({ topics: null }), broker(source.id))
   const infos = topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map((topic) => topicInfo(topic))
-  const hanging = await findHangingTransactions(
+  const { hanging } = await probeTransactions(
     engine,
     responding.map(({ id }) => id),
-    PROBE_OPTIONS,
   )
   return [
     ...problems,
     ...infos.flatMap((info) => partitionProblems(info, running)),
     ...hanging.map(hangingTransactionProblem),
   ]
+}
+
+/** Finds the hanging transactions that the brokers can verify. Unlike `findHanging`, it never scans the partitions. */
+export function probeTransactions(
+  engine: Engine,
+  brokerIds: readonly number[],
+): ReturnType<typeof findHangingTransactions> {
+  return findHangingTransactions(engine, brokerIds, PROBE_OPTIONS)
 }
 
 function hangingTransactionProblem({ topic, partition, producerId, firstOffset }: OpenTransaction): HealthProblem {

@@ -9,6 +9,7 @@ export {
   isCaughtUp,
   offlineReplicasText,
   probeQuorum,
+  probeTransactions,
   quorumProblems,
 } from './health.ts'
 export {

@@ -3,7 +3,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, it, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
 
-it('ottla txn shows transactions and aborts one in a partition', async () => {
+it('ottla txn shows transactions and ends a live one only as a whole', async () => {
   await using server = await startKafka({ topics: [{ name: 'orders', partitions: 1 }] })
   vi.stubEnv('OTTLA_BROKERS', server.bootstrapServers)
   await using kafka = new Kafka({ brokers: server.brokers })
@@ -25,9 +25,16 @@ it('ottla txn shows transactions and aborts one in a partition', async () => {
   expect(writing).toMatchObject({ openSince: 2 })
 
   const abort = ['txn', 'abort', 'orders', '-p', '0', '--producer', String(writing!.producerId), '--yes']
-  expect(await output(...abort)).toBe(`aborted the transaction of producer ${writing!.producerId}\n`)
+  for (const flags of [[], ['--force']]) {
+    expect((await run(...abort, ...flags)).err).toMatch(/is not hanging.*"billing-1".*ottla txn terminate/s)
+  }
+  expect(await producers()).toMatchObject([{ openSince: 2 }])
+  expect(JSON.parse(await output('txn', 'find-hanging', '-o', 'json'))).toEqual([])
+
+  await output('txn', 'terminate', 'billing-1', '--yes')
   expect(await producers()).toMatchObject([{ openSince: null }])
+  await expect(open.commit()).rejects.toThrow(/fenced|epoch/i)
+  await expect(open.abort()).rejects.toThrow('PRODUCER_FENCED')
   expect(await run(...abort)).toMatchObject({ code: 3 })
-  await open.abort()
   vi.unstubAllEnvs()
 })

@@ -4,7 +4,7 @@ import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { addOutputOptions, formatDuration, type OutputOptions, print, printRows } from '../client/print.ts'
+import { addOutputOptions, formatDuration, type OutputOptions, print, printNote, printRows } from '../client/print.ts'
 import { withTopicSuggestions, withTransactionSuggestions } from '../client/suggest.ts'
 import { parsePartitionNumber } from '../input/partition.ts'
 
@@ -14,16 +14,19 @@ export function txn(command: Command): void {
   command.description('lists transactions and aborts hanging ones').addHelpText(
     'after',
     `
-read_committed consumers cannot read past a partition's first open transaction. Use "producers" to find it.
+read_committed consumers cannot read past a partition's first open transaction. End a live transaction with
+"terminate", and a hanging one, which no coordinator tracks, with "abort".
 
 Examples:
   ottla txn ls
-  ottla txn producers orders`,
+  ottla txn find-hanging`,
   )
   addLsCommand(command)
   addDescribeCommand(command)
   addProducersCommand(command)
+  addFindHangingCommand(command)
   addAbortCommand(command)
+  addTerminateCommand(command)
 }
 
 function addLsCommand(command: Command): void {
@@ -85,9 +88,54 @@ function addProducersCommand(command: Command): void {
     })
 }
 
+function addFindHangingCommand(command: Command): void {
+  const find = command.command('find-hanging').description('lists open transactions that no coordinator tracks')
+  addOutputOptions(addClusterOptions(find.argument('[topics...]', 'the topics to search (default: all)')))
+    .addHelpText('after', '\nExample:\n  ottla txn find-hanging orders')
+    .action(async (topics: string[], options: Options) => {
+      await withKafka(options, async (kafka) => {
+        const hanging = await withTopicSuggestions(kafka, () =>
+          kafka.admin().transactions.findHanging(topics.length === 0 ? {} : { topics }),
+        )
+        printRows(hanging, options.output, {
+          TOPIC: (row) => row.topic,
+          PARTITION: (row) => row.partition,
+          PRODUCER: (row) => row.producerId,
+          'OPEN SINCE OFFSET': (row) => row.firstOffset,
+          VERIFIED: (row) => (row.isVerified ? 'yes' : 'no'),
+        })
+        if (hanging.some(({ isVerified }) => !isVerified)) {
+          printNote(
+            'An unverified transaction may be live, if its coordinator is offline or ACLs hide its id from you.',
+          )
+        }
+      })
+    })
+}
+
+function addTerminateCommand(command: Command): void {
+  const terminate = command.command('terminate').description('fences a producer and aborts its whole transaction')
+  addClusterOptions(terminate.argument('<transactional-id>'))
+    .option('-y, --yes', 'do not ask for confirmation')
+    .addHelpText('after', '\nExample:\n  ottla txn terminate billing-1')
+    .action(async (id: string, options: ClusterOptions & { readonly yes?: boolean }) => {
+      await withKafka(options, async (kafka) => {
+        const { transactions } = kafka.admin()
+        const { producerId } = await withTransactionSuggestions(kafka, id, () => transactions.describe(id))
+        await confirm(
+          `This aborts any ongoing transaction of producer ${producerId}, which must then be restarted`,
+          options.yes,
+        )
+        await transactions.terminate(id)
+        print(`fenced producer ${producerId}\n`)
+      })
+    })
+}
+
 interface AbortOptions extends ClusterOptions {
   readonly partition: number
   readonly producer: string
+  readonly force?: boolean
   readonly yes?: boolean
 }
 
@@ -99,7 +147,8 @@ function addAbortCommand(command: Command): void {
       .argument('<topic>'),
   )
     .requiredOption('-p, --partition <number>', 'the partition with the open transaction', parsePartitionNumber)
-    .requiredOption('--producer <id>', 'the producer id from `ottla txn producers`')
+    .requiredOption('--producer <id>', 'the producer id from `ottla txn find-hanging`')
+    .option('--force', 'proceed if the brokers cannot verify that it hangs, as on Apache Kafka')
     .option('-y, --yes', 'do not ask for confirmation')
     .addHelpText('after', '\nExample:\n  ottla txn abort orders -p 0 --producer 4000')
     .action(async (topic: string, options: AbortOptions) => {
@@ -116,11 +165,13 @@ function addAbortCommand(command: Command): void {
             exitCode: 3,
           })
         }
+        const { force = false } = options
+        await transactions.checkAbort(open, force)
         await confirm(
           `This aborts the transaction of producer ${open.producerId}, open since offset ${open.openSince}`,
           options.yes,
         )
-        await transactions.abort(open)
+        await transactions.abort(open, { force })
         print(`aborted the transaction of producer ${open.producerId}\n`)
       })
     })

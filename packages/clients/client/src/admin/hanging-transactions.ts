@@ -11,28 +11,41 @@ import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { AdminCallOptions } from './partial.ts'
 
+interface HangingSearch {
+  readonly hanging: OpenTransaction[]
+  /** False if a broker sent no report or a coordinator was unavailable, so that more transactions may hang. */
+  readonly isComplete: boolean
+}
+
 /** Finds nothing unless all partitions of `__transaction_state` are served by Ottla brokers. */
 export async function findHangingTransactions(
   engine: Engine,
   brokerIds: readonly number[],
   options: AdminCallOptions,
-): Promise<OpenTransaction[]> {
+): Promise<HangingSearch> {
+  let isComplete = brokerIds.length > 0
   const fetchAll = async (): Promise<TransactionReport[]> => {
     const reports = await Promise.all(brokerIds.map((id) => fetchReport(engine, id, options)))
+    if (reports.includes(null)) isComplete = false
     return reports.filter((report) => report !== null)
   }
   // A transaction hangs only if it is open both before and after the moment at which no coordinator tracks it.
   const open = (await fetchAll()).flatMap((report) => report.open)
-  if (open.length === 0) return []
+  if (open.length === 0) return { hanging: [], isComplete }
   const reports = await fetchAll()
   const loaded = new Set(reports.flatMap((report) => report.statePartitions))
-  if (reports.length === 0 || reports.some((report) => loaded.size < report.statePartitionCount)) return []
-  const tracked = new Set(reports.flatMap((report) => report.tracked).map(keyOf))
-  const untracked = open.filter((transaction) => !tracked.has(keyOf(transaction)))
-  if (untracked.length === 0) return []
+  if (reports.length === 0 || reports.some((report) => loaded.size < report.statePartitionCount)) {
+    return { hanging: [], isComplete: false }
+  }
+  const tracked = new Set(reports.flatMap((report) => report.tracked).map(transactionKey))
+  const untracked = open.filter((transaction) => !tracked.has(transactionKey(transaction)))
+  if (untracked.length === 0) return { hanging: [], isComplete }
   const stillOpen = (await fetchAll()).flatMap((report) => report.open)
-  const firstOffsets = new Map(stillOpen.map((transaction) => [keyOf(transaction), transaction.firstOffset]))
-  return untracked.filter((transaction) => firstOffsets.get(keyOf(transaction)) === transaction.firstOffset)
+  const firstOffsets = new Map(stillOpen.map((transaction) => [transactionKey(transaction), transaction.firstOffset]))
+  const hanging = untracked.filter(
+    (transaction) => firstOffsets.get(transactionKey(transaction)) === transaction.firstOffset,
+  )
+  return { hanging, isComplete }
 }
 
 async function fetchReport(
@@ -52,6 +65,6 @@ async function fetchReport(
   }
 }
 
-function keyOf({ producerId, topic, partition }: TransactionReport['tracked'][number]): string {
+export function transactionKey({ producerId, topic, partition }: TransactionReport['tracked'][number]): string {
   return `${producerId} ${topic}-${partition}`
 }

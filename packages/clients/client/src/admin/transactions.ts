@@ -1,11 +1,14 @@
 import { option } from '@ottla/base'
+import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import {
   DescribeProducersRequestType,
   type DescribeProducersResponse,
   DescribeTransactionsRequestType,
   type DescribeTransactionsResponse,
   ErrorCode,
+  InitProducerIdRequestType,
   ListTransactionsRequestType,
+  MetadataRequestType,
   WriteTxnMarkersRequestType,
 } from '@ottla/protocol'
 import { checkOptions } from '../check-options.ts'
@@ -13,6 +16,7 @@ import { callLeaders, type TopicPartition } from '../engine/call-leaders.ts'
 import { broker, leaderOf, transactionCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
+import { findHangingTransactions, transactionKey } from './hanging-transactions.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, Outcomes } from './partial.ts'
 import { type PartitionSelection, partitionName, resolvePartitions } from './partitions.ts'
@@ -42,6 +46,18 @@ export interface ActiveProducer extends TopicPartition {
   readonly coordinatorEpoch: number
   /** The first offset of its open transaction. Consumers with `read_committed` wait there. null if there is none. */
   readonly openSince: number | null
+}
+
+/** A transaction that is open in a partition, although no coordinator will end it. */
+export interface HangingTransaction extends TopicPartition {
+  readonly producerId: number
+  /** Consumers with `read_committed` wait at this offset. */
+  readonly firstOffset: number
+  /**
+   * False if the transaction may still be live, because the caller may not describe its transactional id or its
+   * coordinator is offline. Only Ottla's brokers can rule that out, for callers with DESCRIBE on the cluster.
+   */
+  readonly isVerified: boolean
 }
 
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']
@@ -155,12 +171,121 @@ export class Transactions {
   }
 
   /**
-   * Aborts a transaction that its coordinator no longer knows (KIP-664), so that consumers can continue. `producers`
-   * returns such a transaction. Do not abort a transaction that the coordinator still knows. Throws a KafkaError, for
-   * example CLUSTER_AUTHORIZATION_FAILED.
+   * Finds hanging transactions (KIP-664) in `topics`, or by default in all topics. Unless the brokers can verify
+   * them, it needs READ on the topics, and throws PartialError like `producers`.
    */
-  async abort(producer: ActiveProducer, options: AdminCallOptions = {}): Promise<void> {
-    checkOptions('`transactions.abort`', options, CALL_OPTIONS)
+  async findHanging(
+    options: AdminCallOptions & { readonly topics?: readonly string[] } = {},
+  ): Promise<HangingTransaction[]> {
+    checkOptions('`transactions.findHanging`', options, { ...CALL_OPTIONS, topics: option.arrayOf(option.string) })
+    const { topics, ...call } = options
+    return await this.#findHanging(
+      topics === undefined ? null : await resolvePartitions(this.#engine, topics, call),
+      call,
+    )
+  }
+
+  async #findHanging(
+    partitions: readonly TopicPartition[] | null,
+    options: AdminCallOptions,
+  ): Promise<HangingTransaction[]> {
+    await this.#engine.refresh()
+    const brokerIds = [...this.#engine.metadata.brokers.keys()]
+    const { hanging, isComplete } = await findHangingTransactions(this.#engine, brokerIds, options)
+    if (!isComplete) {
+      return await this.#findUnlisted(partitions ?? (await this.#allTopics(brokerIds[0]!, options)), brokerIds, options)
+    }
+    const selected = new Set(partitions?.map(partitionName))
+    return hanging
+      .filter((transaction) => partitions === null || selected.has(partitionName(transaction)))
+      .map((transaction) => ({ ...transaction, isVerified: true }))
+  }
+
+  async #allTopics(brokerId: number, options: AdminCallOptions): Promise<string[]> {
+    const type = MetadataRequestType
+    const { topics } = await this.#engine.call(type, type.create({ topics: null }), broker(brokerId), options)
+    // The transaction log has no transactions of its own, and it may be offline when one is stuck.
+    return topics.flatMap(({ name }) => name ?? []).filter((name) => name !== TRANSACTION_TOPIC)
+  }
+
+  /** Uses only Kafka's APIs, to find transactions that are open both before and after the coordinators omit them. */
+  async #findUnlisted(
+    selection: PartitionSelection,
+    brokerIds: readonly number[],
+    options: AdminCallOptions,
+  ): Promise<HangingTransaction[]> {
+    const open = (await this.producers(selection, options)).filter(({ openSince }) => openSince !== null)
+    const suspects = new Map(open.map((producer) => [transactionKey(producer), producer]))
+    const listed = await Promise.all(brokerIds.map((id) => this.describeOpen(id, options)))
+    for (const { producerId, partitions } of listed.flat()) {
+      for (const partition of partitions) suspects.delete(transactionKey({ ...partition, producerId }))
+    }
+    const affected = new Map(Array.from(suspects.values(), (suspect) => [partitionName(suspect), suspect]))
+    return (await this.producers([...affected.values()], options))
+      .filter((producer) => suspects.get(transactionKey(producer))?.openSince === producer.openSince)
+      .map(({ topic, partition, producerId, openSince }) => ({
+        topic,
+        partition,
+        producerId,
+        firstOffset: openSince!,
+        isVerified: false,
+      }))
+  }
+
+  /**
+   * Fences the producer of a transactional id, and aborts its ongoing transaction in all partitions. A commit that has
+   * already begun completes. Needs WRITE on the id. Throws TRANSACTIONAL_ID_NOT_FOUND.
+   */
+  async terminate(transactionalId: string, options: AdminCallOptions = {}): Promise<void> {
+    checkOptions('`transactions.terminate`', options, CALL_OPTIONS)
+    const { timeoutMs: transactionTimeoutMs } = await this.describe(transactionalId, options)
+    const type = InitProducerIdRequestType
+    const body = type.create({ transactionalId, transactionTimeoutMs })
+    await this.#engine.call(type, body, transactionCoordinator(transactionalId), options)
+  }
+
+  /** @internal Throws INVALID_TXN_STATE if an abort marker in this partition could split a live transaction. */
+  async checkAbort(producer: ActiveProducer, force: boolean, options: AdminCallOptions = {}): Promise<void> {
+    const { topic, partition, producerId, producerEpoch, openSince } = producer
+    const refusal = (reason: string): KafkaError =>
+      new KafkaError(
+        'INVALID_TXN_STATE',
+        `the transaction of producer ${producerId} in ${topic}-${partition} ${reason}`,
+        { errorCode: ErrorCode.INVALID_TXN_STATE, topic, partition },
+      )
+    const listed = (await this.list(options)).find((transaction) => transaction.producerId === producerId)
+    const owner = listed === undefined ? null : await this.describe(listed.transactionalId, options)
+    const candidates = await this.#findHanging([{ topic, partition }], options)
+    const hanging = candidates.find((found) => found.producerId === producerId && found.firstOffset === openSince)
+    const ownerId = JSON.stringify(owner?.transactionalId)
+    const terminate = '`ottla txn terminate` or `transactions.terminate`'
+    if (hanging === undefined) {
+      if (owner === null) throw refusal('is not hanging: it has ended, or a coordinator still tracks it')
+      throw refusal(
+        `is not hanging. It belongs to ${ownerId}, which could still commit its other partitions. Abort it as a whole with ${terminate}`,
+      )
+    }
+    // Such a producer could append a new transaction just before the marker. After a fence, that append would raise
+    // the partition's epoch, and the marker would be rejected.
+    if (owner?.producerId === producerId && owner.producerEpoch <= producerEpoch) {
+      throw refusal(`is hanging, but ${ownerId} can still write to it. First fence that producer with ${terminate}`)
+    }
+    if (!hanging.isVerified && !force) {
+      throw refusal(
+        'may still be live: the brokers cannot verify that it hangs. If all coordinators are online and you may describe every transactional id, use the force option',
+      )
+    }
+  }
+
+  /**
+   * Aborts a hanging transaction in one partition (KIP-664), so that consumers can continue. `producer` comes from
+   * `producers`. Throws INVALID_TXN_STATE if the transaction is live: use `terminate` for that. `force` accepts a
+   * transaction that `findHanging` lists but cannot verify, as on Apache Kafka.
+   */
+  async abort(producer: ActiveProducer, options: AdminCallOptions & { readonly force?: boolean } = {}): Promise<void> {
+    checkOptions('`transactions.abort`', options, { ...CALL_OPTIONS, force: option.boolean })
+    const { force = false, ...call } = options
+    await this.checkAbort(producer, force, call)
     const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = producer
     const type = WriteTxnMarkersRequestType
     const marker = {
@@ -172,12 +297,7 @@ export class Transactions {
       transactionVersion: 0,
       unknownTags: null,
     }
-    const response = await this.#engine.call(
-      type,
-      type.create({ markers: [marker] }),
-      leaderOf(topic, partition),
-      options,
-    )
+    const response = await this.#engine.call(type, type.create({ markers: [marker] }), leaderOf(topic, partition), call)
     const errorCode = response.markers[0]?.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE
     if (errorCode !== ErrorCode.NONE) {
       throw brokerError(errorCode, null, { request: 'WriteTxnMarkers', topic, partition })

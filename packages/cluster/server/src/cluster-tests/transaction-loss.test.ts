@@ -1,5 +1,13 @@
 /** A coordinator that has lost records never issues an epoch again, and leaves no transaction unreported. */
+
+import { broker, transactionCoordinator } from '@ottla/client/internal'
 import { checkHealth } from '@ottla/platform'
+import {
+  BatchBuilder,
+  createProduceRequestTopicProduceData,
+  InitProducerIdRequestType,
+  ProduceRequestType,
+} from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
@@ -58,6 +66,11 @@ async function start(replicas: number[], properties: Record<string, string> = {}
       await restart(1)
       for (const id of replicas) await acceptLoss(id)
     },
+    async abortOpen(force = false): Promise<void> {
+      const { transactions } = admin()
+      const producers = await clock.drive(transactions.producers('orders'))
+      await clock.drive(transactions.abort(producers.find(({ openSince }) => openSince !== null)!, { force }))
+    },
     health() {
       const kafka = cluster.client()
       return clock.drive(checkHealth(kafka.engine, kafka.admin()))
@@ -91,6 +104,9 @@ it.for(LOSSES)('a new batch is not taken for a duplicate after $cause', async ({
   const problems = await t.health()
   const producers = await t.clock.drive(t.admin().transactions.producers('orders'))
   const hanging = producers.find(({ openSince }) => openSince !== null)
+  expect(await t.clock.drive(t.admin().transactions.findHanging())).toMatchObject([
+    { topic: 'orders', producerId: hanging?.producerId, isVerified: true },
+  ])
   if (hanging !== undefined) await t.clock.drive(t.admin().transactions.abort(hanging))
   expect(await t.readCommitted()).toEqual(['first', 'second'])
   expect(problems).toMatchObject([{ subject: 'orders-0', problem: 'hanging transaction' }])
@@ -167,6 +183,39 @@ it('a transaction whose marker is lost is reported', async () => {
   expect(await t.health()).toMatchObject([{ subject: 'orders-0', problem: 'hanging transaction' }])
 })
 
+it('a transaction whose coordinator is offline is aborted only by force', async () => {
+  const t = await start([1])
+  await t.begin('open')
+  await t.cluster.stop(1)
+  expect(await t.clock.drive(t.admin().transactions.findHanging())).toMatchObject([{ isVerified: false }])
+  await expect(t.abortOpen()).rejects.toThrow('may still be live')
+  await t.abortOpen(true)
+  expect(await t.readCommitted()).toEqual([])
+})
+
+it('a hanging transaction is aborted only once its producer can no longer write to it', async () => {
+  const t = await start([1], { 'transaction.partition.verification.enable': 'false' })
+  const { engine } = t.cluster.client()
+  const transactionalId = 'billing'
+  const init = InitProducerIdRequestType.create({ transactionalId, transactionTimeoutMs: 60_000 })
+  const { producerId, producerEpoch } = await t.clock.drive(
+    engine.call(InitProducerIdRequestType, init, transactionCoordinator(transactionalId)),
+  )
+  const builder = new BatchBuilder({ producerId, producerEpoch, baseSequence: 0, transactional: true })
+  builder.append(t.clock.now(), null, Buffer.from('late'))
+  const records = builder.build()
+  const topicData = [
+    createProduceRequestTopicProduceData({ name: 'orders', partitionData: [{ index: 0, records, unknownTags: null }] }),
+  ]
+  const produce = ProduceRequestType.create({ transactionalId, acks: -1, timeoutMs: 5000, topicData })
+  // Later versions would add the partition to the transaction.
+  await t.clock.drive(engine.call({ ...ProduceRequestType, maxVersion: 11 }, produce, broker(3)))
+  await expect(t.abortOpen()).rejects.toThrow('First fence that producer')
+  await t.clock.drive(t.admin().transactions.terminate(transactionalId))
+  await t.abortOpen()
+  expect(await t.readCommitted()).toEqual([])
+})
+
 it('a transaction that the caller may not describe is not reported as hanging', async () => {
   const t = await start([1], {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -177,4 +226,5 @@ it('a transaction that the caller may not describe is not reported as hanging', 
   await t.clock.drive(t.admin().acls.create(acl))
   await t.clock.runFor(1000)
   expect(await t.health()).toEqual([])
+  await expect(t.abortOpen(true)).rejects.toThrow('is not hanging')
 })
