@@ -48,10 +48,13 @@ import { ReplicaFetchers } from './replication/replica-fetchers.ts'
 import { ReplicaManager, type ReplicaManagerOptions } from './replication/replica-manager.ts'
 import { SlowDisks } from './replication/slow-disks.ts'
 import { SharePartitionManager } from './share/share-partition-manager.ts'
+import { ClientLoad } from './telemetry/client-load.ts'
 import { ClientTelemetry } from './telemetry/client-telemetry.ts'
 import { ConsumerLag } from './telemetry/consumer-lag.ts'
 import type { BrokerEvents } from './telemetry/events.ts'
 import { addExporterMetrics } from './telemetry/exporter-metrics.ts'
+import { OpenTransactions } from './telemetry/open-transactions.ts'
+import { addTopPartitionMetrics } from './telemetry/top-partitions.ts'
 import { TopicMetrics } from './telemetry/topic-metrics.ts'
 import { AddPartitionsToTxnManager } from './transactions/add-partitions-to-txn-manager.ts'
 import { ProducerIds } from './transactions/producer-ids.ts'
@@ -124,6 +127,7 @@ export class Broker implements MetadataPublisher {
   readonly addPartitionsToTxnManager: AddPartitionsToTxnManager
   readonly topicMetrics: TopicMetrics
   readonly clientQuotas: ClientQuotas
+  readonly clientLoad: ClientLoad
   readonly recordChecks: RecordChecks
   /** null without worker threads, in which case each log validates its own batches. */
   readonly batchSummaries: BatchSummaries | null
@@ -137,6 +141,7 @@ export class Broker implements MetadataPublisher {
   readonly #fetchers: ReplicaFetchers
   readonly #alterPartitionManager: AlterPartitionManager
   readonly #consumerLag: ConsumerLag
+  readonly #openTransactions: OpenTransactions
   readonly #imageMutex = new Mutex()
   /** The last update in the mutex's queue, until it begins to be applied. */
   #queuedUpdate: MetadataUpdate | null = null
@@ -161,7 +166,8 @@ export class Broker implements MetadataPublisher {
     this.replicationQuota = new ReplicationQuota({ side: 'leader', brokerId: id, clock, metadata })
     const quota = new ReplicationQuota({ side: 'follower', brokerId: id, clock, metadata })
     const isDemoted = (partition: Partition): boolean => this.slowDisks.isDemoted(partition)
-    this.#fetchers = new ReplicaFetchers({ ...options, ...member, quota, isDemoted })
+    this.topicMetrics = new TopicMetrics(metrics)
+    this.#fetchers = new ReplicaFetchers({ ...options, ...member, quota, isDemoted, topicMetrics: this.topicMetrics })
     this.#alterPartitionManager = new AlterPartitionManager({ ...options, ...member })
     this.replicas = new ReplicaManager({
       ...member,
@@ -188,10 +194,8 @@ export class Broker implements MetadataPublisher {
     )
     this.coordinators = createCoordinators({ ...deps, random, autoTopics, producerIds: this.producerIds })
     this.stateLossGuard = new StateLossGuard({ ...deps, dataLosses: this.dataLosses, coordinators: this.coordinators })
-    this.addPartitionsToTxnManager = new AddPartitionsToTxnManager({
-      ...deps,
-      transactions: this.coordinators.transactions,
-    })
+    const { transactions } = this.coordinators
+    this.addPartitionsToTxnManager = new AddPartitionsToTxnManager({ ...deps, transactions })
     this.shares = new SharePartitionManager({
       ...deps,
       autoTopics,
@@ -202,10 +206,11 @@ export class Broker implements MetadataPublisher {
     this.fetchPurgatory = new Purgatory(clock, metrics, 'Fetch')
     this.fetchSessions = new FetchSessionCache(slots, this.fetchPurgatory, random.fork('fetch-sessions'), metrics)
     this.deleteRecordsPurgatory = new Purgatory(clock, metrics, 'DeleteRecords')
-    this.topicMetrics = new TopicMetrics(metrics)
     this.recordChecks = new RecordChecks(deps, options.recordRules ?? null, options.checkedTopics ?? null)
     this.batchSummaries = this.summarizer === null ? null : new BatchSummaries(clock, this.summarizer)
     this.clientQuotas = new ClientQuotas({ config, clock, image: () => metadata.newest.clientQuotas })
+    this.clientLoad = new ClientLoad(deps, this.clientQuotas)
+    this.#openTransactions = new OpenTransactions(deps)
     this.telemetry = new ClientTelemetry({ clock, metrics, metadata, maxBytes: config.number('telemetry.max.bytes') })
     this.#consumerLag = new ConsumerLag(deps)
     this.#registerMetrics(metrics)
@@ -286,6 +291,8 @@ export class Broker implements MetadataPublisher {
     this.dataLosses.close()
     this.shares.partitions.close()
     this.telemetry.close()
+    this.clientLoad.close()
+    this.#openTransactions.close()
     this.peers.close()
     this.replicas.close()
     this.metadata.close()
@@ -342,6 +349,7 @@ export class Broker implements MetadataPublisher {
     const group = { group: 'kafka.server', type: 'broker-metadata-metrics' }
     metrics.gauge({ ...group, name: 'metadata-apply-error-count' }, () => this.#applyErrors)
     metrics.gauge({ ...group, name: 'last-applied-record-offset' }, () => this.metadata.appliedOffset)
+    addTopPartitionMetrics(metrics, this.replicas, this.clock)
   }
 }
 

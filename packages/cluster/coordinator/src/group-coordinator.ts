@@ -2,7 +2,7 @@
  * The group coordinator of a broker. It routes each group request to the shard of its group id, and builds the response
  * for the request's version. There is one shard per `__consumer_offsets` partition that this broker leads.
  */
-import type { Clock, Logger, Metrics, Random } from '@ottla/base'
+import { type Clock, type Logger, LogSummarizer, type Metrics, type Random } from '@ottla/base'
 import type { MetadataDelta } from '@ottla/metadata'
 import {
   type ConsumerGroupHeartbeatResponse,
@@ -105,6 +105,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   readonly shares: ShareGroups
   readonly #config: GroupConfig
   readonly #logger: Logger
+  readonly #summarizer: LogSummarizer
   readonly #topics: TopicResolver & { version: number }
   readonly #partitionCount: () => number
   readonly #hosts: ShardHosts<GroupRecord, GroupShard>
@@ -119,11 +120,20 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
       metrics === undefined
         ? { ...silentObserver, rebalanceCompleted: onGroupStable }
         : registerGroupMetrics(metrics, () => this.#hosts.shards(), onGroupStable)
+    this.#summarizer = new LogSummarizer(clock, ['group', 'reason', 'clientId'])
+    const eventLogger = this.#summarizer.wrap(logger)
     this.#hosts = new ShardHosts({
       clock,
       logger,
-      makeShard: (timers, name, log) =>
-        new GroupShard({ config, timers, random: random.fork(name), logger: log, observer, topics: this.#topics }),
+      makeShard: (timers, name) =>
+        new GroupShard({
+          config,
+          timers,
+          random: random.fork(name),
+          logger: eventLogger,
+          observer,
+          topics: this.#topics,
+        }),
     })
     this.shares = new ShareGroups({
       hosts: this.#hosts,
@@ -210,6 +220,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
 
   close(): void {
     this.#hosts.close()
+    this.#summarizer.flush()
   }
 
   async joinGroup(request: JoinGroupRequest, context: GroupRequestContext): Promise<JoinGroupResponse> {

@@ -1,7 +1,11 @@
 /** Counters and gauges for groups, under Kafka's names. */
-import type { Meter, Metrics } from '@ottla/base'
+import { type Meter, type MetricSample, type Metrics } from '@ottla/base'
 import type { GroupObserver } from './group/observer.ts'
 import type { GroupShard } from './group/shard.ts'
+
+/** Clients choose group ids. Unbounded, they could make every scrape fail. */
+const MAX_EXPORTED_GROUPS = 10_000
+const MAX_EXPORTED_ID_LENGTH = 1000
 
 const CLASSIC_STATES = ['PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Empty']
 
@@ -44,6 +48,7 @@ export function registerGroupMetrics(
   for (const [type, states] of Object.entries(STATES_BY_GROUP_TYPE)) {
     for (const state of states) count(`${type}-group-count`, { state }, [state], type)
   }
+  metrics.source(() => memberSamples(shards()))
   const meter = (name: string): Meter =>
     metrics.meter({ group: 'kafka.server', type: 'group-coordinator-metrics', name })
   const commits = meter('offset-commit-count')
@@ -59,4 +64,18 @@ export function registerGroupMetrics(
     offsetsExpired: (count) => expirations.mark(count),
     offsetsDeleted: (count) => deletions.mark(count),
   }
+}
+
+/** The size of each group, named as in kafka_exporter. */
+function memberSamples(shards: Iterable<GroupShard>): MetricSample[] {
+  const samples: MetricSample[] = []
+  for (const shard of shards) {
+    for (const groupId of shard.state.groupIds()) {
+      if (samples.length === MAX_EXPORTED_GROUPS) return samples
+      if (groupId.length > MAX_EXPORTED_ID_LENGTH) continue
+      const id = { group: 'kafka', type: 'consumergroup', name: 'members', tags: { consumergroup: groupId } }
+      samples.push({ id, kind: 'gauge', value: shard.memberIdsOf(groupId).length })
+    }
+  }
+  return samples
 }

@@ -6,7 +6,7 @@
  * get markers, and the shard stores that the transaction is complete. After a restart, the next coordinator continues
  * with the second step.
  */
-import { type Clock, type Logger, settledWithin } from '@ottla/base'
+import { type Clock, type Logger, LogSummarizer, settledWithin } from '@ottla/base'
 import {
   createDescribeTransactionsResponseTransactionState,
   createListTransactionsResponse,
@@ -54,6 +54,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
   readonly codec: RecordCodec<TransactionStateRecord>
   readonly #options: TransactionCoordinatorOptions
   readonly #hosts: ShardHosts<TransactionStateRecord, TransactionShard>
+  readonly #summarizer: LogSummarizer
   readonly #markers: MarkerDelivery
 
   constructor(options: TransactionCoordinatorOptions) {
@@ -62,10 +63,12 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     this.codec = transactionRecordCodec(transactionVersion)
     this.#markers = new MarkerDelivery(clock, logger, writeMarkers)
     const onPrepared = (id: string, transaction: Transaction): void => this.#deliverMarkers(id, transaction)
+    this.#summarizer = new LogSummarizer(clock, ['transactionalId', 'reason'])
     this.#hosts = new ShardHosts({
       clock,
       logger,
-      makeShard: (timers) => new TransactionShard({ config, timers, transactionVersion, onPrepared }),
+      makeShard: (timers) =>
+        new TransactionShard({ config, timers, transactionVersion, onPrepared, logger: this.#summarizer.wrap(logger) }),
     })
   }
 
@@ -104,6 +107,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
 
   close(): void {
     this.#hosts.close()
+    this.#summarizer.flush()
   }
 
   /** `expected` is set if a running producer wants a new epoch for itself (KIP-360). */

@@ -15,6 +15,10 @@ export interface ConnectedClient extends ClientDescription {
   readonly principal: string
   /** The number of records produced over this connection, by topic. */
   readonly writes: Map<string, number>
+  /** Running totals of this connection. The bytes are those of whole requests and responses. */
+  readonly totals: { requests: number; bytesIn: number; bytesOut: number }
+  /** When its latest throttle ends or ended, in ms on the monotonic clock. Absent if it was never throttled. */
+  throttledUntilMs?: number
 }
 
 /** A feature that a client has requested and that this server does not have. */

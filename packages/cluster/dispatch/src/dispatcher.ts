@@ -30,7 +30,7 @@ import { auditCall, auditSteps, UNKNOWN_ERROR_RESPONSE } from './audit/call.ts'
 import { senderOf } from './audit/event.ts'
 import { type Authentication, noAuthentication } from './authentication.ts'
 import type { Authorizer } from './authorization.ts'
-import type { ClientEvents } from './client-events.ts'
+import { type ClientEvents, type ConnectedClient } from './client-events.ts'
 import { type ConnectionContext, clientOf, type ListenerKind } from './connection-context.ts'
 import { ErrorMeters } from './error-meters.ts'
 import type { AnyHandler, HandlerTable, RequestContext } from './handler.ts'
@@ -38,7 +38,7 @@ import { unsupportedApiVersions } from './handlers/018-api-versions.ts'
 import type { NodeInfo } from './node-info.ts'
 import { adviceFor } from './not-served.ts'
 import { offeredApis } from './offered-apis.ts'
-import type { RequestCost } from './request-cost.ts'
+import { type RequestCost, type RequestUsage } from './request-cost.ts'
 import { HEADERLESS_POLICY, headerlessResponse } from './sasl/headerless.ts'
 import type { SaslMetrics } from './sasl/metrics.ts'
 import { SaslSession } from './sasl/session.ts'
@@ -61,6 +61,7 @@ export interface DispatcherOptions<Services extends object> {
   readonly events: ClientEvents
   /** Records a request against the client's quotas and returns the throttle time in ms. */
   readonly recordAndGetThrottleMs?: (client: RequestContext, cost: RequestCost) => number
+  readonly recordUsage?: (client: ConnectedClient, usage: RequestUsage) => void
   /** Returns a reason to close this client's connection instead of serving it, or null. */
   readonly refusal?: (clientId: string) => string | null
   /** `socket.request.max.bytes`, for requests that carry records. */
@@ -233,8 +234,10 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     let busyMs = 0
     const respond = (response: object | null): void => {
       if (active.refused) return active.release()
-      this.#throttle(active, request, busyMs, response, frame.connection)
-      this.#respond(route, frame, frame.apiVersion, response, active)
+      const { apiKey, size: bytes, connection } = frame
+      const throttleMs = this.#throttle(active, { apiKey, request, bytes, busyMs }, response)
+      const responseBytes = this.#respond(route, frame, frame.apiVersion, response, active)
+      this.#recordUsage(connection.context, { apiKey, request, bytes, busyMs, responseBytes, throttleMs })
     }
     const fail = (error: unknown): void => {
       this.#handleUnexpectedError(route, frame, error, active)
@@ -266,42 +269,53 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     if (steps !== null) await this.#budget.runSteps(steps)
   }
 
-  /** Sets the throttle time in the response, and mutes the connection, because not every client honors it. */
-  #throttle(call: ActiveCall, request: object, busyMs: number, response: object | null, connection: Connection): void {
-    const { apiKey, size: bytes } = call.frame
+  /** Returns the throttle time and sets it in the response. Mutes the connection, as not every client honors it. */
+  #throttle(call: ActiveCall, cost: RequestCost, response: object | null): number {
     const isLoggedIn = call.principal !== ''
-    const quotaThrottleMs = isLoggedIn
-      ? (this.#options.recordAndGetThrottleMs?.(call, { apiKey, request, bytes, busyMs }) ?? 0)
-      : 0
+    const quotaThrottleMs = isLoggedIn ? (this.#options.recordAndGetThrottleMs?.(call, cost) ?? 0) : 0
     const throttled = response as { throttleTimeMs?: number } | null
     // The handler or the active controller may have set a throttle time too.
-    const delayMs = Math.ceil(Math.max(quotaThrottleMs, throttled?.throttleTimeMs ?? 0))
-    if (delayMs === 0) return
-    if (throttled?.throttleTimeMs !== undefined) throttled.throttleTimeMs = Math.min(delayMs, MAX_THROTTLE_MS)
-    connection.mute(Math.min(delayMs, MAX_THROTTLE_MS))
+    const delayMs = Math.min(Math.ceil(Math.max(quotaThrottleMs, throttled?.throttleTimeMs ?? 0)), MAX_THROTTLE_MS)
+    if (delayMs === 0) return 0
+    if (throttled?.throttleTimeMs !== undefined) throttled.throttleTimeMs = delayMs
+    call.frame.connection.mute(delayMs)
+    return delayMs
   }
 
+  #recordUsage({ client }: ConnectionContext, usage: RequestUsage): void {
+    if (client === null) return
+    client.totals.requests++
+    client.totals.bytesIn += usage.bytes
+    client.totals.bytesOut += usage.responseBytes
+    if (usage.throttleMs > 0) client.throttledUntilMs = this.#options.clock.monotonic() + usage.throttleMs
+    this.#options.recordUsage?.(client, usage)
+  }
+
+  /** Returns the size of the response in bytes, or 0 if it has no Kafka frame. */
   #respond(
     route: ApiRoute<Services>,
     frame: Frame,
     version: number,
     response: object | null,
     call: ActiveCall | null,
-  ): void {
+  ): number {
     route.totalTimeMs.record(this.#options.clock.monotonic() - frame.receivedAt)
     const sent = call?.holdsMemory === true ? () => call.release() : undefined
     if (response === null) {
       frame.respond(null, sent)
-      return
+      return 0
     }
     route.errors.record(response)
     if (frame.apiKey === ApiKey.SaslAuthenticate && frame.connection.context.sasl?.isHeaderless === true) {
       frame.respond(headerlessResponse(response as SaslAuthenticateResponse), sent)
-      return
+      return 0
     }
     const writer = call?.holdsMemory === true ? this.#borrowWriter(call) : new Writer()
     writeResponseFrame(writer, route.handler.response, response, version, frame.correlationId)
+    // Sending may reset a borrowed writer.
+    const { size } = writer
     frame.respond(writer.chunks(), sent)
+    return size
   }
 
   /** A response with records copies its small batches, and growing a new buffer for each response is expensive. */
@@ -344,7 +358,8 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   #reportClient(connection: Connection, clientId: string, apiKey: number): void {
     const { context } = connection
     if (context.client !== null || context.principal === '' || apiKey === ApiKey.ApiVersions) return
-    context.client = { ...clientOf(context, clientId), principal: context.principal, writes: new Map() }
+    const totals = { requests: 0, bytesIn: 0, bytesOut: 0 }
+    context.client = { ...clientOf(context, clientId), principal: context.principal, writes: new Map(), totals }
     this.#options.events.clientConnected?.(context.client)
   }
 

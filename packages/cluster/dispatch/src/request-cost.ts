@@ -7,3 +7,10 @@ export interface RequestCost {
   /** The handler's processing time, excluding waits. */
   readonly busyMs: number
 }
+
+/** The cost of a request, with what is known only after the response. */
+export interface RequestUsage extends RequestCost {
+  readonly responseBytes: number
+  /** How long the connection was muted. */
+  readonly throttleMs: number
+}

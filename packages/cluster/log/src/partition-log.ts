@@ -18,6 +18,7 @@ import type { EpochEnd } from './leader-epochs.ts'
 import { LogCore, UNSET } from './log-core.ts'
 import { LogMove, type LogMoveOptions } from './manager/log-move.ts'
 import { encodeProducerSnapshot } from './producer/producer-snapshot.ts'
+import { type ProducerState } from './producer/producer-state.ts'
 import { FileReads } from './read/file-reads.ts'
 import { scrub } from './read/scrub.ts'
 import { findByTimestamp, findMaxTimestamp, findRemoteByTimestamp, type TimeSearchView } from './read/time-search.ts'
@@ -635,6 +636,12 @@ export class PartitionLog {
   /** The producers for DescribeProducers. */
   activeProducers(): ActiveProducer[] {
     return this.#log.producers.active()
+  }
+  get producerCount(): number {
+    return this.#log.producers.size
+  }
+  get oldestOpenTransaction(): ProducerState['oldestOpenTransaction'] {
+    return this.#log.producers.oldestOpenTransaction
   }
   /** Removes producers that were idle for `producerIdExpirationMs`. */
   expireProducers(): void {

@@ -89,7 +89,11 @@ describe('activity lines', () => {
       (line) => lines.push(line.replace(/^ {2}\d\d:\d\d:\d\d /, '')),
       () => now,
     )
-    const more = { principal: 'User:ANONYMOUS', writes: new Map<string, number>() }
+    const more = {
+      principal: 'User:ANONYMOUS',
+      writes: new Map<string, number>(),
+      totals: { requests: 0, bytesIn: 0, bytesOut: 0 },
+    }
     const client = { id: 'a\nb', software: 'kafkajs', version: '2.2.4', host: '::1', ...more }
     events.clientConnected!(client)
     events.clientConnected!(client)

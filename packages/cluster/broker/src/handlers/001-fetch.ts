@@ -378,6 +378,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
       const { baseOffset: from, nextOffset: to, sizeInBytes: bytes } = records
       if (this.#replicaId >= 0) {
         broker.replicationQuota.copied(partition, this.#replicaId, bytes)
+        broker.topicMetrics.markReplicated('out', partition.registration, this.#replicaId, bytes)
       } else if (bytes > 0) {
         partition.bytesOut.mark(bytes, broker.clock.monotonic())
         this.#call.transferred({ api: 'Fetch', topic: partition.topic, partition: partition.index, from, to, bytes })
@@ -412,9 +413,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
     ): void => (topicExists ? topicMetrics.mark(topic, name, count) : topicMetrics.all[name].mark(count))
     mark('TotalFetchRequestsPerSec', 1)
     if (countsAsFailure(outcome.errorCode)) mark('FailedFetchRequestsPerSec', 1)
-    if (outcome.records === null) return
-    if (this.#replicaId >= 0) topicMetrics.replicationBytesOut.mark(outcome.records.sizeInBytes)
-    else mark('BytesOutPerSec', outcome.records.sizeInBytes)
+    if (outcome.records !== null && this.#replicaId < 0) mark('BytesOutPerSec', outcome.records.sizeInBytes)
   }
 }
 

@@ -45,6 +45,15 @@ export class ClientQuotas {
     return Math.max(byteThrottleMs, Math.min(requestThrottleMs, this.#request.windowMs))
   }
 
+  /** Names the quota that has just throttled a request. */
+  throttlingQuota(client: QuotaClient, apiKey: number): QuotaKey {
+    if (apiKey === ApiKey.Produce && this.#produce.isExceeded(client)) return 'producer_byte_rate'
+    if (this.#request.isExceeded(client)) return 'request_percentage'
+    // The bytes of a throttled fetch are refunded, so its quota no longer appears exceeded.
+    if (apiKey === ApiKey.Fetch || apiKey === ApiKey.ShareFetch) return 'consumer_byte_rate'
+    return 'controller_mutation_rate'
+  }
+
   /** The size limit of one fetch response. A larger response would always exceed the quota. */
   maxFetchBytes(client: QuotaClient): number {
     return this.#fetch.maxPerWindow(client)
@@ -72,7 +81,7 @@ const INTER_BROKER_APIS: ReadonlySet<number> = new Set([
   ApiKey.ReadShareGroupStateSummary,
 ])
 
-function isFromBroker(apiKey: number, request: object): boolean {
+export function isFromBroker(apiKey: number, request: object): boolean {
   if (apiKey !== ApiKey.Fetch) return INTER_BROKER_APIS.has(apiKey)
   const { replicaId, replicaState } = request as FetchRequest
   return Math.max(replicaId, replicaState.replicaId) >= 0
@@ -87,6 +96,7 @@ class RateQuota {
   readonly #options: Options
   readonly #windowCount: number
   readonly #rates = new Map<string, WindowedRate>()
+  readonly #exceeded = new WeakSet<WindowedRate>()
   /** The resolved limits, valid while `#image` is current. */
   readonly #limits = new LruCache<string, ClientLimit | null>({ maxSize: EVICTION_THRESHOLD })
   #image = ClientQuotasImage.EMPTY
@@ -110,7 +120,17 @@ class RateQuota {
       this.#rates.set(quota.sharedBy, rate)
     }
     rate.add(amount, nowMs)
-    return rate.delayMs(quota.limit, nowMs)
+    const delayMs = rate.delayMs(quota.limit, nowMs)
+    if (delayMs > 0) this.#exceeded.add(rate)
+    else this.#exceeded.delete(rate)
+    return delayMs
+  }
+
+  /** True if the client's latest recorded amount was throttled. */
+  isExceeded(client: QuotaClient): boolean {
+    const quota = this.#limitOf(client)
+    const rate = quota === null ? undefined : this.#rates.get(quota.sharedBy)
+    return rate !== undefined && this.#exceeded.has(rate)
   }
 
   maxPerWindow(client: QuotaClient): number {

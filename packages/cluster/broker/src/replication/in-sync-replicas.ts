@@ -152,6 +152,11 @@ export class InSyncReplicas {
     return this.#followers.get(brokerId)?.endOffset ?? -1
   }
 
+  /** Infinity if the follower has not fetched in this leader epoch. */
+  msSinceFetch(brokerId: number): number {
+    return this.#context.now() - (this.#followers.get(brokerId)?.lastFetchMs ?? -Infinity)
+  }
+
   /** -1 if the follower has not sent its broker epoch. */
   brokerEpochOf(brokerId: number): number {
     return this.#followers.get(brokerId)?.brokerEpoch ?? -1

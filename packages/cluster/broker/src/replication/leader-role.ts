@@ -149,9 +149,12 @@ export class LeaderRole {
     return Math.min(this.#log.firstDirtyOffset, ...others.map((id) => this.#followerCleanedOffsets.get(id) ?? 0))
   }
 
-  /** Proposes removing lagging followers from the ISR. */
-  checkLag(): void {
-    if (!this.#ended && this.isr.maybeShrinkIsr(this.#log.writtenOffset)) this.#options.isrProposed()
+  /** Proposes removing lagging followers from the ISR, and returns their ids. */
+  checkLag(): number[] {
+    if (this.#ended || !this.isr.maybeShrinkIsr(this.#log.writtenOffset)) return []
+    const lagging = this.#registration.isr.filter((id) => !this.isr.proposed!.includes(id))
+    this.#options.isrProposed()
+    return lagging
   }
 
   /** Returns NOT_ENOUGH_REPLICAS if acks=all and the ISR is too small. Otherwise the result of the log. */

@@ -39,6 +39,7 @@ import {
 } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationQuota } from '../quotas/replication-quota.ts'
+import { type TopicMetrics } from '../telemetry/topic-metrics.ts'
 import {
   checkRemoteStart,
   decideFetchAction,
@@ -62,6 +63,7 @@ export interface ReplicaFetcherOptions {
   readonly isDemoted: (partition: Partition) => boolean
   readonly logs: Pick<LogManager, 'losses' | 'quarantinedFor'>
   readonly quota: ReplicationQuota
+  readonly topicMetrics: TopicMetrics
   readonly config: BrokerConfig
   readonly network: Network
   readonly authenticate?: Authenticate | undefined
@@ -299,7 +301,9 @@ export class ReplicaFetcher {
       return ErrorCode.NONE
     }
     const bytes = action.records
-    this.#options.quota.copied(requested.followed.partition, this.#options.brokerId, bytes.length)
+    const { quota, topicMetrics, brokerId } = this.#options
+    quota.copied(requested.followed.partition, brokerId, bytes.length)
+    topicMetrics.markReplicated('in', requested.followed.partition.registration, brokerId, bytes.length)
     if (role.needsFullTruncation(bytes, logStartOffset)) {
       await role.startAt(batchBaseOffset(bytes, 0))
       if (this.#isStale(requested)) return ErrorCode.FENCED_LEADER_EPOCH

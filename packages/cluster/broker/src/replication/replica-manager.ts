@@ -2,8 +2,16 @@
  * Creates, opens and deletes this broker's replicas, and sets their roles, as the metadata image requires. When `apply`
  * resolves, all partitions that the image assigns to this broker can serve requests, except those in `waiting`.
  */
-import type { Clock, Logger, Metrics, Timer, Uuid } from '@ottla/base'
-import { assert, DiskError } from '@ottla/base'
+import {
+  assert,
+  type Clock,
+  DiskError,
+  type Logger,
+  LogSummarizer,
+  type Metrics,
+  type Timer,
+  type Uuid,
+} from '@ottla/base'
 import type { LogManager, PartitionLog } from '@ottla/log'
 import { DIRECTORY_UNASSIGNED, directoryOf, type LocalPartition, type TopicsDelta } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
@@ -42,6 +50,7 @@ export class ReplicaManager {
   readonly waiting: WaitingReplicas
   readonly #options: ReplicaManagerOptions
   readonly #metrics: ReplicaMetrics
+  readonly #summarizer: LogSummarizer
   readonly #byTopicId = new Map<Uuid, Map<number, Partition>>()
   /** The periodic check for lagging followers. null while this broker leads no replicated partition. */
   #lagCheck: Timer | null = null
@@ -50,6 +59,7 @@ export class ReplicaManager {
   constructor(options: ReplicaManagerOptions) {
     this.logs = options.logs
     this.#options = options
+    this.#summarizer = new LogSummarizer(options.clock, ['topic', 'follower', 'reason'])
     this.waiting = new WaitingReplicas({
       runBetweenImages: options.runBetweenImages,
       open: (local) => this.#open(local),
@@ -146,6 +156,7 @@ export class ReplicaManager {
   close(): void {
     this.#lagCheck?.cancel()
     this.waiting.clear()
+    this.#summarizer.flush()
     const ended = [...this.all()].map((partition) => this.#closePartition(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER))
     this.#closing = Promise.all([this.#options.fetchers.close(), ...ended])
   }
@@ -230,9 +241,26 @@ export class ReplicaManager {
       const replicated = [...this.all()].filter(
         ({ isLeader, registration }) => isLeader && registration.replicas.length > 1,
       )
-      for (const { leaderRole } of replicated) leaderRole!.checkLag()
+      for (const partition of replicated) this.#checkLag(partition)
       this.#lagCheck = replicated.length > 0 ? this.#scheduleLagCheck() : null
     })
+  }
+
+  /** The controller logs the ISR change, but only the leader knows its cause. */
+  #checkLag({ topic, index, leaderRole, log }: Partition): void {
+    const { logger, rules } = this.#options
+    const { isr } = leaderRole!
+    for (const follower of leaderRole!.checkLag()) {
+      const endOffset = isr.followerEndOffset(follower)
+      this.#summarizer.wrap(logger).log('warn', 'removing a lagging follower from the ISR', {
+        topic,
+        partition: index,
+        follower,
+        reason: isr.msSinceFetch(follower) > rules.lagTimeMaxMs / 2 ? 'it stopped fetching' : 'it fetches too slowly',
+        lagRecords: endOffset < 0 ? undefined : log!.endOffset - endOffset,
+        maxLagMs: rules.lagTimeMaxMs,
+      })
+    }
   }
 
   async #getOrCreatePartition({ topic, topicId, partition: index, registration }: LocalPartition): Promise<Partition> {

@@ -64,9 +64,10 @@ export class ConsumerLag {
     this.#lastScrapeMs = clock.monotonic()
     this.#timer ??= clock.schedule(0, () => void this.#refresh())
     // Since the last refresh, a topic may have been deleted, or a new leader may have begun to report a partition.
-    return this.#samples.filter(
+    const led = this.#samples.filter(
       ({ id: { tags } }) => this.#leaderLog(tags!['topic']!, Number(tags!['partition'])) !== null,
     )
+    return [...led, ...topicSums(led)]
   }
 
   #leaderLog(topic: string, partition: number): PartitionLog | null {
@@ -155,6 +156,18 @@ export class ConsumerLag {
       ),
     )
   }
+}
+
+/** kafka_exporter's `_sum` series. Each broker sums the partitions that it leads. */
+function topicSums(samples: readonly MetricSample[]): Iterable<MetricSample> {
+  const sums = new Map<string, MetricSample>()
+  for (const { id, kind, value } of samples) {
+    if (id.group !== 'kafka') continue
+    const { partition: _, ...tags } = id.tags!
+    const key = `${id.name} ${tags['topic']} ${tags['consumergroup']}`
+    sums.set(key, { id: { ...id, name: `${id.name}_sum`, tags }, kind, value: value + (sums.get(key)?.value ?? 0) })
+  }
+  return sums.values()
 }
 
 /** The time of the batch that contains the offset, in ms. null if there is no batch. */

@@ -3,6 +3,7 @@
  * and kept.
  */
 import { type Meter, MetricRegistry, type Metrics } from '@ottla/base'
+import { type PartitionRegistration } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 
 const MBEAN = { group: 'kafka.server', type: 'BrokerTopicMetrics' }
@@ -42,8 +43,7 @@ export type TopicMeters = Readonly<Record<(typeof METER_NAMES)[number], Meter>>
 
 export class TopicMetrics {
   readonly all: TopicMeters
-  /** As in Kafka, bytes sent to followers are excluded from BytesOutPerSec, and are not counted per topic. */
-  readonly replicationBytesOut: Meter
+  readonly #replication: Readonly<Record<'in' | 'out', { readonly all: Meter; readonly reassignment: Meter }>>
   /**
    * The node's registry drops a topic's metrics with its last local replica. These last as long as the topic, because
    * requests also reach brokers that have no replica.
@@ -54,7 +54,18 @@ export class TopicMetrics {
   constructor(metrics: Metrics) {
     metrics.source(() => [...this.#perTopic.samples()])
     this.all = createMeters(metrics, null)
-    this.replicationBytesOut = metrics.meter({ ...MBEAN, name: 'ReplicationBytesOutPerSec' })
+    const meter = (name: string): Meter => metrics.meter({ ...MBEAN, name })
+    this.#replication = {
+      in: { all: meter('ReplicationBytesInPerSec'), reassignment: meter('ReassignmentBytesInPerSec') },
+      out: { all: meter('ReplicationBytesOutPerSec'), reassignment: meter('ReassignmentBytesOutPerSec') },
+    }
+  }
+
+  /** As in Kafka, replicated bytes are excluded from BytesInPerSec and BytesOutPerSec, and not counted per topic. */
+  markReplicated(direction: 'in' | 'out', partition: PartitionRegistration, followerId: number, bytes: number): void {
+    const { all, reassignment } = this.#replication[direction]
+    all.mark(bytes)
+    if (partition.addingReplicas.includes(followerId)) reassignment.mark(bytes)
   }
 
   of(topic: string): TopicMeters {

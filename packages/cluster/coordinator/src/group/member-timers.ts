@@ -6,9 +6,8 @@
  */
 import type { Logger } from '@ottla/base'
 import type { ShardTimers } from '@ottla/state-machine'
+import { logRebalance, type MemberClient, type Rebalance, type RebalanceReason } from './rebalance-log.ts'
 import type { GroupRecord } from './records.ts'
-
-export const SESSION_EXPIRED_REASON = 'it sent no heartbeat within the session timeout'
 
 interface Scope {
   readonly timers: ShardTimers<GroupRecord>
@@ -16,13 +15,13 @@ interface Scope {
 }
 
 interface Group {
-  readonly members: { has(memberId: string): boolean }
+  readonly epoch: number
+  readonly members: { get(memberId: string): MemberClient | undefined }
 }
 
 /** How to look up a group of one type and remove a member from it. */
 export interface Removal<G extends Group> {
-  /** The log message. */
-  readonly message: string
+  readonly type: Rebalance['type']
   readonly find: (groupId: string) => G | null
   readonly remove: (groupId: string, group: G, memberId: string, now: number) => GroupRecord[]
 }
@@ -33,20 +32,21 @@ export interface Expiry<G> {
   readonly groupId: string
   readonly memberId: string
   readonly timeoutMs: number
-  readonly reason: string
+  readonly reason: RebalanceReason
   /** Checked when the timer fires. Returning false keeps the member. */
   readonly isDue?: (group: G) => boolean
 }
 
 export function removeAfter<G extends Group>(
   { timers, logger }: Scope,
-  { message, find, remove }: Removal<G>,
+  { type, find, remove }: Removal<G>,
   { key, groupId, memberId, timeoutMs, reason, isDue = () => true }: Expiry<G>,
 ): void {
   timers.schedule(key, timeoutMs, (now) => {
     const group = find(groupId)
-    if (group === null || !group.members.has(memberId) || !isDue(group)) return { records: [], reply: undefined }
-    logger.log('info', message, { groupId, memberId, reason })
+    const member = group?.members.get(memberId)
+    if (group === null || member === undefined || !isDue(group)) return { records: [], reply: undefined }
+    logRebalance(logger, { type, groupId, epoch: group.epoch + 1, reason, memberId, member })
     return { records: remove(groupId, group, memberId, now), reply: undefined }
   })
 }

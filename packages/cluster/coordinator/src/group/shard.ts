@@ -31,7 +31,7 @@ import { join, joinOperation } from './classic/join.ts'
 import { type LeaveResults, type LeavingMember, leave, leaveResult } from './classic/leave.ts'
 import { loadGroup } from './classic/load-group.ts'
 import type { JoinReply, SyncReply } from './classic/member.ts'
-import { cancelTimers, prepareRebalance, renewSession } from './classic/rebalance.ts'
+import { cancelTimers, logCause, prepareRebalance, renewSession } from './classic/rebalance.ts'
 import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './classic/scope.ts'
 import { sync } from './classic/sync.ts'
 import type { GroupConfig } from './config.ts'
@@ -58,6 +58,7 @@ import { GroupError } from './group-error.ts'
 import { GroupState } from './group-state.ts'
 import type { GroupObserver } from './observer.ts'
 import { commitOffsets, deleteAllOffsets, deleteOffsets, deleteOffsetsOfTopics, fetchOffsets } from './offsets.ts'
+import { RebalanceReason } from './rebalance-log.ts'
 import {
   classicGroupTombstone,
   consumerRecords,
@@ -576,6 +577,8 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   #rebalanceLoaded(group: ClassicGroup, now: number): void {
+    const isTooLarge = group.size > this.#scope.config.maxSize
+    logCause(this.#scope, group, isTooLarge ? RebalanceReason.TOO_LARGE : RebalanceReason.DOWNGRADED)
     const { records } = prepareRebalance(this.#scope, group, now)
     assert(records.length === 0, 'a group of members that have not rejoined has nothing to write')
   }

@@ -19,6 +19,8 @@ interface PendingTimer {
 }
 
 export class ShardWorld {
+  /** The fields of each log line. */
+  readonly logged: unknown[] = []
   now = 1_000_000
   /** All appended records, committed or not. */
   log: GroupRecord[] = []
@@ -114,7 +116,7 @@ export class ShardWorld {
       config: this.config,
       timers,
       random: this.#random,
-      logger: silentLogger,
+      logger: { ...silentLogger, log: (_level, _message, fields) => void this.logged.push(fields) },
       observer: silentObserver,
       topics: this.topics,
     })

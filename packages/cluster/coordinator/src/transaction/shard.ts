@@ -4,7 +4,7 @@
  * The shard only decides. When the decision to commit or abort is stored, it calls `onPrepared`. The coordinator then
  * writes the markers and calls `complete`.
  */
-import { assert, Timeline, TimelineMap } from '@ottla/base'
+import { assert, type Logger, Timeline, TimelineMap } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
 import type { TransactionConfig } from './config.ts'
@@ -24,6 +24,7 @@ import {
 export interface TransactionShardOptions {
   readonly config: TransactionConfig
   readonly timers: ShardTimers<TransactionStateRecord>
+  readonly logger?: Logger
   /** The finalized level of `transaction.version`. */
   readonly transactionVersion: () => number
   /** Called when PrepareCommit or PrepareAbort is committed or loaded, so that the markers can be written. */
@@ -110,7 +111,16 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     if (current.status === 'Ongoing') {
       if (!isCurrent) return refuse(ErrorCode.PRODUCER_FENCED)
       const aborted = prepareFence(current, this.#options.transactionVersion(), now)
-      return this.#writePrepared(id, aborted, failure(ErrorCode.CONCURRENT_TRANSACTIONS))
+      const reason =
+        expected === null
+          ? 'another producer or an administrator took over its id'
+          : 'its producer requested a new epoch'
+      const onCommitted = (): void => this.#onFenced(id, aborted, reason)
+      return {
+        records: [{ transactionalId: id, value: aborted }],
+        reply: failure(ErrorCode.CONCURRENT_TRANSACTIONS),
+        onCommitted,
+      }
     }
     // The producer is retrying because the response was lost.
     const isRetry = expected !== null && expected.producerEpoch === lastProducerEpoch
@@ -233,6 +243,13 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     return { records: [{ transactionalId: id, value }], reply, onCommitted }
   }
 
+  #onFenced(transactionalId: string, aborted: Transaction, reason: string): void {
+    const { producerId, timeoutMs, partitions } = aborted
+    const fields = { transactionalId, reason, producerId, timeoutMs, topics: [...partitions.keys()].join() }
+    this.#options.logger?.log('info', 'fenced a producer and aborted a transaction', fields)
+    this.#options.onPrepared(transactionalId, aborted)
+  }
+
   #schedulePeriodic(
     key: string,
     intervalMs: number,
@@ -266,7 +283,9 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
       if (aborted.length + corrected.length >= MAX_RECORDS_PER_WRITE) break
     }
     const onCommitted = (): void => {
-      for (const { transactionalId, value } of aborted) this.#options.onPrepared(transactionalId, value)
+      for (const { transactionalId, value } of aborted) {
+        this.#onFenced(transactionalId, value, 'it exceeded transaction.timeout.ms')
+      }
     }
     return { records: [...aborted, ...corrected], reply: undefined, onCommitted }
   }

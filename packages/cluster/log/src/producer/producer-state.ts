@@ -78,6 +78,11 @@ export class ProducerState {
     return first
   }
 
+  get oldestOpenTransaction(): { readonly producerId: number; readonly firstOffset: number } | null {
+    const [oldest] = this.#ongoingTransactions
+    return oldest === undefined ? null : { firstOffset: oldest[0], producerId: oldest[1] }
+  }
+
   has(producerId: number): boolean {
     return this.#producers.has(producerId)
   }

@@ -279,6 +279,7 @@ function createDispatcher(
         services: { broker: broker! },
         refusal,
         recordAndGetThrottleMs: (client, cost) => broker!.clientQuotas.recordRequest(client, cost),
+        recordUsage: (client, usage) => broker!.clientLoad.record(client, usage),
       })
     : new Dispatcher({ ...common, handlers: controllerHandlers, services: controller! })
 }

@@ -8,8 +8,9 @@ import { type MetricFamily, metricFamilies } from './prometheus.ts'
 /** A metric belongs to the first section that matches. */
 const SECTIONS: Readonly<Record<string, RegExp>> = {
   Groups: /group|share/,
+  'Clients and transactions': /^ottla_client|transaction|producerid/,
   'Controllers and KRaft': /controller|raft|snapshot|metadata|^kafka_broker/,
-  'Partitions and replication': /^kafka_(topic|cluster)|replica|follower|repair/,
+  'Partitions and replication': /^kafka_(topic|cluster)|replica|reassignment|top_partition|follower|repair/,
   Storage: /^kafka_log|disk|scrub|wal/,
   'Requests and connections': /^kafka_/,
   Process: /./,
@@ -17,18 +18,33 @@ const SECTIONS: Readonly<Record<string, RegExp>> = {
 
 async function scrapeBusyNode(): Promise<Map<string, MetricFamily>> {
   const roles = new Map<number, Roles>().set(1, 'broker,controller').set(2, 'broker')
-  const cluster = await SimCluster.format(1, roles, { 'offsets.topic.num.partitions': '2' })
+  const cluster = await SimCluster.format(1, roles, {
+    'offsets.topic.num.partitions': '2',
+    'transaction.state.log.num.partitions': '1',
+    'transaction.state.log.replication.factor': '2',
+  })
   await cluster.startAll()
   const { clock } = cluster
   const kafka = cluster.client()
   await clock.drive(kafka.admin().topics.create({ name: 'orders', assignments: [[1, 2]] }))
+  await clock.drive(kafka.admin().topics.create({ name: '__consumer_offsets', assignments: [[1], [1]] }))
   await clock.drive(kafka.producer().send('orders', { value: 'a' }))
   await clock.drive(kafka.admin().groups.commit('billing', [{ topic: 'orders', partition: 0, offset: 0 }]))
+  // Some series exist only while there is a consumer, a throttled client or a long transaction.
+  void kafka.consumer({ topics: ['orders'], autoOffsetReset: 'earliest' }).run(() => {})
+  await clock.drive(kafka.admin().quotas.set({ 'client-id': 'limited' }, { producer_byte_rate: 10 }))
+  const producer = cluster.client({ clientId: 'limited' }).producer({ transactionalId: 'payments' })
+  const transaction = await clock.drive(producer.beginTransaction())
+  await clock.drive(transaction.send('orders', { value: 'b' }))
+  await clock.runFor(30_000)
   const metrics = cluster.metrics(1)
   addProcessMetrics(metrics)
   // The first scrape starts the collection of consumer lag.
   metricFamilies(metrics)
   await clock.runFor(6000)
+  // Handlers take no simulated time.
+  const tags = { user: 'alice', client_id: 'billing' }
+  metrics.gauge({ group: 'ottla', type: 'client', name: 'request_time_ratio', tags }, () => 0)
   return metricFamilies(metrics)
 }
 

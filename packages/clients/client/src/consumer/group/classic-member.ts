@@ -65,9 +65,9 @@ export class ClassicMember implements Membership, RebalanceHandler {
     this.#rebalancer.rejoin()
   }
 
-  async leave(): Promise<void> {
+  async leave(reason?: string): Promise<void> {
     try {
-      await this.#rebalancer.leave()
+      await this.#rebalancer.leave(reason)
     } finally {
       this.#leader.stop()
       this.#followUpRebalance?.cancel()

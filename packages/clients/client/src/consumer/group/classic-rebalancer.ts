@@ -81,7 +81,7 @@ export class ClassicRebalancer {
     this.#loop = this.#run()
   }
 
-  async leave(): Promise<void> {
+  async leave(reason = 'the member was closed'): Promise<void> {
     if (this.#hasLeft) return
     this.#hasLeft = true
     this.#wakeup?.abort()
@@ -92,11 +92,11 @@ export class ClassicRebalancer {
     try {
       await this.#handler.release()
     } finally {
-      await this.#sendLeaveGroup()
+      await this.#sendLeaveGroup(reason)
     }
   }
 
-  async #sendLeaveGroup(): Promise<void> {
+  async #sendLeaveGroup(reason: string): Promise<void> {
     const { groupId, groupInstanceId } = this.#options
     if (this.#memberId === '' || groupInstanceId !== null) return
     const memberId = this.#memberId
@@ -106,7 +106,7 @@ export class ClassicRebalancer {
           ? { groupId, memberId }
           : {
               groupId,
-              members: [{ memberId, groupInstanceId: null, reason: 'the member was closed', unknownTags: null }],
+              members: [{ memberId, groupInstanceId: null, reason, unknownTags: null }],
             },
       )
     // Best effort: on failure, the member is removed when its session expires.
@@ -132,7 +132,7 @@ export class ClassicRebalancer {
     } catch (error) {
       this.#hasLeft = true
       await this.#handler.lost(toError(error))
-      await this.#sendLeaveGroup()
+      await this.#sendLeaveGroup('the member failed')
       this.#handler.failed(toError(error))
     }
   }
@@ -152,7 +152,7 @@ export class ClassicRebalancer {
     if (!(await this.#handleOutcome(joined))) return false
     const { response } = joined as { response: JoinGroupResponse }
     if (this.#mayHaveBeenRemoved(response, lastContactMs)) {
-      await this.#sendLeaveGroup()
+      await this.#sendLeaveGroup('the session may have expired')
       return await this.#handleOutcome('as a new member')
     }
     this.#memberId = response.memberId

@@ -236,7 +236,7 @@ export class GroupSession implements Assignee {
     try {
       await this.#drop(this.owned, identity)
     } finally {
-      await membership.leave()
+      await membership.leave(`processing ${topic}-${partition} exceeded maxPollIntervalMs`)
     }
     while (!this.#closed && (await this.#feed.settle(removed, SETTLE_TIMEOUT_MS)));
     if (!this.#closed && !this.#feed.stopped) this.#start(membership instanceof ConsumerMember)

@@ -53,8 +53,11 @@ export interface Membership {
   start(): void
   /** Call when the topics have changed. */
   subscribe(topics: readonly string[]): void
-  /** Removes all partitions, and leaves the group. A static member stays in the group, because it may restart soon. */
-  leave(): Promise<void>
+  /**
+   * Removes all partitions, and leaves the group. A static member stays in the group, because it may restart soon.
+   * With the classic protocol, the coordinator logs `reason` (KIP-800).
+   */
+  leave(reason?: string): Promise<void>
 }
 
 export interface MembershipOptions {

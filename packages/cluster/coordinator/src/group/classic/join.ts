@@ -2,11 +2,19 @@
 import { ErrorCode, type JoinGroupRequest } from '@ottla/protocol'
 import { NEW_MEMBER_JOIN_TIMEOUT_MS } from '../config.ts'
 import type { GroupRequestContext } from '../context.ts'
+import { RebalanceReason } from '../rebalance-log.ts'
 import { classicGroupRecord } from '../records.ts'
 import { type ClassicGroup, joinError } from './group.ts'
 import { ClassicMember, EMPTY_BYTES, type JoinReply, type MemberProtocol } from './member.ts'
 import { generateMemberId } from './member-id.ts'
-import { maybeCompleteJoin, prepareRebalance, rebalanceOrComplete, renewSession, scheduleExpiry } from './rebalance.ts'
+import {
+  logCause,
+  maybeCompleteJoin,
+  prepareRebalance,
+  rebalanceOrComplete,
+  renewSession,
+  scheduleExpiry,
+} from './rebalance.ts'
 import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './scope.ts'
 
 /** Since this version, a new dynamic member first gets a member id and must join again with it (KIP-394). */
@@ -25,6 +33,8 @@ export interface JoinOperation {
   readonly protocols: readonly MemberProtocol[]
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
+  /** The client's explanation (KIP-800). */
+  readonly reason: string | null
   readonly context: GroupRequestContext
   readonly reply: JoinReply
 }
@@ -42,6 +52,7 @@ export function joinOperation(
     sessionTimeoutMs: request.sessionTimeoutMs,
     // Version 0 has no rebalance timeout. Its clients rejoin within the session timeout.
     rebalanceTimeoutMs: context.apiVersion === 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
+    reason: request.reason,
     context,
     reply,
   }
@@ -150,6 +161,7 @@ function admit(
   member.isNew = true
   if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') group.newMemberAdded = true
   group.add(member, operation.reply)
+  logCause(scope, group, RebalanceReason.JOINED, member, operation.reason)
   // The client may not know its new member id yet, so it cannot send heartbeats. If it gave up, it joins again with
   // another id. So the waiting join needs its own time limit.
   renewSession(scope, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
@@ -164,6 +176,11 @@ function updateAndRebalance(
   now: number,
 ): Outcome {
   const { protocols, rebalanceTimeoutMs, sessionTimeoutMs, reply } = operation
+  // Every member rejoins during a rebalance, but only the one that starts it is a cause.
+  if (group.canRebalance) {
+    const reason = member.matchesProtocols(protocols) ? RebalanceReason.REJOINED : RebalanceReason.MEMBER_CHANGED
+    logCause(scope, group, reason, member, operation.reason)
+  }
   group.update(member, protocols, rebalanceTimeoutMs, sessionTimeoutMs, reply)
   return rebalanceOrComplete(scope, group, now)
 }
@@ -193,13 +210,17 @@ function replaceStaticMember(
     case 'CompletingRebalance':
       // The leader may be working on the assignment right now. It only knows the old member id, so this member would
       // get nothing.
+      logCause(scope, group, RebalanceReason.REPLACED, member, operation.reason)
       return prepareRebalance(scope, group, now)
     case 'Stable':
       break
     case 'Empty':
       return EMPTY_OUTCOME
   }
-  if (group.selectProtocol() !== group.protocolName) return rebalanceOrComplete(scope, group, now)
+  if (group.selectProtocol() !== group.protocolName) {
+    logCause(scope, group, RebalanceReason.REPLACED, member, operation.reason)
+    return rebalanceOrComplete(scope, group, now)
+  }
   const assignments = new Map([...group.members].map((each) => [each.memberId, each.assignment]))
   const { generation } = group
   return {

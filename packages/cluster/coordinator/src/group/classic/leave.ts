@@ -1,13 +1,16 @@
 /** LeaveGroup: members leave by themselves, or an administrator removes static members by their instance id. */
 import { createLeaveGroupResponseMemberResponse, ErrorCode, type LeaveGroupResponse } from '@ottla/protocol'
+import { RebalanceReason } from '../rebalance-log.ts'
 import { type ClassicGroup, joinError, syncError } from './group.ts'
-import { evictMember, maybeCompleteJoin, rebalanceOrComplete } from './rebalance.ts'
+import { evictMember, logCause, maybeCompleteJoin, rebalanceOrComplete } from './rebalance.ts'
 import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './scope.ts'
 
 export interface LeavingMember {
   /** Empty if only the instance id is known. */
   readonly memberId: string
   readonly groupInstanceId: string | null
+  /** The client's explanation (KIP-800). */
+  readonly reason?: string | null
 }
 
 export type LeaveResults = LeaveGroupResponse['members']
@@ -39,11 +42,12 @@ function afterLeaving(scope: ClassicScope, group: ClassicGroup, now: number): Ou
   }
 }
 
-function removeOne(scope: ClassicScope, group: ClassicGroup, { memberId, groupInstanceId }: LeavingMember): number {
+function removeOne(scope: ClassicScope, group: ClassicGroup, leaving: LeavingMember): number {
+  const { memberId, groupInstanceId, reason = null } = leaving
   if (memberId === '') {
     const current = groupInstanceId === null ? undefined : group.staticMemberId(groupInstanceId)
     if (current === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
-    removeMember(scope, group, current)
+    removeMember(scope, group, current, reason)
     return ErrorCode.NONE
   }
   if (group.pendingJoin.has(memberId)) {
@@ -51,13 +55,14 @@ function removeOne(scope: ClassicScope, group: ClassicGroup, { memberId, groupIn
     return ErrorCode.NONE
   }
   const error = group.validateMember(memberId, groupInstanceId)
-  if (error === ErrorCode.NONE) removeMember(scope, group, memberId)
+  if (error === ErrorCode.NONE) removeMember(scope, group, memberId, reason)
   return error
 }
 
-function removeMember(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
+function removeMember(scope: ClassicScope, group: ClassicGroup, memberId: string, clientReason: string | null): void {
   const member = group.member(memberId)
   if (member !== undefined) {
+    logCause(scope, group, RebalanceReason.LEFT, member, clientReason)
     group.respondToJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
     group.respondToSync(member, syncError(ErrorCode.UNKNOWN_MEMBER_ID))
   }

@@ -11,10 +11,23 @@
 import { assert } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Decision } from '@ottla/state-machine'
+import { logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import { classicGroupRecord, type GroupRecord } from '../records.ts'
 import { type ClassicGroup, joinError, syncError } from './group.ts'
 import { type ClassicMember, EMPTY_BYTES } from './member.ts'
 import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './scope.ts'
+
+/** Logs an event that starts a rebalance, or that changes the members during one. */
+export function logCause(
+  scope: ClassicScope,
+  { groupId, generation }: ClassicGroup,
+  reason: RebalanceReason,
+  member?: ClassicMember,
+  clientReason?: string | null,
+): void {
+  const cause = { reason, memberId: member?.memberId, member, clientReason }
+  logRebalance(scope.logger, { type: 'classic', groupId, epoch: generation + 1, ...cause })
+}
 
 /** Starts a rebalance if the state allows it. If one is already running, checks if it is complete. */
 export function rebalanceOrComplete(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
@@ -57,7 +70,9 @@ export function maybeCompleteJoin(scope: ClassicScope, group: ClassicGroup, now:
 export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
   scope.timers.cancel(joinTimerKey(group))
   for (const member of group.members) {
-    if (member.awaitingJoin === null && !member.isStatic) evictMember(scope, group, member.memberId)
+    if (member.awaitingJoin !== null || member.isStatic) continue
+    logCause(scope, group, RebalanceReason.JOIN_EXPIRED, member)
+    evictMember(scope, group, member.memberId)
   }
   if (group.size > 0 && !group.electLeader()) {
     // Only static members are left, and none has rejoined. Wait again until they rejoin or their sessions end.
@@ -134,7 +149,7 @@ function expireMember(scope: ClassicScope, group: ClassicGroup, memberId: string
   }
   const member = group.member(memberId)
   if (member === undefined || member.hasSatisfiedHeartbeat) return EMPTY_OUTCOME
-  scope.logger.log('info', 'member expired', { group: group.groupId, member: memberId })
+  logCause(scope, group, RebalanceReason.SESSION_EXPIRED, member)
   // A new member may have a waiting join here. If its client is still alive, it joins again.
   group.respondToJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
   group.remove(memberId)
@@ -172,7 +187,10 @@ function scheduleSyncTimeout(scope: ClassicScope, group: ClassicGroup): void {
     if (current === null || current.generation !== generation) return timerDecision(EMPTY_OUTCOME)
     if (current.state !== 'CompletingRebalance' && current.state !== 'Stable') return timerDecision(EMPTY_OUTCOME)
     if (current.pendingSync.size === 0) return timerDecision(EMPTY_OUTCOME)
-    for (const memberId of current.pendingSync) evictMember(scope, current, memberId)
+    for (const memberId of current.pendingSync) {
+      logCause(scope, current, RebalanceReason.SYNC_EXPIRED, current.member(memberId))
+      evictMember(scope, current, memberId)
+    }
     return timerDecision(prepareRebalance(scope, current, now))
   })
 }

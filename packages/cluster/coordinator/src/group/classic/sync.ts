@@ -1,9 +1,10 @@
 /** SyncGroup: the leader sends the assignment. When it is committed, every member gets its part. */
 import { ErrorCode, type SyncGroupRequest } from '@ottla/protocol'
+import { RebalanceReason } from '../rebalance-log.ts'
 import { classicGroupRecord } from '../records.ts'
 import { type ClassicGroup, syncError } from './group.ts'
 import { EMPTY_BYTES, type SyncReply } from './member.ts'
-import { rebalanceOrComplete, renewSession, resetAssignments, syncReceived } from './rebalance.ts'
+import { logCause, rebalanceOrComplete, renewSession, resetAssignments, syncReceived } from './rebalance.ts'
 import { type ClassicScope, EMPTY_OUTCOME, type Outcome } from './scope.ts'
 
 export function sync(scope: ClassicScope, group: ClassicGroup, request: SyncGroupRequest, reply: SyncReply): Outcome {
@@ -60,6 +61,7 @@ function storeAssignment(scope: ClassicScope, group: ClassicGroup, request: Sync
         return
       }
       resetAssignments(scope, group, errorCode)
+      logCause(scope, group, RebalanceReason.WRITE_FAILED)
       const { records } = rebalanceOrComplete(scope, group, now)
       // No member has rejoined yet, so the rebalance cannot be complete and writes nothing.
       if (records.length > 0) {
@@ -76,6 +78,7 @@ function becomeStable(
   now: number,
 ): void {
   group.transitionTo('Stable', now)
+  scope.logger.log('info', 'group is stable', { group: group.groupId, epoch: group.generation, members: group.size })
   scope.observer.rebalanceCompleted(group.groupId, group.generation, group.size)
   for (const member of group.members) {
     member.assignment = assignments.get(member.memberId) ?? EMPTY_BYTES

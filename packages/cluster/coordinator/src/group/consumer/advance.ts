@@ -4,6 +4,7 @@
  * its own requests.
  */
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
+import { heartbeatReason, logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import {
   assignmentRecord,
   type ConsumerRecord,
@@ -79,6 +80,9 @@ export function reconcileMember(
     const hash = metadataHash(members, patterns, scope.topics)
     if (hasTopicChanges || hasNewAssignor || resolved.records.length > 0 || hash !== group.metadataHash) {
       epoch++
+      const change = { isNew: request.metadata === null, hasChanged: hasTopicChanges || hasNewAssignor }
+      const reason = heartbeatReason(change, RebalanceReason.TOPICS_CHANGED)
+      logRebalance(scope.logger, { type: 'consumer', groupId, epoch, reason, memberId, member })
       records.push(epochRecord(groupId, epoch, hash))
     }
     if (resolved.isComplete) {

@@ -21,6 +21,7 @@ import type { Outcome } from '../classic/scope.ts'
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/subscription.ts'
 import { GroupError } from '../group-error.ts'
 import { requireMember } from '../member-of.ts'
+import { logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { type FoundMember, reconcileMember } from './advance.ts'
 import { downgrade } from './downgrade.ts'
@@ -199,6 +200,15 @@ export function leave(
       if (!(error instanceof GroupError)) throw error
       return leaveResult(each, error.errorCode)
     }
+    logRebalance(scope.logger, {
+      type: 'consumer',
+      groupId,
+      epoch: group.epoch + 1,
+      reason: RebalanceReason.LEFT,
+      memberId,
+      member: group.members.get(memberId),
+      clientReason: each.reason,
+    })
     removedIds.add(memberId)
     return leaveResult(each, ErrorCode.NONE)
   })

@@ -1,6 +1,7 @@
 /** Removes members that leave, that send no heartbeats, or that do not follow a rebalance in time. */
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
-import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED_REASON } from '../member-timers.ts'
+import { type Expiry, type Removal, removeAfter } from '../member-timers.ts'
+import { RebalanceReason } from '../rebalance-log.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { epochRecord, memberTombstones, patternTombstone, targetEpochRecord } from './consumer-records.ts'
 import { downgrade } from './downgrade.ts'
@@ -22,7 +23,7 @@ export function scheduleSessionTimeout(
     memberId,
     key: sessionKey(groupId, memberId),
     timeoutMs,
-    reason: SESSION_EXPIRED_REASON,
+    reason: RebalanceReason.SESSION_EXPIRED,
   })
 }
 
@@ -44,7 +45,7 @@ export function scheduleRebalanceTimeout(
     memberId,
     key,
     timeoutMs,
-    reason: 'it did not revoke its partitions within the rebalance timeout',
+    reason: RebalanceReason.REVOCATION_EXPIRED,
     isDue: ({ assignments }) => {
       const member = assignments.get(memberId) ?? NEW_MEMBER
       return member.epoch === epoch && member.state === MemberState.UNREVOKED_PARTITIONS
@@ -71,7 +72,7 @@ export function scheduleJoinSyncTimeout(
     memberId,
     key,
     timeoutMs,
-    reason: 'it did not rejoin within the rebalance timeout',
+    reason: RebalanceReason.JOIN_EXPIRED,
   })
 }
 
@@ -131,7 +132,7 @@ export function cancelRebalanceTimers(scope: ConsumerScope, groupId: string, mem
 
 function expireAfter(scope: ConsumerScope, expiry: Expiry<StoredConsumerGroup>): void {
   const removal: Removal<StoredConsumerGroup> = {
-    message: 'removed a member from a consumer group',
+    type: 'consumer',
     find: (id) => scope.findConsumerGroup(id),
     remove: (groupId, group, memberId, now) => removeMembers(scope, groupId, group, [memberId], now),
   }

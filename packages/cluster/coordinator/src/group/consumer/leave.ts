@@ -4,6 +4,7 @@ import {
   createConsumerGroupHeartbeatResponse,
 } from '@ottla/protocol'
 import { requireMember } from '../member-of.ts'
+import { logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { assignmentRecord } from './consumer-records.ts'
 import { removeMembers } from './expiry.ts'
@@ -26,6 +27,14 @@ export function leave(
   requireMember(group, groupId, memberId, instanceId)
   const response = createConsumerGroupHeartbeatResponse({ memberId, memberEpoch })
   if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
+    logRebalance(scope.logger, {
+      type: 'consumer',
+      groupId,
+      epoch: group.epoch + 1,
+      reason: RebalanceReason.LEFT,
+      memberId,
+      member: group.members.get(memberId),
+    })
     return { records: removeMembers(scope, groupId, group, [memberId], now), response }
   }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER

@@ -16,6 +16,7 @@ import {
 import { isBlank } from '../blank-id.ts'
 import { groupByTopic, type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'
 import { GroupError } from '../group-error.ts'
+import { heartbeatReason, logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { topicsHash } from '../topics-hash.ts'
 import { assignShares } from './assignor.ts'
@@ -86,7 +87,13 @@ export function heartbeat(
   const hasTopicChanges = before === null || !isSameTopics(before, member)
   const isNewEpoch = hasTopicChanges || hash !== group.metadataHash || hasUnassigned(group, ready)
   const epoch = isNewEpoch ? group.epoch + 1 : group.epoch
-  if (isNewEpoch) records.push(epochRecord(groupId, epoch, hash))
+  if (isNewEpoch) {
+    records.push(epochRecord(groupId, epoch, hash))
+    const otherwise =
+      hash === group.metadataHash ? RebalanceReason.PARTITIONS_INITIALIZED : RebalanceReason.TOPICS_CHANGED
+    const reason = heartbeatReason({ isNew: before === null, hasChanged: hasTopicChanges }, otherwise)
+    logRebalance(scope.logger, { type: 'share', groupId, epoch, reason, memberId, member })
+  }
 
   const targets = computeTargets(scope, group, { groupId, epoch, members, ready }, now)
   records.push(...targets.records)

@@ -1,5 +1,6 @@
 /** Removes members that leave or that send no heartbeats. */
-import { type Removal, removeAfter, SESSION_EXPIRED_REASON } from '../member-timers.ts'
+import { type Removal, removeAfter } from '../member-timers.ts'
+import { RebalanceReason } from '../rebalance-log.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { topicsHash } from '../topics-hash.ts'
 import type { ShareScope } from './scope.ts'
@@ -10,12 +11,18 @@ import type { StoredShareGroup } from './stored-group.ts'
 export function scheduleSessionTimeout(scope: ShareScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.share.settings(groupId)
   const removal: Removal<StoredShareGroup> = {
-    message: 'removed a member from a share group',
+    type: 'share',
     find: (id) => scope.findShareGroup(id),
     remove: (_groupId, group) => removeMember(scope, groupId, group, memberId),
   }
   const key = `share-session/${groupId}/${memberId}`
-  removeAfter(scope, removal, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED_REASON })
+  removeAfter(scope, removal, {
+    key,
+    groupId,
+    memberId,
+    timeoutMs: sessionTimeoutMs,
+    reason: RebalanceReason.SESSION_EXPIRED,
+  })
 }
 
 /** The next heartbeat of another member computes a new assignment. */

@@ -8,6 +8,7 @@ import {
 import type { PartitionKey } from '../consumer/partitions.ts'
 import type { GroupType } from '../group.ts'
 import { GroupError } from '../group-error.ts'
+import { logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { checkHeartbeat, heartbeat, type ShareReply, unknownMember } from './heartbeat.ts'
 import { removeMember } from './members.ts'
@@ -57,6 +58,14 @@ export class ShareGroupRequests {
       if (memberEpoch >= 0) return heartbeat(this.#scope, group, call, now)
       if (!group.members.has(memberId)) throw unknownMember(groupId, memberId)
       const response = createShareGroupHeartbeatResponse({ memberId, memberEpoch })
+      logRebalance(this.#scope.logger, {
+        type: 'share',
+        groupId,
+        epoch: group.epoch + 1,
+        reason: RebalanceReason.LEFT,
+        memberId,
+        member: group.members.get(memberId),
+      })
       return { records: removeMember(this.#scope, groupId, group, memberId), reply: toReply(response) }
     })
     return { records, reply: 'errorCode' in reply ? toReply(createShareGroupHeartbeatResponse(reply)) : reply }

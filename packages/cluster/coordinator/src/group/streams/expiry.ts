@@ -5,7 +5,8 @@ import {
   type StreamsGroupHeartbeatResponse,
 } from '@ottla/protocol'
 import { requireMember } from '../member-of.ts'
-import { type Expiry, type Removal, removeAfter, SESSION_EXPIRED_REASON } from '../member-timers.ts'
+import { type Expiry, type Removal, removeAfter } from '../member-timers.ts'
+import { logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import { type GroupRecord, streamsRecords } from '../records.ts'
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from './members.ts'
 import { type MemberAssignment, MemberState, NEW_MEMBER } from './reconcile.ts'
@@ -18,7 +19,7 @@ import { NO_TASK_EPOCHS, perKind } from './tasks.ts'
 export function scheduleSessionTimeout(scope: StreamsScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.streams.settings(groupId)
   const key = `streams-session/${groupId}/${memberId}`
-  expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SESSION_EXPIRED_REASON })
+  expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: RebalanceReason.SESSION_EXPIRED })
 }
 
 /** Starts the rebalance timeout if the member must revoke tasks, and cancels it otherwise. */
@@ -39,7 +40,7 @@ export function scheduleRebalanceTimeout(
     groupId,
     memberId,
     timeoutMs,
-    reason: 'it did not revoke its tasks within the rebalance timeout',
+    reason: RebalanceReason.REVOCATION_EXPIRED,
     isDue: ({ assignments }) => {
       const member = assignments.get(memberId)
       return member?.epoch === epoch && member.state === MemberState.UNREVOKED_TASKS
@@ -69,6 +70,14 @@ export function leave(
   if (shutdownApplication) softStateOf(scope, groupId).shutdownRequestedBy ??= memberId
   const response = createStreamsGroupHeartbeatResponse({ memberId, memberEpoch, status: [] })
   if (memberEpoch !== LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
+    logRebalance(scope.logger, {
+      type: 'streams',
+      groupId,
+      epoch: group.epoch + 1,
+      reason: RebalanceReason.LEFT,
+      memberId,
+      member: group.members.get(memberId),
+    })
     return { records: removeMember(scope, groupId, group, memberId), response }
   }
   const assignment = group.assignments.get(memberId) ?? NEW_MEMBER
@@ -80,7 +89,7 @@ export function leave(
 
 function expireAfter(scope: StreamsScope, expiry: Expiry<StoredStreamsGroup>): void {
   const removal: Removal<StoredStreamsGroup> = {
-    message: 'removed a member from a streams group',
+    type: 'streams',
     find: (id) => scope.findStreamsGroup(id),
     remove: (groupId, group, memberId) => removeMember(scope, groupId, group, memberId),
   }

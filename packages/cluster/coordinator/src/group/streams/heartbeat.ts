@@ -4,6 +4,7 @@
  * or the reason why the application cannot run yet.
  */
 import type { StreamsGroupHeartbeatResponse, StreamsGroupTopologyValueTopicInfo } from '@ottla/protocol'
+import { heartbeatReason, logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import { scheduleRebalanceTimeout, scheduleSessionTimeout } from './expiry.ts'
 import { checkTasks, configureCached, resolveTopology } from './member-topology.ts'
 import { type FoundMember, findMember, isSameForTasks, isSameMember, ownedTasks, updatedMember } from './members.ts'
@@ -64,7 +65,12 @@ export function heartbeat(
   const affectsAssignment =
     hasChanged && (metadata === null || member.instanceId === null || !isSameForTasks(metadata, member))
   const isNewEpoch = affectsAssignment || hasTopicChanges(group, next) || hasNewConfigs(group, next.assignmentConfigs)
-  if (isNewEpoch) records.push(epochRecord(groupId, group.metadata, next))
+  if (isNewEpoch) {
+    records.push(epochRecord(groupId, group.metadata, next))
+    const otherwise = hasTopicChanges(group, next) ? RebalanceReason.TOPICS_CHANGED : RebalanceReason.CONFIG_CHANGED
+    const reason = heartbeatReason({ isNew: metadata === null, hasChanged: affectsAssignment }, otherwise)
+    logRebalance(scope.logger, { type: 'streams', groupId, epoch: next.epoch, reason, memberId, member })
+  }
 
   if (group.members.size === 0) softState.delayedUntil = now + settings.initialRebalanceDelayMs
   const epoch = isNewEpoch ? next.epoch : group.epoch

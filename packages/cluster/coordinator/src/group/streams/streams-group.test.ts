@@ -28,6 +28,23 @@ function settle(world: ShardWorld, members: readonly StreamsMember[]): void {
 }
 
 describe('a streams group', () => {
+  it('logs the cause of each rebalance', () => {
+    const world = worldWith()
+    const join = (memberId: string) => beatStreams(world, { memberId, processId: 'p', ...joining(wordCount()) })
+    for (const { name, partitions } of join('a').missingTopics) world.topics.set(name, partitions)
+    beatStreams(world, { memberId: 'a', memberEpoch: 2 })
+    join('b')
+    beatStreams(world, { memberId: 'a', memberEpoch: -1 })
+    world.advance(60_000)
+    expect(world.logged).toMatchObject([
+      { group: 'g', type: 'streams', member: 'a', reason: 'a member joined' },
+      { reason: 'the subscribed topics or their partitions changed' },
+      { member: 'b', reason: 'a member joined' },
+      { member: 'a', reason: 'a member left' },
+      { member: 'b', reason: 'a member sent no heartbeat within the session timeout' },
+    ])
+  })
+
   it('asks for the internal topics first, and then gives the tasks to the member', () => {
     const world = worldWith()
     const first = beatStreams(world, { memberId: 'a', processId: 'p', ...joining(wordCount()) })
