@@ -54,6 +54,8 @@ export interface Problem {
     | 'damage'
     | 'tiering'
     | 'uploads'
+    | 'hanging-transaction'
+    | 'hot-partition'
     | 'mirror-failed'
     | 'mirror-waiting'
     | 'mirror-lag'
@@ -450,6 +452,17 @@ export interface OpenConnection {
   readonly writes: readonly string[]
   /** The average rates since the previous request. null if that was over 30 s ago, or if the connection is new. */
   readonly rates: readonly WriteRate[] | null
+  /** Measured like `rates`. */
+  readonly traffic: ClientTraffic | null
+  /** True if a quota has delayed it in the last 30 s. */
+  readonly isThrottled: boolean
+}
+
+/** Rates per second. The bytes are those of whole requests and responses. */
+export interface ClientTraffic {
+  readonly requests: number
+  readonly bytesIn: number
+  readonly bytesOut: number
 }
 
 export interface WriteRate {
@@ -599,6 +612,10 @@ export interface ClientRow {
   readonly writes: readonly string[]
   /** One entry per topic and connection. null until a rate has been measured: poll again after a second. */
   readonly rates: readonly WriteRate[] | null
+  /** The sum over its connections. null until a rate has been measured. */
+  readonly traffic: ClientTraffic | null
+  /** True if a quota has delayed it in the last 30 s. */
+  readonly isThrottled: boolean
   /** The groups in which it is a member. */
   readonly groups: readonly string[]
 }

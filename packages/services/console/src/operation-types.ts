@@ -75,6 +75,8 @@ export type AlertKind =
   | 'damage'
   | 'tiering'
   | 'uploads'
+  | 'hanging-transaction'
+  | 'hot-partition'
   | 'mirror-failed'
   | 'mirror-waiting'
   | 'mirror-lag'

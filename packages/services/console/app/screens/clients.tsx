@@ -1,10 +1,10 @@
 import type { VNode } from 'preact'
-import type { ClientList, ClientRow } from '../../src/api-types.ts'
+import { type ClientList, type ClientRow, type ClientTraffic } from '../../src/api-types.ts'
 import { TimeAgo } from '../components/duration.tsx'
 import { FilterInput, pageFilter } from '../components/filter.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { formatRate, plural, UNKNOWN } from '../format.ts'
+import { formatBytes, formatRate, plural, UNKNOWN } from '../format.ts'
 import { UnresponsiveBrokers } from '../parts/unresponsive-brokers.tsx'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
@@ -16,14 +16,38 @@ function writeRate({ rates }: ClientRow, only?: string): number | null {
   return rates?.reduce((sum, { topic, perSecond }) => (topic === (only ?? topic) ? sum + perSecond : sum), 0) ?? null
 }
 
+function trafficColumn(id: keyof ClientTraffic, head: string, format: (rate: number) => string): Column<ClientRow> {
+  return {
+    id,
+    head,
+    kind: 'n wide',
+    sortKey: ({ traffic }) => traffic?.[id] ?? null,
+    cell: ({ traffic }) => (traffic === null ? UNKNOWN : format(traffic[id])),
+  }
+}
+
+const formatByteRate = (rate: number): string => formatBytes(Math.round(rate))
+
+/** These cover all of a client's requests, so a topic's page omits them. */
+const TRAFFIC_COLUMNS = [
+  trafficColumn('requests', 'Requests/s', formatRate),
+  trafficColumn('bytesIn', 'In/s', formatByteRate),
+  trafficColumn('bytesOut', 'Out/s', formatByteRate),
+]
+
 export const clientColumns = (now: number, topic?: string): readonly Column<ClientRow>[] => [
   {
     id: 'name',
     head: 'Client id',
     sortKey: ({ id }) => id,
-    cell: ({ id, host, principal }) => (
+    cell: ({ id, host, principal, isThrottled }) => (
       <>
         <span class="name">{id === '' ? UNKNOWN : id}</span>
+        {isThrottled && (
+          <div class="is warn" title="A quota has delayed this client in the last 30 seconds">
+            Throttled
+          </div>
+        )}
         <small class="narrow">
           {principal.replace('User:', '')} at {host}
         </small>
@@ -42,6 +66,7 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
     sortKey: (client) => writeRate(client, topic),
     cell: (client) => (client.writes.length === 0 ? UNKNOWN : formatRate(writeRate(client, topic))),
   },
+  ...(topic === undefined ? TRAFFIC_COLUMNS : []),
   {
     id: 'connections',
     head: 'Connections',

@@ -1,5 +1,5 @@
 /** Routes for connected clients. */
-import type { BrokerLocalState, ClientList, ClientRow } from '../api-types.ts'
+import { type BrokerLocalState, type ClientList, type ClientRow, type ClientTraffic } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'
@@ -42,7 +42,7 @@ function clientRows(localState: readonly BrokerLocalState[], { groups }: Cluster
   const all = localState.flatMap(({ broker, connections }) =>
     connections.map((connection) => ({ ...connection, broker })),
   )
-  for (const { id, software, version, host, principal, since, writes, rates, broker } of all) {
+  for (const { id, software, version, host, principal, since, writes, rates, traffic, isThrottled, broker } of all) {
     const key = JSON.stringify([id, software, version, host, principal])
     const row = rows.get(key)
     rows.set(key, {
@@ -55,10 +55,17 @@ function clientRows(localState: readonly BrokerLocalState[], { groups }: Cluster
       since: Math.min(since, row?.since ?? since),
       writes: [...new Set([...(row?.writes ?? []), ...writes])].sort(),
       rates: rates === null ? (row?.rates ?? null) : [...(row?.rates ?? []), ...rates],
+      traffic: addTraffic(row?.traffic ?? null, traffic),
+      isThrottled: isThrottled || row?.isThrottled === true,
       groups: row?.groups ?? groupsOf(id, groups),
     })
   }
   return [...rows.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
+}
+
+function addTraffic(a: ClientTraffic | null, b: ClientTraffic | null): ClientTraffic | null {
+  if (a === null || b === null) return a ?? b
+  return { requests: a.requests + b.requests, bytesIn: a.bytesIn + b.bytesIn, bytesOut: a.bytesOut + b.bytesOut }
 }
 
 function groupsOf(clientId: string, groups: ClusterSnapshot['groups']): string[] {

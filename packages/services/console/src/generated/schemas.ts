@@ -182,6 +182,12 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "uploads"
           },
           {
+            "const": "hanging-transaction"
+          },
+          {
+            "const": "hot-partition"
+          },
+          {
             "const": "mirror-failed"
           },
           {
@@ -1761,6 +1767,21 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ],
         "description": "The average rates since the previous request. null if that was over 30 s ago, or if the connection is new."
+      },
+      "traffic": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/ClientTraffic"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Measured like `rates`."
+      },
+      "isThrottled": {
+        "type": "boolean",
+        "description": "True if a quota has delayed it in the last 30 s."
       }
     },
     "required": [
@@ -1771,8 +1792,30 @@ export const schemas: Readonly<Record<string, object>> = {
       "principal",
       "since",
       "writes",
-      "rates"
+      "rates",
+      "traffic",
+      "isThrottled"
     ]
+  },
+  "ClientTraffic": {
+    "type": "object",
+    "properties": {
+      "requests": {
+        "type": "number"
+      },
+      "bytesIn": {
+        "type": "number"
+      },
+      "bytesOut": {
+        "type": "number"
+      }
+    },
+    "required": [
+      "requests",
+      "bytesIn",
+      "bytesOut"
+    ],
+    "description": "Rates per second. The bytes are those of whole requests and responses."
   },
   "WriteRate": {
     "type": "object",
@@ -2376,6 +2419,21 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "One entry per topic and connection. null until a rate has been measured: poll again after a second."
       },
+      "traffic": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/ClientTraffic"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The sum over its connections. null until a rate has been measured."
+      },
+      "isThrottled": {
+        "type": "boolean",
+        "description": "True if a quota has delayed it in the last 30 s."
+      },
       "groups": {
         "type": "array",
         "items": {
@@ -2394,6 +2452,8 @@ export const schemas: Readonly<Record<string, object>> = {
       "since",
       "writes",
       "rates",
+      "traffic",
+      "isThrottled",
       "groups"
     ],
     "description": "The connections of one client."
@@ -4008,6 +4068,12 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "uploads"
+      },
+      {
+        "const": "hanging-transaction"
+      },
+      {
+        "const": "hot-partition"
       },
       {
         "const": "mirror-failed"

@@ -34,6 +34,8 @@ const SUBJECT_PREFIXES: Readonly<Record<ClusterProblem['kind'], string>> = {
   damage: 'Topic ',
   tiering: 'Topic ',
   uploads: 'Topic ',
+  'hanging-transaction': 'Topic ',
+  'hot-partition': 'Topic ',
   behind: 'Group ',
   stopped: 'Group ',
   'mirror-failed': 'Mirror ',

@@ -3,6 +3,7 @@ import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ott
 import { describeLostOffsets } from '@ottla/protocol'
 import type { Problem } from '../api-types.ts'
 import { lagThresholdMs, MIN_LAG_THRESHOLD_MS, statusOf, timeLagOf, totalLag } from './group-status.ts'
+import { HOT_PARTITION_FACTOR, HOT_PARTITION_MIN_RATE, hotPartitionProblem } from './hot-partition.ts'
 import { MAX_MIRROR_LAG_MS, MIRROR_CONTACT_TIMEOUT_MS } from './mirror-watch.ts'
 import type { ClusterSnapshot, GroupState, TopicState } from './snapshot.ts'
 import { STALLED_UPLOAD_MS } from './tier-watch.ts'
@@ -32,6 +33,8 @@ export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>
   damage: 'A broker has found damage in a replica',
   tiering: 'A broker cannot upload, verify or read a segment in the object store',
   uploads: `The upload of a segment to the object store has not succeeded for ${STALLED_UPLOAD_MS / 60_000} minutes`,
+  'hanging-transaction': 'A partition has an open transaction that no coordinator tracks. Requires Ottla brokers',
+  'hot-partition': `A partition receives ${HOT_PARTITION_MIN_RATE} records/s, and ${HOT_PARTITION_FACTOR} times the average of its topic's other partitions`,
   'mirror-failed': 'A mirrored partition has failed',
   'mirror-waiting': 'A mirrored partition is waiting, or a mirror cannot copy a selected resource',
   'mirror-lag': `Mirror lag has reached ${MAX_MIRROR_LAG_MS / 1000} s`,
@@ -58,6 +61,10 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
       (problem) => problem !== null,
     ),
     ...[...snapshot.topics.values()].flatMap((topic) => watcher.tiers.problemOf(topic, snapshot) ?? []),
+    ...watcher.transactions.problems(snapshot),
+    ...[...snapshot.topics.values()].flatMap(
+      (topic) => hotPartitionProblem(topic, watcher.partitionWrites, snapshot.time) ?? [],
+    ),
     ...watcher.mirrors.problems,
   ]
   const full = maxDiskUsage(snapshot)

@@ -16,6 +16,7 @@ import { QuorumWatch } from './quorum-watch.ts'
 import { RebalanceLog } from './rebalances.ts'
 import { type ClusterSnapshot, hasUnknownLag, takeSnapshot } from './snapshot.ts'
 import { TierWatch } from './tier-watch.ts'
+import { TransactionWatch } from './transaction-watch.ts'
 
 const INTERVAL_MS = 2000
 /** Poll less often while no page is open. */
@@ -42,6 +43,7 @@ export class Watcher {
   readonly rebalances: RebalanceLog = new RebalanceLog()
   readonly quorum: QuorumWatch = new QuorumWatch()
   readonly deadLetters: DeadLetterWatch = new DeadLetterWatch()
+  readonly transactions: TransactionWatch = new TransactionWatch()
   readonly mirrors: MirrorWatch
   readonly tiers: TierWatch
   readonly backups: BackupWatch
@@ -129,6 +131,7 @@ export class Watcher {
       this.outage = null
       // The first page should include these results, but a slow topic must not delay it.
       const extras = Promise.all([
+        this.transactions.refresh(this.#kafka, snapshot),
         this.quorum.refresh(this.#kafka, snapshot, this.probe),
         this.deadLetters.refresh(this.#kafka, snapshot),
         this.idleTopicTimestamps.refresh(this.#kafka, snapshot),

@@ -78,8 +78,8 @@ export function Transactions(): VNode {
       {data !== null && (
         <section>
           <p class="soft gap">
-            The list includes only transactional ids that you are authorized to describe. To find a hanging transaction,
-            which no coordinator tracks, run <code>ottla txn producers TOPIC</code>.
+            The list includes only transactional ids that you are authorized to describe. Hanging transactions, which no
+            coordinator tracks, appear on the overview and in <code>ottla txn find-hanging</code>.
           </p>
           <CliEquivalent args="txn ls" />
         </section>
