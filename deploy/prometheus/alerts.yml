@@ -117,6 +117,49 @@ groups:
           summary: "{{ $labels.instance }} is saturated"
           description: Clients wait longer for their responses. Add a broker, and run `ottla cluster rebalance`.
 
+      - alert: KafkaClientNoisy
+        # Small requests cost more in the network layer than in their handlers, so their rate counts too.
+        expr: ottla_client_request_time_ratio > 0.25 or ottla_client_request_rate > 5000
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Client {{ $labels.client_id }} of {{ $labels.user }} puts a heavy load on {{ $labels.instance }}"
+          description: It can delay other clients. Check its batching and its retries, or limit it with `ottla quota set`.
+
+      - alert: KafkaClientThrottled
+        expr: max by (user, client_id, quota) (ottla_client_throttle_time_ms) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Client {{ $labels.client_id }} of {{ $labels.user }} is throttled by {{ $labels.quota }}"
+          description: Brokers delay its requests. Reduce its traffic, or raise the quota with `ottla quota set`.
+
+      - alert: KafkaPartitionHot
+        # Above 1 MiB/s, and five times the average of the other partitions: p > 5 * (total - p) / (n - 1), solved for p.
+        expr: |
+          (ottla_top_partition_bytes_in_rate > 1048576) > on (topic) group_left
+            5 * sum by (topic) (rate(kafka_server_brokertopicmetrics_bytesin_total[5m]))
+            / (max by (topic) (kafka_topic_partitions > 1) + 4)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.topic }}-{{ $labels.partition }} receives {{ $value | humanize1024 }}B/s, far more than its siblings"
+          description: More brokers or consumers cannot share one partition's load. Check the producers' keys and partitioner.
+
+      - alert: KafkaTransactionBlocksConsumers
+        expr: max by (topic, partition, producer_id) (ottla_transaction_open_seconds) > 300
+        labels: { severity: warning }
+        annotations:
+          summary: "Producer {{ $labels.producer_id }} has blocked {{ $labels.topic }}-{{ $labels.partition }} for {{ $value | humanizeDuration }}"
+          description: read_committed consumers wait for its transaction. Look for it in `ottla txn ls` and `ottla txn find-hanging`.
+
+      - alert: KafkaTransactionHanging
+        expr: sum(kafka_server_replicamanager_partitionswithlatetransactionscount) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} partitions have a transaction that has outlasted transaction.max.timeout.ms"
+          description: Its coordinator is offline or no longer tracks it. Run `ottla cluster health`.
+
       - alert: KafkaConsumerBehind
         expr: max by (consumergroup, topic) (ottla_consumergroup_lag_seconds) > 300
         for: 5m

@@ -34,7 +34,9 @@ function queries(): Map<string, string> {
   }
   const all = [...found, ...alertQueries(readFileSync(ALERT_RULES, 'utf8'))]
   // One broker has no followers. cluster-metrics.test.ts checks their lag, and pipelines/source-safety the slots.
-  return new Map(all.filter(([, query]) => !/ottla_follower_lag_records|ottla_connect_slot/.test(query)))
+  // Throttles and long transactions have series only during an incident: see the server's incidents.test.ts.
+  const absent = /ottla_follower_lag_records|ottla_connect_slot|ottla_client_throttle|ottla_transaction/
+  return new Map(all.filter(([, query]) => !absent.test(query)))
 }
 
 const dir = mkdtempSync(join(tmpdir(), 'interop-metrics-'))
@@ -122,4 +124,9 @@ test('Prometheus evaluates all alerts, and none fires', async () => {
   })
   const wrong = rules.filter(({ health, state }) => health !== 'ok' || state === 'firing')
   if (wrong.length > 0) throw new Error(JSON.stringify(wrong))
+})
+
+test('alerts name the client, partition or transaction behind an incident', async () => {
+  const result = await runCommand('promtool', ['test', 'rules', ALERT_RULES.replace(/yml$/, 'test.yml')])
+  if (result.code !== 0) throw new Error(result.stdout + result.stderr)
 })
