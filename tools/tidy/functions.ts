@@ -1,4 +1,4 @@
-/** Rules that need a syntax tree: the length of functions, the names of parameters, and braces around nested bodies. */
+/** Rules that need a syntax tree: function length, parameter names, braces around nested bodies, and spread calls. */
 import { parseSync } from 'oxc-parser'
 import { type Finding, isTest, lineOf, type SourceFile } from './files.ts'
 
@@ -6,6 +6,7 @@ const LIMIT = 70
 const VAGUE_PARAMETERS = ['one', 'at']
 const FUNCTION = /^(FunctionDeclaration|FunctionExpression|ArrowFunctionExpression)$/
 const CONTROL_STATEMENT = /^(If|For|ForIn|ForOf|While|DoWhile)Statement$/
+const VARIADIC_BUILT_IN = /^(Math\.(max|min)|String\.from(CharCode|CodePoint))$|\.(push|unshift|splice)$/
 
 export function functions(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = []
@@ -20,6 +21,10 @@ export function functions(files: readonly SourceFile[]): Finding[] {
       if (CONTROL_STATEMENT.test(node.type) && CONTROL_STATEMENT.test((node.consequent ?? node.body)!.type)) {
         report('a nested `if` or loop must be enclosed in braces')
       }
+      // The browser code in `app` handles only what fits on a page.
+      if (isProduction && file.path.includes('/src/') && spreadsIntoBuiltIn(node, file.text)) {
+        report('spreading a long array into a call overflows the stack: use @ottla/base/arrays or an array literal')
+      }
       if (!FUNCTION.test(node.type)) return
       const lines = file.text.slice(node.start, node.end).split('\n').length
       if (lines > LIMIT) report(`the function has ${lines} lines, but the limit is ${LIMIT}: split it`)
@@ -31,6 +36,11 @@ export function functions(files: readonly SourceFile[]): Finding[] {
   return findings
 }
 
+function spreadsIntoBuiltIn({ callee, arguments: args }: Node, text: string): boolean {
+  if (callee === undefined || !args!.some(({ type }) => type === 'SpreadElement')) return false
+  return VARIADIC_BUILT_IN.test(text.slice(callee.start, callee.end))
+}
+
 interface Node {
   readonly type: string
   readonly start: number
@@ -38,6 +48,8 @@ interface Node {
   readonly name?: string
   readonly params?: readonly Node[]
   readonly consequent?: Node
+  readonly callee?: Node
+  readonly arguments?: readonly Node[]
   readonly body?: Node
 }
 

@@ -129,6 +129,14 @@ describe('functions', () => {
   ] as const)('checks the parameters and braces of %s', ([code, count]) => {
     expect(functions([file('packages/cluster/log/src/a.ts', code)])).toHaveLength(count)
   })
+  it.for([
+    ['Math.max(0, ...all)', 1],
+    ['list.push(...all)', 1],
+    ['list.push([...all])', 0],
+    ['log(...line)', 0],
+  ] as const)('checks the spread in %s', ([code, count]) => {
+    expect(functions([file('packages/cluster/log/src/a.ts', code)])).toHaveLength(count)
+  })
   it('accepts seventy lines and refuses more', () => {
     const body = (lines: number): string => `export function f(): void {\n${'  g()\n'.repeat(lines - 2)}}\n`
     expect(functions([file('packages/cluster/log/src/a.ts', body(70))])).toEqual([])

@@ -1,4 +1,6 @@
 /** Runs one seed from the first start to the result. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { loadOptionalParts } from '@ottla/server'
 import { UnavailableError } from './canary.ts'
 import { type Violation, violationsIn } from './checkers/index.ts'
@@ -106,7 +108,12 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   } finally {
     unpatch()
   }
-  violations.push(...quorum.violations, ...replicas.violations, ...coordination.violations, ...violationsIn(history))
+  pushAll(violations, [
+    ...quorum.violations,
+    ...replicas.violations,
+    ...coordination.violations,
+    ...violationsIn(history),
+  ])
   return {
     seed,
     swarm,

@@ -1,4 +1,6 @@
 /** The result of a seed without its history: figures and text. Workers send it to the main process. */
+
+import { pushAll } from '@ottla/base/arrays'
 import type { Violation } from './checkers/index.ts'
 import { type CommandLine, type RunChoice, reproduceCommand, runOptionsOf } from './command-line.ts'
 import { runSeed, type SeedResult } from './run-seed.ts'
@@ -30,7 +32,7 @@ export async function evaluateSeed(
   const lines = [headline(result, violations), ...formatViolations(violations)]
   if (violations.length > 0) {
     lines.push(`  repeat: ${reproduceCommand(seed, command)}`)
-    if (command.shrink) lines.push(...(await shrinkAndDescribe(seed, command, violations, result)))
+    if (command.shrink) pushAll(lines, await shrinkAndDescribe(seed, command, violations, result))
   }
   return { seed, violations, virtualMs, starts, traceEvents, counts: [...countsOf(result)], lines }
 }

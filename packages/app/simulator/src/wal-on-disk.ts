@@ -1,4 +1,6 @@
 /** The flushed entries of a write-ahead log, read from the simulated disk without the node's recovery code. */
+
+import { maxOf } from '@ottla/base/arrays'
 import type { SimDisk } from '@ottla/io-sim'
 import { WAL_DIR } from '@ottla/log'
 import { decodeWalFile, parseMarkerFileName, type WalEntry } from '@ottla/log/simulation'
@@ -31,7 +33,7 @@ export class WalOnDisk {
       .flatMap(({ byMarker }) => byMarker.get(marker.id) ?? [])
       .filter((entry) => entry.position + entry.length > position)
     const ends = entries.map((entry) => entry.position + entry.length - position)
-    const bytes = Buffer.concat([flushed], Math.max(flushed.length, ...ends))
+    const bytes = Buffer.concat([flushed], Math.max(flushed.length, maxOf(ends)))
     for (const entry of entries) {
       entry.chunks[0]!.copy(bytes, Math.max(0, entry.position - position), Math.max(0, position - entry.position))
     }

@@ -1,5 +1,6 @@
 /** The wall clock of a test cluster. Its monotonic clock never jumps: see docs/design/simulation-and-time.md. */
 import { drained, Mutex, sleep } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import { type Duration, durationToMs } from './duration.ts'
 import { skipTime } from './skip-time.ts'
 import type { TestCluster } from './test-cluster.ts'
@@ -60,9 +61,9 @@ export class ClusterClock implements TestClock {
     await this.#waitForIdleClients()
     let [doneMs, firedAlarms] = [0, 0]
     do {
-      const stopMs = Math.min(...stops.filter((ms) => ms > doneMs), totalMs)
+      const stopMs = Math.min(minOf(stops.filter((ms) => ms > doneMs)), totalMs)
       const nowMs = this.now()
-      const untilAlarmMs = Math.min(...Array.from(alarms, ({ timeMs }) => timeMs - nowMs).filter((ms) => ms > 0))
+      const untilAlarmMs = minOf(Array.from(alarms, ({ timeMs }) => timeMs - nowMs).filter((ms) => ms > 0))
       const stepMs = Math.min(
         stopMs - doneMs,
         Math.max(Math.ceil(untilAlarmMs), firedAlarms < EXACT_ALARMS ? 0 : doneMs),

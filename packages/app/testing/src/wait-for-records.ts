@@ -1,5 +1,6 @@
 import { inspect } from 'node:util'
 import { assertOptions, option, sleep } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { type ConsumerRecord, type Kafka, KafkaError, readRanges, type Topic } from '@ottla/client'
 import { deserialize } from '@ottla/client/internal'
 import { type Duration, durationToMs } from './duration.ts'
@@ -39,7 +40,7 @@ export async function waitForRecords<K, V>(
   try {
     while (!limit.signal.aborted) {
       const found = await readNew(kafka, name, positions, limit.signal)
-      if (typeof found !== 'string') read.push(...(await decodeRecords(kafka, topic, found)))
+      if (typeof found !== 'string') pushAll(read, await decodeRecords(kafka, topic, found))
       if (!limit.signal.aborted) problem = typeof found === 'string' ? found : null
       const matching = read.filter(where)
       if (problem === null && matching.length >= count) return matching.sort((a, b) => a.timestamp - b.timestamp)

@@ -3,6 +3,7 @@
  * ms and cover the last 30 to 60 s. A value that is unknown is NaN, as in Java.
  */
 import type { Clock } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 
 export interface ClientMetrics {
   readonly 'connection-count': number
@@ -110,8 +111,8 @@ export class ResponseTimes {
     const count = windows.reduce((sum, window) => sum + window.count, 0)
     return {
       avgMs: windows.reduce((sum, window) => sum + window.latencySumMs, 0) / count,
-      maxMs: Math.max(...windows.map((window) => window.latencyMaxMs)),
-      throttleMaxMs: Math.max(...windows.map((window) => window.throttleMaxMs)),
+      maxMs: maxOf(windows.map((window) => window.latencyMaxMs)),
+      throttleMaxMs: maxOf(windows.map((window) => window.throttleMaxMs)),
     }
   }
 }

@@ -1,5 +1,6 @@
 /** Decides whether a cluster is healthy. The command line and the console share these rules. */
 
+import { maxOf, pushAll } from '@ottla/base/arrays'
 import {
   type Admin,
   isUnavailableApi,
@@ -46,7 +47,7 @@ const PROBE_OPTIONS = { totalTimeoutMs: 5000 } as const
 export function isCaughtUp({ leaderId, voters }: Quorum, replica: QuorumReplica): boolean {
   const leader = voters.find(({ nodeId }) => nodeId === leaderId)
   if (replica === leader) return true
-  const now = leader?.lastCaughtUp ?? Math.max(...voters.map(({ lastFetch }) => lastFetch ?? 0))
+  const now = leader?.lastCaughtUp ?? maxOf(voters.map(({ lastFetch }) => lastFetch ?? 0))
   return replica.lastCaughtUp !== null && now - replica.lastCaughtUp < MAX_VOTER_LAG_MS
 }
 
@@ -137,7 +138,7 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
   }
   for (const { id, directories } of reports) {
     if (directories instanceof KafkaError) problems.push(brokerProblem(id, 'no response', directories.message))
-    else problems.push(...directoryProblems(directories), ...replicaProblems(directories))
+    else pushAll(problems, [...directoryProblems(directories), ...replicaProblems(directories)])
   }
   // A broker that reaches the controller has the newest metadata.
   const source = responding.find((report) => !(report.quorum instanceof KafkaError)) ?? responding[0]

@@ -5,6 +5,7 @@
  */
 
 import type { Uuid } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { type BrokerRegistration, CORDONED_DIRECTORIES_SINCE, versionedRecord } from '@ottla/metadata'
 import {
   type BrokerHeartbeatRequest,
@@ -105,7 +106,7 @@ export class BrokerControl {
     this.#checkRegistration(request, existing)
     const isSameIncarnation = existing?.incarnationId === request.incarnationId
     const records: MetadataRecord[] = []
-    if (existing !== undefined && !isSameIncarnation) records.push(...this.#changesOfRestart(request, existing))
+    if (existing !== undefined && !isSameIncarnation) pushAll(records, this.#changesOfRestart(request, existing))
     const brokerEpoch = isSameIncarnation ? existing.epoch : nextOffset
     const record = createRegisterBrokerRecord({
       brokerId: request.brokerId,
@@ -154,7 +155,7 @@ export class BrokerControl {
     }
     // The broker has stopped. If it starts again, it need not wait for the end of a session.
     if (next === 'shutdown') session.hasContact = false
-    records.push(...this.#directoryChanges(broker, request))
+    pushAll(records, this.#directoryChanges(broker, request))
     return {
       records,
       isCaughtUp,
@@ -474,7 +475,7 @@ export class BrokerControl {
     const lost = broker.directories.filter((id) => request.offlineLogDirs.includes(id))
     if (lost.length > 0) {
       const logDirs = broker.directories.filter((id) => !lost.includes(id))
-      records.push(...this.#partitions.changesInDirectories(broker.id, lost))
+      pushAll(records, this.#partitions.changesInDirectories(broker.id, lost))
       // An empty list would mean no change. A broker without directories stops by itself.
       if (logDirs.length > 0) records.push(this.#registrationChange(broker, { logDirs }))
     }

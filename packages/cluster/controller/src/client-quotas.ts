@@ -1,4 +1,6 @@
 /** AlterClientQuotas: limits for users, client ids and addresses. */
+
+import { pushAll } from '@ottla/base/arrays'
 import {
   type ClientQuotaEntity,
   type ConfigDefinition,
@@ -39,7 +41,7 @@ export function alterClientQuotas(
       if (results.has(id)) {
         throw invalidRequest('The request contains the entity twice. Only its first entry is applied.')
       }
-      records.push(...changesOf(entity, ops, state))
+      pushAll(records, changesOf(entity, ops, state))
       return { ...result, errorMessage: null }
     }
     results.set(

@@ -2,6 +2,8 @@
  * Handles IncrementalAlterConfigs and AlterConfigs. Each resource gets its own result. Either all changes of a resource
  * take effect, or none.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import type { Access } from '@ottla/dispatch'
 import {
   type AlterConfigsRequest,
@@ -122,7 +124,7 @@ function eachResource<R extends { readonly resourceType: number; readonly resour
       const changes = change(resource)
       // A forwarded request has no connection to this node.
       if ('connection' in access) configs.checkAddsNoCordon(changes)
-      records.push(...changes)
+      pushAll(records, changes)
       return result(ErrorCode.NONE, null)
     }, result)
   })

@@ -2,6 +2,7 @@
  * Request-level handling of CreateTopics, DeleteTopics and CreatePartitions: duplicates, responses and validateOnly.
  */
 import { ZERO_UUID } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { type AllowedNames, authorizeOnClusterOrTopics, isAllowedOnCluster, type RequestContext } from '@ottla/dispatch'
 import {
   type CreatePartitionsRequest,
@@ -97,7 +98,7 @@ export class TopicRequests {
       replicaLimit.reserve(created.records)
       allowance.take(created.partitions)
       takenNames?.add(name)
-      records.push(...created.records)
+      pushAll(records, created.records)
     }
     const topics = candidates.filter(mayCreate).map((topic) => this.#create(topic, describable, admit))
     for (const name of duplicates) topics.push(refusedTopic(name, ErrorCode.INVALID_REQUEST, 'Duplicate topic name.'))
@@ -264,7 +265,7 @@ export class TopicRequests {
           const added = this.#topics.addPartitions(topic)
           replicaLimit.reserve(added)
           allowance.take(topic.count - this.#state.topic(name)!.partitions.size)
-          records.push(...added)
+          pushAll(records, added)
           return resultOf(name, ErrorCode.NONE, null)
         },
         (errorCode, errorMessage) => resultOf(name, errorCode, errorMessage),

@@ -1,5 +1,6 @@
 /** Starts and stops the mirrors of one broker according to the cluster metadata. */
 import { groupBy, type MetricSample } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import { Loop } from './loop.ts'
 import { RunningLink } from './running-link.ts'
 import { StatusTopic } from './status-topic.ts'
@@ -87,8 +88,8 @@ export class BrokerMirrors {
         const count = (targetState: string): number => reports.filter(({ state }) => state === targetState).length
         const values = {
           Lag: lags.reduce((a, b) => a + b),
-          LagMs: Math.max(...reports.map(({ caughtUpMs }) => ageOf(caughtUpMs))),
-          MsSinceLastContact: Math.max(...reports.map(({ lastContactMs }) => ageOf(lastContactMs))),
+          LagMs: maxOf(reports.map(({ caughtUpMs }) => ageOf(caughtUpMs))),
+          MsSinceLastContact: maxOf(reports.map(({ lastContactMs }) => ageOf(lastContactMs))),
           WaitingPartitionCount: count('waiting'),
           FailedPartitionCount: count('failed'),
         }

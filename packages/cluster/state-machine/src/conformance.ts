@@ -7,6 +7,7 @@
  * offsets from the end of the new log.
  */
 import { assert } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { assertEqual, fail, openSettled, readRecordNumbers } from './conformance-checks.ts'
 import {
   checkTermEnds,
@@ -157,7 +158,11 @@ async function readCommitted<R>(open: () => Promise<LogUnderTest<R>>): Promise<v
   log.append([fixture.record(1)], clock.now())
   const found: (number | null)[] = []
   const reading = (async () => {
-    for await (const batch of batchesFound) found.push(...batch.records.map(({ record }) => fixture.numberOf(record)))
+    for await (const batch of batchesFound)
+      pushAll(
+        found,
+        batch.records.map(({ record }) => fixture.numberOf(record)),
+      )
   })()
   await fixture.settle()
   await reading

@@ -1,3 +1,5 @@
+import { minOf } from './arrays.ts'
+
 /** An item to assign to exactly one member. */
 export interface AssignableItem {
   /** The indexes of the eligible members. */
@@ -30,7 +32,7 @@ export function assignBalanced(items: readonly AssignableItem[], count: number):
   // Move items to less loaded members until no move improves the balance.
   for (let moved = true; moved; ) {
     moved = false
-    const minLoad = Math.min(...assignments.map(({ length }) => length))
+    const minLoad = minOf(assignments.map(({ length }) => length))
     for (const share of [...assignments].sort((a, b) => b.length - a.length)) {
       for (let i = share.length - 1; i >= 0 && share.length > minLoad + 1; i--) {
         const assignee = leastLoaded(items[share[i]!]!)

@@ -3,6 +3,7 @@
  * pattern can hang the process, whereas RE2 runs in linear time. A separate entry point keeps RE2 out of the client.
  */
 import { RE2JS } from 're2js'
+import { maxOf } from './arrays.ts'
 
 /** RE2 needs some hundred bytes for each instruction, and may run all of them for each character of the input. */
 const MAX_INSTRUCTIONS = 20_000
@@ -100,7 +101,7 @@ function estimateInstructions(source: string, max: number): number {
     } else if (token === ')') {
       lastAtomSize = ++count - (groupStarts.pop() ?? 0)
     } else if (/^\{\d/.test(token)) {
-      const copies = Math.max(1, ...token.slice(1, -1).split(',').map(Number))
+      const copies = Math.max(1, maxOf(token.slice(1, -1).split(',').map(Number)))
       count += lastAtomSize * (copies - 1)
       lastAtomSize *= copies
     } else {

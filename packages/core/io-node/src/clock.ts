@@ -120,7 +120,7 @@ export class NodeClock implements Clock {
       // run.
       if (done < callbacks.length) {
         if (this.#deferred.length === 0) setImmediate(this.#runDeferred)
-        this.#deferred.unshift(...callbacks.slice(done + 1))
+        this.#deferred = [...callbacks.slice(done + 1), ...this.#deferred]
       }
     }
   }

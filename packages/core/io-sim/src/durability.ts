@@ -1,3 +1,4 @@
+import { pushAll } from '@ottla/base/arrays'
 import { FileContent } from './file-content.ts'
 import { DirNode, FileNode, type NameChange, type TreeNode } from './file-tree.ts'
 import type { SimRandom } from './sim-random.ts'
@@ -277,7 +278,7 @@ function chooseAny(
   let run: PendingChange[] = []
   const endRun = (): void => {
     shuffle(run, random)
-    kept.push(...run)
+    pushAll(kept, run)
     run = []
   }
   for (const change of changes) {
@@ -292,7 +293,7 @@ function chooseAny(
     } else if (outcome < 11) {
       run.push({ ...change, bytes: change.bytes.subarray(0, tornLength(change, sectorBytes, random)) })
     } else if (outcome < 13) {
-      run.push(...chooseSectors(change, sectorBytes, random))
+      pushAll(run, chooseSectors(change, sectorBytes, random))
     } else if (outcome < 15 && change.position >= durableSize) {
       run.push({ ...change, bytes: Buffer.alloc(change.bytes.length) })
     }

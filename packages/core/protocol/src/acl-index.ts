@@ -1,5 +1,6 @@
 /** The decision of Kafka's StandardAuthorizer. Brokers enforce it, and the console explains it. */
 import { type IpNetwork, isInNetwork, LruCache, parseIpNetwork } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD } from './acl-codes.ts'
 import { type ControlResources, isExplicitAcl, requiresLiteralAcl } from './control-resources.ts'
 
@@ -106,9 +107,9 @@ export class AclIndex<T extends AclBinding> {
     const type = this.#byResourceType.get(resourceType)
     if (type === undefined) return []
     const found = [...(type.literal.get(name) ?? [])]
-    if (name !== WILDCARD) found.push(...(type.literal.get(WILDCARD) ?? []))
+    if (name !== WILDCARD) pushAll(found, type.literal.get(WILDCARD) ?? [])
     for (const length of type.prefixLengths) {
-      if (length <= name.length) found.push(...(type.prefixed.get(name.slice(0, length)) ?? []))
+      if (length <= name.length) pushAll(found, type.prefixed.get(name.slice(0, length)) ?? [])
     }
     return found
   }

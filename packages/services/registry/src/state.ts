@@ -1,5 +1,6 @@
 /** The content of `_schemas` in memory. */
 import { checkJsonSize, parseSchemaIdGap } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import { isObject, type JsonObject, sortedJson } from '@ottla/schema'
 import type { Metadata, Mode, Reference, RuleSet, SchemaContent, Settings, Version } from './entities.ts'
 import { guidOf } from './guid.ts'
@@ -120,7 +121,7 @@ export class State {
     const id = Number(value['id'])
     const isDeleted = value['deleted'] === true
     const added: Version = { ...content, subject, version, id, guid: guidOf(content), deleted: isDeleted, timestamp }
-    const isLast = version > Math.max(0, ...versions.keys())
+    const isLast = version > Math.max(0, maxOf(versions.keys()))
     versions.set(version, added)
     this.subjects.set(subject, isLast ? versions : new Map([...versions].sort(([a], [b]) => a - b)))
     context.byId.set(id, [...(context.byId.get(id) ?? []), added])

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { formatDuration } from './print.ts'
+import { formatDuration, formatTable } from './print.ts'
 
 it.each([
   [850, '850ms'],
@@ -10,4 +10,9 @@ it.each([
   [4 * 86_400_000 + 300_000, '4d'],
 ])('%i ms are shown as %s', (ms, text) => {
   expect(formatDuration(ms)).toBe(text)
+})
+
+it('formats more rows than a call can take arguments', () => {
+  const rows = Array.from({ length: 200_000 }, (_, index) => index)
+  expect(formatTable(rows, { ID: (row) => row }).slice(0, 14)).toBe('    ID\n     0\n')
 })

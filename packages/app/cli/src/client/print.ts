@@ -1,5 +1,6 @@
 /** Prints results: as tables for people, as JSON and CSV for programs. */
 
+import { maxOf } from '@ottla/base/arrays'
 import { withInvokedCommand } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 
@@ -44,7 +45,7 @@ export function formatTable<T>(rows: readonly T[], columns: Columns<T>): string 
     (_, index) => cells.length > 0 && cells.every((row) => row[index] === null || typeof row[index] === 'number'),
   )
   const lines = [titles, ...cells.map((row) => row.map(formatCell))]
-  const widths = titles.map((_, index) => Math.max(...lines.map((line) => line[index]!.length)))
+  const widths = titles.map((_, index) => maxOf(lines.map((line) => line[index]!.length)))
   return lines
     .map((line) =>
       line

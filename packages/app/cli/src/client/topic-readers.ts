@@ -1,4 +1,6 @@
 /** Which groups read which topics. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { type Kafka, KafkaError, partial } from '@ottla/client'
 
 export interface Reader {
@@ -33,9 +35,9 @@ export async function readersOfTopics(kafka: Kafka): Promise<Map<string, Reader[
   const ids = (await groups.list())
     .filter(({ protocolType }) => CONSUMER_PROTOCOL_TYPES.has(protocolType))
     .map((group) => group.groupId)
-  const subscriptions = []
+  const subscriptions: (Reader & { topic: string })[] = []
   for (let at = 0; at < ids.length; at += DESCRIBE_CONCURRENCY) {
-    subscriptions.push(...(await Promise.all(ids.slice(at, at + DESCRIBE_CONCURRENCY).map(fetchSubscriptions))).flat())
+    pushAll(subscriptions, (await Promise.all(ids.slice(at, at + DESCRIBE_CONCURRENCY).map(fetchSubscriptions))).flat())
   }
   return Map.groupBy(subscriptions, ({ topic }) => topic)
 }

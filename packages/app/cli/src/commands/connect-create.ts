@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { Plan } from '@ottla/connect'
 import { CliError, helpWithInvokedCommand, withInvokedCommand } from '@ottla/host/process'
@@ -151,7 +152,7 @@ async function applyPlan(plan: Plan, options: CreateOptions): Promise<void> {
 }
 
 function describePlan({ name, config, summary }: Plan): string {
-  const width = Math.max(...Object.keys(config).map((key) => key.length))
+  const width = maxOf(Object.keys(config).map((key) => key.length))
   const lines = Object.entries(config).map(([key, value]) => {
     return `    ${key.padEnd(width)}  ${isSecretName(key) ? HIDDEN : hidePasswords(value)}\n`
   })
@@ -171,7 +172,7 @@ function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
       `ends ${isOne ? 'it' : 'the first one'}${topics.length === 0 ? '' : '. The topic stays'}`,
     ],
   ]
-  const width = Math.max(...lines.map(([command]) => command!.length))
+  const width = maxOf(lines.map(([command]) => command!.length))
   const notes = plans.flatMap(({ cleanupAdvice, config }) =>
     cleanupAdvice === undefined ? slotAdvice(config) : `${cleanupAdvice}\n`,
   )

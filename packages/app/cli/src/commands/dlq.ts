@@ -1,4 +1,6 @@
 /** `ottla dlq`: shows dead letters, and redrives them. */
+
+import { maxOf } from '@ottla/base/arrays'
 import type { DeadLetter, Kafka, KafkaError, RedriveOptions, RedriveResult } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, InvalidArgumentError } from 'commander'
@@ -57,7 +59,7 @@ function addLsCommand(command: Command): void {
           const sum = (field: 'waiting' | 'redriven'): number =>
             all.reduce((total, summary) => total + summary[field], 0)
           const groups = [...new Set(all.flatMap(({ group }) => group ?? []))].sort()
-          const newest = all.length === 0 ? null : Math.max(...all.map((summary) => summary.newest))
+          const newest = all.length === 0 ? null : maxOf(all.map((summary) => summary.newest))
           rows.push({ topic, waiting: sum('waiting'), redriven: sum('redriven'), groups, newest })
         }
         printRows(rows, options.output, {

@@ -1,5 +1,6 @@
 /** `ottla group`: consumer groups, their lag and their offsets. */
 
+import { maxOf } from '@ottla/base/arrays'
 import {
   type GroupMember,
   type Kafka,
@@ -185,7 +186,7 @@ async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<
           state: description!.state,
           topics: [...new Set(partitions.map((partition) => partition.topic))],
           lag: partitions.reduce((sum, partition) => sum + partition.lag, 0),
-          lagMs: times.length === 0 ? null : Math.max(...times),
+          lagMs: times.length === 0 ? null : maxOf(times),
         }
       }),
     ),

@@ -1,4 +1,6 @@
 /** `ottla schema scan`: proposes tags for fields that look like personal data. It prints no value. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
@@ -80,8 +82,8 @@ async function run(kafka: Kafka, named: readonly string[], records: number, opti
           state: 'not known',
         }))
       })
-      if (options.apply !== true) rows.push(...found)
-      else rows.push(...((await applyTags(registry, found).catch(fail)) ?? found))
+      if (options.apply !== true) pushAll(rows, found)
+      else pushAll(rows, (await applyTags(registry, found).catch(fail)) ?? found)
     }
   }
   if (rows.length > 0 || options.output !== 'table') {

@@ -2,6 +2,7 @@
  * `ottla storage strays` and `remove-strays`. The node may be running, because it never uses a stray directory again.
  */
 import { basename } from 'node:path'
+import { pushAll } from '@ottla/base/arrays'
 import { CliError } from '@ottla/host/process'
 import { findStrayDirectories, type StrayDirectory } from '@ottla/log'
 import { directoriesOf, NodeDisk } from '@ottla/server'
@@ -59,7 +60,7 @@ async function findStrays(configFile: string): Promise<StrayDirectory[]> {
   const strays: StrayDirectory[] = []
   for (const dir of directoriesOf(await readConfig(configFile))) {
     try {
-      strays.push(...(await findStrayDirectories(disk, dir)))
+      pushAll(strays, await findStrayDirectories(disk, dir))
     } catch (error) {
       printNote(`${dir} could not be checked: ${(error as Error).message}`)
       process.exitCode = 1

@@ -3,6 +3,7 @@
  * is deliberately not reproduced: an account exists only if its password is set.
  */
 import { splitList } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { CliError } from '@ottla/host/process'
 import { findBitnamiFile } from './bitnami.ts'
 import { type Environment, type ReadFile, readSecret, type Setting } from './environment.ts'
@@ -94,7 +95,10 @@ function saslOf(listener: string, environment: Environment, hasJaasFile: boolean
     const acceptsNode = node !== null && (mechanism === 'PLAIN' || mechanism === nodeMechanism)
     const accounts = acceptsNode ? [...clients, node] : clients
     if (mechanism !== 'PLAIN') {
-      scramUsers.push(...accounts.map(({ name, password }) => `${mechanism}=[name=${name},password="${password}"]`))
+      pushAll(
+        scramUsers,
+        accounts.map(({ name, password }) => `${mechanism}=[name=${name},password="${password}"]`),
+      )
     }
     if (hasJaasFile) continue
     settings.push([`${prefix}.${mechanism.toLowerCase()}.sasl.jaas.config`, jaasEntry(mechanism, node, accounts)])

@@ -1,4 +1,5 @@
 /** Derives from topic configs when records are physically deleted. Times are in ms, and null means unbounded. */
+import { maxOf } from '@ottla/base/arrays'
 
 export type Configs = ReadonlyMap<string, string | null>
 
@@ -24,9 +25,7 @@ export const isTiered = (topic: Configs): boolean => topic.get('remote.storage.e
 /** Log cleanup runs periodically, and segment files are deleted after a further delay. */
 function delayOf(topic: Configs, brokers: readonly Configs[], ...tasks: string[]): number {
   const intervalKeys = ['log.retention.check.interval.ms', ...tasks]
-  const slowest = Math.max(
-    ...brokers.map((broker) => intervalKeys.reduce((sum, key) => sum + configMs(broker, key), 0)),
-  )
+  const slowest = maxOf(brokers.map((broker) => intervalKeys.reduce((sum, key) => sum + configMs(broker, key), 0)))
   return Math.max(WAL_RETENTION_MS, slowest + configMs(topic, 'file.delete.delay.ms'))
 }
 

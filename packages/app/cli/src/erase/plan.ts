@@ -1,6 +1,7 @@
 /** Plans the steps of an erasure and the data that remains after each, without side effects. */
 
 import { erasePersonFromBackup } from '@ottla/backup'
+import { maxOf, pushAll } from '@ottla/base/arrays'
 import type { Pattern } from '@ottla/base/pattern'
 import { BACKUPS_TOPIC, PERSON_KEY_TOPIC, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
@@ -115,7 +116,7 @@ async function keySteps(
       remains: 'destroyed keys, in old segments',
       until(nowMs) {
         const times = topics.map((topic) => compactionDeadline(topic, brokers, nowMs))
-        return times.includes(null) ? null : Math.max(...(times as number[]))
+        return times.includes(null) ? null : maxOf(times as number[])
       },
     },
     { kind: 'clients', place: 'running clients', remains: 'cached keys', until: (nowMs) => nowMs + PERSON_KEY_TTL_MS },
@@ -134,7 +135,7 @@ async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<St
     if (!rights[index]!.mayRead) {
       steps.push({ kind: 'topic', place, remains: 'unknown, because you are not authorized to read it' })
     } else if (found.has(place)) {
-      steps.push(...stepsOfTopic(cluster, place, await fetchConfigs(kafka, 'topic', place), found.get(place)!, id))
+      pushAll(steps, stepsOfTopic(cluster, place, await fetchConfigs(kafka, 'topic', place), found.get(place)!, id))
     }
   }
   return steps

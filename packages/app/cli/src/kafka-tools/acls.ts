@@ -1,4 +1,6 @@
 /** `kafka-acls`. */
+
+import { pushAll } from '@ottla/base/arrays'
 import type { Acl, Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { confirm } from '../client/confirm.ts'
@@ -67,11 +69,15 @@ async function remove(kafka: Kafka, resources: readonly ResourceFilter[], option
   const filters: Partial<Acl>[] = []
   for (const resource of resources) {
     const entries = removesAll ? [{}] : entriesOf(options, resource.resource)
-    for (const pattern of patternsOf(resource)) filters.push(...entries.map((entry) => ({ ...pattern, ...entry })))
+    for (const pattern of patternsOf(resource))
+      pushAll(
+        filters,
+        entries.map((entry) => ({ ...pattern, ...entry })),
+      )
   }
   if (!options.has('force')) {
     const found: Acl[] = []
-    for (const filter of filters) found.push(...(await kafka.admin().acls.list(filter)))
+    for (const filter of filters) pushAll(found, await kafka.admin().acls.list(filter))
     printAcls(found)
     await confirm(`${pluralize(found.length, 'ACL')} will be removed`, false)
   }

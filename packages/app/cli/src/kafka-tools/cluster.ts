@@ -1,4 +1,6 @@
 /** `kafka-cluster`. */
+
+import { maxOf } from '@ottla/base/arrays'
 import type { Kafka } from '@ottla/client'
 import type { ToolOptions } from './options.ts'
 import { alignColumns, CONNECTION_OPTIONS, printLine, type Tool, withCluster } from './tool.ts'
@@ -30,8 +32,8 @@ async function unregister(kafka: Kafka, options: ToolOptions): Promise<void> {
 async function listEndpoints(kafka: Kafka, options: ToolOptions): Promise<void> {
   const { brokers } = await kafka.admin().cluster.describe()
   const listed = brokers.filter(({ isFenced }) => !isFenced || options.has('include-fenced-brokers'))
-  const hostWidth = Math.max(...listed.map(({ host }) => host.length))
-  const rackWidth = Math.max(...listed.map(({ rack }) => rack?.length ?? 0)) || 10
+  const hostWidth = maxOf(listed.map(({ host }) => host.length))
+  const rackWidth = maxOf(listed.map(({ rack }) => rack?.length ?? 0)) || 10
   const widths = [10, hostWidth, 10, rackWidth, 10, 15]
   printLine(alignColumns(['ID', 'HOST', 'PORT', 'RACK', 'STATE', 'ENDPOINT_TYPE'], widths))
   for (const { id, host, port, rack, isFenced } of listed) {

@@ -1,4 +1,6 @@
 /** `kafka-consumer-groups`. */
+
+import { maxOf, pushAll } from '@ottla/base/arrays'
 import {
   type GroupDescription,
   type Kafka,
@@ -66,7 +68,7 @@ async function list(kafka: Kafka, withState: boolean): Promise<void> {
     for (const { groupId } of groups) printLine(groupId)
     return
   }
-  const widths = [Math.max(15, ...groups.map(({ groupId }) => groupId.length)) + 10, 20]
+  const widths = [Math.max(15, maxOf(groups.map(({ groupId }) => groupId.length))) + 10, 20]
   printLine(alignColumns(['GROUP', 'STATE'], widths))
   for (const { groupId, state } of groups) printLine(alignColumns([groupId, state], widths))
 }
@@ -117,7 +119,7 @@ function printMembers({ groupId, members }: GroupDescription): void {
     String(assignment.length),
   ])
   const widths = titles.map((title, index) =>
-    Math.max(title === 'GROUP-INSTANCE-ID' ? 17 : 15, ...rows.map((row) => row[index]!.length)),
+    Math.max(title === 'GROUP-INSTANCE-ID' ? 17 : 15, maxOf(rows.map((row) => row[index]!.length))),
   )
   for (const [index, row] of [titles, ...rows].entries()) {
     printLine(`${index === 0 ? '\n' : ''}${alignColumns(row, widths)} `)
@@ -153,7 +155,7 @@ async function printOffsets(kafka: Kafka, { groupId, members }: GroupDescription
     const memberColumns = [member?.memberId ?? '-', member?.host ?? '-', member?.clientId ?? '-']
     return [groupId, topic, partition, current ?? '-', end ?? '-', lag, ...memberColumns].map(String)
   })
-  const widest = (columnIndex: number): number => Math.max(15, ...rows.map((row) => row[columnIndex]!.length))
+  const widest = (columnIndex: number): number => Math.max(15, maxOf(rows.map((row) => row[columnIndex]!.length)))
   const widths = [widest(0), widest(1), 10, 15, 15, 15, widest(6), widest(7)]
   const titles = 'GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID'.split(' ')
   printLine('')
@@ -205,7 +207,7 @@ async function deleteOffsets(kafka: Kafka, groupId: string, options: ToolOptions
       `Error: ${brokerMessage(error)}`,
     ]),
   ]
-  const widths = [Math.max(15, ...rows.map(([topic]) => String(topic).length)), 10, 15]
+  const widths = [Math.max(15, maxOf(rows.map(([topic]) => String(topic).length))), 10, 15]
   printLine('')
   for (const row of [['TOPIC', 'PARTITION', 'STATUS'], ...rows]) printLine(alignColumns(row, widths))
 }
@@ -224,13 +226,17 @@ async function resetOffsets(kafka: Kafka, ids: readonly string[], options: ToolO
     }
     const plan = await groups.planReset(id, await resolveSelection(kafka, id, options), targetOf(options))
     if (options.has('execute')) await groups.commit(id, plan)
-    rows.push(...plan.map(({ topic, partition, offset }) => [id, topic, partition, offset]))
+    pushAll(
+      rows,
+      plan.map(({ topic, partition, offset }) => [id, topic, partition, offset]),
+    )
   }
   if (options.has('export')) {
     printLine(rows.map((row) => `${row.slice(ids.length === 1 ? 1 : 0).join(',')}\n`).join(''))
     return
   }
-  const widest = (columnIndex: number): number => Math.max(15, ...rows.map((row) => String(row[columnIndex]).length))
+  const widest = (columnIndex: number): number =>
+    Math.max(15, maxOf(rows.map((row) => String(row[columnIndex]).length)))
   const widths = [widest(0), widest(1), 10]
   printLine('')
   for (const row of [['GROUP', 'TOPIC', 'PARTITION', 'NEW-OFFSET'], ...rows]) printLine(alignColumns(row, widths))

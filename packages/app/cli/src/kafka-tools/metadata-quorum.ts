@@ -1,5 +1,6 @@
 /** `kafka-metadata-quorum describe`. */
 import { formatAddress, ZERO_UUID } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import type { Quorum, QuorumReplica } from '@ottla/client'
 import { describeQuorum } from '../commands/cluster-controllers.ts'
 import { alignColumns, CONNECTION_OPTIONS, printLine, type Tool, withCluster, words } from './tool.ts'
@@ -64,6 +65,6 @@ function printReplication({ voters, observers }: Quorum, leader: QuorumReplica, 
     ...voters.filter((voter) => voter !== leader).map((voter) => rowOf(voter, 'Follower')),
     ...observers.map((observer) => rowOf(observer, 'Observer')),
   ]
-  const widths = header.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)))
+  const widths = header.map((_, column) => maxOf(rows.map((row) => row[column]!.length)))
   for (const row of rows) printLine(row.map((cell, column) => `${cell.padEnd(widths[column]!)}\t`).join(''))
 }

@@ -1,4 +1,6 @@
 /** Lists the effects of `ottla mirror reverse` beyond the removed records. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { isKeyTopic, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, readRanges } from '@ottla/client'
 import { aclText, describeAclConflict, type ReversePlan } from '@ottla/platform'
@@ -48,7 +50,7 @@ async function removedSchemas(oldSource: Kafka, { extra }: ReversePlan): Promise
     oldSource,
     ranges,
     async (records) => {
-      for (const { value } of records) lines.push(...describeSchema(String(value)))
+      for (const { value } of records) pushAll(lines, describeSchema(String(value)))
       return null
     },
     { isolationLevel: 'read_uncommitted' },

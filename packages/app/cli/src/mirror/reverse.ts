@@ -1,6 +1,7 @@
 /** `ottla mirror reverse`. */
 
 import { open, rm } from 'node:fs/promises'
+import { pushAll } from '@ottla/base/arrays'
 import { isKeyTopic } from '@ottla/base/system-topics'
 import { type Kafka, readRanges } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
@@ -138,8 +139,9 @@ async function printDivergentRecords(oldSource: Kafka, extra: DivergentRanges): 
     oldSource,
     extra,
     async (records) => {
-      lines.push(
-        ...records.slice(0, SHOWN_RECORDS).map((record) => recordToJson(record).trim().slice(0, SHOWN_CHARACTERS)),
+      pushAll(
+        lines,
+        records.slice(0, SHOWN_RECORDS).map((record) => recordToJson(record).trim().slice(0, SHOWN_CHARACTERS)),
       )
       return lines.length >= SHOWN_RECORDS ? records.at(-1)! : null
     },

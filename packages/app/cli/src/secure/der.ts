@@ -1,4 +1,5 @@
 /** Writes DER, the encoding of certificates. */
+import { pushAll } from '@ottla/base/arrays'
 
 /** Tags of the values that certificates contain. */
 export const Tag = {
@@ -46,7 +47,7 @@ export function objectId(dotted: string): Buffer {
   for (const part of rest) {
     const digits = [part % 128]
     for (let left = Math.floor(part / 128); left > 0; left = Math.floor(left / 128)) digits.unshift(128 + (left % 128))
-    bytes.push(...digits)
+    pushAll(bytes, digits)
   }
   return der(Tag.ObjectId, Buffer.from(bytes))
 }

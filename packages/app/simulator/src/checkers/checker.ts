@@ -1,4 +1,6 @@
 /** The interface of a checker, and functions that several checkers use. A checker sees only the history. */
+
+import { maxOf } from '@ottla/base/arrays'
 import { type DeleteRecordsOp, type FaultOp, type History, keyOf, type Op, type PartitionRef } from '../history.ts'
 import { topicsOf } from '../names.ts'
 import type { Fault } from '../swarm.ts'
@@ -50,7 +52,10 @@ export function deletableBelow(
   deletions: readonly Op<DeleteRecordsOp>[] | undefined,
   historyIndex: number = Infinity,
 ): number {
-  return Math.max(0, ...(deletions ?? []).filter(({ invoked }) => invoked < historyIndex).map(({ offset }) => offset))
+  return Math.max(
+    0,
+    maxOf((deletions ?? []).filter(({ invoked }) => invoked < historyIndex).map(({ offset }) => offset)),
+  )
 }
 
 /**

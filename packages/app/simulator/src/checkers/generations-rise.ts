@@ -3,6 +3,8 @@
  * assignment is never repeated. Without an assignment, its number may be used again after the node died or the group
  * moved.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import type { GroupOp } from '../group-ops.ts'
 import type { CommitOp, History, Op } from '../history.ts'
 import {
@@ -30,7 +32,7 @@ export const generationsAreMonotonic: Checker = {
     const mayMove = history.hasSeveralBrokers && history.exemptions.allow('moved-coordinator')
     const uptimes = splitByFaults(interruptions(history), seen)
     for (const uptime of mayMove ? uptimes.flatMap(byLeaderEpoch) : uptimes) {
-      found.push(...findRegressions(uptime, groupOf))
+      pushAll(found, findRegressions(uptime, groupOf))
     }
     const texts = found.map(({ observation, floor }) => {
       const { op, value } = observation

@@ -3,6 +3,8 @@
  * Kafka. So an accepted heartbeat counts only if the group gave another response since the last fault. With several
  * brokers, a group can move and load again long after a fault, so that response must be from the same leader epoch.
  */
+
+import { maxOf } from '@ottla/base/arrays'
 import type { HeartbeatOp } from '../group-ops.ts'
 import type { History, Op } from '../history.ts'
 import { groupBy, interruptions, servingEpoch } from './checker.ts'
@@ -27,7 +29,7 @@ export function processedHeartbeats(history: History): Op<HeartbeatOp>[] {
     if (mayMove && epoch === null) return false
     const lastFaultEnd = Math.max(
       -1,
-      ...faults.filter(({ invoked }) => invoked < op.completed).map((fault) => fault.completed),
+      maxOf(faults.filter(({ invoked }) => invoked < op.completed).map((fault) => fault.completed)),
     )
     const group = (joinsAndSyncs.get(op.group) ?? []).filter((request) => !mayMove || servingEpoch(request) === epoch)
     return group.some(

@@ -2,6 +2,8 @@
  * In one generation of a group, each partition has one owner, and each member owns the partitions that the leader
  * assigned to it. A static member that comes back with another member id is the same owner.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import type { SyncOp } from '../group-ops.ts'
 import type { History, Op } from '../history.ts'
 import { type Checker, groupBy } from './checker.ts'
@@ -12,7 +14,7 @@ export const oneOwnerPerPartition: Checker = {
     const syncs = history.of('sync').filter(({ outcome }) => outcome !== 'refused')
     const found: string[] = []
     for (const group of groupBy(syncs, (op) => `${op.group} generation ${op.generation}`)) {
-      found.push(...sharedPartitions(group), ...assignmentMismatches(history, group))
+      pushAll(found, [...sharedPartitions(group), ...assignmentMismatches(history, group)])
     }
     return found
   },

@@ -1,4 +1,6 @@
 /** A share group delivers each record until a worker has finished it, to one worker at a time. */
+
+import { maxOf } from '@ottla/base/arrays'
 import { type History, keyOf, type Op } from '../history.ts'
 import type { AcknowledgeOp, AcknowledgeType, DeliverOp } from '../share-ops.ts'
 import { MAX_DELIVERIES, unfinishedRecords } from '../unfinished-work.ts'
@@ -74,7 +76,7 @@ const oneWorkerPerRecord = defineChecker(
       const own = deliveries.filter(
         (delivery) => delivery.op.client === op.client && delivery.op.completed < op.invoked,
       )
-      const last = Math.max(-1, ...own.map((delivery) => delivery.op.completed))
+      const last = Math.max(-1, maxOf(own.map((delivery) => delivery.op.completed)))
       const other = deliveries.find(
         (delivery) =>
           delivery.op.client !== op.client && delivery.op.invoked > last && delivery.op.completed < op.invoked,

@@ -3,6 +3,8 @@
  * deletion was acknowledged does not exist. In a cluster, this holds at once for the broker that acknowledged the
  * change, and at the end for all brokers.
  */
+
+import { maxOf } from '@ottla/base/arrays'
 import type { CreateTopicOp, History, Op, TopicsOp } from '../history.ts'
 import { type Checker, groupBy } from './checker.ts'
 
@@ -49,7 +51,7 @@ function partitionCountBounds(
     .filter((op) => op.topic === topic && op.invoked < listing.completed)
   const acknowledged = expansions.filter((op) => op.topicId === topicId && op.outcome === 'ok' && isKnown(op, listing))
   return {
-    minCount: Math.max(partitions, ...acknowledged.map((op) => op.partitions)),
-    maxCount: Math.max(partitions, ...expansions.map((op) => op.partitions)),
+    minCount: Math.max(partitions, maxOf(acknowledged.map((op) => op.partitions))),
+    maxCount: Math.max(partitions, maxOf(expansions.map((op) => op.partitions))),
   }
 }

@@ -2,6 +2,8 @@
  * Checks the committed records of the group coordinators, batch by batch. A coordinator writes all records of one
  * decision in one batch.
  */
+
+import { maxOf, pushAll } from '@ottla/base/arrays'
 import type { GroupRecord } from '@ottla/coordinator'
 import type { GroupMetadataValue } from '@ottla/protocol'
 import type { CoordinationRules } from './coordination-rules.ts'
@@ -95,11 +97,11 @@ export class GroupRules {
     const owned: string[] = []
     for (const [memberId, { memberEpoch, state, assignedPartitions, partitionsPendingRevocation }] of assignments) {
       const held = [...assignedPartitions, ...partitionsPendingRevocation]
-      owned.push(...partitionsOf(held))
+      pushAll(owned, partitionsOf(held))
       const text = (): string => `${epochs()}, and ${memberId} has the epoch ${memberEpoch}`
       this.#rules.must('G6', members.has(memberId) && memberEpoch <= (targetEpoch ?? 0), text)
       // A static member that is away has a negative epoch, and has its partitions since epoch 0.
-      const latestAssignmentEpoch = Math.max(0, ...held.flatMap(({ assignmentEpochs }) => assignmentEpochs ?? []))
+      const latestAssignmentEpoch = Math.max(0, maxOf(held.flatMap(({ assignmentEpochs }) => assignmentEpochs ?? [])))
       this.#rules.must(
         'G6',
         latestAssignmentEpoch <= Math.max(0, memberEpoch),

@@ -1,5 +1,6 @@
 /** The flushed metadata of a node, read from its simulated disk. */
 
+import { pushAll } from '@ottla/base/arrays'
 import type { SimDisk } from '@ottla/io-sim'
 import { isControlBatch } from '@ottla/protocol'
 import { METADATA_LOG_DIR, parseSnapshotId } from '@ottla/raft'
@@ -67,7 +68,7 @@ export class MetadataDisk implements WatchedDisk {
       const { baseOffset, bytes } = batches[read.count]!
       if (!isControlBatch(bytes, 0)) continue
       const stored = readFetchedBatches(bytes, { endOffset: baseOffset, lastEpoch: 0 }, Infinity)
-      read.control.push(...stored.batches[0]!.control)
+      pushAll(read.control, stored.batches[0]!.control)
     }
     return read.control
   }

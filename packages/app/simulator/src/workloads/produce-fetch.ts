@@ -2,6 +2,8 @@
  * The work of several clients with records and offsets: produce with and without idempotence, read from the start, the
  * end, a timestamp or a position, commit offsets, create and delete topics, delete records.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import { Admin } from '../client/admin.ts'
 import { Client } from '../client/client.ts'
 import { Consumer } from '../client/consumer.ts'
@@ -153,7 +155,7 @@ export class ProduceFetchWorkload {
     const offsets = new OffsetsClient(client, this.#history)
     const { random, world, name } = client
     const groups = [`${name}-a`, `${name}-b`]
-    this.#groups.push(...groups)
+    pushAll(this.#groups, groups)
     return async () => {
       const topicPartition = this.#topics.pick(random)
       const choice = random.below(10)

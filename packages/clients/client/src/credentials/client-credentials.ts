@@ -1,5 +1,6 @@
 /** The OAuth 2.0 client credentials grant (RFC 6749, section 4.4) for SASL/OAUTHBEARER (KIP-768). */
 import { type Clock, type OauthBearerOptions } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import { basicAuthorization, HttpClient, type HttpClientError, isTransientStatus } from '@ottla/http-client'
 import { NodeClock, type ConnectionOptions as TlsOptions } from '@ottla/io-node'
 import { checkClientCredentialsOptions } from '../security-options.ts'
@@ -101,7 +102,7 @@ function requestError(endpoint: string, { code, reason }: HttpClientError): Erro
 function lifetimeMsOf(token: string, expiresIn: unknown, nowMs: number): number {
   const { exp } = parseObject(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
   const lifetimes = [Number(expiresIn) * 1000, Number(exp) * 1000 - nowMs].filter((ms) => ms > 0)
-  return lifetimes.length === 0 ? DEFAULT_LIFETIME_MS : Math.min(...lifetimes)
+  return lifetimes.length === 0 ? DEFAULT_LIFETIME_MS : minOf(lifetimes)
 }
 
 function parseObject(json: string): Readonly<Record<string, unknown>> {

@@ -161,7 +161,8 @@ export class PartitionQueue {
   #handleError(batch: Batch, errorCode: number, error: Error): Error | null {
     batch.lastError = error
     if (errorCode === ErrorCode.MESSAGE_TOO_LARGE && batch.isSplittable) {
-      this.batches.splice(this.batches.indexOf(batch), 1, ...batch.split())
+      const [first, second] = batch.split()
+      this.batches.splice(this.batches.indexOf(batch), 1, first, second)
       return null
     }
     // In a transaction, only the coordinator can change the epoch. So the transaction fails, and the next one gets a

@@ -8,6 +8,7 @@ import {
   settledWithin,
   sleep,
 } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { Offsets } from '../admin/offsets.ts'
 import { notify } from '../callbacks.ts'
 import { checkOptions } from '../check-options.ts'
@@ -309,7 +310,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   }
 
   #enqueue(records: readonly AcquiredRecord[]): void {
-    this.#queue.push(...records)
+    pushAll(this.#queue, records)
     wake(this.#idleWorkers)
   }
 

@@ -1,6 +1,7 @@
 /** The state of the old source that refers to the records that a failback removes. */
 
 import { ledgerHandoverRecord, randomUuid } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import { type CommittedOffset, type Kafka, type OffsetRange, partial, type TopicPartition } from '@ottla/client'
 import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import { fetchBatches, isLedger, partitionName, transactionCoordinator } from '@ottla/client/internal'
@@ -124,7 +125,7 @@ export async function findAbortedBatches(
     const { aborted } = await fetchBatches(current.engine, at, stoppedAt, MARKER_FETCH_BYTES, { isCommitted: true })
     const cut = aborted.filter(({ firstOffset }) => firstOffset < stoppedAt)
     const starts = new Map(cut.map(({ producerId, firstOffset }) => [Number(producerId), firstOffset]))
-    const from = Math.max(await offsetOf(old, 'start'), Math.min(stoppedAt, ...starts.values()))
+    const from = Math.max(await offsetOf(old, 'start'), Math.min(stoppedAt, minOf(starts.values())))
     for await (const batch of readBatches(old, { ...at, from, to: stoppedAt })) {
       const baseOffset = batchBaseOffset(batch, 0)
       if (baseOffset >= (starts.get(batchProducerId(batch, 0)) ?? Infinity)) {

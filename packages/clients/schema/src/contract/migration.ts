@@ -1,4 +1,6 @@
 /** Migrates a record between versions of a subject by applying each intermediate version's rules. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { SchemaError } from '../format.ts'
 import { isJson } from '../json/json.ts'
 import { decodeValue, type FramedValue } from '../serde/decode.ts'
@@ -28,7 +30,7 @@ export async function loadMigration(
     .filter((version) => version > Math.min(from, to) && version <= Math.max(from, to))
     .toSorted((a, b) => (from < to ? a - b : b - a))
   const rules: Rule[] = []
-  for (const version of between) rules.push(...(await ownRules(client, path, versions, version, from < to)))
+  for (const version of between) pushAll(rules, await ownRules(client, path, versions, version, from < to))
   if (rules.length === 0) return null
   const { compileJsonata } = await import('./jsonata.ts')
   const steps = rules.map((rule) => ({ rule, run: compileJsonata(rule) }))

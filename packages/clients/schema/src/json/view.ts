@@ -2,6 +2,7 @@
  * A JSON Schema as a tree with one kind of condition in each node, for comparing schemas and generating sample data.
  */
 
+import { pushAll } from '@ottla/base/arrays'
 import { atMember, attributeError } from '../error-location.ts'
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
@@ -100,7 +101,7 @@ export class Views {
     for (const current of queue) {
       if (seen.has(current)) continue
       seen.add(current)
-      queue.push(...innerViews(current))
+      pushAll(queue, innerViews(current))
     }
     return view
   }

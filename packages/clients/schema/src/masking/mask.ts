@@ -1,4 +1,6 @@
 /** Replaces the classified fields of a decoded key or value. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { allFields } from '../contract/check.ts'
 import { rootShape, type SchemaRoot } from '../contract/fields.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
@@ -131,7 +133,7 @@ function rootsOf(known: KnownSchema, written: ProtoMessage | null): Candidate[] 
   if (!isProtobuf(known.schema)) return [{ shape: rootShape({ known }), isWriter: false }]
   const { messageType } = known.schema.parsed.file
   const all = [...messageType]
-  for (const message of all) all.push(...message.nestedType)
+  for (const message of all) pushAll(all, message.nestedType)
   const same = all.filter(({ name }) => name === written?.name)
   return (same.length > 0 ? same : messageType).map((message) => ({
     shape: rootShape({ known, message }),

@@ -1,6 +1,7 @@
 /** Looks up the tags that apply to a record. Used by every component that displays records. */
 
 import { LruCache, readFailureCause } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { isTopicSubject } from '../contract/subjects.ts'
 import { SchemaError } from '../format.ts'
 import { type SchemaName, schemaKey } from '../serde/frame.ts'
@@ -136,7 +137,7 @@ export class Masks {
         )
       }
       const versions = await this.#versionsOf(subject)
-      ;(at++ < ownCount ? own : referred).push(...versions)
+      pushAll(at++ < ownCount ? own : referred, versions)
       follow(versions)
     }
     return { own, referred }

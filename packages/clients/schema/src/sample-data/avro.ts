@@ -1,5 +1,6 @@
 /** Generates sample values for Avro schemas. */
 import { jsonNumber } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import { type Avro, type Fixed, type Primitive, type RecordType, shortName, type Union } from '../avro/types.ts'
 import { wrapUnion } from '../avro/unions.ts'
 import { ByteWriter } from '../bytes.ts'
@@ -119,7 +120,7 @@ function isCount(value: unknown): value is number {
 
 function sizeOf(type: Avro, sizes: Sizes): number {
   if (type.kind === 'record') return sizes.get(type) ?? Number.POSITIVE_INFINITY
-  if (type.kind === 'union') return Math.min(...type.branches.map((branch) => sizeOf(branch, sizes)))
+  if (type.kind === 'union') return minOf(type.branches.map((branch) => sizeOf(branch, sizes)))
   return type.kind === 'enum' && type.symbols.length === 0 ? Number.POSITIVE_INFINITY : 1
 }
 

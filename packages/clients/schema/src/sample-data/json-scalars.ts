@@ -2,6 +2,8 @@
  * Generates strings and numbers within the limits of a JSON Schema. Several schemas can apply to one value, for example
  * with `allOf`.
  */
+
+import { maxOf, minOf } from '@ottla/base/arrays'
 import { matches } from '../json/pattern.ts'
 import type { TypedView } from '../json/view.ts'
 import { numberOf } from '../json-text.ts'
@@ -20,7 +22,7 @@ function numbersOf(views: readonly TypedView[], keyword: string): number[] {
 
 /** The strictest limits of `minItems` and `maxItems`, or of another such pair. */
 export function sizeLimits(views: readonly TypedView[], what: 'Length' | 'Items' | 'Properties'): [number, number] {
-  return [Math.max(0, ...numbersOf(views, `min${what}`)), Math.min(...numbersOf(views, `max${what}`))]
+  return [Math.max(0, maxOf(numbersOf(views, `min${what}`))), minOf(numbersOf(views, `max${what}`))]
 }
 
 export function sampleText(sampler: Sampler, views: readonly TypedView[], position: Position): string {
@@ -46,8 +48,8 @@ export function sampleNumber(
 ): number {
   const above = numbersOf(views, 'exclusiveMinimum')
   const below = numbersOf(views, 'exclusiveMaximum')
-  const low = Math.max(...numbersOf(views, 'minimum'), ...above)
-  const high = Math.min(...numbersOf(views, 'maximum'), ...below)
+  const low = Math.max(maxOf(numbersOf(views, 'minimum')), maxOf(above))
+  const high = Math.min(minOf(numbersOf(views, 'maximum')), minOf(below))
   // In draft 4, these keywords are true or false.
   const isLowOpen = above.includes(low) || valuesOf(views, 'exclusiveMinimum').includes(true)
   const isHighOpen = below.includes(high) || valuesOf(views, 'exclusiveMaximum').includes(true)

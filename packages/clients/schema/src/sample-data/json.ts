@@ -1,4 +1,6 @@
 /** Generates sample values for a JSON Schema. Constraints such as `not` and `oneOf` use rejection sampling. */
+
+import { maxOf } from '@ottla/base/arrays'
 import { SchemaError } from '../format.ts'
 import { itemsOf, propertyView } from '../json/content.ts'
 import { isTyped, type TypedView, type View, viewViolation } from '../json/view.ts'
@@ -133,7 +135,7 @@ function sampleArray({ sampler, position, views }: Attempt, typed: readonly Type
   const mustContain = typed.flatMap(({ keywords: { contains }, inner }) =>
     contains === undefined ? [] : [inner(contains)],
   )
-  const tuple = Math.max(...items.map(({ first }) => first.length))
+  const tuple = maxOf(items.map(({ first }) => first.length))
   const [min, max] = sizeLimits(typed, 'Items')
   const needed = Math.max(min, mustContain.length)
   const length = Math.min(max, Math.max(needed, tuple > 0 ? tuple + mustContain.length : sampler.entries(inside)))

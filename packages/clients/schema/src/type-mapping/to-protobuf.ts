@@ -1,4 +1,6 @@
 /** Connect's schemas as Protobuf, in the form of Confluent's converter. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { namespaceOf, shortName } from '../avro/types.ts'
 import { TYPE_NAMES } from '../protobuf/descriptor.ts'
 import type { TimeKind } from '../times.ts'
@@ -117,7 +119,7 @@ class ProtoFile {
     )
     // Two fields may have the same struct, as `before` and `after` of a change.
     const { name, isNew } = scope.names.assign(preferredName, fields)
-    if (isNew) scope.lines.push(`message ${name} {`, ...[...own, ...nested.lines].map((line) => `  ${line}`), '}')
+    if (isNew) pushAll(scope.lines, [`message ${name} {`, ...[...own, ...nested.lines].map((line) => `  ${line}`), '}'])
     return name
   }
 

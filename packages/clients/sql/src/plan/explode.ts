@@ -1,5 +1,6 @@
 /** `explode(items)` makes a row for each item. */
 
+import { maxOf } from '@ottla/base/arrays'
 import { SqlError } from '../errors.ts'
 import { spendSteps } from '../functions/work.ts'
 import { type CallExpression, type Expression, isStar, type Select, type Value } from '../language/syntax.ts'
@@ -35,7 +36,7 @@ export function planExplode({ items }: Select, context: Context): ExplodePlan | 
   return {
     rows: (rows) => {
       const all = arrays.map((array) => array.items(rows))
-      const length = Math.max(...all.map((items) => items.length))
+      const length = maxOf(all.map((items) => items.length))
       spendSteps(length * (STEPS_PER_ROW + all.length))
       return Array.from({ length }, (_, index) => [
         ...rows,

@@ -1,4 +1,6 @@
 /** The rules of event time that persistent and transient queries share. */
+
+import { minOf } from '@ottla/base/arrays'
 import type { Kafka } from '@ottla/client'
 import type { Source } from '../catalog/source.ts'
 import type { Select } from '../language/syntax.ts'
@@ -56,7 +58,7 @@ export function firstVersionTimes(
       .admin()
       .offsets.list([sources[sourceIndex]!.topic], 0)
       .finally(() => times.delete(sourceIndex))
-    const time = Math.min(...firstRecords.map(({ timestamp }) => timestamp ?? Infinity))
+    const time = minOf(firstRecords.map(({ timestamp }) => timestamp ?? Infinity))
     times.set(sourceIndex, time)
     return time
   }

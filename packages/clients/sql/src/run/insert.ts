@@ -1,3 +1,4 @@
+import { pushAll } from '@ottla/base/arrays'
 import type { Catalog } from '../catalog/catalog.ts'
 import { requireWritable } from '../catalog/commands.ts'
 import { keyColumns, type Source } from '../catalog/source.ts'
@@ -34,7 +35,7 @@ export async function insertValues(
   }
   const evaluate = (): JsonObject => {
     const targets = columns.map((column) => resolveColumn(sink, column.text, column.at))
-    if (targets.length === 0) targets.push(...writableColumns)
+    if (targets.length === 0) pushAll(targets, writableColumns)
     if (targets.length !== values.length || new Set(targets).size < targets.length) {
       throw new SqlError(
         `VALUES requires one value for each of ${[...new Set(targets)].map((column) => column.name).join(', ')}`,

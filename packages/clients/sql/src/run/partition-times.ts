@@ -1,3 +1,4 @@
+import { maxOf, minOf } from '@ottla/base/arrays'
 import type { PartitionRange } from '@ottla/client'
 import { Idleness, PartitionClock } from '@ottla/streams'
 
@@ -30,7 +31,10 @@ export class PartitionTimes {
 
   /** The watermark while more records can arrive in any partition. */
   get watermark(): number {
-    return Math.max(this.#idleWatermark, Math.min(this.#ceiling, ...this.#partitions.map(({ clock }) => clock.time)))
+    return Math.max(
+      this.#idleWatermark,
+      Math.min(this.#ceiling, minOf(this.#partitions.map(({ clock }) => clock.time))),
+    )
   }
 
   /** The watermark of a query that reads only the existing records. */
@@ -38,12 +42,12 @@ export class PartitionTimes {
     return Math.min(
       this.#ceiling,
       this.newest,
-      ...this.#partitions.filter(({ hasHistory }) => hasHistory).map(({ clock }) => clock.time),
+      minOf(this.#partitions.filter(({ hasHistory }) => hasHistory).map(({ clock }) => clock.time)),
     )
   }
 
   get newest(): number {
-    return Math.max(...this.#partitions.map(({ clock }) => clock.idleTime))
+    return maxOf(this.#partitions.map(({ clock }) => clock.idleTime))
   }
 
   markInterleaved(): void {

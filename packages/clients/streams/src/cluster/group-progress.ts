@@ -1,4 +1,5 @@
 import { sleep } from '@ottla/base'
+import { maxOf, pushAll } from '@ottla/base/arrays'
 import { type Kafka, KafkaError, type PartitionOffset } from '@ottla/client'
 import type { Lineage } from '../watermarks/lineage.ts'
 import {
@@ -65,7 +66,7 @@ export class GroupProgress implements Progress {
     }
     for (const topic of path.filter((name) => lineage.isRepartitionTopic(name))) {
       const ends = await this.#untilRead([topic], signal)
-      partitions.push(...ends)
+      pushAll(partitions, ends)
       if (extent === 'records') continue
       const expected = upstreamWatermark(
         lineage,
@@ -82,7 +83,7 @@ export class GroupProgress implements Progress {
     if (ends.some((end) => commits(end).offset > end.offset)) return true
     return [...new Set(ends.map(({ topic }) => topic))].every((topic) => {
       const peers = this.lineage.peersOf(topic)
-      const newest = Math.max(...ends.filter((end) => peers.includes(end.topic)).map((end) => initial(end).time))
+      const newest = maxOf(ends.filter((end) => peers.includes(end.topic)).map((end) => initial(end).time))
       const expected = newest - this.writers.delayMs(topic)
       return ends.every((end) => end.topic !== topic || commits(end).watermark >= expected)
     })

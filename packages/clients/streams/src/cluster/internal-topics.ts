@@ -1,3 +1,4 @@
+import { maxOf } from '@ottla/base/arrays'
 import { type Kafka, type NewTopic, partial } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { changelogTopic, topicName } from '../runtime/topic-names.ts'
@@ -101,7 +102,7 @@ function resolveRepartitionCounts(
       }
     }
     for (const topics of joins) {
-      const maxPartitions = Math.max(...topics.map((topic) => counts.get(topic) ?? 0))
+      const maxPartitions = maxOf(topics.map((topic) => counts.get(topic) ?? 0))
       for (const topic of topics) {
         if (raise(topic, maxPartitions)) changed = true
       }
@@ -119,7 +120,7 @@ function copartitionError(topics: readonly [string, string], counts: ReadonlyMap
 
 function taskCount({ nodes }: SubTopology, counts: ReadonlyMap<string, number>): number {
   const topics = nodes.flatMap((node) => (node.type === 'source' ? node.topics : []))
-  return Math.max(0, ...topics.map((topic) => counts.get(topic) ?? 0))
+  return Math.max(0, maxOf(topics.map((topic) => counts.get(topic) ?? 0)))
 }
 
 async function createAndVerify(kafka: Kafka, required: readonly NewTopic[]): Promise<void> {

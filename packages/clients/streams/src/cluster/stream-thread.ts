@@ -1,4 +1,5 @@
 import { type Clock, Mutex, type RegistryConnection } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import type { Consumer, Kafka, Producer, RecordBatch, TopicPartition, Transaction } from '@ottla/client'
 import { Spans } from '@ottla/client/internal'
 import type { StateDir } from '@ottla/streams-state'
@@ -277,7 +278,7 @@ export class StreamThread {
     const tasks = [...this.tasks.values()]
     // Processors may emit records on startup, so they start here, inside a transaction.
     for (const { task } of tasks) task.start()
-    this.#nextPunctuationAt = Math.min(...tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
+    this.#nextPunctuationAt = minOf(tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
     for (const input of this.#inputs.values()) input.releaseIfStale()
     const hasWork = !this.#recordCollector.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
     if (hasWork) await this.#ensureTransaction()

@@ -1,5 +1,6 @@
 // Task assignment by the leader of a classic group.
 import { assignBalanced } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import type { GroupMemberInfo, MemberAssignment } from '@ottla/client'
 import {
   ACTIVE_TASK_OFFSET_SUM,
@@ -74,7 +75,7 @@ function tasksOf(
     for (const { topic, partition } of member.owned) owners.set(`${topic}/${partition}`, member)
   }
   const tasks: Task[] = []
-  for (let partition = 0, end = Math.max(0, ...counts.values()); partition < end; partition++) {
+  for (let partition = 0, end = Math.max(0, maxOf(counts.values())); partition < end; partition++) {
     for (const { id, topics, hasState } of subTopologies) {
       const inputs = topics.filter((topic) => partition < (counts.get(topic) ?? 0))
       const owner = inputs

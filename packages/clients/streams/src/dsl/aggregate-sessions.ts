@@ -1,3 +1,4 @@
+import { maxOf, minOf } from '@ottla/base/arrays'
 import { NO_HEADERS, type StreamRecord } from '../record.ts'
 import type { ProcessorSupplier, Step } from '../runtime/processor.ts'
 import type { Session, SessionStore } from '../state/session-store.ts'
@@ -36,8 +37,8 @@ export function aggregateSessions<K, V, A>(
       const run = (): Awaitable<Update<A> | null> => {
         const merged = store.findSessions(key, timestamp - gapMs, timestamp + gapMs)
         const window = {
-          start: Math.min(timestamp, ...merged.map((session) => session.window.start)),
-          end: Math.max(timestamp, ...merged.map((session) => session.window.end)),
+          start: Math.min(timestamp, minOf(merged.map((session) => session.window.start))),
+          end: Math.max(timestamp, maxOf(merged.map((session) => session.window.end))),
         }
         if (window.end < closeTime) return null
         const result = combineSessions(aggregation, key, value, merged)

@@ -1,3 +1,4 @@
+import { pushAll } from '@ottla/base/arrays'
 import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
@@ -106,7 +107,7 @@ const findEarlyChanges: FindChanges = (found, time, _size, initial) => {
   const others = found.filter(({ start }) => start > 0 && start <= time)
   const changes = others.map((window) => addToWindow(window, time))
   const later = others.at(-1) ?? first
-  changes.push(...rightWindow(found, later, time))
+  pushAll(changes, rightWindow(found, later, time))
   if (first !== undefined && first.timestamp < time) {
     const start = first.timestamp + 1
     if (!found.some((window) => window.start === start)) {

@@ -1,3 +1,5 @@
+import { maxOf, minOf } from '@ottla/base/arrays'
+
 /** The state of one source partition. */
 export interface PartitionActivity {
   /** The event time that it has reached, or -1. */
@@ -27,8 +29,11 @@ export class Idleness {
 
   /** Returns the watermark of the idle partitions. Call it periodically, with the time of a monotonic clock. */
   update(partitions: readonly PartitionActivity[], nowMs: number): number {
-    const settledTime = this.settle(Math.max(...partitions.map(({ time }) => time)), nowMs)
-    return Math.min(settledTime, ...partitions.filter((partition) => !this.isIdle(partition)).map(({ time }) => time))
+    const settledTime = this.settle(maxOf(partitions.map(({ time }) => time)), nowMs)
+    return Math.min(
+      settledTime,
+      minOf(partitions.filter((partition) => !this.isIdle(partition)).map(({ time }) => time)),
+    )
   }
 
   /** Notes the newest event time, and returns the one that had been reached a whole timeout ago, or -1. */

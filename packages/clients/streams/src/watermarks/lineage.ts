@@ -1,3 +1,4 @@
+import { minOf } from '@ottla/base/arrays'
 import { topicName } from '../runtime/topic-names.ts'
 import type { Topology } from '../topology/topology.ts'
 
@@ -7,7 +8,7 @@ export type Inputs = ReadonlyMap<string, number>
 /** The watermark behind `inputs`, or -1 if there are none. */
 export function combineWatermarks(inputs: Inputs, watermarkOf: (topic: string) => number): number {
   if (inputs.size === 0) return -1
-  return Math.max(-1, Math.min(...Array.from(inputs, ([topic, delayMs]) => watermarkOf(topic) - delayMs)))
+  return Math.max(-1, minOf(Array.from(inputs, ([topic, delayMs]) => watermarkOf(topic) - delayMs)))
 }
 
 function mergeInputs(into: Map<string, number>, from: Inputs, extraDelayMs = 0): Map<string, number> {

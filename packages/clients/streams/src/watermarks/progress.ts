@@ -1,3 +1,4 @@
+import { minOf } from '@ottla/base/arrays'
 import type { PartitionOffset, TopicPartition } from '@ottla/client'
 import { combineWatermarks, type Lineage } from './lineage.ts'
 
@@ -31,10 +32,8 @@ export function upstreamWatermark(
   commits: Commits,
 ): number {
   return combineWatermarks(lineage.ofTopic(topic), (upstream) =>
-    Math.min(
-      ...partitions
-        .filter((partition) => partition.topic === upstream)
-        .map((partition) => commits(partition).watermark),
+    minOf(
+      partitions.filter((partition) => partition.topic === upstream).map((partition) => commits(partition).watermark),
     ),
   )
 }

@@ -1,3 +1,4 @@
+import { minOf } from '@ottla/base/arrays'
 import type { StreamRecord } from '../record.ts'
 import type { OffsetMetadata } from '../runtime/offset-metadata.ts'
 import type { ProcessorContext } from '../runtime/processor.ts'
@@ -13,7 +14,7 @@ export const watermarkKey = (topic: string): string => `watermark:${topic}`
 /** The `PartitionClock.idleTime` in one input's committed metadata, or -1. In a self-join, that of the slower side. */
 export function committedPartitionTime(metadata: ReadonlyMap<string, number>): number {
   const times = [...metadata].filter(([name]) => name.startsWith('idleTime:')).map(([, time]) => time)
-  return times.length === 0 ? -1 : Math.min(...times)
+  return times.length === 0 ? -1 : minOf(times)
 }
 
 const CLOCK_FIELDS = ['time', 'candidate', 'idleTime'] as const
@@ -85,7 +86,7 @@ export class TaskWatermarks {
       for (const field of CLOCK_FIELDS) this.#metadata.set(`${field}:${key}`, clock[field])
     }
     for (const [topic, keys] of this.#partitionTimeKeys) {
-      this.raise(topic, Math.min(...keys.map((key) => this.#clockOf(key).time)))
+      this.raise(topic, minOf(keys.map((key) => this.#clockOf(key).time)))
     }
     for (const [name, watermark] of this.#stores) yield watermark.advance(this.#timeOfStore(name))
     for (const [topic, time] of this.#targets) this.#metadata.set(watermarkKey(topic), time)
@@ -151,7 +152,7 @@ export class TaskWatermarks {
    */
   #timeWithoutIdle(name: string, inputs: Inputs): number {
     const idle = [...inputs.keys()].filter((topic) => this.idleTopics.has(topic))
-    const idlePeriod = Math.min(...idle.map((topic) => this.idleTopics.get(topic)!))
+    const idlePeriod = minOf(idle.map((topic) => this.idleTopics.get(topic)!))
     const pending = this.#pendingExpiry.get(name)
     const isStillIdle = idle.length > 0 && pending?.topics === idle.join()
     if (isStillIdle && idlePeriod < pending.idlePeriod + 1) return -1

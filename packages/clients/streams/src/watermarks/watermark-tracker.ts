@@ -11,6 +11,7 @@
  * time seen one idle timeout ago, which applies once that application's existing input has been read from the topic.
  */
 import { type Clock, type Logger, sleep } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import { KafkaError, type PartitionOffset } from '@ottla/client'
 import { Idleness, type PartitionActivity } from './idleness.ts'
 import { type Commits, type Progress, partitionKey, upstreamWatermark } from './progress.ts'
@@ -167,7 +168,7 @@ export class WatermarkTracker {
     const ends = await this.#progress.endOffsets(peers, signal)
     // These ends may include a part of a new writer's backlog.
     if (writers.idsOf(topic) !== writerIds) return
-    const settledTime = idleness.settle(Math.max(...ends.map((end) => commits(end).time)), startMs)
+    const settledTime = idleness.settle(maxOf(ends.map((end) => commits(end).time)), startMs)
     const ceiling = isInterleaved ? Math.max(settledTime, this.#clockTime(startMs)) - writers.delayMs(topic) : Infinity
     for (const end of ends) {
       if (end.topic === topic) this.#inputs.get(partitionKey(end))?.ceilings.add(end.offset, ceiling)

@@ -36,8 +36,9 @@ async function describeGroups(request: DescribeGroupsRequest, call: Call): Promi
   }
   const errorCode = ErrorCode.GROUP_AUTHORIZATION_FAILED
   const denied = request.groups.filter((groupId) => !allowed.has(groupId))
-  response.groups.unshift(
+  response.groups = [
     ...denied.map((groupId) => createDescribeGroupsResponseDescribedGroup({ groupId, errorCode })),
-  )
+    ...response.groups,
+  ]
   return response
 }

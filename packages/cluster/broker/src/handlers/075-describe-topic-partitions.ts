@@ -12,6 +12,8 @@
  * - Without a cursor, an empty topic name leads to UNKNOWN_SERVER_ERROR for the whole request, as in Kafka.
  * - A partition without a leader has leader -1 and no error.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import { allowedOperations } from '@ottla/dispatch'
 import type { PartitionRegistration } from '@ottla/metadata'
 import {
@@ -78,7 +80,10 @@ function describeTopicPartitions(request: DescribeTopicPartitionsRequest, call: 
   if (!all) {
     const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
     const denied = fromCursor.filter((name) => !allowed.has(name))
-    response.topics.push(...denied.map((name) => createDescribeTopicPartitionsResponseTopic({ name, errorCode })))
+    pushAll(
+      response.topics,
+      denied.map((name) => createDescribeTopicPartitionsResponseTopic({ name, errorCode })),
+    )
   }
   return response
 }

@@ -1,4 +1,6 @@
 /** Decides whether a replica on a slow disk gives up leadership and leaves the ISR. See `SlowDisks`. */
+
+import { maxOf } from '@ottla/base/arrays'
 import { isReportedOffline, LEADER_NONE, type PartitionRegistration } from '@ottla/metadata'
 import type { DiskSpeed } from '@ottla/protocol'
 
@@ -25,7 +27,7 @@ export function comparePeer(
   if (latenciesMs.length === 0) return 'similar'
   // A peer above the threshold is about to find that it is slow too.
   const limitMs = Math.min(thresholdMs, (local.flushLatencyMs ?? 0) / MIN_SPEEDUP)
-  return Math.max(...latenciesMs) < limitMs ? 'faster' : 'similar'
+  return maxOf(latenciesMs) < limitMs ? 'faster' : 'similar'
 }
 
 export interface SlowReplica {

@@ -7,6 +7,7 @@
  * count. While the ISR is smaller than `min.insync.replicas`, the high watermark does not move.
  */
 import { DeferredQueue } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
 import type { PartitionRegistration } from '@ottla/metadata'
 import { ErrorCode, nextBatch, type RecordSummary, setLeaderEpoch } from '@ottla/protocol'
@@ -136,7 +137,7 @@ export class LeaderRole {
     const isAwaited = (id: number): boolean =>
       rules.isEligible(id, -1) || this.isr.isInMaximalIsr(id) || elr.includes(id)
     const others = replicas.filter((id) => id !== brokerId && isAwaited(id))
-    return Math.min(this.#log.logStartOffset, ...others.map((id) => this.#followerLogStarts.get(id) ?? -1))
+    return Math.min(this.#log.logStartOffset, minOf(others.map((id) => this.#followerLogStarts.get(id) ?? -1)))
   }
 
   updateFollowerCleanedOffset(brokerId: number, cleanedOffset: number): void {
@@ -146,7 +147,7 @@ export class LeaderRole {
   /** The offset up to which all replicas are compacted, including offline ones. 0 until each has reported its own. */
   get minCleanedOffset(): number {
     const others = this.#registration.replicas.filter((id) => id !== this.#options.brokerId)
-    return Math.min(this.#log.firstDirtyOffset, ...others.map((id) => this.#followerCleanedOffsets.get(id) ?? 0))
+    return Math.min(this.#log.firstDirtyOffset, minOf(others.map((id) => this.#followerCleanedOffsets.get(id) ?? 0)))
   }
 
   /** Proposes removing lagging followers from the ISR, and returns their ids. */

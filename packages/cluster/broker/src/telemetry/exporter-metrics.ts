@@ -4,6 +4,7 @@
  * reporter of partition 0 also reports the topic.
  */
 import { formatAddress, type MetricSample, type Metrics } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 
@@ -24,7 +25,7 @@ function collect(brokerId: number, options: ExporterMetricsOptions): MetricSampl
     samples.push({ id: { group: 'kafka', type: '', name, tags }, kind: 'gauge', value })
   }
   const live = [...cluster.brokers.values()].filter(({ fenced }) => !fenced)
-  const fallbackId = Math.min(...live.map(({ id }) => id))
+  const fallbackId = minOf(live.map(({ id }) => id))
   const [endpoint] = live.find(({ id }) => id === brokerId)?.listeners.values() ?? []
   if (endpoint !== undefined) add('broker_info', { id: String(brokerId), address: formatAddress(endpoint) }, 1)
   if (brokerId === fallbackId) add('brokers', {}, live.length)

@@ -4,6 +4,7 @@
  * waiting requests and timers exist only in memory. They are built from the records when the shard is loaded.
  */
 import { assert, type Logger, type Random, Timeline } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import {
   type ConsumerGroupHeartbeatResponse,
   createConsumerGroupDescribeResponseDescribedGroup,
@@ -555,7 +556,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const records: GroupRecord[] = []
     for (const groupId of this.state.groupIds()) {
       const group = this.#group(groupId)!
-      records.push(...expireGroup(this.state, groupId, group, this.#scope.config.offsetsRetentionMs, now))
+      pushAll(records, expireGroup(this.state, groupId, group, this.#scope.config.offsetsRetentionMs, now))
       if (records.length >= MAX_TOMBSTONES_PER_WRITE) break
     }
     return records

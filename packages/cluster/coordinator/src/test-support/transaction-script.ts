@@ -9,6 +9,8 @@
  *
  * A line that begins with `&` does not wait for its response.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import { ErrorCode } from '@ottla/protocol'
 import type { ProducerIdentity, ProducerResult } from '../transaction/shard.ts'
 import type { TopicPartitions } from '../transaction/topic-partitions.ts'
@@ -21,8 +23,8 @@ export async function runTransactionScript(text: string, world: TransactionWorld
   const player = new Player(world)
   const output: string[] = []
   for (const { lines, commands } of blocksOf(text)) {
-    output.push(...lines)
-    if (commands !== null) output.push('----', ...(await player.play(commands)))
+    pushAll(output, lines)
+    if (commands !== null) pushAll(output, ['----', ...(await player.play(commands))])
   }
   return output.join('\n')
 }

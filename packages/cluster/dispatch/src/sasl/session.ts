@@ -1,4 +1,5 @@
 import { type Clock, type LoginThrottle, THROTTLED } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import { ApiKey } from '@ottla/protocol'
 import { SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } from './mechanism.ts'
 import type { SaslMetrics } from './metrics.ts'
@@ -150,7 +151,7 @@ export class SaslSession {
       ...(expiresAtMs === undefined ? [] : [Math.max(0, expiresAtMs - clock.now())]),
     ]
     if (limits.length === 0) return 0
-    const sessionMs = Math.min(...limits)
+    const sessionMs = minOf(limits)
     this.#expiresAtMs = clock.monotonic() + sessionMs
     this.#earliestReauthAtMs = clock.monotonic() + MIN_REAUTH_INTERVAL_MS
     return sessionMs

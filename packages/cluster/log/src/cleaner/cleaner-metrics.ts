@@ -1,5 +1,6 @@
 /** The metrics of the cleaner, under Kafka's names. */
 import type { Metrics } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import type { LogDir } from '../directory/log-dir.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import type { LogWorld } from '../types.ts'
@@ -38,8 +39,8 @@ export class CleanerMetrics {
   /** Records the result of a scan for cleanable logs. */
   recordScan(cleanables: readonly CleanableRange[]): void {
     this.#lastRunMs = this.#world.clock.monotonic()
-    this.#dirtyPercent = Math.floor(100 * Math.max(0, ...cleanables.map(({ dirtyRatio }) => dirtyRatio)))
-    this.#delaySeconds = Math.floor(Math.max(0, ...cleanables.map(({ overdueMs }) => overdueMs)) / 1000)
+    this.#dirtyPercent = Math.floor(100 * Math.max(0, maxOf(cleanables.map(({ dirtyRatio }) => dirtyRatio))))
+    this.#delaySeconds = Math.floor(Math.max(0, maxOf(cleanables.map(({ overdueMs }) => overdueMs))) / 1000)
   }
 
   recordCompaction({ bytesRead, bytesWritten, mapUtilization }: CompactionResult, elapsedMs: number): void {

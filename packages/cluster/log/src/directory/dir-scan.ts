@@ -1,5 +1,6 @@
 /** Lists the partitions in a log directory with their offsets from the checkpoints. */
 import { type Disk, type DiskEntry, DiskError } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import type { LoadedOffsets, PartitionName } from '../manager/current-logs.ts'
 import {
   CORRUPT_SUFFIX,
@@ -81,7 +82,7 @@ export async function scanDir(disk: Disk, dir: LogDir): Promise<DirScan> {
       future.push({ name: name.slice(0, name.lastIndexOf('.')), path: `${dir.path}/${name}` })
       continue
     }
-    partitions.push(...describe(name))
+    pushAll(partitions, describe(name))
   }
   // A crash can separate the renaming of a deleted partition from the update of the checkpoints.
   const deletedNames = deleted.map((path) => path.slice(dir.path.length + 1, path.lastIndexOf('.')))

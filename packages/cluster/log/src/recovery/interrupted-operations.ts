@@ -1,4 +1,6 @@
 /** Completes or rolls back compactions and deletions that a crash interrupted. */
+
+import { minOf } from '@ottla/base/arrays'
 import { lastOffsetOf } from '@ottla/protocol'
 import {
   CLEANED_SUFFIX,
@@ -24,7 +26,7 @@ import type { PartitionFiles } from './partition-files.ts'
  * exist.
  */
 export async function finishSwaps(files: PartitionFiles): Promise<void> {
-  const unfinished = Math.min(...[...files.names].filter((name) => name.endsWith(CLEANED_SUFFIX)).map(offsetIn))
+  const unfinished = minOf([...files.names].filter((name) => name.endsWith(CLEANED_SUFFIX)).map(offsetIn))
   for (const swap of swapsIn(files)) {
     if (offsetIn(swap) >= unfinished) await files.remove(swap)
   }

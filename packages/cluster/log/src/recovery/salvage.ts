@@ -3,6 +3,7 @@
  * take the place of the lost ones. So the remaining records keep their offsets, and no lost offset is used again.
  */
 import { type DiskFile, type Uuid } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import {
   BATCH_HEADER_SIZE,
   ControlRecordType,
@@ -105,7 +106,7 @@ export async function assessDamage(
     if (scope === 'end' && base !== bases.at(-1) && !files.has(base, QUARANTINED_SUFFIX)) continue
     const segment = await inspect(files, expected, base, bases[index + 1])
     if (segment.isDamaged) segments.push(base)
-    gaps.push(...segment.gaps)
+    pushAll(gaps, segment.gaps)
   }
   const ranges = gaps
     .map(({ from, to }) => ({ from: Math.max(from, expected.logStartOffset), to }))

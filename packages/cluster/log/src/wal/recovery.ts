@@ -6,6 +6,7 @@
  * WAL, so the next attempt has the same result.
  */
 import { type Disk, forEachConcurrently, groupBy, readExisting } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { batchSizeInBytes, lastOffsetOf } from '@ottla/protocol'
 import type { LogDir } from '../directory/log-dir.ts'
 import { isNoSpace } from '../directory/no-space.ts'
@@ -200,7 +201,10 @@ class WalRecovery {
     if (baseLsns.length === 0) await this.#report(`${this.#walDir} is missing or empty, but partitions depend on it`)
     // A broker has run without this WAL since the crash, and may have put other records at the same positions.
     if (this.#dir.cleanShutdown !== null) {
-      this.#damagedFiles.push(...baseLsns.map((lsn) => segmentFileName(lsn, WAL_SUFFIX)))
+      pushAll(
+        this.#damagedFiles,
+        baseLsns.map((lsn) => segmentFileName(lsn, WAL_SUFFIX)),
+      )
       return await this.#report(`${this.#walDir} predates the last clean stop, so it is set aside without a replay`)
     }
     for (const [i, baseLsn] of baseLsns.entries()) await this.#replayFile(baseLsn, baseLsns[i + 1] ?? null)
@@ -357,7 +361,7 @@ function coalesce(entries: readonly WalEntry[]): Range[] {
     if (ranges.at(-1)?.end !== position) ranges.push({ position, end: position, chunks: [] })
     const range = ranges.at(-1)!
     range.end += length
-    range.chunks.push(...chunks)
+    pushAll(range.chunks, chunks)
   }
   return ranges
 }

@@ -1,4 +1,6 @@
 /** The shared state of the quorum state machine, and the effects that the current step has collected for the driver. */
+
+import { pushAll } from '@ottla/base/arrays'
 import type { ControllerEndpoint } from '../voters.ts'
 import type {
   ControlRecord,
@@ -194,7 +196,7 @@ export class Core {
       this.#reportedCommit = this.committed
       work.push({ type: 'commit', offset: this.committed, fullyReplicatedOffset: this.fullyReplicatedOffset })
     }
-    work.push(...this.#maybeReportLeader(), ...this.#maybeBeginTerm(), ...this.#notifications)
+    pushAll(work, [...this.#maybeReportLeader(), ...this.#maybeBeginTerm(), ...this.#notifications])
     this.#logWork = []
     this.#messages = []
     this.#notifications = []

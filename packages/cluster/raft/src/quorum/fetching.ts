@@ -3,6 +3,7 @@
  * KIP-595, KIP-630.
  */
 import { METADATA_TOPIC_ID } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import {
   createFetchResponseEpochEndOffset,
   createFetchResponseSnapshotId,
@@ -72,7 +73,7 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   leader.replica(core.self).endOffset = core.log.flushedOffset
   if (!leader.advance()) return
   core.committed = Math.max(core.committed, leader.highWatermark)
-  advanceFullyReplicated(core, Math.min(...Array.from(leader.voters.values(), ({ endOffset }) => endOffset)))
+  advanceFullyReplicated(core, minOf(Array.from(leader.voters.values(), ({ endOffset }) => endOffset)))
   for (const delayedFetch of leader.delayedFetches.splice(0)) respondToFetch(core, leader, delayedFetch)
   const pending = leader.change
   if (pending !== null && pending.offset !== null && pending.offset < leader.highWatermark) {
@@ -97,7 +98,7 @@ export function completeDelayedFetches(core: Core, leader: Leadership): number {
     if (isDue(delayedFetch)) respondToFetch(core, leader, delayedFetch)
     else leader.delayedFetches.push(delayedFetch)
   }
-  return Math.min(...leader.delayedFetches.map(({ expiresAtMs }) => expiresAtMs))
+  return minOf(leader.delayedFetches.map(({ expiresAtMs }) => expiresAtMs))
 }
 
 function respondToFetch(core: Core, leader: Leadership, fetch: DelayedFetch): void {

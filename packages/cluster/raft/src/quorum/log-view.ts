@@ -1,5 +1,6 @@
 /** The machine's view of the log on disk: offsets, epochs, snapshots and voters. */
 import { assert } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import type { SnapshotId } from '../snapshot-file.ts'
 import type { ControlEntry, EpochStart, SizedSnapshot, StoredQuorum, VoterSet } from './interface.ts'
 
@@ -78,7 +79,7 @@ export class LogView {
     assert(endOffset > this.#endOffset, 'a log grows at its end')
     assert(epoch >= this.lastEpoch, 'epochs in a log never go back')
     if (this.#epochs.at(-1)?.epoch !== epoch) this.#epochs.push({ epoch, startOffset: this.#endOffset })
-    this.#controlEntries.push(...control)
+    pushAll(this.#controlEntries, control)
     this.#endOffset = endOffset
   }
 

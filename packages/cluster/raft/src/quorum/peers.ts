@@ -1,4 +1,5 @@
 /** Allows one in-flight request per node, with a backoff after a failure. Like Kafka's RequestManager. */
+import { minOf } from '@ottla/base/arrays'
 
 interface Connection {
   /** null if the last request failed at `sinceMs`. */
@@ -37,7 +38,7 @@ export class Peers {
   /** The earliest deadline of an in-flight request, or null. */
   nextRequestDeadlineMs(nowMs: number): number | null {
     const awaited = [...this.#connections].filter(([, { requestId }]) => requestId !== null)
-    const untilMs = Math.min(...awaited.map(([id]) => this.readyAtMs(id)).filter((atMs) => atMs > nowMs))
+    const untilMs = minOf(awaited.map(([id]) => this.readyAtMs(id)).filter((atMs) => atMs > nowMs))
     return Number.isFinite(untilMs) ? untilMs : null
   }
 

@@ -1,4 +1,6 @@
 /** The time-driven work of each role. The poll functions return their next deadline in monotonic ms. */
+
+import { minOf } from '@ottla/base/arrays'
 import {
   createAddRaftVoterRequest,
   createAddRaftVoterRequestListener,
@@ -67,7 +69,7 @@ function pollElection(core: Core, role: Prospective | Candidate): number {
     return core.trySend(peer, () => voteRequest(core.sender, voter, core.log, preVote))
   })
   // A stopping node starts no election, so it ignores the election timeout.
-  return Math.min(core.isStopping ? Infinity : role.electionAtMs, ...retryTimes)
+  return Math.min(core.isStopping ? Infinity : role.electionAtMs, minOf(retryTimes))
 }
 
 function pollFollower(core: Core, role: Follower): number {
@@ -163,7 +165,7 @@ function fetchFromBootstrapServer(core: Core): number {
   const first = options.random.below(servers.length)
   const rotated = [...servers.slice(first), ...servers.slice(0, first)]
   const ready = rotated.find(({ id }) => peers.readyAtMs(id) <= nowMs)
-  if (ready === undefined) return Math.min(...servers.map(({ id }) => peers.readyAtMs(id)))
+  if (ready === undefined) return minOf(servers.map(({ id }) => peers.readyAtMs(id)))
   return core.trySend(ready, () => fetchRequest(core.sender, core.log, core.committed))
 }
 
@@ -211,8 +213,8 @@ function pollResigned(core: Core, role: Resigned): number {
     const peer = core.voterPeer(id)
     return peer === null ? Infinity : core.trySend(peer, () => endQuorumEpochRequest(core.sender, role.successors))
   })
-  if (core.isStopping) return Math.min(Infinity, ...retryTimes)
-  if (role.electionAtMs > core.nowMs) return Math.min(role.electionAtMs, ...retryTimes)
+  if (core.isStopping) return Math.min(Infinity, minOf(retryTimes))
+  if (role.electionAtMs > core.nowMs) return Math.min(role.electionAtMs, minOf(retryTimes))
   becomeUnattached(core, core.epoch + 1)
   return core.nowMs
 }

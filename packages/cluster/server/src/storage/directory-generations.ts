@@ -3,6 +3,7 @@
  * last durable generations of the others. A directory that is behind what another knows of it was restored from a copy.
  */
 import { type Clock, type Disk, DiskError, Pump, readWhole, replaceWhole, type Timer } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import { decodeVersionedFile, encodeVersionedFile, type LogDir } from '@ottla/log'
 import type { Storage } from './storage.ts'
 
@@ -35,9 +36,13 @@ export class DirectoryGenerations {
     for (const [id, generation] of stored.flatMap(({ confirmed }) => confirmed)) {
       this.#confirmed.set(id, Math.max(generation, this.#confirmed.get(id) ?? 0))
     }
-    this.#lastGeneration = Math.max(0, ...this.#confirmed.values(), ...stored.map(({ generation }) => generation))
+    this.#lastGeneration = Math.max(
+      0,
+      maxOf(this.#confirmed.values()),
+      maxOf(stored.map(({ generation }) => generation)),
+    )
     this.restoredDirs = this.#dirs.filter((dir) => (files.get(dir)?.generation ?? Infinity) < this.#confirmedOf(dir))
-    this.metadataOffset = Math.max(0, ...stored.map(({ metadataOffset }) => metadataOffset))
+    this.metadataOffset = Math.max(0, maxOf(stored.map(({ metadataOffset }) => metadataOffset)))
   }
 
   /** Does not touch the disk of a node with one directory. Throws UnsupportedFormatError. */

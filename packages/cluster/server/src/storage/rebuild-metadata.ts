@@ -1,5 +1,6 @@
 /** Rebuilds the metadata of a cluster's only controller from its intact records and its partition directories. */
 import { type Disk, groupBy, randomUuid, readWhole, type Uuid } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import {
   GROUP_TOPIC,
   isCompactedSystemTopic,
@@ -137,8 +138,8 @@ export async function rebuildMetadata(
   for (const name of names) {
     const found = byTopic.get(name) ?? []
     const isAdopted = adoptTopic(builder, name, found, randomUuid(random))
-    const knownCount = Math.max(-1, ...builder.image.topics.topic(name)!.partitions.keys()) + 1
-    const minCount = Math.max(1, knownCount, ...found.map(({ partition }) => partition + 1))
+    const knownCount = Math.max(-1, maxOf(builder.image.topics.topic(name)!.partitions.keys())) + 1
+    const minCount = Math.max(1, knownCount, maxOf(found.map(({ partition }) => partition + 1)))
     const count =
       partitionCounts.get(name) ??
       (minCount === knownCount ? knownCount : inferPartitionCount(config, name, minCount, hasNewDir))

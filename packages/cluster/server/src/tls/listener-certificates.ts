@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs'
 import type { SecureContextOptions } from 'node:tls'
 import type { Clock, Logger } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import type { BrokerConfig } from '@ottla/metadata'
 import { readStores, storeFiles, worldReadableKeyFile } from './key-stores.ts'
 import { checkReplacement } from './replacement.ts'
@@ -107,7 +108,7 @@ export class ListenerCertificates {
 
   #nextTrustExpiryMs(): number {
     const expiries = certificatesIn(this.#contextOptions.ca).map(expiryMs)
-    return Math.min(...expiries.filter((timeMs) => timeMs >= this.#clock.now()))
+    return minOf(expiries.filter((timeMs) => timeMs >= this.#clock.now()))
   }
 
   #fingerprint(): string {

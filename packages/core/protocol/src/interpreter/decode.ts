@@ -1,5 +1,6 @@
 /** Decodes a message to its JSON form by interpreting its schema table. */
 
+import { pushAll } from '@ottla/base/arrays'
 import { ProtocolError } from '../bytes/protocol-error.ts'
 import { Reader } from '../bytes/reader.ts'
 import type { UnknownTag } from '../bytes/unknown-tags.ts'
@@ -94,7 +95,8 @@ class Decoder {
       const childPath = fieldPath(path, field.jsonName)
       const before = this.unknownTags.filter((tag) => !isWithin(tag.path, childPath))
       // If a tag appears twice, the second one replaces everything from the first.
-      this.unknownTags.splice(0, this.unknownTags.length, ...before)
+      this.unknownTags.length = 0
+      pushAll(this.unknownTags, before)
       const value = this.#tagged(field, childPath)
       this.reader.endTag(end)
       const hasUnknown = this.unknownTags.length > before.length

@@ -1,4 +1,6 @@
 /** Stores the keyring as `keys/GENERATION`. Writers use compare-and-swap, so runs and erasures need no lock. */
+
+import { maxOf } from '@ottla/base/arrays'
 import { type Archive, hasCode, serializeObject } from '../archive.ts'
 import { BackupError, type Keyring, type Run, type SavedKey, zeroPad } from '../format.ts'
 import { keysSchema, savedKeySchema } from '../schemas.ts'
@@ -52,7 +54,7 @@ export async function updateKeyring(
 }
 
 async function findKeyring(archive: Archive, minGeneration: number): Promise<Keyring | null> {
-  const newest = async (): Promise<number> => Math.max(minGeneration, ...(await archive.numbers('keys')))
+  const newest = async (): Promise<number> => Math.max(minGeneration, maxOf(await archive.numbers('keys')))
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
     const generation = await newest()
     if (generation === 0) return null

@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka, OffsetRange } from '@ottla/client'
 import { BatchBuilder } from '@ottla/protocol'
@@ -48,7 +49,7 @@ export async function stopSinks(
       return builder.build()
     })
     await new PartitionRestore(kafka, range, restoreId, range.to).send(batches)
-    stopped.push(...sinks)
+    pushAll(stopped, sinks)
   }
   return stopped
 }

@@ -3,6 +3,7 @@
 import { isUtf8 } from 'node:buffer'
 import { isDeepStrictEqual } from 'node:util'
 import { parseJson, type RegistryConnection } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { type ConsumerRecord, type Kafka, KafkaError, readRanges } from '@ottla/client'
 import { decodeValue, headerName, namedSchema, RecordDecoder, RegistryClient } from '@ottla/schema'
 import type { Props } from '../config/read.ts'
@@ -89,8 +90,11 @@ async function sampleRecords(kafka: Kafka, topic: string, side: 'first' | 'last'
       const start = starts.find((candidate) => candidate.partition === partition)!.offset
       return { topic, partition, from: side === 'first' ? start : Math.max(start, to - SAMPLE_SIZE), to }
     })
-    const keep = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> =>
-      found.push(...records.filter(({ value }) => value !== null)) < SAMPLE_SIZE ? null : records.at(-1)!
+    const keep = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+      const withValues = records.filter(({ value }) => value !== null)
+      pushAll(found, withValues)
+      return found.length < SAMPLE_SIZE ? null : records.at(-1)!
+    }
     await readRanges(kafka, ranges, keep, { signal: AbortSignal.timeout(READ_TIMEOUT_MS) })
   } catch (error) {
     if (!isInaccessible(error)) throw error

@@ -1,5 +1,6 @@
 /** Manages a worker's group membership, so that each connector and task runs on exactly one worker. */
 
+import { maxOf } from '@ottla/base/arrays'
 import { KafkaError } from '@ottla/client'
 import type { RebalanceHandler } from '@ottla/client/internal'
 import { type PeerAuthenticator, PeerGroup, type ServiceContext } from '@ottla/service-kit'
@@ -86,7 +87,7 @@ export class WorkerGroup implements RebalanceHandler {
     if (!states.has(leader)) throw new Error('cannot assign tasks: another client used the member id of this worker')
     const all = await this.#options.allUnits()
     const changes = assignWork(all, new Map([...states].map(([member, { units }]) => [member, units])))
-    const configOffset = Math.max(...Array.from(states.values(), (state) => state.configOffset))
+    const configOffset = maxOf(Array.from(states.values(), (state) => state.configOffset))
     const common = { leader, leaderUrl: states.get(leader)!.url, configOffset }
     return Array.from(changes, ([memberId, change]) => ({
       memberId,

@@ -1,3 +1,4 @@
+import { maxOf } from '@ottla/base/arrays'
 import type { TimeSeries } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -81,6 +82,6 @@ async function localCharts(
 function aggregate(all: readonly TimeSeries[], isHighest: boolean): TimeSeries {
   return Array.from({ length: BUCKETS }, (_, index) => {
     const values = all.flatMap((series) => series[index] ?? [])
-    return values.length === 0 ? null : isHighest ? Math.max(...values) : sum(values)
+    return values.length === 0 ? null : isHighest ? maxOf(values) : sum(values)
   })
 }

@@ -1,4 +1,5 @@
 import { formatAddress } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import { isUnavailableApi, KafkaError, type LogDirectory, type Quorum } from '@ottla/client'
 import { isCaughtUp } from '@ottla/platform'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumState } from '../api-types.ts'
@@ -99,7 +100,7 @@ function brokerRows({ cluster, unresponsiveBrokers, topics, storage }: ClusterSn
       replicas: partitions.filter(({ replicas }) => replicas.includes(id)).length,
       bytes: measured.has(id) ? String(bytesOf(directories)) : null,
       skew: measured.has(id) && measured.size > 1 && average > 0 ? bytesOf(directories) / average - 1 : null,
-      disk: shares.length === 0 ? null : Math.max(...shares),
+      disk: shares.length === 0 ? null : maxOf(shares),
       broken: directories.filter(({ error }) => error !== null).map(({ path }) => path),
     }
   })

@@ -1,5 +1,6 @@
 /** Routes for the data flow graph. */
 
+import { pushAll } from '@ottla/base/arrays'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import type { Flow, FlowGroup } from '../api-types.ts'
@@ -149,7 +150,10 @@ async function fetchConnectors(call: Call, { hasConnect }: ClusterSnapshot): Pro
   if (!hasConnect || call.connectClusters.isEmpty || !call.isAdministrator) return found
   try {
     const { items, errors } = await fetchAllConnectors(call)
-    found.gaps.push(...errors.map((error) => `${error}.`))
+    pushAll(
+      found.gaps,
+      errors.map((error) => `${error}.`),
+    )
     for (const {
       name,
       expanded: { status, info },

@@ -1,3 +1,4 @@
+import { minOf } from '@ottla/base/arrays'
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
@@ -229,5 +230,5 @@ function unreadRecordExpiry({ lag }: GroupState, { storage }: ClusterSnapshot): 
     const isKept = cleanup?.includes('delete') !== true || retentionMs === null || retentionMs === '-1'
     return isKept || lagMs === null || unread === 0 ? [] : [Math.max(0, Number(retentionMs) - lagMs)]
   })
-  return times.length === 0 ? null : Math.min(...times)
+  return times.length === 0 ? null : minOf(times)
 }

@@ -1,5 +1,6 @@
 /** Routes for partition reassignments. */
 
+import { maxOf } from '@ottla/base/arrays'
 import { partial } from '@ottla/client'
 import { fetchPlacedPartitions, type Move, nameOf, planDrain, planRebalance } from '@ottla/client/moves'
 import { jsonObject, validateInput } from '@ottla/http'
@@ -94,7 +95,7 @@ async function listReassignments({ kafka, reassigner, clock, signal }: Call): Pr
     job: reassigner.job,
     moves: moving.map(({ topic, partition, replicas: all, adding, removing }) => {
       const sizeOn = (id: number): number => sizes.get(`${id} ${nameOf({ topic, partition })}`) ?? 0
-      const whole = Math.max(...all.map(sizeOn))
+      const whole = maxOf(all.map(sizeOn))
       const copied = adding.reduce((sum, id) => sum + sizeOn(id), 0)
       return {
         topic,

@@ -1,4 +1,6 @@
 /** Converts cluster snapshots to table rows. */
+
+import { maxOf } from '@ottla/base/arrays'
 import type { GroupRow, TopicRow } from '../api-types.ts'
 import { lagThresholdMs, statusOf, timeLagOf, totalLag } from '../watch/group-status.ts'
 import type { ClusterSnapshot, GroupState, TopicState } from '../watch/snapshot.ts'
@@ -37,7 +39,7 @@ function createTopicRowMapper(
       isDeadLetter: deadLetters.isDeadLetter(topic),
       mirror: mirrors.mirrorOf(name),
       partitions: partitions.length,
-      replicas: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
+      replicas: Math.max(0, maxOf(partitions.map(({ replicas }) => replicas.length))),
       records: recordCount(topic),
       bytes: size === undefined ? null : String(size),
       ...(lastWrites.has(name) ? speeds(`written ${name}`) : idle),

@@ -1,5 +1,6 @@
 /** Keeps a search from waiting for partitions whose leader is offline or unresponsive. */
 import type { Uuid } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { type Kafka, KafkaError, type OffsetPosition, partial } from '@ottla/client'
 import { ErrorCode } from '@ottla/protocol'
 import type { LivenessProbe } from '../brokers/liveness-probe.ts'
@@ -65,7 +66,7 @@ export class Leaders {
       } catch (error) {
         controller.abort()
         if (!(error instanceof UnreadableError)) throw error
-        leftOut.push(...error.leftOut)
+        pushAll(leftOut, error.leftOut)
       }
     }
   }

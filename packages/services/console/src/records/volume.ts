@@ -1,6 +1,7 @@
 /** Builds a histogram of records over time from ListOffsets timestamp lookups, without fetching records. */
 
 import { LruCache } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import type { Volume } from '../record-types.ts'
 import { sum } from '../watch/watcher.ts'
 import type { Leaders } from './leaders.ts'
@@ -50,8 +51,9 @@ export class VolumeHistograms {
     if (total === 0) return { from, barMs, bars: times.map(() => 0) }
     const offsets: ReadonlyMap<number, number>[] = []
     for (let at = 0; at < times.length; at += CONCURRENCY) {
-      offsets.push(
-        ...(await Promise.all(times.slice(at, at + CONCURRENCY).map((time) => this.#offsetsForTime(topic, time)))),
+      pushAll(
+        offsets,
+        await Promise.all(times.slice(at, at + CONCURRENCY).map((time) => this.#offsetsForTime(topic, time))),
       )
     }
     offsets.push(ends)

@@ -1,4 +1,6 @@
 /** Classifies the health of a group. */
+
+import { maxOf } from '@ottla/base/arrays'
 import type { GroupStatus } from '../api-types.ts'
 import type { GroupState } from './snapshot.ts'
 
@@ -19,7 +21,7 @@ export function totalLag({ lag }: GroupState): number | null {
 /** The age of the oldest unread record. null if it is unknown. */
 export function timeLagOf({ lag }: GroupState): number | null {
   const ages = (lag ?? []).map((partition) => partition.lagMs).filter((age) => age !== null)
-  return ages.length === 0 ? null : Math.max(0, ...ages)
+  return ages.length === 0 ? null : Math.max(0, maxOf(ages))
 }
 
 export function isRebalancing({ state }: Pick<GroupState, 'state'>): boolean {

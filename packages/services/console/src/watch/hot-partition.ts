@@ -1,3 +1,4 @@
+import { maxOf } from '@ottla/base/arrays'
 import type { PartitionWrites } from './partition-writes.ts'
 import type { ClusterProblem } from './problems.ts'
 import type { TopicState } from './snapshot.ts'
@@ -14,7 +15,7 @@ export function hotPartitionProblem(topic: TopicState, writes: PartitionWrites, 
   const seconds = (now - since) / 1000
   const counts = byPartition.filter((count) => count !== null)
   if (seconds < MIN_OBSERVED_SECONDS || counts.length < partitions.length) return null
-  const most = Math.max(...counts)
+  const most = maxOf(counts)
   const total = counts.reduce((sum, count) => sum + count, 0)
   const averageOfOthers = (total - most) / (counts.length - 1)
   if (most / seconds < HOT_PARTITION_MIN_RATE || most < HOT_PARTITION_FACTOR * averageOfOthers) return null

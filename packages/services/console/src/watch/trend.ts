@@ -1,4 +1,6 @@
 /** Determines whether a group's lag is growing or shrinking. */
+
+import { maxOf, minOf } from '@ottla/base/arrays'
 import type { GroupRow, TimeSeries } from '../api-types.ts'
 
 /** The time between two values of `unread`. */
@@ -32,8 +34,8 @@ export function trendOf(unread: TimeSeries, writtenPerSecond: number, lateMs: nu
     const before = span(back)
     const now = span(0)
     if (before.length === 0 || now.length === 0) return { direction: null, perSecond: 0 }
-    const low = Math.min(...now) - Math.min(...before)
-    const high = Math.max(...now) - Math.max(...before)
+    const low = minOf(now) - minOf(before)
+    const high = maxOf(now) - maxOf(before)
     if (low * high <= 0 || Math.abs(high) <= noise) return STEADY
     return { direction: high > 0 ? 'grows' : 'shrinks', perSecond: ((low + high) / 2 / (back * TREND_STEP_MS)) * 1000 }
   }

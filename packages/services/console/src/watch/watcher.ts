@@ -1,5 +1,6 @@
 /** Polls the cluster for as long as the process runs, to build the history that the pages show. */
 import { type Clock, settledWithin, type Timer } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { LivenessProbe } from '../brokers/liveness-probe.ts'
@@ -192,7 +193,8 @@ export class Watcher {
     history.set('stored', snapshot.unresponsiveBrokers.size > 0 ? null : sum(sizes))
     history.set('disk', maxDiskUsage(snapshot))
     history.set('latency', snapshot.latencyMs)
-    if (before !== null) this.events.unshift(...eventsBetween(before, snapshot))
+    const events = before === null ? [] : eventsBetween(before, snapshot)
+    for (const event of events.slice(0, MAX_EVENTS).reverse()) this.events.unshift(event)
     this.events.length = Math.min(this.events.length, MAX_EVENTS)
   }
 
@@ -208,7 +210,7 @@ export function maxDiskUsage({ storage }: ClusterSnapshot): number | null {
   const shares = storage.directories.flatMap(({ totalBytes, usableBytes }) =>
     totalBytes === null || usableBytes === null || totalBytes === 0 ? [] : [1 - usableBytes / totalBytes],
   )
-  return shares.length === 0 ? null : Math.max(...shares)
+  return shares.length === 0 ? null : maxOf(shares)
 }
 
 export function sum(values: Iterable<number>): number {

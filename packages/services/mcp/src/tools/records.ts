@@ -1,6 +1,7 @@
 /** The tools that read records. None of them joins a group, commits an offset, or can unmask a field. */
 
 import { isUtf8 } from 'node:buffer'
+import { pushAll } from '@ottla/base/arrays'
 import { type ControlResources, isControlTopic, topicPolicy } from '@ottla/base/system-topics'
 import type { FoundRecords, Payload, RecordRow } from '@ottla/console'
 import * as v from 'valibot'
@@ -90,7 +91,7 @@ async function search(
   const records: RecordRow[] = []
   let last: FoundRecords | undefined
   try {
-    for await (last of await console.call('searchRecords', request)) records.push(...last.records)
+    for await (last of await console.call('searchRecords', request)) pushAll(records, last.records)
   } catch (error) {
     if (!signal.aborted) throw error
   }

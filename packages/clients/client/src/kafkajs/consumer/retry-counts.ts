@@ -1,3 +1,5 @@
+import { maxOf } from '@ottla/base/arrays'
+
 /**
  * Counts consecutive failures per partition, so that healthy partitions do not hide a poison message, and single
  * failures of many partitions do not add up to a crash.
@@ -30,6 +32,6 @@ export class RetryCounts {
     const needsBackoff = this.#round.size === 0 || failed.some((key) => this.#round.has(key))
     if (needsBackoff) this.#round.clear()
     for (const key of failed) this.#round.add(key)
-    return { retryCount: Math.max(...failed.map((key) => this.#byPartition.get(key) ?? 1)) - 1, needsBackoff }
+    return { retryCount: maxOf(failed.map((key) => this.#byPartition.get(key) ?? 1)) - 1, needsBackoff }
   }
 }

@@ -1,3 +1,4 @@
+import { pushAll } from '@ottla/base/arrays'
 import { KafkaJSNonRetriableError } from '../errors.ts'
 import type { ConsumerSubscribeTopic, ConsumerSubscribeTopics } from '../types/consumer.ts'
 
@@ -25,7 +26,7 @@ export class Subscriptions {
       }
     }
     const added = requested.map((entry) => ({ topic: entry, fromBeginning }))
-    this.#all.push(...added)
+    pushAll(this.#all, added)
     try {
       await verify(requested.filter((entry) => typeof entry === 'string'))
     } catch (error) {

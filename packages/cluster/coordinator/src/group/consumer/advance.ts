@@ -3,6 +3,8 @@
  * bumps the group epoch. The assignor then computes a new target assignment, and each member reconciles toward it in
  * its own requests.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
 import { heartbeatReason, logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import {
@@ -75,7 +77,7 @@ export function reconcileMember(
     request.hasChanged && preferredAssignor(scope, members) !== preferredAssignor(scope, group.members)
   if (mustCheck || hasNewAssignor) {
     const resolved = resolvePatterns(scope, group, members, request, now)
-    records.push(...resolved.records)
+    pushAll(records, resolved.records)
     patterns = resolved.patterns
     const hash = metadataHash(members, patterns, scope.topics)
     if (hasTopicChanges || hasNewAssignor || resolved.records.length > 0 || hash !== group.metadataHash) {
@@ -91,7 +93,7 @@ export function reconcileMember(
   }
 
   const target = computeTarget(scope, group, { groupId, epoch, members, patterns, memberId, replaces }, now)
-  records.push(...target.records)
+  pushAll(records, target.records)
   const before = request.assignment
   let assignment = before
   if (before.state !== MemberState.STABLE || before.epoch !== target.epoch || hasTopicChanges) {

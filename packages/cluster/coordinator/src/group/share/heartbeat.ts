@@ -5,6 +5,8 @@
  * Before members may read a partition, the share coordinator must have its state. So a heartbeat also finds partitions
  * that must be initialized. The next heartbeats assign them.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import {
   createShareGroupHeartbeatResponse,
   createShareGroupMemberMetadataValue,
@@ -96,7 +98,7 @@ export function heartbeat(
   }
 
   const targets = computeTargets(scope, group, { groupId, epoch, members, ready }, now)
-  records.push(...targets.records)
+  pushAll(records, targets.records)
   const topicIds = topicIdsOf(scope, member)
   const target = [...(targets.byMember.get(memberId) ?? [])].filter((partition) => topicIds.has(topicOf(partition)))
   let assignment = assigned

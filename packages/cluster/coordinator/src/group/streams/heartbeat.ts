@@ -3,6 +3,8 @@
  * the topology of its application. Later it confirms that it revoked tasks. The response has the tasks of the member,
  * or the reason why the application cannot run yet.
  */
+
+import { pushAll } from '@ottla/base/arrays'
 import type { StreamsGroupHeartbeatResponse, StreamsGroupTopologyValueTopicInfo } from '@ottla/protocol'
 import { heartbeatReason, logRebalance, RebalanceReason } from '../rebalance-log.ts'
 import { scheduleRebalanceTimeout, scheduleSessionTimeout } from './expiry.ts'
@@ -75,7 +77,7 @@ export function heartbeat(
   if (group.members.size === 0) softState.delayedUntil = now + settings.initialRebalanceDelayMs
   const epoch = isNewEpoch ? next.epoch : group.epoch
   const target = computeTarget(scope, group, { groupId, epoch, memberId, replaces, member, configured }, now)
-  records.push(...target.records)
+  pushAll(records, target.records)
   const assignment = reconcile(
     before,
     target,

@@ -1,4 +1,6 @@
 /** Decides how many partitions the internal topics of a Streams application need. */
+
+import { maxOf } from '@ottla/base/arrays'
 import { ErrorCode, type StreamsGroupTopologyValueSubtopology as Subtopology } from '@ottla/protocol'
 import { GroupError } from '../group-error.ts'
 import { TopicConfigurationError, TopologyStatus } from './status.ts'
@@ -29,7 +31,7 @@ export function partitionCounts(
 export function taskCount(subtopology: Subtopology, countOf: PartitionCountLookup): number {
   const sources = sourcesOf(subtopology)
   if (sources.length === 0) throw invalid(`No source topics found for subtopology ${subtopology.subtopologyId}`)
-  return Math.max(...sources.map((topic) => countOf(topic) ?? 0))
+  return maxOf(sources.map((topic) => countOf(topic) ?? 0))
 }
 
 export function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology): string[] {
@@ -51,7 +53,7 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Part
           ...repartitionSourceTopics.map(({ name }) => counts.get(name) ?? 0),
           ...sourceTopics.map((topic) => existing(topic) ?? 0),
         ]
-        const count = Math.max(0, ...upstreamCounts)
+        const count = Math.max(0, maxOf(upstreamCounts))
         if (count > 0) counts.set(sink, count)
         else unresolved++
       }
@@ -101,7 +103,7 @@ function alignCounts(
       `Following topics do not have the same number of partitions: [{${list.join(', ')}}]`,
     )
   }
-  const count = distinctCounts[0] ?? Math.max(...internal.map((topic) => countOf(topic) ?? 0))
+  const count = distinctCounts[0] ?? maxOf(internal.map((topic) => countOf(topic) ?? 0))
   for (const topic of internal) {
     if (fixed.has(topic) && countOf(topic) !== count) {
       throw new TopicConfigurationError(

@@ -1,5 +1,6 @@
 /** Periodic scheduling and task assignment for the three MirrorMaker connectors. */
 import { type Clock, type Logger, sleep } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import type { Props } from '../../config/read.ts'
 
 /** Yields the names of due jobs, starting with all of them. An interval of Infinity disables a job. */
@@ -15,7 +16,7 @@ export async function* dueJobs<N extends string>(
     const due = names.filter((name) => next.get(name)! <= now)
     for (const name of due) next.set(name, now + intervalsMs[name])
     if (due.length > 0) yield new Set(due)
-    await sleep(clock, Math.max(Math.min(...next.values()) - clock.monotonic(), 1), signal)
+    await sleep(clock, Math.max(minOf(next.values()) - clock.monotonic(), 1), signal)
   }
 }
 

@@ -1,5 +1,6 @@
 /** A task of MirrorSourceConnector: reads its partitions, and hands their records to the worker as they are. */
 import { backoffMs, describeLogMismatch, type LogIdentity, sleep } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { type Kafka, KafkaError, partial, type TopicPartition } from '@ottla/client'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { SourceContext, SourceProgress } from '../../connector.ts'
@@ -122,7 +123,7 @@ class MirrorSourceTask {
       } else if (autoOffsetReset === 'none') {
         throw new ConfigError(`${keyOf(from)} has no stored offset, and auto.offset.reset is none`)
       }
-      if ((state.position?.offset ?? 0) < start) gaps.push(...this.#reportLoss(state, log, start))
+      if ((state.position?.offset ?? 0) < start) pushAll(gaps, this.#reportLoss(state, log, start))
       if (state.position === null || state.position.offset < start) state.position = { ...log, offset: start }
       states.push(state)
     }

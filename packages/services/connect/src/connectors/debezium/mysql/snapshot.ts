@@ -1,4 +1,6 @@
 /** Takes a consistent snapshot of MySQL or MariaDB tables. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { ConfigError } from '../../../errors.ts'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { MySql } from '../../jdbc/mysql.ts'
@@ -137,7 +139,7 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
     },
     rows: async (sql) => {
       const all: TextRow[] = []
-      for await (const { rows } of database.pages(sql, 1000)) all.push(...rows.map(toTextRow))
+      for await (const { rows } of database.pages(sql, 1000)) pushAll(all, rows.map(toTextRow))
       return all
     },
     execute: async (sql) => void (await database.query(sql)),

@@ -1,5 +1,6 @@
 /** Change data capture for PostgreSQL, compatible with Debezium's settings, records and offsets. */
 
+import { pushAll } from '@ottla/base/arrays'
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
@@ -183,7 +184,7 @@ class CaptureTask {
       const { receivedLsn } = this.#replication
       const items: (StreamItem | IncompleteChange)[] = []
       try {
-        for (const entry of entries) items.push(...(await log.records(entry)))
+        for (const entry of entries) pushAll(items, await log.records(entry))
       } catch (error) {
         // The changes before the one that cannot be read are still sent.
         if (classifyError(error) !== 'transient') yield await completeChanges(connection, tables, items)

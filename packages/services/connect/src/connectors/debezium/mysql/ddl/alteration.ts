@@ -1,4 +1,6 @@
 /** The clauses of one ALTER TABLE. CREATE TABLE adds its columns to an empty table in the same way. */
+
+import { pushAll } from '@ottla/base/arrays'
 import { DataError } from '../../../../errors.ts'
 import {
   type ColumnClause,
@@ -96,7 +98,7 @@ export class TableAlteration {
       const known = [...this.#oldTable.columns, ...this.#positioned.map(({ column }) => column)]
       if (ifNotExists && known.some(({ name }) => isSameName(name, clause.column.name))) continue
       this.#positioned.push(clause)
-      this.#newIndexes.push(...clause.indexes)
+      pushAll(this.#newIndexes, clause.indexes)
     }
   }
 
@@ -142,7 +144,7 @@ export class TableAlteration {
     const clause = parseColumnClause(tokens, this.#dialect)
     this.#changedColumns.set(old, clause.column)
     if (clause.after !== undefined) this.#positioned.push(clause)
-    this.#newIndexes.push(...clause.indexes)
+    pushAll(this.#newIndexes, clause.indexes)
   }
 
   #rename(tokens: TokenCursor): void {

@@ -1,0 +1,20 @@
+/** Replacements for calls such as `Math.max(...values)`, which overflow the stack at about 120,000 arguments. */
+
+/** -Infinity if there are no values. */
+export function maxOf(values: Iterable<number>): number {
+  let max = -Infinity
+  for (const value of values) max = Math.max(max, value)
+  return max
+}
+
+/** Infinity if there are no values. */
+export function minOf(values: Iterable<number>): number {
+  let min = Infinity
+  for (const value of values) min = Math.min(min, value)
+  return min
+}
+
+export function pushAll<T>(target: T[], items: readonly NoInfer<T>[]): void {
+  const { length } = items
+  for (let index = 0; index < length; index++) target.push(items[index]!)
+}
