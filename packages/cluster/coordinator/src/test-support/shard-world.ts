@@ -2,7 +2,7 @@
  * A single shard for tests, with virtual time and timers. The test decides when the log commits and when it fails.
  * Records are replayed at once, like in the real host.
  */
-import { type Random, silentLogger } from '@ottla/base'
+import { type Logger, type Random, silentLogger } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Decision, ShardTimers } from '@ottla/state-machine'
 import type { Outcome } from '../group/classic/scope.ts'
@@ -19,8 +19,8 @@ interface PendingTimer {
 }
 
 export class ShardWorld {
-  /** The fields of each log line. */
-  readonly logged: unknown[] = []
+  /** A copy, so that a test can spy on it. */
+  readonly logger: Logger = { ...silentLogger }
   now = 1_000_000
   /** All appended records, committed or not. */
   log: GroupRecord[] = []
@@ -116,7 +116,7 @@ export class ShardWorld {
       config: this.config,
       timers,
       random: this.#random,
-      logger: { ...silentLogger, log: (_level, _message, fields) => void this.logged.push(fields) },
+      logger: this.logger,
       observer: silentObserver,
       topics: this.topics,
     })

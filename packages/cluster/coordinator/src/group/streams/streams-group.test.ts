@@ -1,6 +1,6 @@
 import { SimRandom } from '@ottla/io-sim'
 import { ErrorCode } from '@ottla/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { ShardWorld } from '../../test-support/shard-world.ts'
 import { beatStreams, joining, StreamsMember, wordCount } from '../../test-support/streams-member.ts'
 import { defaultGroupConfig, type StreamsGroupSettings } from '../config.ts'
@@ -30,13 +30,14 @@ function settle(world: ShardWorld, members: readonly StreamsMember[]): void {
 describe('a streams group', () => {
   it('logs the cause of each rebalance', () => {
     const world = worldWith()
+    const log = vi.spyOn(world.logger, 'log')
     const join = (memberId: string) => beatStreams(world, { memberId, processId: 'p', ...joining(wordCount()) })
     for (const { name, partitions } of join('a').missingTopics) world.topics.set(name, partitions)
     beatStreams(world, { memberId: 'a', memberEpoch: 2 })
     join('b')
     beatStreams(world, { memberId: 'a', memberEpoch: -1 })
     world.advance(60_000)
-    expect(world.logged).toMatchObject([
+    expect(log.mock.calls.map(([, , fields]) => fields)).toMatchObject([
       { group: 'g', type: 'streams', member: 'a', reason: 'a member joined' },
       { reason: 'the subscribed topics or their partitions changed' },
       { member: 'b', reason: 'a member joined' },
