@@ -11,6 +11,8 @@ import { overview } from '../state/overview.ts'
 import { queryParam, withQuery } from '../state/route.ts'
 import { summarizeTopics } from './overview.tsx'
 
+export const CLIENT_ROW_PX = 48
+
 /** Records per second, to one topic or to all. */
 function writeRate({ rates }: ClientRow, only?: string): number | null {
   return rates?.reduce((sum, { topic, perSecond }) => (topic === (only ?? topic) ? sum + perSecond : sum), 0) ?? null
@@ -42,21 +44,19 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
     sortKey: ({ id }) => id,
     cell: ({ id, host, principal, isThrottled }) => (
       <>
-        <span class="name">{id === '' ? UNKNOWN : id}</span>
+        <span class="name">{id === '' ? UNKNOWN : id}</span>{' '}
         {isThrottled && (
-          <div class="is warn" title="A quota has delayed this client in the last 30 seconds">
+          <span class="is warn" title="A quota has delayed this client in the last 30 seconds">
             Throttled
-          </div>
+          </span>
         )}
-        <small class="narrow">
+        <small class="origin">
           {principal.replace('User:', '')} at {host}
         </small>
       </>
     ),
   },
   { id: 'software', head: 'Library', sortKey: ({ software }) => software, cell: ({ software }) => software || UNKNOWN },
-  { id: 'host', head: 'Address', kind: 'data wide', sortKey: ({ host }) => host, cell: ({ host }) => host },
-  { id: 'user', head: 'User', kind: 'soft wide', cell: ({ principal }) => principal.replace('User:', '') },
   { id: 'reads', head: 'Groups', kind: 'wide', cell: ({ groups }) => summarizeTopics(groups) || UNKNOWN },
   { id: 'writes', head: 'Produces to', kind: 'wide', cell: ({ writes }) => summarizeTopics(writes) || UNKNOWN },
   {
@@ -121,6 +121,7 @@ export function Clients(): VNode {
           <Table
             label="Clients"
             kind="clients"
+            rowPx={CLIENT_ROW_PX}
             columns={clientColumns(data?.time ?? 0)}
             rows={shown}
             keyOf={clientKey}

@@ -20,7 +20,7 @@ export const PROBLEM_KINDS: Readonly<
   damage: ['Damaged replica', 'Open topic', '/topics/', '/partitions'],
   tiering: ['Tiering failure', 'Open topic', '/topics/', '/partitions'],
   uploads: ['Uploads failing', 'Open topic', '/topics/', '/partitions'],
-  'hanging-transaction': ['Hanging transaction', 'Open topic', '/topics/', '/partitions'],
+  'hanging-transaction': ['Reads blocked', 'Open topic', '/topics/', '/partitions'],
   'hot-partition': ['Hot partition', 'Open topic', '/topics/', '/partitions'],
   'mirror-failed': ['Mirror failed', 'Open mirror', '/mirrors#'],
   'mirror-waiting': ['Mirror waiting', 'Open mirror', '/mirrors#'],

@@ -4,7 +4,7 @@ import { FailureNotice } from '../../components/notice.tsx'
 import { Table } from '../../components/table.tsx'
 import { UnresponsiveBrokers } from '../../parts/unresponsive-brokers.tsx'
 import { useLive } from '../../state/live.ts'
-import { clientColumns, clientKey, UnknownClients } from '../clients.tsx'
+import { CLIENT_ROW_PX, clientColumns, clientKey, UnknownClients } from '../clients.tsx'
 import { TopicFrame } from './head.tsx'
 
 export function TopicProducers({ name }: { readonly name: string }): VNode {
@@ -31,6 +31,7 @@ function Producers({ topic }: { readonly topic: string }): VNode {
         <Table
           label="Producers"
           kind="clients"
+          rowPx={CLIENT_ROW_PX}
           columns={clientColumns(data?.time ?? 0, topic).filter(({ id }) => id !== 'writes')}
           rows={rows}
           keyOf={clientKey}
