@@ -39,7 +39,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 0,
     pure: true,
     imports: [],
-    entryPoints: ['/config-def', '/dates', '/pattern', '/similar', '/system-topics', '/units'],
+    entryPoints: ['/arrays', '/config-def', '/dates', '/pattern', '/similar', '/system-topics', '/units'],
   },
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol'), entryPoints: ['/testing'] },

@@ -108,12 +108,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   } finally {
     unpatch()
   }
-  pushAll(violations, [
-    ...quorum.violations,
-    ...replicas.violations,
-    ...coordination.violations,
-    ...violationsIn(history),
-  ])
+  pushAll(violations, quorum.violations.concat(replicas.violations, coordination.violations, violationsIn(history)))
   return {
     seed,
     swarm,

@@ -158,11 +158,12 @@ async function readCommitted<R>(open: () => Promise<LogUnderTest<R>>): Promise<v
   log.append([fixture.record(1)], clock.now())
   const found: (number | null)[] = []
   const reading = (async () => {
-    for await (const batch of batchesFound)
+    for await (const batch of batchesFound) {
       pushAll(
         found,
         batch.records.map(({ record }) => fixture.numberOf(record)),
       )
+    }
   })()
   await fixture.settle()
   await reading

@@ -69,11 +69,12 @@ async function remove(kafka: Kafka, resources: readonly ResourceFilter[], option
   const filters: Partial<Acl>[] = []
   for (const resource of resources) {
     const entries = removesAll ? [{}] : entriesOf(options, resource.resource)
-    for (const pattern of patternsOf(resource))
+    for (const pattern of patternsOf(resource)) {
       pushAll(
         filters,
         entries.map((entry) => ({ ...pattern, ...entry })),
       )
+    }
   }
   if (!options.has('force')) {
     const found: Acl[] = []

@@ -53,11 +53,12 @@ export function logRebalance(logger: Logger, rebalance: Rebalance): void {
   })
 }
 
-/** Why a heartbeat has bumped the group epoch. `otherwise` applies if its member is unchanged. */
+/** Why a heartbeat has bumped the group epoch. `otherwise` applies if neither its member nor the topics changed. */
 export function heartbeatReason(
-  member: { readonly isNew: boolean; readonly hasChanged: boolean },
+  change: { readonly isNew: boolean; readonly hasChanged: boolean; readonly hasNewTopics?: boolean },
   otherwise: RebalanceReason,
 ): RebalanceReason {
-  if (member.isNew) return RebalanceReason.JOINED
-  return member.hasChanged ? RebalanceReason.MEMBER_CHANGED : otherwise
+  if (change.isNew) return RebalanceReason.JOINED
+  if (change.hasChanged) return RebalanceReason.MEMBER_CHANGED
+  return change.hasNewTopics === true ? RebalanceReason.TOPICS_CHANGED : otherwise
 }

@@ -29,7 +29,7 @@ async function start(properties: Record<string, string> = {}) {
     /** The lines since the previous call. */
     takeLog: () => lines.splice(0).join(''),
     /** The series of all brokers, highest first. */
-    async series(name: string) {
+    series: async (name: string) => {
       const scrapes = BROKERS.map((id) => metricFamilies(cluster.metrics(id)))
       return scrapes
         .flatMap((families) => families.get(name)?.points ?? [])

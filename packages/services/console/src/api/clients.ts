@@ -44,20 +44,29 @@ function clientRows(localState: readonly BrokerLocalState[], { groups }: Cluster
   )
   for (const { id, software, version, host, principal, since, writes, rates, traffic, isThrottled, broker } of all) {
     const key = JSON.stringify([id, software, version, host, principal])
-    const row = rows.get(key)
-    rows.set(key, {
+    const row: ClientRow = rows.get(key) ?? {
       id,
       software: software === 'unknown' ? '' : `${software} ${version}`,
       host,
       principal,
-      connections: (row?.connections ?? 0) + 1,
-      brokers: [...new Set([...(row?.brokers ?? []), broker])],
-      since: Math.min(since, row?.since ?? since),
-      writes: [...new Set([...(row?.writes ?? []), ...writes])].sort(),
-      rates: rates === null ? (row?.rates ?? null) : [...(row?.rates ?? []), ...rates],
-      traffic: addTraffic(row?.traffic ?? null, traffic),
-      isThrottled: isThrottled || row?.isThrottled === true,
-      groups: row?.groups ?? groupsOf(id, groups),
+      connections: 0,
+      brokers: [],
+      since,
+      writes: [],
+      rates: null,
+      traffic: null,
+      isThrottled: false,
+      groups: groupsOf(id, groups),
+    }
+    rows.set(key, {
+      ...row,
+      connections: row.connections + 1,
+      brokers: [...new Set([...row.brokers, broker])],
+      since: Math.min(since, row.since),
+      writes: [...new Set([...row.writes, ...writes])].sort(),
+      rates: rates === null ? row.rates : [...(row.rates ?? []), ...rates],
+      traffic: addTraffic(row.traffic, traffic),
+      isThrottled: isThrottled || row.isThrottled,
     })
   }
   return [...rows.values()].sort((a, b) => (a.id < b.id ? -1 : 1))

@@ -80,9 +80,10 @@ export function reconcileMember(
     pushAll(records, resolved.records)
     patterns = resolved.patterns
     const hash = metadataHash(members, patterns, scope.topics)
-    if (hasTopicChanges || hasNewAssignor || resolved.records.length > 0 || hash !== group.metadataHash) {
+    const hasChanged = hasTopicChanges || hasNewAssignor
+    if (hasChanged || resolved.records.length > 0 || hash !== group.metadataHash) {
       epoch++
-      const change = { isNew: request.metadata === null, hasChanged: hasTopicChanges || hasNewAssignor }
+      const change = { isNew: request.metadata === null, hasChanged }
       const reason = heartbeatReason(change, RebalanceReason.TOPICS_CHANGED)
       logRebalance(scope.logger, { type: 'consumer', groupId, epoch, reason, memberId, member })
       records.push(epochRecord(groupId, epoch, hash))

@@ -91,9 +91,8 @@ export function heartbeat(
   const epoch = isNewEpoch ? group.epoch + 1 : group.epoch
   if (isNewEpoch) {
     records.push(epochRecord(groupId, epoch, hash))
-    const otherwise =
-      hash === group.metadataHash ? RebalanceReason.PARTITIONS_INITIALIZED : RebalanceReason.TOPICS_CHANGED
-    const reason = heartbeatReason({ isNew: before === null, hasChanged: hasTopicChanges }, otherwise)
+    const change = { isNew: before === null, hasChanged: hasTopicChanges, hasNewTopics: hash !== group.metadataHash }
+    const reason = heartbeatReason(change, RebalanceReason.PARTITIONS_INITIALIZED)
     logRebalance(scope.logger, { type: 'share', groupId, epoch, reason, memberId, member })
   }
 

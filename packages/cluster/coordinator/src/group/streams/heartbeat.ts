@@ -69,8 +69,12 @@ export function heartbeat(
   const isNewEpoch = affectsAssignment || hasTopicChanges(group, next) || hasNewConfigs(group, next.assignmentConfigs)
   if (isNewEpoch) {
     records.push(epochRecord(groupId, group.metadata, next))
-    const otherwise = hasTopicChanges(group, next) ? RebalanceReason.TOPICS_CHANGED : RebalanceReason.CONFIG_CHANGED
-    const reason = heartbeatReason({ isNew: metadata === null, hasChanged: affectsAssignment }, otherwise)
+    const change = {
+      isNew: metadata === null,
+      hasChanged: affectsAssignment,
+      hasNewTopics: hasTopicChanges(group, next),
+    }
+    const reason = heartbeatReason(change, RebalanceReason.CONFIG_CHANGED)
     logRebalance(scope.logger, { type: 'streams', groupId, epoch: next.epoch, reason, memberId, member })
   }
 
