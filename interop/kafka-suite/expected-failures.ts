@@ -143,8 +143,7 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
   },
   {
     category: 'unsupported',
-    reason:
-      '`offsets.topic.compression.codec` and `log.dir.failure.timeout.ms` are ignored. These tests also use JVM internals',
+    reason: 'These tests use JVM internals, and one also needs `log.dir.failure.timeout.ms`, which is ignored',
     error: /not bridged/,
     tests: {
       'core/GroupCoordinatorIntegrationTest': ['testGroupCoordinatorPropagatesOffsetsTopicCompressionCodec'],

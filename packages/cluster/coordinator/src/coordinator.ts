@@ -10,6 +10,8 @@ export interface RecordCodec<R> {
   encode(record: R): { readonly key: Buffer; readonly value: Buffer | null }
   /** null for an unknown type of record, which the reader skips. */
   decode(key: Buffer | null, value: Buffer | null): R | null
+  /** Names the owner of a record in a log line, such as `group billing`. */
+  describe?(record: R): string
 }
 
 /** The calls that the broker makes to a coordinator. */

@@ -73,7 +73,7 @@ import type { DescribedStreamsGroup } from './group/streams/streams-group.ts'
 import { commitError, mergeCommitted, mergeDeleted, resolveCommitTopics, resolveDeleteTopics } from './group/topics.ts'
 import { registerGroupMetrics } from './group-metrics.ts'
 import { partitionFor } from './partition-for.ts'
-import { type Result, ShardHosts } from './shard-hosts.ts'
+import { ShardHosts } from './shard-hosts.ts'
 import { ShareGroups, type ShareStateStore } from './share-groups.ts'
 
 export interface GroupCoordinatorOptions {
@@ -201,20 +201,11 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   async #deleteTopicState(partition: number, topics: ReadonlySet<string>): Promise<void> {
     const loading = this.#hosts.whenLoaded(partition)
     if (loading !== null) await loading
-    const decided: { batches: readonly GroupRecord[][] } = { batches: [] }
-    const first = this.#hosts.write(partition, (shard) => {
-      decided.batches = shard.topicsDeleted(topics)
-      return { records: decided.batches[0] ?? [], reply: undefined }
-    })
-    const others = decided.batches
-      .slice(1)
-      .map((records) => this.#hosts.write(partition, () => ({ records, reply: undefined })))
-    const written: readonly Result<void>[] = await Promise.all([first, ...others])
-    const failed = written.find((result) => 'error' in result)
-    if (failed === undefined) return
+    const result = await this.#hosts.write(partition, (shard) => shard.topicsDeleted(topics))
+    if (!('error' in result)) return
     this.#logger.log('warn', 'failed to delete the offsets of deleted topics; they will remain until they expire', {
       partition,
-      error: failed.error,
+      error: result.error,
     })
   }
 

@@ -54,6 +54,7 @@ const NO_STATE = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1, deliveryCompl
 
 export class ShareCoordinator implements Coordinator<ShareRecord> {
   readonly codec: RecordCodec<ShareRecord> = {
+    describe: ({ key }) => `share group ${key.groupId}`,
     encode: encodeShareRecord,
     decode: (key, value) => (key === null ? null : decodeShareRecord(key, value)),
   }

@@ -203,7 +203,7 @@ export class ShareGroups {
     const { hosts, logger } = this.#options
     for (const partition of hosts.partitions()) {
       const done = Promise.resolve(hosts.whenLoaded(partition)).then(() =>
-        hosts.write(partition, (shard) => shard.shares.topicsDeleted(topicIds)),
+        hosts.write(partition, (shard) => ({ ...shard.shares.topicsDeleted(topicIds), isDivisible: true })),
       )
       done.catch((error: unknown) =>
         logger.log('error', 'failed to remove deleted topics from share groups', { error }),

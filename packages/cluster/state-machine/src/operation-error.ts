@@ -19,3 +19,9 @@ export class OperationError extends Error {
 
 /** Duplicated here because this package cannot import the protocol's error codes. */
 export const UNKNOWN_SERVER_ERROR = -1
+export const MESSAGE_TOO_LARGE = 10
+const RECORD_LIST_TOO_LARGE = 18
+
+export function isTooLarge(error: unknown): boolean {
+  return error instanceof OperationError && [MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE].includes(error.errorCode)
+}

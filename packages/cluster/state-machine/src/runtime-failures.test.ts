@@ -1,9 +1,9 @@
 /** Tests errors in the runtime, and parked replies: replies that another operation sends later. */
 import { silentLogger, Timeline, TimelineMap } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { MemoryLog } from './memory-log.ts'
-import { OperationError } from './operation-error.ts'
+import { MESSAGE_TOO_LARGE, OperationError } from './operation-error.ts'
 import { AppendError, type EndTransaction, type TransactionalProducer } from './replicated-log.ts'
 import { Runtime } from './runtime.ts'
 import type { ReplayContext, Shard, ShardTimers } from './shard.ts'
@@ -318,5 +318,38 @@ describe('timers', () => {
     expect(values.has('b')).toBe(false)
     await clock.runFor(2000)
     expect(values.get('b')).toBe('late')
+  })
+})
+
+describe('a log that rejects records', () => {
+  it('makes a timer back off and log, even if it has rescheduled itself', async () => {
+    const { clock, log, runtime, lines } = await active()
+    vi.spyOn(log, 'append').mockImplementation(() => {
+      throw new AppendError(19, 'too few replicas')
+    })
+    const runs: number[] = []
+    const schedule = (): void =>
+      runtime.shard.timers.schedule('expiry', 1, () => {
+        runs.push(clock.monotonic())
+        schedule()
+        return { records: ['a=1'], reply: undefined }
+      })
+    schedule()
+    await clock.runFor(4000)
+    expect(lines).toHaveLength(4)
+    expect(runs).toEqual([1, 501, 1501, 3501])
+  })
+
+  it('leaves the shard with the appended prefix of a divisible decision', async () => {
+    const { clock, log, runtime } = await active()
+    const append = log.append.bind(log)
+    vi.spyOn(log, 'append').mockImplementation((records, now) => {
+      if (records.length > 1 || records[0] === 'c=3') throw new AppendError(MESSAGE_TOO_LARGE, 'too large')
+      return append(records, now)
+    })
+    const records = ['a=1', 'b=2', 'c=3', 'd=4']
+    await expect(runtime.write(() => ({ records, reply: null, isDivisible: true }))).rejects.toThrow('too large')
+    expect(await clock.drive(runtime.read(({ values }) => [...values.keys()]))).toEqual(['a', 'b'])
+    expect(log.committedOffset).toBe(2)
   })
 })

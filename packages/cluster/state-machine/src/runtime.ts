@@ -13,7 +13,7 @@
  */
 import { assert, type Clock, DeferredQueue, type Logger } from '@ottla/base'
 import { NO_PRODUCER, ShardLoader } from './loading.ts'
-import { OperationError, UNKNOWN_SERVER_ERROR } from './operation-error.ts'
+import { isTooLarge, OperationError, UNKNOWN_SERVER_ERROR } from './operation-error.ts'
 import { AppendError, type EndTransaction, type ReplicatedLog } from './replicated-log.ts'
 import type { Decision, Shard, ShardTimers } from './shard.ts'
 import { Timers } from './timers.ts'
@@ -38,8 +38,8 @@ export interface RuntimeOptions<R, S extends Shard<R>> {
 
 export type RuntimeState = 'initial' | 'loading' | 'active' | 'failed' | 'closed'
 
-/** The operation of a timer runs again after this time if its records were refused or lost. */
-const TIMER_RETRY_MS = 500
+/** Clients retry an oversized write indefinitely, so it is logged at most this often. */
+const OVERSIZED_WARNING_INTERVAL_MS = 10_000
 
 export class Runtime<R, S extends Shard<R>> {
   readonly #options: RuntimeOptions<R, S>
@@ -56,6 +56,7 @@ export class Runtime<R, S extends Shard<R>> {
   #replayedOffset = 0
   /** True while an operation runs. It must not start another one. */
   #isInOperation = false
+  #oversizedWarningAtMs = -Infinity
 
   constructor(options: RuntimeOptions<R, S>) {
     this.#options = options
@@ -231,13 +232,33 @@ export class Runtime<R, S extends Shard<R>> {
       this.#isInOperation = false
     }
     try {
-      this.#replayedOffset = this.#log.append(records, now, producer)
+      this.#appendBatches(records, decision, now)
     } catch (error) {
-      timeline.revertTo(base)
-      return this.#appendError(error, base)
+      const end = Math.max(base, this.#replayedOffset)
+      timeline.revertTo(end)
+      if (isTooLarge(error)) this.#warnOfOversizedWrite(asError(error))
+      return this.#appendError(error, end)
     }
     assert(this.#replayedOffset === base + records.length, 'the log gave other offsets than the shard replayed')
     return null
+  }
+
+  #appendBatches<T>(records: readonly R[], decision: Decision<R, T>, now: number): void {
+    try {
+      this.#replayedOffset = this.#log.append(records, now, decision.producer)
+    } catch (error) {
+      if (decision.isDivisible !== true || records.length === 1 || !isTooLarge(error)) throw error
+      const middle = Math.ceil(records.length / 2)
+      this.#appendBatches(records.slice(0, middle), decision, now)
+      this.#appendBatches(records.slice(middle), decision, now)
+    }
+  }
+
+  #warnOfOversizedWrite({ message }: Error): void {
+    const nowMs = this.#clock.monotonic()
+    if (nowMs - this.#oversizedWarningAtMs < OVERSIZED_WARNING_INTERVAL_MS) return
+    this.#oversizedWarningAtMs = nowMs
+    this.#logger.log('warn', 'rejected a write that does not fit into one batch', { problem: message })
   }
 
   /**
@@ -290,12 +311,14 @@ export class Runtime<R, S extends Shard<R>> {
   }
 
   #fire(key: string, operation: (now: number) => Decision<R, void>): void {
-    this.write((_shard, now) => operation(now), key).catch((error: unknown) => {
-      if (this.#state !== 'active' || this.#timers.has(key)) return
-      const { message } = asError(error)
-      this.#logger.log('warn', 'a timer operation failed; retrying', { key, retryMs: TIMER_RETRY_MS, error: message })
-      this.#timers.schedule(key, TIMER_RETRY_MS, operation)
-    })
+    this.write((_shard, now) => operation(now), key).then(
+      () => this.#timers.resetBackoff(key),
+      (error: unknown) => {
+        if (this.#state !== 'active') return
+        const retryMs = this.#timers.backOff(key, operation)
+        this.#logger.log('warn', 'a timer operation failed; retrying', { key, retryMs, error: asError(error).message })
+      },
+    )
   }
 
   #fatal(error: unknown): void {

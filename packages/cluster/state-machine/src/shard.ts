@@ -39,6 +39,11 @@ export interface Decision<R, T> {
    * heartbeats.
    */
   readonly immediate?: boolean
+  /**
+   * Every prefix of the records leaves a valid state, so they may be split if they do not fit into one batch. After a
+   * failure, a prefix may still be committed.
+   */
+  readonly isDivisible?: boolean
   /** The records are part of this producer's transaction. `replayMarker` is called when it ends. */
   readonly producer?: TransactionalProducer
   /**
@@ -55,8 +60,8 @@ export interface Decision<R, T> {
 
 /**
  * The timers of a shard by key. A new deadline for the same key replaces the old one. At the deadline, `operation` runs
- * as a write operation. If its records are lost, it runs again a little later, unless the key was set again or
- * cancelled.
+ * as a write operation. If it fails, it runs again after a backoff. If the key was set again meanwhile, that timer runs
+ * instead, but no sooner.
  */
 export interface ShardTimers<R> {
   schedule(key: string, delayMs: number, operation: (now: number) => Decision<R, void>): void

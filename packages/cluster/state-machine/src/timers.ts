@@ -1,5 +1,5 @@
 /** A shard's keyed timers: a heap of deadlines, and a single clock timer for the earliest. */
-import { type Clock, Heap, type Timer } from '@ottla/base'
+import { backoffMs, type Clock, Heap, type Timer } from '@ottla/base'
 import type { Decision, ShardTimers } from './shard.ts'
 
 type Operation<R> = (now: number) => Decision<R, void>
@@ -20,11 +20,18 @@ interface Entry<R> {
 
 /** Cancelled entries are swept once there are at least this many and they outnumber the live ones. */
 const MIN_DEAD_TO_SWEEP = 64
+const INITIAL_BACKOFF_MS = 500
+/** Short, because these timers also fence brokers and remove dead group members. */
+const MAX_BACKOFF_MS = 4000
+/** Thousands of sessions can expire at once. Timers that are still due after this long wait for the next turn. */
+const MAX_TURN_MS = 5
 
 export class Timers<R> implements ShardTimers<R> {
   readonly #clock: Clock
   readonly #fire: (key: string, operation: Operation<R>) => void
   readonly #live = new Map<string, Entry<R>>()
+  /** Consecutive failures by key. */
+  readonly #failures = new Map<string, number>()
   #heap = new Heap<Entry<R>>(isEarlier)
   #sequence = 0
   #armed: Timer | null = null
@@ -57,7 +64,23 @@ export class Timers<R> implements ShardTimers<R> {
     this.#arm()
   }
 
+  /** Retries a failed operation, or postpones the timer that has replaced it. Returns the delay in ms. */
+  backOff(key: string, failed: Operation<R>): number {
+    const failures = this.#failures.get(key) ?? 0
+    this.#failures.set(key, failures + 1)
+    const next = this.#live.get(key)
+    const remainingMs = next === undefined ? 0 : Math.ceil(next.deadline - this.#clock.monotonic())
+    const delayMs = Math.max(remainingMs, backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS))
+    this.schedule(key, delayMs, next?.operation ?? failed)
+    return delayMs
+  }
+
+  resetBackoff(key: string): void {
+    this.#failures.delete(key)
+  }
+
   cancel(key: string): void {
+    this.#failures.delete(key)
     const entry = this.#live.get(key)
     if (entry === undefined) return
     entry.operation = null
@@ -73,11 +96,12 @@ export class Timers<R> implements ShardTimers<R> {
       if (ms > 0) this.schedule(key, deadline - ms - now, operation!)
     }
     this.#armed?.cancel()
-    this.#run()
+    this.#run(Infinity)
   }
 
   clear(): void {
     this.#live.clear()
+    this.#failures.clear()
     this.#heap = new Heap<Entry<R>>(isEarlier)
     this.#armed?.cancel()
     this.#armed = null
@@ -94,10 +118,10 @@ export class Timers<R> implements ShardTimers<R> {
     if (next === undefined || next.queuedAt >= this.#armedAt) return
     this.#armed?.cancel()
     this.#armedAt = next.queuedAt
-    this.#armed = this.#clock.schedule(next.queuedAt - this.#clock.monotonic(), () => this.#run())
+    this.#armed = this.#clock.schedule(next.queuedAt - this.#clock.monotonic(), () => this.#run(MAX_TURN_MS))
   }
 
-  #run(): void {
+  #run(maxMs: number): void {
     this.#armed = null
     this.#armedAt = Infinity
     const now = this.#clock.monotonic()
@@ -113,6 +137,7 @@ export class Timers<R> implements ShardTimers<R> {
       this.#live.delete(key)
       next.operation = null
       this.#fire(key, operation)
+      if (this.#clock.monotonic() - now >= maxMs) break
     }
     this.#arm()
   }

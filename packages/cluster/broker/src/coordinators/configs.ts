@@ -1,7 +1,9 @@
 /** The settings of the coordinators, from the configs of the broker and of each group. */
+
 import { splitList } from '@ottla/base'
 import type { GroupConfig, ShareCoordinator, TransactionConfig } from '@ottla/coordinator'
-import { type BrokerConfig, ConfigResourceType } from '@ottla/metadata'
+import { type BrokerConfig, ConfigError, ConfigResourceType } from '@ottla/metadata'
+import { CODEC_NAMES, type CompressionCodec } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 
 export function transactionConfigOf(config: BrokerConfig): TransactionConfig {
@@ -77,4 +79,12 @@ function streamsGroupConfig(config: BrokerConfig, metadata: MetadataView): Group
       }
     },
   }
+}
+
+/** Reads a config that holds the numeric id of a codec. Throws ConfigError. */
+export function compressionOf(config: BrokerConfig, key: string): CompressionCodec {
+  const id = config.number(key)
+  if (id in CODEC_NAMES) return id as CompressionCodec
+  const choices = CODEC_NAMES.map((name, index) => `${index} (${name})`)
+  throw ConfigError.invalid(key, String(id), `choose one of ${choices.join(', ')}`)
 }

@@ -5,6 +5,7 @@
  * The bytes are equal to those of Kafka's coordinators. The records of a producer's transaction are a transactional
  * batch with the producer's id and epoch. A marker ends the transaction. The sequence number is 0 in every batch.
  */
+import { abridgedString } from '@ottla/base'
 import type { RecordCodec } from '@ottla/coordinator'
 import type { AppendResult, PartitionLog } from '@ottla/log'
 import {
@@ -16,6 +17,7 @@ import {
   batchProducerEpoch,
   batchProducerId,
   batchSizeInBytes,
+  CompressionCodec,
   ControlRecordType,
   ErrorCode,
   isControlBatch,
@@ -29,6 +31,7 @@ import {
   readControlRecordType,
   readCoordinatorEpoch,
   readLegacyRecords,
+  recompress,
 } from '@ottla/protocol'
 import {
   AppendError,
@@ -42,10 +45,16 @@ import type { Partition } from '../replication/partition.ts'
 
 /** The number of bytes per read while a shard is loading. This is the default of `offsets.load.buffer.size`. */
 const LOAD_BUFFER_BYTES = 5 * 1024 * 1024
+/** Before compression, a write may be this many times the batch limit. This bounds the work that a client can cause. */
+const MAX_COMPRESSION_RATIO = 16
+/** For a batch that would otherwise be rejected. It runs on the event loop, so speed matters more than size. */
+const FALLBACK_COMPRESSION = { codec: CompressionCodec.LZ4, level: 1 }
+const MAX_OWNER_LENGTH = 300
 
 export class CoordinatorLog<R> implements ReplicatedLog<R> {
   readonly #partition: Partition
   readonly #codec: RecordCodec<R>
+  readonly #compression: CompressionCodec
   readonly #listeners = new Set<ReplicatedLogListener>()
   #endError: AppendError | null = null
   /**
@@ -56,7 +65,8 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   /** A log that has failed permanently keeps its unwritten records. For the shard, the log ends here. */
   #firstLostOffset = Infinity
 
-  constructor(partition: Partition, codec: RecordCodec<R>) {
+  constructor(partition: Partition, codec: RecordCodec<R>, compression: CompressionCodec = CompressionCodec.NONE) {
+    this.#compression = compression
     this.#partition = partition
     this.#codec = codec
     // The log may contain uncommitted records of an earlier leader epoch. Loading waits until they are committed.
@@ -77,12 +87,27 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   }
 
   append(records: readonly R[], now: number, producer?: TransactionalProducer): number {
-    const builder = new BatchBuilder({ ...producer, baseSequence: 0, transactional: producer !== undefined })
+    if (this.#endError !== null) throw this.#endError
+    const maxBytes = this.#log().config.maxMessageBytes
+    const codec = this.#compression
+    const builder = new BatchBuilder({ ...producer, codec, baseSequence: 0, transactional: producer !== undefined })
     for (const record of records) {
       const { key, value } = this.#codec.encode(record)
       builder.append(now, key, value)
+      if (builder.sizeInBytes > MAX_COMPRESSION_RATIO * maxBytes) throw this.#tooLarge(record, builder.sizeInBytes)
     }
-    return this.#appendWith(() => this.#partition.appendAsCoordinator(builder.build()))
+    let batch = builder.build()
+    if (batch.length > maxBytes && codec === CompressionCodec.NONE) batch = recompress(batch, FALLBACK_COMPRESSION)
+    if (batch.length > maxBytes) throw this.#tooLarge(records[0]!, batch.length)
+    return this.#appendWith(() => this.#partition.appendAsCoordinator(batch))
+  }
+
+  #tooLarge(record: R, bytes: number): AppendError {
+    const owner = abridgedString(this.#codec.describe?.(record) ?? 'the coordinator', MAX_OWNER_LENGTH)
+    return new AppendError(
+      ErrorCode.MESSAGE_TOO_LARGE,
+      `a write for ${owner} has ${bytes} bytes or more, but the limit is ${this.#log().config.maxMessageBytes}. Increase max.message.bytes of the topic ${this.#partition.topic}`,
+    )
   }
 
   /** The marker is timestamped by the partition's clock. */

@@ -9,9 +9,11 @@
 import type { Logger } from '@ottla/base'
 import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { Coordinator, GroupCoordinator, ShareCoordinator, TransactionCoordinator } from '@ottla/coordinator'
-import type { MetadataDelta, MetadataImage } from '@ottla/metadata'
+import type { BrokerConfig, MetadataDelta, MetadataImage } from '@ottla/metadata'
+import { type CompressionCodec } from '@ottla/protocol'
 import type { Partition } from '../replication/partition.ts'
 import type { LeadershipListener } from '../replication/replica-manager.ts'
+import { compressionOf } from './configs.ts'
 import { CoordinatorLog } from './coordinator-log.ts'
 import type { MemberEvictor } from './member-evictor.ts'
 
@@ -36,24 +38,24 @@ export class Coordinators implements LeadershipListener {
     transactions: TransactionCoordinator,
     shares: ShareCoordinator,
     evictor: MemberEvictor,
-    logger: Logger,
+    { logger, config }: { readonly logger: Logger; readonly config: BrokerConfig },
   ) {
     this.evictor = evictor
     this.groups = groups
     this.transactions = transactions
     this.shares = shares
     this.#logger = logger
-    this.register(GROUP_TOPIC, groups)
+    this.register(GROUP_TOPIC, groups, compressionOf(config, 'offsets.topic.compression.codec'))
     this.register(TRANSACTION_TOPIC, transactions)
-    this.register(SHARE_STATE_TOPIC, shares)
+    this.register(SHARE_STATE_TOPIC, shares, compressionOf(config, 'share.coordinator.state.topic.compression.codec'))
   }
 
   /** Call this before the first image is applied, because past elections are not replayed. */
-  register<R>(topic: string, coordinator: Coordinator<R>): void {
+  register<R>(topic: string, coordinator: Coordinator<R>, compression?: CompressionCodec): void {
     this.#byTopic.set(topic, {
       coordinator,
       elect: (partition) => {
-        const log = new CoordinatorLog(partition, coordinator.codec)
+        const log = new CoordinatorLog(partition, coordinator.codec, compression)
         coordinator.onElection(partition.index, log, partition.leaderEpoch).catch((error: unknown) => {
           this.#logger.log('error', 'failed to start a coordinator for its partition', {
             partition: `${topic}-${partition.index}`,

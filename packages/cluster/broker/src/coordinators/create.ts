@@ -35,7 +35,7 @@ export function createCoordinators(options: CoordinatorsOptions): Coordinators {
   const shares = createShareCoordinator(options)
   const groups = createGroupCoordinator(options, shares)
   const evictor = new MemberEvictor(groups, options.config.properties.get(EVICT_DISCONNECTED_KEY) === 'true')
-  return new Coordinators(groups, createTransactionCoordinator(options, groups), shares, evictor, options.logger)
+  return new Coordinators(groups, createTransactionCoordinator(options, groups), shares, evictor, options)
 }
 
 function createGroupCoordinator(options: CoordinatorsOptions, shareCoordinator: ShareCoordinator): GroupCoordinator {

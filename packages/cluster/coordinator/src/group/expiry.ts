@@ -1,4 +1,5 @@
 /** Decides when committed offsets expire. */
+import { MAX_SWEEP_RECORDS } from '../sweep.ts'
 import type { Group } from './group.ts'
 import type { GroupState } from './group-state.ts'
 import type { CommittedOffset } from './offset-table.ts'
@@ -9,7 +10,7 @@ const RENEWAL_FRACTION = 0.01
 
 /**
  * The records that delete the expired offsets of a group. If no offsets are left and the group is unused, they also
- * delete the group.
+ * delete the group. A group with more than `MAX_SWEEP_RECORDS` changes needs several calls.
  *
  * Only a classic group stores when it became empty. Other groups count from an offset's timestamp, which is renewed
  * while a member subscribes to the topic. Otherwise a short restart could expire the offset of a quiet partition.
@@ -27,6 +28,7 @@ export function expireGroup(
   for (const [topic, partitions] of state.offsets.topicsOf(groupId)) {
     const isSubscribed = start !== null && group.isSubscribedTo(topic)
     for (const [partition, committed] of partitions) {
+      if (records.length >= MAX_SWEEP_RECORDS) return records
       // A later record would supersede the offset of an open transaction.
       const mayChange = start !== null && !state.hasPendingOffset(groupId, topic, partition)
       if (mayChange && !isSubscribed && isExpired(committed, start, retentionMs, now)) {

@@ -3,6 +3,7 @@
  * Offsets (types 0 and 1) and classic groups (type 2) have their own form here. All other types belong to consumer,
  * share and streams groups.
  */
+
 import {
   createGroupMetadataKey,
   createGroupMetadataValue,
@@ -20,6 +21,7 @@ import {
   type OffsetCommitValue,
   OffsetCommitValueType,
 } from '@ottla/protocol'
+import { type RecordCodec } from '../coordinator.ts'
 import type { ClassicGroup } from './classic/group.ts'
 import { EMPTY_BYTES } from './classic/member.ts'
 import type { ConsumerRecord } from './consumer/consumer-records.ts'
@@ -84,10 +86,7 @@ const OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY = 1
 export const NO_EXPIRY = -1
 
 /** Converts the records of a shard to key and value, and back. */
-export const groupRecordCodec: {
-  encode(record: GroupRecord): { readonly key: Buffer; readonly value: Buffer | null }
-  decode(key: Buffer | null, value: Buffer | null): GroupRecord | null
-} = { encode, decode }
+export const groupRecordCodec: RecordCodec<GroupRecord> = { encode, decode, describe: ({ group }) => `group ${group}` }
 
 function encode(record: GroupRecord): { readonly key: Buffer; readonly value: Buffer | null } {
   switch (record.kind) {

@@ -3,6 +3,7 @@
  * that hash to this partition. `GroupState` is stored in the log, and only replay changes it. The groups with their
  * waiting requests and timers exist only in memory. They are built from the records when the shard is loaded.
  */
+
 import { assert, type Logger, type Random, Timeline } from '@ottla/base'
 import { pushAll } from '@ottla/base/arrays'
 import {
@@ -24,6 +25,7 @@ import {
   type SyncGroupRequest,
 } from '@ottla/protocol'
 import type { Decision, ReplayContext, Shard, ShardTimers, TransactionalProducer } from '@ottla/state-machine'
+import { MAX_SWEEP_RECORDS, scheduleSweep } from '../sweep.ts'
 import { describeMissingGroup, type ListedGroup, listedGroup, passesFilters } from './admin.ts'
 import { ClassicGroup, joinError, syncError } from './classic/group.ts'
 import { ClassicGroupAdapter } from './classic/group-adapter.ts'
@@ -88,15 +90,14 @@ export interface GroupShardOptions {
   readonly topics: TopicCatalog
 }
 
-/** The maximum number of tombstones in one write. */
-const MAX_TOMBSTONES_PER_WRITE = 1_000
-
 export const EXPIRY_TIMER = 'expire-offsets'
 
 /** The result of an operation whose response is not delayed. */
 export interface Reply<T> {
   readonly records: readonly GroupRecord[]
   readonly reply: T
+  /** See `Decision.isDivisible`. */
+  readonly isDivisible?: boolean
 }
 
 export class GroupShard implements Shard<GroupRecord> {
@@ -160,7 +161,8 @@ export class GroupShard implements Shard<GroupRecord> {
     for (const [groupId, { members }] of this.state.share) {
       for (const memberId of members.keys()) watchShareMember(this.#scope, groupId, memberId)
     }
-    this.#scheduleExpiry(this.#scope.config.offsetsRetentionCheckIntervalMs)
+    const { timers, config } = this.#scope
+    scheduleSweep(timers, EXPIRY_TIMER, config.offsetsRetentionCheckIntervalMs, (time) => this.#expire(time))
   }
 
   /** All waiting requests get an error, so that the clients look for the new coordinator. */
@@ -441,15 +443,19 @@ export class GroupShard implements Shard<GroupRecord> {
     if (group === null || error !== ErrorCode.NONE) return { records: [], reply: error }
     const { records, topics } = deleteOffsets(this.state, request, (topic) => group.isSubscribedTo(topic))
     this.#scope.observer.offsetsDeleted(records.length)
-    return { records, reply: topics }
+    return { records, reply: topics, isDivisible: true }
   }
 
-  /** The reply is an error code. The group and its offsets are deleted in one write. */
+  /** The reply is an error code. The group's tombstones come last, so a partial deletion can be repeated. */
   deleteGroup(groupId: string): Reply<number> {
     const group = this.#group(groupId)
     const error = group?.checkDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND
     if (group === null || error !== ErrorCode.NONE) return { records: [], reply: error }
-    return { records: [...deleteAllOffsets(this.state, groupId), ...group.tombstones()], reply: error }
+    return {
+      records: [...deleteAllOffsets(this.state, groupId), ...group.tombstones()],
+      reply: error,
+      isDivisible: true,
+    }
   }
 
   memberIdsOf(groupId: string): string[] {
@@ -471,13 +477,9 @@ export class GroupShard implements Shard<GroupRecord> {
     )
   }
 
-  /** The tombstones for offsets of deleted topics, grouped by write. */
-  topicsDeleted(topics: ReadonlySet<string>): GroupRecord[][] {
+  topicsDeleted(topics: ReadonlySet<string>): Reply<void> {
     const records = deleteOffsetsOfTopics(this.state, this.#scope.topics, topics)
-    const batchCount = Math.ceil(records.length / MAX_TOMBSTONES_PER_WRITE)
-    return Array.from({ length: batchCount }, (_, i) =>
-      records.slice(i * MAX_TOMBSTONES_PER_WRITE, (i + 1) * MAX_TOMBSTONES_PER_WRITE),
-    )
+    return { records, reply: undefined, isDivisible: true }
   }
 
   #group(groupId: string): Group | null {
@@ -540,26 +542,17 @@ export class GroupShard implements Shard<GroupRecord> {
     }
   }
 
-  #scheduleExpiry(delayMs: number): void {
-    this.#scope.timers.schedule(EXPIRY_TIMER, delayMs, (now) => {
-      const records = this.#expire(now)
-      this.#scope.observer.offsetsExpired(
-        records.filter((record) => record.kind === 'offset' && record.value === null).length,
-      )
-      const hasMore = records.length >= MAX_TOMBSTONES_PER_WRITE
-      this.#scheduleExpiry(hasMore ? 1 : this.#scope.config.offsetsRetentionCheckIntervalMs)
-      return { records, reply: undefined }
-    })
-  }
-
-  #expire(now: number): GroupRecord[] {
+  #expire(now: number): Reply<void> {
     const records: GroupRecord[] = []
     for (const groupId of this.state.groupIds()) {
       const group = this.#group(groupId)!
       pushAll(records, expireGroup(this.state, groupId, group, this.#scope.config.offsetsRetentionMs, now))
-      if (records.length >= MAX_TOMBSTONES_PER_WRITE) break
+      if (records.length >= MAX_SWEEP_RECORDS) break
     }
-    return records
+    this.#scope.observer.offsetsExpired(
+      records.filter((record) => record.kind === 'offset' && record.value === null).length,
+    )
+    return { records, reply: undefined }
   }
 
   /**

@@ -4,9 +4,11 @@
  * The topic is not compacted. Instead, every share partition gets a new snapshot from time to time, and the records
  * before the oldest needed snapshot are deleted.
  */
+
 import { Timeline, TimelineMap, TimelineValue, type Uuid } from '@ottla/base'
 import { ErrorCode, errorInfo, type ShareRecord, type ShareSnapshotValue } from '@ottla/protocol'
 import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
+import { MAX_SWEEP_RECORDS, scheduleSweep } from '../sweep.ts'
 import type { ShareStateConfig } from './config.ts'
 import {
   applyChange,
@@ -38,8 +40,6 @@ type ShardDecision<T> = Decision<ShareRecord, T>
 const SUCCESS: Outcome = { errorCode: ErrorCode.NONE, errorMessage: null }
 const COLD_SNAPSHOT_TIMER = 'cold-snapshots'
 const PRUNE_TIMER = 'prune'
-/** The record limit for one background write. Remaining records go into the next write. */
-const MAX_RECORDS_PER_WRITE = 500
 const UNKNOWN = -1
 
 export class ShareStateShard implements Shard<ShareRecord> {
@@ -80,8 +80,8 @@ export class ShareStateShard implements Shard<ShareRecord> {
 
   loaded(): void {
     const { coldSnapshotIntervalMs, pruneIntervalMs } = this.#options.config
-    this.#schedulePeriodic(COLD_SNAPSHOT_TIMER, coldSnapshotIntervalMs, (now) => this.#coldSnapshots(now))
-    this.#schedulePeriodic(PRUNE_TIMER, pruneIntervalMs, () => this.#prune())
+    scheduleSweep(this.#options.timers, COLD_SNAPSHOT_TIMER, coldSnapshotIntervalMs, (now) => this.#coldSnapshots(now))
+    scheduleSweep(this.#options.timers, PRUNE_TIMER, pruneIntervalMs, () => this.#prune())
   }
 
   unloaded(): void {
@@ -158,8 +158,9 @@ export class ShareStateShard implements Shard<ShareRecord> {
   topicsDeleted(topicIds: ReadonlySet<Uuid>): ShardDecision<boolean> {
     const deleted = [...this.#partitions.values()].filter(({ key }) => topicIds.has(key.topicId))
     return {
-      records: deleted.slice(0, MAX_RECORDS_PER_WRITE).map(({ key }) => tombstone(key)),
-      reply: deleted.length > MAX_RECORDS_PER_WRITE,
+      records: deleted.slice(0, MAX_SWEEP_RECORDS).map(({ key }) => tombstone(key)),
+      reply: deleted.length > MAX_SWEEP_RECORDS,
+      isDivisible: true,
     }
   }
 
@@ -177,24 +178,6 @@ export class ShareStateShard implements Shard<ShareRecord> {
     })
   }
 
-  #schedulePeriodic(
-    key: string,
-    intervalMs: number,
-    operation: (now: number) => ShardDecision<void>,
-    delayMs = intervalMs,
-  ): void {
-    this.#options.timers.schedule(key, delayMs, (now) => {
-      const decision = operation(now)
-      this.#schedulePeriodic(
-        key,
-        intervalMs,
-        operation,
-        decision.records.length >= MAX_RECORDS_PER_WRITE ? 1 : intervalMs,
-      )
-      return decision
-    })
-  }
-
   /** An old snapshot prevents pruning of all later records, so idle share partitions get new ones. */
   #coldSnapshots(now: number): ShardDecision<void> {
     const records: ShareRecord[] = []
@@ -202,7 +185,7 @@ export class ShareStateShard implements Shard<ShareRecord> {
     for (const { key, value } of isLogMinimal ? [] : this.#partitions.values()) {
       if (now - value.writeTimestamp < this.#options.config.coldSnapshotIntervalMs) continue
       records.push(snapshotRecord(key, { ...value, snapshotEpoch: value.snapshotEpoch + 1, writeTimestamp: now }))
-      if (records.length >= MAX_RECORDS_PER_WRITE) break
+      if (records.length >= MAX_SWEEP_RECORDS) break
     }
     return { records, reply: undefined }
   }

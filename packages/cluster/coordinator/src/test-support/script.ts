@@ -108,7 +108,7 @@ class ScriptPlayer {
         this.#trace.push(`delete ${errorName(world.execute((shard) => shard.deleteGroup(words[0]!)))}`)
         return
       case 'topics-deleted':
-        world.execute((shard) => ({ records: shard.topicsDeleted(new Set(words)).flat(), reply: undefined }))
+        world.execute((shard) => shard.topicsDeleted(new Set(words)))
         return
       case 'tick':
         world.advance(milliseconds(words[0]!))

@@ -30,6 +30,7 @@ export const STATE_LOSS_RECORD: TransactionStateRecord = { transactionalId: '', 
  */
 export function transactionRecordCodec(transactionVersion: () => number): RecordCodec<TransactionStateRecord> {
   return {
+    describe: ({ transactionalId }) => `transactional id ${transactionalId}`,
     encode: ({ transactionalId, value }) => {
       const version = transactionVersion() > 0 ? 1 : 0
       return encodeTransactionRecord({

@@ -7,6 +7,7 @@
 import { assert, type Logger, Timeline, TimelineMap } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
+import { MAX_SWEEP_RECORDS, scheduleSweep } from '../sweep.ts'
 import type { TransactionConfig } from './config.ts'
 import { STATE_LOSS_RECORD, type TransactionStateRecord } from './records.ts'
 import { contains, containsAll, type TopicPartitions } from './topic-partitions.ts'
@@ -50,8 +51,6 @@ type ShardDecision<T> = Decision<TransactionStateRecord, T>
 export const ABORT_TIMER = 'abort-timed-out'
 const RETIREMENT_TIMER = 'store-retired-ids'
 const EXPIRY_TIMER = 'expire-ids'
-/** The maximum number of records in one write of a timer. The rest follows in the next write. */
-const MAX_RECORDS_PER_WRITE = 500
 const NO_PRODUCER_ID = -1
 
 export class TransactionShard implements Shard<TransactionStateRecord> {
@@ -74,8 +73,8 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
 
   loaded(): void {
     const { abortIntervalMs, expiryIntervalMs } = this.#options.config
-    this.#schedulePeriodic(ABORT_TIMER, abortIntervalMs, (now) => this.#abortTimedOut(now))
-    this.#schedulePeriodic(EXPIRY_TIMER, expiryIntervalMs, (now) => this.#expireIds(now))
+    scheduleSweep(this.#options.timers, ABORT_TIMER, abortIntervalMs, (now) => this.#abortTimedOut(now))
+    scheduleSweep(this.#options.timers, EXPIRY_TIMER, expiryIntervalMs, (now) => this.#expireIds(now))
     if (this.#staleIds.size > 0) this.#storeRetiredLater()
     for (const [id, transaction] of this.transactions.entries()) {
       if (isPrepared(transaction)) this.#options.onPrepared(id, transaction)
@@ -225,11 +224,11 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
       for (const [transactionalId] of this.#staleIds.entries()) {
         const value = this.transactions.get(transactionalId)!
         if (!isPrepared(value)) records.push({ transactionalId, value })
-        if (records.length >= MAX_RECORDS_PER_WRITE) {
-          return { records, reply: undefined, onCommitted: () => this.#storeRetiredLater() }
+        if (records.length >= MAX_SWEEP_RECORDS) {
+          return { records, reply: undefined, isDivisible: true, onCommitted: () => this.#storeRetiredLater() }
         }
       }
-      return { records, reply: undefined }
+      return { records, reply: undefined, isDivisible: true }
     })
   }
 
@@ -250,24 +249,6 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     this.#options.onPrepared(transactionalId, aborted)
   }
 
-  #schedulePeriodic(
-    key: string,
-    intervalMs: number,
-    operation: (now: number) => ShardDecision<void>,
-    delayMs = intervalMs,
-  ): void {
-    this.#options.timers.schedule(key, delayMs, (now) => {
-      const decision = operation(now)
-      this.#schedulePeriodic(
-        key,
-        intervalMs,
-        operation,
-        decision.records.length >= MAX_RECORDS_PER_WRITE ? 1 : intervalMs,
-      )
-      return decision
-    })
-  }
-
   #abortTimedOut(now: number): ShardDecision<void> {
     const aborted: { readonly transactionalId: string; readonly value: Transaction }[] = []
     const corrected: TransactionStateRecord[] = []
@@ -280,14 +261,22 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
       } else if (current.startMs + current.timeoutMs < now) {
         aborted.push({ transactionalId, value: prepareFence(current, this.#options.transactionVersion(), now) })
       }
-      if (aborted.length + corrected.length >= MAX_RECORDS_PER_WRITE) break
+      if (aborted.length + corrected.length >= MAX_SWEEP_RECORDS) break
     }
-    const onCommitted = (): void => {
-      for (const { transactionalId, value } of aborted) {
+    const sendMarkers = (prepared: typeof aborted): void => {
+      for (const { transactionalId, value } of prepared) {
         this.#onFenced(transactionalId, value, 'it exceeded transaction.timeout.ms')
       }
     }
-    return { records: [...aborted, ...corrected], reply: undefined, onCommitted }
+    // A split write can fail halfway. The aborts that remain in the log need their markers once they are committed.
+    const onFailed = (): void =>
+      this.#options.timers.schedule(`${ABORT_TIMER}/${now}`, 0, () => {
+        const remaining = aborted.filter(
+          ({ transactionalId, value }) => this.transactions.get(transactionalId) === value,
+        )
+        return { records: [], reply: undefined, onCommitted: () => sendMarkers(remaining) }
+      })
+    return { records: [...aborted, ...corrected], reply: undefined, onCommitted: () => sendMarkers(aborted), onFailed }
   }
 
   #expireIds(now: number): ShardDecision<void> {
@@ -296,7 +285,7 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
       const isOpen = current.status === 'Ongoing' || isPrepared(current)
       if (isOpen || current.lastUpdateMs > now - this.#options.config.idExpirationMs) continue
       records.push({ transactionalId, value: null })
-      if (records.length >= MAX_RECORDS_PER_WRITE) break
+      if (records.length >= MAX_SWEEP_RECORDS) break
     }
     return { records, reply: undefined }
   }

@@ -55,11 +55,6 @@ export const IGNORED_CONFIGS: readonly IgnoredConfigs[] = [
     reason: 'controller listeners always start first, and the others when the broker is ready',
   },
   {
-    keys: ['offsets.topic.compression.codec', 'share.coordinator.state.topic.compression.codec'],
-    reason: 'internal topics are not compressed',
-    remedy: 'allow more disk space for them',
-  },
-  {
     keys: [
       'log.initial.task.delay.ms',
       'log.dir.failure.timeout.ms',
