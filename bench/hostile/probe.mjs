@@ -4,6 +4,7 @@ import { writeSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
 
 const SHORTEST_MS = 10
+const INTERVAL_MS = Number(new URL(import.meta.url).searchParams.get('intervalMs') ?? 1)
 
 if (isMainThread) {
   const name = process.argv[2]
@@ -14,5 +15,5 @@ if (isMainThread) {
     const ms = (now.user + now.system - last.user - last.system) / 1000
     last = now
     if (ms >= SHORTEST_MS) writeSync(1, `stall ${ms} ${name}\n`)
-  }, 1).unref()
+  }, INTERVAL_MS).unref()
 }

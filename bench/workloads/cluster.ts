@@ -1,5 +1,6 @@
 /** The nodes of one system. They stay up, and warm, from one workload to the next. */
 import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { rootDir } from '../../interop/harness/cache.ts'
@@ -27,13 +28,19 @@ export class Cluster {
   readonly nodes: LocalNode[] = []
   readonly tlsAddresses: string[] = []
   #profileDir: string | undefined
+  #program: Program | undefined
 
   constructor(parentDir: string) {
     this.dir = mkdtempSync(join(parentDir, 'cluster-'))
   }
 
   /** Each node is a broker and a controller. `profileDir` enables `startProfile`, for Ottla only. */
-  async start(program: Program, size: number, profileDir?: string): Promise<void> {
+  async start(
+    program: Program,
+    size: number,
+    profileDir?: string,
+    configure?: (node: LocalNode) => Promise<void>,
+  ): Promise<void> {
     this.#profileDir = profileDir
     const places = Array.from({ length: size }, () => ({ host: '127.0.0.1', namespace: null }))
     const settings = {
@@ -52,19 +59,25 @@ export class Cluster {
       this.tlsAddresses.push(address)
     }
     const flags = profileDir === undefined ? [] : ['--import', import.meta.resolve('./profiler.mjs')]
-    await Promise.all(this.nodes.map((node) => node.start({ ...program, start: [...flags, ...program.start] })))
+    for (const node of this.nodes) await configure?.(node)
+    this.#program = { ...program, start: [...flags, ...program.start] }
+    await Promise.all(this.nodes.map((node) => this.startNode(node)))
   }
 
-  /** Profiles every node until disposal. Returns null if profiling is disabled. */
-  startProfile(name: string): AsyncDisposable | null {
+  async startNode(node: LocalNode): Promise<void> {
+    await node.start(this.#program)
+  }
+
+  /** Profiles the nodes until disposal. Returns null if profiling is disabled. */
+  startProfile(name: string, nodes: readonly LocalNode[] = this.nodes): AsyncDisposable | null {
     const dir = this.#profileDir
     if (dir === undefined) return null
-    const toggle = (): void => this.nodes.forEach(({ pid }) => process.kill(pid, 'SIGUSR2'))
+    const toggle = (): void => nodes.forEach(({ pid }) => process.kill(pid, 'SIGUSR2'))
     toggle()
     return {
       [Symbol.asyncDispose]: async () => {
         toggle()
-        for (const { id, properties } of this.nodes) {
+        for (const { id, properties } of nodes) {
           const file = `${properties}.cpuprofile`
           await until('the profile is written', TIMEOUT_MS, () => existsSync(file) || undefined)
           copyFileSync(file, join(dir, `${name}.${id}.cpuprofile`))
@@ -99,6 +112,13 @@ export class Cluster {
     )
   }
 
+  /** Includes directories that were renamed for deletion. */
+  async countPartitionDirs(topics: readonly string[]): Promise<number> {
+    const names = await Promise.all(this.nodes.map(({ logDir }) => readdir(logDir)))
+    const wanted = new Set(topics)
+    return names.flat().filter((name) => wanted.has(name.replace(/-\d+(\.\w+-delete)?$/, ''))).length
+  }
+
   client(): Kafka {
     const timeouts = { callTimeoutMs: TIMEOUT_MS, missingTopicTimeoutMs: TIMEOUT_MS }
     return new Kafka({ brokers: this.addresses, logger: 'error', ...timeouts })
@@ -115,7 +135,7 @@ export class Cluster {
     await until(
       `the files of ${topic} are deleted`,
       TIMEOUT_MS,
-      () => this.#partitionDirs(topic).length === 0 || undefined,
+      async () => (await this.countPartitionDirs([topic])) === 0 || undefined,
     )
     flushDirtyPages(this.dir)
   }

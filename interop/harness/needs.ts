@@ -30,6 +30,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/dead-broker': ['network-tools'],
   'cluster/failover': LOAD,
   'cluster/backup': ['kafka', 'java-client', 'minio'],
+  'cluster/large-cluster': [],
   'cluster/migration-check': ['kafka', 'kafka-3.9.2', 'kafka-2.1.1'],
   'cluster/mirror': ['kafka', 'kafka-2.1.1', 'java-client'],
   'cluster/mixed-quorum': ['kafka', 'kafka-4.3.1'],

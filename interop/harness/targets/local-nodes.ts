@@ -2,6 +2,7 @@
 // Apache Kafka can run the same node.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { freePort } from '../../../tools/free-port.mjs'
 import { nodeBinary, rootDir } from '../cache.ts'
 import { type Child, killChild, runCommand, sleep, startChild, stopChild, until } from '../process.ts'
@@ -68,7 +69,10 @@ export class LocalNode {
   readonly address: string
   readonly logDir: string
   readonly properties: string
+  /** Receives each line of output. Set it before `start`. */
+  onLine: ((line: string) => void) | null = null
   #child: Child | null = null
+  #hasStarted = false
 
   constructor(id: number, place: Place, port: number, dir: string) {
     this.id = id
@@ -89,6 +93,11 @@ export class LocalNode {
     return this.#child!.process.pid!
   }
 
+  /** True from the end of `start` until `kill` or `stop` is called. */
+  get isServing(): boolean {
+    return this.#child !== null && this.#hasStarted
+  }
+
   /** The processor time of its process in seconds. */
   cpuSeconds(): number {
     const stat = readFileSync(`/proc/${this.pid}/stat`, 'utf8')
@@ -106,6 +115,10 @@ export class LocalNode {
     const whole = [...(namespace === null ? [] : ['ip', 'netns', 'exec', namespace]), command, ...start]
     const child = startChild(whole[0]!, [...whole.slice(1), this.properties])
     this.#child = child
+    this.#hasStarted = false
+    for (const input of [child.process.stdout, child.process.stderr]) {
+      if (this.onLine !== null) createInterface({ input }).on('line', this.onLine)
+    }
     await until(
       `node ${this.id} (${name}) serves`,
       LIMIT_MS,
@@ -115,6 +128,7 @@ export class LocalNode {
       },
       () => child.output(),
     )
+    this.#hasStarted = true
   }
 
   /** kill -9. */
