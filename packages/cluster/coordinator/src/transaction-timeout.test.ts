@@ -1,5 +1,7 @@
 import { sleep } from '@ottla/base'
-import { expect, it } from 'vitest'
+import { ErrorCode } from '@ottla/protocol'
+import { AppendError } from '@ottla/state-machine'
+import { expect, it, vi } from 'vitest'
 import { TransactionWorld } from './transaction-world.test-support.ts'
 
 const TIMEOUT_MS = 30_000
@@ -18,4 +20,22 @@ it('aborts an abandoned transaction on time after the wall clock was set back', 
   expect(markers).toEqual([])
   await clock.drive(sleep(clock, 3 * ABORT_INTERVAL_MS))
   expect(markers).toEqual(['abort t-0'])
+})
+
+it('sends the markers of the aborts that were written before a split write failed', async () => {
+  const world = await TransactionWorld.start({ abortIntervalMs: ABORT_INTERVAL_MS })
+  const { clock, coordinator, host } = world
+  const markers: string[] = []
+  world.onMarker = (_marker, partition) => markers.push(partition)
+  for (const id of ['a', 'b']) {
+    const producer = await clock.drive(coordinator.initProducerId(id, TIMEOUT_MS, null))
+    await clock.drive(coordinator.addPartitions(id, producer, new Map([[id, [0]]]), 2))
+  }
+  const append = host.log.append.bind(host.log)
+  vi.spyOn(host.log, 'append').mockImplementation((records, now) => {
+    if (records.every(({ transactionalId }) => transactionalId === 'a')) return append(records, now)
+    throw new AppendError(ErrorCode.MESSAGE_TOO_LARGE, 'too large')
+  })
+  await clock.drive(sleep(clock, 2 * TIMEOUT_MS))
+  expect(markers).toEqual(['a-0'])
 })
