@@ -5,8 +5,7 @@
  */
 
 import { assert, DiskError, LoopBudget, parentOf, type Uuid } from '@ottla/base'
-import type { SummaryRules } from '@ottla/protocol'
-import { ErrorCode } from '@ottla/protocol'
+import { ErrorCode, maxTimestampOf, type SummaryRules } from '@ottla/protocol'
 import { summaryRules } from './append/batch-validator.ts'
 import { LogAppender } from './append/log-appender.ts'
 import { LogWriter } from './append/log-writer.ts'
@@ -361,6 +360,25 @@ export class PartitionLog {
     if (offset >= limitOffset) return emptyReadResult(offset, ErrorCode.NONE)
     if (offset < log.localStartOffset) return this.#readRemote(offset, maxBytes, options)
     return this.#readFrom(offset, maxBytes, limitOffset, options?.minOneBatch ?? true)
+  }
+
+  /**
+   * MaxTimestamp of the batch that a read at `offset` would begin with, or null if it cannot be read now. From a local
+   * file, only headers are read, so the result is not verified and suits only monitoring.
+   */
+  async batchTimestampAt(offset: number): Promise<number | null> {
+    const log = this.#log
+    if (!log.readable) return null
+    if (offset >= log.localStartOffset && log.tail.chunkOf(offset) < 0)
+      return await this.#files.batchTimestampAt(offset)
+    const reading = this.read(offset, 1)
+    // Bytes from memory are valid only until the next `await`.
+    const result = reading instanceof Promise ? await reading : reading
+    if (result.sizeInBytes === 0) return null
+    result.retain()
+    const timestamp = maxTimestampOf(result.chunks[0]!, 0)
+    result.release()
+    return timestamp
   }
 
   async #readRemote(offset: number, maxBytes: number, options?: ReadOptions): Promise<ReadResult> {

@@ -29,10 +29,11 @@ export type { Intercept, KafkaNodeOptions, NodeWorld } from './node-options.ts'
 export { escapeControls, lineLogger } from './observability/line-logger.ts'
 export { addProcessMetrics } from './observability/process-metrics.ts'
 export {
+  collectFamilies,
   type MetricFamily,
-  metricFamilies,
   PROMETHEUS_CONTENT_TYPE,
   prometheusText,
+  renderPrometheus,
 } from './observability/prometheus.ts'
 export { loadOptionalParts } from './roles/on-demand.ts'
 export { authorizerSettings } from './security/authorizer.ts'

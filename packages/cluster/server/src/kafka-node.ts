@@ -90,6 +90,7 @@ export class KafkaNode {
     }
     const { config, world } = options
     const settings = nodeSettingsOf(config)
+    options.metrics.hasPartitionSeries = settings.hasPartitionSeries
     refuseIgnoredSecuritySettings(config)
     checkSupported(config)
     const remoteStorage = config.isBroker ? remoteStorageOf(config) : null

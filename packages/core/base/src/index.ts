@@ -136,7 +136,7 @@ export {
   type SwitchRecord,
   schemaIdGapRecord,
 } from './switch-records.ts'
-export { TimeSlicer } from './time-slicer.ts'
+export { runToEnd, type Steps, TimeSlicer } from './time-slicer.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'
 export { TimerQueue } from './timer-queue.ts'
 export { TokenBucket } from './token-bucket.ts'

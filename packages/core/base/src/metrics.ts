@@ -5,6 +5,8 @@
  * and `record` allocate nothing.
  */
 export interface Metrics {
+  /** If false, components omit the series that exist for every partition. A node sets it before they start. */
+  hasPartitionSeries: boolean
   meter(id: MetricId): Meter
   /**
    * `read` is called whenever the value is needed. If you register the same id again, the new `read` replaces the old
@@ -47,6 +49,7 @@ export interface MetricReader {
 
 /** All metrics of one process, in the order of registration. */
 export class MetricRegistry implements Metrics, MetricReader {
+  hasPartitionSeries = true
   readonly #meters = new Map<string, { id: MetricId; meter: CountingMeter }>()
   readonly #gauges = new Map<string, { id: MetricId; read: () => number }>()
   readonly #histograms = new Map<string, { id: MetricId; histogram: ReservoirHistogram }>()

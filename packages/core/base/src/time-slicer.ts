@@ -5,6 +5,17 @@ const SLICE_MS = 4
 /** Virtual time stands still while code runs, so only this limit ends a slice in a simulation. */
 const MAX_STEPS_PER_SLICE = 4096
 
+/** A computation that yields between short steps, and returns `T`. */
+export type Steps<T> = Generator<void, T, void>
+
+/** Runs all steps at once, for inputs that are known to be small. */
+export function runToEnd<T>(steps: Iterator<unknown, T>): T {
+  for (;;) {
+    const next = steps.next()
+    if (next.done === true) return next.value
+  }
+}
+
 const slicers = new WeakMap<Clock, TimeSlicer>()
 
 /**

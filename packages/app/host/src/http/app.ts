@@ -1,10 +1,10 @@
 /** The routes common to all ports, and the guard that protects the other routes. */
 
 import type { RequestListener } from 'node:http'
-import { isLoopback, type MetricRegistry } from '@ottla/base'
+import { type Clock, isLoopback, type MetricRegistry, TimeSlicer } from '@ottla/base'
 import { createApp, respond, toRequestListener } from '@ottla/http'
 import { errorResponse, HttpError } from '@ottla/http/light'
-import { PROMETHEUS_CONTENT_TYPE, prometheusText } from '@ottla/server'
+import { NodeClock, PROMETHEUS_CONTENT_TYPE, prometheusText, renderPrometheus } from '@ottla/server'
 import { metricsRejectionReason, rejectionReason } from './guard.ts'
 import type { HttpOptions } from './server.ts'
 
@@ -15,10 +15,30 @@ export function renderMetrics(metrics: MetricRegistry): Response {
   return respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
 }
 
+/** Renders in time slices. Concurrent scrapes share one rendering. */
+function scrapeHandler(metrics: MetricRegistry, clock: Clock): () => Promise<Response> {
+  let rendering: Promise<Buffer[]> | null = null
+  return async () => {
+    rendering ??= TimeSlicer.of(clock)
+      .runSteps(renderPrometheus(metrics))
+      .finally(() => (rendering = null))
+    const chunks = await rendering
+    const { headers } = respond(200, PROMETHEUS_CONTENT_TYPE, '')
+    headers.set('content-length', String(chunks.reduce((sum, { length }) => sum + length, 0)))
+    return new Response(ReadableStream.from(inSlices(chunks, clock)), { headers })
+  }
+}
+
+/** A fast reader causes no backpressure, so the socket would take many megabytes in one turn. */
+async function* inSlices(chunks: readonly Buffer[], clock: Clock): AsyncGenerator<Buffer> {
+  for (const chunk of chunks) yield await TimeSlicer.of(clock).run(() => chunk)
+}
+
 export function serverListener(options: HttpOptions): RequestListener {
   const { host, metrics, notHealthy, notReady, checkReader, fallback } = options
   const isLoopbackOnly = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const publicHosts = new Set(options.publicUrls?.map((url) => new URL(url).host))
+  const scrape = scrapeHandler(metrics, options.clock ?? new NodeClock())
   const app = createApp()
   app.onError((error) => (error instanceof HttpError ? errorResponse(error) : textResponse(500, 'the request failed')))
   app.get('/metrics', async ({ req, env }) => {
@@ -26,7 +46,7 @@ export function serverListener(options: HttpOptions): RequestListener {
     const refused = isLoopbackOnly ? metricsRejectionReason(incoming) : null
     if (refused !== null) return textResponse(403, refused)
     if (options.forwardsMetrics === true && fallback !== undefined) return await (await fallback()).fetch(req.raw, env)
-    return (await checkReader?.(incoming)) ?? renderMetrics(metrics)
+    return (await checkReader?.(incoming)) ?? (await scrape())
   })
   app.get('/healthz', () => {
     const fault = notHealthy?.() ?? null

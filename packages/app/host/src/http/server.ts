@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type RequestListener, type Server }
 import { createServer as createSecureServer, type ServerOptions } from 'node:https'
 import type { Duplex } from 'node:stream'
 import type { SecureContextOptions } from 'node:tls'
-import { type Address, type MetricRegistry, NetworkError } from '@ottla/base'
+import { type Address, type Clock, type MetricRegistry, NetworkError } from '@ottla/base'
 import type { App } from '@ottla/http'
 import { limitConnections, serializePipelined } from './connection-limit.ts'
 import { addHttp2 } from './http2.ts'
@@ -33,6 +33,8 @@ export interface HttpOptions {
   /** Ports that the server must not use, because the node opens them later. */
   readonly reservedPorts?: ReadonlySet<number>
   readonly metrics: MetricRegistry
+  /** Scrapes share the time slices of this clock's background work. */
+  readonly clock?: Clock
   /** Liveness: returns null if the process is healthy, otherwise the reason. Default: always healthy. */
   readonly notHealthy?: () => string | null
   readonly notReady: () => Readiness

@@ -301,6 +301,7 @@ async function openHttp(
       host: http.host,
       port: http.port,
       metrics,
+      clock: options.clock,
       ...probesOf(startedNode),
       reservedPorts,
       mayUseOtherPort: options.mayUseOtherHttpPort,

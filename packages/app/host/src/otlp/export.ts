@@ -4,10 +4,12 @@ import { OTLPMetricExporter as JsonExporter } from '@opentelemetry/exporter-metr
 import { OTLPMetricExporter as ProtobufExporter } from '@opentelemetry/exporter-metrics-otlp-proto'
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
 import { AggregationTemporality, DataPointType, type MetricData } from '@opentelemetry/sdk-metrics'
-import type { Clock, Logger, MetricRegistry, Timer } from '@ottla/base'
-import { VERSION } from '@ottla/base'
-import { type KafkaNode, type MetricFamily, metricFamilies } from '@ottla/server'
+import { type Clock, type Logger, type MetricRegistry, Scheduler, TimeSlicer, VERSION } from '@ottla/base'
+import { collectFamilies, type KafkaNode, type MetricFamily } from '@ottla/server'
 import type { OtlpSettings } from './settings.ts'
+
+/** The library encodes a request in one step, and receivers limit its size. */
+const MAX_POINTS_PER_REQUEST = 4000
 
 export interface OtlpExportOptions extends OtlpSettings {
   readonly node: KafkaNode
@@ -29,8 +31,6 @@ export function exportMetrics({ protocol, intervalMs, node, metrics, clock, logg
     'messaging.kafka.cluster.id': node.clusterId,
   }).merge(detectResources({ detectors: [envDetector] }))
   const startTime = timeOf(performance.timeOrigin)
-  let timer: Timer | null = null
-  let isStopped = false
   let lastProblem: string | null = null
 
   // Log once per receiver outage, not once per attempt.
@@ -43,21 +43,40 @@ export function exportMetrics({ protocol, intervalMs, node, metrics, clock, logg
       logger.log('warn', 'failed to export metrics: check the receiver and OTEL_EXPORTER_OTLP_ENDPOINT', { problem })
     }
   }
-  const send = (): void => {
+  const send = async (signal: AbortSignal): Promise<void> => {
+    const families = await TimeSlicer.of(clock).runSteps(collectFamilies(metrics), signal)
     const times = { startTime, endTime: timeOf(clock.now()) }
-    const all = Array.from(metricFamilies(metrics), ([name, family]) => metricOf(name, family, times))
-    const scopeMetrics = [{ scope: { name: 'ottla', version: VERSION }, metrics: all }]
-    exporter.export({ resource, scopeMetrics }, ({ error }) => {
-      if (isStopped) return
-      report(error === undefined ? null : error.message || String((error as NodeJS.ErrnoException).code))
-      timer = clock.schedule(intervalMs, send)
-    })
+    for (const batch of inBatches(families)) {
+      const data = batch.map(([name, family]) => metricOf(name, family, times))
+      const scopeMetrics = [{ scope: { name: 'ottla', version: VERSION }, metrics: data }]
+      const { error } = await new Promise<{ error?: Error }>((resolve) =>
+        exporter.export({ resource, scopeMetrics }, resolve),
+      )
+      if (signal.aborted) return
+      if (error !== undefined) return report(error.message || String((error as NodeJS.ErrnoException).code))
+    }
+    report(null)
   }
-  send()
-  return () => {
-    isStopped = true
-    timer?.cancel()
+  const task = new Scheduler({ clock, logger }).every('OTLP export', intervalMs, send, { initialDelayMs: 0 })
+  return () => task.cancel()
+}
+
+function* inBatches(families: ReadonlyMap<string, MetricFamily>): Generator<[string, MetricFamily][]> {
+  let batch: [string, MetricFamily][] = []
+  let pointCount = 0
+  for (const [name, family] of families) {
+    for (let start = 0; start < family.points.length; start += MAX_POINTS_PER_REQUEST) {
+      const points = family.points.slice(start, start + MAX_POINTS_PER_REQUEST)
+      if (pointCount + points.length > MAX_POINTS_PER_REQUEST) {
+        yield batch
+        batch = []
+        pointCount = 0
+      }
+      batch.push([name, { ...family, points }])
+      pointCount += points.length
+    }
   }
+  yield batch
 }
 
 function metricOf(

@@ -40,7 +40,7 @@ export class ReplicaMetrics {
       { group: 'kafka.server', type: 'ReplicaFetcherManager', name: 'MaxLag', tags: { clientId: 'Replica' } },
       () => [...opened()].reduce((max, { followerRole }) => Math.max(max, followerRole?.lag ?? 0), 0),
     )
-    metrics.source(() => this.#partitionSamples())
+    if (metrics.hasPartitionSeries) metrics.source(() => this.#partitionSamples())
     metrics.source(() => this.#followerLagSamples())
   }
 
@@ -66,21 +66,16 @@ export class ReplicaMetrics {
     return isr.length - Math.min(this.#options.metadata.topicConfig(topic).minInsyncReplicas, replicas.length)
   }
 
-  #partitionSamples(): MetricSample[] {
-    const samples: MetricSample[] = []
-    for (const replica of this.#replicas()) {
+  *#partitionSamples(): Generator<MetricSample> {
+    for (const replica of Array.from(this.#replicas())) {
       const tags = { topic: replica.topic, partition: String(replica.index) }
-      const add = (name: string, value: number): void => {
-        samples.push({ id: { group: 'kafka.cluster', type: 'Partition', name, tags }, kind: 'gauge', value })
-      }
       // Followers report 0, as in Kafka: dashboards use this series to list a broker's topics.
-      add('ReplicasCount', replica.isLeader ? replica.registration.replicas.length : 0)
+      yield gauge('ReplicasCount', tags, replica.isLeader ? replica.registration.replicas.length : 0)
       if (!replica.isLeader) continue
       const margin = this.#isrMargin(replica)
-      add('AtMinIsr', Number(margin === 0))
-      add('UnderMinIsr', Number(margin < 0))
+      yield gauge('AtMinIsr', tags, Number(margin === 0))
+      yield gauge('UnderMinIsr', tags, Number(margin < 0))
     }
-    return samples
   }
 
   /** The committed records that each follower lacks. Unlike `MaxLag`, this also grows while a follower is cut off. */
@@ -102,4 +97,8 @@ export class ReplicaMetrics {
       value,
     }))
   }
+}
+
+function gauge(name: string, tags: Readonly<Record<string, string>>, value: number): MetricSample {
+  return { id: { group: 'kafka.cluster', type: 'Partition', name, tags }, kind: 'gauge', value }
 }

@@ -65,6 +65,7 @@ export class SharePartitions {
     const settings = (): ShareSettings => this.#settings.of(groupId)
     const opened = new SharePartition({ ...this.#options, groupId, partition, settings })
     groups.set(groupId, opened)
+    if (!this.#options.metrics.hasPartitionSeries) return opened
     const id = { group: 'kafka.server', type: 'SharePartitionMetrics', tags: tagsOf(opened) }
     this.#options.metrics.gauge({ ...id, name: 'InFlightMessageCount' }, () => opened.inFlightRecords)
     this.#options.metrics.gauge({ ...id, name: 'InFlightBatchCount' }, () => opened.inFlightBatches)

@@ -2,15 +2,30 @@
  * Consumer lag metrics, named as in kafka_exporter. Each broker exports the partitions that it leads. It polls all
  * coordinators for committed offsets, but only while the metrics are being scraped.
  */
-import { type Clock, type Logger, type MetricSample, type Metrics, type Timer } from '@ottla/base'
+import {
+  type Awaitable,
+  after,
+  awaitAll,
+  type Clock,
+  type Logger,
+  type MetricSample,
+  type Metrics,
+  type ScheduledTask,
+  Scheduler,
+  TimeSlicer,
+} from '@ottla/base'
 import type { PartitionLog } from '@ottla/log'
-import { ErrorCode, ListGroupsRequestType, maxTimestampOf, OffsetFetchRequestType } from '@ottla/protocol'
+import { ErrorCode, ListGroupsRequestType, OffsetFetchRequestType, type OffsetFetchResponse } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
-import { copyBatches } from '../fetch/copy-batches.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 
-const REFRESH_INTERVAL_MS = 5000
+/** The cost of a refresh grows with the committed offsets of the whole cluster, and so does its interval. */
+const INTERVAL_MS_PER_OFFSET = 0.75
+const MIN_INTERVAL_MS = 5000
+const MAX_INTERVAL_MS = 30_000
+/** A response is encoded and decoded in one step. */
+const GROUPS_PER_REQUEST = 64
 /** Polling stops after this long without a scrape. Prometheus scrapes at least once a minute. */
 const IDLE_TIMEOUT_MS = 90_000
 /** OffsetFetch supports several groups from v8, and topic names up to v9. */
@@ -18,16 +33,27 @@ const MIN_OFFSET_FETCH_VERSION = 8
 const OFFSET_FETCH_BY_NAME = { ...OffsetFetchRequestType, maxVersion: 9 }
 /** Clients choose group ids, and every series repeats one. Unbounded, they could make every scrape fail. */
 const MAX_GROUP_ID_LENGTH = 1000
-/** The approximate limit for the text of each of the three metrics, which fits about 60,000 typical offsets. */
+/** The approximate limit for the text of each metric, which fits about 60,000 typical offsets. */
 const MAX_METRIC_BYTES = 8 * 1024 * 1024
 /** The name, the label names and the value of a series. */
 const SERIES_OVERHEAD_BYTES = 80
 
 interface CommittedOffset {
-  readonly groupId: string
-  readonly topic: string
   readonly partition: number
   readonly offset: number
+  readonly log: PartitionLog
+}
+
+interface PartitionLag extends CommittedOffset {
+  readonly records: number
+  readonly seconds: number
+}
+
+/** One group's entries for the partitions of one topic that this broker leads. */
+interface GroupTopic<T> {
+  readonly groupId: string
+  readonly topic: string
+  readonly partitions: readonly T[]
 }
 
 export interface ConsumerLagOptions {
@@ -41,33 +67,64 @@ export interface ConsumerLagOptions {
 
 export class ConsumerLag {
   readonly #options: ConsumerLagOptions
-  #samples: readonly MetricSample[] = []
+  readonly #task: ScheduledTask
+  #lags: readonly GroupTopic<PartitionLag>[] = []
+  /** The batch timestamps that the last refresh used, by offset. */
+  #timestamps = new Map<PartitionLog, Map<number, number>>()
   #exportedGroups: ReadonlySet<string> = new Set()
   #omittedGroups = 0
-  #lastScrapeMs = 0
-  #timer: Timer | null = null
-  #closed = false
+  /** The number of offsets that the last refresh received, including those of other brokers' partitions. */
+  #fetchedOffsets = 0
+  #lastScrapeMs = -Infinity
 
   constructor(options: ConsumerLagOptions) {
     this.#options = options
-    options.metrics.source(() => this.#read())
+    this.#task = new Scheduler(options).every(
+      'consumer lag',
+      () => this.#intervalMs(),
+      () => this.#refresh(),
+    )
+    options.metrics.source(() => this.#samples())
     options.metrics.gauge({ group: 'ottla', type: 'consumergroup', name: 'omitted_groups' }, () => this.#omittedGroups)
   }
 
   close(): void {
-    this.#closed = true
-    this.#timer?.cancel()
+    this.#task.cancel()
   }
 
-  #read(): readonly MetricSample[] {
-    const { clock } = this.#options
+  get #isScraped(): boolean {
+    return this.#options.clock.monotonic() - this.#lastScrapeMs < IDLE_TIMEOUT_MS
+  }
+
+  #intervalMs(): number {
+    if (!this.#isScraped) return Infinity
+    return Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, this.#fetchedOffsets * INTERVAL_MS_PER_OFFSET))
+  }
+
+  *#samples(): Generator<MetricSample> {
+    const { clock, metrics } = this.#options
+    if (!this.#isScraped) this.#task.wake()
     this.#lastScrapeMs = clock.monotonic()
-    this.#timer ??= clock.schedule(0, () => void this.#refresh())
-    // Since the last refresh, a topic may have been deleted, or a new leader may have begun to report a partition.
-    const led = this.#samples.filter(
-      ({ id: { tags } }) => this.#leaderLog(tags!['topic']!, Number(tags!['partition'])) !== null,
-    )
-    return [...led, ...topicSums(led)]
+    for (const { groupId: consumergroup, topic, partitions } of this.#lags) {
+      // Since the last refresh, a topic may have been deleted, or a new leader may have begun to report a partition.
+      const led = partitions.filter(({ partition, log }) => this.#leaderLog(topic, partition) === log)
+      if (led.length === 0) continue
+      const total = { offset: 0, records: 0, seconds: 0 }
+      for (const { partition, offset, records, seconds } of led) {
+        total.offset += offset
+        total.records += records
+        total.seconds = Math.max(total.seconds, seconds)
+        if (!metrics.hasPartitionSeries) continue
+        const tags = { consumergroup, topic, partition: String(partition) }
+        yield gauge('kafka', 'current_offset', tags, offset)
+        yield gauge('kafka', 'lag', tags, records)
+        yield gauge('ottla', 'lag_seconds', tags, seconds)
+      }
+      const tags = { consumergroup, topic }
+      yield gauge('kafka', 'current_offset_sum', tags, total.offset)
+      yield gauge('kafka', 'lag_sum', tags, total.records)
+      if (!metrics.hasPartitionSeries) yield gauge('ottla', 'lag_seconds', tags, total.seconds)
+    }
   }
 
   #leaderLog(topic: string, partition: number): PartitionLog | null {
@@ -76,48 +133,51 @@ export class ConsumerLag {
   }
 
   async #refresh(): Promise<void> {
-    const { clock, logger } = this.#options
-    try {
-      this.#samples = await this.#measure()
-    } catch (error) {
-      // Another broker may be shutting down. Stale values would hide that the lag is unknown.
-      this.#samples = []
-      logger.log('debug', 'failed to compute consumer group lag', { error })
+    const live = [...this.#options.metadata.image.cluster.brokers.values()].filter(({ fenced }) => !fenced)
+    const lags: GroupTopic<PartitionLag>[] = []
+    const previousTimestamps = this.#timestamps
+    this.#timestamps = new Map()
+    this.#fetchedOffsets = 0
+    const seenGroups = new Set<string>()
+    const measureGroupsOf = async (brokerId: number): Promise<void> => {
+      for await (const committed of this.#committedOffsets(brokerId, seenGroups)) {
+        const partitions: PartitionLag[] = []
+        await TimeSlicer.of(this.#options.clock).forEach(committed.partitions, (entry) =>
+          after(this.#measure(entry, previousTimestamps.get(entry.log)), (lag) => partitions.push(lag)),
+        )
+        lags.push({ ...committed, partitions })
+      }
     }
-    const isScraped = clock.monotonic() - this.#lastScrapeMs < IDLE_TIMEOUT_MS
-    this.#timer = isScraped && !this.#closed ? clock.schedule(REFRESH_INTERVAL_MS, () => void this.#refresh()) : null
+    try {
+      await awaitAll(live.map(({ id }) => measureGroupsOf(id)))
+    } finally {
+      // Stale values would hide that a lag is unknown.
+      this.#lags = this.#selectExported(lags)
+    }
   }
 
-  async #measure(): Promise<MetricSample[]> {
-    const { metadata, clock } = this.#options
-    const live = [...metadata.image.cluster.brokers.values()].filter(({ fenced }) => !fenced)
-    const committed = (await Promise.all(live.map(({ id }) => this.#fetchCommittedOffsets(id)))).flat()
-    const samples: MetricSample[] = []
-    for (const { groupId, topic, partition, offset } of this.#selectExported(committed)) {
-      const log = this.#leaderLog(topic, partition)
-      if (log === null) continue
-      // Records before the start are deleted, so they do not count.
-      const next = Math.max(offset, log.logStartOffset)
-      const lag = Math.max(0, log.highWatermark - next)
-      const writtenAt = lag === 0 ? null : await timestampAt(log, next)
-      const tags = { consumergroup: groupId, topic, partition: String(partition) }
-      const add = (group: string, name: string, value: number): void => {
-        samples.push({ id: { group, type: 'consumergroup', name, tags }, kind: 'gauge', value })
-      }
-      add('kafka', 'current_offset', offset)
-      add('kafka', 'lag', lag)
-      add('ottla', 'lag_seconds', writtenAt === null ? 0 : Math.max(0, clock.now() - writtenAt) / 1000)
-    }
-    return samples
+  #measure({ partition, offset, log }: CommittedOffset, known?: ReadonlyMap<number, number>): Awaitable<PartitionLag> {
+    // Records before the start are deleted, so they do not count.
+    const next = Math.max(offset, log.logStartOffset)
+    const records = Math.max(0, log.highWatermark - next)
+    if (records === 0) return { partition, offset, log, records, seconds: 0 }
+    const timestamps = this.#timestamps.get(log) ?? new Map<number, number>()
+    this.#timestamps.set(log, timestamps)
+    return after(timestamps.get(next) ?? known?.get(next) ?? log.batchTimestampAt(next), (timestamp) => {
+      if (timestamp !== null) timestamps.set(next, timestamp)
+      const ageMs = timestamp === null || timestamp < 0 ? 0 : Math.max(0, this.#options.clock.now() - timestamp)
+      return { partition, offset, log, records, seconds: ageMs / 1000 }
+    })
   }
 
   /** Selects whole groups within the limits. Those already exported come first, so a flood cannot hide them. */
-  #selectExported(committed: readonly CommittedOffset[]): CommittedOffset[] {
-    const led = committed.filter(({ topic, partition }) => this.#leaderLog(topic, partition) !== null)
+  #selectExported(lags: readonly GroupTopic<PartitionLag>[]): GroupTopic<PartitionLag>[] {
     const bytesByGroup = new Map<string, number>()
-    for (const { groupId, topic } of led) {
+    for (const { groupId, topic, partitions } of lags) {
       const idBytes = groupId.length > MAX_GROUP_ID_LENGTH ? Infinity : Buffer.byteLength(groupId)
-      bytesByGroup.set(groupId, (bytesByGroup.get(groupId) ?? 0) + idBytes + topic.length + SERIES_OVERHEAD_BYTES)
+      const seriesCount = this.#options.metrics.hasPartitionSeries ? partitions.length : 1
+      const bytes = seriesCount * (idBytes + topic.length + SERIES_OVERHEAD_BYTES)
+      bytesByGroup.set(groupId, (bytesByGroup.get(groupId) ?? 0) + bytes)
     }
     const exported = new Set<string>()
     let remainingBytes = MAX_METRIC_BYTES
@@ -129,50 +189,45 @@ export class ConsumerLag {
     }
     this.#exportedGroups = exported
     this.#omittedGroups = bytesByGroup.size - exported.size
-    return led.filter(({ groupId }) => exported.has(groupId))
+    return lags.filter(({ groupId }) => exported.has(groupId))
   }
 
-  /** The committed offsets of all groups that the broker coordinates. */
-  async #fetchCommittedOffsets(brokerId: number): Promise<CommittedOffset[]> {
-    const { peers } = this.#options
-    const listed = await peers.request(brokerId, ListGroupsRequestType, ListGroupsRequestType.create(), 0)
-    const groups = listed.groups
-      .filter(({ protocolType }) => protocolType !== 'share' && protocolType !== 'connect')
-      .map(({ groupId }) => ({ groupId, memberId: null, memberEpoch: -1, topics: null, unknownTags: null }))
-    if (groups.length === 0) return []
-    const response = await peers.request(
-      brokerId,
-      OFFSET_FETCH_BY_NAME,
-      OffsetFetchRequestType.create({ groups }),
-      MIN_OFFSET_FETCH_VERSION,
-    )
-    return response.groups.flatMap(({ groupId, topics }) =>
-      topics.flatMap(({ name: topic, partitions }) =>
-        partitions
-          .filter(({ errorCode, committedOffset }) => errorCode === ErrorCode.NONE && committedOffset >= 0n)
-          .map(({ partitionIndex, committedOffset }) => {
-            return { groupId, topic, partition: partitionIndex, offset: Number(committedOffset) }
-          }),
-      ),
-    )
+  /** The offsets of the groups that a broker coordinates. Ends early if that broker fails, which is routine. */
+  async *#committedOffsets(brokerId: number, seenGroups: Set<string>): AsyncGenerator<GroupTopic<CommittedOffset>> {
+    const { peers, logger } = this.#options
+    try {
+      const listed = await peers.request(brokerId, ListGroupsRequestType, ListGroupsRequestType.create(), 0)
+      const groups = listed.groups
+        .filter(({ protocolType }) => protocolType !== 'share' && protocolType !== 'connect')
+        .map(({ groupId }) => ({ groupId, memberId: null, memberEpoch: -1, topics: null, unknownTags: null }))
+      for (let start = 0; start < groups.length; start += GROUPS_PER_REQUEST) {
+        const request = OffsetFetchRequestType.create({ groups: groups.slice(start, start + GROUPS_PER_REQUEST) })
+        const response = await peers.request(brokerId, OFFSET_FETCH_BY_NAME, request, MIN_OFFSET_FETCH_VERSION)
+        for (const group of response.groups) {
+          // While a group moves, two coordinators may report it.
+          if (group.topics.length === 0 || seenGroups.has(group.groupId)) continue
+          seenGroups.add(group.groupId)
+          yield* this.#ledOffsets(group)
+        }
+      }
+    } catch (error) {
+      logger.log('debug', 'failed to fetch committed offsets for the lag metrics', { broker: brokerId, error })
+    }
+  }
+
+  *#ledOffsets({ groupId, topics }: OffsetFetchResponse['groups'][number]): Generator<GroupTopic<CommittedOffset>> {
+    for (const { name: topic, partitions: fetched } of topics) {
+      this.#fetchedOffsets += fetched.length
+      const partitions: CommittedOffset[] = []
+      for (const { errorCode, committedOffset, partitionIndex: partition } of fetched) {
+        const log = errorCode === ErrorCode.NONE && committedOffset >= 0n ? this.#leaderLog(topic, partition) : null
+        if (log !== null) partitions.push({ partition, offset: Number(committedOffset), log })
+      }
+      if (partitions.length > 0) yield { groupId, topic, partitions }
+    }
   }
 }
 
-/** kafka_exporter's `_sum` series. Each broker sums the partitions that it leads. */
-function topicSums(samples: readonly MetricSample[]): Iterable<MetricSample> {
-  const sums = new Map<string, MetricSample>()
-  for (const { id, kind, value } of samples) {
-    if (id.group !== 'kafka') continue
-    const { partition: _, ...tags } = id.tags!
-    const key = `${id.name} ${tags['topic']} ${tags['consumergroup']}`
-    sums.set(key, { id: { ...id, name: `${id.name}_sum`, tags }, kind, value: value + (sums.get(key)?.value ?? 0) })
-  }
-  return sums.values()
-}
-
-/** The time of the batch that contains the offset, in ms. null if there is no batch. */
-async function timestampAt(log: PartitionLog, offset: number): Promise<number | null> {
-  const bytes = await copyBatches(log, offset, 1)
-  const timestamp = bytes === null || bytes.length === 0 ? -1 : maxTimestampOf(bytes, 0)
-  return timestamp < 0 ? null : timestamp
+function gauge(group: string, name: string, tags: Readonly<Record<string, string>>, value: number): MetricSample {
+  return { id: { group, type: 'consumergroup', name, tags }, kind: 'gauge', value }
 }

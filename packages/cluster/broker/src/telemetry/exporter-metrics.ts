@@ -18,33 +18,33 @@ export function addExporterMetrics(brokerId: number, options: ExporterMetricsOpt
   options.metrics.source(() => collect(brokerId, options))
 }
 
-function collect(brokerId: number, options: ExporterMetricsOptions): MetricSample[] {
+function* collect(brokerId: number, options: ExporterMetricsOptions): Generator<MetricSample> {
   const { cluster, topics } = options.metadata.image
-  const samples: MetricSample[] = []
-  const add = (name: string, tags: Readonly<Record<string, string>>, value: number): void => {
-    samples.push({ id: { group: 'kafka', type: '', name, tags }, kind: 'gauge', value })
-  }
   const live = [...cluster.brokers.values()].filter(({ fenced }) => !fenced)
   const fallbackId = minOf(live.map(({ id }) => id))
   const [endpoint] = live.find(({ id }) => id === brokerId)?.listeners.values() ?? []
-  if (endpoint !== undefined) add('broker_info', { id: String(brokerId), address: formatAddress(endpoint) }, 1)
-  if (brokerId === fallbackId) add('brokers', {}, live.length)
+  if (endpoint !== undefined) yield gauge('broker_info', { id: String(brokerId), address: formatAddress(endpoint) }, 1)
+  if (brokerId === fallbackId) yield gauge('brokers', {}, live.length)
 
   for (const { id, name: topic, partitions } of topics.topicsById.values()) {
     for (const [index, { leader, replicas, isr }] of partitions) {
       if (brokerId !== (leader < 0 ? fallbackId : leader)) continue
-      if (index === 0) add('topic_partitions', { topic }, partitions.size)
+      if (index === 0) yield gauge('topic_partitions', { topic }, partitions.size)
+      if (!options.metrics.hasPartitionSeries) continue
       const tags = { topic, partition: String(index) }
-      add('topic_partition_leader', tags, leader)
-      add('topic_partition_leader_is_preferred', tags, Number(leader === replicas[0]))
-      add('topic_partition_replicas', tags, replicas.length)
-      add('topic_partition_in_sync_replica', tags, isr.length)
-      add('topic_partition_under_replicated_partition', tags, Number(isr.length < replicas.length))
+      yield gauge('topic_partition_leader', tags, leader)
+      yield gauge('topic_partition_leader_is_preferred', tags, Number(leader === replicas[0]))
+      yield gauge('topic_partition_replicas', tags, replicas.length)
+      yield gauge('topic_partition_in_sync_replica', tags, isr.length)
+      yield gauge('topic_partition_under_replicated_partition', tags, Number(isr.length < replicas.length))
       const replica = options.replicas.get(id, index)
       if (replica?.isLeader !== true || replica.log === null) continue
-      add('topic_partition_current_offset', tags, replica.log.highWatermark)
-      add('topic_partition_oldest_offset', tags, replica.log.logStartOffset)
+      yield gauge('topic_partition_current_offset', tags, replica.log.highWatermark)
+      yield gauge('topic_partition_oldest_offset', tags, replica.log.logStartOffset)
     }
   }
-  return samples
+}
+
+function gauge(name: string, tags: Readonly<Record<string, string>>, value: number): MetricSample {
+  return { id: { group: 'kafka', type: '', name, tags }, kind: 'gauge', value }
 }

@@ -52,7 +52,7 @@ export class TopicMetrics {
   readonly #byTopic = new Map<string, TopicMeters>()
 
   constructor(metrics: Metrics) {
-    metrics.source(() => [...this.#perTopic.samples()])
+    metrics.source(() => this.#perTopic.samples())
     this.all = createMeters(metrics, null)
     const meter = (name: string): Meter => metrics.meter({ ...MBEAN, name })
     this.#replication = {

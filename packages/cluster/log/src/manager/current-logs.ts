@@ -1,5 +1,5 @@
 /** The open logs of a broker, by partition, by topic and by directory. */
-import type { Metrics } from '@ottla/base'
+import type { MetricSample, Metrics } from '@ottla/base'
 import { DirectoryNames } from '../directory/case-collisions.ts'
 import type { CheckpointName, LogDir } from '../directory/log-dir.ts'
 import type { ListedSegment } from '../directory/segment-inventory.ts'
@@ -30,14 +30,13 @@ export class CurrentLogs {
   readonly unopened: Map<string, UnopenedLog> = new Map()
   /** Includes logs that are unopened or being created, so the caller adds names. `remove` deletes them. */
   readonly names: DirectoryNames = new DirectoryNames()
-  readonly #metrics: Metrics
   readonly #byName = new Map<string, CurrentLog>()
   /** By topic, so that a config change does not have to search thousands of other logs. */
   readonly #byTopic = new Map<string, Set<PartitionLog>>()
   readonly #counts = new Map<LogDir, number>()
 
   constructor(metrics: Metrics) {
-    this.#metrics = metrics
+    metrics.source(() => this.#samples(metrics.hasPartitionSeries))
   }
 
   /** `name` is `topic-partition`. */
@@ -82,14 +81,28 @@ export class CurrentLogs {
     const siblings = this.#byTopic.get(log.topic)
     if (siblings === undefined) this.#byTopic.set(log.topic, new Set([log]))
     else siblings.add(log)
-    const tags = { topic: log.topic, partition: String(log.partition) }
-    const gauge = (name: string, read: () => number): void => {
-      this.#metrics.gauge({ group: 'kafka.log', type: 'Log', name, tags }, read)
+  }
+
+  *#samples(perPartition: boolean): Generator<MetricSample> {
+    // Copies, because a log that is reopened during the collection must not appear twice.
+    for (const [topic, siblings] of Array.from(this.#byTopic)) {
+      const logs = Array.from(siblings)
+      if (!perPartition) {
+        yield gauge(
+          'Size',
+          { topic },
+          logs.reduce((sum, log) => sum + log.sizeInBytes, 0),
+        )
+        continue
+      }
+      for (const { partition, sizeInBytes, logStartOffset, endOffset, segmentCount } of logs) {
+        const tags = { topic, partition: String(partition) }
+        yield gauge('Size', tags, sizeInBytes)
+        yield gauge('LogStartOffset', tags, logStartOffset)
+        yield gauge('LogEndOffset', tags, endOffset)
+        yield gauge('NumLogSegments', tags, segmentCount)
+      }
     }
-    gauge('Size', () => log.sizeInBytes)
-    gauge('LogStartOffset', () => log.logStartOffset)
-    gauge('LogEndOffset', () => log.endOffset)
-    gauge('NumLogSegments', () => log.segmentCount)
   }
 
   /** Replaces a partition's log by one that was opened again in the same directory. */
@@ -118,7 +131,10 @@ export class CurrentLogs {
     const siblings = this.#byTopic.get(topic)
     siblings?.delete(current.log)
     if (siblings?.size === 0) this.#byTopic.delete(topic)
-    this.#metrics.remove({ topic, partition: String(partition) })
     return current
   }
+}
+
+function gauge(name: string, tags: Readonly<Record<string, string>>, value: number): MetricSample {
+  return { id: { group: 'kafka.log', type: 'Log', name, tags }, kind: 'gauge', value }
 }

@@ -82,6 +82,25 @@ export class FileReads {
     return emptyReadResult(offset, ErrorCode.NONE)
   }
 
+  /** See `PartitionLog.batchTimestampAt`. Reporting damage is left to reads, which verify checksums. */
+  async batchTimestampAt(offset: number): Promise<number | null> {
+    const log = this.#log
+    while (log.lease.holder === 'compaction') await log.lease.whenReleased()
+    const { generation } = log.lease
+    const isCurrent = (segment: Segment): boolean =>
+      log.readable && log.lease.isValid(generation) && log.segments.has(segment)
+    try {
+      for (const segment of log.segments.all.slice(log.segments.indexFor(offset))) {
+        if (!isCurrent(segment)) return null
+        const timestamp = segment.writtenSize === 0 ? null : await log.reader.batchTimestamp(segment, offset)
+        if (timestamp !== null) return isCurrent(segment) ? timestamp : null
+      }
+    } catch (error) {
+      if (!(error instanceof DiskError || error instanceof DamagedBatchError)) throw error
+    }
+    return null
+  }
+
   #validate(batches: FoundBatches, segment: Segment, offset: number, areFilesStable: boolean): ReadResult {
     const { bytes, baseOffset, nextOffset, reachedMaxBytes, lease } = batches
     if (bytes.length === 0) return emptyReadResult(offset, ErrorCode.NONE)

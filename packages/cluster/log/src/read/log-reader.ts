@@ -29,6 +29,8 @@ import type { TimeIndex } from '../segment/time-index.ts'
 import { ReadLease } from './read-buffers.ts'
 
 const EMPTY: Buffer = Buffer.alloc(0)
+/** Covers the default distance between two index entries. */
+const HEADER_WINDOW_BYTES = 8192
 
 export interface FoundBatches {
   /** Complete batches. Empty if there is none within the limits. */
@@ -297,6 +299,24 @@ export class LogReader {
       segment.firstTimestamp = isHeaderComplete(header, 0, read) ? maxTimestampOf(header, 0) : -1
     }
     return segment.firstTimestamp
+  }
+
+  /** MaxTimestamp of the first batch that ends at or after `offset`, from its unverified header. null if none does. */
+  async batchTimestamp(segment: Segment, offset: number): Promise<number | null> {
+    const file = await this.fileOf(segment)
+    const window = Buffer.allocUnsafe(HEADER_WINDOW_BYTES)
+    let position = await this.#scanStartPosition(segment, file, offset)
+    while (position < segment.writtenSize) {
+      const length = Math.min(await file.read(window, position), segment.writtenSize - position)
+      let at = 0
+      while (isHeaderComplete(window, at, length) && isSizePlausible(window, at, segment.writtenSize - position - at)) {
+        if (lastOffsetOf(window, at) >= offset) return maxTimestampOf(window, at)
+        at += batchSizeInBytes(window, at)
+      }
+      if (at === 0) throw new DamagedBatchError(`${segment.baseOffset}.log: invalid batch at position ${position}`)
+      position += at
+    }
+    return null
   }
 
   /** The position and the first offset of the batch that contains `offset`, or the end of the written data. */

@@ -1,4 +1,5 @@
 import { BufferPool, LoopBudget, sleep } from '@ottla/base'
+import { BatchBuilder } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { batch, CLIENT, config, makeWorld, openLog } from '../testkit.test-support.ts'
 
@@ -32,4 +33,21 @@ it('lets only one search by time hold a large batch while it waits for the event
   expect(refilled).toHaveBeenCalledTimes(1)
   isSpent.mockReturnValue(false)
   for (const found of await world.clock.drive(searches)) expect(found).toMatchObject({ offset: 0 })
+})
+
+it('finds the timestamp of a batch in a file without reading the batch', async () => {
+  const world = makeWorld()
+  const first = await openLog(world)
+  const sizes = [10, 200_000, 10, 10, 200_000, 200_000, 10]
+  for (const [offset, size] of sizes.entries()) {
+    const builder = new BatchBuilder()
+    builder.append(1000 + offset, null, Buffer.alloc(size))
+    first.append(builder.build(), CLIENT)
+  }
+  await world.clock.drive(first.close())
+  const log = await openLog(world)
+  using take = vi.spyOn(BufferPool.prototype, 'take')
+  for (const offset of sizes.keys()) expect(await world.clock.drive(log.batchTimestampAt(offset))).toBe(1000 + offset)
+  expect(await world.clock.drive(log.batchTimestampAt(sizes.length))).toBeNull()
+  expect(take).not.toHaveBeenCalled()
 })

@@ -1,4 +1,5 @@
 /** Producers that are faster than the disk. */
+import { isDeepStrictEqual } from 'node:util'
 import { PeerConnection } from '@ottla/net'
 import {
   BatchBuilder,
@@ -56,7 +57,8 @@ async function start(ids = [1]) {
     metric: (name: string, id = 1) => cluster.metrics(id).sample({ group: 'ottla', type: 'Disk', name })!.value,
     endOffset(id = 1): number {
       const tags = { topic: 'orders', partition: '0' }
-      return cluster.metrics(id).sample({ group: 'kafka.log', type: 'Log', name: 'LogEndOffset', tags })!.value
+      const ends = [...cluster.metrics(id).samples()].filter((sample) => sample.id.name === 'LogEndOffset')
+      return ends.find((sample) => isDeepStrictEqual(sample.id.tags, tags))!.value
     },
     hang: (id = 1) => cluster.disk(id).faults.hang(/orders-\d+\/\d+\.log$/),
     /** Pipelines the requests on a new connection. Each result is a base offset, or null if the connection closed. */

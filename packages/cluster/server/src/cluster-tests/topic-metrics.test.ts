@@ -1,14 +1,16 @@
 /** The series that clients can cause must be bounded, and must end with their topic. */
-import { expect, it } from 'vitest'
+import { PartitionLog } from '@ottla/log'
+import { expect, it, vi } from 'vitest'
 import { prometheusText } from '../observability/prometheus.ts'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
 const ROLES = new Map<number, Roles>([1, 2].map((id) => [id, id === 1 ? 'broker,controller' : 'broker']))
 
-async function setUp(partitions = 1, replicas = [1]) {
+async function setUp(partitions = 1, replicas = [1], settings: Record<string, string> = {}) {
   const cluster = await SimCluster.format(1, ROLES, {
     'offsets.topic.num.partitions': '2',
     'share.coordinator.state.topic.replication.factor': '2',
+    ...settings,
   })
   await cluster.startAll()
   const { clock } = cluster
@@ -26,8 +28,8 @@ async function setUp(partitions = 1, replicas = [1]) {
     return scrape()
   }
   await commit('billing')
-  expect(await refresh()).toContain('kafka_consumergroup_lag{consumergroup="billing",topic="orders",partition="0"} 1')
-  return { clock, kafka, admin, commit, scrape, refresh }
+  expect(await refresh()).toContain('kafka_consumergroup_lag_sum{consumergroup="billing",topic="orders"} 1')
+  return { cluster, clock, kafka, admin, commit, scrape, refresh }
 }
 
 it('a deleted topic leaves no series, even before the lag is refreshed', async () => {
@@ -112,4 +114,31 @@ it('counts the error codes inside a response', async () => {
   const metrics = scrape(1) + scrape(2)
   expect(metrics).toContain('_errors_total{request="CreateTopics",error="TOPIC_ALREADY_EXISTS"}')
   expect(metrics).toContain('_errors_total{request="Produce",error="NONE"} 1')
+})
+
+it('without per-partition series, lag and size are still reported per topic', async () => {
+  const { scrape } = await setUp(3, [1, 2], { 'ottla.metrics.per.partition': 'false' })
+  expect(scrape().match(/^kafka_.*partition=".*/gm)).toBeNull()
+  expect(scrape()).toMatch(/^ottla_consumergroup_lag_seconds\{consumergroup="billing",topic="orders"\} [\d.]+$/m)
+  expect(scrape()).toMatch(/^kafka_log_log_size\{topic="orders"\} [1-9]/m)
+})
+
+it('the timestamp of an unchanged offset is not read again, but its age grows', async () => {
+  const { commit, refresh } = await setUp()
+  using read = vi.spyOn(PartitionLog.prototype, 'batchTimestampAt')
+  const age = async () => Number(/lag_seconds\{consumergroup="audit".* (.*)/.exec(await refresh())![1])
+  await commit('audit')
+  expect(await age()).toBeLessThan(await age())
+  expect(read).not.toHaveBeenCalled()
+})
+
+it('an unreachable coordinator hides only the lag of its own groups', async () => {
+  const settings = { 'offsets.topic.replication.factor': '1', 'broker.session.timeout.ms': '600000' }
+  const { cluster, commit, refresh } = await setUp(1, [1], settings)
+  for (const groupId of ['a', 'b']) await commit(groupId)
+  const series = async () => (await refresh()).match(/^kafka_consumergroup_lag\{consumergroup="[ab]"/gm)
+  expect(await series()).toHaveLength(2)
+  cluster.pause(2)
+  await cluster.clock.runFor(60_000)
+  expect(await series()).toHaveLength(1)
 })

@@ -42,6 +42,8 @@ export interface NodeSettings {
   readonly safeShutdownTimeoutMs: number
   /** `ottla.max.broker.partitions`: the number of replicas above which a broker gets no new partitions. */
   readonly maxBrokerPartitions: number
+  /** `ottla.metrics.per.partition`: export the series that exist for every partition. */
+  readonly hasPartitionSeries: boolean
   /** `ottla.scrub.bytes.per.second`: how fast the logs are read in the background to find damage. 0 means never. */
   readonly scrubBytesPerSecond: number
   /** `ottla.console.search.bytes.per.second`: the combined read rate of console searches, or `Infinity`. */
@@ -60,6 +62,7 @@ const SLOW_DISK_KEY = 'ottla.disk.slow.ms'
 const SAFE_SHUTDOWN_KEY = 'ottla.safe.shutdown.timeout.ms'
 export const MIRROR_TRUSTED_FILES_KEY = 'ottla.mirror.trusted.files'
 const AUDIT_INTERVAL_KEY = 'ottla.audit.interval.ms'
+const PARTITION_SERIES_KEY = 'ottla.metrics.per.partition'
 const SCRUB_LIMIT_KEY = 'ottla.scrub.bytes.per.second'
 export const DEFAULT_MAX_BROKER_PARTITIONS = 30_000
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
@@ -69,6 +72,7 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   'ottla.http.address',
   'ottla.http.allow.plaintext.passwords',
   ...METRICS_PORT_KEYS,
+  PARTITION_SERIES_KEY,
   'ottla.audit.first.access',
   'ottla.audit.topic',
   AUDIT_INTERVAL_KEY,
@@ -121,6 +125,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     slowDiskMs: slowDiskThresholdOf(config),
     safeShutdownTimeoutMs: safeShutdownTimeoutOf(config),
     maxBrokerPartitions: maxBrokerPartitionsOf(config),
+    hasPartitionSeries: readFlag(config, PARTITION_SERIES_KEY, true),
     scrubBytesPerSecond: scrubLimitOf(config),
   }
 }

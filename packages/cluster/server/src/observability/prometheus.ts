@@ -11,7 +11,7 @@
  *
  * Names of labels do not change. There is no `_sum`.
  */
-import type { MetricRegistry, MetricSample } from '@ottla/base'
+import { type MetricRegistry, type MetricSample, runToEnd, type Steps } from '@ottla/base'
 import { METRIC_HELP } from './metric-help.ts'
 
 export const PROMETHEUS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
@@ -31,46 +31,70 @@ export interface MetricFamily {
 
 type Labels = Readonly<Record<string, string>>
 
+type AddPoint = (name: string, type: MetricFamily['type'], labels: Labels, value: number) => void
+
+/** Few, because some gauges visit every partition. */
+const SAMPLES_PER_STEP = 8
+/** Text leaves the JavaScript heap in pieces of this length, before the garbage collector has to copy it. */
+const CHUNK_LENGTH = 32 * 1024
+
 /** The current values by their names in Prometheus. */
-export function metricFamilies(metrics: MetricRegistry): Map<string, MetricFamily> {
+export function* collectFamilies(metrics: MetricRegistry): Steps<Map<string, MetricFamily>> {
   const families = new Map<string, MetricFamily>()
-  const add = (name: string, type: MetricFamily['type'], labels: Labels, value: number): void => {
+  yield* collect(metrics, (name, type, labels, value) => {
     let family = families.get(name)
     if (family === undefined) families.set(name, (family = { type, points: [] }))
     family.points.push({ labels, value })
-  }
-  // Thousands of partitions share a few names.
-  const names = new Map<string, string>()
-  for (const sample of metrics.samples()) {
-    const key = `${sample.kind}:${sample.id.group}:${sample.id.type}:${sample.id.name}`
-    let name = names.get(key)
-    if (name === undefined) names.set(key, (name = metricName(sample)))
-    addSample(name, sample, add)
-  }
+  })
   return families
 }
 
-export function prometheusText(metrics: MetricRegistry): string {
-  let text = ''
-  // The series of a partition share their labels.
-  const labelTexts = new Map<Labels, string>()
-  for (const [name, { type, points }] of metricFamilies(metrics)) {
-    if (Object.hasOwn(METRIC_HELP, name)) text += `# HELP ${name} ${METRIC_HELP[name]}\n`
-    text += `# TYPE ${name} ${type}\n`
-    for (const { labels, value } of points) {
-      let formatted = labelTexts.get(labels)
-      if (formatted === undefined) labelTexts.set(labels, (formatted = labelText(labels)))
-      text += `${name}${formatted} ${formatValue(value)}\n`
+/** Returns the text in chunks. */
+export function* renderPrometheus(metrics: MetricRegistry): Steps<Buffer[]> {
+  const families = new Map<string, { readonly chunks: Buffer[]; text: string }>()
+  // The series of a partition are consecutive, and share their labels.
+  let last: { readonly labels: Labels; readonly text: string } | undefined
+  yield* collect(metrics, (name, type, labels, value) => {
+    let family = families.get(name)
+    if (family === undefined) {
+      const help = Object.hasOwn(METRIC_HELP, name) ? `# HELP ${name} ${METRIC_HELP[name]}\n` : ''
+      families.set(name, (family = { chunks: [], text: `${help}# TYPE ${name} ${type}\n` }))
     }
-  }
-  return text
+    if (last?.labels !== labels) last = { labels, text: labelText(labels) }
+    family.text += `${name}${last.text} ${formatValue(value)}\n`
+    if (family.text.length < CHUNK_LENGTH) return
+    family.chunks.push(Buffer.from(family.text))
+    family.text = ''
+  })
+  return [...families.values()].flatMap(({ chunks, text }) => [...chunks, Buffer.from(text)])
 }
 
-function addSample(
-  name: string,
-  { id, kind, value, summary }: MetricSample,
-  add: (name: string, type: MetricFamily['type'], labels: Labels, value: number) => void,
-): void {
+/** `collectFamilies` in one step, for small registries. */
+export function metricFamilies(metrics: MetricRegistry): Map<string, MetricFamily> {
+  return runToEnd(collectFamilies(metrics))
+}
+
+/** `renderPrometheus` in one step, for small registries. */
+export function prometheusText(metrics: MetricRegistry): string {
+  return Buffer.concat(runToEnd(renderPrometheus(metrics))).toString()
+}
+
+function* collect(metrics: MetricRegistry, add: AddPoint): Steps<void> {
+  // Thousands of partitions share a few names.
+  const names = new Map<string, MetricSample & { readonly name: string }>()
+  let count = 0
+  for (const sample of metrics.samples()) {
+    const { id, kind } = sample
+    let known = names.get(id.name)
+    if (known?.kind !== kind || known.id.type !== id.type || known.id.group !== id.group) {
+      names.set(id.name, (known = { ...sample, name: metricName(sample) }))
+    }
+    addSample(known.name, sample, add)
+    if (++count % SAMPLES_PER_STEP === 0) yield
+  }
+}
+
+function addSample(name: string, { id, kind, value, summary }: MetricSample, add: AddPoint): void {
   const tags = id.tags ?? {}
   if (kind !== 'histogram') {
     add(name, kind === 'meter' ? 'counter' : 'gauge', tags, value)
@@ -99,12 +123,16 @@ function quantileText(quantile: number): string {
 }
 
 function labelText(tags: Labels): string {
-  const entries = Object.entries(tags)
-  if (entries.length === 0) return ''
-  return `{${entries.map(([name, value]) => `${name.replace(/[^A-Za-z0-9_]/g, '_')}="${escapeLabel(value)}"`).join(',')}}`
+  const parts: string[] = []
+  for (const name of Object.keys(tags)) {
+    parts.push(parts.length === 0 ? '{' : '",', name.replace(/\W/g, '_'), '="', escapeLabel(tags[name]!))
+  }
+  if (parts.length > 0) parts.push('"}')
+  return parts.join('')
 }
 
 function escapeLabel(value: string): string {
+  if (!/[\\"\n]/.test(value)) return value
   return value.replace(/\\/g, '\\\\').replace(/"/g, '\\"').replace(/\n/g, '\\n')
 }
 
