@@ -1,7 +1,6 @@
 /** Starts and stops the mirrors of one broker according to the cluster metadata. */
-import { groupBy, type MetricSample } from '@ottla/base'
+import { groupBy, type MetricSample, type ScheduledTask, Scheduler } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
-import { Loop } from './loop.ts'
 import { RunningLink } from './running-link.ts'
 import { StatusTopic } from './status-topic.ts'
 import { configsOf, type MirrorWorld } from './world.ts'
@@ -13,7 +12,7 @@ export class BrokerMirrors {
   readonly #world: MirrorWorld
   readonly #status: StatusTopic
   readonly #running = new Map<string, RunningLink>()
-  readonly #statusLoop: Loop
+  readonly #statusLoop: ScheduledTask
   /** Replication waits for the status reports, because they identify permanently failed partitions. */
   #hasReports = false
   #failures = 0
@@ -22,7 +21,9 @@ export class BrokerMirrors {
   constructor(world: MirrorWorld) {
     this.#world = world
     this.#status = new StatusTopic(world)
-    this.#statusLoop = new Loop(world.broker.clock, () => this.#pollStatus())
+    const scheduler = new Scheduler({ clock: world.broker.clock, logger: world.logger })
+    const intervalMs = (): number => (this.#failures > 0 ? RETRY_BACKOFF_MS : STATUS_POLL_INTERVAL_MS)
+    this.#statusLoop = scheduler.every('mirror status', intervalMs, () => this.#pollStatus(), { initialDelayMs: 0 })
     world.broker.metrics.source(() => this.#samples())
   }
 
@@ -46,23 +47,21 @@ export class BrokerMirrors {
   /** After this call, nothing is appended. */
   close(): void {
     this.#isClosed = true
-    this.#statusLoop.close()
+    this.#statusLoop.cancel()
     for (const running of this.#running.values()) running.close()
     this.#running.clear()
   }
 
-  async #pollStatus(): Promise<number> {
+  async #pollStatus(): Promise<void> {
     try {
       if (configsOf(this.#world).links.size > 0 || !this.#hasReports) await this.#status.catchUp()
       this.#hasReports = true
       this.#failures = 0
       this.update()
       if (this.#status.isLeader) await this.#deleteOldReports()
-      return STATUS_POLL_INTERVAL_MS
     } catch (error) {
       const level = ++this.#failures % 20 === 0 && !this.#isClosed ? 'warn' : 'debug'
       this.#world.logger.log(level, 'failed to read the mirror status topic; retrying', { error })
-      return RETRY_BACKOFF_MS
     }
   }
 

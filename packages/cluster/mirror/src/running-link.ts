@@ -1,11 +1,11 @@
 /** One broker's part of a mirror: copying its partitions, reporting their status and, on one broker, metadata sync. */
+import { type ScheduledTask, Scheduler } from '@ottla/base'
 import type { Partition } from '@ottla/broker'
 import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName } from '@ottla/platform'
 import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
 import { Fetchers } from './copy/fetchers.ts'
 import { MirroredPartition } from './copy/mirrored-partition.ts'
 import { LedgerChecks, switchRecordOf } from './copy/switch-record.ts'
-import { Loop } from './loop.ts'
 import { Source } from './source.ts'
 import type { StatusTopic } from './status-topic.ts'
 import { LinkSync } from './sync/link-sync.ts'
@@ -22,7 +22,7 @@ export class RunningLink {
   readonly #status: StatusTopic
   readonly #source: Source
   readonly #fetchers: Fetchers
-  readonly #reporting: Loop
+  readonly #reporting: ScheduledTask
   readonly #finalReports = new Map<string, PartitionReport>()
   readonly #ledgerChecks: LedgerChecks
   #link: MirrorLink
@@ -39,8 +39,13 @@ export class RunningLink {
     this.#link = link
     this.#ledgerChecks = new LedgerChecks(world)
     this.#source = new Source(world, link)
-    this.#fetchers = new Fetchers(clock, this.#source)
-    this.#reporting = new Loop(clock, () => this.#report())
+    this.#fetchers = new Fetchers(clock, world.logger, this.#source)
+    this.#reporting = new Scheduler({ clock, logger: world.logger }).every(
+      'mirror report',
+      () => this.#pollIntervalMs(),
+      () => this.#report(),
+      { initialDelayMs: 0 },
+    )
   }
 
   /** False if the link's connection settings changed, or the mirror was recreated under the same name. */
@@ -81,7 +86,7 @@ export class RunningLink {
     for (const mirrored of this.#partitions.values()) mirrored.order = 'paused'
     this.#partitions.clear()
     this.#fetchers.close()
-    this.#reporting.close()
+    this.#reporting.cancel()
     this.#sync?.close()
     this.#source.close()
   }
@@ -125,7 +130,7 @@ export class RunningLink {
     }
   }
 
-  async #report(): Promise<number> {
+  async #report(): Promise<void> {
     const { broker, logger } = this.#world
     this.#updateSwitchRecords()
     for (const mirrored of this.#partitions.values()) mirrored.advance()
@@ -145,7 +150,10 @@ export class RunningLink {
         logger.log('debug', "failed to write a mirror's status; retrying", { mirror: this.name, error })
       }
     }
-    if (partitions.length === 0) return REPORT_INTERVAL_MS
+  }
+
+  #pollIntervalMs(): number {
+    if (this.#partitions.size === 0) return REPORT_INTERVAL_MS
     return this.#link.order === 'stopping' ? SWITCH_POLL_INTERVAL_MS : POLL_INTERVAL_MS
   }
 

@@ -2,7 +2,7 @@
  * A broker's tiered storage, like Kafka's RemoteLogManager. Its tasks run every `remote.log.manager.task.interval.ms`.
  */
 
-import type { Logger, ObjectStore, Timer, Uuid } from '@ottla/base'
+import { type Logger, type ObjectStore, Scheduler, type Timer, type Uuid } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC } from '@ottla/base/system-topics'
 import type { BrokerPeers, Partition } from '@ottla/broker'
 import { dynamicNumber, type TieringBroker, type TieringContext, type TieringSettings } from './context.ts'
@@ -50,7 +50,7 @@ export class Tiering {
   >
   /** The replicas of this broker that are tiered, or have been. */
   #partitions: Partition[] = []
-  #timer: Timer
+  readonly #task: Timer
 
   constructor({ broker, logger, settings, store, peers, removedTopicIds }: TieringOptions) {
     this.#context = {
@@ -83,7 +83,10 @@ export class Tiering {
         dynamicNumber(broker, 'remote.log.manager.expiration.thread.pool.size'),
       ),
     }
-    this.#timer = this.#schedule()
+    const intervalMs = broker.config.number('remote.log.manager.task.interval.ms')
+    this.#task = new Scheduler({ clock: broker.clock, logger }).every('tiered storage', intervalMs, () =>
+      this.#runTasks(),
+    )
   }
 
   /** Call it when the partitions of the broker have applied a metadata image. */
@@ -125,18 +128,10 @@ export class Tiering {
   }
 
   close(): void {
-    this.#timer.cancel()
+    this.#task.cancel()
     for (const jobs of Object.values(this.#jobs)) jobs.close()
     this.#context.topic.close()
     this.#context.store.close()
-  }
-
-  #schedule(): Timer {
-    const { clock, config } = this.#context.broker
-    return clock.schedule(config.number('remote.log.manager.task.interval.ms'), () => {
-      this.#timer = this.#schedule()
-      this.#runTasks()
-    })
   }
 
   #runTasks(): void {

@@ -9,7 +9,9 @@ import {
   type Logger,
   LogSummarizer,
   type Metrics,
+  Scheduler,
   type Timer,
+  TimeSlicer,
   type Uuid,
 } from '@ottla/base'
 import type { LogManager, PartitionLog } from '@ottla/log'
@@ -52,7 +54,7 @@ export class ReplicaManager {
   readonly #metrics: ReplicaMetrics
   readonly #summarizer: LogSummarizer
   readonly #byTopicId = new Map<Uuid, Map<number, Partition>>()
-  /** The periodic check for lagging followers. null while this broker leads no replicated partition. */
+  /** The periodic check for lagging followers. null until this broker leads a replicated partition. */
   #lagCheck: Timer | null = null
   #closing: Promise<unknown> | null = null
 
@@ -205,7 +207,7 @@ export class ReplicaManager {
     this.#metrics.recordIsrChange(partition.registration, local.registration)
     partition.becomeLeader(local.registration)
     if (partition.isLeader && isNewEpoch) listener.elected(partition)
-    if (local.registration.replicas.length > 1) this.#lagCheck ??= this.#scheduleLagCheck()
+    if (local.registration.replicas.length > 1 && this.#closing === null) this.#lagCheck ??= this.#scheduleLagCheck()
   }
 
   /**
@@ -237,13 +239,11 @@ export class ReplicaManager {
   /** Runs twice in every `replica.lag.time.max.ms`, as in Kafka. */
   #scheduleLagCheck(): Timer {
     const { clock, rules } = this.#options
-    return clock.schedule(rules.lagTimeMaxMs / 2, () => {
-      const replicated = [...this.all()].filter(
-        ({ isLeader, registration }) => isLeader && registration.replicas.length > 1,
-      )
-      for (const partition of replicated) this.#checkLag(partition)
-      this.#lagCheck = replicated.length > 0 ? this.#scheduleLagCheck() : null
-    })
+    return new Scheduler(this.#options).every('follower lag check', rules.lagTimeMaxMs / 2, () =>
+      TimeSlicer.of(clock).forEach(this.all(), (partition) => {
+        if (partition.isLeader && partition.registration.replicas.length > 1) this.#checkLag(partition)
+      }),
+    )
   }
 
   /** The controller logs the ISR change, but only the leader knows its cause. */

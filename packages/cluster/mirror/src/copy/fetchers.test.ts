@@ -1,4 +1,4 @@
-import { ZERO_UUID } from '@ottla/base'
+import { silentLogger, ZERO_UUID } from '@ottla/base'
 import { makeDisk, TOPIC } from '@ottla/broker/test-support'
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
@@ -20,7 +20,7 @@ it('copies nothing from a different cluster at the address of the source', async
     { broker: { clock }, connect: async () => kafka },
     { id: '1', order: 'mirroring', from: cluster.bootstrapServers, topics: TOPIC, schemas: false, acls: false },
   )
-  const fetchers = new Fetchers(clock, source)
+  const fetchers = new Fetchers(clock, silentLogger, source)
   onTestFinished(() => fetchers.close())
 
   // Sources older than Kafka 2.8 have no topic IDs, so only the cluster ID reveals the change.

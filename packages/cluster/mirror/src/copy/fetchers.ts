@@ -2,7 +2,16 @@
  * Fetches the partitions of one mirror that this broker leads, with one request at a time for each source broker.
  * It fetches as a consumer with `read_uncommitted`, so it gets committed batches only, with their transaction markers.
  */
-import { type Clock, groupBy, sleep, TokenBucket, ZERO_UUID } from '@ottla/base'
+import {
+  type Clock,
+  groupBy,
+  type Logger,
+  type ScheduledTask,
+  Scheduler,
+  sleep,
+  TokenBucket,
+  ZERO_UUID,
+} from '@ottla/base'
 import type { Kafka, PartitionInfo } from '@ottla/client'
 import { broker, brokerError, type Engine } from '@ottla/client/internal'
 import {
@@ -15,7 +24,6 @@ import {
   type FetchResponse,
   toSingleBuffer,
 } from '@ottla/protocol'
-import { Loop } from '../loop.ts'
 import type { Source } from '../source.ts'
 import type { MirroredPartition } from './mirrored-partition.ts'
 import { PartitionCopy } from './partition-copy.ts'
@@ -44,17 +52,19 @@ export class Fetchers {
   readonly #copies = new Map<MirroredPartition, PartitionCopy>()
   /** The source brokers that have a running fetch loop. */
   readonly #activeSourceBrokers = new Set<number>()
-  readonly #dispatch: Loop
+  readonly #dispatch: ScheduledTask
   #refreshAfterMs = 0
   readonly #bandwidth = new TokenBucket({ perSecond: Infinity, burst: 0 })
   /** When the source's own quota allows the next fetch. */
   #throttledUntilMs = 0
   #rotation = 0
 
-  constructor(clock: Clock, source: Source) {
+  constructor(clock: Clock, logger: Logger, source: Source) {
     this.#clock = clock
     this.#source = source
-    this.#dispatch = new Loop(clock, () => this.#startLoops())
+    this.#dispatch = new Scheduler({ clock, logger }).every('mirror fetchers', DISPATCH_INTERVAL_MS, () =>
+      this.#startLoops(),
+    )
   }
 
   /** Replaces the set of partitions to fetch. */
@@ -72,16 +82,16 @@ export class Fetchers {
   /** Drops the responses that are still in flight. */
   close(): void {
     this.#copies.clear()
-    this.#dispatch.close()
+    this.#dispatch.cancel()
   }
 
   #ready(): PartitionCopy[] {
     return [...this.#copies.values()].filter(({ isReady }) => isReady)
   }
 
-  async #startLoops(): Promise<number> {
+  async #startLoops(): Promise<void> {
     const ready = this.#ready()
-    if (ready.length === 0) return DISPATCH_INTERVAL_MS
+    if (ready.length === 0) return
     try {
       const source = await this.#source.client()
       await this.#refreshMetadata(source.engine, ready)
@@ -95,7 +105,6 @@ export class Fetchers {
         if (!copy.isFetching) copy.failed(error as Error)
       }
     }
-    return DISPATCH_INTERVAL_MS
   }
 
   /** Refreshes the source's metadata if a partition has an error or the client is new. */

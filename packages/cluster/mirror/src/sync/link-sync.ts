@@ -2,10 +2,10 @@
  * Periodically syncs a mirror's topics, groups and ACLs, and drives its switchover. An instance serves one desired
  * state. A change of that state aborts the current pass, so no group is overwritten after a failover.
  */
+import { type ScheduledTask, Scheduler } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { type LinkReport, linkReportKey } from '@ottla/platform'
 import { MIRROR_LINK_PREFIX, type MirrorLink } from '@ottla/protocol'
-import { Loop } from '../loop.ts'
 import type { Source } from '../source.ts'
 import type { StatusTopic } from '../status-topic.ts'
 import { configsOf, type MirrorWorld } from '../world.ts'
@@ -31,7 +31,7 @@ export class LinkSync {
   readonly #name: string
   readonly #initialLink: MirrorLink
   readonly #abort = new AbortController()
-  readonly #loop: Loop
+  readonly #loop: ScheduledTask
   readonly #groups: GroupSync
   readonly #groupConfigs = new GroupConfigSync()
   readonly #promotion = new Promotion()
@@ -45,12 +45,18 @@ export class LinkSync {
     this.#name = name
     this.#initialLink = link
     this.#groups = new GroupSync(status)
-    this.#loop = new Loop(world.broker.clock, () => this.#step())
+    const scheduler = new Scheduler({ clock: world.broker.clock, logger: world.logger })
+    let pauseMs = 0
+    this.#loop = scheduler.every(
+      'mirror synchronization',
+      () => pauseMs,
+      async () => (pauseMs = await this.#step()),
+    )
   }
 
   close(): void {
     this.#abort.abort()
-    this.#loop.close()
+    this.#loop.cancel()
   }
 
   async #step(): Promise<number> {

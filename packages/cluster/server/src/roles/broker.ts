@@ -1,5 +1,6 @@
 /** The broker role of a node: its partitions, its coordinators and its membership in the cluster. */
 
+import { Scheduler } from '@ottla/base'
 import {
   Broker,
   BrokerLifecycle,
@@ -231,10 +232,9 @@ async function compareDirectories(
   logs: LogManager,
   { loader }: NodeMetadata,
 ): Promise<void> {
-  const { disk, clock } = options.world
-  const generations = await DirectoryGenerations.load(disk, storage)
+  const generations = await DirectoryGenerations.load(options.world.disk, storage)
   await reportRestoredDirs(logs, loader.image, generations.restoredDirs)
-  const stop = generations.start(clock, () => loader.image.provenance.lastContainedOffset + 1)
+  const stop = generations.start(new Scheduler(options.world), () => loader.image.provenance.lastContainedOffset + 1)
   closers.add('directory generations', stop)
 }
 

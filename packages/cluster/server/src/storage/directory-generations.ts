@@ -2,7 +2,7 @@
  * A version vector over a node's directories. Each one periodically stores its own next generation together with the
  * last durable generations of the others. A directory that is behind what another knows of it was restored from a copy.
  */
-import { type Clock, type Disk, DiskError, Pump, readWhole, replaceWhole, type Timer } from '@ottla/base'
+import { type Disk, DiskError, readWhole, replaceWhole, type Scheduler } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
 import { decodeVersionedFile, encodeVersionedFile, type LogDir } from '@ottla/log'
 import type { Storage } from './storage.ts'
@@ -58,18 +58,15 @@ export class DirectoryGenerations {
   }
 
   /** Overwrites the evidence, so report `restoredDirs` first. Returns a function that writes once more and stops. */
-  start(clock: Clock, metadataOffset: () => number): () => Promise<void> {
-    const writers = this.#dirs.map((dir) => new Pump(() => this.#advance(dir, metadataOffset()).then(() => false)))
-    let timer: Timer | undefined
-    const tick = (): void => {
-      for (const writer of writers) writer.pump()
-      timer = clock.schedule(INTERVAL_MS, tick)
+  start(scheduler: Scheduler, metadataOffset: () => number): () => Promise<void> {
+    const advance = (dir: LogDir): Promise<void> => this.#advance(dir, metadataOffset())
+    for (const dir of this.#dirs) {
+      scheduler.every('directory generations', INTERVAL_MS, () => advance(dir), { initialDelayMs: 0 })
     }
-    if (writers.length > 0) tick()
     return async () => {
-      timer?.cancel()
-      for (const writer of writers) writer.pump()
-      for (const writer of writers) await writer.whenIdle()
+      scheduler.stop()
+      await scheduler.whenIdle()
+      await Promise.all(this.#dirs.map(advance))
     }
   }
 

@@ -1,5 +1,5 @@
 /** A cluster's only controller copies its metadata to its other log directories, to survive the loss of its disk. */
-import { type Clock, type Disk, Pump, readWhole, replaceWhole, type Timer } from '@ottla/base'
+import { type Clock, type Disk, type Logger, readWhole, replaceWhole, Scheduler } from '@ottla/base'
 import { decodeVersionedFile, encodeVersionedFile, type LogDir } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
 import { decodeMetadataRecord, encodeMetadataRecord } from '@ottla/protocol'
@@ -30,29 +30,24 @@ export async function readMetadataCopy(disk: Disk, dirs: readonly string[]): Pro
 
 /** Keeps the copy in `dir` current. Returns a function that updates it once more and stops. */
 export function startMetadataCopy(
-  { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
+  { disk, clock, logger }: { readonly disk: Disk; readonly clock: Clock; readonly logger: Logger },
   dir: LogDir,
   currentImage: () => MetadataImage,
 ): () => Promise<void> {
   let copied: MetadataImage | null = null
-  const writer = new Pump(async () => {
+  const update = async (): Promise<void> => {
     const image = currentImage()
-    if (!dir.online || (copied !== null && hasSameContent(copied, image))) return false
+    if (!dir.online || (copied !== null && hasSameContent(copied, image))) return
     // It contains credentials, and a log directory may be readable by others.
     const writing = replaceWhole(disk, `${dir.path}/${FILE_NAME}`, encodeCopy(image), 'replace-private')
     copied = await writing.then(() => image, ignoreDiskError)
-    return false
-  })
-  let timer: Timer
-  const tick = (): void => {
-    writer.pump()
-    timer = clock.schedule(INTERVAL_MS, tick)
   }
-  tick()
+  const scheduler = new Scheduler({ clock, logger })
+  scheduler.every('metadata copy', INTERVAL_MS, update, { initialDelayMs: 0 })
   return async () => {
-    timer.cancel()
-    writer.pump()
-    await writer.whenIdle()
+    scheduler.stop()
+    await scheduler.whenIdle()
+    await update()
   }
 }
 

@@ -1,7 +1,7 @@
 /** Warns the operator before certificates expire. */
 import type { X509Certificate } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
-import type { Clock, Logger, Metrics, Timer } from '@ottla/base'
+import { type Clock, type Logger, type Metrics, Scheduler } from '@ottla/base'
 import { certificateOf } from '@ottla/io-node/key-stores'
 import { certificatesIn, expiryMs } from './trust-anchors.ts'
 
@@ -40,17 +40,17 @@ export function watchExpiry(
       logger.log('warn', 'a certificate in use expires soon: replace it', fields)
     }
   }
-  let timer: Timer | null = null
   const check = (): void => {
     for (const listener of listeners) warn(listener)
-    timer = clock.schedule(CHECK_INTERVAL_MS, check)
   }
   for (const listener of listeners) {
     const id = { group: 'ottla', type: 'certificate', name: 'expiry_timestamp_seconds', tags: { listener } }
     metrics.gauge(id, () => (nextToExpire(listener)?.validToDate.getTime() ?? Number.NaN) / 1000)
   }
-  if (listeners.length > 0) check()
-  return () => timer?.cancel()
+  check()
+  const scheduler = new Scheduler({ clock, logger })
+  if (listeners.length > 0) scheduler.every('certificate expiry check', CHECK_INTERVAL_MS, check)
+  return () => scheduler.stop()
 }
 
 /** Considers only the listener's certificate chain, not the rest of the truststore. */
