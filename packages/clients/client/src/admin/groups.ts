@@ -1,4 +1,4 @@
-import { option } from '@ottla/base'
+import { LruCache, option } from '@ottla/base'
 import { DeleteGroupsRequestType, ErrorCode, LeaveGroupRequestType, ListGroupsRequestType } from '@ottla/protocol'
 import { checkOptions } from '../check-options.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
@@ -12,12 +12,25 @@ import {
   describeShareGroup,
   type GroupDescription,
 } from './group-description.ts'
-import { fetchGroupLag, type LagOptions, type PartitionLag } from './lag.ts'
+import {
+  fetchGroupLag,
+  fetchGroupPartitions,
+  fetchLags,
+  type GroupPartition,
+  type LagGroup,
+  type LagOptions,
+  type PartitionLag,
+  type TimestampCache,
+} from './lag.ts'
 import type { OffsetPosition, Offsets } from './offsets.ts'
 import { CALL_OPTIONS } from './option-names.ts'
 import { type AdminCallOptions, type OneOrMany, Outcomes, toArray } from './partial.ts'
 import { type PartitionSelection, partitionName, resolvePartitions } from './partitions.ts'
 import { deleteShareOffsets, fetchShareOffsets, setShareOffsets } from './share-groups.ts'
+
+const MAX_CACHED_TIMESTAMPS = 100_000
+/** By client, because each `kafka.admin()` is a new object. */
+const timestampCaches = new WeakMap<Engine, TimestampCache>()
 
 export interface ListedGroup {
   readonly groupId: string
@@ -114,6 +127,21 @@ export class Groups {
   async lag(groupId: string, options: LagOptions = {}): Promise<PartitionLag[]> {
     checkOptions('`groups.lag`', options, { ...CALL_OPTIONS, time: option.boolean, only: option.function })
     return await fetchGroupLag(this.#engine, this.#offsets, groupId, options)
+  }
+
+  /** @internal The first half of `lag`, for a monitor that has already described the group. */
+  async partitionsOf(group: LagGroup, options: AdminCallOptions): Promise<GroupPartition[]> {
+    return await fetchGroupPartitions(this.#engine, group, options)
+  }
+
+  /** @internal The second half, for many groups at once. It caches timestamps, so refresh the metadata first. */
+  async lagOf(
+    partitions: readonly GroupPartition[],
+    options: AdminCallOptions,
+  ): Promise<(PartitionLag | KafkaError)[]> {
+    const cache: TimestampCache = timestampCaches.get(this.#engine) ?? new LruCache({ maxSize: MAX_CACHED_TIMESTAMPS })
+    timestampCaches.set(this.#engine, cache)
+    return await fetchLags(this.#engine, this.#offsets, partitions, { ...options, time: true, cache })
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Computes consumer group lag, in records and in time. */
+import { type LruCache, ZERO_UUID } from '@ottla/base'
 import {
   type BatchLimits,
   batchBaseTimestamp,
@@ -16,7 +17,7 @@ import type { Engine } from '../engine/engine.ts'
 import { fetchBatches } from '../engine/fetch-batches.ts'
 import { KafkaError } from '../errors.ts'
 import { type CommittedOffset, fetchCommittedOffsets } from './committed.ts'
-import { describeGroup, type GroupMember } from './group-description.ts'
+import { describeGroup, type GroupDescription, type GroupMember } from './group-description.ts'
 import type { Offsets } from './offsets.ts'
 import { type AdminCallOptions, Outcomes, partial } from './partial.ts'
 import { partitionName } from './partitions.ts'
@@ -52,6 +53,12 @@ export interface LagOptions extends AdminCallOptions {
   readonly only?: (partition: TopicPartition) => boolean
 }
 
+/** What the lag of a group depends on, apart from its offsets. */
+export type LagGroup = Pick<GroupDescription, 'groupId' | 'members'> & { readonly type: string }
+
+/** Record timestamps by topic id, partition, leader epoch and offset. */
+export type TimestampCache = LruCache<string, number>
+
 /** Returns all partitions for which the group has an offset, and those that a member reads. Throws PartialError. */
 export async function fetchGroupLag(
   engine: Engine,
@@ -59,7 +66,23 @@ export async function fetchGroupLag(
   groupId: string,
   { time = false, only = () => true, ...options }: LagOptions,
 ): Promise<PartitionLag[]> {
-  const group = await describeGroup(engine, groupId, options)
+  const all = await fetchGroupPartitions(engine, await describeGroup(engine, groupId, options), options)
+  const rows = all.filter((row) => requireSync('only', only(row)))
+  const outcomes = new Outcomes<PartitionLag>()
+  for (const [index, lag] of (await fetchLags(engine, offsets, rows, { time, ...options })).entries()) {
+    if (lag instanceof KafkaError) outcomes.fail(partitionName(rows[index]!), lag)
+    else outcomes.add(lag)
+  }
+  return outcomes.settle()
+}
+
+/** The partitions for which the group has an offset, and those that a member reads, sorted. */
+export async function fetchGroupPartitions(
+  engine: Engine,
+  group: LagGroup,
+  options: AdminCallOptions,
+): Promise<GroupPartition[]> {
+  const { groupId } = group
   const isShareGroup = group.type === 'share'
   const committed: readonly (CommittedOffset | ShareOffset)[] = isShareGroup
     ? await fetchShareOffsets(engine, groupId, options)
@@ -78,57 +101,69 @@ export async function fetchGroupLag(
       })
     }
   }
-  const sorted = [...rows.values()].filter((row) => requireSync('only', only(row))).sort(comparePartitions)
+  return [...rows.values()].sort(comparePartitions)
+}
+
+/** Returns one result per row. The rows may belong to different groups, which then share their requests. */
+export async function fetchLags(
+  engine: Engine,
+  offsets: Offsets,
+  rows: readonly GroupPartition[],
+  { time, cache, ...options }: AdminCallOptions & { readonly time: boolean; readonly cache?: TimestampCache },
+): Promise<(PartitionLag | KafkaError)[]> {
+  const partitions = [...new Map(rows.map((row) => [partitionName(row), row])).values()]
   const [starts, ends] = await Promise.all([
-    partial(offsets.list(sorted, 'start', options)),
-    partial(offsets.list(sorted, 'end', { ...options, isolation: 'committed' })),
+    partial(offsets.list(partitions, 'start', options)),
+    partial(offsets.list(partitions, 'end', { ...options, isolation: 'committed' })),
   ])
   const startOf = new Map(starts.succeeded.map((start) => [partitionName(start), start.offset]))
   const endOf = new Map(ends.succeeded.map((end) => [partitionName(end), end.offset]))
-  const outcomes = new Outcomes<PartitionLag>()
-  const lags = await Promise.all(
-    sorted.map(async (row) => {
+  return await Promise.all(
+    rows.map(async (row) => {
       const name = partitionName(row)
       const error = starts.failed.get(name) ?? ends.failed.get(name)
       if (error !== undefined) return error
-      const next = { start: startOf.get(name)!, end: endOf.get(name)! }
-      return await fetchPartitionLag(engine, row, next, time, options)
+      const lag = lagOf(row, startOf.get(name)!, endOf.get(name)!)
+      if (!time) return lag
+      if (lag.lag === 0) return { ...lag, lagMs: 0 }
+      try {
+        const timestamp = await cachedTimestampAt(engine, row, lag.end - lag.lag, options, cache)
+        return timestamp === null ? lag : { ...lag, lagMs: Math.max(0, engine.world.clock.now() - timestamp) }
+      } catch (failure) {
+        if (failure instanceof KafkaError && options.signal?.aborted !== true) return failure
+        throw failure
+      }
     }),
   )
-  for (const [index, lag] of lags.entries()) {
-    if (lag instanceof KafkaError) outcomes.fail(partitionName(sorted[index]!), lag)
-    else outcomes.add(lag)
-  }
-  return outcomes.settle()
 }
 
-interface GroupPartition extends TopicPartition {
+export interface GroupPartition extends TopicPartition {
   readonly committed: CommittedOffset | ShareOffset | null
   readonly member: GroupMember | null
 }
 
-async function fetchPartitionLag(
-  engine: Engine,
-  { topic, partition, committed, member }: GroupPartition,
-  { start, end }: { readonly start: number; readonly end: number },
-  time: boolean,
-  options: AdminCallOptions,
-): Promise<PartitionLag> {
+function lagOf({ topic, partition, committed, member }: GroupPartition, start: number, end: number): PartitionLag {
   // Records before the start are deleted, so they do not count.
   const next = Math.max(committed?.offset ?? start, start)
   // Excludes records that a share group has completed past its start offset. These are usually the earliest.
   const unfinished = committed !== null && 'unfinished' in committed ? committed.unfinished : null
   const lag = Math.max(0, Math.min(end - next, unfinished ?? Infinity))
-  const oldestTimestamp =
-    !time || lag === 0 ? null : await timestampAt(engine, { topic, partition }, end - lag, options)
-  const lagMs = !time
-    ? null
-    : lag === 0
-      ? 0
-      : oldestTimestamp === null
-        ? null
-        : Math.max(0, engine.world.clock.now() - oldestTimestamp)
-  return { topic, partition, committed: committed?.offset ?? null, start, end, lag, lagMs, member }
+  return { topic, partition, committed: committed?.offset ?? null, start, end, lag, lagMs: null, member }
+}
+
+async function cachedTimestampAt(
+  engine: Engine,
+  { topic, partition }: TopicPartition,
+  offset: number,
+  options: AdminCallOptions,
+  cache: TimestampCache | undefined,
+): Promise<number | null> {
+  // A recreated topic or an unclean election can put another record at this offset.
+  const { id = ZERO_UUID, partitions = [] } = engine.metadata.topic(topic) ?? {}
+  const key = `${id} ${partition} ${partitions[partition]?.leaderEpoch} ${offset}`
+  const timestamp = cache?.get(key) ?? (await timestampAt(engine, { topic, partition }, offset, options))
+  if (timestamp !== null && id !== ZERO_UUID) cache?.set(key, timestamp)
+  return timestamp
 }
 
 /** Returns the timestamp of the first record from `offset` on, in ms. null if it has none. */

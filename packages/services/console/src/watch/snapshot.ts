@@ -84,7 +84,11 @@ const STORAGE_REFRESH_MS = 10_000
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_PER_REQUEST = 500
-const GROUP_CONCURRENCY = 8
+/** These groups share one lookup of log offsets. It must closely follow their commits, or the lag would be overstated. */
+const GROUPS_PER_ROUND = 32
+
+/** A group for which this returns false gets an unknown lag. */
+type NeedsLag = (group: ListedGroup) => boolean
 
 /** Rejects if no broker responds. `forceRefresh` forces a refresh of log directories and configs. */
 export async function takeSnapshot(
@@ -93,6 +97,7 @@ export async function takeSnapshot(
   clock: Clock,
   before: ClusterSnapshot | null,
   forceRefresh: boolean,
+  needsLag: NeedsLag = () => true,
 ): Promise<ClusterSnapshot> {
   const admin = kafka.admin()
   // Probe first, so that the following requests avoid a broker that has just become unresponsive.
@@ -116,7 +121,7 @@ export async function takeSnapshot(
     const started = clock.monotonic()
     const content = await probe.whileResponsive(
       brokers,
-      fetchState(kafka, clock, brokers, unresponsiveBrokers, before, forceRefresh),
+      fetchState(kafka, clock, brokers, unresponsiveBrokers, before, forceRefresh, needsLag),
     )
     if (content === null) continue
     const ms = clock.monotonic() - started
@@ -145,6 +150,7 @@ async function fetchState(
   unresponsiveBrokers: ClusterSnapshot['unresponsiveBrokers'],
   before: ClusterSnapshot | null,
   forceRefresh: boolean,
+  needsLag: NeedsLag,
 ): Promise<Pick<ClusterSnapshot, 'topics' | 'groups' | 'hasAllGroups' | 'storage' | 'hasConnect'>> {
   const admin = kafka.admin()
   const listed = await admin.topics.list({ internal: true, ...POLL_OPTIONS })
@@ -159,7 +165,7 @@ async function fetchState(
     before?.topics.size === infos.length &&
     before.storage.brokers.join() === brokers.join() &&
     clock.now() - before.storage.time < STORAGE_REFRESH_MS
-  const groupsRequest = fetchGroups(admin, brokers, hasLiveLeader).catch((error: unknown) => {
+  const groupsRequest = fetchGroups(admin, brokers, hasLiveLeader, needsLag).catch((error: unknown) => {
     // A slow coordinator must not look like a cluster outage. Known groups remain, with unknown lag.
     if (before !== null && error instanceof KafkaError && error.retriable) return null
     throw error
@@ -270,36 +276,41 @@ async function fetchGroups(
   admin: Admin,
   brokers: readonly number[],
   hasLiveLeader: HasLiveLeader,
+  needsLag: NeedsLag,
 ): Promise<{ groups: Map<string, GroupState>; hasConnect: boolean }> {
   const all = await admin.groups.list({ brokers, ...GROUP_REQUEST_OPTIONS })
   const listed = all.filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
   const groups = new Map<string, GroupState>()
-  for (let at = 0; at < listed.length; at += GROUP_CONCURRENCY) {
-    const some = await Promise.all(
-      listed.slice(at, at + GROUP_CONCURRENCY).map((group) => fetchGroupState(admin, group, hasLiveLeader)),
+  for (let at = 0; at < listed.length; at += GROUPS_PER_ROUND) {
+    const round = await Promise.all(
+      listed.slice(at, at + GROUPS_PER_ROUND).map((group) => fetchGroup(admin, group, needsLag)),
     )
-    for (const group of some) groups.set(group.groupId, group)
+    const reachable = round.map(({ partitions }) => partitions?.filter(hasLiveLeader) ?? [])
+    const results = await admin.groups.lagOf(reachable.flat(), GROUP_REQUEST_OPTIONS).catch(() => [])
+    for (const [index, { partitions, ...group }] of round.entries()) {
+      const own = results.splice(0, reachable[index]!.length)
+      const lag = own.flatMap((result) => (result instanceof KafkaError ? [] : result))
+      const isUnknown = partitions === null || (lag.length === 0 && partitions.length > 0)
+      const topics = [...new Set(partitions?.map(({ topic }) => topic))]
+      // Sort redrive topics last, for pages that show only the first topic.
+      topics.sort((a, b) => Number(isRedriveHelper(a)) - Number(isRedriveHelper(b)))
+      groups.set(group.groupId, { ...group, topics, lag: isUnknown ? null : lag })
+    }
   }
   return { groups, hasConnect: all.some(({ protocolType }) => protocolType === 'connect') }
 }
 
-async function fetchGroupState(admin: Admin, listed: ListedGroup, hasLiveLeader: HasLiveLeader): Promise<GroupState> {
-  const leftOut: TopicPartition[] = []
-  const only = (partition: TopicPartition): boolean => {
-    if (!hasLiveLeader(partition)) leftOut.push(partition)
-    return hasLiveLeader(partition)
-  }
-  const lagCall = listed.type === 'share' ? SHARE_REQUEST_OPTIONS : GROUP_REQUEST_OPTIONS
-  const [described, lag] = await Promise.all([
-    partial(admin.groups.describe(listed.groupId, GROUP_REQUEST_OPTIONS)),
-    // The group may have been deleted a moment ago.
-    partial(admin.groups.lag(listed.groupId, { time: true, only, ...lagCall })).catch(() => null),
-  ])
-  const { members = [], assignor = '', state = listed.state } = described.succeeded[0] ?? {}
-  const isUnknown = lag === null || (lag.succeeded.length === 0 && leftOut.length > 0)
-  const isDescribed = described.succeeded.length > 0
-  const topics = [...new Set([...(lag?.succeeded ?? []), ...leftOut].map(({ topic }) => topic))]
-  // Sort redrive topics last, for pages that show only the first topic.
-  topics.sort((a, b) => Number(isRedriveHelper(a)) - Number(isRedriveHelper(b)))
-  return { ...listed, state, members, assignor, isDescribed, topics, lag: isUnknown ? null : lag.succeeded }
+/** `partitions` is null if they are unknown or not needed. */
+async function fetchGroup(admin: Admin, listed: ListedGroup, needsLag: NeedsLag) {
+  const withoutMembers = { ...listed, members: [], assignor: '' }
+  const [described] =
+    listed.state === 'Empty'
+      ? [withoutMembers]
+      : (await partial(admin.groups.describe(listed.groupId, GROUP_REQUEST_OPTIONS))).succeeded
+  // The group may have been deleted a moment ago.
+  if (described === undefined) return { ...withoutMembers, isDescribed: false, partitions: null }
+  const { state, members, assignor } = described
+  const options = listed.type === 'share' ? SHARE_REQUEST_OPTIONS : GROUP_REQUEST_OPTIONS
+  const partitions = needsLag(listed) ? await admin.groups.partitionsOf(described, options).catch(() => null) : null
+  return { ...listed, state, members, assignor, isDescribed: true, partitions }
 }

@@ -1,7 +1,7 @@
-/** Polls the cluster for as long as the process runs, to build the history that the pages show. */
+/** Polls the cluster to build the history that the pages show. Without readers, it polls only for the alerts. */
 import { type Clock, settledWithin, type Timer } from '@ottla/base'
+import type { Kafka, ListedGroup } from '@ottla/client'
 import { maxOf } from '@ottla/base/arrays'
-import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { BackupWatch } from './backup-watch.ts'
@@ -25,7 +25,10 @@ const IDLE_INTERVAL_MS = 10_000
 const IDLE_AFTER_MS = 30_000
 /** The maximum fraction of time spent polling, so large clusters are polled less often. */
 const MAX_DUTY_CYCLE = 0.1
+const IDLE_MAX_DUTY_CYCLE = 0.02
 const MAX_INTERVAL_MS = 30_000
+/** A reader who returns sooner finds no gap in the charts. */
+const ALERTS_ONLY_AFTER_MS = 600_000
 const BACKGROUND_WAIT_MS = 250
 const MAX_EVENTS = 100
 
@@ -123,8 +126,10 @@ export class Watcher {
     const { calls } = this.#invalidations
     const forceRefresh = this.#forcedRefreshes > 0
     if (forceRefresh) this.#forcedRefreshes--
+    const isAlertsOnly = this.#clock.now() - this.#lastReadAtMs > ALERTS_ONLY_AFTER_MS
+    const needsLag = (group: ListedGroup): boolean => !isAlertsOnly || this.#mayAlert(group)
     try {
-      const snapshot = await takeSnapshot(this.#kafka, this.probe, this.#clock, this.#latest, forceRefresh)
+      const snapshot = await takeSnapshot(this.#kafka, this.probe, this.#clock, this.#latest, forceRefresh, needsLag)
       const begin = this.#clock.monotonic()
       this.#record(snapshot)
       workMs = snapshot.workMs + this.#clock.monotonic() - begin
@@ -135,7 +140,7 @@ export class Watcher {
         this.transactions.refresh(this.#kafka, snapshot),
         this.quorum.refresh(this.#kafka, snapshot, this.probe),
         this.deadLetters.refresh(this.#kafka, snapshot),
-        this.idleTopicTimestamps.refresh(this.#kafka, snapshot),
+        isAlertsOnly ? null : this.idleTopicTimestamps.refresh(this.#kafka, snapshot),
         this.mirrors.refresh(snapshot),
         this.tiers.refresh(snapshot),
         this.backups.refresh(snapshot),
@@ -150,10 +155,17 @@ export class Watcher {
     this.#onPoll()
     const isRead = this.#clock.now() - this.#lastReadAtMs < IDLE_AFTER_MS
     // One slow poll does not imply a large cluster: it may have waited for a broker.
-    const rest = Math.min(workMs, this.#lastWorkMs) * (1 / MAX_DUTY_CYCLE - 1)
+    const rest = Math.min(workMs, this.#lastWorkMs) * (1 / (isRead ? MAX_DUTY_CYCLE : IDLE_MAX_DUTY_CYCLE) - 1)
     this.#lastWorkMs = workMs
     const pause = Math.max(isRead ? INTERVAL_MS : IDLE_INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest))
     this.#timer = this.#clock.schedule(pause, () => void this.refresh())
+  }
+
+  /** A group that never had members raises no alert. Its topics are needed once, for the dead letter alerts. */
+  #mayAlert({ groupId, state }: ListedGroup): boolean {
+    return (
+      state !== 'Empty' || this.active.has(groupId) || (this.#latest?.groups.get(groupId)?.topics.length ?? 0) === 0
+    )
   }
 
   #record(snapshot: ClusterSnapshot): void {

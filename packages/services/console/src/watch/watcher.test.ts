@@ -1,0 +1,57 @@
+import { type Roles, SimCluster } from '@ottla/server/test-support'
+import { expect, it, onTestFinished } from 'vitest'
+import { timeLagOf, totalLag } from './group-status.ts'
+import { Watcher } from './watcher.ts'
+
+const GROUP_COUNT = 20
+
+async function watchStoppedGroups() {
+  const roles = new Map<number, Roles>([[1, 'broker,controller']])
+  const settings = { 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' }
+  const cluster = await SimCluster.format(1, roles, settings)
+  await cluster.startAll()
+  const { clock } = cluster
+  const kafka = cluster.client()
+  const admin = kafka.admin()
+  const fill = async (ageMs: number): Promise<void> => {
+    await admin.topics.create({ name: 'orders', assignments: [[1]] })
+    await kafka.producer().send('orders', { value: 'a', timestamp: clock.now() - ageMs })
+    for (let index = 0; index < GROUP_COUNT; index++) {
+      await admin.groups.commit(`group-${index}`, [{ topic: 'orders', partition: 0, offset: 0 }])
+    }
+  }
+  await clock.drive(fill(3_600_000))
+  const watcher = new Watcher(cluster.client(), clock)
+  onTestFinished(() => watcher.close())
+  const readGroup = async () => (await clock.drive(watcher.latest())).groups.get('group-0')!
+  await readGroup()
+  const requestsPerPoll = async (request: string): Promise<number> => {
+    const id = { group: 'kafka.network', type: 'RequestMetrics', name: 'TotalTimeMs', tags: { request } }
+    const before = cluster.metrics(1).sample(id)!.value
+    await clock.drive(watcher.refresh())
+    return cluster.metrics(1).sample(id)!.value - before
+  }
+  return { clock, admin, watcher, fill, readGroup, requestsPerPoll }
+}
+
+it('groups share their offset lookups, and unread records are fetched once', async () => {
+  const { requestsPerPoll } = await watchStoppedGroups()
+  expect(await requestsPerPoll('ListOffsets')).toBeLessThan(GROUP_COUNT)
+  expect(await requestsPerPoll('FetchConsumer')).toBe(0)
+  expect(await requestsPerPoll('DescribeGroups')).toBe(0)
+})
+
+it('does not reuse the timestamps of a deleted topic', async () => {
+  const { clock, admin, watcher, fill, readGroup } = await watchStoppedGroups()
+  await clock.drive(admin.topics.delete('orders').then(() => fill(0)))
+  watcher.invalidate()
+  expect(timeLagOf(await readGroup())).toBeLessThan(60_000)
+})
+
+it('without readers, polls only the groups that can raise an alert', async () => {
+  const { clock, watcher, readGroup, requestsPerPoll } = await watchStoppedGroups()
+  watcher.active.add('group-1')
+  clock.jumpWall(3_600_000)
+  expect(await requestsPerPoll('OffsetFetch')).toBe(1)
+  expect(totalLag(await readGroup())).toBe(1)
+})
