@@ -1,11 +1,14 @@
 /** Counters and gauges for groups, under Kafka's names. */
-import { type Meter, type MetricSample, type Metrics } from '@ottla/base'
+import type { Meter, MetricId, MetricSample, Metrics } from '@ottla/base'
 import type { GroupObserver } from './group/observer.ts'
 import type { GroupShard } from './group/shard.ts'
 
 /** Clients choose group ids. Unbounded, they could make every scrape fail. */
 const MAX_EXPORTED_GROUPS = 10_000
 const MAX_EXPORTED_ID_LENGTH = 1000
+
+const MANAGER_MBEAN = { group: 'kafka.coordinator.group', type: 'GroupMetadataManager' }
+const COORDINATOR_MBEAN = { group: 'kafka.server', type: 'group-coordinator-metrics' }
 
 const CLASSIC_STATES = ['PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Empty']
 
@@ -28,29 +31,13 @@ export function registerGroupMetrics(
     return total
   }
   const gauge = (name: string, read: (shard: GroupShard) => number): void => {
-    metrics.gauge({ group: 'kafka.coordinator.group', type: 'GroupMetadataManager', name }, sum(read))
+    metrics.gauge({ ...MANAGER_MBEAN, name }, sum(read))
   }
   gauge('NumGroups', (shard) => shard.state.classic.size)
   gauge('NumOffsets', (shard) => shard.state.offsets.count())
-  for (const state of CLASSIC_STATES) {
-    gauge(`NumGroups${state}`, (shard) => shard.listGroups([state], ['classic']).length)
-  }
-  const count = (name: string, tags: Readonly<Record<string, string>>, states: string[], type: string): void => {
-    const id = { group: 'kafka.server', type: 'group-coordinator-metrics', name, tags }
-    metrics.gauge(
-      id,
-      sum((shard) => shard.listGroups(states, [type]).length),
-    )
-  }
-  for (const protocol of ['classic', ...Object.keys(STATES_BY_GROUP_TYPE)]) {
-    count('group-count', { protocol }, [], protocol)
-  }
-  for (const [type, states] of Object.entries(STATES_BY_GROUP_TYPE)) {
-    for (const state of states) count(`${type}-group-count`, { state }, [state], type)
-  }
+  metrics.source(() => groupCountSamples(shards()))
   metrics.source(() => memberSamples(shards()))
-  const meter = (name: string): Meter =>
-    metrics.meter({ group: 'kafka.server', type: 'group-coordinator-metrics', name })
+  const meter = (name: string): Meter => metrics.meter({ ...COORDINATOR_MBEAN, name })
   const commits = meter('offset-commit-count')
   const expirations = meter('offset-expiration-count')
   const deletions = meter('offset-deletion-count')
@@ -78,4 +65,29 @@ function memberSamples(shards: Iterable<GroupShard>): MetricSample[] {
     }
   }
   return samples
+}
+
+/** Counts the groups by type and state in one pass. */
+function* groupCountSamples(shards: Iterable<GroupShard>): Generator<MetricSample> {
+  const counts = new Map<string, number>()
+  for (const shard of shards) {
+    for (const { groupType, groupState } of shard.listGroups([], [])) {
+      for (const key of [groupType, `${groupType} ${groupState.toLowerCase()}`])
+        counts.set(key, (counts.get(key) ?? 0) + 1)
+    }
+  }
+  const sample = (id: MetricId, key: string): MetricSample => ({
+    id,
+    kind: 'gauge',
+    value: counts.get(key.toLowerCase()) ?? 0,
+  })
+  for (const state of CLASSIC_STATES) yield sample({ ...MANAGER_MBEAN, name: `NumGroups${state}` }, `classic ${state}`)
+  for (const protocol of ['classic', ...Object.keys(STATES_BY_GROUP_TYPE)]) {
+    yield sample({ ...COORDINATOR_MBEAN, name: 'group-count', tags: { protocol } }, protocol)
+  }
+  for (const [type, states] of Object.entries(STATES_BY_GROUP_TYPE)) {
+    for (const state of states) {
+      yield sample({ ...COORDINATOR_MBEAN, name: `${type}-group-count`, tags: { state } }, `${type} ${state}`)
+    }
+  }
 }

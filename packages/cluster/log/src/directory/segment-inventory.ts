@@ -84,9 +84,10 @@ export class SegmentInventory {
   save(list: () => Listing, brokerEpoch: number): Promise<void> {
     return this.#mutex.runExclusive(async () => {
       if (brokerEpoch >= 0) this.#brokerEpoch = brokerEpoch
-      const logs = new Map(list())
-      const isWritten = await this.#write(logs)
-      if (!isWritten && [...this.#logs.keys()].some((name) => !logs.has(name))) await this.#remove()
+      const logs = list()
+      if (await this.#write(logs)) return
+      const names = new Set(logs.map(([name]) => name))
+      if ([...this.#logs.keys()].some((name) => !names.has(name))) await this.#remove()
     })
   }
 
@@ -101,7 +102,7 @@ export class SegmentInventory {
   }
 
   /** Resolves to false on a full disk. */
-  async #write(all: ReadonlyMap<string, readonly ListedSegment[]>): Promise<boolean> {
+  async #write(all: Iterable<Listing[number]>): Promise<boolean> {
     const logs = [...all].filter(([, segments]) => segments.length > 0)
     const content = encodeVersionedFile(VERSION, { brokerEpoch: this.#brokerEpoch, logs })
     if (this.#content?.equals(content) ?? logs.length === 0) return true

@@ -54,9 +54,14 @@ export class CurrentLogs {
 
   /** The input of `SegmentInventory.save`. A log that is not open keeps its entries. */
   listSegments(dir: LogDir): [string, readonly ListedSegment[]][] {
-    return [...this.#byName, ...this.unopened]
-      .filter(([, found]) => found.dir === dir)
-      .map(([name]) => [name, this.get(name)?.log.listSegments() ?? dir.inventory.of(name)])
+    const listing: [string, readonly ListedSegment[]][] = []
+    for (const [name, current] of this.#byName) {
+      if (current.dir === dir) listing.push([name, current.log.listSegments() ?? dir.inventory.of(name)])
+    }
+    for (const [name, unopened] of this.unopened) {
+      if (unopened.dir === dir) listing.push([name, dir.inventory.of(name)])
+    }
+    return listing
   }
 
   ofTopic(topic: string): Iterable<PartitionLog> {
