@@ -4,7 +4,7 @@ import { OTLPMetricExporter as JsonExporter } from '@opentelemetry/exporter-metr
 import { OTLPMetricExporter as ProtobufExporter } from '@opentelemetry/exporter-metrics-otlp-proto'
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
 import { AggregationTemporality, DataPointType, type MetricData } from '@opentelemetry/sdk-metrics'
-import { type Clock, type Logger, type MetricRegistry, Scheduler, TimeSlicer, VERSION } from '@ottla/base'
+import { type Clock, chunksOf, type Logger, type MetricRegistry, Scheduler, TimeSlicer, VERSION } from '@ottla/base'
 import { collectFamilies, type KafkaNode, type MetricFamily } from '@ottla/server'
 import type { OtlpSettings } from './settings.ts'
 
@@ -65,8 +65,7 @@ function* inBatches(families: ReadonlyMap<string, MetricFamily>): Generator<[str
   let batch: [string, MetricFamily][] = []
   let pointCount = 0
   for (const [name, family] of families) {
-    for (let start = 0; start < family.points.length; start += MAX_POINTS_PER_REQUEST) {
-      const points = family.points.slice(start, start + MAX_POINTS_PER_REQUEST)
+    for (const points of chunksOf(family.points, MAX_POINTS_PER_REQUEST)) {
       if (pointCount + points.length > MAX_POINTS_PER_REQUEST) {
         yield batch
         batch = []

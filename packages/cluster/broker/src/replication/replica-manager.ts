@@ -4,12 +4,15 @@
  */
 import {
   assert,
+  awaitAll,
   type Clock,
+  chunksOf,
   DiskError,
   type Logger,
   LogSummarizer,
   type Metrics,
   Scheduler,
+  settledWithin,
   type Timer,
   TimeSlicer,
   type Uuid,
@@ -23,6 +26,10 @@ import { Partition, type PartitionListener } from './partition.ts'
 import type { ReplicaFetchers } from './replica-fetchers.ts'
 import { ReplicaMetrics } from './replica-metrics.ts'
 import { mayOpenLater, WaitingReplicas, type WaitingReplicasOptions } from './waiting-replicas.ts'
+
+const ROLE_CHANGES_PER_STEP = 128
+/** A deletion that takes longer continues in the background, so that it does not delay leader changes. */
+const DELETION_WAIT_MS = 250
 
 export interface ReplicaManagerOptions extends Pick<WaitingReplicasOptions, 'runBetweenImages'> {
   readonly brokerId: number
@@ -56,6 +63,8 @@ export class ReplicaManager {
   readonly #byTopicId = new Map<Uuid, Map<number, Partition>>()
   /** The periodic check for lagging followers. null until this broker leads a replicated partition. */
   #lagCheck: Timer | null = null
+  /** Ends with the last deletion, and never rejects. No log may be opened or replaced before: it could share a name. */
+  #deletions: Promise<void> = Promise.resolve()
   #closing: Promise<unknown> | null = null
 
   constructor(options: ReplicaManagerOptions) {
@@ -100,7 +109,22 @@ export class ReplicaManager {
     const { deletes, leaders, followers } = delta.localChanges(this.#options.brokerId)
     await this.#delete(deletes)
     const changed = [...leaders, ...followers].filter((local) => !this.#deferOpening(local))
-    await Promise.all(changed.map((local) => this.#assumeRole(local)))
+    const isOpen = ({ topicId, partition }: LocalPartition): boolean => this.get(topicId, partition) !== undefined
+    // New logs start together, so that they share one flush of their directory.
+    const opening = changed.filter((local) => !isOpen(local)).map((local) => this.#assumeRole(local))
+    await awaitAll([this.#changeRoles(changed.filter(isOpen)), ...opening])
+  }
+
+  /** A failover changes thousands of roles. If some fail, the others still change before the error is thrown. */
+  async #changeRoles(replicas: readonly LocalPartition[]): Promise<void> {
+    const changes: Promise<void>[] = []
+    await TimeSlicer.of(this.#options.clock).forEach(chunksOf(replicas, ROLE_CHANGES_PER_STEP), async (chunk) => {
+      if (this.#closing !== null) return
+      const started = chunk.map((local) => this.#assumeRole(local))
+      changes.push(...started)
+      await Promise.allSettled(started)
+    })
+    await Promise.all(changes)
   }
 
   /** Call this after configs have changed. Must not run during `apply`. */
@@ -128,6 +152,7 @@ export class ReplicaManager {
     assert(log !== null, 'the replica has a log to replace')
     await this.#closePartition(old, ErrorCode.NOT_LEADER_OR_FOLLOWER)
     try {
+      await this.#deletions
       return await replace(log)
     } finally {
       this.#byTopicId.get(topicId)?.delete(index)
@@ -163,9 +188,10 @@ export class ReplicaManager {
     this.#closing = Promise.all([this.#options.fetchers.close(), ...ended])
   }
 
-  /** After `close`, resolves when no fetch or truncation is still using the logs. */
+  /** After `close`, resolves when no fetch, truncation or deletion is still using the logs. */
   async whenClosed(): Promise<void> {
     await this.#closing
+    await this.#deletions
   }
 
   #missingReplicaError(topicId: Uuid, partition: number): number {
@@ -291,6 +317,7 @@ export class ReplicaManager {
   /** null if the log cannot be created. Then the partition returns KAFKA_STORAGE_ERROR. */
   async #openLog(topic: string, topicId: Uuid, index: number, directory: Uuid): Promise<PartitionLog | null> {
     const { logs, logger } = this.#options
+    await this.#deletions
     try {
       if (logs.isUnopened(topic, index)) await logs.openLater(topic, index)
       const found = logs.get(topic, index)
@@ -328,21 +355,21 @@ export class ReplicaManager {
   }
 
   async #delete(deletes: readonly { topic: string; topicId: Uuid; partition: number }[]): Promise<void> {
-    const { logs, logger } = this.#options
+    const { clock, logs, logger } = this.#options
     const hasLog = await Promise.all(
       deletes.map(({ topic, topicId, partition }) => this.#removePartition(topic, topicId, partition)),
     )
     const logsToDelete = deletes.filter((_, index) => hasLog[index])
     if (logsToDelete.length === 0) return
-    try {
-      await logs.delete(logsToDelete)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      logger.log('error', 'failed to remove the directories of deleted partitions', {
-        partitions: logsToDelete.map(({ topic, partition }) => `${topic}-${partition}`).join(','),
-        error: error.message,
+    this.#deletions = this.#deletions
+      .then(() => logs.delete(logsToDelete))
+      .catch((error: unknown) => {
+        logger.log('error', 'failed to remove the directories of deleted partitions', {
+          partitions: logsToDelete.map(({ topic, partition }) => `${topic}-${partition}`).join(','),
+          error: error instanceof DiskError ? error.message : error,
+        })
       })
-    }
+    await settledWithin(clock, DELETION_WAIT_MS, this.#deletions)
   }
 
   /** Removes the partition, so that no request finds it. Resolves to true if it has a log to delete. */

@@ -7,6 +7,7 @@ import {
   after,
   awaitAll,
   type Clock,
+  chunksOf,
   type Logger,
   type MetricSample,
   type Metrics,
@@ -200,8 +201,8 @@ export class ConsumerLag {
       const groups = listed.groups
         .filter(({ protocolType }) => protocolType !== 'share' && protocolType !== 'connect')
         .map(({ groupId }) => ({ groupId, memberId: null, memberEpoch: -1, topics: null, unknownTags: null }))
-      for (let start = 0; start < groups.length; start += GROUPS_PER_REQUEST) {
-        const request = OffsetFetchRequestType.create({ groups: groups.slice(start, start + GROUPS_PER_REQUEST) })
+      for (const chunk of chunksOf(groups, GROUPS_PER_REQUEST)) {
+        const request = OffsetFetchRequestType.create({ groups: chunk })
         const response = await peers.request(brokerId, OFFSET_FETCH_BY_NAME, request, MIN_OFFSET_FETCH_VERSION)
         for (const group of response.groups) {
           // While a group moves, two coordinators may report it.

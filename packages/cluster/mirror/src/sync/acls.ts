@@ -2,6 +2,7 @@
  * Copies the source's ACLs as literal ACLs for each mirrored topic and group. A copied pattern would also match
  * resources that only this cluster has. Locally created ACLs are preserved.
  */
+import { chunksOf } from '@ottla/base'
 import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import type { Acl, Admin } from '@ottla/client'
 import {
@@ -17,7 +18,7 @@ import {
   toAclReport,
 } from '@ottla/platform'
 import { type ControlResources, ResourceType, WILDCARD } from '@ottla/protocol'
-import { chunksOf, type SyncPass } from './sync-pass.ts'
+import type { SyncPass } from './sync-pass.ts'
 
 const CREATE_BATCH_SIZE = 1000
 /** Bounds the work of one pass. */

@@ -1,9 +1,10 @@
 /** Copies the dynamic configs of groups, such as `share.isolation.level`. */
+import { chunksOf } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type Admin, type ConfigEntry, KafkaError, partial } from '@ottla/client'
 import { ConfigResourceType } from '@ottla/metadata'
 import { findLocalGroups } from './acls.ts'
-import { chunksOf, type SyncPass } from './sync-pass.ts'
+import type { SyncPass } from './sync-pass.ts'
 
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
 const DESCRIBE_BATCH_SIZE = 200

@@ -4,13 +4,14 @@
  * A group that has moved to this cluster may briefly have no members, and must not be rewound to its stale source
  * offsets. An offset therefore moves back only if it changed in the source since it was last copied.
  */
+import { chunksOf } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
 import { fetchShareOffsets } from '@ottla/client/internal'
 import { groupReportKey } from '@ottla/platform'
 import type { MirrorLink } from '@ottla/protocol'
 import type { StatusTopic } from '../status-topic.ts'
-import { chunksOf, nameOf, type SyncPass } from './sync-pass.ts'
+import { nameOf, type SyncPass } from './sync-pass.ts'
 
 const GROUP_BATCH_SIZE = 50
 /** Unchanged offsets are committed again after this time in ms, so that they do not expire. */

@@ -1,4 +1,5 @@
 /** The context of one pass of a mirror's metadata sync. */
+import { chunksOf } from '@ottla/base'
 import type { Admin, TopicPartition } from '@ottla/client'
 import type { TopicImage } from '@ottla/metadata'
 import { MIRROR_TOPIC_PREFIX, type MirrorLink, type MirrorTopicState } from '@ottla/protocol'
@@ -92,12 +93,6 @@ export class SyncPass {
       this.problems.push(`${subject}: ${(error as Error).message}`)
     }
   }
-}
-
-export function chunksOf<T>(items: readonly T[], size: number): T[][] {
-  return Array.from({ length: Math.ceil(items.length / size) }, (_, index) =>
-    items.slice(index * size, (index + 1) * size),
-  )
 }
 
 export function nameOf({ topic, partition }: TopicPartition): string {

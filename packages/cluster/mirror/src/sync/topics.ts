@@ -1,6 +1,6 @@
 /** Creates mirror topics, and gives them the partitions and configs of their sources. */
 
-import { ZERO_UUID } from '@ottla/base'
+import { chunksOf, ZERO_UUID } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type ControlResources, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
@@ -15,7 +15,7 @@ import {
   type MirrorTopicState,
 } from '@ottla/protocol'
 import { configsOf } from '../world.ts'
-import { chunksOf, type SyncPass } from './sync-pass.ts'
+import type { SyncPass } from './sync-pass.ts'
 import { fetchSourceConfigs, isCopied, UNLIMITED_RETENTION_CONFIGS } from './topic-configs.ts'
 
 const TOPIC_BATCH_SIZE = 50

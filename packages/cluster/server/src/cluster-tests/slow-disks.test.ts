@@ -205,3 +205,24 @@ it('a dedicated controller with a slow disk resigns, but only once if all are sl
   await clock.runFor(60_000)
   expect(await clock.drive(admin.cluster.quorum())).toMatchObject({ leaderEpoch })
 })
+
+it('a slow topic deletion does not delay a leader change, or affect a recreated topic', async () => {
+  const { cluster, victim, witness, third } = await start()
+  const { clock } = cluster
+  const admin = cluster.client().admin()
+  cluster.disk(witness).faults.add({ operation: 'rename', path: /orders-/, delayMs: 5000, times: 3 })
+  const deletion = admin.topics.delete('orders')
+  await clock.runFor(500)
+  const move = admin.replicas.reassign({ topic: 'empty', partition: 0, replicas: [witness, third] })
+  await clock.runFor(3000)
+  const leaderCount = (id: number) =>
+    metricFamilies(cluster.metrics(id)).get('kafka_server_replicamanager_leadercount')!.points[0]!.value
+  expect([victim, witness].map(leaderCount)).toEqual([0, 2])
+  await clock.drive(Promise.all([deletion, move]))
+  await clock.drive(admin.topics.create({ name: 'orders', assignments: [[witness], [witness], [witness]] }))
+  await clock.drive(cluster.client().producer().send('orders', { partition: 2, value: 'new' }))
+  await clock.runFor(20_000)
+  await cluster.stop(witness)
+  await clock.drive(cluster.start(witness))
+  expect((await clock.drive(admin.offsets.list('orders', 'end'))).map(({ offset }) => offset)).toEqual([0, 0, 1])
+})
