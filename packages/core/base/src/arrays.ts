@@ -18,3 +18,8 @@ export function pushAll<T>(target: T[], items: readonly NoInfer<T>[]): void {
   const { length } = items
   for (let index = 0; index < length; index++) target.push(items[index]!)
 }
+
+/** Consecutive slices of `items` with `size` elements each, except for the last. */
+export function* chunksOf<T>(items: readonly T[], size: number): Generator<T[]> {
+  for (let start = 0; start < items.length; start += size) yield items.slice(start, start + size)
+}

@@ -1,10 +1,12 @@
 /** Exports a node's metrics to an OpenTelemetry (OTLP) receiver, under the same names as at `/metrics`. */
+
 import { DiagLogLevel, diag, type HrTime, ValueType } from '@opentelemetry/api'
 import { OTLPMetricExporter as JsonExporter } from '@opentelemetry/exporter-metrics-otlp-http'
 import { OTLPMetricExporter as ProtobufExporter } from '@opentelemetry/exporter-metrics-otlp-proto'
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
 import { AggregationTemporality, DataPointType, type MetricData } from '@opentelemetry/sdk-metrics'
-import { type Clock, chunksOf, type Logger, type MetricRegistry, Scheduler, TimeSlicer, VERSION } from '@ottla/base'
+import { type Clock, type Logger, type MetricRegistry, Scheduler, TimeSlicer, VERSION } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import { collectFamilies, type KafkaNode, type MetricFamily } from '@ottla/server'
 import type { OtlpSettings } from './settings.ts'
 

@@ -2,11 +2,11 @@
  * Creates, opens and deletes this broker's replicas, and sets their roles, as the metadata image requires. When `apply`
  * resolves, all partitions that the image assigns to this broker can serve requests, except those in `waiting`.
  */
+
 import {
   assert,
   awaitAll,
   type Clock,
-  chunksOf,
   DiskError,
   type Logger,
   LogSummarizer,
@@ -17,6 +17,7 @@ import {
   TimeSlicer,
   type Uuid,
 } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import type { LogManager, PartitionLog } from '@ottla/log'
 import { DIRECTORY_UNASSIGNED, directoryOf, type LocalPartition, type TopicsDelta } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'

@@ -2,12 +2,12 @@
  * Consumer lag metrics, named as in kafka_exporter. Each broker exports the partitions that it leads. It polls all
  * coordinators for committed offsets, but only while the metrics are being scraped.
  */
+
 import {
   type Awaitable,
   after,
   awaitAll,
   type Clock,
-  chunksOf,
   type Logger,
   type MetricSample,
   type Metrics,
@@ -15,6 +15,7 @@ import {
   Scheduler,
   TimeSlicer,
 } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import type { PartitionLog } from '@ottla/log'
 import { ErrorCode, ListGroupsRequestType, OffsetFetchRequestType, type OffsetFetchResponse } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'

@@ -2,7 +2,7 @@
  * Copies the source's ACLs as literal ACLs for each mirrored topic and group. A copied pattern would also match
  * resources that only this cluster has. Locally created ACLs are preserved.
  */
-import { chunksOf } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import type { Acl, Admin } from '@ottla/client'
 import {

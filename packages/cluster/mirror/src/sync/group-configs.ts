@@ -1,5 +1,5 @@
 /** Copies the dynamic configs of groups, such as `share.isolation.level`. */
-import { chunksOf } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import { Pattern } from '@ottla/base/pattern'
 import { type Admin, type ConfigEntry, KafkaError, partial } from '@ottla/client'
 import { ConfigResourceType } from '@ottla/metadata'

@@ -4,7 +4,7 @@
  * A group that has moved to this cluster may briefly have no members, and must not be rewound to its stale source
  * offsets. An offset therefore moves back only if it changed in the source since it was last copied.
  */
-import { chunksOf } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import { Pattern } from '@ottla/base/pattern'
 import { type CommittedOffset, type Kafka, KafkaError, type ListedGroup, partial } from '@ottla/client'
 import { fetchShareOffsets } from '@ottla/client/internal'

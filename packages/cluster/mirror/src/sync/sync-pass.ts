@@ -1,5 +1,5 @@
 /** The context of one pass of a mirror's metadata sync. */
-import { chunksOf } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import type { Admin, TopicPartition } from '@ottla/client'
 import type { TopicImage } from '@ottla/metadata'
 import { MIRROR_TOPIC_PREFIX, type MirrorLink, type MirrorTopicState } from '@ottla/protocol'

@@ -1,6 +1,7 @@
 /** Creates mirror topics, and gives them the partitions and configs of their sources. */
 
-import { chunksOf, ZERO_UUID } from '@ottla/base'
+import { ZERO_UUID } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import { Pattern } from '@ottla/base/pattern'
 import { type ControlResources, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
