@@ -1,5 +1,7 @@
 /** The contents of the large cluster, and what its applications do. Everything here works with any Kafka. */
+
 import { forEachConcurrently } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import type { Kafka, NewAcl } from '@ottla/client'
 import {
   ConsumerProtocolAssignmentType,
@@ -21,6 +23,7 @@ export const USER = 'app'
 export const LARGE_GROUP = 'indexers'
 const PARTITIONS_PER_TOPIC = 50
 export const OFFSETS_PER_GROUP = 10
+const TOPICS_PER_REQUEST = 20
 const HEARTBEAT_INTERVAL_MS = 3000
 const SESSION_TIMEOUT_MS = 120_000
 /** At every size, the large group's record and the abandoned group's tombstones exceed `message.max.bytes`. */
@@ -68,10 +71,10 @@ export class Tenants {
   async createTopics(kafka: Kafka): Promise<void> {
     await using producer = kafka.producer()
     const records = range(PARTITIONS_PER_TOPIC).map((partition) => ({ partition, value: 'x'.repeat(1000) }))
-    await forEachConcurrently(this.topics, 10, async (name) => {
-      await kafka.admin().topics.create({ name, partitions: PARTITIONS_PER_TOPIC })
-      await producer.sendBatch(name, records)
-    })
+    for (const names of chunksOf(this.topics, TOPICS_PER_REQUEST)) {
+      await kafka.admin().topics.create(names.map((name) => ({ name, partitions: PARTITIONS_PER_TOPIC })))
+      await Promise.all(names.map((name) => producer.sendBatch(name, records)))
+    }
   }
 
   async createGroups(kafka: Kafka): Promise<void> {

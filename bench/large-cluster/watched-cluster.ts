@@ -132,10 +132,11 @@ export class WatchedCluster {
     const state = { isStopped: false, acknowledged: 0 }
     const write = async (): Promise<void> => {
       while (!state.isStopped) {
-        const { latenciesMs } = this.#observed
+        const during = this.#observed
         const startMs = performance.now()
         await producer.sendBatch(QUIET_TOPIC, records)
-        latenciesMs.push(performance.now() - startMs)
+        // A write that spans two phases counts in both.
+        for (const { latenciesMs } of new Set([during, this.#observed])) latenciesMs.push(performance.now() - startMs)
         state.acknowledged += records.length
         await sleep(QUIET_PAUSE_MS)
       }
