@@ -36,6 +36,7 @@ export class MetadataView {
   #image: MetadataImage = MetadataImage.EMPTY
   #newest: MetadataImage = MetadataImage.EMPTY
   #generation = 0
+  #settingsGeneration = 0
   #waiters: { readonly offset: number; readonly done: () => void }[] = []
 
   constructor(options: MetadataViewOptions) {
@@ -59,6 +60,11 @@ export class MetadataView {
    */
   get generation(): number {
     return this.#generation
+  }
+
+  /** Like `generation`, but ignores topics. Replication uses it, because each replica reports its own changes. */
+  get settingsGeneration(): number {
+    return this.#settingsGeneration
   }
 
   /** The offset of the last metadata record in `image`. -1 before the first. */
@@ -109,13 +115,13 @@ export class MetadataView {
 
   /** Call this for each new image from the metadata log. */
   received(image: MetadataImage): void {
-    if (beginsGeneration(this.#newest, image)) this.#generation++
+    this.#advanceGenerations(this.#newest, image)
     this.#newest = image
   }
 
   /** Call this when this broker's partitions have applied the image. Clients see it from now on. */
   publish(image: MetadataImage, deletedTopics: readonly string[]): void {
-    if (beginsGeneration(this.#image, image)) this.#generation++
+    this.#advanceGenerations(this.#image, image)
     this.#image = image
     // A recreated topic keeps its entry, because broker-wide changes reach only the logs of cached topics.
     for (const topic of deletedTopics) {
@@ -166,8 +172,10 @@ export class MetadataView {
     this.#waiters = []
     for (const { done } of waiting) done()
   }
-}
 
-function beginsGeneration(previous: MetadataImage, next: MetadataImage): boolean {
-  return (['topics', 'cluster', 'configs', 'acls'] as const).some((part) => previous[part] !== next[part])
+  #advanceGenerations(previous: MetadataImage, next: MetadataImage): void {
+    const hasNewSettings = (['cluster', 'configs', 'acls'] as const).some((part) => previous[part] !== next[part])
+    if (hasNewSettings) this.#settingsGeneration++
+    if (hasNewSettings || previous.topics !== next.topics) this.#generation++
+  }
 }

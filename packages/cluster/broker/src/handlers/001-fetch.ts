@@ -112,8 +112,9 @@ function fetch(request: FetchRequest, call: Call): HandlerResult<FetchResponse> 
 
 /** Everything that can change the outcome for an idle partition, although the partition itself has not changed. */
 function idleFetchDependencies(request: FetchRequest, call: Call): unknown[] {
+  const { metadata } = call.broker
   return [
-    call.broker.metadata.generation,
+    replicaIdOf(request, call) >= 0 ? metadata.settingsGeneration : metadata.generation,
     call.apiVersion,
     call.clientHost,
     call.connection.listenerName,

@@ -1,6 +1,6 @@
 /**
  * Sends the ISRs that this broker's leaders propose to the controller (AlterPartition). It sends one request at a time,
- * with all waiting partitions. A new ISR arrives with the metadata, so this class only handles refusals.
+ * for many waiting partitions. A new ISR arrives with the metadata, so this class only handles refusals.
  */
 import { type Clock, groupBy, type Logger, type Timer } from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
@@ -26,6 +26,8 @@ export interface AlterPartitionManagerOptions {
 }
 
 const RETRY_BACKOFF_MS = 50
+/** The controller decides a request in one step, and every broker applies its records together. */
+const MAX_PARTITIONS_PER_REQUEST = 1000
 
 /** After these errors the ISR is unchanged and a retry may never succeed, so the leader drops the proposal. */
 const REJECTION_ERRORS: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED])
@@ -78,7 +80,7 @@ export class AlterPartitionManager {
   async #send(): Promise<void> {
     const { controller, logger, brokerEpoch } = this.#options
     const partitions = [...this.#unsent].filter(({ leaderRole }) => leaderRole?.isr.proposed != null)
-    this.#unsent = new Set()
+    this.#unsent = new Set(partitions.splice(MAX_PARTITIONS_PER_REQUEST))
     if (partitions.length === 0) return
     // A partition may get a new role or a new proposal before the response arrives. The response is only about the
     // proposals that were sent.

@@ -103,7 +103,7 @@ export class ReplicaFetcher {
   readonly #followed = new Map<Partition, FollowedPartition>()
   /** The partitions whose entry in the session may be out of date. The next request examines only these. */
   readonly #stalePartitions = new Set<Partition>()
-  #metadataGeneration = -1
+  #settingsGeneration = -1
   #brokerEpoch = -1
   #failures = 0
   #running: Promise<void> | null = null
@@ -171,9 +171,9 @@ export class ReplicaFetcher {
   /** Runs only between requests, so a response always finds the session as it was sent. */
   #updateSession(): void {
     const { clock, brokerId, brokerEpoch, metadata } = this.#options
-    if (metadata.generation !== this.#metadataGeneration || brokerEpoch() !== this.#brokerEpoch) {
+    if (metadata.settingsGeneration !== this.#settingsGeneration || brokerEpoch() !== this.#brokerEpoch) {
       this.#brokerEpoch = brokerEpoch()
-      this.#metadataGeneration = metadata.generation
+      this.#settingsGeneration = metadata.settingsGeneration
       for (const partition of this.#followed.keys()) this.#stalePartitions.add(partition)
     }
     const now = clock.monotonic()
