@@ -14,7 +14,6 @@ import { invalidArgument, type PropertyReader } from './reader.ts'
 const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
 /** A store's content determines its type. The other two are customary, and have no effect on the handshake here. */
 const UNUSED_PROPERTIES = ['ssl.truststore.type', 'ssl.keystore.type', 'ssl.protocol', 'ssl.client.auth']
-const LEGACY_PKCS12_ADVICE = 'A PKCS12 file with legacy RC2 encryption must be converted with `openssl pkcs12 -legacy`'
 
 /** `isTrusted` is false unless the owner of this process wrote the properties. */
 export async function loadTlsOptions(properties: PropertyReader, isTrusted = true): Promise<TlsOptions> {
@@ -41,7 +40,7 @@ export async function loadTlsOptions(properties: PropertyReader, isTrusted = tru
 async function usableIdentity(given: TlsOptions, isTrusted: boolean): Promise<TlsOptions> {
   if ((given.pfx ?? given.key) === undefined) return given
   const reject = (problem: string): never => {
-    const advice = `check ssl.keystore.password and ssl.key.password. ${LEGACY_PKCS12_ADVICE}`
+    const advice = 'check ssl.keystore.password and ssl.key.password'
     throw invalidArgument(`cannot load the client certificate (${problem}): ${advice}`)
   }
   const identity = isTrusted ? given : await loadUntrustedKey(given).catch((error: Error) => reject(error.message))
@@ -58,7 +57,7 @@ async function trustedCertificates(properties: PropertyReader): Promise<string |
   if (path === undefined || path === 'probe') return undefined
   const certificates = parseTrustStore(await readStore('ssl.truststore.location', path), password)
   if (certificates !== null) return certificates
-  throw invalidArgument(`${path} has no readable certificates: check ssl.truststore.password. ${LEGACY_PKCS12_ADVICE}`)
+  throw invalidArgument(`${path} has no readable certificates: check ssl.truststore.password`)
 }
 
 async function clientIdentity(properties: PropertyReader): Promise<TlsOptions> {

@@ -10,10 +10,11 @@ import {
   withPemIdentity,
 } from '@ottla/io-node/key-stores'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
-import { cipherList } from './cipher-suites.ts'
+import { cipherList, isObsoleteCipherSuite } from './cipher-suites.ts'
 import { withoutExpiredIntermediates } from './trust-anchors.ts'
 
 const TLS_VERSIONS: readonly string[] = ['TLSv1.2', 'TLSv1.3']
+const OBSOLETE_VERSIONS: readonly string[] = ['SSLv2Hello', 'SSLv3', 'TLSv1', 'TLSv1.1']
 const MAX_STORE_BYTES = 16 * 1024 * 1024
 
 /** The files with the certificates of a listener. */
@@ -52,7 +53,7 @@ export function readStores(
     if (error instanceof ConfigError) throw error
     const location = storeFiles(config, listener).join(', ') || `the certificates in ${inline}`
     throw new ConfigError(
-      `listener ${listener}: cannot load ${location} (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate. A PKCS12 file with legacy RC2 encryption must be converted with \`openssl pkcs12 -legacy\``,
+      `listener ${listener}: cannot load ${location} (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate`,
     )
   }
   if (expiry !== undefined && expiry.getTime() < nowMs) {
@@ -119,11 +120,21 @@ function trustStore(config: BrokerConfig, listener: string): SecureContextOption
   )
 }
 
-/** Throws ConfigError for an unsupported TLS version or cipher suite. */
+/** The configured protocols and cipher suites that a listener does not offer. */
+export function skippedAlgorithms(config: BrokerConfig, listener: string): string[] {
+  const listed = (key: string) => config.ofListener(listener, key) as readonly string[]
+  return [
+    ...listed('ssl.enabled.protocols').filter((version) => OBSOLETE_VERSIONS.includes(version)),
+    ...listed('ssl.cipher.suites').filter(isObsoleteCipherSuite),
+  ]
+}
+
+/** Throws ConfigError for an unknown TLS version or cipher suite, or if only obsolete ones are listed. */
 export function protocolOptions(config: BrokerConfig, listener: string): SecureContextOptions {
   const enabled = config.ofListener(listener, 'ssl.enabled.protocols') as readonly string[]
   const supported = TLS_VERSIONS.filter((version) => enabled.includes(version)) as SecureVersion[]
-  if (supported.length === 0 || supported.length < enabled.length) {
+  const current = enabled.filter((version) => !OBSOLETE_VERSIONS.includes(version))
+  if (supported.length === 0 || supported.length < current.length) {
     throw ConfigError.invalid('ssl.enabled.protocols', enabled.join(','), `choose from ${TLS_VERSIONS.join(', ')}`)
   }
   const ciphers = cipherList(config.ofListener(listener, 'ssl.cipher.suites') as readonly string[])

@@ -3,7 +3,7 @@ import type { SecureContextOptions } from 'node:tls'
 import type { Clock, Logger } from '@ottla/base'
 import { minOf } from '@ottla/base/arrays'
 import type { BrokerConfig } from '@ottla/metadata'
-import { readStores, storeFiles, worldReadableKeyFile } from './key-stores.ts'
+import { readStores, skippedAlgorithms, storeFiles, worldReadableKeyFile } from './key-stores.ts'
 import { checkReplacement } from './replacement.ts'
 import { certificatesIn, expiryMs } from './trust-anchors.ts'
 
@@ -39,6 +39,9 @@ export class ListenerCertificates {
     this.#trustExpiryMs = this.#nextTrustExpiryMs()
     this.#lastFingerprint = this.#fingerprint()
     this.#nextPollMs = clock.monotonic() + POLL_INTERVAL_MS
+    const skipped = skippedAlgorithms(config, listener).join()
+    if (skipped !== '')
+      logger.log('warn', 'not offering obsolete TLS protocols or cipher suites', { listener, skipped })
     const exposedKeyFile = worldReadableKeyFile(config, listener)
     if (exposedKeyFile === null) return
     logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${exposedKeyFile}`, {

@@ -103,6 +103,18 @@ describe('a listener with SSL', () => {
     await expect(sends(older, { ca })).rejects.toThrow(/may require a client certificate.*`tls.cert`|ECONNRESET/)
   })
 
+  it('skips obsolete protocols and cipher suites, and offers only the others', async () => {
+    const node = await start({
+      ...TLS,
+      'ssl.enabled.protocols': 'TLSv1.2,TLSv1.1,TLSv1',
+      'ssl.cipher.suites':
+        'SSL_RSA_WITH_RC4_128_SHA,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
+    })
+    expect(await isServed(node, { ca })).toBe(true)
+    expect(await isServed(node, { ca, minVersion: 'TLSv1.3' })).toBe(false)
+    expect(await isServed(node, { ca, ciphers: 'AES256' })).toBe(false)
+  })
+
   it('S24: rejects clients whose certificate fits no mapping rule', async () => {
     const rules = { 'ssl.principal.mapping.rules': 'RULE:^CN=bob.*$/bob/' }
     const node = await start({ ...TLS, 'ssl.client.auth': 'requested', ...rules })
@@ -169,6 +181,7 @@ describe('a listener with SSL', () => {
     [{ 'ssl.keystore.location': certificate('expired.pem') }, 'expired.pem expired at 20'],
     [{ ...TLS, 'ssl.truststore.certificates': '/etc/ca.pem' }, 'contains no PEM certificate'],
     [{ ...TLS, 'ssl.enabled.protocols': 'TLSv1.1' }, 'choose from TLSv1.2, TLSv1.3'],
+    [{ ...TLS, 'ssl.enabled.protocols': 'TLSv1.2,TLS1.3' }, 'choose from TLSv1.2, TLSv1.3'],
     [{ ...TLS, 'ssl.cipher.suites': 'TLS_RSA_WITH_NULL_MD5' }, 'Ottla does not support this cipher suite'],
     [{ ...TLS, 'ssl.principal.mapping.rules': 'RULE:(/x/' }, 'expected DEFAULT or RULE:PATTERN/REPLACEMENT/'],
   ])('does not start with invalid settings (%#)', async (config, text) => {
@@ -272,13 +285,12 @@ describe('a truststore', () => {
       'ssl.client.auth': 'required',
     })
 
-  it('cannot be combined with a PKCS12 keystore whose authorities Node would trust', async () => {
-    await expect(startWithPkcs12('node-chain-3des.p12')).rejects.toThrow('legacy format')
-  })
-
-  it('is not extended by the authorities in a PKCS12 keystore', async () => {
-    const node = await startWithPkcs12('node-chain.p12')
-    expect(await isServed(node, { ...identity('odd-name'), ca, rejectUnauthorized: true })).toBe(true)
-    expect(await isServed(node, identity('alice'))).toBe(false)
-  })
+  it.for(['node-chain.p12', 'node-chain-3des.p12', 'node-chain-rc2.p12', 'node-chain-legacy.p12'])(
+    'is not extended by the authorities in the keystore %s',
+    async (keystore) => {
+      const node = await startWithPkcs12(keystore)
+      expect(await isServed(node, { ...identity('odd-name'), ca, rejectUnauthorized: true })).toBe(true)
+      expect(await isServed(node, identity('alice'))).toBe(false)
+    },
+  )
 })

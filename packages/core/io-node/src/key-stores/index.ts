@@ -23,8 +23,13 @@ export function parseKeyStore(
 ): SecureContextOptions | string {
   const password = storePassword ?? ''
   if (bytes[0] === DER_SEQUENCE) {
-    const keyCount = readPkcs12(bytes, password)?.keys.length ?? 0
-    return keyCount > 1 ? SEVERAL_KEYS : { pfx: bytes, passphrase: password }
+    const contents = readPkcs12(bytes, password)
+    const [key, otherKey] = contents?.keys ?? []
+    if (otherKey !== undefined) return SEVERAL_KEYS
+    if (contents?.hasLegacyEncryption !== true) return { pfx: bytes, passphrase: password }
+    // Node rejects such a file for the RC2 on its certificates, but can decrypt its key, which uses Triple DES.
+    if (key === undefined) return 'has no private key'
+    return { key, cert: [...new Set([contents.leaf ?? '', ...contents.certificates])].join(''), passphrase: password }
   }
   if (isJks(bytes)) {
     const contents = readJks(bytes, password, keyPassword ?? password)
@@ -71,7 +76,7 @@ export function certificateOf(context: SecureContextOptions): X509Certificate | 
 
 /**
  * Replaces `pfx` with `key` and `cert`, because Node would trust its authorities in addition to the truststore's.
- * Returns the problem instead, if the file has a legacy format. Throws if OpenSSL cannot load it.
+ * Returns the problem instead, if the file has an unusual encoding. Throws if OpenSSL cannot load it.
  */
 export function withPemIdentity(context: SecureContextOptions): SecureContextOptions | string {
   const { pfx, ...others } = context
@@ -79,7 +84,7 @@ export function withPemIdentity(context: SecureContextOptions): SecureContextOpt
   const { certificates = [], keys = [] } = readPkcs12(pfx as Buffer, context.passphrase ?? '') ?? {}
   const [key] = keys
   if (leaf === undefined || key === undefined) {
-    return 'ssl.keystore.location is a PKCS12 file in a legacy format, which cannot be combined with a truststore: convert it with `openssl pkcs12 -in FILE -out keystore.pem`, and set ssl.key.password'
+    return 'ssl.keystore.location is a PKCS12 file with an unusual encoding or cipher, which cannot be combined with a truststore: convert it with `openssl pkcs12 -in FILE -out keystore.pem`, and set ssl.key.password'
   }
   const chain = certificates.filter((certificate) => !new X509Certificate(certificate).raw.equals(leaf.raw))
   return { ...others, key, cert: [leaf.toString(), ...new Set(chain)].join('') }
