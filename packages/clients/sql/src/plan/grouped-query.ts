@@ -43,12 +43,7 @@ export function planAggregation(
   context: Context,
 ): PlanOutput {
   const { having, orderBy, emit } = select
-  const window = windowOf(select, context)
-  if (window !== null && 'table' in relation) {
-    throw new SqlError(
-      "WINDOW requires a stream, not a table. Group a table by an expression such as format_timestamp(created_at, 'yyyy-MM-dd')",
-    )
-  }
+  const window = windowOf(select, relation, context)
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
   const { resolver } = grouping
   const { row, ...columns } = planProjection(select.items, context, { resolver, keys, expand: rejectStar })
@@ -116,7 +111,12 @@ export function planAggregation(
  * A snapshot delivers a table in the order of its keys, so any default grace period would discard rows as late.
  * Deduplication already keeps state for every row, so these windows can afford to stay open.
  */
-function windowOf({ window, emit }: Select, { scope }: Context): WindowClause | null {
+function windowOf({ window, emit }: Select, relation: Relation, { scope }: Context): WindowClause | null {
+  if (window !== null && 'table' in relation) {
+    throw new SqlError(
+      "WINDOW requires a stream, not a table. Group a table by an expression such as format_timestamp(created_at, 'yyyy-MM-dd')",
+    )
+  }
   if (window === null || window.hasGrace || window.retentionMs !== null || emit === 'final') return window
   return scope.sources[0]!.isDeduplicated === true ? { ...window, graceMs: CENTURY_MS } : window
 }

@@ -1,4 +1,4 @@
-/** The encryption schemes of RFC 7292, appendix C, which were the default of keytool before Java 12 and of OpenSSL 1. */
+/** The encryption schemes of RFC 7292, appendix C, the default of keytool before Java 12 and of OpenSSL 1. */
 import { spawnSync } from 'node:child_process'
 import { createDecipheriv, createHash } from 'node:crypto'
 
