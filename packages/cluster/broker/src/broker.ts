@@ -22,7 +22,12 @@ import type { ActiveController } from '@ottla/controller'
 import type { LogManager } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import type { Authenticate } from '@ottla/net'
-import { PRODUCER_ID_FLOOR_CONFIG, parseProducerIdFloor, type RecordSummarizer } from '@ottla/protocol'
+import {
+  type BalancerStatus,
+  PRODUCER_ID_FLOOR_CONFIG,
+  parseProducerIdFloor,
+  type RecordSummarizer,
+} from '@ottla/protocol'
 import { AutoTopics } from './cluster/auto-topics.ts'
 import { BrokerPeers } from './cluster/broker-peers.ts'
 import { MetadataUpdate } from './cluster/metadata-update.ts'
@@ -136,6 +141,8 @@ export class Broker implements MetadataPublisher {
   readonly telemetry: ClientTelemetry
   /** Assigned by the controller at the registration. -1 before that. */
   brokerEpoch = -1
+  /** Set by the node once it has loaded the balancer. */
+  balancer: { status(): BalancerStatus } | null = null
   readonly #options: BrokerOptions
   #applyErrors = 0
   readonly #fetchers: ReplicaFetchers

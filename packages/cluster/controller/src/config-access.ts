@@ -1,7 +1,7 @@
 /** Checks whether a client may read or change configs. */
 import { type Access, isAllowedOnCluster } from '@ottla/dispatch'
 import { ConfigResourceType } from '@ottla/metadata'
-import { ErrorCode, MIRROR_CONFIG_PREFIX } from '@ottla/protocol'
+import { BALANCER_CONFIG_PREFIX, ErrorCode, MIRROR_CONFIG_PREFIX } from '@ottla/protocol'
 
 interface Resource {
   readonly resourceType: number
@@ -31,9 +31,12 @@ export function authorizeConfigResources(
     if (resourceType === ConfigResourceType.GROUP) {
       return groups.has(resourceName) ? ErrorCode.NONE : ErrorCode.GROUP_AUTHORIZATION_FAILED
     }
-    // A mirror can remove records and create ACLs, so it requires the permission to create ACLs.
-    const isMirror = configs?.some(({ name }) => name.startsWith(MIRROR_CONFIG_PREFIX)) === true
-    return onCluster && (!isMirror || isAllowedOnCluster(access, 'ALTER'))
+    // A mirror can remove records and create ACLs, so it requires the permission to create ACLs. The same
+    // permission guards reassignments, and therefore the balancer.
+    const needsAlter =
+      configs?.some(({ name }) => name.startsWith(MIRROR_CONFIG_PREFIX) || name.startsWith(BALANCER_CONFIG_PREFIX)) ===
+      true
+    return onCluster && (!needsAlter || isAllowedOnCluster(access, 'ALTER'))
       ? ErrorCode.NONE
       : ErrorCode.CLUSTER_AUTHORIZATION_FAILED
   }

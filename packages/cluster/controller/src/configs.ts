@@ -3,6 +3,7 @@
 import { hasPlaceholder, splitList } from '@ottla/base'
 import {
   alterList,
+  BALANCER_SETTING_KEYS,
   type BrokerConfigLayers,
   brokerConfigOf,
   CORDONED_DIRECTORIES_SINCE,
@@ -12,6 +13,7 @@ import {
   ConfigResourceType,
   dynamicBrokerConfigs,
   groupConfigs,
+  parseBalancerSettings,
   topicConfigs,
   validateClientMetricsConfigs,
   validateDynamicBrokerConfigs,
@@ -22,6 +24,7 @@ import {
   versionedRecord,
 } from '@ottla/metadata'
 import {
+  BALANCER_CONFIG_PREFIX,
   createConfigRecord,
   ErrorCode,
   isMirrorConfig,
@@ -90,8 +93,9 @@ export class ConfigControl {
   replace(type: number, name: string, configs: ReadonlyMap<string, string>): MetadataRecord[] {
     const newValues: [string, string | null][] = [...configs]
     for (const key of this.#state.configs(type, name).keys()) {
-      // Replacing all configs must not accidentally make mirror topics writable.
-      if (!configs.has(key) && !key.startsWith(MIRROR_CONFIG_PREFIX)) newValues.push([key, null])
+      // Replacing all configs must not accidentally make mirror topics writable, or resume a paused balancer.
+      const isKept = key.startsWith(MIRROR_CONFIG_PREFIX) || key.startsWith(BALANCER_CONFIG_PREFIX)
+      if (!configs.has(key) && !isKept) newValues.push([key, null])
     }
     return this.#validateAndBuildRecords(type, name, newValues)
   }
@@ -267,6 +271,7 @@ export class ConfigControl {
         validateDynamicSecurityConfigs(stored, configs)
         const changed = [...configs].filter(([key, value]) => stored.get(key) !== value)
         validateDynamicBrokerConfigs(new Map(changed), name !== '')
+        parseBalancerSettings(new Map(changed))
       }
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
@@ -307,8 +312,9 @@ export class ConfigControl {
 
 function checkDynamic(type: number, name: string, changed: readonly [string, string | null][]): void {
   if (type !== ConfigResourceType.BROKER) return
-  const isMirrorKey = (key: string, value: string): boolean => name === '' && isMirrorConfig(key, value)
-  const keys = changed.filter(([key, value]) => value !== null && !isMirrorKey(key, value)).map(([key]) => key)
+  const isClusterKey = (key: string, value: string): boolean =>
+    name === '' && (isMirrorConfig(key, value) || BALANCER_SETTING_KEYS.includes(key))
+  const keys = changed.filter(([key, value]) => value !== null && !isClusterKey(key, value)).map(([key]) => key)
   // Other brokers trust a broker's `ottla.*` configs, so only its properties file may set them.
   const staticOnly = keys.filter((key) => key.startsWith('ottla.'))
   if (staticOnly.length > 0) throw invalidRequest(`Cannot update these configs dynamically: [${staticOnly.join(', ')}]`)

@@ -16,6 +16,7 @@ export { describeUserScramCredentials } from './handlers/050-describe-user-scram
 export { controllerHandlers } from './handlers/index.ts'
 export { ControllerTerms, type ControllerTermsOptions } from './hosting.ts'
 export { LocalController } from './local-controller.ts'
+export { isCordoned } from './manual-assignment.ts'
 export { type ControllerOptions, controllerOptionsOf } from './options.ts'
 export {
   type Election,

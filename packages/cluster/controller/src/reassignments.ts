@@ -4,10 +4,11 @@
  * 1. The new replicas are added, and replicate like any other follower.
  * 2. The AlterPartition request that brings the last of them into the ISR also removes the old replicas.
  */
-import type { PartitionRegistration } from '@ottla/metadata'
+import { isReassigning, type PartitionRegistration } from '@ottla/metadata'
 import {
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponse,
+  balancerField,
   createAlterPartitionReassignmentsResponse,
   createAlterPartitionReassignmentsResponseReassignablePartitionResponse,
   createAlterPartitionReassignmentsResponseReassignableTopicResponse,
@@ -15,25 +16,31 @@ import {
   createListPartitionReassignmentsResponseOngoingPartitionReassignment,
   createListPartitionReassignmentsResponseOngoingTopicReassignment,
   ErrorCode,
+  encodeBalancerReport,
   type ListPartitionReassignmentsRequest,
   type ListPartitionReassignmentsResponse,
   type MetadataRecord,
 } from '@ottla/protocol'
+import { BalancerMoves } from './balancer-moves.ts'
 import { ControllerError } from './controller-error.ts'
 import { checkReplicas } from './manual-assignment.ts'
+import type { ControllerOptions } from './options.ts'
 import type { PartitionControl } from './partitions.ts'
-import type { TopicPolicies } from './policies/topic-policies.ts'
 import type { ControllerState, TopicState } from './state.ts'
 import { catchControllerError } from './topic-requests.ts'
 
+type RequestedPartition = AlterPartitionReassignmentsRequest['topics'][number]['partitions'][number]
+
 export class ReassignmentControl {
   readonly #state: ControllerState
-  readonly #policies: TopicPolicies | undefined
+  readonly #options: ControllerOptions
   readonly #partitions: PartitionControl
+  /** Soft state. The balancer stands back whenever it changes. */
+  #operatorRequests = 0
 
-  constructor(state: ControllerState, partitions: PartitionControl, policies: TopicPolicies | undefined) {
+  constructor(state: ControllerState, partitions: PartitionControl, options: ControllerOptions) {
     this.#state = state
-    this.#policies = policies
+    this.#options = options
     this.#partitions = partitions
   }
 
@@ -43,8 +50,10 @@ export class ReassignmentControl {
   } {
     const records: MetadataRecord[] = []
     const { allowReplicationFactorChange } = request
+    const balancerMoves = new BalancerMoves(this.#state)
     const responses = request.topics.map(({ name, partitions }) => {
-      const results = partitions.map(({ partitionIndex, replicas }) => {
+      const results = partitions.map((requested) => {
+        const { partitionIndex } = requested
         const result = (errorCode: number, errorMessage: string | null) =>
           createAlterPartitionReassignmentsResponseReassignablePartitionResponse({
             partitionIndex,
@@ -52,14 +61,21 @@ export class ReassignmentControl {
             errorMessage,
           })
         return catchControllerError(() => {
-          const record = this.#alter(name, partitionIndex, replicas, allowReplicationFactorChange)
+          const record = this.#alter(name, requested, allowReplicationFactorChange, balancerMoves)
           if (record !== null) records.push(record)
           return result(ErrorCode.NONE, null)
         }, result)
       })
       return createAlterPartitionReassignmentsResponseReassignableTopicResponse({ name, partitions: results })
     })
-    return { records, response: createAlterPartitionReassignmentsResponse({ allowReplicationFactorChange, responses }) }
+    const response = createAlterPartitionReassignmentsResponse({ allowReplicationFactorChange, responses })
+    if (balancerField(request.unknownTags) !== null) {
+      const maxBrokerReplicas = this.#options.maxBrokerPartitions ?? Number.MAX_SAFE_INTEGER
+      response.unknownTags = [encodeBalancerReport({ operatorRequests: this.#operatorRequests, maxBrokerReplicas })]
+    } else if (records.length > 0) {
+      this.#operatorRequests++
+    }
+    return { records: [...balancerMoves.records(), ...records], response }
   }
 
   /** Partitions that are not being moved, or do not exist, are omitted. */
@@ -88,9 +104,9 @@ export class ReassignmentControl {
 
   #alter(
     name: string,
-    id: number,
-    replicas: readonly number[] | null,
+    { partitionIndex: id, replicas, unknownTags }: RequestedPartition,
     allowsFactorChange: boolean,
+    balancerMoves: BalancerMoves,
   ): MetadataRecord | null {
     const topic = this.#state.topic(name)
     if (topic === undefined) {
@@ -100,9 +116,15 @@ export class ReassignmentControl {
     if (partition === undefined) {
       throw new ControllerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `Unable to find partition ${name}:${id}.`)
     }
-    if (replicas === null) return this.#cancel(topic, id, partition)
-    if (!allowsFactorChange) checkReplicationFactor(partition, replicas)
-    return this.#reassign(topic, id, partition, replicas)
+    const precondition = balancerField(unknownTags)
+    if (precondition !== null) balancerMoves.check(topic, id, precondition)
+    if (replicas !== null && !allowsFactorChange) checkReplicationFactor(partition, replicas)
+    const record =
+      replicas === null ? this.#cancel(topic, id, partition) : this.#reassign(topic, id, partition, replicas)
+    // An operator's request takes the partition over, even if it repeats the balancer's target.
+    const needsCopy = replicas !== null && without(replicas, partition.replicas).length > 0
+    balancerMoves.setOwned(topic, id, precondition !== null && needsCopy)
+    return record
   }
 
   #reassign(
@@ -114,7 +136,7 @@ export class ReassignmentControl {
     checkReplicas(this.#state, target)
     // This reassignment supersedes an earlier one, whose added replicas are dropped unless only they are in sync.
     const before = without(partition.replicas, partition.addingReplicas)
-    if (target.length !== before.length) this.#policies?.checkReplicationFactor(topic.name, target.length)
+    if (target.length !== before.length) this.#options.topicPolicies?.checkReplicationFactor(topic.name, target.length)
     const isSafe = partition.isr.some((broker) => before.includes(broker) || target.includes(broker))
     const present = isSafe ? before : partition.replicas
     const removing = without(present, target).sort((a, b) => a - b)
@@ -162,10 +184,6 @@ function checkReplicationFactor(partition: PartitionRegistration, target: readon
     ErrorCode.INVALID_REPLICATION_FACTOR,
     `The replication factor is changed from ${factor} to ${target.length}`,
   )
-}
-
-function isReassigning({ addingReplicas, removingReplicas }: PartitionRegistration): boolean {
-  return addingReplicas.length > 0 || removingReplicas.length > 0
 }
 
 function without(brokers: readonly number[], removed: readonly number[]): number[] {

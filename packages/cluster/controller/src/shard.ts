@@ -128,7 +128,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     this.#features = new FeatureControl(this.state, options)
     this.#directories = new DirectoryControl(this.state, partitions, this.#brokers)
     this.#elections = new ElectionControl(this.state, partitions, this.#brokers, this.#directories)
-    this.#reassignments = new ReassignmentControl(this.state, partitions, options.topicPolicies)
+    this.#reassignments = new ReassignmentControl(this.state, partitions, options)
     this.#acls = new AclControl(this.state, random, options.hasAuthorizer === true)
     this.#tokens = new DelegationTokenControl(this.state, random, options.delegationTokens ?? null)
   }

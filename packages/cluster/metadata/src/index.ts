@@ -1,4 +1,5 @@
 export { alterList } from './configs/alter-list.ts'
+export { BALANCER_SETTING_KEYS, type BalancerSettings, parseBalancerSettings } from './configs/balancer-settings.ts'
 export { topicConfigs } from './configs/definitions.ts'
 export * from './configs/index.ts'
 export { AclsDelta, AclsImage, type StandardAcl, standardAclOf } from './image/acls.ts'
@@ -58,6 +59,7 @@ export {
   directoryOf,
   ELR_SINCE,
   isOnlineDirectory,
+  isReassigning,
   isReportedOffline,
   LEADER_NONE,
   LEADER_RECOVERED,

@@ -113,6 +113,7 @@ export {
   type RuleDeadLetter,
   readFailureCause,
 } from './registry-connection.ts'
+export { replicaAssignmentError } from './replica-assignment.ts'
 export { retainable } from './retain.ts'
 export type {
   BearerToken,

@@ -1,6 +1,26 @@
 export { AclOperation, CLUSTER_NAME, PatternType, PermissionType, ResourceType, WILDCARD } from './acl-codes.ts'
 export { type AclBinding, AclIndex, type AuthorizerSettings, isAllowed } from './acl-index.ts'
 export { type ApiInfo, type VersionRange } from './api-info.ts'
+export {
+  BALANCER_CONFIG_PREFIX,
+  BALANCER_MODE_CONFIG,
+  BALANCER_MOVES_CONFIG,
+  BALANCER_TAG,
+  BALANCER_THROTTLE_CONFIG,
+  type BalancerMode,
+  type BalancerMove,
+  type BalancerStatus,
+  balancerBrokerId,
+  balancerField,
+  balancerMoveKey,
+  type ControllerReport,
+  decodeBalancerStatus,
+  decodeControllerReport,
+  encodeBalancerReport,
+  MAX_BALANCER_MOVES,
+  movePrecondition,
+  parseBalancerMoveKey,
+} from './balancer.ts'
 export { ProtocolError } from './bytes/protocol-error.ts'
 export { EMPTY_BYTES, Reader } from './bytes/reader.ts'
 export type { UnknownTag } from './bytes/unknown-tags.ts'
@@ -50,6 +70,12 @@ export {
 } from './message-type.ts'
 export * from './mirror-configs.ts'
 export * from './offset-tags.ts'
+export {
+  decodePartitionTraffic,
+  encodePartitionTraffic,
+  PARTITION_TRAFFIC_TAG,
+  type PartitionTraffic,
+} from './partition-traffic.ts'
 export * from './records/index.ts'
 export { decodeRecoveryReport, encodeRecoveryReport, type RecoveryReport } from './recovery-report.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'

@@ -1,7 +1,7 @@
 /** Backs up and restores client quotas and group configs, and accounts for the settings that cannot be copied. */
 import { forEachConcurrently } from '@ottla/base'
 import { type Kafka, KafkaError, partial } from '@ottla/client'
-import { MIRROR_CONFIG_PREFIX, MIRROR_LINK_PREFIX } from '@ottla/protocol'
+import { BALANCER_MOVES_CONFIG, MIRROR_CONFIG_PREFIX, MIRROR_LINK_PREFIX } from '@ottla/protocol'
 import type { ClusterSettings, Run } from './format.ts'
 import type { Report } from './report.ts'
 import { CONCURRENCY } from './work.ts'
@@ -93,6 +93,6 @@ async function listUncopied(kafka: Kafka): Promise<string[]> {
   const [defaults] = await kafka.admin().configs.describe({ type: 'broker', name: '' })
   return defaults!.entries.flatMap(({ name }) => {
     if (name.startsWith(MIRROR_LINK_PREFIX)) return `mirror ${name.slice(MIRROR_LINK_PREFIX.length)}`
-    return name.startsWith(MIRROR_CONFIG_PREFIX) ? [] : `broker config ${name}`
+    return name.startsWith(MIRROR_CONFIG_PREFIX) || name === BALANCER_MOVES_CONFIG ? [] : `broker config ${name}`
   })
 }

@@ -9,6 +9,7 @@ import {
   type MetadataImage,
   TopicsDelta,
 } from '@ottla/metadata'
+import { BALANCER_MOVES_CONFIG } from '@ottla/protocol'
 
 export class MetadataUpdate {
   readonly #changedConfigs: ConfigResource[] = []
@@ -56,7 +57,11 @@ export class MetadataUpdate {
       this.#topics ??= new TopicsDelta(topics.image)
       this.#topics.append(topics)
     }
-    for (const { resource } of configs?.changes.values() ?? []) this.#changedConfigs.push(resource)
+    for (const { resource, changes } of configs?.changes.values() ?? []) {
+      // A change of the broker defaults reconfigures every log, and this list changes with each batch of moves.
+      if (changes.size === 1 && changes.has(BALANCER_MOVES_CONFIG)) continue
+      this.#changedConfigs.push(resource)
+    }
     if (cluster !== null) this.#hasClusterChanged = true
   }
 }

@@ -14,6 +14,7 @@ import {
   ConfigResourceType,
   MetadataImage,
 } from '@ottla/metadata'
+import { type BalancerConfig, balancerConfigOf } from '../config/balancer-config.ts'
 import { type TopicConfig, topicConfigOf } from '../config/topic-config.ts'
 import { topicMirrorOf } from '../config/topic-mirror.ts'
 
@@ -35,6 +36,7 @@ export class MetadataView {
   readonly #topicConfigs = new Map<string, TopicConfig>()
   #image: MetadataImage = MetadataImage.EMPTY
   #newest: MetadataImage = MetadataImage.EMPTY
+  #balancerConfig: BalancerConfig | null = null
   #generation = 0
   #settingsGeneration = 0
   #waiters: { readonly offset: number; readonly done: () => void }[] = []
@@ -98,6 +100,11 @@ export class MetadataView {
     return parsed
   }
 
+  get balancerConfig(): BalancerConfig {
+    this.#balancerConfig ??= balancerConfigOf(this.configLayers().dynamicDefault, this.#options.config.properties)
+    return this.#balancerConfig
+  }
+
   /** The reason why clients must not change this topic, or null. */
   mirrorRefusal(topic: string): string | null {
     const { mirror } = this.topicConfig(topic)
@@ -116,6 +123,7 @@ export class MetadataView {
   /** Call this for each new image from the metadata log. */
   received(image: MetadataImage): void {
     this.#advanceGenerations(this.#newest, image)
+    if (image.configs !== this.#newest.configs) this.#balancerConfig = null
     this.#newest = image
   }
 

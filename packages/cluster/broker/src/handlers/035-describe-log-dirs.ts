@@ -9,6 +9,7 @@
  *   that the copy still needs.
  * - v2: tagged fields of Ottla's own name a replica's damage, its data losses and its tiered storage failures.
  *   Another one reports the speed of a directory: always to other brokers, and to clients if it is slow.
+ *   A request with `PARTITION_TRAFFIC_TAG` also gets the client traffic of each replica.
  * - v3: an error of the whole response. v4: total and usable bytes of the file system, -1 if they are unknown.
  * - v5: whether the directory is cordoned, which means that it gets no new replicas.
  */
@@ -33,6 +34,8 @@ import {
   ErrorCode,
   encodeDataLosses,
   encodeDiskSpeed,
+  encodePartitionTraffic,
+  PARTITION_TRAFFIC_TAG,
   TIERING_PROBLEM_TAG,
   type UnknownTag,
 } from '@ottla/protocol'
@@ -57,7 +60,29 @@ async function describeLogDirs(request: DescribeLogDirsRequest, call: Call): Pro
   if (request.topics === null) await broker.dataLosses.whenAssessed()
   const byDir = topicsByDir(broker, requestedPartitions(request), call.apiVersion)
   const results = await Promise.all(broker.replicas.logs.dirs.map((dir) => describeLogDir(call, dir, byDir.get(dir))))
-  return createDescribeLogDirsResponse({ results })
+  if (request.unknownTags?.some(({ tag }) => tag === PARTITION_TRAFFIC_TAG) !== true) {
+    return createDescribeLogDirsResponse({ results })
+  }
+  for (const topic of results.flatMap(({ topics }) => topics)) addTraffic(broker, topic)
+  return createDescribeLogDirsResponse({
+    results,
+    unknownTags: [{ tag: PARTITION_TRAFFIC_TAG, data: Buffer.alloc(0) }],
+  })
+}
+
+function addTraffic({ replicas, clock }: Broker, topic: DescribeLogDirsResponseDescribeLogDirsTopic): void {
+  const nowMs = clock.monotonic()
+  for (const described of topic.partitions) {
+    const replica = replicas.findByName(topic.name, described.partitionIndex)
+    if (typeof replica === 'number' || replica.bytesIn.total + replica.bytesOut.total === 0) continue
+    const traffic = encodePartitionTraffic({
+      bytesIn: replica.bytesIn.total,
+      bytesOut: replica.bytesOut.total,
+      bytesInPerSecond: replica.bytesIn.perSecond(nowMs),
+      bytesOutPerSecond: replica.bytesOut.perSecond(nowMs),
+    })
+    described.unknownTags = [...(described.unknownTags ?? []), traffic]
+  }
 }
 
 async function describeLogDir(

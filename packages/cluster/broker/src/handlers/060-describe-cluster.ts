@@ -7,11 +7,14 @@
  *   UNSUPPORTED_ENDPOINT_TYPE.
  * - v2: on request, the response also lists fenced brokers.
  * - Only in Ottla: a request with `SECURITY_CONTEXT_TAG` also gets its principal and the names of control resources.
+ *   One with `BALANCER_TAG` gets the status of the balancer, and requires DESCRIBE on the cluster.
  */
 
 import type { SecurityContext } from '@ottla/base'
 import { allowedOperations, CLUSTER_NAME, isAllowedOnCluster, OPERATIONS_NOT_REQUESTED } from '@ottla/dispatch'
 import {
+  type BalancerStatus,
+  balancerField,
   createDescribeClusterResponse,
   createDescribeClusterResponseDescribeClusterBroker,
   type DescribeClusterRequest,
@@ -19,7 +22,9 @@ import {
   type DescribeClusterResponse,
   DescribeClusterResponseType,
   ErrorCode,
+  encodeBalancerReport,
   SECURITY_CONTEXT_TAG,
+  type UnknownTag,
 } from '@ottla/protocol'
 import { addressOf } from '../cluster/leader-endpoint.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
@@ -48,6 +53,9 @@ function describeCluster(request: DescribeClusterRequest, call: Call): DescribeC
       errorMessage: `Unsupported endpoint type ${endpointType}`,
     })
   }
+  if (balancerField(request.unknownTags) !== null && !isAllowedOnCluster(call, 'DESCRIBE')) {
+    return createDescribeClusterResponse({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED })
+  }
   const { broker, connection } = call
   const brokers = [...broker.metadata.image.cluster.brokers.values()].flatMap((registration) => {
     if (registration.fenced && !includeFencedBrokers) return []
@@ -67,11 +75,33 @@ function describeCluster(request: DescribeClusterRequest, call: Call): DescribeC
     clusterAuthorizedOperations: includeClusterAuthorizedOperations
       ? clusterOperations(call)
       : OPERATIONS_NOT_REQUESTED,
-    unknownTags:
-      request.unknownTags?.some(({ tag }) => tag === SECURITY_CONTEXT_TAG) === true
-        ? [{ tag: SECURITY_CONTEXT_TAG, data: Buffer.from(JSON.stringify(securityContextOf(call))) }]
-        : null,
+    unknownTags: requestedExtensions(request, call),
   })
+}
+
+function requestedExtensions({ unknownTags }: DescribeClusterRequest, call: Call): UnknownTag[] | null {
+  const tags: UnknownTag[] = []
+  if (unknownTags?.some(({ tag }) => tag === SECURITY_CONTEXT_TAG) === true) {
+    tags.push({ tag: SECURITY_CONTEXT_TAG, data: Buffer.from(JSON.stringify(securityContextOf(call))) })
+  }
+  if (balancerField(unknownTags) !== null) tags.push(encodeBalancerReport(balancerStatusOf(call)))
+  return tags.length === 0 ? null : tags
+}
+
+function balancerStatusOf({ broker }: Call): BalancerStatus {
+  if (broker.balancer !== null) return broker.balancer.status()
+  const { mode } = broker.metadata.balancerConfig.settings
+  const idle = {
+    mode,
+    brokerId: broker.id,
+    problems: [],
+    runningMoves: 0,
+    plannedMoves: 0,
+    remainingBytes: 0,
+    moves: [],
+  }
+  if (mode === 'off') return { ...idle, state: 'off', detail: 'partitions move only on request' }
+  return { ...idle, state: 'waiting', detail: 'the balancer is starting' }
 }
 
 function clusterOperations(call: Call): number {

@@ -71,6 +71,14 @@ const CASES: Case[] = [
       ],
     },
   ],
+  [
+    'AlterConfigs',
+    'ALTER',
+    'CLUSTER',
+    {
+      resources: [{ ...resource('BROKER', '').resources[0], configs: [{ name: 'ottla.balancer.mode', value: 'on' }] }],
+    },
+  ],
   ['CreateTopics', 'CREATE', 'TOPIC', NEW_TOPIC],
   ['CreatePartitions', 'ALTER', 'TOPIC', { topics: [{ name: 't', count: 2, assignments: null }] }],
   ['DeleteTopics', 'DELETE', 'TOPIC', { topics: [{ name: 't', topicId: ZERO_UUID }] }],

@@ -145,7 +145,7 @@ export const IGNORED_CONFIGS: readonly IgnoredConfigs[] = [
     ],
     reason: 'Ottla cannot run Java classes',
     remedy:
-      'scrape `/metrics`, set quotas with `ottla quota`, and replace Cruise Control with `ottla cluster rebalance`',
+      'scrape `/metrics`, set quotas with `ottla quota`, and replace Cruise Control with `ottla cluster balancer`',
   },
   {
     keys: [

@@ -95,6 +95,10 @@ export function isReportedOffline(partition: PartitionRegistration, brokerId: nu
   return directory === DIRECTORY_LOST || directory === DIRECTORY_INCOMPLETE
 }
 
+export function isReassigning({ addingReplicas, removingReplicas }: PartitionRegistration): boolean {
+  return addingReplicas.length > 0 || removingReplicas.length > 0
+}
+
 /** True if the partition has no leader, and the controller needs the log ends of its replicas to elect one. */
 export function awaitsLogComparison(partition: PartitionRegistration): boolean {
   const { leader, isr, elr, lastKnownElr, directories } = partition
