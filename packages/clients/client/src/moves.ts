@@ -1,13 +1,28 @@
 /** Plans and executes partition reassignments. */
-export { fetchPlacedPartitions } from './moves/placed.ts'
+export { cordonForDrain, fetchBalancerStatus } from './moves/balancer.ts'
+export {
+  type BrokerReport,
+  type BrokerReports,
+  brokerReportOf,
+  brokerReportRequest,
+  measureMove,
+  reportedSize,
+} from './moves/broker-report.ts'
+export { LagTrend } from './moves/lag-trend.ts'
+export { fetchLayout, planBrokerOf } from './moves/layout.ts'
 export {
   addedReplicas,
+  afterMoves,
+  type ClusterLayout,
+  clientTraffic,
+  copiedBytes,
   type Move,
   nameOf,
   type PlacedPartition,
-  type PlanBroker,
-  planDrain,
-  planRebalance,
-} from './moves/plan.ts'
-export { copiedBytes, type MoveOptions, runMoves } from './moves/run.ts'
+  type Plan,
+  type PlanGoals,
+  type PlannedMove,
+} from './moves/model.ts'
+export { planInSteps, planMoves, requireFeasible } from './moves/plan.ts'
+export { type MoveProgress, runMoves } from './moves/run.ts'
 export { removeThrottle, setThrottle } from './moves/throttle.ts'

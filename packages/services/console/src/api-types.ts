@@ -732,6 +732,17 @@ export interface MoveList {
   readonly moves: readonly MovingPartition[]
   /** The latest reassignment started through this console. */
   readonly job: MoveJob | null
+  /** null if automatic balancing is off, or its state is unavailable. */
+  readonly balancer: BalancerState | null
+}
+
+export interface BalancerState {
+  readonly state: 'paused' | 'waiting' | 'moving' | 'blocked' | 'balanced'
+  readonly detail: string
+  /** The number of running and planned moves. */
+  readonly moves: number
+  readonly remainingBytes: Int64
+  readonly problems: readonly string[]
 }
 
 export interface MovingPartition {
@@ -748,11 +759,15 @@ export interface MoveJob {
   readonly partitions: number
   readonly bytes: Int64
   readonly copied: Int64
+  /** True while the new replicas are not catching up. */
+  readonly isStalled: boolean
   readonly state: 'runs' | 'done' | 'stopped' | 'failed'
   readonly error: string | null
 }
 
 export interface MovePlan {
+  /** What the plan cannot achieve, and why. */
+  readonly problems: readonly string[]
   readonly moves: readonly PlannedMove[]
   /** Bytes that brokers copy. */
   readonly bytes: Int64

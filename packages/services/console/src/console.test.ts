@@ -229,4 +229,11 @@ it('shows a plan of moves, and runs it', async () => {
   await expect.poll(async () => (await get<MoveList>(`${base}/api/moves`)).job?.state, LONG).toBe('done')
   const { parts } = await get<TopicPage>(`${base}/api/topics/orders`)
   expect(new Set(parts.flatMap(({ replicas }) => replicas))).toEqual(new Set([1, 2]))
+
+  await kafka.admin().configs.change({ type: 'broker', name: '' }, { set: { 'ottla.balancer.mode': 'paused' } })
+  await expect.poll(async () => (await get<MoveList>(`${base}/api/moves`)).balancer?.state, LONG).toBe('paused')
+  const { moves } = await get<MovePlan>(`${base}/api/moves/plan?drain=2`)
+  expect(await send('POST', `${base}/api/moves`, { moves, drain: '2' })).toMatchObject({ status: 200 })
+  await expect.poll(async () => (await get<MoveList>(`${base}/api/moves`)).job?.state, LONG).toBe('done')
+  expect(await kafka.admin().cluster.logDirectories(2)).toMatchObject([{ isCordoned: true }])
 })

@@ -34,11 +34,9 @@ describe('ottla cluster rebalance and drain', () => {
 
   it('shows the plan, and changes nothing without --yes', async () => {
     const dry = await run('cluster', 'rebalance', '--dry-run')
-    expect(dry.out).toMatch(/^BROKER {2}RACK {2}LEADERS {2}REPLICAS {2}BYTES\n/)
+    expect(dry.out).toMatch(/^BROKER {2}RACK {2}LEADERS {2}REPLICAS {2}BYTES +TRAFFIC\/S\n/)
     expect(dry.out).toContain('\n     1     -  8 → 2    8 → 4 ')
-    expect(dry.err).toMatch(
-      /^4 partitions will move, and \d+kB will be copied\. 2 partitions will change leader\. Nothing was changed\.\n$/,
-    )
+    expect(dry.err).toMatch(/^6 partitions will move, and \d+kB will be copied\. Nothing was changed\.\n$/)
     const moves = JSON.parse(await output('cluster', 'rebalance', '--dry-run', '-o', 'json')) as object[]
     expect(moves).toHaveLength(6)
     expect(moves[0]).toMatchObject({ topic: 'orders', partition: 0, replicas: [1, 2] })
@@ -65,6 +63,22 @@ describe('ottla cluster rebalance and drain', () => {
     expect((await run('cluster', 'rebalance', '--yes')).err).toBe('There is nothing to move.\n')
   })
 
+  it('changes a replication factor, unless that would block writes', async () => {
+    const set = (factor: string, topic = 'orders') => run('topic', 'set-replication', topic, '-r', factor, '--yes')
+    const replicas = async () => (await load()).map(([count]) => count)
+    expect((await set('5')).err).toContain('needs 5 brokers, but only 4 can hold it')
+    expect(await set('3', 'missing')).toMatchObject({ code: 3 })
+    await output('topic', 'config', 'orders', 'min.insync.replicas=3')
+    expect((await set('3')).err).toContain('writes with acks=all would fail until')
+    expect((await set('1')).err).toContain('exceeds the new replication factor')
+    await output('topic', 'config', 'orders', 'min.insync.replicas=1')
+    expect(await set('3')).toMatchObject({ code: 0 })
+    expect(await replicas()).toEqual([6, 6, 6, 6])
+    expect((await set('2')).err).toContain('Done: 8 partitions')
+    expect((await replicas()).reduce((sum, count) => sum + count)).toBe(16)
+    await output('cluster', 'rebalance', '--yes')
+  })
+
   it('drains a broker', async () => {
     expect((await run('cluster', 'drain', '2', '--yes')).err).toContain('Done: 4 partitions.\n')
     expect((await load())[1]).toEqual([0, 0])
@@ -72,6 +86,18 @@ describe('ottla cluster rebalance and drain', () => {
       code: 3,
       err: 'ottla: broker 7 not found. List brokers with `ottla cluster info`\n',
     })
+  })
+
+  it('previews how the balancer would fill that broker, until a drain cordons it', async () => {
+    const status = () => output('cluster', 'balancer', 'status')
+    expect(await status()).toBe('off: partitions move only on request\n')
+    await output('cluster', 'balancer', 'pause')
+    await expect
+      .poll(status)
+      .toMatch(/^paused: would be evening out the load \(0 running.*\nTOPIC .*\norders .* load +planned/)
+    expect((await run('cluster', 'drain', '2', '--yes')).err).toContain('Cordoned broker 2')
+    await expect.poll(status).toBe('paused: no move is worthwhile\n')
+    await output('cluster', 'balancer', 'disable')
   })
 
   it('drains a dead broker', async () => {

@@ -1,22 +1,35 @@
-/** `ottla cluster rebalance` and `ottla cluster drain`: move partitions between brokers. */
-import type { ClusterDescription, Kafka } from '@ottla/client'
+/** The commands that move partitions: `cluster rebalance`, `cluster drain` and `topic set-replication`. */
+import type { Admin, Kafka } from '@ottla/client'
 import {
+  addedReplicas,
+  afterMoves,
+  type ClusterLayout,
+  clientTraffic,
   copiedBytes,
-  fetchPlacedPartitions,
+  cordonForDrain,
+  fetchLayout,
   type Move,
-  nameOf,
+  type MoveProgress,
   type PlacedPartition,
-  planDrain,
-  planRebalance,
+  type PlanGoals,
+  planMoves,
   removeThrottle,
   runMoves,
 } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
-import { NodeClock } from '@ottla/server'
+import { NodeClock } from '@ottla/io-node'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
-import { addOutputOptions, type OutputOptions, pluralize, printNote, printRows } from '../client/print.ts'
+import { parsePositiveInt } from '../client/positive-int.ts'
+import {
+  addOutputOptions,
+  formatDuration,
+  type OutputOptions,
+  pluralize,
+  printNote,
+  printRows,
+} from '../client/print.ts'
 import { formatCompact, Progress } from '../client/progress.ts'
 
 interface MoveOptions extends ClusterOptions, OutputOptions {
@@ -25,35 +38,79 @@ interface MoveOptions extends ClusterOptions, OutputOptions {
   readonly yes?: boolean
 }
 
-type Brokers = ClusterDescription['brokers']
-type Planner = (brokers: Brokers, partitions: readonly PlacedPartition[]) => Move[]
+/** Validates a command's arguments against the cluster. Throws CliError. */
+type GoalsOf = (layout: ClusterLayout, admin: Admin) => PlanGoals | Promise<PlanGoals>
 
 const DEFAULT_MB_PER_SECOND = 50
+const MIN_ISR_CONFIG = 'min.insync.replicas'
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export function addRebalanceCommand(command: Command): void {
   withMoveOptions(command.command('rebalance').description('reassigns partitions to balance the load across brokers'))
     .addHelpText('after', '\nExample:\n  ottla cluster rebalance --throttle 20')
     .action(async (options: MoveOptions) => {
-      await planAndMove(options, (brokers, partitions) => planRebalance(liveBrokers(brokers), partitions))
+      await planAndMove(options, () => ({ balance: 'fine' }))
     })
 }
 
 export function addDrainCommand(command: Command): void {
-  const drain = command.command('drain').description('moves all partitions off a broker so that it can be removed')
-  withMoveOptions(drain.argument('<broker>', 'the node.id'))
+  const drain = command.command('drain').description('moves all partitions off brokers so that they can be removed')
+  withMoveOptions(drain.argument('<broker...>', 'the node.id'))
     .addHelpText('after', '\nExample:\n  ottla cluster drain 3')
-    .action(async (text: string, options: MoveOptions) => {
-      const id = Number(text)
-      await planAndMove(options, (brokers, partitions) => {
-        const isKnown =
-          brokers.some((broker) => broker.id === id) || partitions.some((partition) => partition.replicas.includes(id))
-        if (!isKnown) {
-          throw new CliError(`broker ${text} not found. List brokers with \`ottla cluster info\``, { exitCode: 3 })
+    .action(async (ids: string[], options: MoveOptions) => {
+      await planAndMove(options, ({ brokers, partitions }) => {
+        const known = new Set([...brokers.map(({ id }) => id), ...partitions.flatMap(({ replicas }) => replicas)])
+        const unknown = ids.find((text) => !/^\d+$/.test(text) || !known.has(Number(text)))
+        if (unknown !== undefined) {
+          throw new CliError(`broker ${unknown} not found. List brokers with \`ottla cluster info\``, { exitCode: 3 })
         }
-        return planDrain(liveBrokers(brokers), partitions, id)
+        return { drain: ids.map(Number) }
       })
     })
+}
+
+export function addSetReplicationCommand(command: Command): void {
+  const set = command.command('set-replication').description('changes the replication factor of topics')
+  withMoveOptions(
+    set.argument('<topic...>').requiredOption('-r, --replication-factor <count>', 'the new replication factor'),
+  )
+    .addHelpText('after', '\nExample:\n  ottla topic set-replication orders -r 3')
+    .action(async (topics: string[], options: MoveOptions & { readonly replicationFactor: string }) => {
+      const factor = parsePositiveInt('--replication-factor', options.replicationFactor)
+      await planAndMove(options, async ({ partitions }, admin) => {
+        for (const name of topics) {
+          const own = partitions.filter(({ topic }) => topic === name)
+          if (own.length === 0) {
+            throw new CliError(`topic ${name} not found. List topics with \`ottla topic ls\``, { exitCode: 3 })
+          }
+          await checkMinIsr(admin, name, own, factor)
+        }
+        return { replicationFactors: new Map(topics.map((name) => [name, factor])) }
+      })
+    })
+}
+
+async function checkMinIsr(
+  admin: Admin,
+  name: string,
+  partitions: readonly PlacedPartition[],
+  factor: number,
+): Promise<void> {
+  const [described] = await admin.configs.describe({ type: 'topic', name }, { keys: [MIN_ISR_CONFIG] })
+  const minIsr = Number(described!.entries.find((entry) => entry.name === MIN_ISR_CONFIG)?.value ?? 1)
+  const current = partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity)
+  const setting = `topic ${name} has ${MIN_ISR_CONFIG}=${minIsr}`
+  const lower = (value: number): string =>
+    `Lower it first with \`ottla topic config ${name} ${MIN_ISR_CONFIG}=${value}\``
+  if (current < minIsr && current < factor) {
+    throw new CliError(
+      `${setting}, so writes with acks=all would fail until the new replicas have caught up. ${lower(current)}, and restore it afterwards`,
+    )
+  }
+  if (factor < minIsr) throw new CliError(`${setting}, which exceeds the new replication factor. ${lower(factor)}`)
+  if (factor === minIsr && factor < current) {
+    printNote(`Warning: ${setting}, so writes with acks=all will fail whenever a replica is down.`)
+  }
 }
 
 function withMoveOptions(command: Command): Command {
@@ -67,40 +124,55 @@ function withMoveOptions(command: Command): Command {
     .option('-y, --yes', 'do not ask for confirmation')
 }
 
-async function planAndMove(options: MoveOptions, plan: Planner): Promise<void> {
+async function planAndMove(options: MoveOptions, goalsOf: GoalsOf): Promise<void> {
   const bytesPerSecond = parseThrottle(options.throttle)
   await withKafka(options, async (kafka) => {
-    const { brokers } = await kafka.admin().cluster.describe()
-    const partitions = await fetchPlacedPartitions(kafka.admin())
-    const moves = plan(brokers, partitions)
+    const admin = kafka.admin()
+    const layout = await fetchLayout(admin)
+    const goals = await goalsOf(layout, admin)
+    const { moves, problems } = planMoves(layout, goals)
+    const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)
+    for (const { message } of problems) printNote(`Warning: ${message}.`)
     if (moves.length === 0) {
       printNote('There is nothing to move.')
-      if (options.dryRun !== true && (await removeThrottle(kafka.admin()))) {
-        printNote('Removed the throttle of an earlier run.')
-      }
-      return
+    } else {
+      showPlan(layout, moves, options)
+      if (options.dryRun === true) printNote(`${summaryOf(moves, bytes)}. Nothing was changed.`)
+      else await confirm(summaryOf(moves, bytes), options.yes)
     }
-    const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)
-    showPlan(brokers, partitions, moves, options)
-    const summary = summaryOf(moves, bytes)
-    if (options.dryRun === true) {
-      printNote(`${summary}. Nothing was changed.`)
-      return
+    if (options.dryRun === true) return
+    for (const id of await cordonForDrain(admin, goals.drain ?? [])) {
+      printNote(
+        `Cordoned broker ${id}, so that the balancer does not fill it again. To undo this, reset its cordoned.log.dirs.`,
+      )
     }
-    await confirm(summary, options.yes)
-    await run(kafka, moves, bytes, bytesPerSecond)
+    if (moves.length > 0) {
+      await run(kafka, moves, bytes, bytesPerSecond)
+    } else if (layout.partitions.every(({ movingTo }) => movingTo === undefined) && (await removeThrottle(admin))) {
+      printNote('Removed the throttle of an earlier run.')
+    }
+    const offline = problems.find(({ kind }) => kind === 'offline')
+    if (offline !== undefined) throw new CliError(`the reassignment is incomplete: ${offline.message}`)
   })
 }
 
-/** Some moves only change the leader, and copy nothing. */
+/** Some moves only drop a replica or change the leader, and copy nothing. */
 function summaryOf(moves: readonly Move[], bytes: number): string {
-  const moving = moves.filter(({ target, replicas }) => target.some((id) => !replicas.includes(id))).length
-  const others = moves.length - moving
+  const withoutCopy = moves.filter((move) => addedReplicas(move).length === 0)
+  const moving = moves.length - withoutCopy.length
+  const shrinking = withoutCopy.filter(({ target, replicas }) => target.length < replicas.length).length
+  const others = withoutCopy.length - shrinking
   const parts = [
     moving > 0 ? `${pluralize(moving, 'partition')} will move, and ${formatCompact(bytes)}B will be copied` : '',
+    shrinking > 0 ? `${pluralize(shrinking, 'partition')} will lose replicas` : '',
     others > 0 ? `${pluralize(others, 'partition')} will change leader` : '',
   ]
   return parts.filter((part) => part !== '').join('. ')
+}
+
+function outlookOf({ remainingMs }: MoveProgress): string {
+  if (remainingMs === Infinity) return 'not catching up'
+  return remainingMs === null ? '' : `${formatDuration(remainingMs)} left`
 }
 
 async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPerSecond: number | null): Promise<void> {
@@ -109,12 +181,19 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
   // A second signal ends the command immediately.
   for (const signal of SIGNALS) process.once(signal, stop)
   const progress = new Progress('moving', bytes)
+  let hasWarned = false
   let movedCount: number
   try {
     movedCount = await runMoves(kafka.admin(), moves, {
       bytesPerSecond,
-      progress: (done) => {
-        progress.done = done
+      progress: (current) => {
+        progress.done = current.copiedBytes
+        progress.revise(current.copiedBytes + current.remainingBytes, outlookOf(current))
+        if (current.remainingMs !== Infinity || hasWarned) return
+        hasWarned = true
+        progress.note(
+          'Warning: the new replicas are not catching up. Check that their brokers are running, and that --throttle exceeds the write rate.',
+        )
       },
       clock: new NodeClock(),
       signal: interrupted.signal,
@@ -132,8 +211,7 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
 
 /** The table shows each broker's load before and after. Machine-readable formats list the moves. */
 function showPlan(
-  brokers: Brokers,
-  before: readonly PlacedPartition[],
+  { brokers, partitions: before }: ClusterLayout,
   moves: readonly Move[],
   { output }: OutputOptions,
 ): void {
@@ -147,11 +225,7 @@ function showPlan(
     })
     return
   }
-  const targets = new Map(moves.map((move) => [nameOf(move), move.target]))
-  const after = before.map((partition): PlacedPartition => {
-    const replicas = targets.get(nameOf(partition))
-    return replicas === undefined ? partition : { ...partition, replicas, leader: replicas[0]! }
-  })
+  const after = afterMoves(before, moves)
   const change = (valueOf: (partition: PlacedPartition) => number): string => {
     const [old, next] = [before, after].map((all) =>
       formatCompact(all.reduce((sum, partition) => sum + valueOf(partition), 0)),
@@ -164,11 +238,10 @@ function showPlan(
     LEADERS: ({ id }) => change(({ leader }) => Number(leader === id)),
     REPLICAS: ({ id }) => change(({ replicas }) => Number(replicas.includes(id))),
     BYTES: ({ id }) => change(({ replicas, bytes }) => (replicas.includes(id) ? bytes : 0)),
+    ...(before.some((partition) => clientTraffic(partition) > 0) && {
+      'TRAFFIC/S': ({ id }) => change((partition) => (partition.leader === id ? clientTraffic(partition) : 0)),
+    }),
   })
-}
-
-function liveBrokers(brokers: Brokers): Brokers {
-  return brokers.filter(({ isFenced }) => !isFenced)
 }
 
 function parseThrottle(text: string): number | null {

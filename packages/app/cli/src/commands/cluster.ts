@@ -17,6 +17,7 @@ import {
 } from '../client/print.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { addAcceptLossCommand } from './cluster-accept-loss.ts'
+import { addBalancerCommand } from './cluster-balancer.ts'
 import { addCheckMigrationCommand } from './cluster-check-migration.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUncleanCommand } from './cluster-elect.ts'
@@ -58,6 +59,7 @@ Examples:
   addAcceptLossCommand(command)
   addRebalanceCommand(command)
   addDrainCommand(command)
+  addBalancerCommand(command)
   addCheckMigrationCommand(command)
 }
 

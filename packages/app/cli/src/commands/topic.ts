@@ -1,12 +1,12 @@
 /** `ottla topic`: topics, their partitions and their configs. */
 
 import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/client'
-import { CliError } from '@ottla/host/process'
 import { type BackupReport, readBackups } from '@ottla/platform'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, parsePosition } from '../client/offset-position.ts'
+import { parsePositiveInt } from '../client/positive-int.ts'
 import {
   addOutputOptions,
   escapeControls,
@@ -24,6 +24,7 @@ import { readableTopicConfigs } from '../client/topic-configs.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { parsePartitionNumber } from '../input/partition.ts'
+import { addSetReplicationCommand } from './cluster-moves.ts'
 import { addConfigCommand } from './config.ts'
 import { addCatalogCommand } from './topic-catalog.ts'
 
@@ -36,6 +37,7 @@ export function topic(command: Command): void {
   addDeleteCommand(command)
   addConfigCommand(command.command('config'), 'topic')
   addAddPartitionsCommand(command)
+  addSetReplicationCommand(command)
   addTrimCommand(command)
 }
 
@@ -121,11 +123,6 @@ function newTopic(name: string, options: CreateOptions): NewTopic {
       : { replicationFactor: parsePositiveInt('--replication-factor', options.replicationFactor) }),
     configs: Object.fromEntries(resolveUnits(parseKeyValues('-c', options.topicConfig))),
   }
-}
-
-function parsePositiveInt(option: string, text: string): number {
-  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
-  throw new CliError(`${option} ${text}: expected a number greater than 0`, { exitCode: 2 })
 }
 
 function addDescribeCommand(command: Command): void {

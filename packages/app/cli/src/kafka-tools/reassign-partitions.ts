@@ -1,15 +1,6 @@
 /** `kafka-reassign-partitions`, without moves between the log directories of a broker. */
 import type { Admin, TopicPartition } from '@ottla/client'
-import {
-  fetchPlacedPartitions,
-  type Move,
-  nameOf,
-  type PlanBroker,
-  planDrain,
-  planRebalance,
-  removeThrottle,
-  setThrottle,
-} from '@ottla/client/moves'
+import { afterMoves, fetchLayout, type Move, nameOf, planMoves, removeThrottle, setThrottle } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
 import type { ToolOptions } from './options.ts'
 import { formatAssignments, readAssignments, readTopics } from './reassignment-file.ts'
@@ -34,36 +25,37 @@ export const reassignPartitions: Tool = {
 async function generate(admin: Admin, options: ToolOptions): Promise<void> {
   const topics = await readTopics(options.required('topics-to-move-json-file'))
   const ids = options.numbers('broker-list')!
-  const brokers = await findBrokers(admin, ids)
-  const targets = options.has('disable-rack-aware') ? brokers.map(({ id }) => ({ id, rack: null })) : brokers
-  const current = (await fetchPlacedPartitions(admin)).filter(({ topic }) => topics.includes(topic))
+  await requireBrokers(admin, ids)
+  const layout = await fetchLayout(admin)
+  const brokers = options.has('disable-rack-aware')
+    ? layout.brokers.map((broker) => ({ ...broker, rack: null }))
+    : layout.brokers
+  const current = layout.partitions.filter(({ topic }) => topics.includes(topic))
   const missing = topics.find((name) => !current.some(({ topic }) => topic === name))
   if (missing !== undefined) throw new CliError(`Topic ${missing} not found.`)
 
-  const proposed = new Map(current.map((partition) => [nameOf(partition), partition]))
-  const apply = (moves: readonly Move[]): void => {
-    for (const { topic, partition, bytes, target } of moves) {
-      const placed = { topic, partition, bytes, replicas: target, isr: target, leader: target[0]! }
-      proposed.set(nameOf(placed), placed)
-    }
-  }
-  for (const id of new Set(current.flatMap(({ replicas }) => replicas))) {
-    if (!ids.includes(id)) apply(planDrain(targets, [...proposed.values()], id))
-  }
-  apply(planRebalance(targets, [...proposed.values()]))
+  const known = new Set([...brokers.map(({ id }) => id), ...current.flatMap(({ replicas }) => replicas)])
+  const drain = [...known].filter((id) => !ids.includes(id))
+  // As with Kafka's tool, the proposal covers every partition, whatever its health at present.
+  const partitions = current.map((partition) => ({
+    ...partition,
+    leader: partition.replicas[0]!,
+    isr: partition.replicas,
+  }))
+  const proposed = afterMoves(current, planMoves({ brokers, partitions }, { drain, balance: 'fine' }).moves)
   printLine(`Current partition replica assignment\n${formatAssignments(current, await soleLogDirs(admin))}\n`)
-  printLine(`Proposed partition reassignment configuration\n${formatAssignments([...proposed.values()])}`)
+  printLine(`Proposed partition reassignment configuration\n${formatAssignments(proposed)}`)
 }
 
 async function execute(admin: Admin, options: ToolOptions): Promise<void> {
   const moves = await readMoves(admin, options)
   const missing = moves.find(({ replicas }) => replicas.length === 0)
   if (missing !== undefined) throw new CliError(`Unable to find partition: ${nameOf(missing)}`)
-  await findBrokers(
+  await requireBrokers(
     admin,
     moves.flatMap(({ target }) => target),
   )
-  const active = (await fetchPlacedPartitions(admin)).flatMap((partition) =>
+  const active = (await fetchLayout(admin)).partitions.flatMap((partition) =>
     partition.movingTo === undefined ? [] : [{ ...partition, target: partition.movingTo }],
   )
   if (active.length > 0 && !options.has('additional')) {
@@ -146,7 +138,7 @@ async function clearThrottles(admin: Admin, moves: readonly TopicPartition[], op
 /** A partition that does not exist has no replicas. Its topic may have been deleted while the throttle is still set. */
 async function readMoves(admin: Admin, options: ToolOptions): Promise<Move[]> {
   const assignments = await readAssignments(options.required('reassignment-json-file'))
-  const placed = new Map((await fetchPlacedPartitions(admin)).map((partition) => [nameOf(partition), partition]))
+  const placed = new Map((await fetchLayout(admin)).partitions.map((partition) => [nameOf(partition), partition]))
   const soleDirs = await soleLogDirs(admin)
   return assignments.map((assignment) => {
     const name = nameOf(assignment)
@@ -168,13 +160,10 @@ async function soleLogDirs(admin: Admin): Promise<Map<number, string>> {
   return new Map([...byBroker].filter(([, dirs]) => dirs.length === 1).map(([id, [dir]]) => [id, dir!.path]))
 }
 
-async function findBrokers(admin: Admin, ids: readonly number[]): Promise<PlanBroker[]> {
+async function requireBrokers(admin: Admin, ids: readonly number[]): Promise<void> {
   const { brokers } = await admin.cluster.describe()
-  return [...new Set(ids)].map((id) => {
-    const broker = brokers.find((candidate) => candidate.id === id && !candidate.isFenced)
-    if (broker === undefined) throw new CliError(`Unknown broker id ${id}`)
-    return broker
-  })
+  const unknown = ids.find((id) => !brokers.some((broker) => broker.id === id && !broker.isFenced))
+  if (unknown !== undefined) throw new CliError(`Unknown broker id ${unknown}`)
 }
 
 function pluralSuffix(items: readonly unknown[]): string {

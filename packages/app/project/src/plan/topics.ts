@@ -107,7 +107,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
     )
   }
   if (replicas !== replicationFactor && replicas !== Math.min(replicationFactor, maxReplicas)) {
-    const advice = `Changing it to ${replicationFactor} moves data, which apply does not support. Reassign its partitions with admin.replicas.reassign or kafka-reassign-partitions`
+    const advice = `Changing it to ${replicationFactor} moves data, which apply does not support. Run \`ottla topic set-replication ${name} -r ${replicationFactor}\``
     draft.problems.push(`${location}: topic ${name} has replication factor ${replicas}. ${advice}`)
   }
   const resource = { type: 'topic', name } as const

@@ -5,12 +5,17 @@ import {
   AddRaftVoterRequestType,
   AlterReplicaLogDirsRequestType,
   ApiVersionsRequestType,
+  BALANCER_TAG,
+  type BalancerStatus,
   DAMAGE_TAG,
   type DescribeClusterRequest,
   DescribeClusterRequestType,
   type DescribeClusterResponse,
+  type DescribeLogDirsRequest,
   DescribeLogDirsRequestType,
+  type DescribeLogDirsResponse,
   DescribeQuorumRequestType,
+  decodeBalancerStatus,
   decodeDataLosses,
   decodeDiskSpeed,
   ErrorCode,
@@ -310,6 +315,27 @@ export class Cluster {
       }),
     )
     return lists.flat()
+  }
+
+  /** @internal */
+  async describeLogDirs(
+    brokerId: number,
+    request: (version: number) => DescribeLogDirsRequest,
+    options: AdminCallOptions,
+  ): Promise<DescribeLogDirsResponse> {
+    return await this.#engine.call(DescribeLogDirsRequestType, request, broker(brokerId), options)
+  }
+
+  /** @internal Returns null if the broker is not Ottla. */
+  async balancerStatusAt(brokerId: number, options: AdminCallOptions): Promise<BalancerStatus | null> {
+    const type = DescribeClusterRequestType
+    const body = type.create({ unknownTags: [{ tag: BALANCER_TAG, data: Buffer.alloc(0) }] })
+    try {
+      return decodeBalancerStatus((await this.#engine.call(type, body, broker(brokerId), options)).unknownTags)
+    } catch (error) {
+      if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') return null
+      throw error
+    }
   }
 
   /**

@@ -2,18 +2,31 @@
 import { type Clock, settledWithin } from '@ottla/base'
 import type { Admin } from '../admin/admin.ts'
 import { partial } from '../admin/partial.ts'
-import { addedReplicas, type Move, nameOf } from './plan.ts'
+import { type BrokerReport, measureMove } from './broker-report.ts'
+import { LagTrend } from './lag-trend.ts'
+import { fetchReport } from './layout.ts'
+import { copiedBytes, type Move, nameOf } from './model.ts'
 import { removeThrottle, setThrottle } from './throttle.ts'
 
 /** The maximum number of partitions that move at the same time. After a stop, only these are cancelled. */
 const MAX_CONCURRENT_MOVES = 50
 const POLL_MS = 1000
+/** Long enough to span the bursts in which a throttled replica copies. */
+const TREND_WINDOW_MS = 30_000
+const REPORT_TIMEOUT_MS = 5000
 
-export interface MoveOptions {
+export interface MoveProgress {
+  readonly copiedBytes: number
+  /** The current lag of the running moves, plus the planned size of those that wait. */
+  readonly remainingBytes: number
+  /** Infinity if the new replicas are not catching up, and null if it is too early to tell. */
+  readonly remainingMs: number | null
+}
+
+interface MoveOptions {
   /** For each broker. null: no limit. */
   readonly bytesPerSecond: number | null
-  /** Called with the total bytes copied so far. */
-  readonly progress: (bytes: number) => void
+  readonly progress: (progress: MoveProgress) => void
   readonly clock: Clock
   /** Cancels the moves. Unfinished partitions stay on their old brokers. */
   readonly signal: AbortSignal
@@ -24,6 +37,7 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
   const { bytesPerSecond, progress, clock, signal } = options
   const stopped = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))
   const running = new Map<string, Move>()
+  let trend = new LagTrend(TREND_WINDOW_MS)
   let completed = 0
   let completedBytes = 0
   try {
@@ -33,10 +47,15 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
       await start(admin, waiting.splice(0, MAX_CONCURRENT_MOVES - running.size), running)
       for (const move of await takeCompleted(admin, running)) {
         completed++
+        // Empty partitions, for example, make progress without reducing the lag.
+        if (!Number.isFinite(trend.remainingMs)) trend = new LagTrend(TREND_WINDOW_MS)
         completedBytes += copiedBytes(move)
       }
       if (running.size === 0) continue
-      progress(completedBytes + (await bytesSoFar(admin, running)))
+      const measured = await measure(admin, [...running.values()])
+      const remainingBytes = waiting.reduce((sum, move) => sum + copiedBytes(move), measured.lagBytes)
+      trend.record(clock.monotonic(), remainingBytes)
+      progress({ copiedBytes: completedBytes + measured.copiedBytes, remainingBytes, remainingMs: trend.remainingMs })
       await settledWithin(clock, POLL_MS, stopped)
     }
   } finally {
@@ -47,11 +66,6 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
     }
   }
   return completed
-}
-
-/** Bytes that the new brokers of a partition have to copy. */
-export function copiedBytes(move: Move): number {
-  return move.bytes * addedReplicas(move).length
 }
 
 async function start(admin: Admin, moves: readonly Move[], running: Map<string, Move>): Promise<void> {
@@ -76,16 +90,21 @@ async function takeCompleted(admin: Admin, running: Map<string, Move>): Promise<
   return done
 }
 
-async function bytesSoFar(admin: Admin, running: ReadonlyMap<string, Move>): Promise<number> {
-  const brokers = new Set([...running.values()].flatMap(addedReplicas))
-  let sum = 0
-  for (const { brokerId, replicas } of await admin.cluster.logDirectories([...brokers])) {
-    for (const replica of replicas) {
-      const move = running.get(nameOf(replica))
-      if (move !== undefined && addedReplicas(move).includes(brokerId)) sum += Math.min(replica.bytes, move.bytes)
-    }
+async function measure(admin: Admin, moves: readonly Move[]): Promise<{ copiedBytes: number; lagBytes: number }> {
+  const involved = new Set(moves.flatMap(({ replicas, target }) => [...replicas, ...target]))
+  const brokers = (await admin.cluster.describe()).brokers.filter(({ id, isFenced }) => involved.has(id) && !isFenced)
+  const reports = new Map<number, BrokerReport>()
+  // A broker that restarts only delays its moves, so its missing report must not cancel them.
+  await Promise.allSettled(
+    brokers.map(async ({ id }) =>
+      reports.set(id, await fetchReport(admin, id, moves, { totalTimeoutMs: REPORT_TIMEOUT_MS })),
+    ),
+  )
+  const measured = moves.map((move) => measureMove(reports, move))
+  return {
+    copiedBytes: measured.reduce((sum, move) => sum + move.copiedBytes, 0),
+    lagBytes: measured.reduce((sum, move) => sum + move.lagBytes, 0),
   }
-  return sum
 }
 
 async function cancel(admin: Admin, running: ReadonlyMap<string, Move>): Promise<void> {

@@ -3,11 +3,10 @@ import type { Admin } from '../admin/admin.ts'
 import type { ConfigResource } from '../admin/configs.ts'
 import { partial } from '../admin/partial.ts'
 import { groupByTopic } from '../admin/partitions.ts'
-import { addedReplicas, type Move } from './plan.ts'
+import { isKafka4OrLater } from './layout.ts'
+import { addedReplicas, type Move } from './model.ts'
 
 const RATE_CONFIGS = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
-/** The metadata version 4.0-IV0. Older brokers may ignore a cluster-wide default of the rates. */
-const FIRST_LEVEL_WITH_DEFAULT_RATES = 22
 const LEADER_REPLICAS_CONFIG = 'leader.replication.throttled.replicas'
 const FOLLOWER_REPLICAS_CONFIG = 'follower.replication.throttled.replicas'
 
@@ -15,10 +14,8 @@ const FOLLOWER_REPLICAS_CONFIG = 'follower.replication.throttled.replicas'
 export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPerSecond: number): Promise<void> {
   const rates = Object.fromEntries(RATE_CONFIGS.map((name) => [name, String(bytesPerSecond)]))
   // Only a broker itself can remove its own configs, so a broker that dies would keep them. Prefer the default.
-  const features = await admin.cluster.features()
-  const hasDefault = features.some(
-    ({ name, level }) => name === 'metadata.version' && level >= FIRST_LEVEL_WITH_DEFAULT_RATES,
-  )
+  // Brokers before 4.0 may ignore it, though.
+  const hasDefault = await isKafka4OrLater(admin)
   for (const name of hasDefault ? [''] : (await aliveBrokers(admin)).map(String)) {
     await admin.configs.change({ type: 'broker', name }, { set: rates })
   }

@@ -17,6 +17,15 @@ export function FailureNotice({
   )
 }
 
+export function WarningNotice({ text }: { readonly text: string }): VNode {
+  return (
+    <div class="notice" role="status">
+      <span class="is warn">Warning</span>
+      <p>{text}</p>
+    </div>
+  )
+}
+
 /** A failed API call. Pages choose their explanation by `code`. */
 export interface FailedCall {
   readonly text: string

@@ -1,11 +1,21 @@
 /** Routes for partition reassignments. */
 
+import { TimeSlicer } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
-import { partial } from '@ottla/client'
-import { fetchPlacedPartitions, type Move, nameOf, planDrain, planRebalance } from '@ottla/client/moves'
+import { type Admin, partial } from '@ottla/client'
+import {
+  cordonForDrain,
+  fetchBalancerStatus,
+  fetchLayout,
+  type Move,
+  nameOf,
+  type PlanGoals,
+  planInSteps,
+  requireFeasible,
+} from '@ottla/client/moves'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
-import type { MoveList, MovePlan } from '../api-types.ts'
+import type { BalancerState, MoveList, MovePlan } from '../api-types.ts'
 import { integerField, integersField, optionalInteger } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { summarizePlan } from '../reassignments/plan.ts'
@@ -14,6 +24,7 @@ import { completeChange } from './topics.ts'
 
 const NewMoves = jsonObject({
   megabytesPerSecond: optionalInteger,
+  drain: optionalInteger,
   moves: v.array(jsonObject({ topic: v.string(), partition: integerField, target: integersField })),
 })
 
@@ -31,13 +42,13 @@ export const moveRoutes: readonly Route[] = [
     summary: 'Plans a reassignment that balances the brokers or empties the broker `drain`, without starting it',
     query: { drain: 'the id of a broker' },
     responseType: 'MovePlan',
-    run: async ({ kafka, watcher, query }): Promise<MovePlan> => {
+    run: async ({ kafka, watcher, query, clock, signal }): Promise<MovePlan> => {
       const admin = kafka.admin()
       const { brokers } = await admin.cluster.describe()
       const alive = brokers.filter(({ isFenced }) => !isFenced)
       const ids = alive.map(({ id }) => id)
-      const partitions = await watcher.probe.whileResponsive(ids, fetchPlacedPartitions(admin))
-      if (partitions === null) {
+      const layout = await watcher.probe.whileResponsive(ids, fetchLayout(admin))
+      if (layout === null) {
         const silent = ids.filter((id) => watcher.probe.isSilent(id)).join(', ')
         throw new ApiError(
           503,
@@ -47,19 +58,20 @@ export const moveRoutes: readonly Route[] = [
       }
       const drain = query.get('drain')
       // A cluster before 4.0 does not list a broker that is down, but its partitions still name it.
-      const known = new Set([...brokers.map(({ id }) => id), ...partitions.flatMap(({ replicas }) => replicas)])
+      const known = new Set([...brokers.map(({ id }) => id), ...layout.partitions.flatMap(({ replicas }) => replicas)])
       if (drain !== null && !(/^\d+$/.test(drain) && known.has(Number(drain)))) {
         throw new ApiError(404, 'NOT_FOUND', `Broker "${drain}" not found. Known brokers: ${[...known].join(', ')}.`)
       }
-      const moves = drain === null ? planRebalance(alive, partitions) : planDrain(alive, partitions, Number(drain))
-      return summarizePlan(brokers, partitions, moves)
+      const goals: PlanGoals = drain === null ? { balance: 'fine' } : { drain: [Number(drain)] }
+      const plan = await TimeSlicer.of(clock).runSteps(planInSteps(layout, goals), signal)
+      return summarizePlan(layout, requireFeasible(plan))
     },
   },
   {
     method: 'POST',
     path: '/api/moves',
     summary:
-      'Starts a reassignment. `moves` comes from a plan. `megabytesPerSecond` is the replication throttle of each broker',
+      'Starts a reassignment. `moves` comes from a plan. `megabytesPerSecond` is the replication throttle of each broker. `drain` names a broker that the balancer must not fill again',
     responseType: 'Done',
     body: NewMoves,
     run: startReassignments,
@@ -82,6 +94,7 @@ export const moveRoutes: readonly Route[] = [
 
 async function listReassignments({ kafka, reassigner, clock, signal }: Call): Promise<MoveList> {
   const { replicas, cluster } = kafka.admin()
+  const balancer = describeBalancer(kafka.admin(), signal)
   const moving = (await replicas.reassignments({ signal, ...CONTROLLER_CALL_OPTIONS }).catch(nullIfUnavailable)) ?? []
   const brokers = [...new Set(moving.flatMap(({ replicas: all }) => all))]
   const directories = brokers.length === 0 ? [] : await cluster.logDirectories(brokers).catch(() => [])
@@ -93,6 +106,7 @@ async function listReassignments({ kafka, reassigner, clock, signal }: Call): Pr
   return {
     time: clock.now(),
     job: reassigner.job,
+    balancer: await balancer,
     moves: moving.map(({ topic, partition, replicas: all, adding, removing }) => {
       const sizeOn = (id: number): number => sizes.get(`${id} ${nameOf({ topic, partition })}`) ?? 0
       const whole = maxOf(all.map(sizeOn))
@@ -108,17 +122,28 @@ async function listReassignments({ kafka, reassigner, clock, signal }: Call): Pr
   }
 }
 
+async function describeBalancer(admin: Admin, signal: Call['signal']): Promise<BalancerState | null> {
+  // The reassignments must still be listed while the balancer's broker is unreachable.
+  const status = await fetchBalancerStatus(admin, { signal, ...CONTROLLER_CALL_OPTIONS }).catch(() => null)
+  if (status === null || status.state === 'off') return null
+  const { state, detail, problems, runningMoves, plannedMoves, remainingBytes } = status
+  return { state, detail, problems, moves: runningMoves + plannedMoves, remainingBytes: String(remainingBytes) }
+}
+
 async function startReassignments(call: Call): Promise<object> {
   const body = validateInput(NewMoves, call.body)
   const limit = body.megabytesPerSecond ?? 0
   const placed = new Map(
-    (await fetchPlacedPartitions(call.kafka.admin())).map((partition) => [nameOf(partition), partition]),
+    (await fetchLayout(call.kafka.admin())).partitions.map((partition) => [nameOf(partition), partition]),
   )
   const moves = body.moves.flatMap((move): Move[] => {
     const partition = placed.get(nameOf(move))
     // The topic was deleted after the plan was made.
     return partition === undefined ? [] : [{ ...partition, target: move.target }]
   })
+  if (typeof body.drain === 'number' && call.reassigner.job?.state !== 'runs') {
+    await cordonForDrain(call.kafka.admin(), [body.drain])
+  }
   if (!call.reassigner.start(moves, limit <= 0 ? null : limit * 1_000_000)) {
     throw new ApiError(
       409,

@@ -2927,12 +2927,71 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ],
         "description": "The latest reassignment started through this console."
+      },
+      "balancer": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/BalancerState"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if automatic balancing is off, or its state is unavailable."
       }
     },
     "required": [
       "time",
       "moves",
-      "job"
+      "job",
+      "balancer"
+    ]
+  },
+  "BalancerState": {
+    "type": "object",
+    "properties": {
+      "state": {
+        "anyOf": [
+          {
+            "const": "paused"
+          },
+          {
+            "const": "waiting"
+          },
+          {
+            "const": "moving"
+          },
+          {
+            "const": "blocked"
+          },
+          {
+            "const": "balanced"
+          }
+        ]
+      },
+      "detail": {
+        "type": "string"
+      },
+      "moves": {
+        "type": "number",
+        "description": "The number of running and planned moves."
+      },
+      "remainingBytes": {
+        "$ref": "#/components/schemas/Int64"
+      },
+      "problems": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      }
+    },
+    "required": [
+      "state",
+      "detail",
+      "moves",
+      "remainingBytes",
+      "problems"
     ]
   },
   "MovingPartition": {
@@ -2989,6 +3048,10 @@ export const schemas: Readonly<Record<string, object>> = {
       "copied": {
         "$ref": "#/components/schemas/Int64"
       },
+      "isStalled": {
+        "type": "boolean",
+        "description": "True while the new replicas are not catching up."
+      },
       "state": {
         "anyOf": [
           {
@@ -3020,6 +3083,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "partitions",
       "bytes",
       "copied",
+      "isStalled",
       "state",
       "error"
     ]
@@ -3027,6 +3091,13 @@ export const schemas: Readonly<Record<string, object>> = {
   "MovePlan": {
     "type": "object",
     "properties": {
+      "problems": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "What the plan cannot achieve, and why."
+      },
       "moves": {
         "type": "array",
         "items": {
@@ -3045,6 +3116,7 @@ export const schemas: Readonly<Record<string, object>> = {
       }
     },
     "required": [
+      "problems",
       "moves",
       "bytes",
       "brokers"

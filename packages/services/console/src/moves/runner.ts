@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@ottla/base'
 import type { Admin } from '@ottla/client'
-import { copiedBytes, type Move, runMoves } from '@ottla/client/moves'
+import { copiedBytes, type Move, type MoveProgress, runMoves } from '@ottla/client/moves'
 import type { MoveJob } from '../api-types.ts'
 
 /** Executes one reassignment plan at a time. */
@@ -26,7 +26,14 @@ export class ReassignmentRunner {
   start(moves: readonly Move[], bytesPerSecond: number | null): boolean {
     if (this.#running !== null) return false
     const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)
-    this.#job = { partitions: moves.length, bytes: String(bytes), copied: '0', state: 'runs', error: null }
+    this.#job = {
+      partitions: moves.length,
+      bytes: String(bytes),
+      copied: '0',
+      state: 'runs',
+      isStalled: false,
+      error: null,
+    }
     const stop = new AbortController()
     this.#running = { stop, end: this.#run(moves, bytesPerSecond, stop.signal) }
     return true
@@ -47,7 +54,8 @@ export class ReassignmentRunner {
     const change = (values: Partial<MoveJob>): void => {
       this.#job = { ...this.#job!, ...values }
     }
-    const progress = (copied: number): void => change({ copied: String(copied) })
+    const progress = ({ copiedBytes: copied, remainingBytes, remainingMs }: MoveProgress): void =>
+      change({ copied: String(copied), bytes: String(copied + remainingBytes), isStalled: remainingMs === Infinity })
     try {
       const arrived = await runMoves(this.#admin, moves, { bytesPerSecond, progress, clock: this.#clock, signal })
       change(signal.aborted ? { state: 'stopped' } : { state: 'done', copied: this.#job!.bytes })
@@ -57,6 +65,7 @@ export class ReassignmentRunner {
       change({ state: 'failed', error: message })
       this.#logger.log('warn', 'console: failed to move partitions', { error: message })
     }
+    change({ isStalled: false })
     this.#running = null
   }
 }

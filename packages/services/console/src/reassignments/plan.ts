@@ -1,19 +1,11 @@
 /** What a plan changes for each broker. */
-import type { ClusterDescription } from '@ottla/client'
-import { copiedBytes, type Move, nameOf, type PlacedPartition } from '@ottla/client/moves'
+import { afterMoves, type ClusterLayout, copiedBytes, type PlacedPartition, type Plan } from '@ottla/client/moves'
 import type { BrokerLoad, MovePlan } from '../api-types.ts'
 
-export function summarizePlan(
-  brokers: ClusterDescription['brokers'],
-  before: readonly PlacedPartition[],
-  moves: readonly Move[],
-): MovePlan {
-  const targets = new Map(moves.map((move) => [nameOf(move), move.target]))
-  const after = before.map((partition): PlacedPartition => {
-    const replicas = targets.get(nameOf(partition))
-    return replicas === undefined ? partition : { ...partition, replicas, leader: replicas[0]! }
-  })
+export function summarizePlan({ brokers, partitions: before }: ClusterLayout, { moves, problems }: Plan): MovePlan {
+  const after = afterMoves(before, moves)
   return {
+    problems: problems.map(({ message }) => message),
     moves: moves.map(({ topic, partition, leader, replicas, target }) => ({
       topic,
       partition,

@@ -2,11 +2,12 @@
 import type { VNode } from 'preact'
 import type { MoveJob, MoveList, MovingPartition } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { FailureNotice } from '../../components/notice.tsx'
+import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatBytes, formatExact, formatExactBytes, plural, UNKNOWN } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
+import { Balancer } from './balancer.tsx'
 
 const columns: readonly Column<MovingPartition>[] = [
   { id: 'topic', head: 'Topic', sortKey: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
@@ -23,7 +24,16 @@ function percent(share: number | null): string {
 export function Reassignments(): VNode | null {
   const { data, error } = useLive<MoveList>('/api/moves').value
   if (error !== null) return <FailureNotice text={error} />
-  if (data === null || (data.moves.length === 0 && data.job === null)) return null
+  if (data === null) return null
+  return (
+    <>
+      {data.balancer !== null && <Balancer balancer={data.balancer} />}
+      {(data.moves.length > 0 || data.job !== null) && <Progress data={data} />}
+    </>
+  )
+}
+
+function Progress({ data }: { readonly data: MoveList }): VNode {
   const isMoving = data.moves.length > 0 || data.job?.state === 'runs'
   return (
     <section aria-labelledby="moves">
@@ -44,11 +54,15 @@ export function Reassignments(): VNode | null {
                 Completed reassignments are kept. The remaining partitions stay on their original brokers, and no data
                 is lost.
               </p>
+              {data.balancer !== null && <p>The balancer will plan new moves unless it is paused.</p>}
             </Action>
           </span>
         )}
       </div>
       {data.job?.error != null && <FailureNotice text={data.job.error} />}
+      {data.job?.isStalled === true && (
+        <WarningNotice text="The new replicas are not catching up. Check that their brokers are running, and that the throttle exceeds the write rate." />
+      )}
       {data.moves.length > 0 && (
         <Table
           label="Reassignments"

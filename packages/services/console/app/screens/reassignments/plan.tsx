@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks'
 import type { BrokerLoad, MovePlan, PlannedBroker, PlannedMove } from '../../../src/api-types.ts'
 import { Size } from '../../components/amount.tsx'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
-import { FailureNotice } from '../../components/notice.tsx'
+import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatBytes, formatCount, formatExact, formatExactBytes, plural } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
@@ -81,7 +81,7 @@ export function PlanReassignment(): VNode {
     try {
       await callApi('/api/moves', {
         method: 'POST',
-        body: { moves: plan.value!.moves, megabytesPerSecond: limit || '0' },
+        body: { moves: plan.value!.moves, megabytesPerSecond: limit || '0', ...(drain !== '' && { drain }) },
       })
       navigate('/cluster')
     } catch (failure) {
@@ -93,7 +93,10 @@ export function PlanReassignment(): VNode {
       <div class="head">
         <h1>{drain === '' ? 'Rebalance partitions' : `Drain broker ${drain}`}</h1>
       </div>
-      <p class="facts">Partitions stay available during the reassignment, and keep their replication factor.</p>
+      <p class="facts">
+        Partitions stay available during the reassignment, and keep their replication factor.
+        {drain !== '' && ' If the balancer is in use, the broker is cordoned so that it stays empty.'}
+      </p>
       {error.value !== null && (
         <section>
           <FailureNotice text={error.value}>
@@ -114,6 +117,11 @@ export function PlanReassignment(): VNode {
           />
         </section>
       )}
+      {plan.value?.problems.map((problem) => (
+        <section key={problem}>
+          <WarningNotice text={problem} />
+        </section>
+      ))}
       {plan.value !== null && <Plan plan={plan.value} drain={drain} start={(event) => void start(event)} />}
     </>
   )
@@ -125,7 +133,8 @@ interface PlanProps {
   readonly start: (event: SubmitEvent) => void
 }
 
-function Plan({ plan, drain, start }: PlanProps): VNode {
+function Plan({ plan, drain, start }: PlanProps): VNode | null {
+  if (plan.moves.length === 0 && plan.problems.length > 0) return null
   if (plan.moves.length === 0) {
     return (
       <section class="empty">

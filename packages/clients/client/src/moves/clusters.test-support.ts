@@ -1,0 +1,154 @@
+/** Generates clusters, and checks plans without using any of the planner's code. */
+import type { SimRandom } from '@ottla/io-sim'
+import type { ClusterLayout, Move, PlacedPartition, PlanBroker, PlanGoals } from './model.ts'
+
+export function broker(id: number, overrides: Partial<PlanBroker> = {}): PlanBroker {
+  return { id, rack: null, host: `host${id}`, isAvailable: true, isCordoned: false, disk: null, ...overrides }
+}
+
+export function place(
+  replicas: readonly number[],
+  partition: number,
+  overrides: Partial<PlacedPartition> = {},
+): PlacedPartition {
+  return { topic: 't', partition, replicas, leader: replicas[0]!, isr: replicas, bytes: 0, ...overrides }
+}
+
+interface ClusterShape {
+  readonly brokers: number
+  /** How many of the brokers have no replicas yet. */
+  readonly empty: number
+  readonly racks: number
+  readonly partitions: number
+}
+
+/** Topics are striped over the brokers. Their sizes and traffic span three orders of magnitude, and many are idle. */
+export function generateCluster(random: SimRandom, shape: ClusterShape): ClusterLayout {
+  const brokers = Array.from({ length: shape.brokers }, (_, id) => broker(id, { rack: `rack${id % shape.racks}` }))
+  const occupied = shape.brokers - shape.empty
+  const partitions: PlacedPartition[] = []
+  while (partitions.length < shape.partitions) {
+    const topic = `topic${partitions.length}`
+    const count = Math.min(random.pick([1, 3, 12, 50, 4 * shape.brokers]), shape.partitions - partitions.length)
+    const factor = Math.min(occupied, random.pick([1, 2, 3, 3, 3]))
+    const rate = random.chance(0.4) ? 0 : 1e4 * 1000 ** random.float()
+    const size = 1e7 * 1000 ** random.float()
+    const consumers = random.below(4)
+    const start = random.below(occupied)
+    for (let index = 0; index < count; index++) {
+      const skew = 0.5 + random.float()
+      const replicas = Array.from({ length: factor }, (_, position) => (start + index + position) % occupied)
+      const traffic = { bytesInPerSecond: rate * skew, bytesOutPerSecond: rate * skew * consumers }
+      partitions.push(place(replicas, index, { topic, bytes: Math.round(size * skew), ...traffic }))
+    }
+  }
+  return { brokers, partitions }
+}
+
+/** Adds shared machines, limited disks, lagging replicas, and brokers that are down, cordoned or unregistered. */
+export function degrade(random: SimRandom, layout: ClusterLayout): ClusterLayout {
+  const stored = totals(layout, 'bytes')
+  const brokers = layout.brokers
+    .map((healthy, index): PlanBroker => {
+      const usedBytes = stored[index]! + 1e10
+      const disk = { usedBytes, totalBytes: usedBytes / random.pick([0.05, 0.3, 0.6, 0.85, 0.96]) }
+      const host = `${healthy.rack}-${random.below(3)}`
+      return { ...healthy, host, disk, isAvailable: random.chance(0.9), isCordoned: random.chance(0.1) }
+    })
+    .filter(() => random.chance(0.95))
+  const running = new Set(brokers.filter(({ isAvailable }) => isAvailable).map(({ id }) => id))
+  const partitions = layout.partitions.map((partition) => {
+    const isr = partition.replicas.filter((id) => running.has(id) && random.chance(0.98))
+    return { ...partition, isr, leader: isr[0] ?? -1, isPinned: random.chance(0.05) }
+  })
+  return { brokers, partitions }
+}
+
+/** Varies each partition's size and traffic by up to the given fraction. */
+export function withNoise(random: SimRandom, layout: ClusterLayout, amplitude: number): ClusterLayout {
+  const vary = (value = 0): number => value * (1 + amplitude * (2 * random.float() - 1))
+  const partitions = layout.partitions.map((partition) => ({
+    ...partition,
+    bytes: vary(partition.bytes),
+    bytesInPerSecond: vary(partition.bytesInPerSecond),
+    bytesOutPerSecond: vary(partition.bytesOutPerSecond),
+  }))
+  return { ...layout, partitions }
+}
+
+export function applyMoves(layout: ClusterLayout, moves: readonly Move[]): ClusterLayout {
+  const targets = new Map(moves.map((move) => [`${move.topic}/${move.partition}`, move.target]))
+  const partitions = layout.partitions.map((old) => {
+    const replicas = targets.get(`${old.topic}/${old.partition}`)
+    if (replicas === undefined) return old
+    const isr = replicas.filter((id) => old.isr.includes(id) || !old.replicas.includes(id))
+    return { ...old, replicas, isr, leader: isr[0] ?? -1 }
+  })
+  const before = totals(layout, 'bytes')
+  const after = totals({ ...layout, partitions }, 'bytes')
+  const brokers = layout.brokers.map(({ disk, ...rest }, index) => ({
+    ...rest,
+    disk: disk && { ...disk, usedBytes: disk.usedBytes + after[index]! - before[index]! },
+  }))
+  return { brokers, partitions }
+}
+
+/** One sum for each broker. */
+export function totals(
+  layout: ClusterLayout,
+  measure: 'replicas' | 'leaders' | 'bytes' | 'traffic',
+  onlyTopic?: string,
+): number[] {
+  const sums = new Map<number, number>()
+  for (const { topic, replicas, leader, bytes, bytesInPerSecond = 0, bytesOutPerSecond = 0 } of layout.partitions) {
+    if (onlyTopic !== undefined && topic !== onlyTopic) continue
+    const amount = { replicas: 1, leaders: 1, bytes, traffic: bytesInPerSecond + bytesOutPerSecond }[measure]
+    const ids = measure === 'leaders' || measure === 'traffic' ? [leader] : replicas
+    for (const id of ids) sums.set(id, (sums.get(id) ?? 0) + amount)
+  }
+  return layout.brokers.map(({ id }) => sums.get(id) ?? 0)
+}
+
+/** The largest relative distance from the average. */
+export function deviation(values: readonly number[]): number {
+  const average = values.reduce((sum, value) => sum + value, 0) / values.length
+  return average === 0 ? 0 : Math.max(...values.map((value) => Math.abs(value / average - 1)))
+}
+
+export function violationsOf(layout: ClusterLayout, goals: PlanGoals, moves: readonly Move[]): string[] {
+  const brokers = new Map(layout.brokers.map((registered) => [registered.id, registered]))
+  const incoming = new Map<number, number>()
+  const violations: string[] = []
+  for (const { topic, partition, replicas, target, isr, leader, bytes, isPinned } of moves) {
+    const must = (holds: boolean, rule: string): void => {
+      if (!holds) violations.push(`${topic}-${partition} from ${replicas.join()} to ${target.join()}: ${rule}`)
+    }
+    const factor = goals.replicationFactors?.get(topic) ?? replicas.length
+    const added = target.filter((id) => !replicas.includes(id))
+    must(leader >= 0, 'has a leader to copy from')
+    must(target.length === factor && new Set(target).size === factor, 'has its replication factor')
+    must(
+      target.every((id) => brokers.get(id)?.isCordoned === false),
+      'is accepted by the controller',
+    )
+    must(!target.some((id) => goals.drain?.includes(id)), 'avoids drained brokers')
+    must(
+      added.every((id) => brokers.get(id)?.isAvailable),
+      'copies to running brokers',
+    )
+    const inSync = added.length + target.filter((id) => isr.includes(id)).length
+    must(inSync >= Math.min(factor, isr.length), 'keeps as many replicas in sync')
+    for (const id of added) incoming.set(id, (incoming.get(id) ?? 0) + bytes)
+    if (factor !== replicas.length || replicas.some((id) => goals.drain?.includes(id))) continue
+    must(goals.balance !== undefined && isPinned !== true && isr.length === factor, 'may be moved')
+    for (const domain of ['rack', 'host'] as const) {
+      const count = (ids: readonly number[]): number => new Set(ids.map((id) => brokers.get(id)?.[domain])).size
+      must(count(target) >= count(replicas), `stays on as many ${domain}s`)
+    }
+  }
+  for (const [id, bytes] of incoming) {
+    const disk = brokers.get(id)?.disk
+    if (disk != null && disk.usedBytes + bytes > disk.totalBytes) violations.push(`broker ${id} runs out of space`)
+  }
+  return violations
+}
