@@ -30,7 +30,7 @@ import { registerController } from './roles/controller-registration.ts'
 import { describeHang, watchForHangs } from './roles/hanging-disk.ts'
 import { NodeMetadata } from './roles/metadata.ts'
 import { NodeCluster } from './roles/node-cluster.ts'
-import { mirrorsOnDemand, type OnDemand, tieringOnDemand } from './roles/on-demand.ts'
+import { balancerOnDemand, mirrorsOnDemand, type OnDemand, tieringOnDemand } from './roles/on-demand.ts'
 import { watchForSlowDisks } from './roles/slow-disk.ts'
 import { createAuthorizer } from './security/authorizer.ts'
 import { followSecurity } from './security/follow-metadata.ts'
@@ -268,7 +268,11 @@ async function open(context: NodeContext): Promise<NodeComponents> {
     await drained
   })
   const tiering = tieringOnDemand(context, broker.broker, metadata.loader.removedTopicIds)
-  for (const component of [tiering, mirrorsOnDemand(context, broker.broker)]) {
+  for (const component of [
+    tiering,
+    mirrorsOnDemand(context, broker.broker),
+    balancerOnDemand(context, broker.broker),
+  ]) {
     metadata.loader.addPublisher(component)
     closers.add(component.name, () => {
       metadata.loader.removePublisher(component)

@@ -5,10 +5,12 @@ import { EVICT_DISCONNECTED_KEY } from '@ottla/broker'
 import { MAX_BROKER_PARTITIONS_KEY, parseTopicPolicies, TOPIC_POLICY_PREFIX } from '@ottla/controller'
 import type { Durability } from '@ottla/log'
 import {
+  BALANCER_SETTING_KEYS,
   type BrokerConfig,
   ConfigError,
   type ListenerConfig,
   MetadataImage,
+  parseBalancerSettings,
   parseConnectionOverrides,
 } from '@ottla/metadata'
 import {
@@ -93,6 +95,7 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   SEARCH_LIMIT_KEY,
   REMOTE_STORAGE_KEY,
   REMOTE_CACHE_KEY,
+  ...BALANCER_SETTING_KEYS,
 ])
 
 /**
@@ -110,7 +113,8 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   if (!DURABILITIES.includes(durability as Durability)) {
     throw ConfigError.invalid('ottla.durability', durability, `choose one of ${DURABILITIES.join(', ')}`)
   }
-  // The broker reads this flag itself.
+  // The broker reads these settings itself.
+  parseBalancerSettings(config.properties)
   readFlag(config, EVICT_DISCONNECTED_KEY)
   const searchBytesPerSecond = parseSearchLimit(SEARCH_LIMIT_KEY, config.properties.get(SEARCH_LIMIT_KEY))
   return {

@@ -4,17 +4,37 @@ import type { Broker } from '@ottla/broker'
 import { ConfigResourceType, type MetadataImage, type MetadataPublisher } from '@ottla/metadata'
 import { MIRROR_LINK_PREFIX } from '@ottla/protocol'
 import type { Tiering } from '@ottla/tiering'
+import type * as BalancerModule from '../balancer/balancer.ts'
 import type { NodeContext } from '../lifecycle/context.ts'
 import { hasRemoteSegments } from '../storage/remote-storage.ts'
 import type * as MirrorsModule from './mirrors.ts'
 import type * as TieringModule from './tiering.ts'
 
+let balancer: typeof BalancerModule | null = null
 let mirrors: typeof MirrorsModule | null = null
 let tiering: typeof TieringModule | null = null
 
 /** Simulations preload the modules, because virtual time would advance during an import. */
 export async function loadOptionalParts(): Promise<void> {
-  ;[mirrors, tiering] = await Promise.all([import('./mirrors.ts'), import('./tiering.ts')])
+  ;[balancer, mirrors, tiering] = await Promise.all([
+    import('../balancer/balancer.ts'),
+    import('./mirrors.ts'),
+    import('./tiering.ts'),
+  ])
+}
+
+export function balancerOnDemand(context: NodeContext, broker: Broker): OnDemand<Component> {
+  const isNeeded = (): boolean => {
+    const { settings, moves, error } = broker.metadata.balancerConfig
+    return settings.mode !== 'off' || moves.size > 0 || error !== null
+  }
+  const start = async (): Promise<Component> => {
+    const { Balancer } = balancer ?? (await import('../balancer/balancer.ts'))
+    const started = new Balancer(broker, context.options.world.logger.child('balancer'))
+    broker.balancer = started
+    return started
+  }
+  return new OnDemand('balancer', broker, isNeeded, start)
 }
 
 export function mirrorsOnDemand(context: NodeContext, broker: Broker): OnDemand<Component> {

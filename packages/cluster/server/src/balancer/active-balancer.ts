@@ -1,0 +1,227 @@
+import { type Logger, TimeSlicer } from '@ottla/base'
+import type { Broker } from '@ottla/broker'
+import { nameOf, type Plan, type PlanGoals, planInSteps } from '@ottla/client/moves'
+import { isCordoned } from '@ottla/controller'
+import type { BalancerSettings } from '@ottla/metadata'
+import { BALANCER_THROTTLE_CONFIG, type BalancerStatus, type ControllerReport } from '@ottla/protocol'
+import type { BrokerOutages } from './broker-outages.ts'
+import { reassign } from './controller-link.ts'
+import { LoadMonitor, type Observation } from './load-monitor.ts'
+import { MoveExecutor } from './move-executor.ts'
+
+/** An imbalance must show in this many consecutive checks. That also lets disks free the space of earlier moves. */
+const CONFIRMING_CHECKS = 3
+
+type Activity = Pick<BalancerStatus, 'state' | 'detail'>
+
+const MEASURING: Activity = { state: 'waiting', detail: 'measuring the load' }
+const STALLED: Activity = { state: 'blocked', detail: 'the moves in progress have stalled' }
+
+/** Decides what to move and when, for as long as this broker runs the balancer. */
+export class ActiveBalancer {
+  readonly #broker: Broker
+  readonly #logger: Logger
+  readonly #outages: BrokerOutages
+  readonly #monitor: LoadMonitor
+  readonly #executor: MoveExecutor
+  #activity = MEASURING
+  #problems: readonly string[] = []
+  #planProblems: readonly string[] = []
+  #controller: ControllerReport | null = null
+  /** The brokers and settings for which the current plan was made. */
+  #assumptions = ''
+  #fullDisks: readonly number[] = []
+  #lastCheckMs = -Infinity
+  #lastOperatorRequestMs = -Infinity
+  #imbalancedChecks = 0
+
+  constructor(broker: Broker, logger: Logger, outages: BrokerOutages) {
+    this.#broker = broker
+    this.#logger = logger
+    this.#outages = outages
+    this.#monitor = new LoadMonitor(broker)
+    this.#executor = new MoveExecutor(broker, logger)
+  }
+
+  status(): Omit<BalancerStatus, 'mode' | 'brokerId'> {
+    const isStalled = this.#executor.stalled.length > 0 && !this.#executor.hasActiveMoves
+    return { ...(isStalled ? STALLED : this.#activity), problems: this.#problems, ...this.#executor.progress() }
+  }
+
+  /** Calls must not overlap. */
+  async step(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#broker
+    await this.#executor.follow()
+    this.#reviewAssumptions()
+    const isCheckDue = clock.monotonic() - this.#lastCheckMs >= this.#settings.intervalMs
+    const hasWork = this.#settings.mode === 'on' && this.#executor.hasPlan
+    if (!isCheckDue && !hasWork) return
+    await this.#consultController()
+    if (hasWork) await this.#executor.startMoves(signal)
+    if (!isCheckDue) return
+    // A new plan starts with the next step, which first reviews what has changed during the planning.
+    await this.#check(signal)
+    this.#lastCheckMs = clock.monotonic()
+  }
+
+  get #settings(): BalancerSettings {
+    return this.#broker.metadata.balancerConfig.settings
+  }
+
+  #reviewAssumptions(): void {
+    const brokers = Array.from(this.#broker.metadata.newest.cluster.brokers.values(), (broker) => [
+      broker.id,
+      broker.epoch,
+      broker.fenced,
+      isCordoned(broker),
+    ])
+    const { mode, maxDiskPercent, excludedTopics } = this.#settings
+    const assumptions = JSON.stringify([brokers, this.#outages.dead(), mode, maxDiskPercent, excludedTopics])
+    if (assumptions === this.#assumptions) return
+    this.#assumptions = assumptions
+    this.#startOver('the brokers or the settings have changed')
+    this.#lastCheckMs = -Infinity
+  }
+
+  async #consultController(): Promise<void> {
+    const previous = this.#controller
+    const { report } = await reassign(this.#broker, [])
+    this.#controller = report
+    if (report === null) {
+      this.#startOver('the active controller is not Ottla')
+    } else if (previous !== null && previous.operatorRequests !== report.operatorRequests) {
+      this.#lastOperatorRequestMs = this.#broker.clock.monotonic()
+      this.#startOver('an operator has reassigned partitions, or the controller has changed')
+    }
+  }
+
+  #startOver(cause: string): void {
+    if (this.#executor.hasPlan) this.#logger.log('info', 'discarded the rest of the plan', { cause })
+    this.#executor.discardPlan()
+    this.#imbalancedChecks = 0
+    if (this.#activity.state === 'balanced') this.#activity = MEASURING
+  }
+
+  async #check(signal: AbortSignal): Promise<void> {
+    if (this.#controller === null) {
+      this.#report({ state: 'blocked', detail: 'the active controller is not Ottla' }, [])
+      return
+    }
+    if (this.#settings.mode === 'off') {
+      await this.#executor.abandon(() => true, 'the balancer was turned off')
+      return
+    }
+    const observation = await this.#monitor.observe(signal)
+    const { brokers } = observation.layout
+    this.#outages.trackUnregistered(observation.occupied)
+    this.#executor.measure(observation.reports)
+    const lost = [...this.#outages.dead(), ...brokers.filter((broker) => broker.isCordoned).map(({ id }) => id)]
+    await this.#executor.abandon((id) => lost.includes(id), 'the destination is dead or cordoned')
+    const fullDisks = brokers
+      .filter(({ disk }) => disk !== null && (100 * disk.usedBytes) / disk.totalBytes > this.#settings.maxDiskPercent)
+      .map(({ id }) => id)
+    const hasFilled = fullDisks.some((id) => !this.#fullDisks.includes(id))
+    if (hasFilled && this.#executor.hasPlan) this.#startOver('a disk has exceeded the limit')
+    this.#fullDisks = fullDisks
+    // A preview is renewed with every check.
+    if (this.#settings.mode === 'paused') this.#executor.discardPlan()
+    const activity = this.#executor.hasPlan ? this.#activity : await this.#decide(observation, signal)
+    this.#report(activity, [...observation.problems, ...this.#planProblems, ...this.#describeStalls()])
+  }
+
+  async #decide(observation: Observation, signal: AbortSignal): Promise<Activity> {
+    const imbalancedChecks = this.#imbalancedChecks + 1
+    this.#imbalancedChecks = 0
+    this.#planProblems = []
+    const foreign = [...observation.reports].find(([, { reportsTraffic }]) => !reportsTraffic)
+    if (foreign !== undefined) return { state: 'blocked', detail: `broker ${foreign[0]} is not Ottla` }
+    // A tool that works in batches has no reassignment in progress between two of them.
+    const isOperatorActive = this.#broker.clock.monotonic() - this.#lastOperatorRequestMs < this.#settings.intervalMs
+    const operatorActivity: Activity = { state: 'waiting', detail: 'an operator is reassigning partitions' }
+    if (isOperatorActive) return operatorActivity
+
+    const drain = this.#outages.dead().filter((id) => observation.occupied.has(id))
+    if (drain.length > 0) {
+      const repair = await this.#plan(observation, { drain }, signal)
+      const purpose = `replacing the replicas of dead broker ${drain.join(', ')}`
+      if (repair.moves.length > 0) return await this.#adopt(repair, observation, purpose)
+    }
+    if (this.#executor.hasActiveMoves) return { state: 'moving', detail: 'finishing the moves in progress' }
+    if (observation.operatorMoves > 0) return operatorActivity
+    const absent = this.#outages.down().find((id) => observation.occupied.has(id) && !drain.includes(id))
+    if (absent !== undefined) return { state: 'waiting', detail: `broker ${absent} is down, and may still return` }
+
+    const coarse = await this.#plan(observation, { drain, balance: 'coarse' }, signal)
+    if (coarse.moves.length === 0) return this.#restingActivity(observation, coarse)
+    if (imbalancedChecks < CONFIRMING_CHECKS && this.#settings.mode === 'on') {
+      this.#imbalancedChecks = imbalancedChecks
+      return { state: 'waiting', detail: 'checking whether an imbalance persists' }
+    }
+    const plan = await this.#plan(observation, { drain, balance: 'fine' }, signal)
+    return await this.#adopt(plan, observation, purposeOf(plan, this.#fullDisks))
+  }
+
+  #restingActivity(observation: Observation, { problems }: Plan): Activity {
+    if (this.#executor.stalled.length > 0) return STALLED
+    const needsOperator = problems.some(({ kind }) => kind !== 'unmovable')
+    if (needsOperator || observation.problems.length > 0) {
+      return { state: 'blocked', detail: 'no move can solve the remaining problems' }
+    }
+    if (problems.length > 0) return { state: 'waiting', detail: 'some partitions cannot move at present' }
+    return { state: 'balanced', detail: 'no move is worthwhile' }
+  }
+
+  async #plan({ layout }: Observation, goals: PlanGoals, signal: AbortSignal): Promise<Plan> {
+    const limits = {
+      maxDiskUsage: this.#settings.maxDiskPercent / 100,
+      maxBrokerReplicas: this.#controller!.maxBrokerReplicas,
+    }
+    const { moves, problems } = await TimeSlicer.of(this.#broker.clock).runSteps(
+      planInSteps(layout, { ...goals, ...limits }),
+      signal,
+    )
+    this.#planProblems = problems.map(({ message }) => message)
+    return { moves: moves.filter(({ movingTo }) => movingTo === undefined), problems }
+  }
+
+  async #adopt({ moves }: Plan, { image }: Observation, purpose: string): Promise<Activity> {
+    await this.#executor.setPlan(moves, image)
+    if (this.#settings.mode !== 'on') return { state: 'paused', detail: `would be ${purpose}` }
+    const reasons = Array.from(
+      Map.groupBy(moves, ({ reason }) => reason),
+      ([reason, list]) => `${reason}:${list.length}`,
+    )
+    this.#logger.log('info', 'planned moves', {
+      purpose,
+      partitions: moves.length,
+      reasons: reasons.join(),
+      bytes: this.#executor.progress().remainingBytes,
+    })
+    return { state: 'moving', detail: purpose }
+  }
+
+  #describeStalls(): string[] {
+    const [first, ...others] = this.#executor.stalled
+    if (first === undefined) return []
+    const partitions = others.length === 0 ? nameOf(first) : `${nameOf(first)} and ${others.length} more`
+    return [
+      `the new replicas of ${partitions} are not catching up. Check their brokers, or raise ${BALANCER_THROTTLE_CONFIG}`,
+    ]
+  }
+
+  /** Logs only what has changed since the last check. */
+  #report(activity: Activity, problems: readonly string[]): void {
+    if (activity.detail !== this.#activity.detail) this.#logger.log('info', 'balancer state changed', { ...activity })
+    for (const problem of problems) {
+      if (!this.#problems.includes(problem)) this.#logger.log('warn', 'cannot fully balance the cluster', { problem })
+    }
+    this.#activity = activity
+    this.#problems = problems
+  }
+}
+
+/** The most urgent move comes first. */
+function purposeOf({ moves: [first] }: Plan, fullDisks: readonly number[]): string {
+  if (first?.reason === 'disk') return `relieving the disk of broker ${fullDisks.join(', ')}`
+  return first?.reason === 'rack' ? 'separating replicas that share a rack or machine' : 'evening out the load'
+}

@@ -1,0 +1,274 @@
+import { type Logger } from '@ottla/base'
+import { fetchBalancerStatus, fetchLayout, type MoveProgress, planMoves, runMoves } from '@ottla/client/moves'
+import { ConfigResourceType, isReassigning } from '@ottla/metadata'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { reassign } from '../balancer/controller-link.ts'
+import { loadOptionalParts } from '../roles/on-demand.ts'
+import { type Roles, SimCluster } from './cluster.test-support.ts'
+
+const THROTTLE = 'ottla.balancer.throttle.bytes.per.second'
+const MODE = 'ottla.balancer.mode'
+const PARTITION_BYTES = 200_000
+const EVEN = [
+  [1, 2],
+  [2, 3],
+  [3, 4],
+  [4, 1],
+]
+const WITHOUT_4 = [
+  [1, 2],
+  [2, 3],
+  [3, 1],
+  [2, 1],
+]
+
+beforeAll(loadOptionalParts)
+
+/** Brokers 1 to 4, three separate controllers, and the topic `t`. The balancer is still off. */
+async function setUp(assignments: number[][], racks = '') {
+  const roles = new Map<number, Roles>([1, 2, 3, 4, 11, 12, 13].map((id) => [id, id > 10 ? 'controller' : 'broker']))
+  const properties = {
+    'ottla.balancer.interval.ms': '1000',
+    'ottla.balancer.dead.broker.timeout.ms': '30000',
+    'replica.fetch.max.bytes': '5000',
+  }
+  const cluster = await SimCluster.format(1, roles, properties)
+  for (const [index, rack] of racks.split('').entries()) {
+    cluster.properties.set(index + 1, { ...properties, 'broker.rack': rack })
+  }
+  const lines: string[] = []
+  const logger: Logger = {
+    enabled: () => true,
+    child: () => logger,
+    log: (level, message, fields) => void lines.push(`${level} ${message} ${Object.values(fields ?? {}).join(' ')}`),
+  }
+  cluster.logger = logger
+  await cluster.startAll()
+  const { clock } = cluster
+  const kafka = cluster.client()
+  const admin = kafka.admin()
+  const producer = kafka.producer({ compression: 'none' })
+  const write = (partitions: number[], bytes: number) =>
+    clock.drive(
+      producer.sendBatch(
+        't',
+        partitions.map((partition) => ({ partition, value: Buffer.alloc(bytes) })),
+      ),
+    )
+  await clock.drive(admin.topics.create({ name: 't', assignments }))
+  for (let batch = 0; batch < 40; batch++) await write([...assignments.keys()], PARTITION_BYTES / 40)
+  const image = () => cluster.node(2).metadataImage
+  const partitions = () => [...image().topics.topic('t')!.partitions.values()]
+  const status = async () => (await clock.drive(fetchBalancerStatus(admin)))!
+  return {
+    cluster,
+    clock,
+    admin,
+    lines,
+    write,
+    image,
+    partitions,
+    status,
+    configure: (set: Record<string, string>) =>
+      clock.drive(admin.configs.change({ type: 'broker', name: '' }, { set })),
+    counts: () => [1, 2, 3, 4].map((id) => partitions().filter(({ replicas }) => replicas.includes(id)).length),
+    isMoving: () => partitions().some(isReassigning),
+    listedMoves: () => image().configs.of(ConfigResourceType.BROKER, '').get('ottla.balancer.moves'),
+  }
+}
+
+describe('the balancer', () => {
+  it('is off by default, previews while paused, and then fills an empty broker', async () => {
+    const { cluster, clock, configure, status, counts, partitions, lines, listedMoves } = await setUp(WITHOUT_4)
+    await clock.runFor(10_000)
+    expect(await status()).toMatchObject({ state: 'off' })
+    await configure({ [MODE]: 'paused' })
+    await clock.runFor(10_000)
+    const preview = await status()
+    expect(preview).toMatchObject({ state: 'paused', detail: 'would be evening out the load', runningMoves: 0 })
+    expect(counts()).toEqual([3, 3, 2, 0])
+    await configure({ [MODE]: 'on' })
+    const reconfigure = vi.spyOn(cluster.node(2).broker.replicas.logs, 'updateConfig')
+    await clock.runFor(1000)
+    reconfigure.mockClear()
+    await clock.runFor(15_000)
+    expect(counts()).toEqual([2, 2, 2, 2])
+    for (const { partition, target } of preview.moves) {
+      expect(partitions()[partition]).toMatchObject({ replicas: target, leader: target[0] })
+    }
+    expect(await status()).toMatchObject({ state: 'balanced', problems: [] })
+    expect(listedMoves()).toBeUndefined()
+    expect(reconfigure).not.toHaveBeenCalled()
+    expect(lines).toContainEqual(expect.stringContaining('info planned moves evening out the load'))
+    const metrics = [...cluster.metrics(1).samples()].filter(({ id }) => id.type === 'balancer')
+    expect(metrics.find(({ id }) => id.name === 'active')).toMatchObject({ value: 1 })
+  })
+
+  it('keeps a move throttled while the controller and the balancer fail over', async () => {
+    const { cluster, clock, configure, status, isMoving, listedMoves } = await setUp(WITHOUT_4)
+    await configure({ [MODE]: 'on', [THROTTLE]: '5000' })
+    await cluster.until(isMoving)
+    cluster.kill(cluster.activeController!)
+    cluster.kill(1)
+    await clock.runFor(20_000)
+    const resumed = await status()
+    expect(resumed.brokerId).toBe(2)
+    expect(resumed.moves[0]).toMatchObject({ reason: 'resumed' })
+    await configure({ [THROTTLE]: '50000000' })
+    await cluster.until(() => !isMoving() && listedMoves() === undefined)
+  })
+
+  it('waits for a broker to return, then replaces it, and reports what it cannot restore', async () => {
+    const { cluster, clock, configure, status, counts, partitions, lines } = await setUp([
+      ...EVEN,
+      [1, 2],
+      [3, 4],
+      [2, 1],
+      [4, 3],
+    ])
+    await configure({ [MODE]: 'on' })
+    cluster.kill(3)
+    cluster.kill(4)
+    await clock.runFor(25_000)
+    expect(await status()).toMatchObject({ state: 'waiting', detail: expect.stringContaining('is down') as string })
+    expect(counts()).toEqual([4, 4, 4, 4])
+    await clock.runFor(30_000)
+    expect(partitions().filter(({ isr }) => isr.length === 2)).toHaveLength(5)
+    expect(await status()).toMatchObject({
+      state: 'blocked',
+      problems: [expect.stringMatching(/is offline.*and 2 more/)],
+    })
+    expect(lines.filter((line) => /^warn cannot fully.*offline/.test(line))).toHaveLength(1)
+  })
+
+  it('relieves a filling disk', async () => {
+    const { cluster, clock, configure, counts, lines } = await setUp(EVEN)
+    cluster.disk(3).capacityBytes = Math.round(cluster.disk(3).usedBytes / 0.85)
+    await configure({ [MODE]: 'on' })
+    await clock.runFor(8000)
+    expect(counts()[2]).toBeLessThan(2)
+    expect(lines).toContainEqual(expect.stringContaining('relieving the disk of broker 3'))
+  })
+
+  it('separates replicas that share a rack', async () => {
+    const { clock, configure, partitions } = await setUp(EVEN, 'aabb')
+    await configure({ [MODE]: 'on' })
+    await clock.runFor(15_000)
+    expect(partitions().map(({ replicas }) => replicas.filter((id) => id <= 2).length)).toEqual([1, 1, 1, 1])
+  })
+
+  it('separates two hot partitions, and leaves them there when the traffic stops', async () => {
+    const { clock, configure, partitions, write } = await setUp([...EVEN, ...EVEN])
+    await configure({ [MODE]: 'on' })
+    for (let second = 0; second < 20; second++) {
+      await write([0, 4], 200_000)
+      await clock.runFor(1000)
+    }
+    const placed = partitions()
+    expect(placed[0]!.leader).not.toBe(placed[4]!.leader)
+    await clock.runFor(60_000)
+    expect(partitions()).toEqual(placed)
+  })
+
+  it.each([
+    ['excluded', { 'ottla.balancer.excluded.topics': 'other, t*' }],
+    ['unwritable during a move', { 'min.insync.replicas': '3' }],
+  ])('leaves a topic alone that is %s', async (_, settings) => {
+    const { clock, configure, counts } = await setUp(WITHOUT_4)
+    await configure({ [MODE]: 'on', ...settings })
+    await clock.runFor(15_000)
+    expect(counts()).toEqual([3, 3, 2, 0])
+  })
+
+  it("waits for an operator's reassignment, and keeps the operator's throttle", async () => {
+    const { clock, admin, configure, status, counts, image } = await setUp(WITHOUT_4)
+    await clock.drive(
+      admin.configs.change({ type: 'topic', name: 't' }, { set: { 'follower.replication.throttled.replicas': '0:3' } }),
+    )
+    await configure({ [MODE]: 'on', 'follower.replication.throttled.rate': '10000' })
+    await clock.drive(admin.replicas.reassign({ topic: 't', partition: 0, replicas: [1, 3] }))
+    await clock.runFor(12_000)
+    expect(await status()).toMatchObject({ detail: 'an operator is reassigning partitions' })
+    expect(counts()[3]).toBe(0)
+    await clock.runFor(40_000)
+    expect(counts()).toEqual([2, 2, 2, 2])
+    expect([...image().configs.of(ConfigResourceType.TOPIC, 't').values()]).toEqual(['0:3'])
+  })
+
+  it('hands a move over to an operator, and cancels the others when it is turned off', async () => {
+    const { cluster, clock, admin, configure, status, counts, isMoving, listedMoves } = await setUp(WITHOUT_4)
+    await configure({ [MODE]: 'on', [THROTTLE]: '1000' })
+    await cluster.until(isMoving)
+    await clock.runFor(1500)
+    const { partition, target } = (await status()).moves[0]!
+    await clock.drive(admin.replicas.reassign({ topic: 't', partition, replicas: target }))
+    await configure({ [MODE]: 'off' })
+    await clock.runFor(5000)
+    expect([isMoving(), counts()[3], listedMoves()]).toEqual([false, 1, undefined])
+  })
+
+  it('reports moves that stall, and cancels them once their destination is dead', async () => {
+    const { cluster, clock, configure, status, counts, isMoving } = await setUp(WITHOUT_4)
+    await configure({ [MODE]: 'on', [THROTTLE]: '1000' })
+    await cluster.until(isMoving)
+    cluster.kill(4)
+    await clock.runFor(20_000)
+    expect(await status()).toMatchObject({ state: 'blocked', problems: [expect.stringContaining('not catching up')] })
+    await clock.runFor(25_000)
+    expect(counts()[3]).toBe(0)
+  })
+
+  it('is fenced by the controller', async () => {
+    const { cluster, clock, admin, configure, image, partitions } = await setUp(EVEN)
+    const attempt = async (overrides: object) => {
+      const change = {
+        topic: 't',
+        partition: 0,
+        topicId: image().topics.topic('t')!.id,
+        partitionEpoch: partitions()[0]!.partitionEpoch,
+        target: [1, 3],
+      }
+      return (await clock.drive(reassign(cluster.node(2).broker, [{ ...change, ...overrides }]))).rejected.get('t-0')
+    }
+    expect(await attempt({ partitionEpoch: -1 })).toContain('has changed')
+    expect(await attempt({ topicId: cluster.clusterId })).toContain('has changed')
+    expect(await attempt({ target: [1] })).toContain('replication factor')
+    await configure({ [MODE]: 'paused' })
+    expect(await attempt({})).toBe('The balancer is paused.')
+    await cluster.stop(4)
+    await clock.drive(admin.replicas.reassign({ topic: 't', partition: 0, replicas: [1, 4] }))
+    await clock.runFor(1000)
+    expect(await attempt({ target: null })).toContain('An operator')
+  })
+
+  it('rejects invalid settings', async () => {
+    const { configure } = await setUp(EVEN)
+    await expect(configure({ [MODE]: 'true' })).rejects.toThrow('choose one of on, paused, off')
+    await expect(configure({ [THROTTLE]: '0' })).rejects.toThrow('expected an integer from 1000')
+    await expect(configure({ 'ottla.balancer.moves': 'a:1' })).rejects.toThrow('Cannot update')
+  })
+})
+
+it('reports a growing lag while a drain is throttled below the write rate', async () => {
+  const { clock, admin, write, counts } = await setUp(EVEN)
+  const { moves } = planMoves(await clock.drive(fetchLayout(admin)), { drain: [4] })
+  const reports: MoveProgress[] = []
+  const running = runMoves(admin, moves, {
+    bytesPerSecond: 5000,
+    clock,
+    signal: new AbortController().signal,
+    progress: (report) => reports.push(report),
+  })
+  for (let tick = 0; tick < 80; tick++) {
+    await write([2, 3], 5000)
+    await clock.runFor(500)
+  }
+  expect(reports.at(-1)!.remainingMs).toBe(Infinity)
+  expect(reports.at(-1)!.remainingBytes).toBeGreaterThan(3 * PARTITION_BYTES)
+  await clock.runFor(35_000)
+  const { remainingMs } = reports.at(-1)!
+  const startMs = clock.monotonic()
+  await clock.drive(running, 600_000)
+  expect((clock.monotonic() - startMs) / remainingMs!).toBeCloseTo(1, 0)
+  expect(counts()[3]).toBe(0)
+})
