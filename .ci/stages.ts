@@ -214,6 +214,10 @@ export const stages: readonly Stage[] = [
     relatedTo: BROKER,
   }),
   interop('cluster/rebalance', 80, { covers: ['packages/clients/client/src/moves/'], relatedTo: [...CLIENT, ...APP] }),
+  interop('cluster/balancer', 120, {
+    covers: ['packages/cluster/server/src/balancer/', 'packages/clients/client/src/moves/'],
+    relatedTo: APP,
+  }),
   interop('cluster/migration-check', 45, {
     covers: ['packages/cluster/server/src/migration/', 'packages/app/cli/src/migration/'],
     relatedTo: APP,

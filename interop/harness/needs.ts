@@ -38,6 +38,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/placement': ['kafka'],
   'cluster/racks': [],
   'cluster/reassignment': LOAD,
+  'cluster/balancer': ['kafka'],
   'cluster/rebalance': ['kafka'],
   'cluster/rolling-upgrade': LOAD,
   'cluster/rolling-migration': ['kafka', 'kafka-3.9.2', 'kafka-4.3.1', ...LOAD],

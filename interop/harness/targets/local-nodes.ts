@@ -109,8 +109,11 @@ export class LocalNode {
     return (Number(user) + Number(system)) / 100
   }
 
-  /** Resolves when the node serves clients. */
-  async start({ name, command, start }: Program = OTTLA): Promise<void> {
+  /** Resolves when the node serves clients. A listener that requires authentication needs its own `isReady`. */
+  async start(
+    { name, command, start }: Program = OTTLA,
+    isReady: (address: string) => Promise<boolean> = isServing,
+  ): Promise<void> {
     const { namespace } = this.place
     const whole = [...(namespace === null ? [] : ['ip', 'netns', 'exec', namespace]), command, ...start]
     const child = startChild(whole[0]!, [...whole.slice(1), this.properties])
@@ -124,7 +127,7 @@ export class LocalNode {
       LIMIT_MS,
       async () => {
         if (child.ended()) throw new Error(`node ${this.id} (${name}) ended: ${child.output()}`)
-        return (await isServing(this.address)) ? true : undefined
+        return (await isReady(this.address)) ? true : undefined
       },
       () => child.output(),
     )

@@ -21,6 +21,7 @@ what a seed does
   --clients N         clients, as drawn unless told
   --faults A,B        faults that may be, as drawn unless told: ${FAULTS.join(' ')}
   --plant NAME        a world that is broken on purpose: ${Object.keys(PLANTED_BUGS).join(' ')}
+  --balancer          four brokers balance themselves during the faults
   --tiered            the topics are in an object store that is slow and fails
   --once              each seed once, and not twice for its trace
   --no-shrink         no search for a smaller run of a seed that failed
@@ -41,6 +42,7 @@ export interface RunChoice {
   /** A name in PLANTS. */
   readonly plant: string | null
   readonly tiered?: boolean
+  readonly balancer?: boolean
 }
 
 export interface CommandLine extends RunChoice {
@@ -90,6 +92,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     clients: values.clients === undefined ? null : parseNumber('clients', values.clients, 1),
     faults: faults as Fault[] | null,
     plant: values.plant ?? null,
+    balancer: values.balancer ?? false,
     tiered: values.tiered ?? false,
     once: values.once ?? false,
     shrink: values['no-shrink'] !== true,
@@ -101,24 +104,25 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 
 /** The run options for these choices. */
 export function runOptionsOf(seed: number, choice: RunChoice): RunOptions {
-  const { operations, cluster, clients, faults, plant, tiered = false } = choice
+  const { operations, cluster, clients, faults, plant, tiered = false, balancer = false } = choice
   const swarm: Partial<Swarm> = {
     ...(cluster === null ? {} : { shape: cluster }),
     ...(clients === null ? {} : { clients }),
     ...(faults === null ? {} : { faults: new Set(faults) }),
   }
-  return { seed, operations, swarm, tiered, plant: requirePlantedBug(plant) }
+  return { seed, operations, swarm, tiered, balancer, plant: requirePlantedBug(plant) }
 }
 
 export function reproduceCommand(
   seed: number,
-  { operations, cluster, clients, faults, plant, tiered }: RunChoice,
+  { operations, cluster, clients, faults, plant, tiered, balancer }: RunChoice,
 ): string {
   const parts = ['node_modules/.bin/node packages/app/simulator/src/main.ts', `--seed ${seed}`, `--ops ${operations}`]
   if (cluster !== null) parts.push(`--cluster ${cluster}`)
   if (clients !== null) parts.push(`--clients ${clients}`)
   if (faults !== null) parts.push(`--faults ${faults.join(',') || ','}`)
   if (plant !== null) parts.push(`--plant ${plant}`)
+  if (balancer === true) parts.push('--balancer')
   if (tiered === true) parts.push('--tiered')
   return parts.join(' ')
 }
@@ -139,6 +143,7 @@ interface Values {
   readonly faults?: string
   readonly plant?: string
   readonly tiered?: boolean
+  readonly balancer?: boolean
   readonly once?: boolean
   readonly 'no-shrink'?: boolean
   readonly report?: string
@@ -161,6 +166,7 @@ function parseOptionValues(args: readonly string[]): Values {
         clients: { type: 'string' },
         faults: { type: 'string' },
         plant: { type: 'string' },
+        balancer: { type: 'boolean' },
         tiered: { type: 'boolean' },
         once: { type: 'boolean' },
         'no-shrink': { type: 'boolean' },

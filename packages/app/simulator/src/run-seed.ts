@@ -2,6 +2,7 @@
 
 import { pushAll } from '@ottla/base/arrays'
 import { loadOptionalParts } from '@ottla/server'
+import { BalancerChecks, withBalancer } from './balancing.ts'
 import { UnavailableError } from './canary.ts'
 import { type Violation, violationsIn } from './checkers/index.ts'
 import { Cluster } from './cluster.ts'
@@ -11,6 +12,7 @@ import { History } from './history.ts'
 import { leadershipOf } from './leadership.ts'
 import { describeMetadataChanges } from './metadata-changes.ts'
 import { Nemesis } from './nemesis.ts'
+import { type NodeProcessOptions } from './node-process.ts'
 import type { PlantedBug } from './planted.ts'
 import { QuorumChecks } from './quorum/quorum-checks.ts'
 import { restoreAll } from './replace-method.ts'
@@ -26,6 +28,7 @@ export interface RunOptions {
   readonly operations?: number
   readonly plant?: PlantedBug
   readonly tiered?: boolean
+  readonly balancer?: boolean
   /** Replaces drawn values and the values of the plant. */
   readonly swarm?: Partial<Swarm>
   /** The number of trace lines to keep as text. */
@@ -53,15 +56,11 @@ const SINGLE_BROKER_CONFIG: Readonly<Record<string, string>> = { 'broker.session
 const RUN_LIMIT_MS = 900_000
 
 export async function runSeed(options: RunOptions): Promise<SeedResult> {
-  const { seed, operations = DEFAULT_OPERATIONS, plant = {}, keepLines = 0, tiered = false, onLine } = options
-  const swarm: Swarm = { ...drawSwarm(seed), ...plant.swarm, ...options.swarm }
-  const { shape, networkMs, diskMs } = swarm
-  // A planted bug or the command line may have changed the shape, so there may be fewer brokers than replicas.
-  const replicationFactor = Math.min(swarm.replicationFactor, hostsOf(shape, 'broker').length)
-  // With two replicas, one broker must be enough, because the other one may be down for long.
-  const minIsr = replicationFactor > 2 ? swarm.minIsr : 1
-  const world = makeWorld({ seed, shape, replicationFactor, minIsr, networkMs, diskMs, keepLines, tiered })
-  if (tiered) await loadOptionalParts()
+  const { seed, operations = DEFAULT_OPERATIONS, plant = {}, tiered = false, balancer = false, onLine } = options
+  const swarm = swarmOf(options)
+  const world = worldOf(options, swarm)
+  const { shape, replicationFactor } = world
+  if (tiered || balancer) await loadOptionalParts()
   const history: History = new History(() => world.clock.monotonic(), world.trace, {
     brokers: hostsOf(shape, 'broker').length,
     replicationFactor,
@@ -69,16 +68,14 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   })
   const quorum = new QuorumChecks((before, after) => {
     replicas.changed(before, after)
+    balancing?.changed(before, after)
     if (onLine === undefined) return
     for (const line of describeMetadataChanges(before, after, world.clock.monotonic())) onLine(line)
   })
   const cluster = new Cluster(world, {
     watch: (node) => quorum.watch(node),
     config: nodeConfigOf(swarm, world, plant),
-    ...(plant.wrapDisk === undefined ? {} : { wrapDisk: plant.wrapDisk }),
-    ...(plant.wrapClock === undefined ? {} : { wrapClock: plant.wrapClock }),
-    ...(plant.misbehave === undefined ? {} : { onUp: plant.misbehave }),
-    ...(onLine === undefined ? {} : { onLine }),
+    ...hooksOf(options),
   })
   const workload = new ProduceFetchWorkload(world, history, {
     clients: swarm.clients,
@@ -88,6 +85,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   })
   const extra = createExtraLoad(swarm.extraLoad, world, history, swarm.thinkMs)
   const replicas = new ReplicaChecks(cluster, history, quorum)
+  const balancing: BalancerChecks | null = balancer ? new BalancerChecks(world, cluster, quorum, swarm) : null
   const nemesis = new Nemesis(world, cluster, { quorum, replicas }, history, swarm)
   const violations: Violation[] = []
   const coordination = new CoordinationChecks(history)
@@ -97,10 +95,12 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
       for (const { disk } of cluster.nodes) disk.lying = plant.lyingDisk ?? false
     }
     const healed = (): Promise<void> => replicas.healed(world)
-    const work = runAll({ world, cluster, workload, extra, nemesis, swarm, prepared, healed }).finally(() => {
-      quorum.finish()
-      replicas.finish()
-    })
+    const work = runAll({ world, cluster, workload, extra, nemesis, balancing, swarm, prepared, healed }).finally(
+      () => {
+        quorum.finish()
+        replicas.finish()
+      },
+    )
     await world.clock.drive(Promise.all([work, quorum.run(world), replicas.run(world)]), RUN_LIMIT_MS)
   } catch (error) {
     violations.push(violationOf(error as Error))
@@ -108,7 +108,8 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   } finally {
     unpatch()
   }
-  pushAll(violations, quorum.violations.concat(replicas.violations, coordination.violations, violationsIn(history)))
+  for (const checks of [quorum, replicas, coordination, balancing]) pushAll(violations, checks?.violations ?? [])
+  pushAll(violations, violationsIn(history))
   return {
     seed,
     swarm,
@@ -119,6 +120,29 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     virtualMs: world.clock.monotonic(),
     starts: cluster.starts,
     history,
+  }
+}
+
+function swarmOf({ seed, balancer = false, plant, swarm }: RunOptions): Swarm {
+  const drawn = drawSwarm(seed)
+  return { ...(balancer ? withBalancer(drawn, seed) : drawn), ...plant?.swarm, ...swarm }
+}
+
+function worldOf({ seed, keepLines = 0, tiered = false }: RunOptions, swarm: Swarm): World {
+  const { shape, networkMs, diskMs } = swarm
+  // A planted bug or the command line may have changed the shape, so there may be fewer brokers than replicas.
+  const replicationFactor = Math.min(swarm.replicationFactor, hostsOf(shape, 'broker').length)
+  // With two replicas, one broker must be enough, because the other one may be down for long.
+  const minIsr = replicationFactor > 2 ? swarm.minIsr : 1
+  return makeWorld({ seed, shape, replicationFactor, minIsr, networkMs, diskMs, keepLines, tiered })
+}
+
+function hooksOf({ plant = {}, onLine }: RunOptions): Partial<NodeProcessOptions> {
+  return {
+    ...(plant.wrapDisk === undefined ? {} : { wrapDisk: plant.wrapDisk }),
+    ...(plant.wrapClock === undefined ? {} : { wrapClock: plant.wrapClock }),
+    ...(plant.misbehave === undefined ? {} : { onUp: plant.misbehave }),
+    ...(onLine === undefined ? {} : { onLine }),
   }
 }
 
@@ -143,6 +167,7 @@ interface RunContext {
   readonly workload: ProduceFetchWorkload
   readonly extra: ExtraLoad | null
   readonly nemesis: Nemesis
+  readonly balancing: BalancerChecks | null
   readonly swarm: Swarm
   /** Called when the first topics exist. */
   readonly prepared: () => void
@@ -156,6 +181,7 @@ async function runAll({
   workload,
   extra,
   nemesis,
+  balancing,
   swarm,
   prepared,
   healed,
@@ -174,6 +200,7 @@ async function runAll({
   const last = (['power-cut', 'crash', 'clean-restart'] as const).find((fault) => swarm.faults.has(fault))
   await nemesis.inflict(last ?? 'clean-restart', cluster.nodes)
   world.tiering?.bucket.heal()
+  await balancing?.replaceAndRefill()
   await workload.readAll()
   await extra?.readAll()
   await healed()

@@ -1,7 +1,7 @@
 /** The sizes of a cluster, and where its nodes are reached. */
 export type Roles = 'broker' | 'controller' | 'broker,controller'
 
-export type Shape = '1' | '3' | '3+2' | '3+3'
+export type Shape = '1' | '3' | '4' | '3+2' | '3+3' | '3+4'
 
 const COMBINED: Roles = 'broker,controller'
 
@@ -9,8 +9,10 @@ const COMBINED: Roles = 'broker,controller'
 export const SHAPES: Readonly<Record<Shape, readonly Roles[]>> = {
   '1': [COMBINED],
   '3': [COMBINED, COMBINED, COMBINED],
+  '4': [COMBINED, COMBINED, COMBINED, 'broker'],
   '3+2': ['controller', 'controller', 'controller', 'broker', 'broker'],
   '3+3': ['controller', 'controller', 'controller', 'broker', 'broker', 'broker'],
+  '3+4': ['controller', 'controller', 'controller', 'broker', 'broker', 'broker', 'broker'],
 }
 
 export const BROKER_PORT = 9092

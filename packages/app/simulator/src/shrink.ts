@@ -5,7 +5,7 @@
  */
 import type { Violation } from './checkers/index.ts'
 import type { RunChoice } from './command-line.ts'
-import { SHAPES, type Shape } from './shapes.ts'
+import { type Shape } from './shapes.ts'
 import type { Fault } from './swarm.ts'
 
 /** Runs the seed with this choice and returns its violations. */
@@ -63,7 +63,8 @@ export async function shrink(
       }
     }
   }
-  const shapes = Object.keys(SHAPES) as Shape[]
+  // The balancer needs all four brokers.
+  const shapes: readonly Shape[] = smallest.balancer === true ? [] : ['1', '3', '3+2', '3+3']
   for (const cluster of shapes.slice(0, shapes.indexOf(smallest.cluster))) {
     if (await accepts({ cluster })) break
   }

@@ -4,7 +4,7 @@
  * mixture of all would hide.
  */
 import { SimRandom } from '@ottla/io-sim'
-import { hostsOf, type Shape } from './shapes.ts'
+import { hostsOf, SHAPES, type Shape } from './shapes.ts'
 import type { ExtraLoadName } from './workloads/extra-load.ts'
 
 const SHORT_FAULTS = [
@@ -77,7 +77,7 @@ export function faultsIn({ shape, replicationFactor }: Pick<Swarm, 'shape' | 're
   const faults = replicationFactor > 1 ? FAULTS : SHORT_FAULTS
   if (shape === '1') return faults.filter((fault) => !QUORUM_FAULTS.has(fault))
   // `lost-disk` is for nodes that are only controllers.
-  return shape === '3' ? faults.filter((fault) => fault !== 'lost-disk') : faults
+  return SHAPES[shape].includes('controller') ? faults : faults.filter((fault) => fault !== 'lost-disk')
 }
 
 export function drawSwarm(seed: number): Swarm {

@@ -124,7 +124,7 @@ function completesRemovalOfLeader(before: PartitionRegistration, after: Partitio
   )
 }
 
-function* changesOf(before: MetadataImage, after: MetadataImage): Generator<Change> {
+export function* changesOf(before: MetadataImage, after: MetadataImage): Generator<Change> {
   if (before.topics === after.topics) return
   for (const [topicId, topic] of after.topics.topicsById) {
     const old = before.topics.topicById(topicId)
