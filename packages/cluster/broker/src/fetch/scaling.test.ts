@@ -60,6 +60,18 @@ describe.each([10, 1000])('with %i partitions', (partitions) => {
     expect(followerVisits).toHaveBeenCalledTimes(2)
   })
 
+  it("a new topic does not make replication revisit the other topics' partitions", async () => {
+    const cluster = await TestCluster.start(2)
+    await cluster.createTopic('orders', [1, 2], {}, partitions)
+    await cluster.clock.runFor(5000)
+    const leaderVisits = vi.spyOn(cluster.broker(1).replicas, 'find')
+    const followerVisits = vi.spyOn(FollowerFetchSession.prototype, 'set')
+    await cluster.createTopic('payments', [1, 2], {}, 1)
+    await cluster.clock.runFor(2000)
+    expect(new Set(leaderVisits.mock.calls.map(([topicId]) => topicId)).size).toBe(1)
+    expect(new Set(followerVisits.mock.calls.map(([{ topicId }]) => topicId)).size).toBe(1)
+  })
+
   it('a share session visits only the partition that changed', async () => {
     const node = await startShareGroup({}, 0, partitions)
     const member = new Member(node, 'a')
