@@ -290,7 +290,9 @@ export class ShareGroups {
         createDescribeShareGroupOffsetsResponsePartition({
           partitionIndex,
           startOffset: UNKNOWN,
-          ...(topicId === null ? {} : await this.#describePartition({ groupId, topicId, partition: partitionIndex })),
+          ...(topicId === null || !this.#exists(topicName, partitionIndex)
+            ? {}
+            : await this.#describePartition({ groupId, topicId, partition: partitionIndex })),
         }),
       ),
     })

@@ -1,26 +1,35 @@
 /** Detects small requests that would cause a huge amount of work or a huge response. */
+import { type Steps } from '@ottla/base'
 import type { Reader } from '@ottla/protocol'
 import type { AnyHandler } from './handler.ts'
 
 /** See `Handler.requestedNames`. */
 const MAX_DUPLICATE_NAMES = 64
+const NAMES_PER_STEP = 1000
 /** No valid topic name is longer, and the limits on array elements allow for names of this length. */
 const ORDINARY_NAME_LENGTH = 255
 const MAX_REPEATED_NAME_BYTES = 4 * 1024 * 1024
 const NAME_FIELD = /^(name|topic|path|user)$|(Id|Name)$/
 
 /** Returns why the request must be refused, or null. `reader` has just decoded it. */
-export function findAmplification(
+export function* findAmplification(
   request: never,
   reader: Reader,
   { requestedNames }: Pick<AnyHandler, 'requestedNames'>,
-): string | null {
+): Steps<string | null> {
   if (reader.longestStringBytes > ORDINARY_NAME_LENGTH && repeatedNameBytes(request, 0) > MAX_REPEATED_NAME_BYTES) {
     return `the request repeats names longer than ${ORDINARY_NAME_LENGTH} characters across too many entries`
   }
-  const names = requestedNames?.(request)
-  if (names === undefined || names.length - new Set(names).size <= MAX_DUPLICATE_NAMES) return null
-  return `the request contains more than ${MAX_DUPLICATE_NAMES} duplicate names`
+  if (requestedNames === undefined) return null
+  const distinct = new Set<string>()
+  let count = 0
+  for (const name of requestedNames(request)) {
+    if (++count - distinct.add(name).size > MAX_DUPLICATE_NAMES) {
+      return `the request contains more than ${MAX_DUPLICATE_NAMES} duplicate names`
+    }
+    if (count % NAMES_PER_STEP === 0) yield
+  }
+  return null
 }
 
 /**

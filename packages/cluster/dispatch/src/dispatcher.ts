@@ -3,7 +3,17 @@
  * the dispatcher logs it, counts it as UNKNOWN_SERVER_ERROR, and closes the connection. It sends no response, because
  * the request may be partly executed.
  */
-import { type Clock, type Histogram, KeyedMutex, type Logger, LoopBudget, type Meter, type Metrics } from '@ottla/base'
+
+import {
+  type Clock,
+  type Histogram,
+  KeyedMutex,
+  type Logger,
+  LoopBudget,
+  type Meter,
+  type Metrics,
+  runToEnd,
+} from '@ottla/base'
 import {
   type ConnectionHandler,
   MAX_SMALL_REQUEST_BYTES,
@@ -33,12 +43,13 @@ import type { Authorizer } from './authorization.ts'
 import { type ClientEvents, type ConnectedClient } from './client-events.ts'
 import { type ConnectionContext, clientOf, type ListenerKind } from './connection-context.ts'
 import { ErrorMeters } from './error-meters.ts'
-import type { AnyHandler, HandlerTable, RequestContext } from './handler.ts'
+import type { AnyHandler, HandlerResult, HandlerTable, RequestContext } from './handler.ts'
 import { unsupportedApiVersions } from './handlers/018-api-versions.ts'
 import type { NodeInfo } from './node-info.ts'
 import { adviceFor } from './not-served.ts'
 import { offeredApis } from './offered-apis.ts'
 import { type RequestCost, type RequestUsage } from './request-cost.ts'
+import { handleInParts } from './request-parts.ts'
 import { HEADERLESS_POLICY, headerlessResponse } from './sasl/headerless.ts'
 import type { SaslMetrics } from './sasl/metrics.ts'
 import { SaslSession } from './sasl/session.ts'
@@ -167,7 +178,9 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       return
     }
     const decoded = this.#decode(route, frame)
-    if (decoded !== null && this.#admit(decoded)) this.#run(decoded)
+    if (decoded === null) return
+    const amplification = runToEnd(findAmplification(decoded.request, decoded.reader, route.handler))
+    if (this.#admit(decoded, amplification)) this.#run(decoded)
   }
 
   /**
@@ -182,7 +195,10 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       const decoded = await this.#budget.schedule(() => this.#decode(route, frame))
       if (decoded === null) return
       this.#budget.spend(decoded.reader.elementCount * BUDGET_BYTES_PER_ELEMENT)
-      if (!(await this.#budget.schedule(() => this.#admit(decoded)))) return
+      const amplification = await this.#budget.runSteps(
+        findAmplification(decoded.request, decoded.reader, route.handler),
+      )
+      if (!this.#admit(decoded, amplification)) return
       await this.#budget.schedule(() => (connection.closed ? frame.respond(null) : this.#run(decoded)))
     })
   }
@@ -206,14 +222,13 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   }
 
   /** Returns false if it has closed the connection. */
-  #admit({ route, frame, reader, clientId, request }: DecodedRequest<Services>): boolean {
+  #admit({ route, frame, clientId }: DecodedRequest<Services>, amplification: string | null): boolean {
     const refusal = this.#options.refusal?.(clientId) ?? null
     if (refusal !== null) {
       this.#close(frame, 'shutdown', refusal)
       return false
     }
     if (!frame.connection.closed) this.#reportClient(frame.connection, clientId, frame.apiKey)
-    const amplification = findAmplification(request, reader, route.handler)
     if (amplification !== null) this.#close(frame, 'refused', `${route.name}: ${amplification}`)
     return amplification === null
   }
@@ -230,8 +245,13 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     )
     const call: ActiveCall & Services = Object.assign(active, this.#options.services)
     const { clock, audit } = this.#listenerContext
-    const startMs = clock.monotonic()
     let busyMs = 0
+    const handle = (part: object): HandlerResult<object> => {
+      const startMs = clock.monotonic()
+      const result = route.handler.handle(part as never, call)
+      busyMs += clock.monotonic() - startMs
+      return result
+    }
     const respond = (response: object | null): void => {
       if (active.refused) return active.release()
       const { apiKey, size: bytes, connection } = frame
@@ -254,13 +274,25 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       respond(response)
     }
     try {
-      const result = route.handler.handle(request, call)
-      busyMs = clock.monotonic() - startMs
+      const { divisible } = route.handler
+      const result =
+        divisible === undefined || reader.elementCount <= LARGE_REQUEST_ELEMENTS
+          ? handle(request)
+          : handleInParts(request, divisible, (part) =>
+              this.#runPart(() => (frame.connection.closed ? null : handle(part))),
+            )
       if (!(result instanceof Promise)) return finish(result)
       result.then(finish).catch(fail)
     } catch (error) {
       fail(error)
     }
+  }
+
+  #runPart(handle: () => HandlerResult<object>): Promise<object | null> {
+    return this.#budget.schedule(() => {
+      this.#budget.spend(BUDGET_BYTES_PER_PART)
+      return handle()
+    })
   }
 
   async #auditLarge(call: ActiveCall, request: object, response: object | null): Promise<void> {
@@ -412,9 +444,11 @@ const MAX_IDLE_WRITER_BYTES = 512 * 1024
 const LARGE_REQUEST_BYTES = 16 * 1024
 /** Clients without fetch sessions list all their partitions in every Fetch. */
 const LARGE_FETCH_BYTES = 256 * 1024
-/** Above this size, auditing a request and encoding its response also wait for the budget. */
+/** Above this size, a request is served in parts, and auditing it and encoding its response wait for the budget. */
 const LARGE_REQUEST_ELEMENTS = 5000
 const BUDGET_BYTES_PER_ELEMENT = 100
+/** An estimate for the work after a handler's first `await`, which cannot be timed. */
+const BUDGET_BYTES_PER_PART = 1024 * 1024
 /** APIs whose requests can list all partitions of a broker or consumer. */
 const MANY_PARTITION_APIS: ReadonlySet<number> = new Set([
   ApiKey.Produce,

@@ -2,6 +2,7 @@
  * A handler serves one API. Its file is named after the API key and name, in the `handlers` folder of `broker` or
  * `controller`, or of `dispatch` for APIs that all listeners share.
  */
+
 import type { Clock } from '@ottla/base'
 import type { RequestFrame } from '@ottla/net'
 import type { ApiVersionsResponseApiVersion, MessageType } from '@ottla/protocol'
@@ -10,6 +11,7 @@ import type { Access, Requester } from './authorization.ts'
 import type { NotServed } from './client-events.ts'
 import type { ConnectionContext } from './connection-context.ts'
 import type { NodeInfo } from './node-info.ts'
+import { type AnyDivisibleList, type DivisibleList } from './request-parts.ts'
 
 /** The client, its request version and its permissions. Also available for forwarded requests. */
 export interface RequestContext extends Requester, Access {
@@ -56,12 +58,19 @@ export interface Handler<Q, S, Services = unknown> {
    * twice. A small request that repeats a name many times would cause a response of gigabytes, so the server closes its
    * connection.
    */
-  readonly requestedNames?: (request: Q) => readonly string[]
+  readonly requestedNames?: (request: Q) => Iterable<string>
+  /**
+   * Lets the dispatcher serve a large request in parts, between which other requests run. The handler's limits and
+   * timeouts then apply to each part, so omit this if it caps the size of its response.
+   */
+  readonly divisible?: readonly DivisibleList<Q, S>[]
   handle(request: Q, call: Call<Services>): HandlerResult<S>
 }
 
 /** A handler of any API. */
-export type AnyHandler<Services = unknown> = Handler<never, object, Services>
+export type AnyHandler<Services = unknown> = Omit<Handler<never, object, Services>, 'divisible'> & {
+  readonly divisible?: readonly AnyDivisibleList[]
+}
 
 /** The APIs that one kind of listener serves, by API key. A node has one table for each kind. */
 export type HandlerTable<Services = unknown> = ReadonlyMap<number, AnyHandler<Services>>

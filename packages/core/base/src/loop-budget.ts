@@ -69,10 +69,12 @@ export class LoopBudget {
   }
 
   /** Runs a generator that yields between short steps. */
-  async runSteps(steps: Iterator<unknown>): Promise<void> {
-    do {
+  async runSteps<T>(steps: Iterator<unknown, T>): Promise<T> {
+    for (;;) {
       while (this.isSpent) await this.refilled()
-    } while (this.timed(() => steps.next()).done !== true)
+      const next = this.timed(() => steps.next())
+      if (next.done === true) return next.value
+    }
   }
 
   /** Like `Promise.all(entries.map(start))`, but spreads the calls for a long list over several turns. */

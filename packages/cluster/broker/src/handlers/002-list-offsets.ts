@@ -67,6 +67,7 @@ const CONCURRENT_SEARCHES = 8
 export const listOffsetsHandler: AnyHandler = handler<ListOffsetsRequest, ListOffsetsResponse>({
   request: ListOffsetsRequestType,
   response: ListOffsetsResponseType,
+  divisible: [{ request: 'topics', response: 'topics' }],
   handle: withOpenLogs(({ topics }) => topics, listOffsets),
 })
 

@@ -58,6 +58,13 @@ const NO_LEADER = -1
 export const metadataHandler: AnyHandler = handler<MetadataRequest, MetadataResponse>({
   request: MetadataRequestType,
   response: MetadataResponseType,
+  divisible: [
+    {
+      request: 'topics',
+      response: 'topics',
+      distinctBy: ({ name, topicId }) => (topicId === ZERO_UUID ? `name ${name}` : topicId),
+    },
+  ],
   handle: metadata,
 })
 

@@ -29,11 +29,18 @@ const BATCHED_SINCE = 8
 export const offsetFetchHandler: AnyHandler = handler<OffsetFetchRequest, OffsetFetchResponse>({
   request: OffsetFetchRequestType,
   response: OffsetFetchResponseType,
-  // A few bytes in the request can lead to kilobytes in the response, because offsets may have metadata.
-  requestedNames: ({ topics, groups }) => [
-    ...partitionsOf('', topics),
-    ...groups.flatMap((group) => [group.groupId, ...partitionsOf(group.groupId, group.topics)]),
+  divisible: [
+    { request: 'groups', response: 'groups' },
+    { request: 'topics', response: 'topics' },
   ],
+  // A few bytes in the request can lead to kilobytes in the response, because offsets may have metadata.
+  *requestedNames({ topics, groups }) {
+    yield* partitionsOf('', topics)
+    for (const group of groups) {
+      yield group.groupId
+      yield* partitionsOf(group.groupId, group.topics)
+    }
+  },
   handle: offsetFetch,
 })
 
@@ -111,8 +118,8 @@ type Topics = readonly {
   readonly partitionIndexes: readonly number[]
 }[]
 
-function partitionsOf(groupId: string, topics: Topics | null): string[] {
-  return (topics ?? []).flatMap(({ name, topicId, partitionIndexes }) =>
-    partitionIndexes.map((partition) => `${partition}:${topicId ?? ''}:${name}:${groupId}`),
-  )
+function* partitionsOf(groupId: string, topics: Topics | null): Generator<string> {
+  for (const { name, topicId, partitionIndexes } of topics ?? []) {
+    for (const partition of partitionIndexes) yield `${partition}:${topicId ?? ''}:${name}:${groupId}`
+  }
 }

@@ -44,6 +44,7 @@ const LOAD_TIMEOUT_MS = 3000
 export const findCoordinatorHandler: AnyHandler = handler<FindCoordinatorRequest, FindCoordinatorResponse>({
   request: FindCoordinatorRequestType,
   response: FindCoordinatorResponseType,
+  divisible: [{ request: 'coordinatorKeys', response: 'coordinators' }],
   handle: findCoordinator,
 })
 

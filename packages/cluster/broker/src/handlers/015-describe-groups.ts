@@ -20,6 +20,7 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 export const describeGroupsHandler: AnyHandler = handler<DescribeGroupsRequest, DescribeGroupsResponse>({
   request: DescribeGroupsRequestType,
   response: DescribeGroupsResponseType,
+  divisible: [{ request: 'groups', response: 'groups' }],
   requestedNames: ({ groups }) => groups,
   handle: describeGroups,
 })

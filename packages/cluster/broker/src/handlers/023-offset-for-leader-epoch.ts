@@ -35,6 +35,7 @@ export const offsetForLeaderEpochHandler: AnyHandler = handler<
 >({
   request: OffsetForLeaderEpochRequestType,
   response: OffsetForLeaderEpochResponseType,
+  divisible: [{ request: 'topics', response: 'topics' }],
   handle: offsetForLeaderEpoch,
 })
 

@@ -26,6 +26,7 @@ import { writeMarker } from '../transactions/markers.ts'
 export const writeTxnMarkersHandler: AnyHandler = handler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>({
   request: WriteTxnMarkersRequestType,
   response: WriteTxnMarkersResponseType,
+  divisible: [{ request: 'markers', response: 'markers' }],
   handle: writeTxnMarkers,
 })
 

@@ -19,6 +19,7 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 export const deleteGroupsHandler: AnyHandler = handler<DeleteGroupsRequest, DeleteGroupsResponse>({
   request: DeleteGroupsRequestType,
   response: DeleteGroupsResponseType,
+  divisible: [{ request: 'groupsNames', response: 'results', distinctBy: (groupId) => groupId }],
   handle: deleteGroups,
 })
 

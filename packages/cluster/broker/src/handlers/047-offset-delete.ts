@@ -22,6 +22,7 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 export const offsetDeleteHandler: AnyHandler = handler<OffsetDeleteRequest, OffsetDeleteResponse>({
   request: OffsetDeleteRequestType,
   response: OffsetDeleteResponseType,
+  divisible: [{ request: 'topics', response: 'topics' }],
   handle: offsetDelete,
 })
 

@@ -23,6 +23,7 @@ import { type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts
 export const describeProducersHandler: AnyHandler = handler<DescribeProducersRequest, DescribeProducersResponse>({
   request: DescribeProducersRequestType,
   response: DescribeProducersResponseType,
+  divisible: [{ request: 'topics', response: 'topics' }],
   requestedNames: ({ topics }) =>
     topics.flatMap(({ name, partitionIndexes }) => partitionIndexes.map((index) => `${index}:${name}`)),
   handle: withOpenLogs(({ topics }) => topics, describeProducers),

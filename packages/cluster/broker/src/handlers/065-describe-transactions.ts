@@ -19,6 +19,7 @@ export const describeTransactionsHandler: AnyHandler = handler<
 >({
   request: DescribeTransactionsRequestType,
   response: DescribeTransactionsResponseType,
+  divisible: [{ request: 'transactionalIds', response: 'transactionStates' }],
   requestedNames: ({ transactionalIds }) => transactionalIds,
   handle: describeTransactions,
 })

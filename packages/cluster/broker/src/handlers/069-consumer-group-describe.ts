@@ -24,6 +24,7 @@ export const consumerGroupDescribeHandler: AnyHandler = handler<
 >({
   request: ConsumerGroupDescribeRequestType,
   response: ConsumerGroupDescribeResponseType,
+  divisible: [{ request: 'groupIds', response: 'groups' }],
   requestedNames: ({ groupIds }) => groupIds,
   handle: async (request, call) => {
     const groups = await describeAuthorizedGroups(request, call, {

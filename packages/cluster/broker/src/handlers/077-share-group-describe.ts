@@ -20,6 +20,7 @@ import { hasShareGroups } from './076-share-group-heartbeat.ts'
 export const shareGroupDescribeHandler: AnyHandler = handler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>({
   request: ShareGroupDescribeRequestType,
   response: ShareGroupDescribeResponseType,
+  divisible: [{ request: 'groupIds', response: 'groups' }],
   requestedNames: ({ groupIds }) => groupIds,
   handle: async (request, call) => {
     const groups = await describeAuthorizedGroups(request, call, {

@@ -28,6 +28,7 @@ export const streamsGroupDescribeHandler: AnyHandler = handler<
 >({
   request: StreamsGroupDescribeRequestType,
   response: StreamsGroupDescribeResponseType,
+  divisible: [{ request: 'groupIds', response: 'groups' }],
   requestedNames: ({ groupIds }) => groupIds,
   handle: async (request, call) => {
     const groups = await describeAuthorizedGroups(request, call, {

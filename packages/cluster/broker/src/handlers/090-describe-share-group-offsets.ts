@@ -29,6 +29,7 @@ export const describeShareGroupOffsetsHandler: AnyHandler = handler<
 >({
   request: DescribeShareGroupOffsetsRequestType,
   response: DescribeShareGroupOffsetsResponseType,
+  divisible: [{ request: 'groups', response: 'groups' }],
   requestedNames: ({ groups }) =>
     groups.flatMap(({ groupId, topics }) => [
       groupId,

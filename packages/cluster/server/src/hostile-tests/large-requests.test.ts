@@ -1,73 +1,57 @@
-/** Requests with thousands of entries neither multiply their size nor delay other clients. */
-import { PeerConnection } from '@ottla/net'
-import {
-  createOffsetFetchRequestTopic,
-  DescribeGroupsRequestType,
-  DescribeGroupsResponseType,
-  ListGroupsRequestType,
-  ListGroupsResponseType,
-  MetadataRequestType,
-  MetadataResponseType,
-  OffsetFetchRequestType,
-  OffsetFetchResponseType,
-} from '@ottla/protocol'
-import { expect, it, onTestFinished } from 'vitest'
-import { KAFKA_PORT, SimMachine } from '../node.test-support.ts'
+/** Requests that the dispatcher serves in parts. */
+import { ZERO_UUID } from '@ottla/base'
+import { GroupCoordinator } from '@ottla/coordinator'
+import { ErrorCode, MetadataRequestType, OffsetFetchRequestType } from '@ottla/protocol'
+import { expect, it, vi } from 'vitest'
+import { type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
+
+const NAMES = Array.from({ length: 6000 }, (_, index) => `topic-${index}`)
+const BROKER = { kind: 'broker', id: 1 } as const
+const offsetFetch = (names: readonly string[]) =>
+  OffsetFetchRequestType.create({
+    groupId: 'billing',
+    topics: names.map((name) => ({ name, partitionIndexes: [0], unknownTags: null })),
+  })
 
 async function start() {
-  const machine = new SimMachine(1)
-  const { clock, network } = machine
-  const node = await clock.drive(machine.start())
-  onTestFinished(() => clock.drive(node.stop()))
-  const address = { host: 'kafka', port: KAFKA_PORT }
-  const connect = (host: string) =>
-    clock.drive(PeerConnection.connect({ network: network.host(host), address, clock, clientId: host }))
-  return { clock, connect }
+  const settings = { 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' }
+  const cluster = await SimCluster.format(1, new Map<number, Roles>([[1, 'broker,controller']]), settings)
+  await cluster.startAll()
+  const kafka = cluster.client()
+  await cluster.clock.drive(kafka.admin().topics.create({ name: 'topic-4321', assignments: [[1]] }))
+  return { clock: cluster.clock, engine: kafka.engine, admin: kafka.admin() }
 }
 
-const names = (count: number): string[] => Array.from({ length: count }, (_, n) => `n${n}`)
-
-it.each([
-  [32_000, 100, true],
-  [255, 20_000, true],
-  [32_000, 1000, false],
-])('a group id of %i characters with %i partitions is served: %s', async (length, count, isServed) => {
-  const { clock, connect } = await start()
-  const topics = [createOffsetFetchRequestTopic({ name: 't', partitionIndexes: [...names(count).keys()] })]
-  const request = OffsetFetchRequestType.create({ groupId: 'g'.repeat(length), topics })
-  const peer = await connect('eve')
-  const [result] = await clock.drive(
-    Promise.allSettled([peer.request(OffsetFetchRequestType, OffsetFetchResponseType, 7, request)]),
-  )
-  expect(result.status === 'fulfilled').toBe(isServed)
-})
-
-it('serves other clients while it describes thousands of groups', async () => {
-  const { clock, connect } = await start()
-  const [eve, alice] = [await connect('eve'), await connect('alice')]
-  const groups = names(20_000)
-  const described = eve.request(
-    DescribeGroupsRequestType,
-    DescribeGroupsResponseType,
-    5,
-    DescribeGroupsRequestType.create({ groups }),
-  )
-  await clock.runFor(5)
-  const metadata = alice.request(MetadataRequestType, MetadataResponseType, 9, MetadataRequestType.create({}))
-  expect(await clock.drive(Promise.race([described, metadata]))).toHaveProperty('brokers')
-  expect((await clock.drive(described)).groups.map(({ groupId }) => groupId)).toEqual(groups)
-})
-
-it('gives a client with many connections no more turns than one with a single connection', async () => {
-  const { clock, connect } = await start()
-  const peers = []
-  for (const host of [...names(20).fill('eve'), 'alice']) peers.push({ host, peer: await connect(host) })
-  const request = ListGroupsRequestType.create({ statesFilter: names(45_000).fill('') })
-  const served: string[] = []
-  const responses = peers.map(async ({ host, peer }) => {
-    await peer.request(ListGroupsRequestType, ListGroupsResponseType, 4, request)
-    served.push(host)
+it('a large request spans several turns, and gets every result in order', async () => {
+  const { clock, engine, admin } = await start()
+  await clock.drive(admin.groups.commit('billing', [{ topic: 'topic-4321', partition: 0, offset: 7 }]))
+  const turns = new Set<number>()
+  using _spy = vi.spyOn(GroupCoordinator.prototype, 'partitionFor').mockImplementation(() => {
+    turns.add(clock.eventsRun)
+    return 0
   })
-  await clock.drive(Promise.all(responses))
-  expect(served.indexOf('alice')).toBeLessThan(5)
+  const { topics } = await clock.drive(
+    engine.call(OffsetFetchRequestType, offsetFetch(NAMES), BROKER, { maxVersion: 7 }),
+  )
+  expect(topics.map(({ name }) => name)).toEqual(NAMES)
+  expect(topics[4321]!.partitions).toMatchObject([{ committedOffset: 7n }])
+  expect(turns.size).toBeGreaterThan(1)
+})
+
+it('an error in one part fails the whole request', async () => {
+  const { clock, engine, admin } = await start()
+  await clock.drive(admin.groups.committed('billing'))
+  using _spy = vi.spyOn(GroupCoordinator.prototype, 'partitionFor').mockReturnValueOnce(0).mockReturnValueOnce(1)
+  const fetching = engine.attempt(OffsetFetchRequestType, offsetFetch(NAMES), BROKER, { maxVersion: 7 })
+  await expect(clock.drive(fetching)).rejects.toMatchObject({ errorCode: ErrorCode.NOT_COORDINATOR })
+})
+
+it('duplicates are recognized across parts', async () => {
+  const { clock, engine } = await start()
+  const twice = [...NAMES, ...NAMES]
+  const topics = twice.map((name) => ({ name, topicId: ZERO_UUID, unknownTags: null }))
+  const request = MetadataRequestType.create({ topics, allowAutoTopicCreation: false })
+  expect((await clock.drive(engine.call(MetadataRequestType, request, BROKER))).topics).toHaveLength(NAMES.length)
+  const fetching = engine.attempt(OffsetFetchRequestType, offsetFetch(twice), BROKER, { maxVersion: 7 })
+  await expect(clock.drive(fetching)).rejects.toMatchObject({ errorCode: ErrorCode.NETWORK_EXCEPTION })
 })
