@@ -1,17 +1,14 @@
 /** Replays a whole log into a shard before the shard serves its first request. */
-import type { Clock } from '@ottla/base'
+import { type Clock, TimeSlicer } from '@ottla/base'
 import type { ReadBatch, ReplicatedLog } from './replicated-log.ts'
 import type { ReplayContext, Shard } from './shard.ts'
-
-/** Loading yields to the event loop after this many records. */
-const RECORDS_PER_YIELD = 1000
 
 export const NO_PRODUCER: ReplayContext = { producerId: -1, producerEpoch: -1 }
 
 export class ShardLoader<R> {
   readonly #log: ReplicatedLog<R>
   readonly #shard: Shard<R>
-  readonly #clock: Clock
+  readonly #slicer: TimeSlicer
   /** The shard has replayed all records below this offset. */
   #replayedOffset = 0
   #stopped = false
@@ -20,7 +17,7 @@ export class ShardLoader<R> {
   constructor(log: ReplicatedLog<R>, shard: Shard<R>, clock: Clock) {
     this.#log = log
     this.#shard = shard
-    this.#clock = clock
+    this.#slicer = TimeSlicer.of(clock)
   }
 
   /**
@@ -57,26 +54,20 @@ export class ShardLoader<R> {
     const { timeline } = this.#shard
     const { lastContainedOffset, records } = snapshot
     timeline.advance(lastContainedOffset)
-    let replayed = 0
-    for (const record of records) {
-      this.#shard.replay(lastContainedOffset, record, NO_PRODUCER)
-      if (++replayed % RECORDS_PER_YIELD !== 0) continue
-      await this.#yield()
-      if (this.#stopped) return
-    }
+    await this.#slicer.forEach(records, (record) => {
+      if (!this.#stopped) this.#shard.replay(lastContainedOffset, record, NO_PRODUCER)
+    })
+    if (this.#stopped) return
     this.#replayedOffset = lastContainedOffset + 1
     timeline.commitTo(this.#replayedOffset)
   }
 
   async #replayTo(committed: number): Promise<void> {
-    let replayed = 0
     for await (const batch of this.#log.read(this.#replayedOffset)) {
+      await this.#slicer.run(() => {
+        if (!this.#stopped) this.#replayBatch(batch)
+      })
       if (this.#stopped) return
-      this.#replayBatch(batch)
-      replayed += batch.records.length
-      if (replayed < RECORDS_PER_YIELD) continue
-      replayed = 0
-      await this.#yield()
     }
     // Compaction may have removed the last records.
     if (!this.#stopped) this.#replayedOffset = Math.max(this.#replayedOffset, committed)
@@ -99,10 +90,6 @@ export class ShardLoader<R> {
     this.#replayedOffset = Math.max(this.#replayedOffset, batch.endOffset)
     // `read` returns only committed records, so this batch is never undone.
     timeline.commitTo(this.#replayedOffset)
-  }
-
-  #yield(): Promise<void> {
-    return new Promise((resolve) => this.#clock.defer(resolve))
   }
 
   #nextChange(): Promise<void> {

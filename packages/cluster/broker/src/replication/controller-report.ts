@@ -1,10 +1,14 @@
 /** Reports partition state to the controller, retrying every second until it is accepted. */
-import type { Timer } from '@ottla/base'
+
+import { type Timer, TimeSlicer } from '@ottla/base'
+import { chunksOf } from '@ottla/base/arrays'
 import type { LocalPartition } from '@ottla/metadata'
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 
 const RETRY_BACKOFF_MS = 1000
+/** After a failover, thousands of partitions are examined. Each chunk is one step, and at most one request. */
+const PARTITIONS_PER_CHUNK = 1000
 
 export type Reporter = Pick<Broker, 'clock' | 'logger' | 'brokerEpoch' | 'whenIdle'>
 
@@ -31,15 +35,18 @@ export class ControllerReport {
 
   /** Resolves when the controller has accepted the report, or after `close`. Never rejects. */
   async report(partitions: readonly LocalPartition[]): Promise<void> {
+    await Promise.all(Array.from(chunksOf(partitions, PARTITIONS_PER_CHUNK), (chunk) => this.#reportChunk(chunk)))
+  }
+
+  async #reportChunk(partitions: readonly LocalPartition[]): Promise<void> {
     const { broker, subject, send } = this.#options
-    if (partitions.length === 0) return
     // The logs of new partitions exist only after the image is applied.
     await broker.whenIdle()
     if (this.#closed) return
     // The controller accepts reports of registered brokers only.
     if (broker.brokerEpoch < 0) return await this.#retry(partitions)
     try {
-      const response = await send(partitions)
+      const response = await TimeSlicer.of(broker.clock).run(() => (this.#closed ? null : send(partitions)))
       if (response === null || response.errorCode === ErrorCode.NONE) return
       const error = errorInfo(response.errorCode).name
       broker.logger.log('warn', `the controller rejected a report of ${subject}; retrying`, { error })
@@ -67,6 +74,6 @@ export class ControllerReport {
       })
       this.#retries.set(timer, wake)
     })
-    await this.report(partitions)
+    await this.#reportChunk(partitions)
   }
 }

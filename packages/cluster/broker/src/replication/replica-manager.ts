@@ -357,8 +357,11 @@ export class ReplicaManager {
 
   async #delete(deletes: readonly { topic: string; topicId: Uuid; partition: number }[]): Promise<void> {
     const { clock, logs, logger } = this.#options
+    const slicer = TimeSlicer.of(clock)
     const hasLog = await Promise.all(
-      deletes.map(({ topic, topicId, partition }) => this.#removePartition(topic, topicId, partition)),
+      deletes.map(({ topic, topicId, partition }) =>
+        slicer.run(() => this.#removePartition(topic, topicId, partition)),
+      ),
     )
     const logsToDelete = deletes.filter((_, index) => hasLog[index])
     if (logsToDelete.length === 0) return
