@@ -17,7 +17,7 @@ import {
   parseWindowType,
   resolveEncoding,
 } from './properties.ts'
-import { type Column, type Encoding, isTyped, keyColumns, type Source, valueColumns } from './source.ts'
+import { type Baseline, type Column, type Encoding, isTyped, keyColumns, type Source, valueColumns } from './source.ts'
 import type { EmbeddedTypes, TopicInspector } from './topic-inspector.ts'
 
 const HEADERS_TYPE = 'ARRAY<STRUCT<`KEY` STRING, `VALUE` BYTES>>'
@@ -37,7 +37,7 @@ export async function declareSource(
   }
   const isDeduplicated = parseDeduplicate(properties, kind)
   if (kind === 'stream' && isDeduplicated === undefined) await refuseStreamOfRows(create, topic, registry, topics)
-  const { columns, key, value, declaredRecordTime } = await resolveColumns(create, topic, registry, topics)
+  const { columns, key, value, baseline } = await resolveColumns(create, topic, registry, topics)
   // A captured table can consist of its primary key alone.
   if (key.isRecord !== true && !columns.some(({ role }) => role === 'value')) {
     const reason =
@@ -58,12 +58,7 @@ export async function declareSource(
     value,
     isReadOnly,
     statement,
-    ...(key.isRecord === true && {
-      isCaptured: true,
-      ...(value.format === 'JSON'
-        ? { declaredRecordTime }
-        : { declaredSchemaId: (await latestSchema(registry, `${topic}-value`, value))?.id }),
-    }),
+    ...(baseline !== undefined && { isCaptured: true, baseline }),
     ...(isDeduplicated === true && { isDeduplicated }),
   }
   return finalizeSource({ ...draft, window: parseWindowType(properties) }, create)
@@ -95,7 +90,7 @@ async function resolveColumns(
   topic: string,
   registry: RegistryClient,
   topics: TopicInspector,
-): Promise<Pick<Source, 'columns' | 'key' | 'value' | 'declaredRecordTime'>> {
+): Promise<Pick<Source, 'columns' | 'key' | 'value' | 'baseline'>> {
   const { kind, properties, columns: declared } = create
   const key = parseEncoding(properties, 'KEY', { format: 'KAFKA' })
   const value = parseEncoding(properties, 'VALUE', null)
@@ -115,11 +110,9 @@ async function resolveColumns(
     return type === null || isPinned ? type : upperCaseFields(type)
   }
   const types = { key: await registeredType('key', key), value: await registeredType('value', value) }
-  const embedded =
-    readsRows && key.format === 'JSON' && value.format === 'JSON' ? await topics.embeddedTypes(topic) : null
-  const captured = mayBeCaptured
-    ? findCapturedTable(types.key, types.value, declared)
-    : findEmbeddedTable(embedded, declared)
+  const isEmbedded = readsRows && key.format === 'JSON' && value.format === 'JSON'
+  let captured = isEmbedded ? findEmbeddedTable(await topics.embeddedTypes(topic), declared) : null
+  if (mayBeCaptured) captured = await findRegisteredTable({ topic, encoding: value, declared }, types, registry, topics)
   const inferColumns = (role: 'key' | 'value', { format }: Encoding, isUnwrapped: boolean): Column[] => {
     const type = (captured ?? types)[role]
     if (type === null || isDeclared(role)) return []
@@ -144,15 +137,31 @@ async function resolveColumns(
     ],
     key: captured === null ? key : { ...key, isRecord: true },
     value: captured?.isEnvelope === true ? { ...value, isEnvelope: true } : value,
-    declaredRecordTime: embedded?.timestamp,
+    ...(captured !== null && { baseline: captured.baseline }),
   }
 }
 
-function findEmbeddedTable(types: EmbeddedTypes | null, declared: readonly Column[]): CapturedTable | null {
+type FoundTable = CapturedTable & { readonly baseline: Baseline }
+
+async function findRegisteredTable(
+  { topic, encoding, declared }: { topic: string; encoding: Encoding; declared: readonly Column[] },
+  types: Readonly<Record<'key' | 'value', SqlType | null>>,
+  registry: RegistryClient,
+  topics: TopicInspector,
+): Promise<FoundTable | null> {
+  if (findCapturedTable(types.key, types.value, declared) === null) return null
+  const newest = encoding.schemaId === undefined ? await topics.connectorSchema(topic) : null
+  const table = findCapturedTable(types.key, newest === null ? types.value : upperCaseFields(newest.type), declared)
+  const schemaId = (newest ?? (await latestSchema(registry, `${topic}-value`, encoding)))?.id
+  return table && { ...table, baseline: { type: table.value, schemaId, recordTime: newest?.timestamp } }
+}
+
+function findEmbeddedTable(types: EmbeddedTypes | null, declared: readonly Column[]): FoundTable | null {
   if (!types?.key || !types.value) return null
   // As in ksqlDB, the columns may describe the wrapper of `schema` and `payload`.
   if (declared.some(({ name, type }) => name.toUpperCase() === 'PAYLOAD' && type.kind === 'STRUCT')) return null
-  return findCapturedTable(upperCaseFields(types.key), upperCaseFields(types.value), declared)
+  const table = findCapturedTable(upperCaseFields(types.key), upperCaseFields(types.value), declared)
+  return table && { ...table, baseline: { type: table.value, recordTime: types.timestamp } }
 }
 
 /** `create stream large as select ...`. `first` is the source of `from`. */

@@ -1,5 +1,6 @@
 import { SqlError } from '../errors.ts'
 import type { ColumnDefinition, SourceKind } from '../language/syntax.ts'
+import type { SqlType } from '../types/type.ts'
 
 /** `AUTO`, for undeclared topics, detects JSON, a schema id or plain data in each record. */
 export type Format =
@@ -34,6 +35,16 @@ export interface Encoding {
   readonly nulls?: 'lost' | 'optional' | 'wrapper'
 }
 
+/** Tells the rows from after a migration from those that a declaration describes. */
+export interface Baseline {
+  /** The types in the schema, which the declared columns may differ from. */
+  readonly type: SqlType
+  /** Absent for embedded schemas. */
+  readonly schemaId?: number | undefined
+  /** The timestamp of a connector's newest row. Without it, only higher schema ids count as migrations. */
+  readonly recordTime?: number | undefined
+}
+
 /** A stream or a table. It is plain JSON. */
 export interface Source {
   readonly name: string
@@ -50,10 +61,8 @@ export interface Source {
   readonly isReadOnly: boolean
   /** True for a database table. Writing to it would register schemas that break its connector. */
   readonly isCaptured?: boolean
-  /** For a database table, the id of its latest value schema when it was declared. Higher ids stem from migrations. */
-  readonly declaredSchemaId?: number | undefined
-  /** Replaces `declaredSchemaId` for embedded schemas: the timestamp of the record from which the columns stem. */
-  readonly declaredRecordTime?: number | undefined
+  /** For a database table, its shape when it was declared. */
+  readonly baseline?: Baseline
   /** True for a stream that contains only the first record of each key. */
   readonly isDeduplicated?: boolean
   /** The `create` statement. Empty for an undeclared topic. */

@@ -1,6 +1,8 @@
 /** What a topic reveals about its records before a query reads them. */
 import { type ConsumerRecord, KafkaError, readRanges } from '@ottla/client'
-import { embeddedTypeOf } from '../formats/schema-types.ts'
+import { isAvro } from '@ottla/schema'
+import { schemaIdOf } from '../formats/captured-rows.ts'
+import { declaredTypeOf, embeddedTypeOf } from '../formats/schema-types.ts'
 import type { Environment } from '../run/environment.ts'
 import { fetchBounds } from '../run/history.ts'
 import type { SqlType } from '../types/type.ts'
@@ -17,11 +19,22 @@ export interface EmbeddedTypes {
   readonly timestamp: number
 }
 
+interface RowSchema {
+  readonly id: number
+  readonly type: SqlType
+  readonly timestamp: number
+}
+
 /** A topic that is missing, or that the user may not inspect, reveals nothing. */
 export interface TopicInspector {
   isCompacted(topic: string): Promise<boolean>
   /** The types of the newest row, if it is Connect's JSON with embedded schemas. */
   embeddedTypes(topic: string): Promise<EmbeddedTypes | null>
+  /**
+   * The Avro schema of the newest row, if a connector wrote it. After a rollback, that is not the subject's latest
+   * version. Other topics may have several writers, whose versions alternate without any migration.
+   */
+  connectorSchema(topic: string): Promise<RowSchema | null>
 }
 
 export function topicInspector(environment: Environment): TopicInspector {
@@ -34,6 +47,16 @@ export function topicInspector(environment: Environment): TopicInspector {
     async embeddedTypes(topic) {
       const row = await newestRow(topic, environment).catch(ignoreInaccessible)
       return row && { key: typeOf(row.key), value: typeOf(row.value), timestamp: row.timestamp }
+    },
+    async connectorSchema(topic) {
+      const row = await newestRow(topic, environment).catch(ignoreInaccessible)
+      const id = row && schemaIdOf(row)
+      const subject = `${topic}-value`
+      if (row === null || id === null || !(await environment.registry.idsOf(subject)).includes(id)) return null
+      const known = await environment.registry.byId(id, subject)
+      const root = isAvro(known.schema) ? known.schema.type : null
+      if (root === null || !('name' in root) || !/\.(?:Value|Envelope)$/.test(root.name)) return null
+      return { id, type: declaredTypeOf({ known, message: null }), timestamp: row.timestamp }
     },
   }
 }

@@ -7,18 +7,21 @@ import { isStar, mentionsColumn, type Select } from '../language/syntax.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
 import type { RawRecord } from '../run/records.ts'
 import { coerce, losesDigits } from '../types/coerce.ts'
-import { findByName } from '../types/type.ts'
+import { ANY, findByName, type SqlType } from '../types/type.ts'
 
 /** Stands for a large value that an UPDATE has not changed. */
 const PLACEHOLDER = '__debezium_unavailable_value'
 const PLACEHOLDER_BYTES = Buffer.from(PLACEHOLDER)
 
-/** Returns null for a deleted row. Throws SqlError if the row would make the query's result wrong. */
+/**
+ * Returns null for a deleted row. Throws SqlError if the row would make the query's result wrong. `writerType` is that
+ * of the record's own schema if it `mayBeMigrated`, and otherwise null.
+ */
 export function checkCapturedRow(
   row: JsonObject,
   columns: readonly Column[],
   source: Source,
-  record: RawRecord,
+  writerType: SqlType | null,
   select: Select | null,
 ): JsonObject | null {
   const mentions = (name: string): boolean => select !== null && mentionsColumn(select, [name.toUpperCase()])
@@ -31,7 +34,9 @@ export function checkCapturedRow(
       `column ${column.name} contains a placeholder, because the database did not log its unchanged value. Capture the table with \`ottla connect create URL --changes\`, or leave the column out`,
     )
   }
-  return isMigrated(source, record) ? withoutChangedColumns(row, columns, source, select) : row
+  if (writerType === null) return row
+  const rowType = source.value.isEnvelope === true ? fieldType(writerType, 'after') : writerType
+  return withoutChangedColumns(row, rowType, columns, source, select)
 }
 
 /** Throws BadRecord for a change event in which every column would be null, because its row is nested in `after`. */
@@ -50,14 +55,16 @@ function isPlaceholder(value: unknown): boolean {
 }
 
 /** Older rows may lack columns too, but the connector has sent them again since. */
-function isMigrated(
-  { declaredSchemaId, declaredRecordTime }: Source,
-  { value, headers, timestamp }: RawRecord,
-): boolean {
-  if (declaredRecordTime !== undefined) return timestamp > declaredRecordTime
-  if (declaredSchemaId === undefined || value === null) return false
-  const frame = detectSchema(value, headers[headerName('value')])?.frame
-  return frame !== undefined && 'id' in frame.schema && frame.schema.id > declaredSchemaId
+export function mayBeMigrated({ baseline }: Source, record: RawRecord): boolean {
+  const { schemaId, recordTime } = baseline ?? {}
+  const id = schemaIdOf(record)
+  if (recordTime !== undefined) return record.timestamp > recordTime && id !== schemaId
+  return id !== null && schemaId !== undefined && id > schemaId
+}
+
+export function schemaIdOf({ value, headers }: RawRecord): number | null {
+  const schema = value && detectSchema(value, headers[headerName('value')])?.frame.schema
+  return schema && 'id' in schema ? schema.id : null
 }
 
 /**
@@ -66,6 +73,7 @@ function isMigrated(
  */
 function withoutChangedColumns(
   row: JsonObject,
+  rowType: SqlType,
   columns: readonly Column[],
   source: Source,
   select: Select | null,
@@ -74,7 +82,9 @@ function withoutChangedColumns(
   let result = row
   for (const column of columns) {
     const field = Object.hasOwn(row, column.name) ? column.name : fields.get(column.name.toUpperCase())
-    if (field !== undefined && fits(row, field, column)) continue
+    if (field !== undefined && hasExpectedKind(fieldType(rowType, field), column, source) && fits(row, field, column)) {
+      continue
+    }
     // `*` outlives a dropped column, but a new field may be the same column under another name.
     const affectsStar = field !== undefined || Object.keys(row).some((name) => !findByName(source.columns, name))
     if (
@@ -89,6 +99,20 @@ function withoutChangedColumns(
     if (field !== undefined) result = { ...result, [field]: null }
   }
   return result
+}
+
+/** A value of another kind may well be convertible, but '01' and '1' would merge, and '9' would exceed '10'. */
+function hasExpectedKind(type: SqlType, column: Column, { baseline }: Source): boolean {
+  return [ANY, column.type, fieldType(baseline!.type, column.name)].map(kindOf).includes(kindOf(type))
+}
+
+function kindOf(type: SqlType): string {
+  if ('item' in type) return `${type.kind} of ${kindOf(type.item)}`
+  return type.kind === 'INTEGER' || type.kind === 'BIGINT' ? 'DECIMAL' : type.kind
+}
+
+function fieldType(record: SqlType, name: string): SqlType {
+  return (record.kind === 'STRUCT' ? findByName(record.fields, name)?.type : undefined) ?? ANY
 }
 
 function fits(row: JsonObject, field: string, { name, type }: Column): boolean {

@@ -12,11 +12,12 @@ import type { Value } from '../language/syntax.ts'
 import { isObject, type JsonObject, objectOf, type Row, type Window } from '../plan/row.ts'
 import type { RawRecord, RecordReader } from '../run/records.ts'
 import { coerce, coerceFields, losesDigits, type Unwrap } from '../types/coerce.ts'
-import { findByName, isNested, typeText, widestField } from '../types/type.ts'
-import { checkCapturedRow, refuseChangeEvent } from './captured-rows.ts'
+import { findByName, isNested, type SqlType, typeText, widestField } from '../types/type.ts'
+import { checkCapturedRow, mayBeMigrated, refuseChangeEvent } from './captured-rows.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
+import { embeddedTypeOf } from './schema-types.ts'
 import { windowSuffixBytes } from './writer.ts'
 
 interface Input {
@@ -180,10 +181,16 @@ function readColumns(
     if (part === 'key' && source.kind === 'table' && !Object.keys(value).some((name) => findByName(columns, name))) {
       throw new BadRecord(`the key has no field ${columns[0]!.name}`)
     }
-    const isCapturedRow = part === 'value' && source.isCaptured === true
-    if (!isCapturedRow) refuseChangeEvent(value, columns)
-    const row = isCapturedRow ? checkCapturedRow(value, columns, source, record, reader.select) : value
-    return row && coerceFields(row, columns, '', unwrap)
+    if (part === 'key' || source.isCaptured !== true) {
+      refuseChangeEvent(value, columns)
+      return coerceFields(value, columns, '', unwrap)
+    }
+    const writerType = (): Awaitable<SqlType> =>
+      format === 'JSON' ? embeddedTypeOf((decoded as JsonObject)['schema']) : reader.schemaType(bytes, headers)
+    return after(mayBeMigrated(source, record) ? writerType() : null, (type) => {
+      const row = checkCapturedRow(value, columns, source, type, reader.select)
+      return row && coerceFields(row, columns, '', unwrap)
+    })
   })
 }
 

@@ -38,7 +38,7 @@ async function setUp() {
   await registry.call('PUT', '/config', { compatibility: 'NONE' })
   const producer = kafka.producer()
   const encode = async (subject: string, fields: Fields, value: Fields): Promise<Buffer> => {
-    const body = { schema: JSON.stringify(record('Row', fields)) }
+    const body = { schema: JSON.stringify(record('op' in fields ? 'shop.Envelope' : 'shop.Value', fields)) }
     const { id } = (await registry.call('POST', `/subjects/${subject}/versions`, body)) as { id: number }
     const data = encodeValue({ known: await registry.byId(id, subject), message: null }, value)
     return Buffer.concat([encodePrefix({ id }, null), data])
@@ -81,6 +81,8 @@ it.for<[string, unknown, Fields, Fields]>([
   ['is renamed', 'int', { amount: 'int' }, { amount: 2 }],
   ['becomes a double', 'int', { n: 'double' }, { n: 2.5 }],
   ['becomes text', 'int', { n: 'string' }, { n: 'many' }],
+  ['becomes text that resembles a number', 'int', { n: 'string' }, { n: '01' }],
+  ['becomes a number', 'string', { n: 'int' }, { n: 10 }],
   [
     'gains a time of day',
     { type: 'int', logicalType: 'date' },
@@ -89,13 +91,25 @@ it.for<[string, unknown, Fields, Fields]>([
   ],
 ])('stops only the queries that use a column when it %s', async ([, type, fields, row]) => {
   const { script, table, select } = await setUp()
-  await table('items', { id: 'int' }, { n: type })({ id: 1 }, { n: 1 })
+  await table('items', { id: 'int' }, { n: type })({ id: 1 }, { n: type === 'string' ? '9' : 1 })
   await script.run(declare('items'))
   for (const id of [1, 2]) await table('items', { id: 'int' }, fields)({ id }, row)
   expect(await select('select count(*) from items')).toEqual(['[2]'])
   await expect(select('select max(n) from items')).rejects.toThrow('a migration has')
   const [column] = Object.keys(fields)
   expect(await select(`drop table items; ${declare('items')} select count(${column}) from items`)).toEqual(['[2]'])
+})
+
+it('notices a rollback, although the registry reuses the id of the earlier schema', async () => {
+  const { script, table, select } = await setUp()
+  const write = (column: string) => table('items', { id: 'int' }, { [column]: 'int' })({ id: 1 }, { [column]: 5 })
+  await write('duration')
+  await write('ms')
+  expect(await select(`${declare('items')} select sum(ms) from items`)).toEqual(['[5]'])
+  await write('duration')
+  await expect(select('select sum(ms) from items')).rejects.toThrow('a migration has renamed or dropped')
+  await script.run(`drop table items; ${declare('items')}`)
+  expect(await select('select sum(duration) from items')).toEqual(['[5]'])
 })
 
 it('refuses to build a table on top of the rows of a dropped query', async () => {
