@@ -3,10 +3,11 @@ import type { Kafka, PartitionInfo } from '@ottla/client'
 import { sleep } from '../../interop/harness/process.ts'
 import type { LocalNode, Program } from '../../interop/harness/targets/local-nodes.ts'
 import { memoryMegabytes } from '../usage.ts'
-import { TIMEOUT_MS } from '../workloads/cluster.ts'
 import { LARGE_GROUP, OFFSETS_PER_GROUP, Tenants } from './tenants.ts'
 import { type Observed, QUIET_TOPIC, WatchedCluster } from './watched-cluster.ts'
 
+/** Recovering thousands of logs can take minutes. */
+const TIMEOUT_MS = 300_000
 const EXPIRY_DELAY_MS = 5000
 /** Some checks list every partition, which must not become a load of its own. */
 const POLL_INTERVAL_MS = 500
@@ -137,7 +138,7 @@ class Scenario {
   }
 
   async #restart(): Promise<void> {
-    await this.#watched.cluster.startNode(this.#victim)
+    await this.#watched.cluster.startNode(this.#victim, TIMEOUT_MS)
     await reach('under-replicated partitions', 0, () => this.#count(({ isr }) => isr.length < 3))
   }
 
@@ -159,7 +160,7 @@ class Scenario {
     await reach('members', memberCount, async () => (await admin.groups.describe(LARGE_GROUP))[0]!.members.length)
     // The groups of the deleted topics have lost their offsets, and expired.
     await reach('groups', 0.9 * groups.length + 1, async () => (await admin.groups.list()).length)
-    const offsets = 0.9 * groups.length * OFFSETS_PER_GROUP
+    const offsets = 0.9 * groups.length * OFFSETS_PER_GROUP + 1
     await reach(
       'lag series',
       offsets,

@@ -123,6 +123,8 @@ export class Tenants {
         errorOf: ({ errorCode }) => (errorCode === ErrorCode.MEMBER_ID_REQUIRED ? ErrorCode.NONE : errorCode),
       })
     }
+    // Without an offset, the group could expire while all its members are still pending.
+    await clients[0]!.admin().groups.commit(groupId, [{ topic: topics[0]!, partition: 0, offset: 0 }])
     const memberIds: string[] = []
     for (const client of clients) memberIds.push((await join(client, '')).memberId)
     const joins = await Promise.all(clients.map((client, index) => join(client, memberIds[index]!)))

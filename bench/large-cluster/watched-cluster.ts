@@ -61,7 +61,9 @@ export class WatchedCluster {
       node.onLine = (line) => {
         if (!line.startsWith('stall ')) {
           if (line.includes(' ERROR ')) this.problems.add(`node ${node.id}: ${line}`)
-        } else if (node.isServing) this.#observed.stallsMs.push(Number(line.split(' ')[1]))
+        } else if (node.isServing) {
+          this.#observed.stallsMs.push(Number(line.split(' ')[1]))
+        }
       }
     })
   }

@@ -64,8 +64,8 @@ export class Cluster {
     await Promise.all(this.nodes.map((node) => this.startNode(node)))
   }
 
-  async startNode(node: LocalNode): Promise<void> {
-    await node.start(this.#program)
+  async startNode(node: LocalNode, timeoutMs?: number): Promise<void> {
+    await node.start(this.#program, timeoutMs)
   }
 
   /** Profiles the nodes until disposal. Returns null if profiling is disabled. */
