@@ -72,8 +72,9 @@ it('an atomic write is compressed to fit, and survives a restart', async () => {
 
 it('an atomic write that cannot fit stores nothing, and one warning names the group and the limit', async () => {
   const { admin, offsets, lines } = await setUp()
-  for (let attempt = 0; attempt < 2; attempt++)
+  for (let attempt = 0; attempt < 2; attempt++) {
     await expect(admin.groups.commit('wide', offsets)).rejects.toThrow('UNKNOWN_SERVER_ERROR')
+  }
   expect(await admin.groups.committed('wide')).toEqual([])
   expect(lines.filter((line) => /WARN.*group wide.*2000.*max\.message\.bytes/.test(line))).toHaveLength(1)
 })

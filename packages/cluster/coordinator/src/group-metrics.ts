@@ -72,8 +72,9 @@ function* groupCountSamples(shards: Iterable<GroupShard>): Generator<MetricSampl
   const counts = new Map<string, number>()
   for (const shard of shards) {
     for (const { groupType, groupState } of shard.listGroups([], [])) {
-      for (const key of [groupType, `${groupType} ${groupState.toLowerCase()}`])
+      for (const key of [groupType, `${groupType} ${groupState.toLowerCase()}`]) {
         counts.set(key, (counts.get(key) ?? 0) + 1)
+      }
     }
   }
   const sample = (id: MetricId, key: string): MetricSample => ({

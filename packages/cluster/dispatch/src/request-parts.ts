@@ -6,12 +6,12 @@ const ELEMENTS_PER_PART = 1000
 
 type ListField<M> = { [K in keyof M]: NonNullable<M[K]> extends readonly unknown[] ? K : never }[keyof M] & string
 
-/** A list in a request whose entries can be served separately, and the list in the response that answers it. */
+/** A list in a request whose entries can be served separately, and the list of their results in the response. */
 export type DivisibleList<Q, S> = {
   [K in ListField<Q>]: {
     readonly request: K
     readonly response: ListField<S>
-    /** Set this if the handler answers a repeated entry only once. */
+    /** Set this if the handler returns only one result for a repeated entry. */
     readonly distinctBy?: (entry: NonNullable<Q[K]> extends readonly (infer E)[] ? E : never) => string
   }
 }[ListField<Q>]

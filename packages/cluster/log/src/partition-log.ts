@@ -369,8 +369,9 @@ export class PartitionLog {
   async batchTimestampAt(offset: number): Promise<number | null> {
     const log = this.#log
     if (!log.readable) return null
-    if (offset >= log.localStartOffset && log.tail.chunkOf(offset) < 0)
+    if (offset >= log.localStartOffset && log.tail.chunkOf(offset) < 0) {
       return await this.#files.batchTimestampAt(offset)
+    }
     const reading = this.read(offset, 1)
     // Bytes from memory are valid only until the next `await`.
     const result = reading instanceof Promise ? await reading : reading

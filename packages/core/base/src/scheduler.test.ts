@@ -10,7 +10,7 @@ function setUp() {
   const lines: string[] = []
   const logger: Logger = {
     ...silentLogger,
-    log: (level, _message, fields) => lines.push(`${level} ${fields?.['task']}`),
+    log: (level, _message, fields) => lines.push(`${level} ${String(fields?.['task'])}`),
   }
   return { clock, lines, starts: [] as number[], scheduler: new Scheduler({ clock, logger }) }
 }

@@ -69,7 +69,7 @@ describe.each([10, 1000])('with %i partitions', (partitions) => {
     await cluster.createTopic('payments', [1, 2], {}, 1)
     await cluster.clock.runFor(2000)
     expect(new Set(leaderVisits.mock.calls.map(([topicId]) => topicId)).size).toBe(1)
-    expect(new Set(followerVisits.mock.calls.map(([{ topicId }]) => topicId)).size).toBe(1)
+    expect(new Set(followerVisits.mock.calls.map(([{ topicId }]) => String(topicId))).size).toBe(1)
   })
 
   it('a share session visits only the partition that changed', async () => {

@@ -17,7 +17,7 @@ import {
   TimeSlicer,
   type Uuid,
 } from '@ottla/base'
-import { chunksOf } from '@ottla/base/arrays'
+import { chunksOf, pushAll } from '@ottla/base/arrays'
 import type { LogManager, PartitionLog } from '@ottla/log'
 import { DIRECTORY_UNASSIGNED, directoryOf, type LocalPartition, type TopicsDelta } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
@@ -122,7 +122,7 @@ export class ReplicaManager {
     await TimeSlicer.of(this.#options.clock).forEach(chunksOf(replicas, ROLE_CHANGES_PER_STEP), async (chunk) => {
       if (this.#closing !== null) return
       const started = chunk.map((local) => this.#assumeRole(local))
-      changes.push(...started)
+      pushAll(changes, started)
       await Promise.allSettled(started)
     })
     await Promise.all(changes)

@@ -37,8 +37,9 @@ export class Scrubber {
   }
 
   start(scheduler: Scheduler): void {
-    if (this.#bytesPerSecond > 0)
+    if (this.#bytesPerSecond > 0) {
       scheduler.every('log scrubbing', PASS_INTERVAL_MS, () => (this.#running = this.#pass()))
+    }
   }
 
   /** Resolves once the current pass has closed its files. */

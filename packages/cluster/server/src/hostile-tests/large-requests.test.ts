@@ -1,6 +1,5 @@
 /** Requests that the dispatcher serves in parts. */
 import { ZERO_UUID } from '@ottla/base'
-import { GroupCoordinator } from '@ottla/coordinator'
 import { ErrorCode, MetadataRequestType, OffsetFetchRequestType } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
@@ -19,14 +18,15 @@ async function start() {
   await cluster.startAll()
   const kafka = cluster.client()
   await cluster.clock.drive(kafka.admin().topics.create({ name: 'topic-4321', assignments: [[1]] }))
-  return { clock: cluster.clock, engine: kafka.engine, admin: kafka.admin() }
+  const { groups } = cluster.node(1).broker.coordinators
+  return { groups, clock: cluster.clock, engine: kafka.engine, admin: kafka.admin() }
 }
 
 it('a large request spans several turns, and gets every result in order', async () => {
-  const { clock, engine, admin } = await start()
+  const { clock, engine, admin, groups } = await start()
   await clock.drive(admin.groups.commit('billing', [{ topic: 'topic-4321', partition: 0, offset: 7 }]))
   const turns = new Set<number>()
-  using _spy = vi.spyOn(GroupCoordinator.prototype, 'partitionFor').mockImplementation(() => {
+  using _spy = vi.spyOn(groups, 'partitionFor').mockImplementation(() => {
     turns.add(clock.eventsRun)
     return 0
   })
@@ -39,9 +39,9 @@ it('a large request spans several turns, and gets every result in order', async 
 })
 
 it('an error in one part fails the whole request', async () => {
-  const { clock, engine, admin } = await start()
+  const { clock, engine, admin, groups } = await start()
   await clock.drive(admin.groups.committed('billing'))
-  using _spy = vi.spyOn(GroupCoordinator.prototype, 'partitionFor').mockReturnValueOnce(0).mockReturnValueOnce(1)
+  using _spy = vi.spyOn(groups, 'partitionFor').mockReturnValueOnce(0).mockReturnValueOnce(1)
   const fetching = engine.attempt(OffsetFetchRequestType, offsetFetch(NAMES), BROKER, { maxVersion: 7 })
   await expect(clock.drive(fetching)).rejects.toMatchObject({ errorCode: ErrorCode.NOT_COORDINATOR })
 })

@@ -84,7 +84,7 @@ const STORAGE_REFRESH_MS = 10_000
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_PER_REQUEST = 500
-/** These groups share one lookup of log offsets. It must closely follow their commits, or the lag would be overstated. */
+/** These groups share one lookup of log offsets. It must closely follow their commits, or it overstates the lag. */
 const GROUPS_PER_ROUND = 32
 
 /** A group for which this returns false gets an unknown lag. */
