@@ -65,7 +65,7 @@ export class Cluster {
   }
 
   async startNode(node: LocalNode, timeoutMs?: number): Promise<void> {
-    await node.start(this.#program, timeoutMs)
+    await node.start(this.#program, undefined, timeoutMs)
   }
 
   /** Profiles the nodes until disposal. Returns null if profiling is disabled. */

@@ -113,6 +113,7 @@ export class LocalNode {
   async start(
     { name, command, start }: Program = OTTLA,
     isReady: (address: string) => Promise<boolean> = isServing,
+    timeoutMs: number = LIMIT_MS,
   ): Promise<void> {
     const { namespace } = this.place
     const whole = [...(namespace === null ? [] : ['ip', 'netns', 'exec', namespace]), command, ...start]
@@ -124,7 +125,7 @@ export class LocalNode {
     }
     await until(
       `node ${this.id} (${name}) serves`,
-      LIMIT_MS,
+      timeoutMs,
       async () => {
         if (child.ended()) throw new Error(`node ${this.id} (${name}) ended: ${child.output()}`)
         return (await isReady(this.address)) ? true : undefined
