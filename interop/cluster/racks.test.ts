@@ -11,7 +11,7 @@ import { runOttla } from '../harness/targets/ottla.ts'
 const MACHINES = ['a', 'a', 'b', 'b', 'c', 'c']
 const TIMEOUT_MS = 60_000
 
-test('replicas share a machine only if they were placed while another was shut down, until a rebalance', async () => {
+test('replicas are spread across machines even while one is shut down, and a rebalance separates the others', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'interop-racks-'))
   const nodes = await localNodes(dir, { places: MACHINES.map(() => ({ host: '127.0.0.1', namespace: null })) })
   onTestFinished(async () => {
@@ -43,11 +43,14 @@ test('replicas share a machine only if they were placed while another was shut d
   const lastMachine = nodes.slice(-2)
   for (const node of lastMachine) await node.stop()
   await admin.topics.create({ name: 'degraded', partitions: 6 })
-  await expectMachinesPerPartition('degraded', 2)
+  await expectMachinesPerPartition('degraded', 3)
+  await admin.topics.create({ name: 'manual', assignments: Array.from({ length: 6 }, () => [1, 2, 3]) })
+  await expectMachinesPerPartition('manual', 2)
 
   await Promise.all(lastMachine.map((node) => node.start()))
   await allBrokersActive()
   await runOttla(['cluster', 'rebalance', '--yes', '-b', bootstrap])
+  await expectMachinesPerPartition('manual', 3)
   await expectMachinesPerPartition('degraded', 3)
   await expectMachinesPerPartition('healthy', 3)
 })

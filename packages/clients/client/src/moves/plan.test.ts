@@ -51,10 +51,19 @@ describe('a rebalance', () => {
   it.each([{}, { bytes: 1e6 }, { bytes: GB }, { bytes: GB, bytesInPerSecond: 1e6 }])(
     'spreads the only busy topic, given %o',
     (load) => {
-      const partitions = [...striped(12, 3, { topic: 'busy', ...load }), ...striped(50, 3, { topic: 'idle' })]
-      const result = execute({ brokers: brokers(4), partitions })
-      expect(totals(result, 'leaders', 'busy')).toEqual([3, 3, 3, 3])
-      expect(totals(result, 'replicas', 'busy')).toEqual([9, 9, 9, 9])
+      const busy = striped(12, 3, { topic: 'busy', ...load })
+      const quiet = Array.from({ length: 30 }, (_, index) =>
+        striped(3, 3, { topic: `quiet${index}`, bytes: 2000 }),
+      ).flat()
+      for (const partitions of [
+        [...busy, ...quiet],
+        [...quiet, ...busy],
+      ]) {
+        const result = execute({ brokers: brokers(4), partitions })
+        expect(totals(result, 'leaders', 'busy')).toEqual([3, 3, 3, 3])
+        // The last replica of a small topic may not be worth its copy.
+        for (const count of totals(result, 'replicas', 'busy')) expect(Math.abs(count - 9)).toBeLessThanOrEqual(1)
+      }
     },
   )
 
