@@ -104,6 +104,23 @@ describe('the balancer', () => {
     expect(metrics.find(({ id }) => id.name === 'active')).toMatchObject({ value: 1 })
   })
 
+  it('fills a new broker with hundreds of partitions, given only the mode', async () => {
+    const roles = new Map<number, Roles>().set(1, 'broker,controller').set(2, 'broker').set(3, 'broker')
+    const cluster = await SimCluster.format(1, roles, { [MODE]: 'on' })
+    await cluster.startAll()
+    const { clock } = cluster
+    const admin = cluster.client().admin()
+    await clock.drive(admin.topics.create({ name: 't', partitions: 400, replicationFactor: 3 }))
+    await cluster.add(4, 'broker')
+    cluster.properties.set(4, { [MODE]: 'on' })
+    await clock.drive(cluster.start(4))
+    await clock.runFor(300_000)
+    const { partitions } = await clock.drive(fetchLayout(admin))
+    expect(partitions.filter(({ isr }) => isr.includes(4)).length).toBeGreaterThan(270)
+    expect(partitions.filter(({ leader }) => leader === 4).length).toBeGreaterThan(90)
+    expect(await clock.drive(fetchBalancerStatus(admin))).toMatchObject({ state: 'balanced' })
+  })
+
   it('keeps a move throttled while the controller and the balancer fail over', async () => {
     const { cluster, clock, configure, status, isMoving, listedMoves } = await setUp(WITHOUT_4)
     await configure({ [MODE]: 'on', [THROTTLE]: '5000' })
