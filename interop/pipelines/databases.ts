@@ -15,6 +15,8 @@ export interface Database extends AsyncDisposable {
   /** Runs statements that are separated by semicolons. */
   execute(sql: string): Promise<void>
   query(sql: string): Promise<readonly Row[]>
+  /** Terminates every connection to the server except the tests' own, as a restart or failover would. */
+  dropConnections(): Promise<void>
 }
 
 export interface DatabaseServer {
@@ -53,7 +55,11 @@ async function startPostgresServer(): Promise<DatabaseServer> {
   const createDatabase = async (name: string): Promise<Database> => {
     await server.sql(`CREATE DATABASE ${name} ENCODING 'UTF8' TEMPLATE template0`)
     const url = urlOf('postgres', server.port, name)
-    const client = new pg.Client({ connectionString: url, types: { getTypeParser: () => String } })
+    const client = new pg.Client({
+      connectionString: url,
+      application_name: 'test',
+      types: { getTypeParser: () => String },
+    })
     // The next query reports a lost connection.
     await client.on('error', () => {}).connect()
     await client.query(`SET TIME ZONE 'UTC'; ${POSTGRES_TYPE_DEFINITIONS}`)
@@ -63,6 +69,11 @@ async function startPostgresServer(): Promise<DatabaseServer> {
       url,
       execute: async (sql) => void (await client.query(sql)),
       query: async (text) => (await client.query<(string | null)[]>({ text, rowMode: 'array' })).rows,
+      dropConnections: async () => {
+        await client.query(
+          `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = user AND datname <> '' AND application_name <> 'test'`,
+        )
+      },
       [Symbol.asyncDispose]: () => client.end(),
     }
   }
@@ -72,6 +83,7 @@ async function startPostgresServer(): Promise<DatabaseServer> {
 async function startMariaDbServer(kind: 'mariadb' | 'mysql'): Promise<DatabaseServer> {
   const server = await startMariaDb(kind)
   const collation = kind === 'mysql' ? 'utf8mb4_0900_bin' : 'utf8mb4_nopad_bin'
+  const ownIds: number[] = []
   const createDatabase = async (name: string): Promise<Database> => {
     await server.sql(`CREATE DATABASE ${name} CHARACTER SET utf8mb4 COLLATE ${collation}`)
     const url = urlOf('mysql', server.port, name)
@@ -83,12 +95,22 @@ async function startMariaDbServer(kind: 'mariadb' | 'mysql'): Promise<DatabaseSe
       typeCast: (field) => field.string('utf8'),
     })
     await connection.query("SET time_zone = '+00:00', sql_mode = 'ANSI_QUOTES,NO_BACKSLASH_ESCAPES,STRICT_ALL_TABLES'")
+    ownIds.push(connection.threadId)
+    const query = async (sql: string): Promise<Row[]> => (await connection.query(sql))[0] as unknown as Row[]
     return {
       dialect: 'mariadb',
       name,
       url,
       execute: async (sql) => void (await connection.query(sql)),
-      query: async (sql) => (await connection.query(sql))[0] as unknown as Row[],
+      query,
+      dropConnections: async () => {
+        const others = `SELECT id FROM information_schema.processlist WHERE user = '${USER}' AND id NOT IN (${ownIds.join()})`
+        for (const [id] of await query(others)) {
+          await query(`KILL ${id}`).catch((error: { code?: string }) => {
+            if (error.code !== 'ER_NO_SUCH_THREAD') throw error
+          })
+        }
+      },
       [Symbol.asyncDispose]: () => connection.end(),
     }
   }

@@ -70,7 +70,7 @@ class Round {
     if (!this.#options.skipped.includes('retention')) await passRetention(this.#platform, topics)
     await this.#build('late', topics)
     await this.#compare('after retention')
-    await this.#changeTables()
+    await this.#disconnect()
     await this.#compare('at the end')
     return {
       pipelineCount: this.#pipelines.size,
@@ -122,6 +122,19 @@ class Round {
       const crashes = victims.map((name) => sleep(random.below(800)).then(() => this.#platform.crash(name)))
       await Promise.all([this.#changeTables(), ...crashes])
     }
+  }
+
+  /** Drops idle connections, and then busy ones. No crash follows, because it would repair a stuck connector. */
+  async #disconnect(): Promise<void> {
+    const drop = async (): Promise<void> => {
+      if (this.#options.skipped.includes('disconnects')) return
+      for (const owner of [this.#source, ...this.#pipelines.values()]) await owner.dropConnections?.()
+    }
+    await drop()
+    await this.#changeTables()
+    await this.#compare('after losing idle connections')
+    const delayMs = new SimRandom(this.#options.seed).fork('disconnects').below(400)
+    await Promise.all([this.#changeTables(), sleep(delayMs).then(drop)])
   }
 
   /** A migration or TRUNCATE may be the last statement on its table, so that no later change reveals it. */

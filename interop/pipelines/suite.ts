@@ -25,7 +25,7 @@ export function definePipelineTests(defaults: SuiteDefaults): void {
   const options = {
     targets,
     tableCount: Number(process.env['PIPELINE_TABLES'] ?? defaults.tables),
-    skipped: selection('PIPELINE_SKIP', ['kills', 'migrations', 'truncate', 'retention']) ?? [],
+    skipped: selection('PIPELINE_SKIP', ['kills', 'disconnects', 'migrations', 'truncate', 'retention']) ?? [],
   }
 
   beforeAll(async () => {

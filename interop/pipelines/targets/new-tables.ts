@@ -14,6 +14,7 @@ export async function startNewTablesTarget(): Promise<Target> {
       await platform.cli('connect', 'create', copy.url, '--topics', topics.join(), '--tables', names.join())
       return tables.map((table) => ({
         name: table.name,
+        dropConnections: () => copy.dropConnections(),
         difference: async () => {
           // A table or column appears with the first record that has it. Until then, the source must have no values.
           const present = await copy.query(

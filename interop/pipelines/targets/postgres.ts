@@ -43,6 +43,7 @@ function copyPipeline(source: Database, copy: Database, table: Table): Pipeline 
       if (migrated !== table || kind === 'drop') return
       await copy.execute(alterTable('postgres', table.name, { kind, column: { name, type } }))
     },
+    dropConnections: () => copy.dropConnections(),
     difference: async () =>
       compareRows(table.columns, table.key, await readTable(source, table), await readTable(copy, table)),
   }

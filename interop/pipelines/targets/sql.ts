@@ -78,6 +78,7 @@ async function build(
   return [
     {
       name: projection.result.name,
+      dropConnections: () => copy.dropConnections(),
       difference: () => {
         const remaining = copiedColumns.filter((column) => copied.columns.includes(column))
         const { key, columns } = projection.result

@@ -23,6 +23,8 @@ export interface Pipeline {
   readonly name: string
   /** Does what the documentation asks of a user before a migration. Called for every table of the round. */
   beforeMigration?(table: Table, migration: Migration): Promise<void>
+  /** Terminates the sink's connections, if it keeps any. */
+  dropConnections?(): Promise<void>
   /** Compares the result with the source, usually with `compareRows`. Polled until it resolves to null. */
   difference(): Promise<string | null>
 }

@@ -1,6 +1,6 @@
 /** Adds incremental snapshots, table refreshes, heartbeats and offsets to the changes from a database log. */
 
-import type { SourceProgress, SourceRecord } from '../../connector.ts'
+import type { SourceProgress, SourceRecord, TaskContext } from '../../connector.ts'
 import { struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import type { ReadContext } from '../../worker/cluster-source.ts'
@@ -12,13 +12,15 @@ import { type TableSource, TableSync } from './table-mode/table-sync.ts'
 
 export type Records = readonly (SourceRecord | SourceProgress)[]
 
+type Context = CaptureContext & Partial<ReadContext & Pick<TaskContext<never>, 'reportRetry'>>
+
 const schemaNameOptions = (name: string) => ({ name: `io.debezium.connector.common.${name}`, version: 1 })
 const HEARTBEAT_KEY_SCHEMA = struct({ serverName: { type: 'string' } }, schemaNameOptions('ServerNameKey'))
 const HEARTBEAT_VALUE_SCHEMA = struct({ ts_ms: { type: 'int64' } }, schemaNameOptions('Heartbeat'))
 
 /** Lives as long as the task, across database reconnections. */
 export class ChangeStream {
-  readonly #context: CaptureContext
+  readonly #context: Context
   readonly #source: Fields
   readonly #snapshots: IncrementalSnapshots
   /** null unless the connector is in table mode. */
@@ -29,7 +31,7 @@ export class ChangeStream {
   #lastHeartbeatAtMs = 0
 
   /** `stored` is the offset with which the task starts. */
-  constructor(context: CaptureContext & Partial<ReadContext>, stored: Fields | null) {
+  constructor(context: Context, stored: Fields | null) {
     this.#context = context
     this.#source = { server: context.config['topic.prefix'] }
     this.#snapshots = new IncrementalSnapshots(context, stored)
@@ -63,6 +65,8 @@ export class ChangeStream {
         yield [{ source: this.#source, offset: this.#moveTo(this.#position) }]
       }
       yield* this.#heartbeat(database)
+      // An idle database yields no records that would show the recovery.
+      this.#context.reportRetry?.(null)
     }
   }
 

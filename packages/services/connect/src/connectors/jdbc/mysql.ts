@@ -65,8 +65,8 @@ const KEY_TYPES: Readonly<Record<string, string>> = {
 const RECORD_ERRORS = [1265, 1364, 1366]
 /** SQLSTATE classes: data exception and constraint violation. */
 const RECORD_ERROR_SQLSTATES = ['22', '23']
-/** Lock wait timeout, and table definition changed during a snapshot. */
-const RETRIABLE_ERRORS = [1205, 1412]
+/** Lock wait timeout, table definition changed during a snapshot, and disconnected for inactivity. */
+const RETRIABLE_ERRORS = [1205, 1412, 4031]
 /** Connection failures, transaction rollbacks and server shutdown. */
 const RETRIABLE_SQLSTATES = ['08', '40', '70100']
 
@@ -105,19 +105,26 @@ export class MySql implements Database {
   }
 
   async *pages(sql: string, size: number): AsyncIterable<Page> {
+    // The driver reports a lost connection only to commands with a callback, which a stream lacks.
+    await this.query('DO 0')
     const connection = await this.connected()
     const query = connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.buffer() } as QueryOptions)
     let columns: Page['columns'] = []
     query.on('fields', (fields: unknown) => (columns = (fields as FieldPacket[]).map(columnOf)))
+    const stream = query.stream({ highWaterMark: size })
+    const onLost = (error: Error): void => void stream.destroy(error)
+    connection.on('error', onLost)
     let rows: unknown[][] = []
     try {
-      for await (const row of query.stream({ highWaterMark: size }) as AsyncIterable<unknown[]>) {
+      for await (const row of stream as AsyncIterable<unknown[]>) {
         if (rows.push(row) < size) continue
         yield { columns, rows }
         rows = []
       }
     } catch (error) {
       throw wrapError(error)
+    } finally {
+      connection.off('error', onLost)
     }
     if (rows.length > 0) yield { columns, rows }
   }

@@ -3,8 +3,8 @@ import type { FailureKind } from './database.ts'
 
 /** SQLSTATE classes: cardinality violation (equal keys in one upsert), data exception and constraint violation. */
 const RECORD_ERRORS = ['21', '22', '23']
-/** Connection failures, rollbacks, insufficient resources, locks, objects in use, and startup or shutdown. */
-const RETRIABLE_ERRORS = ['08', '40', '53', '55P03', '55006', '57P']
+/** Connection failures, idle timeouts, rollbacks, resource limits, locks, objects in use, startup and shutdown. */
+const RETRIABLE_ERRORS = ['08', '25P03', '40', '53', '55P03', '55006', '57P']
 
 export function classifyError(error: unknown): FailureKind {
   if (error instanceof RetriableError) return 'transient'

@@ -69,7 +69,6 @@ export async function openSink(
         await store(entries)
         failures = 0
       } catch (error) {
-        if (error instanceof RetriableError) throw error
         await backOffOrThrow(error, database, context, retryLimit(plan.connection) - failures++)
         // The worker retries, so that it can give up the partition during an outage.
         throw new RetriableError((error as Error).message, { cause: error })
