@@ -126,3 +126,28 @@ it('refuses to replace a sink that has the same generated name but another targe
   expect((await create('/billing')).code).toBe(0)
   expect((await create('/shipping')).err).toContain('already exists with another topic or target')
 })
+
+it('refuses a connector whose login the schema registry rejects', async () => {
+  const { dir } = await start()
+  const file = join(dir, 'shop.db')
+  using database = new DatabaseSync(file)
+  database.exec('CREATE TABLE orders (id INTEGER PRIMARY KEY)')
+  const gateway = createServer(({ headers }, response) => {
+    response.writeHead(headers.authorization === `Basic ${btoa('shop:a:b')}` ? 403 : 401).end()
+  })
+  await new Promise<void>((resolve) => gateway.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void gateway.close())
+  const create = (...settings: readonly string[]): Promise<string> =>
+    output(
+      'connect',
+      'create',
+      file,
+      'value.converter=io.confluent.connect.avro.AvroConverter',
+      `value.converter.schema.registry.url=http://127.0.0.1:${(gateway.address() as AddressInfo).port}`,
+      ...settings,
+    )
+  await expect(create()).rejects.toThrow('basic.auth.user.info')
+  await expect(create('value.converter.basic.auth.user.info=shop:wrong')).rejects.toThrow('basic.auth.user.info')
+  expect(await output('connect', 'ls', '-o', 'json')).toBe('[]\n')
+  expect(await create('value.converter.basic.auth.user.info=shop:a:b')).toContain('shop-orders runs')
+})

@@ -14,7 +14,7 @@ import { fetchDiagnostics, printWarnings, slotAdvice } from '../client/connect-d
 import { addWorkerOptions, callWorker, connectCommandLine, type WorkerOptions } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
-import { refuseReplacedSource } from '../client/replaced-source.ts'
+import { checkOtherCaptures, refuseReplacedSource } from '../client/replaced-source.ts'
 import { checkTableCopies, isTableCopy, refuseReplacedSink, startTableCopy } from '../client/table-copies.ts'
 
 interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
@@ -127,7 +127,9 @@ async function createFromAddress(address: string, settings: Settings, options: C
     // Repeating the command is how a user corrects the address of a failed sink.
     else if (!before[index]!.some(hasFailed)) await refuseReplacedSink(plan, options)
   }
+  for (const plan of plans) await checkOtherCaptures(plan, options)
   await checkTableCopies(plans, options)
+  await (await import('../client/converter-login.ts')).checkConverterLogins(plans)
   for (const plan of plans) print(describePlan(plan))
   for (const { config, topics } of plans as readonly Plan[]) {
     if (

@@ -120,7 +120,7 @@ export class TableSync {
     const key = digest([keySchema, this.#context.props['key.converter']])
     if (key !== (this.#states.get(topic)?.key ?? key)) {
       throw new ConfigError(
-        `the key of topic ${topic} has changed its columns, types or converter, so new records would not replace earlier ones. Set a new topic.prefix to capture the tables into new topics`,
+        `the key of topic ${topic} has changed its columns, types or converter, so new records would not replace earlier ones. ${this.#newTopicsAdvice()}`,
       )
     }
     this.#update(topic, { key })
@@ -169,7 +169,7 @@ export class TableSync {
         this.#nextPollAtMs = 0
       } else if (partitions.length > known.partitions!) {
         throw new ConfigError(
-          `topic ${topic} has grown from ${known.partitions} to ${partitions.length} partitions, so new records would not replace earlier ones. Set a new topic.prefix to capture the tables into new topics`,
+          `topic ${topic} has grown from ${known.partitions} to ${partitions.length} partitions, so new records would not replace earlier ones. ${this.#newTopicsAdvice()}`,
         )
       }
     }
@@ -211,6 +211,11 @@ export class TableSync {
     if (!isUnknown) await this.#topics.deleteKeys(topic, earlier)
     this.#update(topic, { version: this.#versionOf(table) })
     yield []
+  }
+
+  /** Without the name, the command would add a connector, and this one's replication slot would retain WAL. */
+  #newTopicsAdvice(): string {
+    return `To capture the tables into new topics, repeat \`ottla connect create\` with --name ${this.#context.props['name']} and a new topic.prefix`
   }
 
   async #clear(topic: string): Promise<void> {
