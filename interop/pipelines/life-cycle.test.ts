@@ -156,6 +156,28 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     await expectRows(topic, 1)
   })
 
+  test.runIf(kind !== 'mongodb')('a copy is rebuilt after a column has changed its type', async () => {
+    const topic = `${kind}_retyped`
+    const sendRows = async (type: string, amount: unknown, ids: readonly number[]): Promise<void> => {
+      const keySchema = { type: 'struct', fields: [{ field: 'id', type: 'int32' }] }
+      const schema = { type: 'struct', fields: [...keySchema.fields, { field: 'amount', type, optional: true }] }
+      await using producer = platform.kafka.producer()
+      for (const id of ids) {
+        const key = JSON.stringify({ schema: keySchema, payload: { id } })
+        await producer.send(topic, { key, value: JSON.stringify({ schema, payload: { id, amount } }) })
+      }
+    }
+    await createTopic(topic, [])
+    await sendRows('int32', 5, [1, 2, 3, 4])
+    const connector = await copy(topic)
+    await waitForCommit(connector, 4)
+    await sendRows('boolean', true, [1, 2, 3, 4, 5])
+    await expectFailure(connector, /amount.* repeat `ottla connect create`/)
+    await store.drop(topic)
+    await copy(topic)
+    await expectRows(topic, 5)
+  })
+
   test.concurrent('a second copy takes neither the name nor the target of the first', async () => {
     const { topic } = await startCopy('first')
     const second = `${kind}_second`

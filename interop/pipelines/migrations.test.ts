@@ -1,7 +1,10 @@
 // Migrations that change the kind of a column or a key. The sinks create their tables, and must follow.
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { MySql } from '../../packages/services/connect/src/connectors/jdbc/mysql.ts'
+import { sleep } from '../harness/process.ts'
 import { type Database, startDatabaseServer } from './databases.ts'
 import { Platform } from './platform.ts'
+import { countLiveKeys } from './retention.ts'
 import { TIMEOUT_MS } from './round.ts'
 
 /** The type of the column `v` and a value, before and after the migration. */
@@ -16,10 +19,15 @@ const COMMON: Readonly<Record<string, TypeChange>> = {
   decimal_to_double: ['decimal(5, 1)', '1.5', 'double precision', '2.125'],
   double_to_decimal: ['double precision', 'NULL', 'decimal(22, 2)', '12345678901234567890.25'],
   date_to_timestamp: ['date', "'2024-03-04'", 'timestamp(6)', "'2024-03-04 05:06:07'"],
+  time_to_text: ['time(6)', "'05:06:07'", 'text', "'1200'"],
   date_to_text: ['date', "'2024-03-04'", 'text', "'today'"],
 }
 const POSTGRES: Readonly<Record<string, TypeChange>> = {
   ...COMMON,
+  json_to_text: ['jsonb', "'[1]'", 'text', "'not JSON'"],
+  text_to_json: ['varchar(9)', "'[1]'", 'json', "'{}'"],
+  bytes_to_text: ['bytea', "'abc'", 'text', "'plain'"],
+  wider_array: ['real[]', "'{1.5}'", 'float8[]', "'{0.123456789012}'"],
   uuid_to_text: ['uuid', 'gen_random_uuid()', 'text', "'guest'"],
   timestamp_to_zoned: ['timestamp', "'2024-03-04'", 'timestamptz', "'2024-03-04 05:06:07+02'"],
 }
@@ -28,14 +36,29 @@ const MARIADB: Readonly<Record<string, TypeChange>> = {
   date_to_timestamp: ['date', "'2024-03-04'", 'datetime(6)', "'2024-03-04 05:06:07'"],
 }
 
+/** Changes for which the copy cannot convert its values. `using` computes the new value. */
+type Rewrite = readonly [from: string, oldValue: string, to: string, using: string]
+
+const POSTGRES_REWRITES: Readonly<Record<string, Rewrite>> = {
+  int_to_boolean: ['int', '5', 'boolean', 'v <> 0'],
+  boolean_to_int: ['boolean', 'true', 'int', 'v::int'],
+  bigint_to_zoned: ['bigint', '1700000000', 'timestamptz', 'to_timestamp(v)'],
+  text_to_array: ['text', "'a,b'", 'text[]', "string_to_array(v, ',')"],
+  timestamp_to_date: ['timestamp', "'2024-03-04 05:06:07'", 'date', 'v::date'],
+}
+const MARIADB_REWRITES: Readonly<Record<string, Rewrite>> = {
+  bigint_to_datetime: ['bigint', '1700000000', 'datetime(6)', 'from_unixtime(v)'],
+  datetime_to_text: ['datetime(6)', "'2024-03-04 05:06:07'", 'longtext', "concat(date(v), ' at noon')"],
+}
+
 describe.each([
-  { dialect: 'postgres', changes: POSTGRES },
-  { dialect: 'mariadb', changes: MARIADB },
-] as const)('$dialect', ({ dialect, changes }) => {
+  { dialect: 'postgres', changes: POSTGRES, rewrites: POSTGRES_REWRITES },
+  { dialect: 'mariadb', changes: MARIADB, rewrites: MARIADB_REWRITES },
+] as const)('$dialect', ({ dialect, changes, rewrites }) => {
   const resources = new AsyncDisposableStack()
   const isPostgres = dialect === 'postgres'
   const prefix = isPostgres ? 'app.public' : 'app.app'
-  const tables = [...Object.keys(changes), 'documents']
+  const tables = [...Object.keys(changes), ...Object.keys(rewrites), 'documents']
   let platform: Platform
   let source: Database
   let copy: Database
@@ -54,7 +77,7 @@ describe.each([
     source = resources.use(await server.createDatabase('app'))
     copy = resources.use(await server.createDatabase('reports'))
     platform = resources.use(await Platform.start(3))
-    for (const [table, [type, value]] of Object.entries(changes)) {
+    for (const [table, [type, value]] of Object.entries({ ...changes, ...rewrites })) {
       await source.execute(
         `CREATE TABLE ${table} (id int PRIMARY KEY, v ${type}); INSERT INTO ${table} VALUES (1, ${value})`,
       )
@@ -69,11 +92,72 @@ describe.each([
   afterAll(() => resources.disposeAsync())
 
   test.each(Object.entries(changes))('%s', async (table, [, , type, value]) => {
-    const alteration = isPostgres ? `ALTER v TYPE ${type}` : `MODIFY v ${type}`
+    const alteration = isPostgres ? `ALTER v TYPE ${type} USING v::${type}` : `MODIFY v ${type}`
     await source.execute(`ALTER TABLE ${table} ${alteration}; INSERT INTO ${table} VALUES (2, ${value})`)
-    // The copy may keep a value in another type that holds it exactly.
-    await expectEqual(table, isPostgres ? `v::${type}` : 'v')
+    // The copy may keep a number in another numeric type that holds it exactly.
+    const comparable = /^(?:double|decimal)/.test(type) ? `v::${type}` : 'v, pg_typeof(v)'
+    await expectEqual(table, isPostgres ? comparable : 'v')
   })
+
+  test.each(Object.entries(rewrites))(
+    '%s stops the sink, and both remedies work',
+    async (table, [, old, type, using]) => {
+      const repeatCommand = (): Promise<string> =>
+        platform.cli('connect', 'create', copy.url, '--topics', `${prefix}.${table}`, '--tables', table)
+      // The deleted rows leave partitions whose last row has the old type.
+      const rows = [2, 3, 4, 5, 6, 7].map((id) => `(${id}, ${old})`)
+      await source.execute(`INSERT INTO ${table} VALUES ${rows.join()}; DELETE FROM ${table} WHERE id > 2`)
+      await expectEqual(table)
+      await copy.execute(`INSERT INTO ${table} VALUES (99, ${old})`)
+      const foreignRow = `SELECT v FROM ${table} WHERE id = 99`
+      const before = await copy.query(foreignRow)
+      await source.execute(
+        isPostgres
+          ? `ALTER TABLE ${table} ALTER v TYPE ${type} USING ${using}`
+          : `ALTER TABLE ${table} ADD w ${type}; UPDATE ${table} SET w = ${using}; ALTER TABLE ${table} DROP v, CHANGE w v ${type}`,
+      )
+      const error = new RegExp(`column v of table ${table} .* repeat \`ottla connect create`)
+      await expect.poll(async () => String(await platform.failures()), POLL).toMatch(error)
+      expect(await copy.query(foreignRow)).toEqual(before)
+
+      await copy.execute(
+        `DELETE FROM ${table} WHERE id = 99; ALTER TABLE ${table} DROP v; ALTER TABLE ${table} ADD v ${type}`,
+      )
+      await repeatCommand()
+      await expectEqual(table)
+
+      await copy.execute(`DROP TABLE ${table}`)
+      await repeatCommand()
+      await expectEqual(table)
+    },
+  )
+
+  test('connectors recover from lost connections, and an idle source stops reporting retries', async () => {
+    await source.dropConnections()
+    const status = (): Promise<string> => platform.cli('connect', 'status', 'app-changes')
+    await sleep(1000)
+    await expect.poll(status, POLL).not.toContain('retries')
+    await source.execute("UPDATE documents SET v = 'reconnected'")
+    await expectEqual('documents')
+  })
+
+  test.runIf(!isPostgres)(
+    'a large result reports a lost connection as retriable',
+    { timeout: TIMEOUT_MS },
+    async () => {
+      const database = new MySql(new URL(source.url), null, null)
+      const read = async (): Promise<void> => {
+        let pages = 0
+        for await (const _ of database.pages("SELECT repeat('x', 1000) FROM seq_1_to_1000000", 100)) {
+          if (pages++ === 0) await source.dropConnections()
+        }
+      }
+      for (const state of ['reading', 'closed']) {
+        expect(await read().catch((error: unknown) => database.failure(error)), state).toBe('transient')
+      }
+      await database.close()
+    },
+  )
 
   test('a row of several megabytes', async () => {
     await source.execute("INSERT INTO documents VALUES (3, repeat('lorem ipsum ', 300000))")
@@ -129,4 +213,19 @@ describe.each([
       await expectEqual('documents')
     },
   )
+
+  test('after a key column is renamed, the same connector captures the remaining tables into new topics', async () => {
+    const capture = (...args: readonly string[]): Promise<string> =>
+      platform.cli('connect', 'create', source.url, '--tables', '*', '--changes', ...args)
+    await source.execute('DROP TABLE int_to_text')
+    await capture()
+    await expect(capture('--name', 'second')).rejects.toThrow('app-changes already captures')
+    await source.execute('ALTER TABLE documents RENAME COLUMN id TO document_id')
+    await expect.poll(async () => String(await platform.failures()), POLL).toContain('--name app-changes')
+    await capture('--name', 'app-changes', 'topic.prefix=v2')
+    const rows = await source.query('SELECT 1 FROM documents')
+    const topic = `${prefix.replace('app', 'v2')}.documents`
+    await expect.poll(() => countLiveKeys(platform.kafka, topic), POLL).toBe(rows.length)
+    if (isPostgres) expect(await source.query('SELECT 1 FROM pg_replication_slots')).toHaveLength(1)
+  })
 })

@@ -29,7 +29,7 @@ import {
 import { DeadLetterQueue, sendRuleDeadLetters } from './dead-letters.ts'
 import { InternalSinkRecord } from './internal-sink-record.ts'
 import { SinkPositions } from './sink-positions.ts'
-import { TableCopy } from './table-copy.ts'
+import { type Delivery, TableCopy } from './table-copy.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 import { ErrorTolerance, runStage, StageError, withoutSecrets } from './tolerance.ts'
@@ -98,7 +98,8 @@ class WorkerSinkTask {
       kafka: this.#kafka,
       groupId: clients.consumerOptions.groupId,
       signal: task.signal,
-      isRow: (record) => this.#isRow(record),
+      rowOf: (record) => this.#rowOf(record),
+      touch: () => this.#batch?.touch(),
     })
     this.#consumer = this.#kafka.consumer<never>({
       ...clients.consumerOptions,
@@ -153,7 +154,8 @@ class WorkerSinkTask {
       signal,
       logger: this.#host.logger,
       reportRetry: (reason) => this.#reportSinkRetry(reason === null ? null : new RetriableError(reason)),
-      reject: (record, error) => this.#reject(record, new StageError('TASK_PUT', error)),
+      reject: (record, error) =>
+        this.#reject(record, new StageError('TASK_PUT', this.#copy?.withRemedy(error) ?? error)),
       touch: () => this.#batch?.touch(),
       hasSecrets: () => this.#hasSecrets(),
       fingerprintAt: (position) => fingerprintAt(this.#kafka, position, signal).catch(retryKafkaError),
@@ -166,13 +168,13 @@ class WorkerSinkTask {
   }
 
   /** A record that cannot be converted now may have been written earlier, so it counts as a row. */
-  async #isRow(original: ConsumerRecord): Promise<boolean> {
+  async #rowOf(original: ConsumerRecord): Promise<Pick<SinkRecord, 'valueSchema'> | null> {
     try {
       const record = await this.#convert(original, { ...this.#batch!.log, partition: original.partition })
-      return record !== null && record.value !== null
+      return record?.value === null ? null : record
     } catch (error) {
       if (!(error instanceof StageError)) throw error
-      return true
+      return { valueSchema: null }
     }
   }
 
@@ -190,6 +192,7 @@ class WorkerSinkTask {
 
   #forget(partitions: readonly TopicPartition[]): void {
     for (const partition of partitions) this.#positions.forget(partition)
+    this.#copy?.forgetOffsets()
     this.#sink?.onPartitionsRevoked?.(partitions)
   }
 
@@ -204,21 +207,22 @@ class WorkerSinkTask {
     this.#copy?.checkTopicId(batch.log.topicId)
     if (!this.#positions.isContinuedBy(batch) && !(await this.#withRetries(() => this.#finishLog(batch)))) return false
     this.#positions.markDelivered(batch)
-    const records: SinkRecord[] = []
-    const originals: ConsumerRecord[] = []
+    let deliveries: Delivery[] = []
     for (const original of batch.records) {
       const first = this.#convert(original, batch.log)
       const record = first instanceof Promise ? await this.#convertWithRetries(original, batch.log, first) : first
-      if (record === null) continue
-      records.push(record)
-      originals.push(original)
+      if (record !== null) deliveries.push({ original, record })
     }
-    for (let at = 0; at < records.length; at += this.#maxRecords) {
+    const select = async (): Promise<void> => {
+      deliveries = await this.#copy!.select(deliveries).catch(retryKafkaError)
+    }
+    if (this.#copy !== null && !(await this.#withRetries(select))) return false
+    for (let at = 0; at < deliveries.length; at += this.#maxRecords) {
       if (batch.isStale) {
-        if (at > 0) this.#endBatchAt(batch, originals[at - 1]!)
+        if (at > 0) this.#endBatchAt(batch, deliveries[at - 1]!.original)
         return false
       }
-      const slice = records.slice(at, at + this.#maxRecords)
+      const slice = deliveries.slice(at, at + this.#maxRecords).map(({ record }) => record)
       if (!(await this.#withRetries(() => this.#sink!.write(slice)))) return false
       this.#copy?.markWritten(slice)
       batch.touch()

@@ -1,20 +1,28 @@
-/** Stops a sink whose target can no longer equal its topic. See docs/design/tables.md. */
+/** Selects the rows of a table's copy, and stops it if it can no longer equal its topic. See docs/design/tables.md. */
 import { type ConsumerRecord, type Kafka, readRanges } from '@ottla/client'
 import type { SinkRecord } from '../connector.ts'
-import { ConfigError } from '../errors.ts'
+import { ConfigError, DataError } from '../errors.ts'
 import type { SinkConfig } from './connector-config.ts'
+import { SupersededRows, type TopicReader } from './superseded-rows.ts'
 
 interface CopyContext {
   readonly kafka: Kafka
   readonly groupId: string
   readonly signal: AbortSignal
-  /** Whether the sink receives this record as a row, rather than as a delete or not at all. */
-  readonly isRow: (record: ConsumerRecord) => Promise<boolean>
+  readonly rowOf: TopicReader['rowOf']
+  /** Reports progress during a long read. */
+  readonly touch: () => void
+}
+
+export interface Delivery {
+  readonly original: ConsumerRecord
+  readonly record: SinkRecord
 }
 
 export class TableCopy {
   readonly #topic: string
   readonly #context: CopyContext
+  readonly #superseded: SupersededRows
   /** Empty until the first batch, unless it is configured. */
   #topicId: string
   #hasWrittenRows = false
@@ -33,6 +41,33 @@ export class TableCopy {
     this.#topic = config.topics[0]!
     this.#topicId = config['ottla.topic.id']
     this.#context = context
+    this.#superseded = new SupersededRows(topicReader(this.#topic, context))
+  }
+
+  /** Omits superseded rows with outdated column types. Rejects with a KafkaError if the topic cannot be read. */
+  async select(batch: readonly Delivery[]): Promise<Delivery[]> {
+    const superseded = this.#superseded
+    const selected: Delivery[] = []
+    for (const delivery of batch) {
+      const { value, valueSchema: schema } = delivery.record
+      const mayBeOutdated = value !== null && schema !== null && !superseded.isCurrent(schema)
+      if (!mayBeOutdated || !(await superseded.includes(delivery.original, schema))) selected.push(delivery)
+    }
+    if (batch.length > 0) superseded.release(batch.at(-1)!.original)
+    return selected
+  }
+
+  forgetOffsets(): void {
+    this.#superseded.reset()
+  }
+
+  /** Adds the remedy to the error for a row that the target cannot store. */
+  withRemedy(error: Error): Error {
+    if (!(error instanceof DataError)) return error
+    return new DataError(
+      `${error.message}. If a column has changed its type, drop the target, and repeat \`ottla connect create\` to copy all rows again`,
+      { cause: error },
+    )
   }
 
   /** Throws a ConfigError if `id` belongs to another topic of the same name. */
@@ -62,9 +97,9 @@ export class TableCopy {
     )
   }
 
-  /** Committed offsets alone prove nothing, because deletes do not create a target. */
+  /** Committed offsets alone prove nothing, because deletes and skipped rows do not create a target. */
   async #hasCommittedRows(): Promise<boolean> {
-    const { kafka, groupId, signal, isRow } = this.#context
+    const { kafka, groupId, signal, rowOf } = this.#context
     const committed = (await kafka.admin().groups.committed(groupId)).filter(({ topic }) => topic === this.#topic)
     if (committed.length === 0) return false
     const offsets = new Map(committed.map(({ partition, offset }) => [partition, offset]))
@@ -75,7 +110,9 @@ export class TableCopy {
     let hasRows = false
     const findRow = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
       for (const record of records) {
-        hasRows ||= await isRow(record)
+        const row = await rowOf(record)
+        if (row === null) continue
+        hasRows ||= row.valueSchema === null || !(await this.#superseded.includes(record, row.valueSchema))
         if (hasRows) return record
       }
       return null
@@ -83,5 +120,21 @@ export class TableCopy {
     await readRanges(kafka, ranges, findRow, { signal, isolationLevel: 'read_committed' })
     signal.throwIfAborted()
     return hasRows
+  }
+}
+
+function topicReader(topic: string, { kafka, signal, rowOf, touch }: CopyContext): TopicReader {
+  return {
+    rowOf,
+    ranges: () => kafka.admin().offsets.ranges(topic),
+    read: async (ranges, each) => {
+      const visit = async (records: readonly ConsumerRecord[]): Promise<null> => {
+        touch()
+        await each(records)
+        return null
+      }
+      await readRanges(kafka, ranges, visit, { signal, isolationLevel: 'read_committed' })
+      signal.throwIfAborted()
+    },
   }
 }

@@ -83,6 +83,8 @@ export type Access = 'read' | 'write'
 export interface Database {
   /** Whether column names are case-insensitive. If not, unquoted names are folded to lower case. */
   readonly ignoresCase: boolean
+  /** Whether a column stores values of any type, as in SQLite. */
+  readonly hasDynamicTypes?: boolean
   /** The suffix that makes a SELECT lock its rows, and read their latest version rather than a snapshot. */
   readonly rowLock: string
   /** Parameters are `$1`, `$2` and so on. */
@@ -105,6 +107,8 @@ export interface Database {
   widerType(column: DeclaredColumn, schema: Schema, value: unknown): string | null
   /** Preserves the column's other attributes. */
   changeType(table: string, column: DeclaredColumn, type: string): Promise<void>
+  /** Changes a column to another kind of type, if all its values survive. Otherwise resolves to the reason. */
+  convertColumn?(table: string, column: DeclaredColumn, type: string): Promise<string | null>
   /** The clause that turns an INSERT into an upsert. */
   onConflict(keys: readonly string[], others: readonly string[]): string
   /** Converts a value to a statement parameter. `type` is the column type. */

@@ -158,6 +158,27 @@ export class Postgres implements Database {
     await this.query(`ALTER TABLE ${this.table(table)} ALTER COLUMN ${quoteIdentifier(name)} TYPE ${type}`)
   }
 
+  /** A value survives if converting it back restores it. Any two types convert through text, or raise an error. */
+  async convertColumn(table: string, { name, fullType }: DeclaredColumn, type: string): Promise<string | null> {
+    const [relation, column] = [this.table(table), quoteIdentifier(name)]
+    const converted = `${column}::text::${type}`
+    try {
+      await this.query(`BEGIN; LOCK TABLE ${relation}`)
+      const changed = await this.query(
+        `SELECT FROM ${relation} WHERE ${converted}::text::${fullType}::text <> ${column}::text LIMIT 1`,
+      )
+      if (changed.length === 0) {
+        await this.query(`ALTER TABLE ${relation} ALTER ${column} TYPE ${type} USING ${converted}`)
+      }
+      await this.query('COMMIT')
+      return changed.length === 0 ? null : 'stored values would change'
+    } catch (error) {
+      if (classifyError(error) === 'transient') throw error
+      await this.query('ROLLBACK')
+      return (error as Error).message
+    }
+  }
+
   onConflict(keys: readonly string[], others: readonly string[]): string {
     return onConflictClause(keys, others)
   }

@@ -24,7 +24,7 @@ interface Entry {
   readonly row: SinkRow
 }
 
-type Reject = (record: SinkRecord, error: Error) => Promise<void>
+type Reject = (entry: Entry, error: Error) => Promise<void>
 
 export async function openSink(
   plan: SinkPlan,
@@ -51,13 +51,15 @@ export async function openSink(
     return entries
   }
   const store = async (entries: readonly Entry[]): Promise<void> => {
-    const tables = new Tables(database, { ...plan, confirmNewTarget })
     const writable: Entry[] = []
+    const rejectEntry: Reject = ({ record, row }, error) => reject(record, tables.explain(row, error))
+    const flush = (): Promise<void> => writeInTransaction(database, plan, writable.splice(0), rejectEntry)
+    const tables = new Tables(database, { ...plan, confirmNewTarget }, flush)
     for (const entry of entries) {
       const row = await tables.prepare(entry.row)
       if (row !== null) writable.push({ ...entry, row })
     }
-    await writeInTransaction(database, plan, writable, reject)
+    await flush()
   }
   // Fail at startup on a wrong password, rather than at the first record.
   await withRetries(database, context, () => database.query('SELECT 1'))
@@ -100,7 +102,7 @@ async function writeInTransaction(
   const bisect = async (part: readonly Entry[]): Promise<void> => {
     const refusal = await tryWrite(database, () => write(part))
     if (refusal === null) return
-    if (part.length === 1) return await reject(part[0]!.record, refusal)
+    if (part.length === 1) return await reject(part[0]!, refusal)
     const half = Math.ceil(part.length / 2)
     await bisect(part.slice(0, half))
     await bisect(part.slice(half))
@@ -112,7 +114,7 @@ async function writeInTransaction(
       }
       // Another cluster may take the key between the check and the insert. A second attempt then sees its row.
       const refusal = (await tryWrite(database, writeOnce)) && (await tryWrite(database, writeOnce))
-      if (refusal !== null) await reject(entry.record, refusal)
+      if (refusal !== null) await reject(entry, refusal)
     }
   }
   try {

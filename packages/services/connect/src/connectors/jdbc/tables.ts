@@ -5,6 +5,10 @@ import { type Database, type DeclaredColumn, SqlType } from './database.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
 import { addColumnSql, createTableSql } from './sink-sql.ts'
 import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
+import { compareKinds } from './type-kinds.ts'
+
+const JSON_SCHEMA = { type: 'string', name: SqlType.json } as const
+const REMEDY = "Change the column's type or drop the table, and repeat `ottla connect create` to copy all rows again"
 
 export interface TableRules extends Pick<SinkContext<never>, 'confirmNewTarget'> {
   readonly mayCreate: boolean
@@ -19,13 +23,25 @@ export interface TableRules extends Pick<SinkContext<never>, 'confirmNewTarget'>
   readonly zone: DatabaseZone
 }
 
+/** A column whose kind differs from that of a value. */
+interface Mismatch {
+  readonly column: DeclaredColumn
+  /** The type of a new column for the value. */
+  readonly type: string
+  readonly isAssignable: boolean
+}
+
 /** Caches table columns, and creates missing tables and columns where allowed. */
 export class Tables {
   readonly #database: Database
   readonly #rules: TableRules
   readonly #columns = new Map<string, ReadonlyMap<string, DeclaredColumn>>()
+  readonly #comparisons = new WeakMap<DeclaredColumn, { readonly type: string; readonly mismatch: Mismatch | null }>()
+  readonly #flush: () => Promise<void>
 
-  constructor(database: Database, rules: TableRules) {
+  /** `flush` writes the rows that have been prepared, which may not fit a column after its conversion. */
+  constructor(database: Database, rules: TableRules, flush: () => Promise<void>) {
+    this.#flush = flush
     this.#database = database
     this.#rules = rules
   }
@@ -47,8 +63,50 @@ export class Tables {
       }
       await this.#loadColumns(row.table)
     }
+    for (const mismatch of this.#mismatches(row)) await this.#resolve(row.table, mismatch)
     const adapted = mapCells(row, (cell) => this.#adaptCell(cell, this.#columnOf(row, cell)!))
     return this.#rules.isReplica ? await this.#prepareReplica(adapted) : adapted
+  }
+
+  /** Adds the likely columns, which a database may not name, and the remedy to the error for a prepared row. */
+  explain(row: SinkRow, refusal: Error): Error {
+    const mismatches = this.#mismatches(row)
+    if (mismatches.length === 0) return refusal
+    return new Error(`${refusal.message}. Possible cause: ${describe(row.table, mismatches)}. ${REMEDY}`, {
+      cause: refusal,
+    })
+  }
+
+  /** Empty unless the sink copies a table. */
+  #mismatches(row: SinkRow): readonly Mismatch[] {
+    const { isReplica, confirmNewTarget } = this.#rules
+    if (!isReplica || confirmNewTarget === undefined || this.#database.hasDynamicTypes === true) return []
+    return row.nonKeyCells?.flatMap((cell) => this.#compare(this.#columnOf(row, cell)!, cell) ?? []) ?? []
+  }
+
+  #compare(column: DeclaredColumn, { schema, value }: Cell): Mismatch | null {
+    if (schema === null || value === null || column.isGenerated) return null
+    const type = this.#database.typeOf(schema, false) ?? this.#database.typeOf(JSON_SCHEMA, false)!
+    const known = this.#comparisons.get(column)
+    if (known?.type === type) return known.mismatch
+    const relation = compareKinds(column.type, type)
+    const mismatch = relation === 'same' ? null : { column, type, isAssignable: relation === 'assignable' }
+    this.#comparisons.set(column, { type, mismatch })
+    return mismatch
+  }
+
+  /** In a table that the sink creates, a mismatch is the result of a migration. In others, it may be deliberate. */
+  async #resolve(table: string, mismatch: Mismatch): Promise<void> {
+    if (!this.#rules.mayCreate || !this.#rules.mayEvolve || this.#database.convertColumn === undefined) {
+      if (mismatch.isAssignable) return
+      throw new ConfigError(`${describe(table, [mismatch])}. ${REMEDY}`)
+    }
+    await this.#flush()
+    const reason = await this.#database.convertColumn(table, mismatch.column, mismatch.type)
+    if (reason !== null) {
+      throw new ConfigError(`${describe(table, [mismatch])}. The sink cannot convert it: ${reason}. ${REMEDY}`)
+    }
+    await this.#loadColumns(table)
   }
 
   async #prepareReplica(row: SinkRow): Promise<SinkRow> {
@@ -81,7 +139,7 @@ export class Tables {
   #replicaColumn(cell: Cell): Cell {
     if (cell.schema === null) return cell
     const hasType = this.#database.typeOf(cell.schema, false) !== null
-    return { ...cell, schema: optional(hasType ? cell.schema : { type: 'string', name: SqlType.json }) }
+    return { ...cell, schema: optional(hasType ? cell.schema : JSON_SCHEMA) }
   }
 
   #keyOf(column: string): string {
@@ -138,6 +196,15 @@ export class Tables {
       await this.#database.query(addColumnSql(this.#database, row.table, cell))
     }
   }
+}
+
+function describe(table: string, mismatches: readonly Mismatch[]): string {
+  return mismatches
+    .map(
+      ({ column, type }) =>
+        `column ${column.name} of table ${table} has the type ${column.fullType}, but the topic has ${type.toLowerCase()}`,
+    )
+    .join('; ')
 }
 
 function mapCells(row: SinkRow, change: (cell: Cell) => Cell): SinkRow {

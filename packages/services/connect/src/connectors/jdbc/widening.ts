@@ -15,6 +15,8 @@ const TEXT_FORMS: readonly (readonly [types: RegExp, text: RegExp])[] = [
   [/^(?:(?:tiny|small|medium|big)?int|integer)$/, /^(?:0|-?[1-9]\d*)$/],
   [/^(?:numeric|decimal|real|float|double precision|double)$/, /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/],
   [/^date$/, /^\d{4}-\d\d-\d\d$/],
+  [/^(?:datetime|timestamp)(?: with.* zone)?$/, /^\d{4}-\d\d-\d\d/],
+  [/^time(?: with.* zone)?$/, /^-?\d+:\d\d/],
   [/^boolean$/, /^(?:true|false)$/],
   [/^uuid$/, /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i],
 ]
