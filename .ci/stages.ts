@@ -382,6 +382,10 @@ export const stages: readonly Stage[] = [
   interop('security/acls', 40, { requiredBy: SECURITY }),
   interop('security/authentication', 70, { requiredBy: SECURITY }),
   interop('security/documented-settings', 50, { requiredBy: SECURITY, reads: ['docs/security.md'] }),
+  interop('security/live-changes', 120, {
+    covers: ['packages/app/cli/src/secure/'],
+    reads: ['docs/secure-running-cluster.md'],
+  }),
   interop('security/managed-kafka', 180, {
     reads: ['docs/managed-kafka.md', 'docs/managed/'],
     requiredBy: [

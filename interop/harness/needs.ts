@@ -127,6 +127,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'security/acls': ['kafka'],
   'security/authentication': ['kafka', 'python', 'npm', 'franz-go'],
   'security/documented-settings': ['kafka', 'python', 'npm'],
+  'security/live-changes': [],
   'security/managed-kafka': ['kafka', 'npm-oidc'],
   'security/ottla-client': ['kafka', 'kcat'],
   'security/quotas': ['kafka', 'python'],

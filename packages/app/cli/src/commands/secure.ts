@@ -8,16 +8,11 @@ import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
 import { controllerEndpoints, createBootstrapRecords, NodeClock, NodeDisk, NodeRandom } from '@ottla/server'
 import type { Command } from 'commander'
 import { print } from '../client/print.ts'
+import { addNode } from '../secure/add-node.ts'
 import { CertificateAuthority } from '../secure/certificates.ts'
 import { javaSettings, kafkaJsSettings, type Login, librdkafkaSettings } from '../secure/client-settings.ts'
-import {
-  addressOf,
-  isSameMachine,
-  NODE_NAME,
-  type PlannedNode,
-  planNodes,
-  serverProperties,
-} from '../secure/node-plan.ts'
+import { AUTHORITY_PREFIX, writeNodeFiles, writeSecret } from '../secure/node-files.ts'
+import { addressOf, isSameMachine, type PlannedNode, planNodes, serverProperties } from '../secure/node-plan.ts'
 import { createScramUserRecord } from './scram-users.ts'
 
 export function secure(command: Command): void {
@@ -41,6 +36,15 @@ Examples:
                                                 three nodes on this machine`,
     )
     .action(init)
+  command
+    .command('add-node')
+    .description('generates the certificate, server.properties and data directory of another broker')
+    .argument('<host>', 'the host name that clients use for the broker, as in `ottla secure init`')
+    .requiredOption('--id <id>', 'a node id that the cluster does not use', Number)
+    .option('--rack <name>', 'the rack or zone of the broker')
+    .option('--dir <dir>', 'the directory that `ottla secure init` created', 'secure')
+    .addHelpText('after', '\nExamples:\n  ottla secure add-node kafka-4 --id 4')
+    .action(addNode)
 }
 
 interface InitOptions {
@@ -90,7 +94,7 @@ function dirOf(dir: string, { id }: PlannedNode, nodes: readonly PlannedNode[]):
 async function writeCluster(dir: string, nodes: readonly PlannedNode[], { user, password }: Login): Promise<void> {
   const random = new NodeRandom()
   const clusterId = randomUuid(random)
-  const authority = new CertificateAuthority(`Kafka cluster ${clusterId}`, new Date())
+  const authority = new CertificateAuthority(AUTHORITY_PREFIX + clusterId, new Date())
   await writeFile(join(dir, 'ca.pem'), authority.identity.certificate)
   await writeSecret(join(dir, 'ca.key'), authority.identity.key)
   const planned = nodes.map((node) => {
@@ -106,12 +110,7 @@ async function writeCluster(dir: string, nodes: readonly PlannedNode[], { user, 
     })
   const admin = await createScramUserRecord(`SCRAM-SHA-512=[name=${user},password=${password}]`)
   for (const { node, own: nodeDir, text, config } of planned) {
-    await mkdir(nodeDir, { recursive: true, mode: 0o700 })
-    const hosts = new Set([node.host, ...node.aliases, 'localhost', '127.0.0.1', '::1'])
-    const { certificate, key } = authority.issueNode(NODE_NAME, [...hosts])
-    await writeFile(join(nodeDir, 'ca.pem'), authority.identity.certificate)
-    await writeSecret(join(nodeDir, 'node.pem'), key + certificate)
-    await writeFile(join(nodeDir, 'server.properties'), text)
+    await writeNodeFiles(nodeDir, node, text, authority)
     await formatStorage({
       disk: new NodeDisk(),
       clock: new NodeClock(),
@@ -125,11 +124,6 @@ async function writeCluster(dir: string, nodes: readonly PlannedNode[], { user, 
       bootstrapRecords: [...createBootstrapRecords()!, admin],
     })
   }
-}
-
-/** Only the owner can read the file. */
-async function writeSecret(file: string, text: string): Promise<void> {
-  await writeFile(file, text, { mode: 0o600 })
 }
 
 function formatInstructions(dir: string, nodes: readonly PlannedNode[], login: Login): string {

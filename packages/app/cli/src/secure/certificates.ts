@@ -1,5 +1,13 @@
 /** Generates X.509 certificates (RFC 5280) for a CA and its nodes. */
-import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto'
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  randomBytes,
+  sign,
+} from 'node:crypto'
 import { isIP } from 'node:net'
 import { bitString, der, integer, objectId, sequence, Tag, time } from './der.ts'
 
@@ -19,14 +27,19 @@ export class CertificateAuthority {
   readonly identity: Identity
   readonly #name: string
   readonly #now: Date
-  readonly #keys = newKeyPair()
+  readonly #keys: Keys
 
-  constructor(name: string, now: Date) {
+  /** `existing` is the identity of an earlier authority with this name. */
+  constructor(name: string, now: Date, existing?: Identity) {
     this.#name = name
     this.#now = now
+    this.#keys =
+      existing === undefined
+        ? newKeyPair()
+        : { privateKey: createPrivateKey(existing.key), publicKey: createPublicKey(existing.key) }
     const basicConstraints = extension('2.5.29.19', sequence(der(Tag.Boolean, Buffer.of(0xff))), true)
     const caKeyUsage = extension('2.5.29.15', bitString(Buffer.of(0b0000_0110), 1), true)
-    this.identity = this.#issue(name, this.#keys, [basicConstraints, caKeyUsage])
+    this.identity = existing ?? this.#issue(name, this.#keys, [basicConstraints, caKeyUsage])
   }
 
   /** Makes the certificate of a node. `hosts` are the names and IP addresses that clients may use for it. */

@@ -36,13 +36,18 @@ export function planNodes(texts: readonly string[]): PlannedNode[] {
     }
     return { id: index + 1, host, aliases, port, isController: index < controllers }
   })
+  checkDistinctPorts(nodes)
+  return nodes
+}
+
+/** Throws CliError. */
+export function checkDistinctPorts(nodes: readonly PlannedNode[]): void {
   const addresses = new Set(
     nodes.flatMap(({ host, port }) => [0, 1, 2].map((portOffset) => `${host}:${port + portOffset}`)),
   )
   if (addresses.size < 3 * nodes.length) {
     throw new CliError('two nodes have overlapping ports: each node uses its port and the next two', { exitCode: 2 })
   }
-  return nodes
 }
 
 function isHost(text: string): boolean {

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { readFileSync, statSync } from 'node:fs'
+import { appendFileSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseProperties } from '@ottla/base'
 import { BrokerConfig } from '@ottla/metadata'
@@ -93,4 +93,28 @@ it.each([
   const { code, err } = await run('secure', 'init', '--dir', join(scratchDir(), 'new'), ...args)
   expect(code).toBe(2)
   expect(err).toContain(text)
+})
+
+it('adds a broker with the settings of an existing node, but not with its identity', async () => {
+  const dir = join(scratchDir(), 'secure')
+  await output('secure', 'init', 'a', 'b', 'c', '--dir', dir)
+  appendFileSync(join(dir, 'node-1', 'server.properties'), 'broker.rack=west\nlog.retention.hours=-1\n')
+  const add = (line: string) => run('secure', 'add-node', '--dir', dir, ...line.split(' '))
+  expect((await add('d --id 3')).err).toContain('node 3 already exists')
+  expect((await add('c --id 4')).err).toContain('overlapping ports')
+  expect((await add('d --id 4')).err).toContain('needs --rack')
+  expect((await add('d --id 4 --rack east')).code).toBe(0)
+  const properties = parseProperties(readFileSync(join(dir, 'node-4', 'server.properties'), 'utf8'))
+  expect(Object.fromEntries(properties)).toMatchObject({
+    'process.roles': 'broker',
+    'advertised.listeners': 'CLIENTS://d:9092,NODES://d:9094',
+    'broker.rack': 'east',
+    'log.retention.hours': '-1',
+  })
+})
+
+it('refuses to add a remote broker to a controller that listens on loopback', async () => {
+  const dir = join(scratchDir(), 'secure')
+  await output('secure', 'init', 'a', '--dir', dir)
+  expect((await run('secure', 'add-node', 'b', '--id', '2', '--dir', dir)).err).toContain('could not reach')
 })
