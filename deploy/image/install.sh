@@ -12,7 +12,6 @@ mkdir -p "${data[@]}" /etc/kafka/secrets /mnt/shared/config /opt/kafka/config/kr
 cp -R "$(dirname "$0")/files/." /
 # The SQL server needs lmdb to keep its state on disk.
 npm install --global --prefix /opt/ottla --no-audit --no-fund --loglevel=error "$1" lmdb@3.5.9
-ln -s /opt/ottla/bin/ottla /usr/local/bin/ottla
 for tool in "${tools[@]}"; do
   for link in {/opt/kafka/bin,/usr/bin}/"kafka-$tool.sh" "/usr/bin/kafka-$tool"; do
     ln -s /opt/kafka/bin/kafka-tool "$link"

@@ -123,7 +123,7 @@ describe.skipIf(isUnsupported)('the documented code for Testcontainers', () => {
     const child = startChild(program, args, { ...podman.env, ...offline })
     const address = await until('the container has started', LIMIT_MS, () => {
       if (child.ended()) throw new Error(child.output())
-      return /^bootstrap (\S+)\n/m.exec(child.output())?.[1]
+      return /^bootstrap (?:PLAINTEXT:\/\/)?(\S+)\n/m.exec(child.output())?.[1]
     })
     await expectRoundTrip(`-b ${address} -X broker.address.family=v4`)
     child.process.stdin.end()
@@ -138,7 +138,19 @@ describe.skipIf(isUnsupported)('the documented code for Testcontainers', () => {
     await expectWorkingBroker(process.execPath, join(dir, 'sample.mjs'))
   })
 
+  test.each(['.with_kraft()', ''])('Python with KafkaContainer()%s', async (mode) => {
+    await run(`tag ${IMAGE} docker.io/library/ottla:8.0.0`)
+    const source = `import sys\nsys.path.insert(0, '${join(cacheDir, 'python-testcontainers')}')
+${sample('python').replace('.with_kraft()', mode)}
+    print('bootstrap', bootstrap_servers, flush=True)
+    sys.stdin.read()`
+    await expectWorkingBroker('python3', '-c', source)
+  })
+
+  test('Go with a cluster id', () => expectWorkingBroker(join(cacheDir, 'go', 'testcontainers'), IMAGE))
+
   test.each([
+    ['org.testcontainers.containers.KafkaContainer', 'confluentinc/cp-kafka'],
     ['KafkaContainer', 'apache/kafka'],
     ['ConfluentKafkaContainer', 'confluentinc/cp-kafka'],
   ])('Java with %s', async (className, image) => {

@@ -45,6 +45,22 @@ describe.skipIf(isUnsupported)('a single container', () => {
     expect(await run('exec kafka ottla container print-config')).toContain('log.dirs=/var/lib/kafka/data')
   })
 
+  test.each([
+    ['--memory=16g', '8192'],
+    ['--memory=16g --env=KAFKA_HEAP_OPTS=-Xmx1G', '1024'],
+    ['--memory=16g --env=NODE_OPTIONS=--max-old-space-size=700', undefined],
+  ])('sizes the heap for %s', async (options, mebibytes) => {
+    const trace = await runToEnd(`${options} ottla sh -c`, 'bash -x /usr/local/bin/ottla --version 2>&1')
+    expect(/exec node --max-old-space-size=(\d+)/.exec(trace)?.[1]).toBe(mebibytes)
+  })
+
+  test('refuses a used volume of another cluster', async () => {
+    const volume = '--volume=data:/var/lib/kafka/data'
+    await startContainer(`${volume} ottla`)
+    await run('stop kafka')
+    await expect(runToEnd(`${volume} --env=CLUSTER_ID=q1Sh-9_ISia_zwGINzRvyQ ottla`)).rejects.toThrow(/cluster.*5L6g3n/)
+  })
+
   test("serves a volume of Bitnami's user, or says how to", async () => {
     const sources = join(rootDir, 'deploy', 'image')
     await run('build --pull=never --tag=ottla:bitnami --file', join(sources, 'bitnami.Dockerfile'), sources)

@@ -1,5 +1,6 @@
 /** Configures, formats and starts the node of a container. */
 import { hostname } from 'node:os'
+import { join } from 'node:path'
 import { DiskError, type Logger, parseProperties } from '@ottla/base'
 import { readMetaProperties } from '@ottla/log'
 import type { BrokerConfig } from '@ottla/metadata'
@@ -8,6 +9,7 @@ import { startNode } from '../commands/start.ts'
 import { formatDirectories } from '../commands/storage-format.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { readProperties, resolveConfig } from '../node/config-file.ts'
+import { expectsEmbeddedZooKeeper, withEmbeddedController } from './embedded-zookeeper.ts'
 import { readOptionalFile } from './environment.ts'
 import { canGenerateFile, checkSample, readGeneratedFile, writeGeneratedFile } from './generated-file.ts'
 import { CONFIG_PATH, type ImageSettings, imageSettings, OPEN_PORT_SETTINGS } from './image-settings.ts'
@@ -38,6 +40,7 @@ export async function launch(): Promise<void> {
       names: ignoredVariables.join(', '),
     })
   }
+  if (replacesZooKeeper()) logger.log('warn', 'this image has no ZooKeeper, so the broker runs as a single KRaft node')
   // A directory that has lost its meta.properties must not be formatted again.
   const world = { disk: new NodeDisk(), clock: new NodeClock(), logger }
   for (const dir of directoriesOf(config)) {
@@ -47,8 +50,7 @@ export async function launch(): Promise<void> {
     })
   }
   checkDirectories(config, logger)
-  const clusterId =
-    process.env['CLUSTER_ID'] || (await storedClusterId(config)) || settings.clusterId || DEFAULT_CLUSTER_ID
+  const clusterId = (await chooseClusterId(config, logger)) || settings.clusterId || DEFAULT_CLUSTER_ID
   await formatDirectories(config, {
     clusterId,
     ignoreFormatted: true,
@@ -73,8 +75,13 @@ export async function serverStart(file: string, overrides: readonly string[]): P
   await startNode(config, file, () => logStartupMessages(config))
 }
 
+function replacesZooKeeper(): boolean {
+  return expectsEmbeddedZooKeeper(process.env, readOptionalFile)
+}
+
 function currentSettings(): ImageSettings {
-  return imageSettings(process.env, readOptionalFile, () => new Volumes(readMounts(), stderrLogger()).defaultLogDir())
+  const environment = replacesZooKeeper() ? withEmbeddedController(process.env) : process.env
+  return imageSettings(environment, readOptionalFile, () => new Volumes(readMounts(), stderrLogger()).defaultLogDir())
 }
 
 function checkDirectories(config: BrokerConfig, logger: Logger): void {
@@ -90,6 +97,20 @@ function checkDirectories(config: BrokerConfig, logger: Logger): void {
       logger.log('warn', `${dir} is not on a persistent volume, and may be lost with the container`)
     }
   }
+}
+
+/**
+ * Testcontainers for Go formats with a random id despite CLUSTER_ID. That is harmless for a single controller that has
+ * never run. In any other case, a mismatch suggests the wrong volume, and formatting rejects it.
+ */
+async function chooseClusterId(config: BrokerConfig, logger: Logger): Promise<string | undefined> {
+  const requested = process.env['CLUSTER_ID']
+  const stored = await storedClusterId(config)
+  if (!requested || !stored || requested === stored) return requested || stored
+  const hasRun = readOptionalFile(join(config.metadataLogDir, '__cluster_metadata-0', 'quorum-state')) !== null
+  if (hasRun || !config.isController || hasOtherControllers(config, hostname())) return requested
+  logger.log('warn', 'ignoring CLUSTER_ID, because the storage was formatted with another id', { requested, stored })
+  return stored
 }
 
 async function storedClusterId(config: BrokerConfig): Promise<string | undefined> {
@@ -111,5 +132,6 @@ function logStartupMessages({ isBroker, nodeId }: BrokerConfig): void {
   if (isBroker) {
     log(`[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.`)
   }
+  if (replacesZooKeeper()) log(`[KafkaServer id=${nodeId}] started`)
   log(`[KafkaRaftServer nodeId=${nodeId}] Kafka Server started`)
 }
