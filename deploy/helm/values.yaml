@@ -3,8 +3,46 @@ image: ottla
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Each node is a broker and a controller. Before you lower the number, read "Scaling" in docs/deployment.md.
+# The number of brokers. Before you lower the number, read "Scaling" in docs/deployment.md.
 replicas: 3
+
+controllers:
+  # 0: each broker is also a controller. 3 or 5: dedicated controllers, with ids from 1000. Choose when you install.
+  replicas: 0
+  storage:
+    size: 5Gi
+    className: ""
+  resources:
+    requests:
+      cpu: 250m
+      memory: 512Mi
+    limits:
+      memory: 2Gi
+  affinity: {}
+  podAnnotations: {}
+  podLabels: {}
+  env: []
+
+# Spreads the nodes over zones, and sets broker.rack to each broker's zone. Creates a ClusterRole that can read Nodes.
+rack:
+  enabled: false
+  topologyKey: topology.kubernetes.io/zone
+
+# A SASL_SSL listener for clients outside Kubernetes, with one Service for bootstrapping and one for each broker.
+external:
+  enabled: false
+  # Clients bootstrap from RELEASE.DOMAIN, and broker N advertises RELEASE-N.DOMAIN.
+  domain: ""
+  # LoadBalancer, on port 9095, or NodePort.
+  type: LoadBalancer
+  # For NodePort, the bootstrap port. Broker N uses this number + 1 + N.
+  nodePort: 30090
+  # For LoadBalancer, the CIDR ranges that may connect. Empty: all.
+  sourceRanges: []
+  # For each Service, for example to request an internal load balancer.
+  annotations: {}
+  # A Secret with the key tls-combined.pem, for *.DOMAIN. Empty: the chart generates one, and keeps it at each upgrade.
+  existingSecret: ""
 
 # A stopping node keeps serving while a partition needs it for min.insync.replicas, until a minute before this period
 # ends. It should exceed the time a broker needs to catch up. 60 disables the wait.
@@ -13,7 +51,8 @@ terminationGracePeriodSeconds: 1800
 # Empty: an id from the namespace and the name of the release. It must not change while the volumes exist.
 clusterId: ""
 
-# Lines of server.properties. The chart sets the listeners, the quorum, the keystore and the authorizer itself.
+# Lines of server.properties. The chart sets the listeners, the quorum, the keystore and the authorizer itself, and
+# rejects those keys. super.users adds to the chart's own.
 config:
   default.replication.factor: 3
   min.insync.replicas: 2
@@ -63,6 +102,7 @@ storage:
   # Empty: the default class of the cluster.
   className: ""
 
+# The heap may use half of the memory limit.
 resources:
   requests:
     cpu: 500m
@@ -70,6 +110,19 @@ resources:
   limits:
     memory: 2Gi
 
+# For the brokers. Controllers and services have their own.
+affinity: {}
+podAnnotations: {}
+podLabels: {}
+# Additional variables, as in a container's spec.
+env: []
+
+# For brokers and controllers.
+priorityClassName: ""
+serviceAccount:
+  annotations: {}
+
+# For all pods.
 nodeSelector: {}
 tolerations: []
 
@@ -87,6 +140,8 @@ services:
     args: []
     # Additional variables, as in a container's spec.
     env: []
+    affinity: {}
+    podAnnotations: {}
     resources:
       requests:
         cpu: 100m

@@ -45,6 +45,30 @@ test('the chart refuses wrong values', () => {
   expect(() => renderChart({ tls: { subject: 'CN=kafka' } })).toThrow(/set tls.existingSecret too/)
 })
 
+test('the production options fit the schemas of Kubernetes', () => {
+  const podAnnotations = { team: 'platform' }
+  const yaml = renderChart({
+    controllers: { replicas: 3, podAnnotations },
+    rack: ENABLED,
+    external: { ...ENABLED, domain: 'example.com', sourceRanges: ['10.0.0.0/8'], annotations: { internal: 'true' } },
+    services: { registry: { ...ENABLED, podAnnotations } },
+    env: [{ name: 'TZ', value: 'UTC' }],
+    priorityClassName: 'high',
+    podAnnotations,
+  })
+  validate(yaml)
+  expect(yaml.match(/team: platform/g)).toHaveLength(3)
+  expect(yaml.match(/type: LoadBalancer/g)).toHaveLength(4)
+  expect(() => renderChart({ external: ENABLED })).toThrow('external.domain is required')
+})
+
+test('no key of config is silently overridden', () => {
+  expect(renderChart({ config: { 'super.users': 'User:ops' } })).toContain('"User:admin;User:CN=node;User:ops"')
+  for (const key of ['listeners', 'ssl.client.auth', 'controller.quorum.bootstrap.servers', 'broker.rack']) {
+    expect(() => renderChart({ rack: ENABLED, config: { [key]: 'x' } })).toThrow(`remove ${key} from config`)
+  }
+})
+
 test('the safe shutdown timeout follows the grace period', () => {
   expect(renderChart({ terminationGracePeriodSeconds: 7200 })).toMatch(/SAFE_SHUTDOWN_TIMEOUT_MS\s+value: "7140000"/)
   expect(renderChart({ terminationGracePeriodSeconds: 60 })).not.toContain('SAFE_SHUTDOWN')

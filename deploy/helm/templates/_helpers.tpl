@@ -18,15 +18,29 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ .Release.Name }}.{{ .Release.Namespace }}.svc
 {{- end }}
 
+{{/* Dedicated controllers share the id space of the brokers. */}}
+{{- define "ottla.firstControllerId" -}}
+{{ if .Values.controllers.replicas }}1000{{ else }}0{{ end }}
+{{- end }}
+
 {{- define "ottla.controllers" -}}
-{{- range $id := until (int .Values.replicas) -}}
-{{ if $id }},{{ end }}{{ $.Release.Name }}-{{ $id }}.{{ include "ottla.domain" $ }}:9093
+{{- $name := print .Release.Name (empty .Values.controllers.replicas | ternary "" "-controller") }}
+{{- range $index := until (.Values.controllers.replicas | default .Values.replicas | int) -}}
+{{ if $index }},{{ end }}{{ $name }}-{{ include "ottla.firstControllerId" $ | add $index }}.{{ include "ottla.domain" $ }}:9093
 {{- end -}}
 {{- end }}
 
-{{/* 16 bytes in base64. The last character has only two bits. */}}
+{{/*
+16 bytes in base64. The last character has only two bits, and differs with dedicated controllers: brokers with old
+volumes must refuse a new, empty quorum, which does not know their topics.
+*/}}
 {{- define "ottla.clusterId" -}}
-{{ .Values.clusterId | default (printf "%sA" (include "ottla.bootstrap" . | sha256sum | trunc 21)) }}
+{{- $last := empty .Values.controllers.replicas | ternary "A" "Q" -}}
+{{ .Values.clusterId | default (print (include "ottla.bootstrap" . | sha256sum | trunc 21) $last) }}
+{{- end }}
+
+{{- define "ottla.externalSecret" -}}
+{{ .Values.external.existingSecret | default (printf "%s-external-tls" .Release.Name) }}
 {{- end }}
 
 {{- define "ottla.tlsSecret" -}}

@@ -17,6 +17,11 @@ spec:
             matchLabels: {{- include "ottla.clientSelector" . | nindent 14 }}
       ports:
         - port: 9092
+    {{- if .Values.external.enabled }}
+    # Load balancers and node ports replace the client's address, so no peer can be named here.
+    - ports:
+        - port: 9095
+    {{- end }}
     {{- /* A rule with an empty list of peers would allow everybody. */}}
     {{- with .Values.networkPolicy.clients }}
     - from: {{- toYaml . | nindent 8 }}

@@ -1,204 +1,40 @@
-{{- $host := printf "$(POD_NAME).%s" (include "ottla.domain" .) }}
-{{- $hasServices := include "ottla.servicePorts" . | fromJson }}
-{{- $oidcSecret := (.Values.oidc).existingSecret }}
 {{- if and (not .Values.tls.existingSecret) (ne .Values.tls.subject "CN=node") }}
 {{- fail "tls.subject describes your own certificate: set tls.existingSecret too" }}
 {{- end }}
 {{- if hasKey .Values.config "ottla.safe.shutdown.timeout.ms" }}
 {{- fail "set terminationGracePeriodSeconds instead of ottla.safe.shutdown.timeout.ms" }}
 {{- end }}
-apiVersion: apps/v1
-kind: StatefulSet
+{{- $brokers := include "ottla.nodePool" (dict "root" . "component" "broker") }}
+{{- /* A variable would silently override a key of the config, unless the chart merges the two. */}}
+{{- $merged := list "super.users" "ottla.oauthbearer.denied.principals" }}
+{{- $reserved := list "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS" "KAFKA_CONTROLLER_QUORUM_VOTERS" "KAFKA_LOG_DIR" }}
+{{- if .Values.rack.enabled }}{{ $reserved = append $reserved "KAFKA_BROKER_RACK" }}{{ end }}
+{{- range (first (fromYaml $brokers).spec.template.spec.containers).env }}{{ $reserved = append $reserved .name }}{{ end }}
+{{- range $key, $_ := .Values.config }}
+{{- $variable := $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper | print "KAFKA_" }}
+{{- if and (has $variable $reserved) (not (has $key $merged)) }}
+{{- fail (printf "remove %s from config: the chart manages this setting" $key) }}
+{{- end }}
+{{- end }}
+{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $controllers := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-controller" .Release.Name) }}
+{{- if ne (empty $controllers) (empty .Values.controllers.replicas) }}
+{{- fail "an installed release cannot switch between combined and dedicated controllers. Install a second release, and mirror the data" }}
+{{- end }}
+{{- if lt (int .Values.controllers.replicas) (dig "spec" "replicas" 0 $controllers | int) }}
+{{- fail "lowering controllers.replicas would stop voters that the quorum still counts. See Dedicated controllers in docs/deployment.md" }}
+{{- end }}
+{{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "ottla.labels" . | nindent 4 }}
-spec:
-  serviceName: {{ .Release.Name }}-nodes
-  replicas: {{ .Values.replicas }}
-  # The nodes elect a leader together, so none of them can be ready alone.
-  podManagementPolicy: Parallel
-  selector:
-    matchLabels: {{- include "ottla.selector" . | nindent 6 }}
-  template:
-    metadata:
-      labels: {{- include "ottla.labels" . | nindent 8 }}
-      annotations:
-        # A change of the config restarts one node after the other.
-        checksum/config: {{ toJson .Values.config | sha256sum | quote }}
-    spec:
-      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
-      {{- include "ottla.podDefaults" . | nindent 6 }}
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{- include "ottla.selector" . | nindent 14 }}
-      containers:
-        - name: kafka
-          {{- include "ottla.containerDefaults" . | nindent 10 }}
-          ports:
-            - name: clients
-              containerPort: 9092
-            - name: controller
-              containerPort: 9093
-            - name: nodes
-              containerPort: 9094
-            - name: http
-              containerPort: 8080
-            - name: metrics
-              containerPort: 9404
-          env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: KAFKA_NODE_ID
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-            {{- include "ottla.adminPassword" . | nindent 12 }}
-            {{- if $hasServices }}
-            {{- include "ottla.servicesEnv" . | nindent 12 }}
-            {{- end }}
-            - name: CLUSTER_ID
-              value: {{ include "ottla.clusterId" . | quote }}
-            - name: KAFKA_PROCESS_ROLES
-              value: broker,controller
-            - name: KAFKA_LOG_DIRS
-              value: /var/lib/kafka/data/logs
-            {{- with sub (int .Values.terminationGracePeriodSeconds) 60 }}
-            # The last minute of the grace period is for the shutdown itself.
-            - name: KAFKA_OTTLA_SAFE_SHUTDOWN_TIMEOUT_MS
-              value: {{ mul . 1000 | quote }}
-            {{- end }}
-            - name: KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE
-              value: "true"
-            # Clients authenticate with a password. Nodes use NODES and CONTROLLER, with their certificate.
-            - name: KAFKA_LISTENERS
-              value: CLIENTS://:9092,CONTROLLER://:9093,NODES://:9094
-            - name: KAFKA_ADVERTISED_LISTENERS
-              value: CLIENTS://{{ $host }}:9092,CONTROLLER://{{ $host }}:9093,NODES://{{ $host }}:9094
-            - name: KAFKA_LISTENER_SECURITY_PROTOCOL_MAP
-              value: CLIENTS:SASL_SSL,CONTROLLER:SSL,NODES:SSL
-            - name: KAFKA_CONTROLLER_LISTENER_NAMES
-              value: CONTROLLER
-            - name: KAFKA_INTER_BROKER_LISTENER_NAME
-              value: NODES
-            - name: KAFKA_SSL_CLIENT_AUTH
-              value: required
-            - name: KAFKA_SSL_KEYSTORE_TYPE
-              value: PEM
-            - name: KAFKA_SSL_KEYSTORE_LOCATION
-              value: /etc/kafka/secrets/tls-combined.pem
-            - name: KAFKA_SSL_TRUSTSTORE_TYPE
-              value: PEM
-            - name: KAFKA_SSL_TRUSTSTORE_LOCATION
-              value: /etc/kafka/secrets/ca.crt
-            # admin uses PLAIN, so the Secret is the only place of its password. Other users are in the cluster.
-            - name: KAFKA_SASL_ENABLED_MECHANISMS
-              value: SCRAM-SHA-512,PLAIN{{ if hasKey .Values.config "ottla.console.oidc.issuer" }},OAUTHBEARER{{ end }}
-            {{- if not (hasKey .Values.config "ottla.oauthbearer.deny.local.users") }}
-            - name: KAFKA_OTTLA_OAUTHBEARER_DENY_LOCAL_USERS
-              value: "true"
-            {{- end }}
-            {{- if hasKey .Values.config "ottla.console.oidc.issuer" }}
-            {{- $accounts := printf "User:admin;User:%s;User:ottla-registry;User:ottla-connect;User:ottla-sql;User:ottla-gateway" .Values.tls.subject }}
-            # An account with one of these names at the identity provider must not inherit their permissions.
-            - name: KAFKA_OTTLA_OAUTHBEARER_DENIED_PRINCIPALS
-              value: {{ list $accounts (get .Values.config "ottla.oauthbearer.denied.principals") | compact | join ";" | quote }}
-            {{- end }}
-            {{- if $oidcSecret }}
-            - name: KAFKA_OTTLA_CONSOLE_OIDC_CLIENT_SECRET_FILE
-              value: /etc/kafka/oidc/client-secret
-            {{- end }}
-            - name: KAFKA_LISTENER_NAME_CLIENTS_PLAIN_SASL_JAAS_CONFIG
-              value: org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="$(ADMIN_PASSWORD)";
-            - name: KAFKA_LISTENER_NAME_CLIENTS_SCRAM___SHA___512_SASL_JAAS_CONFIG
-              value: org.apache.kafka.common.security.scram.ScramLoginModule required;
-            - name: KAFKA_OTTLA_METRICS_ADDRESS
-              value: 0.0.0.0:9404
-            - name: KAFKA_OTTLA_METRICS_CERTIFICATE_LISTENER
-              value: CLIENTS
-            - name: KAFKA_OTTLA_METRICS_TOKEN_FILE
-              value: /etc/kafka/metrics/token
-            - name: KAFKA_AUTHORIZER_CLASS_NAME
-              value: org.apache.kafka.metadata.authorizer.StandardAuthorizer
-            - name: KAFKA_SUPER_USERS
-              value: {{ printf "User:admin;User:%s" .Values.tls.subject | quote }}
-          startupProbe:
-            httpGet:
-              path: /healthz
-              port: http
-            periodSeconds: 2
-            failureThreshold: 450
-          readinessProbe:
-            httpGet:
-              path: /readyz
-              port: http
-            periodSeconds: 5
-          livenessProbe:
-            httpGet:
-              path: /healthz
-              port: http
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          resources: {{ toJson .Values.resources }}
-          volumeMounts:
-            - name: tmp
-              mountPath: /tmp
-            - name: data
-              mountPath: /var/lib/kafka/data
-            - name: config
-              mountPath: /mnt/shared/config
-            - name: metrics
-              mountPath: /etc/kafka/metrics
-            - name: tls
-              mountPath: /etc/kafka/secrets
-            - name: admin
-              mountPath: /etc/kafka/admin
-            {{- if $oidcSecret }}
-            - name: oidc
-              mountPath: /etc/kafka/oidc
-            {{- end }}
-            {{- if $hasServices }}
-            - name: services-ca
-              mountPath: /etc/ottla/tls
-            {{- end }}
-      volumes:
-        - name: tmp
-          emptyDir: {}
-        {{- if $hasServices }}
-        - name: services-ca
-          secret:
-            secretName: {{ include "ottla.servicesSecret" . }}
-            items:
-              - { key: ca.crt, path: ca.crt }
-        {{- end }}
-        - name: config
-          configMap:
-            name: {{ .Release.Name }}-config
-        # 288 is the mode 0440.
-        - name: tls
-          secret:
-            secretName: {{ include "ottla.tlsSecret" . }}
-            defaultMode: 288
-        - name: metrics
-          secret:
-            secretName: {{ include "ottla.metricsSecret" . }}
-            defaultMode: 288
-        - name: admin
-          secret:
-            secretName: {{ include "ottla.adminSecret" . }}
-            defaultMode: 288
-        {{- with $oidcSecret }}
-        - name: oidc
-          secret:
-            secretName: {{ . | quote }}
-            defaultMode: 288
-        {{- end }}
-  volumeClaimTemplates:
-    - metadata:
-        name: data
-      spec: {{- include "ottla.claim" .Values.storage | nindent 8 }}
+  annotations: {{ toJson .Values.serviceAccount.annotations }}
+---
+{{- $brokers }}
+{{- if .Values.controllers.replicas }}
+---
+{{- include "ottla.nodePool" (dict "root" . "component" "controller") }}
+{{- end }}

@@ -5,6 +5,7 @@ metadata:
   labels: {{- include "ottla.labels" . | nindent 4 }}
 spec:
   selector: {{- include "ottla.selector" . | nindent 4 }}
+    app.kubernetes.io/component: broker
   ports:
     - name: clients
       port: 9092

@@ -25,7 +25,11 @@ export const API_SERVER_ARGS: readonly string[] = [
 export function componentArgs(dir: string): Record<string, readonly string[]> {
   const hostname = `--hostname-override=${NODE_NAME}`
   return {
-    'kube-controller-manager': ['--leader-elect=false', '--service-account-private-key-file=accounts.key'],
+    'kube-controller-manager': [
+      '--leader-elect=false',
+      '--service-account-private-key-file=accounts.key',
+      '--root-ca-file=certs/apiserver.crt',
+    ],
     'kube-scheduler': ['--leader-elect=false'],
     'kube-proxy': [hostname, '--conntrack-max-per-core=0', '--oom-score-adj=0'],
     kubelet: [hostname, '--config=kubelet.json', `--root-dir=${dir}/kubelet`, `--node-ip=${NODE_IP}`],

@@ -6,6 +6,8 @@ import { NODE_IP } from './config.ts'
 
 /** The address of `kubectl proxy`. Polling through it is much cheaper than running kubectl. */
 export const API_URL = 'http://127.0.0.1:8001/api/v1'
+/** Every name in this domain resolves to the machine, for node ports. */
+export const EXTERNAL_DOMAIN = 'outside.test'
 const REFRESH_INTERVAL_MS = 1000
 
 interface ServiceOrEndpoints {
@@ -18,7 +20,12 @@ interface ServiceOrEndpoints {
 export async function serveDns(dir: string): Promise<void> {
   const file = join(dir, 'hosts')
   const flags = '--no-daemon --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ --bind-interfaces'.split(' ')
-  const server = startChild('dnsmasq', [...flags, `--listen-address=${NODE_IP}`, `--addn-hosts=${file}`])
+  const server = startChild('dnsmasq', [
+    ...flags,
+    `--listen-address=${NODE_IP}`,
+    `--address=/${EXTERNAL_DOMAIN}/${NODE_IP}`,
+    `--addn-hosts=${file}`,
+  ])
   let served = ''
   while (!server.ended()) {
     await sleep(REFRESH_INTERVAL_MS)

@@ -33,10 +33,12 @@ spec:
       labels: {{- include "ottla.clientSelector" $ | nindent 8 }}
         app.kubernetes.io/component: {{ $name }}
       annotations:
+        {{- with $service.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
         checksum/config: {{ toJson $service.config | sha256sum | quote }}
     spec:
       terminationGracePeriodSeconds: 60
       {{- include "ottla.podDefaults" $ | nindent 6 }}
+      affinity: {{ toJson $service.affinity }}
       initContainers:
         # Only this container sees the password of admin.
         - name: account
