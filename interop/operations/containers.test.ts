@@ -120,7 +120,9 @@ describe.skipIf(isUnsupported)('the documented code for Testcontainers', () => {
   async function expectWorkingBroker(program: string, ...args: string[]): Promise<void> {
     // Both features would pull other images.
     const offline = { TESTCONTAINERS_RYUK_DISABLED: 'true', TESTCONTAINERS_CHECKS_DISABLE: 'true' }
-    const child = startChild(program, args, { ...podman.env, ...offline })
+    // If this test itself runs in a container, Python's module would look for the engine outside it.
+    const local = { TESTCONTAINERS_CONNECTION_MODE: 'docker_host', TC_HOST: '127.0.0.1' }
+    const child = startChild(program, args, { ...podman.env, ...offline, ...local })
     const address = await until('the container has started', LIMIT_MS, () => {
       if (child.ended()) throw new Error(child.output())
       return /^bootstrap (?:PLAINTEXT:\/\/)?(\S+)\n/m.exec(child.output())?.[1]
