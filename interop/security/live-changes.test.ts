@@ -54,8 +54,9 @@ test.each(['dynamic', 'static'])('a cluster with a %s quorum is secured without 
   const addresses = new Map<string, string>()
   for (const id of IDS) {
     mkdirSync(join(dir, `${id}`))
-    for (const port of [9092, 9093, 9192, 9193, 9194])
+    for (const port of [9092, 9093, 9192, 9193, 9194]) {
       addresses.set(`kafka-${id}:${port}`, `127.0.0.1:${await freePort()}`)
+    }
   }
   const localize = (text: string): string => text.replaceAll(/kafka-\d:\d+/g, (address) => addresses.get(address)!)
   const fileOf = (id: number): string => join(dir, `${id}`, 'server.properties')
@@ -93,8 +94,9 @@ test.each(['dynamic', 'static'])('a cluster with a %s quorum is secured without 
   await roll(plain, STEPS[1]!)
   await roll(plain, STEPS[2]!)
   for (const [, line] of GUIDE.matchAll(/^npx ottla (.*)/gm)) await runOttla([...line!.split(' '), '-b', plainAddress])
-  for (const user of ['admin', 'shop'])
+  for (const user of ['admin', 'shop']) {
     await plain.admin().users.setPassword(user, { password: user, mechanism: 'scram-sha-512' })
+  }
   await plain.close()
   const secureAddress = localize('kafka-1:9192')
   await vi.waitFor(async () => {

@@ -15,7 +15,8 @@ export function expectsEmbeddedZooKeeper(environment: Environment, readFile: Rea
 }
 
 /** Makes the broker its own KRaft controller, on the loopback port that ZooKeeper would have used. */
-export function withEmbeddedController({ KAFKA_ZOOKEEPER_CONNECT: _, ...environment }: Environment): Environment {
+export function withEmbeddedController(original: Environment): Environment {
+  const { KAFKA_ZOOKEEPER_CONNECT: _address, ...environment } = original
   const { KAFKA_BROKER_ID: id = '1', KAFKA_LISTENERS: listeners } = environment
   const protocols = environment['KAFKA_LISTENER_SECURITY_PROTOCOL_MAP']
   return {

@@ -44,8 +44,9 @@ export async function addNode(host: string, { dir, id, rack }: AddNodeOptions): 
   checkDistinctPorts(nodes)
   const template = existing[0]!
   const own = new Map(parseProperties(serverProperties(node, nodes, '')))
-  if (rack !== undefined) own.set('broker.rack', rack)
-  else if (parseProperties(template.text).has('broker.rack')) {
+  if (rack !== undefined) {
+    own.set('broker.rack', rack)
+  } else if (parseProperties(template.text).has('broker.rack')) {
     throw new CliError(`${template.file} sets broker.rack, so the new broker needs --rack`, { exitCode: 2 })
   }
   const shared = template.text.split('\n').filter((line) => !NODE_KEYS.includes(line.trim().split(/[\s=:]/)[0]!))

@@ -40,8 +40,9 @@ export class ListenerCertificates {
     this.#lastFingerprint = this.#fingerprint()
     this.#nextPollMs = clock.monotonic() + POLL_INTERVAL_MS
     const skipped = skippedAlgorithms(config, listener).join()
-    if (skipped !== '')
+    if (skipped !== '') {
       logger.log('warn', 'not offering obsolete TLS protocols or cipher suites', { listener, skipped })
+    }
     const exposedKeyFile = worldReadableKeyFile(config, listener)
     if (exposedKeyFile === null) return
     logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${exposedKeyFile}`, {

@@ -1,7 +1,7 @@
 /** Polls the cluster to build the history that the pages show. Without readers, it polls only for the alerts. */
 import { type Clock, settledWithin, type Timer } from '@ottla/base'
-import type { Kafka, ListedGroup } from '@ottla/client'
 import { maxOf } from '@ottla/base/arrays'
+import type { Kafka, ListedGroup } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { BackupWatch } from './backup-watch.ts'
