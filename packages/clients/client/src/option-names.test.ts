@@ -136,7 +136,17 @@ it('the KafkaJS replacement does not connect to a TLS address in plaintext', asy
 
 it('checks the options of every admin call', async () => {
   type Method = (...args: object[]) => Promise<unknown> | AsyncGenerator
-  const internal = ['describeOpen', 'constructor', 'defaultAt', 'listEnds']
+  const internal = [
+    'partitionsOf',
+    'lagOf',
+    'checkAbort',
+    'describeLogDirs',
+    'balancerStatusAt',
+    'describeOpen',
+    'constructor',
+    'defaultAt',
+    'listEnds',
+  ]
   const wrong = { timeout: 1 }
   for (const [area, api] of Object.entries(admin) as [string, Record<string, Method>][]) {
     for (const method of Object.getOwnPropertyNames(Object.getPrototypeOf(api))) {
