@@ -19,6 +19,7 @@ import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { canonicalHostnameOf } from '../node/canonical-hostname.ts'
 import { readConfig, readText } from '../node/config-file.ts'
 import { createUnservedRequestLogger } from '../node/not-served.ts'
+import { startPauseMonitor } from '../node/pause-monitor.ts'
 
 export interface StartOptions {
   readonly config: string
@@ -79,7 +80,9 @@ async function run(config: BrokerConfig, configPath: string, onReady?: () => voi
     `ottla node ${node.nodeId} ready in ${Math.round(performance.now())} ms: ${listeners}${metrics}, cluster ${node.clusterId}, data in ${config.logDirs.join(',')}\n`,
   )
   onReady?.()
+  const pauseMonitor = startPauseMonitor(logger)
   process.exitCode = await running.untilStopped((why) => logger.log('info', 'stopping', { why }))
+  pauseMonitor.cancel()
   logger.log('info', 'stopped')
 }
 
