@@ -19,6 +19,7 @@ tests:
       - { series: 'ottla_transaction_open_seconds{topic="stuck",partition="1"}', values: 0+60x30 }
       - { series: 'ottla_transaction_open_seconds{topic="even",partition="1"}', values: 30x30 }
       - { series: kafka_server_replicamanager_partitionswithlatetransactionscount, values: 1x30 }
+      - { series: ottla_balancer_blocked, values: 1x30 }
     promql_expr_test:
       - expr: count by (alertname, topic, partition, client_id) (ALERTS{alertstate="firing"})
         eval_time: 25m
@@ -29,3 +30,4 @@ tests:
           - { labels: '{alertname="KafkaClientThrottled",client_id="limited"}', value: 1 }
           - { labels: '{alertname="KafkaTransactionBlocksConsumers",topic="stuck",partition="1"}', value: 1 }
           - { labels: '{alertname="KafkaTransactionHanging"}', value: 1 }
+          - { labels: '{alertname="KafkaBalancerBlocked"}', value: 1 }

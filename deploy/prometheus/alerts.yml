@@ -43,6 +43,14 @@ groups:
           summary: "{{ $value }} partitions have dropped to min.insync.replicas"
           description: If another replica fails, writes with acks=all fail. Do not restart other brokers now.
 
+      - alert: KafkaBalancerBlocked
+        expr: max(ottla_balancer_blocked) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The balancer cannot repair or balance the cluster
+          description: "`ottla cluster balancer status` names the obstacle."
+
       - alert: KafkaIsrFlapping
         expr: changes(kafka_server_replicamanager_isrshrinks_total[15m]) > 3
         for: 15m

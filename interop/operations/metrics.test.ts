@@ -35,7 +35,8 @@ function queries(): Map<string, string> {
   const all = [...found, ...alertQueries(readFileSync(ALERT_RULES, 'utf8'))]
   // One broker has no followers. cluster-metrics.test.ts checks their lag, and pipelines/source-safety the slots.
   // Throttles and long transactions have series only during an incident: see the server's incidents.test.ts.
-  const absent = /ottla_follower_lag_records|ottla_connect_slot|ottla_client_throttle|ottla_transaction/
+  // The balancer is off by default.
+  const absent = /ottla_balancer|ottla_follower_lag_records|ottla_connect_slot|ottla_client_throttle|ottla_transaction/
   return new Map(all.filter(([, query]) => !absent.test(query)))
 }
 
