@@ -70,6 +70,7 @@ describe('ottla cluster rebalance and drain', () => {
     expect(await set('3', 'missing')).toMatchObject({ code: 3 })
     await output('topic', 'config', 'orders', 'min.insync.replicas=3')
     expect((await set('3')).err).toContain('writes with acks=all would fail until')
+    expect((await run('cluster', 'drain', '2', '--dry-run')).err).toContain('will fail during the copy')
     expect((await set('1')).err).toContain('exceeds the new replication factor')
     await output('topic', 'config', 'orders', 'min.insync.replicas=1')
     expect(await set('3')).toMatchObject({ code: 0 })

@@ -1,5 +1,5 @@
 /** The commands that move partitions: `cluster rebalance`, `cluster drain` and `topic set-replication`. */
-import type { Admin, Kafka } from '@ottla/client'
+import { type Admin, type Kafka, partial } from '@ottla/client'
 import {
   addedReplicas,
   afterMoves,
@@ -113,6 +113,23 @@ async function checkMinIsr(
   }
 }
 
+/** The effective minimum is capped at the number of replicas, which includes those that are still being copied. */
+async function warnOfBlockedWrites(admin: Admin, moves: readonly Move[]): Promise<void> {
+  const copying = Map.groupBy(
+    moves.filter((move) => addedReplicas(move).length > 0),
+    ({ topic }) => topic,
+  )
+  const resources = Array.from(copying.keys(), (name) => ({ type: 'topic', name }) as const)
+  const { succeeded } = await partial(admin.configs.describe(resources, { keys: [MIN_ISR_CONFIG] }))
+  for (const { name, entries } of succeeded) {
+    const minIsr = Number(entries.find((entry) => entry.name === MIN_ISR_CONFIG)?.value ?? 1)
+    if (copying.get(name)!.every(({ replicas }) => replicas.length >= minIsr)) continue
+    printNote(
+      `Warning: topic ${name} has fewer replicas than its ${MIN_ISR_CONFIG}=${minIsr}, so writes with acks=all will fail during the copy. Lower that setting first.`,
+    )
+  }
+}
+
 function withMoveOptions(command: Command): Command {
   return addOutputOptions(addClusterOptions(command))
     .option(
@@ -137,6 +154,7 @@ async function planAndMove(options: MoveOptions, goalsOf: GoalsOf): Promise<void
       printNote('There is nothing to move.')
     } else {
       showPlan(layout, moves, options)
+      await warnOfBlockedWrites(admin, moves)
       if (options.dryRun === true) printNote(`${summaryOf(moves, bytes)}. Nothing was changed.`)
       else await confirm(summaryOf(moves, bytes), options.yes)
     }
@@ -147,12 +165,12 @@ async function planAndMove(options: MoveOptions, goalsOf: GoalsOf): Promise<void
       )
     }
     if (moves.length > 0) {
-      await run(kafka, moves, bytes, bytesPerSecond)
+      await run(kafka, moves, bytes, bytesPerSecond, goals.drain)
     } else if (layout.partitions.every(({ movingTo }) => movingTo === undefined) && (await removeThrottle(admin))) {
       printNote('Removed the throttle of an earlier run.')
     }
-    const offline = problems.find(({ kind }) => kind === 'offline')
-    if (offline !== undefined) throw new CliError(`the reassignment is incomplete: ${offline.message}`)
+    const unsolved = problems.find(({ kind }) => kind === 'offline' || kind === 'unreplaced')
+    if (unsolved !== undefined) throw new CliError(`the reassignment is incomplete: ${unsolved.message}`)
   })
 }
 
@@ -175,7 +193,13 @@ function outlookOf({ remainingMs }: MoveProgress): string {
   return remainingMs === null ? '' : `${formatDuration(remainingMs)} left`
 }
 
-async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPerSecond: number | null): Promise<void> {
+async function run(
+  kafka: Kafka,
+  moves: readonly Move[],
+  bytes: number,
+  bytesPerSecond: number | null,
+  drain: PlanGoals['drain'],
+): Promise<void> {
   const interrupted = new AbortController()
   const stop = (): void => interrupted.abort()
   // A second signal ends the command immediately.
@@ -186,6 +210,7 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
   try {
     movedCount = await runMoves(kafka.admin(), moves, {
       bytesPerSecond,
+      drain,
       progress: (current) => {
         progress.done = current.copiedBytes
         progress.revise(current.copiedBytes + current.remainingBytes, outlookOf(current))

@@ -131,7 +131,12 @@ export function violationsOf(layout: ClusterLayout, goals: PlanGoals, moves: rea
       target.every((id) => brokers.get(id)?.isCordoned === false),
       'is accepted by the controller',
     )
-    must(!target.some((id) => goals.drain?.includes(id)), 'avoids drained brokers')
+    const kept = target.filter((id) => goals.drain?.includes(id))
+    const isDead = (id: number): boolean => !isr.includes(id) && brokers.get(id)?.isAvailable === false
+    must(
+      kept.length === 0 || (added.length > 0 && kept.every(isDead)),
+      'avoids drained brokers, except in a partial repair',
+    )
     must(
       added.every((id) => brokers.get(id)?.isAvailable),
       'copies to running brokers',

@@ -67,7 +67,8 @@ export interface PlannedMove extends Move {
 
 /** Something that the goals call for, but that the plan does not achieve. */
 export interface PlanProblem {
-  readonly kind: 'no-broker' | 'offline' | 'disk-full' | 'missing-rack' | 'unmovable'
+  /** `unreplaced`: too few brokers remain to replace all the dead replicas of a partition. */
+  readonly kind: 'no-broker' | 'unreplaced' | 'offline' | 'disk-full' | 'missing-rack' | 'unmovable'
   /** Describes the first case of this kind, and counts the others. */
   readonly message: string
 }

@@ -1,7 +1,8 @@
 /** Executes a reassignment plan with limited concurrency and bandwidth. */
-import { type Clock, settledWithin } from '@ottla/base'
+import { type Clock, settledWithin, sleep } from '@ottla/base'
 import type { Admin } from '../admin/admin.ts'
 import { partial } from '../admin/partial.ts'
+import { KafkaError } from '../errors.ts'
 import { type BrokerReport, measureMove } from './broker-report.ts'
 import { LagTrend } from './lag-trend.ts'
 import { fetchReport } from './layout.ts'
@@ -14,6 +15,8 @@ const POLL_MS = 1000
 /** Long enough to span the bursts in which a throttled replica copies. */
 const TREND_WINDOW_MS = 30_000
 const REPORT_TIMEOUT_MS = 5000
+/** A broker's metadata may lag behind the controller's list of reassignments. */
+const VERIFICATION_ATTEMPTS = 15
 
 export interface MoveProgress {
   readonly copiedBytes: number
@@ -26,13 +29,18 @@ export interface MoveProgress {
 interface MoveOptions {
   /** For each broker. null: no limit. */
   readonly bytesPerSecond: number | null
+  /** The brokers that must end without replicas, apart from those of the partitions that cannot move. */
+  readonly drain?: readonly number[] | undefined
   readonly progress: (progress: MoveProgress) => void
   readonly clock: Clock
   /** Cancels the moves. Unfinished partitions stay on their old brokers. */
   readonly signal: AbortSignal
 }
 
-/** Resolves to the number of completed moves. */
+/**
+ * Resolves to the number of completed moves. Rejects with a KafkaError if the result differs from the plan, because
+ * another client has changed partitions in the meantime.
+ */
 export async function runMoves(admin: Admin, moves: readonly Move[], options: MoveOptions): Promise<number> {
   const { bytesPerSecond, progress, clock, signal } = options
   const stopped = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))
@@ -44,7 +52,7 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
     if (bytesPerSecond !== null) await setThrottle(admin, moves, bytesPerSecond)
     const waiting = [...moves]
     while (!signal.aborted && (waiting.length > 0 || running.size > 0)) {
-      await start(admin, waiting.splice(0, MAX_CONCURRENT_MOVES - running.size), running)
+      await start(admin, await stillApplicable(admin, waiting.splice(0, MAX_CONCURRENT_MOVES - running.size)), running)
       for (const move of await takeCompleted(admin, running)) {
         completed++
         // Empty partitions, for example, make progress without reducing the lag.
@@ -65,7 +73,48 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
       if (bytesPerSecond !== null) await removeThrottle(admin)
     }
   }
+  if (!signal.aborted) await verify(admin, moves, options)
   return completed
+}
+
+/** A plan can be hours old, and its targets would undo later changes. Kafka has no conditional reassignment. */
+async function stillApplicable(admin: Admin, moves: readonly Move[]): Promise<Move[]> {
+  if (moves.length === 0) return []
+  const { succeeded } = await partial(admin.topics.describe([...new Set(moves.map(({ topic }) => topic))]))
+  const topics = new Map(succeeded.map(({ name, partitions }) => [name, partitions]))
+  return moves.filter(({ topic, partition, replicas, movingTo = replicas }) => {
+    const current = topics.get(topic)?.find(({ index }) => index === partition)?.replicas ?? []
+    // A reassignment that was in progress may have been cancelled, have completed, or still be running.
+    return [replicas, movingTo, [...replicas, ...movingTo]].some((expected) => hasSameBrokers(expected, current))
+  })
+}
+
+/** A reassignment also leaves the controller's list when it is cancelled or replaced. */
+async function verify(admin: Admin, moves: readonly Move[], { clock, drain = [] }: MoveOptions): Promise<void> {
+  const targets = new Map(moves.map((move) => [nameOf(move), move.target]))
+  for (let attempt = 1; ; attempt++) {
+    const misplaced = (await admin.topics.list({ internal: true })).flatMap(({ name: topic, partitions }) =>
+      partitions.flatMap(({ index: partition, replicas, isr, leader }) => {
+        const name = nameOf({ topic, partition })
+        const target = targets.get(name)
+        if (target !== undefined) return hasSameBrokers(target, replicas) ? [] : name
+        return leader >= 0 && isr.some((id) => drain.includes(id)) ? name : []
+      }),
+    )
+    if (misplaced.length === 0) return
+    if (attempt === VERIFICATION_ATTEMPTS) {
+      const others = misplaced.length > 1 ? ` and ${misplaced.length - 1} more` : ''
+      throw new KafkaError(
+        'INVALID_REPLICA_ASSIGNMENT',
+        `the reassignment is incomplete, because another client has created or reassigned ${misplaced[0]}${others} since it was planned. Start it again`,
+      )
+    }
+    await sleep(clock, POLL_MS)
+  }
+}
+
+function hasSameBrokers(left: readonly number[], right: readonly number[]): boolean {
+  return left.every((id) => right.includes(id)) && right.every((id) => left.includes(id))
 }
 
 async function start(admin: Admin, moves: readonly Move[], running: Map<string, Move>): Promise<void> {

@@ -158,6 +158,22 @@ describe('the balancer', () => {
     expect(lines.filter((line) => /^warn cannot fully.*offline/.test(line))).toHaveLength(1)
   })
 
+  it('restores as many replicas as the surviving brokers allow', async () => {
+    const { cluster, clock, configure, status, partitions } = await setUp([
+      [1, 3, 4],
+      [1, 2, 3],
+    ])
+    await configure({ [MODE]: 'on' })
+    cluster.kill(3)
+    cluster.kill(4)
+    await clock.runFor(55_000)
+    const repaired = partitions()
+    expect(repaired.map(({ isr, replicas }) => `${isr.length} of ${replicas.length}`)).toEqual(['2 of 3', '2 of 3'])
+    await clock.runFor(10_000)
+    expect(partitions()).toEqual(repaired)
+    expect(await status()).toMatchObject({ state: 'blocked', problems: [expect.stringContaining('needs 3 brokers')] })
+  })
+
   it('relieves a filling disk', async () => {
     const { cluster, clock, configure, counts, lines } = await setUp(EVEN)
     cluster.disk(3).capacityBytes = Math.round(cluster.disk(3).usedBytes / 0.85)
@@ -288,4 +304,47 @@ it('reports a growing lag while a drain is throttled below the write rate', asyn
   await clock.drive(running, 600_000)
   expect((clock.monotonic() - startMs) / remainingMs!).toBeCloseTo(1, 0)
   expect(counts()[3]).toBe(0)
+})
+
+describe('a drain that others interfere with', () => {
+  async function planDrain() {
+    const context = await setUp([[1, 4]])
+    const { clock, admin } = context
+    const plan = async () => planMoves(await clock.drive(fetchLayout(admin)), { drain: [4] }).moves
+    const moves = await plan()
+    const options = { bytesPerSecond: 20_000, drain: [4], clock, signal: new AbortController().signal, progress() {} }
+    const reassign = (replicas: number[] | null) =>
+      clock.drive(admin.replicas.reassign({ topic: 't', partition: 0, replicas }))
+    return { ...context, plan, reassign, run: () => runMoves(admin, moves, options).then(() => 'done', String) }
+  }
+
+  it('does not undo a change of the replication factor', async () => {
+    const { clock, partitions, reassign, run } = await planDrain()
+    await reassign([1, 4, 2])
+    await clock.runFor(3000)
+    expect(await clock.drive(run())).toContain('another client')
+    expect(partitions()[0]!.replicas).toEqual([1, 4, 2])
+  })
+
+  it('fails if its move is cancelled', async () => {
+    const { cluster, clock, isMoving, reassign, run } = await planDrain()
+    const running = run()
+    await cluster.until(isMoving)
+    await reassign(null)
+    expect(await clock.drive(running)).toContain('another client')
+  })
+
+  it('fails if a new topic has a replica on the broker', async () => {
+    const { clock, admin, run } = await planDrain()
+    await clock.drive(admin.topics.create({ name: 'new', assignments: [[4]] }))
+    expect(await clock.drive(run())).toContain('new-0')
+  })
+
+  it('chooses another destination when it is repeated after the first has died', async () => {
+    const { cluster, clock, plan, reassign } = await planDrain()
+    await cluster.stop(3)
+    await reassign([1, 3])
+    await clock.runFor(3000)
+    expect((await plan())[0]!.target.toSorted((a, b) => a - b)).toEqual([1, 2])
+  })
 })

@@ -25,7 +25,14 @@ import { completeChange } from './topics.ts'
 const NewMoves = jsonObject({
   megabytesPerSecond: optionalInteger,
   drain: optionalInteger,
-  moves: v.array(jsonObject({ topic: v.string(), partition: integerField, target: integersField })),
+  moves: v.array(
+    jsonObject({
+      topic: v.string(),
+      partition: integerField,
+      replicas: v.optional(integersField),
+      target: integersField,
+    }),
+  ),
 })
 
 export const moveRoutes: readonly Route[] = [
@@ -139,12 +146,24 @@ async function startReassignments(call: Call): Promise<object> {
   const moves = body.moves.flatMap((move): Move[] => {
     const partition = placed.get(nameOf(move))
     // The topic was deleted after the plan was made.
-    return partition === undefined ? [] : [{ ...partition, target: move.target }]
+    if (partition === undefined) return []
+    // The move is skipped unless the partition is still where the plan found it, and keeps its replication factor.
+    const { movingTo, ...placement } = partition
+    const isResumed = movingTo !== undefined && (move.replicas === undefined || movingTo.length === move.target.length)
+    return [
+      {
+        ...placement,
+        ...(isResumed && { movingTo }),
+        replicas: move.replicas ?? partition.replicas,
+        target: move.target,
+      },
+    ]
   })
-  if (typeof body.drain === 'number' && call.reassigner.job?.state !== 'runs') {
-    await cordonForDrain(call.kafka.admin(), [body.drain])
+  const drain = typeof body.drain === 'number' ? [body.drain] : []
+  if (call.reassigner.job?.state !== 'runs') {
+    await cordonForDrain(call.kafka.admin(), drain)
   }
-  if (!call.reassigner.start(moves, limit <= 0 ? null : limit * 1_000_000)) {
+  if (!call.reassigner.start(moves, limit <= 0 ? null : limit * 1_000_000, drain)) {
     throw new ApiError(
       409,
       'REASSIGNMENT_IN_PROGRESS',

@@ -23,7 +23,7 @@ export class ReassignmentRunner {
   }
 
   /** Returns false if another plan is running. */
-  start(moves: readonly Move[], bytesPerSecond: number | null): boolean {
+  start(moves: readonly Move[], bytesPerSecond: number | null, drain: readonly number[]): boolean {
     if (this.#running !== null) return false
     const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)
     this.#job = {
@@ -35,7 +35,7 @@ export class ReassignmentRunner {
       error: null,
     }
     const stop = new AbortController()
-    this.#running = { stop, end: this.#run(moves, bytesPerSecond, stop.signal) }
+    this.#running = { stop, end: this.#run(moves, bytesPerSecond, drain, stop.signal) }
     return true
   }
 
@@ -50,14 +50,25 @@ export class ReassignmentRunner {
     await this.#running?.end
   }
 
-  async #run(moves: readonly Move[], bytesPerSecond: number | null, signal: AbortSignal): Promise<void> {
+  async #run(
+    moves: readonly Move[],
+    bytesPerSecond: number | null,
+    drain: readonly number[],
+    signal: AbortSignal,
+  ): Promise<void> {
     const change = (values: Partial<MoveJob>): void => {
       this.#job = { ...this.#job!, ...values }
     }
     const progress = ({ copiedBytes: copied, remainingBytes, remainingMs }: MoveProgress): void =>
       change({ copied: String(copied), bytes: String(copied + remainingBytes), isStalled: remainingMs === Infinity })
     try {
-      const arrived = await runMoves(this.#admin, moves, { bytesPerSecond, progress, clock: this.#clock, signal })
+      const arrived = await runMoves(this.#admin, moves, {
+        bytesPerSecond,
+        drain,
+        progress,
+        clock: this.#clock,
+        signal,
+      })
       change(signal.aborted ? { state: 'stopped' } : { state: 'done', copied: this.#job!.bytes })
       this.#logger.log('info', 'console: partitions moved', { arrived, planned: moves.length })
     } catch (error) {

@@ -28,6 +28,7 @@ export interface BrokerSlot {
   readonly rack: string | null
   readonly machine: string
   readonly disk: PlanBroker['disk']
+  readonly isAvailable: boolean
   readonly isDrained: boolean
   /** False if the controller rejects every assignment that includes it. */
   readonly isAssignable: boolean
@@ -63,7 +64,17 @@ export class Placement {
       const isDrained = goals.drain?.includes(id) === true
       const isAssignable = replicaAssignmentError([id], (brokerId) => registered.get(brokerId)) === null
       const isEligible = isAvailable && isAssignable && !isDrained
-      return { id, index, rack, machine: JSON.stringify([rack, host]), disk, isDrained, isAssignable, isEligible }
+      return {
+        id,
+        index,
+        rack,
+        machine: JSON.stringify([rack, host]),
+        disk,
+        isAvailable,
+        isDrained,
+        isAssignable,
+        isEligible,
+      }
     })
     this.#brokers = new Map(slots.map((slot) => [slot.id, slot]))
     this.eligible = slots.filter(({ isEligible }) => isEligible)
@@ -93,6 +104,10 @@ export class Placement {
     entry.target = target
     entry.reason ??= reason
     this.#account(entry, 1)
+  }
+
+  isDrained(brokerId: number): boolean {
+    return this.#brokers.get(brokerId)!.isDrained
   }
 
   /** True if the broker can store the replica at all. */

@@ -1,14 +1,30 @@
 /** The changes that take precedence over an even load. */
 import { nameOf, type PlanProblem } from '../model.ts'
-import { type BrokerSlot, type Entry, type Placement, replaced, Separation, separation } from './placement.ts'
+import {
+  type BrokerSlot,
+  type Entry,
+  needsCopy,
+  type Placement,
+  replaced,
+  Separation,
+  separation,
+} from './placement.ts'
 
 /** A full disk is relieved to this far below the limit, so that it does not exceed it again at once. */
 const RELIEF_MARGIN = 0.05
 
-/** Gives a partition `factor` replicas, none of them on a drained broker. Changes nothing if it returns a problem. */
+/**
+ * Gives a partition `factor` replicas, none of them on a drained broker. If it returns a problem, it has at most
+ * replaced some dead replicas.
+ */
 export function reassignReplicas(placement: Placement, entry: Entry, factor: number): PlanProblem | null {
   const { partition } = entry
-  const isDrained = entry.target.some((broker) => broker.isDrained)
+  const isDown = ({ id, isAvailable }: BrokerSlot): boolean => !isAvailable && !partition.isr.includes(id)
+  // An earlier attempt may still be waiting for a destination that has since failed.
+  const failed = entry.target.filter((broker) => needsCopy(entry, broker) && isDown(broker))
+  const isDrained =
+    entry.target.some((broker) => broker.isDrained) ||
+    (failed.length > 0 && partition.replicas.some((id) => placement.isDrained(id)))
   if (!isDrained && factor === entry.target.length) return null
   if (partition.leader < 0) {
     return {
@@ -18,7 +34,7 @@ export function reassignReplicas(placement: Placement, entry: Entry, factor: num
   }
   // The controller completes a reduction only once all remaining replicas are in sync, so lagging ones go first.
   const surplus = Math.max(0, entry.target.length - factor)
-  const allowed = entry.target.filter((broker) => broker.isAssignable && !broker.isDrained)
+  const allowed = entry.target.filter((broker) => broker.isAssignable && !broker.isDrained && !failed.includes(broker))
   const lagging = allowed.filter(({ id }) => !partition.isr.includes(id)).slice(0, surplus)
   const target = allowed.filter((broker) => !lagging.includes(broker))
   while (target.length > factor) target.splice(target.indexOf(mostDispensable(placement, entry, target)), 1)
@@ -27,17 +43,25 @@ export function reassignReplicas(placement: Placement, entry: Entry, factor: num
       (broker) => !target.includes(broker) && placement.canHold(entry, broker),
     )
     const broker = bestDestination(placement, entry, target, candidates)
-    if (broker === null) {
-      const shortage = `${nameOf(partition)} needs ${factor} ${factor === 1 ? 'broker' : 'brokers'}, but only ${target.length} can hold it`
-      return {
-        kind: 'no-broker',
-        message: `${shortage}. Add a broker, or check for brokers that are down, cordoned or full`,
-      }
-    }
+    if (broker === null) break
     target.push(broker)
   }
-  placement.assign(entry, target, isDrained ? 'drain' : 'replication-factor')
-  return null
+  const missing = factor - target.length
+  if (missing === 0) {
+    placement.assign(entry, target, isDrained ? 'drain' : 'replication-factor')
+    return null
+  }
+  const shortage = `${nameOf(partition)} needs ${factor} ${factor === 1 ? 'broker' : 'brokers'}, but only ${target.length} can hold it`
+  const message = `${shortage}. Add a broker, or check for brokers that are down, cordoned or full`
+  const dead = entry.target.filter(
+    (broker) => broker.isDrained && broker.isAssignable && isDown(broker) && !failed.includes(broker),
+  )
+  if (surplus > 0 || dead.length < missing) return { kind: 'no-broker', message }
+  // One more live replica can make the partition writable again. The dead ones that stay preserve its factor.
+  if (target.some((broker) => !entry.target.includes(broker))) {
+    placement.assign(entry, [...target, ...dead.slice(0, missing)], 'drain')
+  }
+  return { kind: 'unreplaced', message }
 }
 
 /** Moves replicas that share a rack or a machine, if another one is free. */
