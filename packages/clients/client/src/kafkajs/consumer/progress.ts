@@ -1,4 +1,4 @@
-import { type Clock, groupBy } from '@ottla/base'
+import { type Clock, groupBy, type Uuid } from '@ottla/base'
 import { type AssignedPartition, keyOf } from '../../consumer/assigned-partition.ts'
 import type { StartOffset } from '../../consumer/options.ts'
 import type { OffsetToCommit } from '../../producer/transactions.ts'
@@ -7,6 +7,8 @@ import type { Offsets } from '../types/offsets.ts'
 /** The position of the application in one partition, since it got the partition or called `seek`. */
 export interface PartitionProgress {
   readonly assigned: AssignedPartition
+  /** The topic to which the offsets belong. `assigned` adopts the id of a recreated topic. */
+  readonly topicId: Uuid
   /** The `version` of the partition to which the offsets belong. */
   version: number
   /** The offset of the next message. */
@@ -47,10 +49,10 @@ export class Progress {
     const known = this.#byPartition.get(assigned.key)
     if (known?.assigned === assigned && isCurrent(known)) return known
     this.forget(assigned)
-    const { version, processed: next } = assigned
+    const { topicId, version, processed: next } = assigned
     const initial = assigned.committed >= 0 ? assigned.committed : next
     const committed = known?.assigned === assigned ? known.committed : initial
-    const track = { assigned, version, next, committed, awaitsCommit: false, pendingSeek: null }
+    const track = { assigned, topicId, version, next, committed, awaitsCommit: false, pendingSeek: null }
     this.#byPartition.set(assigned.key, track)
     this.#changed.add(track)
     return track

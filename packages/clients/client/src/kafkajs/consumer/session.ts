@@ -60,7 +60,7 @@ export class Session {
    * Where the previous assignment ended, for partitions without a committed offset. Without `autoCommit`, nothing else
    * prevents a rebalance or a crash from moving them to a later end.
    */
-  readonly #uncommittedPositions = new Map<string, number>()
+  readonly #uncommittedPositions = new Map<string, { readonly topicId: string; readonly offset: number }>()
   readonly #progress: Progress
   readonly #rewindGuard: RewindGuard
   readonly #commitListeners: CommitListeners
@@ -319,8 +319,8 @@ export class Session {
     run.hasJoined = true
     this.#progress.restartInterval()
     for (const partition of partitions.map((position) => consumer.assigned(position))) {
-      const offset = this.#uncommittedPositions.get(partition.key)
-      if (offset !== undefined && partition.committed < 0) consumer.seek(partition, offset)
+      const previous = this.#uncommittedPositions.get(partition.key)
+      if (previous?.topicId === partition.topicId && partition.committed < 0) consumer.seek(partition, previous.offset)
     }
     this.#uncommittedPositions.clear()
     // Unless the end is committed as the start, the next owner would skip the messages that arrive in between.
@@ -379,7 +379,7 @@ export class Session {
       const track = this.#progress.forget(position)
       if (track === undefined || track.next < 0 || track.assigned.committed >= 0) continue
       if (this.#subscriptions.startOf(position.topic) === 'latest') {
-        this.#uncommittedPositions.set(track.assigned.key, track.next)
+        this.#uncommittedPositions.set(track.assigned.key, { topicId: track.topicId, offset: track.next })
       }
     }
     this.#emitRebalancing(consumer)
