@@ -109,7 +109,7 @@ function interop(name: string, cost: number, triggers: Triggers): Stage {
 
 export const stages: readonly Stage[] = [
   { name: 'test', cost: 250, requiredBy: 'any code', isAlone: true, command: 'npm test' },
-  { name: 'long-tests', cost: 350, requiredBy: 'any code', isAlone: true, command: 'npm run test:long' },
+  { name: 'long-tests', cost: 600, requiredBy: 'any code', isAlone: true, command: 'npm run test:long' },
   // A subset of the two stages above.
   { name: 'docs/checks', cost: 60, requiredBy: 'prose only', isAlone: true, command: 'npm test -- --docs' },
   { name: 'simulation', cost: 250, requiredBy: 'any code', command: `${SIMULATE} 1..40` },
