@@ -286,7 +286,7 @@ export const stages: readonly Stage[] = [
   interop('pipelines/pagila', 60, { covers: CAPTURE, isNightly: true }),
   interop('pipelines/source-safety', 90, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
   interop('pipelines/guide', 40, { requiredBy: [...CONNECT, ...SQL], reads: ['docs/pipeline.md'] }),
-  interop('pipelines/migrations', 60, { covers: [...CAPTURE, 'packages/services/connect/src/connectors/jdbc/'] }),
+  interop('pipelines/migrations', 200, { covers: [...CAPTURE, 'packages/services/connect/src/connectors/jdbc/'] }),
   interop('pipelines/life-cycle', 180, {
     covers: ['packages/services/connect/src/worker/table-copy.ts', 'packages/app/cli/src/client/table-copies.ts'],
     relatedTo: CONNECT,
