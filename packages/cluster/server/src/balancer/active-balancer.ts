@@ -1,4 +1,4 @@
-import { type Logger, TimeSlicer } from '@ottla/base'
+import { groupBy, type Logger, TimeSlicer } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import { nameOf, type Plan, type PlanGoals, planInSteps } from '@ottla/client/moves'
 import { isCordoned } from '@ottla/controller'
@@ -188,7 +188,7 @@ export class ActiveBalancer {
     await this.#executor.setPlan(moves, image)
     if (this.#settings.mode !== 'on') return { state: 'paused', detail: `would be ${purpose}` }
     const reasons = Array.from(
-      Map.groupBy(moves, ({ reason }) => reason),
+      groupBy(moves, ({ reason }) => reason),
       ([reason, list]) => `${reason}:${list.length}`,
     )
     this.#logger.log('info', 'planned moves', {
