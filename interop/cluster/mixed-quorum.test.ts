@@ -5,7 +5,7 @@
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFailed, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { sized } from '../harness/options.ts'
 import { apacheKafka, OTTLA } from '../harness/targets/local-nodes.ts'
@@ -36,6 +36,9 @@ test.for(sized(['dynamic'], ['dynamic', 'static']))(
     }
     await Promise.all(brokers.map((broker) => broker.format(...release)))
     for (const member of [...members, ...brokers]) member.start()
+    onTestFailed(() => {
+      for (const { id, child } of brokers) console.log(`broker ${id}:\n${child?.output()}`)
+    })
 
     const loads = await Promise.all(brokers.map((broker) => TopicLoad.begin(broker)))
     const leaders = new Set<Member>()
