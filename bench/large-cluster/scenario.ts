@@ -84,7 +84,9 @@ class Scenario {
     await this.#phase('Delete a tenth of the topics', () => this.#deleteTopics())
     await this.#phase('Fail over after `kill -9`', () => this.#failOver())
     await this.#phase('Restart until in sync', () => this.#restart())
-    await this.#verify(await stopQuietClient()).catch((error: Error) => watched.problems.add(error.message))
+    await stopQuietClient()
+      .then((acknowledged) => this.#verify(acknowledged))
+      .catch((error: Error) => watched.problems.add(error.message))
   }
 
   /** A failed phase is recorded, and the scenario continues. */
