@@ -156,8 +156,14 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     await expectRows(topic, 1)
   })
 
-  test.runIf(kind !== 'mongodb')('a copy is rebuilt after a column has changed its type', async () => {
-    const topic = `${kind}_retyped`
+  // A target would accept most of the new values, but compare and sort them as the old type.
+  test.runIf(kind !== 'mongodb').concurrent.each([
+    ['int32', 'boolean', 5, true],
+    ['string', 'int32', 'nine', 9],
+    ['string', 'boolean', 'sure', true],
+    ['bytes', 'int32', 'AQID', 1234],
+  ])('a copy is rebuilt after a column has changed from %s to %s', async (from, to, oldValue, newValue) => {
+    const topic = `${kind}_${from}_to_${to}`
     const sendRows = async (type: string, amount: unknown, ids: readonly number[]): Promise<void> => {
       const keySchema = { type: 'struct', fields: [{ field: 'id', type: 'int32' }] }
       const schema = { type: 'struct', fields: [...keySchema.fields, { field: 'amount', type, optional: true }] }
@@ -168,10 +174,10 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
       }
     }
     await createTopic(topic, [])
-    await sendRows('int32', 5, [1, 2, 3, 4])
+    await sendRows(from, oldValue, [1, 2, 3, 4])
     const connector = await copy(topic)
     await waitForCommit(connector, 4)
-    await sendRows('boolean', true, [1, 2, 3, 4, 5])
+    await sendRows(to, newValue, [1, 2, 3, 4, 5])
     await expectFailure(connector, /amount.* repeat `ottla connect create`/)
     await store.drop(topic)
     await copy(topic)

@@ -34,6 +34,7 @@ const POSTGRES: Readonly<Record<string, TypeChange>> = {
 const MARIADB: Readonly<Record<string, TypeChange>> = {
   ...COMMON,
   date_to_timestamp: ['date', "'2024-03-04'", 'datetime(6)', "'2024-03-04 05:06:07'"],
+  datetime_to_text: ['datetime(6)', "'2024-03-04 05:06:07'", 'longtext', "'2024-03-04 at noon'"],
 }
 
 /** Changes for which the copy cannot convert its values. `using` computes the new value. */
@@ -48,7 +49,7 @@ const POSTGRES_REWRITES: Readonly<Record<string, Rewrite>> = {
 }
 const MARIADB_REWRITES: Readonly<Record<string, Rewrite>> = {
   bigint_to_datetime: ['bigint', '1700000000', 'datetime(6)', 'from_unixtime(v)'],
-  datetime_to_text: ['datetime(6)', "'2024-03-04 05:06:07'", 'longtext', "concat(date(v), ' at noon')"],
+  text_to_int: ['text', "'nine'", 'int', 'length(v)'],
 }
 
 describe.each([

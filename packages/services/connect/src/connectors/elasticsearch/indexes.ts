@@ -2,23 +2,25 @@
 import * as v from 'valibot'
 import type { SinkContext, SinkRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
+import { DataError } from '../../errors.ts'
 import { requireSuccess, type SearchClient } from './client.ts'
 import type { SearchConfig } from './config.ts'
 import { indexNameOf } from './document.ts'
-import { mappingOf } from './mapping.ts'
+import { isMappedForOtherKind, mappingOf } from './mapping.ts'
 
 const NOT_FOUND = 404
 const Acknowledged = v.object({ acknowledged: v.boolean() })
+const FieldMapping = v.looseObject({ type: v.optional(v.string()) })
 const MappingsByIndex = v.record(
   v.string(),
-  v.object({ mappings: v.object({ properties: v.optional(v.record(v.string(), v.unknown())) }) }),
+  v.object({ mappings: v.object({ properties: v.optional(v.record(v.string(), FieldMapping)) }) }),
 )
 
 export class Indexes {
   readonly #client: SearchClient
   readonly #config: SearchConfig
   readonly #confirmNewTarget: SinkContext<never>['confirmNewTarget']
-  /** The fields that are known to be mapped, for each topic whose index exists. */
+  /** The fields that are known to be mapped, with their types, for each topic whose index exists. */
   readonly #fieldsByTopic = new Map<string, Set<string>>()
 
   constructor(client: SearchClient, config: SearchConfig, confirmNewTarget: SinkContext<never>['confirmNewTarget']) {
@@ -35,6 +37,7 @@ export class Indexes {
     }
   }
 
+  /** Throws a DataError if a field of a table's copy has changed its kind. */
   async prepare({ topic, valueSchema }: SinkRecord): Promise<void> {
     const config = this.#config
     const ignoresSchema = config['schema.ignore'] || config['topic.schema.ignore'].includes(topic)
@@ -44,11 +47,11 @@ export class Indexes {
       this.#fieldsByTopic.set(topic, new Set())
     }
     const mapped = this.#fieldsByTopic.get(topic)!
-    if (schema === null || !config['ottla.evolve.mapping'] || schema.fields!.every(({ name }) => mapped.has(name))) {
-      return
-    }
+    if (schema === null || !config['ottla.evolve.mapping']) return
+    const fields = schema.fields!.map((field) => `${field.name} ${typeNameOf(field.schema)}`)
+    if (fields.every((field) => mapped.has(field))) return
     await this.#addFields(topic, schema)
-    for (const { name } of schema.fields!) mapped.add(name)
+    for (const field of fields) mapped.add(field)
   }
 
   async #exists(topic: string): Promise<boolean> {
@@ -80,7 +83,18 @@ export class Indexes {
     const indexes = await this.#client.request('GET', path, null, (response) =>
       requireSuccess(response, `read the mapping for ${topic}`).json(MappingsByIndex),
     )
-    const existing = new Set(Object.values(indexes).flatMap(({ mappings }) => Object.keys(mappings.properties ?? {})))
+    const existing = new Map(
+      Object.values(indexes).flatMap(({ mappings }) => Object.entries(mappings.properties ?? {})),
+    )
+    for (const field of this.#confirmNewTarget === undefined ? [] : schema.fields!) {
+      const mapping = existing.get(field.name)
+      // The server would coerce many values, and then sort 10 before 9, or leave them unindexed.
+      if (mapping !== undefined && isMappedForOtherKind(mapping, field.schema)) {
+        throw new DataError(
+          `field ${field.name} of index ${indexNameOf(this.#config, topic)} is mapped as ${mapping.type}, but the topic has ${typeNameOf(field.schema)}`,
+        )
+      }
+    }
     const fields = schema.fields!.filter(({ name }) => !existing.has(name))
     if (fields.length === 0) return
     await this.#client.request('PUT', path, JSON.stringify(mappingOf({ ...schema, fields }, true)), (response) =>
@@ -91,4 +105,8 @@ export class Indexes {
   #pathOf(topic: string): string {
     return `/${encodeURIComponent(indexNameOf(this.#config, topic))}`
   }
+}
+
+function typeNameOf(schema: Schema): string {
+  return schema.items === undefined ? (schema.name ?? schema.type) : typeNameOf(schema.items)
 }

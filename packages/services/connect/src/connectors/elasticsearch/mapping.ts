@@ -1,4 +1,5 @@
 /** Derives an index mapping from a record schema. */
+import { isDeepStrictEqual } from 'node:util'
 import { TextType } from '../../data/logical-text.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 
@@ -42,6 +43,22 @@ const WIDE_MAPPINGS: Readonly<Record<string, object>> = {
   long: STRICT_LONG,
   float: LENIENT_DOUBLE,
   double: LENIENT_DOUBLE,
+}
+
+/** The wide mappings, by the values that they index correctly. A strict `long` rejects fractions itself. */
+const MAPPING_KINDS: readonly (readonly { readonly type: string }[])[] = [
+  [STRICT_LONG, LENIENT_DOUBLE],
+  [LENIENT_DATE],
+  [TEXT_MAPPING],
+  [{ type: 'boolean' }],
+  [{ type: 'binary' }],
+]
+
+/** Whether the sink would have chosen `existing` for another kind of value. Other mappings come from the index's owner. */
+export function isMappedForOtherKind(existing: object, schema: Schema): boolean {
+  const kind = MAPPING_KINDS.find((mappings) => mappings.some((mapping) => isDeepStrictEqual(mapping, existing)))
+  const { type } = mappingOf(schema, true) as { type?: string }
+  return kind?.every((mapping) => mapping.type !== type) === true
 }
 
 /** The type of a mapped field can never change, so `isWide` chooses the widest one. */

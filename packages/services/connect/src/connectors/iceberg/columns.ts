@@ -13,6 +13,7 @@ import { parseDecimalType } from './primitives.ts'
 const MAX_NEW_COLUMNS = 10_000
 const MAX_DEPTH = 32
 const MAX_DECIMAL_PRECISION = 38
+export const NUMBER_TYPES: RegExp = /^(?:int|long|float|double|decimal)/
 
 const ICEBERG_TYPES: Readonly<Record<string, string>> = {
   int8: 'int',
@@ -216,6 +217,17 @@ function kindOf({ schema, value }: Sample, minDecimalScale: number): string | nu
   if (value instanceof Uint8Array) return 'binary'
   if (Array.isArray(value)) return 'list'
   return isFields(value) ? 'struct' : null
+}
+
+/** Whether a primitive column compares and sorts values as their source does. It may still be too narrow for one. */
+export function isSameKind(type: string, schema: Schema): boolean {
+  const kind = kindOf({ schema }, 0)!
+  if (kind === type) return true
+  if (NUMBER_TYPES.test(type)) return NUMBER_TYPES.test(kind) || schema.name === TextType.decimal
+  // The sink never creates these two, so the table's owner chose them.
+  if (type === 'uuid' || type.startsWith('fixed')) return true
+  // Spark's TIMESTAMP has a zone, and Connect's Timestamp does not say whether its source had one.
+  return type === 'timestamptz' ? kind === 'timestamp' : type === 'timestamp' && schema.name === LogicalType.timestamp
 }
 
 /** Iceberg can raise the precision of a column, but not its scale. */

@@ -3,6 +3,7 @@ import { Decimal } from '@ottla/base'
 import type { Schema } from '../../data/schema.ts'
 import { entriesOf, type Fields, isFields, kindOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
+import { isSameKind, NUMBER_TYPES } from './columns.ts'
 import { type Column, childrenOf, type StructType } from './metadata.ts'
 import { requirePrimitive, type Value } from './primitives.ts'
 
@@ -11,6 +12,8 @@ const VALUE_OVERHEAD_BYTES = 32
 
 export interface RowOptions {
   readonly ignoresCase: boolean
+  /** Rejects a value whose schema is of another kind than its column, even if it could be converted. */
+  readonly requiresSameKind: boolean
   /** Called with the path of a field that has a value but no column. */
   readonly onUnknown: (path: string) => void
 }
@@ -20,7 +23,7 @@ type Convert = (value: unknown, schema: Schema | undefined) => unknown
 /** The returned function throws a DataError on a type mismatch. `size` estimates the row's memory in bytes. */
 export function createRowReader(
   tableSchema: StructType,
-  { ignoresCase, onUnknown }: RowOptions,
+  { ignoresCase, requiresSameKind, onUnknown }: RowOptions,
 ): (value: unknown, schema: Schema | null) => { fields: Fields; size: number } {
   let size = 0
   const keyOf = (name: string): string => (ignoresCase ? name.toLowerCase() : name)
@@ -41,7 +44,7 @@ export function createRowReader(
   }
 
   function typeConverter(type: Column['type'], path: string): Convert {
-    if (typeof type === 'string') return primitiveConverter(type)
+    if (typeof type === 'string') return requiresSameKind ? sameKindConverter(type) : primitiveConverter(type)
     const below = path === '' ? '' : `${path}.`
     const columns = childrenOf(type)
     const converters = columns.map((column) => columnConverter(column, below + column.name))
@@ -94,18 +97,30 @@ export function valueAt(row: Fields, path: readonly string[]): Value | null {
   return value as Value | null
 }
 
-function primitiveConverter(type: string): Convert {
-  const { read } = requirePrimitive(type)
-  if (!/^(?:int|long|double|decimal)/.test(type)) return read
+function sameKindConverter(type: string): Convert {
+  const convert = primitiveConverter(type)
+  let accepted: Schema | undefined
   return (value, schema) => {
-    const number = read(value, schema)
-    return number === undefined || preservesText(number, value, schema) ? number : undefined
+    if (schema !== undefined && schema !== accepted && !isSameKind(type, schema)) return undefined
+    accepted = schema
+    return convert(value, schema)
   }
 }
 
-/** A column that has become text or a decimal in its source must not lose leading zeros or digits as a number. */
-function preservesText(number: unknown, value: unknown, schema: Schema | undefined): boolean {
-  if (typeof value !== 'string' || schema === undefined) return true
+function primitiveConverter(type: string): Convert {
+  const { read } = requirePrimitive(type)
+  if (!NUMBER_TYPES.test(type)) return read
+  return (value, schema) => {
+    const number = read(value, schema)
+    return number === undefined || preservesDigits(number, value, schema) ? number : undefined
+  }
+}
+
+/** A column that has become text or an exact number in its source must not lose leading zeros or digits. */
+function preservesDigits(number: unknown, value: unknown, schema: Schema | undefined): boolean {
+  if (schema === undefined) return true
+  if (schema.type.startsWith('int')) return number === value || typeof number !== 'number' || BigInt(number) === value
+  if (typeof value !== 'string') return true
   if (schema.name === undefined) return /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(value)
   return typeof number !== 'number' || Decimal.of(number).compare(Decimal.of(value)) === 0
 }

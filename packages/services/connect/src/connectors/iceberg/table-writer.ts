@@ -307,7 +307,11 @@ export class TableWriter {
     const key = `${table['current-schema-id']} ${table['default-spec-id']}`
     if (this.#layout?.key !== key) {
       const ignoresCase = this.#context.config['iceberg.tables.schema-case-insensitive']
-      const read = createRowReader(table.schema, { ignoresCase, onUnknown: (field) => this.#warnUnknownField(field) })
+      const read = createRowReader(table.schema, {
+        ignoresCase,
+        requiresSameKind: this.#context.confirmNewTarget !== undefined,
+        onUnknown: (field) => this.#warnUnknownField(field),
+      })
       this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
       this.#rowIds = null
     }

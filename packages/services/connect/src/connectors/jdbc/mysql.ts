@@ -207,6 +207,15 @@ export class MySql implements Database {
     await this.query(`ALTER TABLE ${this.table(table)} MODIFY${prefix}${type}${attributes}`)
   }
 
+  /** DDL cannot be rolled back, so this performs only the conversions that no value can fail. */
+  async convertColumn(table: string, column: DeclaredColumn, type: string): Promise<string | null> {
+    const isLossless =
+      type === 'LONGTEXT' ? !/bit|blob|binary/.test(column.type) : column.type === 'date' && type.startsWith('DATETIME')
+    if (!isLossless) return 'stored values might change'
+    await this.changeType(table, column, type)
+    return null
+  }
+
   onConflict(keys: readonly string[], others: readonly string[]): string {
     const changed = (others.length === 0 ? keys : others).map(quoteIdentifier)
     return `ON DUPLICATE KEY UPDATE ${changed.map((name) => `${name} = VALUES(${name})`).join(', ')}`

@@ -29,11 +29,13 @@ type Reject = (entry: Entry, error: Error) => Promise<void>
 export async function openSink(
   plan: SinkPlan,
   {
+    name,
+    logger,
     reject,
     signal,
     reportRetry,
     confirmNewTarget,
-  }: Pick<SinkContext<never>, 'confirmNewTarget' | 'reject' | 'signal' | 'reportRetry'>,
+  }: Pick<SinkContext<never>, 'name' | 'logger' | 'confirmNewTarget' | 'reject' | 'signal' | 'reportRetry'>,
 ): Promise<SinkTask> {
   const context = { config: plan.connection, signal, reportRetry }
   const database = await openDatabase(plan.connection, 'write')
@@ -50,11 +52,17 @@ export async function openSink(
     }
     return entries
   }
+  const keptTypes = new Set<string>()
+  const onKeptType = (reason: string): void => {
+    if (keptTypes.has(reason)) return
+    keptTypes.add(reason)
+    logger.log('warn', 'the database converts values to the type of an existing column', { connector: name, reason })
+  }
   const store = async (entries: readonly Entry[]): Promise<void> => {
     const writable: Entry[] = []
     const rejectEntry: Reject = ({ record, row }, error) => reject(record, tables.explain(row, error))
     const flush = (): Promise<void> => writeInTransaction(database, plan, writable.splice(0), rejectEntry)
-    const tables = new Tables(database, { ...plan, confirmNewTarget }, flush)
+    const tables = new Tables(database, { ...plan, confirmNewTarget }, { flush, onKeptType })
     for (const entry of entries) {
       const row = await tables.prepare(entry.row)
       if (row !== null) writable.push({ ...entry, row })

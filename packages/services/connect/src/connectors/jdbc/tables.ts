@@ -23,6 +23,13 @@ export interface TableRules extends Pick<SinkContext<never>, 'confirmNewTarget'>
   readonly zone: DatabaseZone
 }
 
+interface TableHooks {
+  /** Writes the rows that have been prepared, which may not fit a column after its conversion. */
+  readonly flush: () => Promise<void>
+  /** Describes a column that the sink may not convert, and that stores values of another type. */
+  readonly onKeptType: (description: string) => void
+}
+
 /** A column whose kind differs from that of a value. */
 interface Mismatch {
   readonly column: DeclaredColumn
@@ -37,11 +44,10 @@ export class Tables {
   readonly #rules: TableRules
   readonly #columns = new Map<string, ReadonlyMap<string, DeclaredColumn>>()
   readonly #comparisons = new WeakMap<DeclaredColumn, { readonly type: string; readonly mismatch: Mismatch | null }>()
-  readonly #flush: () => Promise<void>
+  readonly #hooks: TableHooks
 
-  /** `flush` writes the rows that have been prepared, which may not fit a column after its conversion. */
-  constructor(database: Database, rules: TableRules, flush: () => Promise<void>) {
-    this.#flush = flush
+  constructor(database: Database, rules: TableRules, hooks: TableHooks) {
+    this.#hooks = hooks
     this.#database = database
     this.#rules = rules
   }
@@ -98,10 +104,10 @@ export class Tables {
   /** In a table that the sink creates, a mismatch is the result of a migration. In others, it may be deliberate. */
   async #resolve(table: string, mismatch: Mismatch): Promise<void> {
     if (!this.#rules.mayCreate || !this.#rules.mayEvolve || this.#database.convertColumn === undefined) {
-      if (mismatch.isAssignable) return
+      if (mismatch.isAssignable) return this.#hooks.onKeptType(describe(table, [mismatch]))
       throw new ConfigError(`${describe(table, [mismatch])}. ${REMEDY}`)
     }
-    await this.#flush()
+    await this.#hooks.flush()
     const reason = await this.#database.convertColumn(table, mismatch.column, mismatch.type)
     if (reason !== null) {
       throw new ConfigError(`${describe(table, [mismatch])}. The sink cannot convert it: ${reason}. ${REMEDY}`)

@@ -16,6 +16,14 @@ const KINDS: Readonly<Record<string, RegExp>> = {
   uuid: /^uuid$/,
 }
 const ALIASES: Readonly<Record<string, string>> = { int: 'integer', decimal: 'numeric' }
+/** The types that MySQL and MariaDB report for columns that were declared with another name. */
+const STORED_TYPES: Readonly<Record<string, string>> = { BOOLEAN: 'tinyint', JSON: 'longtext' }
+/** Arrays are not widened by value, so these may take only the elements that they cannot round. */
+const ROUNDING_ARRAYS: Readonly<Record<string, readonly string[]>> = {
+  'real[]': ['smallint[]'],
+  'double precision[]': ['smallint[]', 'integer[]', 'real[]'],
+  'date[]': [],
+}
 
 /** Between these kinds, a database either preserves a value, after widening if necessary, or rejects it. */
 const RELATED_KINDS: readonly (readonly string[])[] = [
@@ -36,13 +44,14 @@ function kindOf(type: string): string | null {
 export function compareKinds(columnType: string, valueType: string): 'same' | 'assignable' | 'incompatible' {
   const [column, value] = [kindOf(columnType), kindOf(valueType)]
   if (column === null || value === null) return 'assignable'
-  if (column === value) return 'same'
+  if (column === value || STORED_TYPES[valueType] === columnType) return 'same'
   return isAssignable(column, value) ? 'assignable' : 'incompatible'
 }
 
 function isAssignable(column: string, value: string): boolean {
   const kinds = [column, value]
   if (kinds.includes('bytes')) return false
-  if (value.endsWith('[]')) return column.endsWith('[]') || column === 'json'
+  if (value.endsWith('[]'))
+    return ROUNDING_ARRAYS[column]?.includes(value) ?? (column.endsWith('[]') || column === 'json')
   return kinds.includes('text') || RELATED_KINDS.some((related) => kinds.every((kind) => related.includes(kind)))
 }
