@@ -4,7 +4,16 @@ import type { Kafka } from '@ottla/client'
 import { defaultSqlUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { fetchTopicRights } from '@ottla/platform'
-import { Catalog, type Environment, type Outcome, Query, SqlError, type Statement, withSetting } from '@ottla/sql'
+import {
+  Catalog,
+  type Environment,
+  type Outcome,
+  Query,
+  SqlError,
+  type Statement,
+  sourceNamesOf,
+  withSetting,
+} from '@ottla/sql'
 import { type Entity, SqlClient, SqlServerError } from '@ottla/sql/client'
 import { type ClusterOptions, loadProperties, resolveCluster } from '../client/cluster.ts'
 import { printNote } from '../client/print.ts'
@@ -88,7 +97,8 @@ export class ServerSession {
   readonly #closed = new AbortController()
   readonly #properties: Record<string, string>
   #environment: Environment
-  #hasWritten = false
+  /** The sources that have caught up since the session's last write. null if all have. */
+  #currentSources: Set<string> | null = null
 
   constructor(client: SqlClient, environment: Environment) {
     this.client = client
@@ -102,7 +112,7 @@ export class ServerSession {
 
   async execute(statement: Statement, options?: Parameters<typeof Query.open>[3]): Promise<ServerOutcome> {
     if (statement.type === 'select') {
-      await this.caughtUp()
+      await this.caughtUp(sourceNamesOf(statement.select).map(({ text }) => text))
       return { type: 'query', query: await Query.open(statement, await this.catalog(), this.#environment, options) }
     }
     if (statement.type === 'set') {
@@ -115,18 +125,19 @@ export class ServerSession {
       return { type: 'inspection', inspection: { type: 'variables', variables: statement.variables } }
     }
     const entities = await this.client.execute(statement.text, { properties: this.#properties }).catch(rethrowWithHint)
-    this.#hasWritten ||=
-      statement.type.startsWith('insert') || statement.type === 'create' || statement.type === 'resume'
+    if (statement.type.startsWith('insert') || statement.type === 'create' || statement.type === 'resume') {
+      this.#currentSources = new Set()
+    }
     return { type: 'entities', entities }
   }
 
-  /** Resolves when the persistent queries have processed what this session has started or written. */
-  async caughtUp(): Promise<void> {
+  /** Resolves when all persistent queries, or those that feed `sources`, have processed what this session has written. */
+  async caughtUp(sources?: readonly string[]): Promise<void> {
     const { signal } = this.#closed
-    if (this.#hasWritten) {
-      await this.client.caughtUp(signal).catch((error: unknown) => signal.aborted || rethrowWithHint(error))
-    }
-    this.#hasWritten = false
+    const current = this.#currentSources
+    if (current === null || sources?.every((name) => current.has(name)) === true) return
+    await this.client.caughtUp(signal, sources).catch((error: unknown) => signal.aborted || rethrowWithHint(error))
+    this.#currentSources = sources === undefined ? null : new Set([...current, ...sources])
   }
 
   async close(): Promise<void> {

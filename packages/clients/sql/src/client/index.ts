@@ -90,9 +90,12 @@ export class SqlClient {
     return await this.#requestJson(StatementsResponse, '/ksql', { ksql, streamsProperties: properties }, signal)
   }
 
-  /** Resolves when the persistent queries that the user may see have processed the records that exist now. */
-  async caughtUp(signal?: AbortSignal): Promise<void> {
-    while (!(await this.#requestJson(CaughtUpResponse, '/caught-up', {}, signal)).isCaughtUp);
+  /**
+   * Resolves when the persistent queries that the user may see have processed the records that exist now. `sources`
+   * limits the wait to the queries that feed these streams, tables or topics.
+   */
+  async caughtUp(signal?: AbortSignal, sources?: readonly string[]): Promise<void> {
+    while (!(await this.#requestJson(CaughtUpResponse, '/caught-up', { sources }, signal)).isCaughtUp);
   }
 
   /** Runs one `select`. Leaving the loop stops it, and so does the signal. */

@@ -129,6 +129,11 @@ export interface Select {
   readonly limit: number | null
 }
 
+/** The names in the `from` and `join` clauses. */
+export function sourceNamesOf({ from, joins }: Select): Name[] {
+  return [from.name, ...joins.map(({ source }) => source.name)]
+}
+
 /**
  * True if the query may refer to a column with one of these upper-case names. Names are not resolved, so the field in
  * `address._key` counts too.

@@ -134,10 +134,16 @@ function mixesPartitions(query: PersistentQuery): boolean {
   )
 }
 
-/** All queries, each after those that feed it. The order within a cycle is arbitrary. */
-export function queriesInDataFlowOrder(catalog: Catalog): PersistentQuery[] {
+/**
+ * All queries, or those `feeding` the named sources or topics, each after those that feed it. The order within a cycle
+ * is arbitrary.
+ */
+export function queriesInDataFlowOrder(catalog: Catalog, feeding?: readonly string[]): PersistentQuery[] {
+  const names = feeding && new Set(feeding.map((name) => name.toUpperCase()))
+  const isNamed = (name: string): boolean => names?.has(name.toUpperCase()) ?? true
+  const sources = [...catalog.sources.values(), ...Array.from(catalog.queries.values(), ({ sink }) => sink)]
   return writersOf(
-    Array.from(catalog.queries.values(), ({ sink }) => sink.topic),
+    sources.filter(({ name, topic }) => isNamed(name) || isNamed(topic)).map(({ topic }) => topic),
     catalog,
   )
 }

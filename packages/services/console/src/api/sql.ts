@@ -169,7 +169,11 @@ async function* runScript(call: Call): AsyncGenerator<SqlProgress, void> {
     // A script can outlast a bearer token.
     const client = await createSqlClient(call)
     try {
-      if (statement.type === 'select' && writes) await client.caughtUp(call.signal)
+      if (statement.type === 'select' && writes) {
+        const { sourceNamesOf } = await import('@ottla/sql')
+        const sources = sourceNamesOf(statement.select).map(({ text }) => text)
+        await client.caughtUp(call.signal, sources)
+      }
       if (statement.type === 'select') yield* select(call, statement.text, properties)
       else yield* execute(call, client, statement, properties)
     } catch (error) {

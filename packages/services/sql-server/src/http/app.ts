@@ -39,6 +39,7 @@ const STARTUP_POLL_MS = 50
 
 const StatementsBody = jsonObject({ ksql: v.string(), streamsProperties: Properties, sessionVariables: Variables })
 const SelectBody = jsonObject({ sql: v.string(), properties: Properties, sessionVariables: Variables })
+const CaughtUpBody = jsonObject({ sources: v.optional(v.array(v.string())) })
 const CloseBody = jsonObject({ queryId: v.string() })
 
 interface Route extends RouteSpec {
@@ -58,7 +59,14 @@ const routes: readonly Route[] = [
   { method: 'GET', path: '/status/:type/:entity/:action', run: commandStatus },
   { method: 'GET', path: '/metrics', run: metricsResponse },
   { method: 'GET', path: '/sources', run: visibleSources },
-  { method: 'POST', path: '/caught-up', run: async (call) => ({ isCaughtUp: await awaitCaughtUp(call) }) },
+  {
+    method: 'POST',
+    path: '/caught-up',
+    body: CaughtUpBody,
+    run: async (call, c) => ({
+      isCaughtUp: await awaitCaughtUp(call, (await readJsonBody(c, call, CaughtUpBody)).sources),
+    }),
+  },
 ]
 /** Running queries have their own quota, so these count as requests only while their body is read. */
 const queryRoutes = [
@@ -177,10 +185,13 @@ async function select(path: '/query' | '/query-stream', c: SqlContext, call: Cal
 }
 
 /** Resolves to false if the queries do not catch up within the timeout. Rejects if one of them has failed. */
-async function awaitCaughtUp({ server, caller, signal }: Call): Promise<boolean> {
+async function awaitCaughtUp(
+  { server, caller, signal }: Call,
+  sources: readonly string[] | undefined,
+): Promise<boolean> {
   const { log, runners, options, limits } = server
   await log.catchUp()
-  const queries = queriesInDataFlowOrder(log.catalog)
+  const queries = queriesInDataFlowOrder(log.catalog, sources)
   const rights = await Rights.of(
     caller.kafka,
     queries.map(({ sink }) => sink.topic),

@@ -64,6 +64,8 @@ it('shows why a query has failed, and tries it again', async () => {
   await sql.caughtUp()
   await producer.send('raw', { value: '{"n":"x"}' })
   await expect(sql.caughtUp()).rejects.toThrow('failed')
+  await expect(sql.caughtUp(undefined, ['doubled'])).rejects.toThrow('failed')
+  await sql.caughtUp(undefined, ['raw'])
   expect(await queriesOf(sql)).toMatchObject([{ state: 'ERROR', error: expect.stringContaining('offset 1') as string }])
   await kafka.admin().topics.deleteRecords([{ topic: 'raw', partition: 0, offset: 2 }])
   await producer.send('raw', { value: '{"n":3}' })

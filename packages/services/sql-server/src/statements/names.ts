@@ -1,6 +1,14 @@
 /** Resolves the names in a statement for one caller. All users share one catalog, and its names overlap with topics. */
 import type { Kafka } from '@ottla/client'
-import { ambiguousName, type Catalog, type Command, type Source, SqlError, type Statement } from '@ottla/sql'
+import {
+  ambiguousName,
+  type Catalog,
+  type Command,
+  type Source,
+  SqlError,
+  type Statement,
+  sourceNamesOf,
+} from '@ottla/sql'
 import type { Call } from '../call.ts'
 import { isAuthorOf } from './authors.ts'
 import { Rights } from './rights.ts'
@@ -11,10 +19,10 @@ type Name = Parameters<Catalog['source']>[0]
 export function namesIn(statement: Statement): Name[] {
   if (statement.type === 'explain') return 'type' in statement.subject ? namesIn(statement.subject) : []
   const select = 'select' in statement ? statement.select : null
-  const sources = select === null ? [] : [select.from, ...select.joins.map(({ source }) => source)]
+  const sources = select === null ? [] : sourceNamesOf(select)
   const hasTarget =
     statement.type === 'insert values' || statement.type === 'insert select' || statement.type === 'describe'
-  return [...sources.map(({ name }) => name), ...(hasTarget ? [statement.name] : [])]
+  return [...sources, ...(hasTarget ? [statement.name] : [])]
 }
 
 /**
