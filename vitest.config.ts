@@ -5,7 +5,7 @@ import { TEST_FILES } from './tools/test-files.ts'
 
 /** Multi-process scenarios, simulations and fuzz campaigns. `npm run test:long` runs each in its own process. */
 const LONG = TEST_FILES.map((pattern) => pattern.replace('.test.ts', '.long.test.ts'))
-/** Files with a few tests tagged `long`. `npm test` skips those tests, and the long suite runs the whole file. */
+/** Files with a few tests tagged `long`. `npm test` skips those tests, and the long suite runs only them. */
 const PARTLY_LONG = globSync(TEST_FILES, { cwd: import.meta.dirname })
   .filter((file) => /tags: .*'long'|@module-tag long/.test(readFileSync(join(import.meta.dirname, file), 'utf8')))
   .map((file) => file.replaceAll(sep, '/'))
@@ -43,7 +43,7 @@ export default defineConfig({
         extends: true,
         test: { name: 'quick', include: TEST_FILES, exclude: [...configDefaults.exclude, ...LONG], isolate: false },
       },
-      { extends: true, test: { name: 'long', include: [...LONG, ...PARTLY_LONG] } },
+      { extends: true, test: { name: 'long', include: [...LONG, ...PARTLY_LONG], setupFiles: ['tools/test-long.ts'] } },
     ],
   },
 })

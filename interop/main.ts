@@ -61,6 +61,8 @@ async function runFile(file: string): Promise<boolean> {
 if (names.length === 0) usage('Name a test file or a folder.')
 // Programs that look for `node` in the path must find the project's own Node.
 process.env['PATH'] = [join(rootDir, 'node_modules', '.bin'), process.env['PATH']].join(delimiter)
+// Otherwise, each `ottla` process would spend seconds stripping the types from its sources.
+process.env['NODE_COMPILE_CACHE'] ??= join(rootDir, 'node_modules', '.cache', 'interop-code')
 const failed: string[] = []
 for (const file of names.flatMap(filesOf)) {
   if (!(await runFile(file))) failed.push(file)
