@@ -203,18 +203,22 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     })
   }
 
-  /** The partitions that will get a marker, according to the shards that are loaded. */
-  async report(): Promise<Omit<TransactionReport, 'open'>> {
+  /** The partitions that will get a marker, and the epochs of `producerIds`, according to the loaded shards. */
+  async report(producerIds: ReadonlySet<number>): Promise<Omit<TransactionReport, 'open'>> {
     const partitions = this.#hosts.partitions()
     const results = await Promise.all(
       partitions.map((partition) =>
-        this.#hosts.write(partition, (shard) => ({ records: [], reply: [...trackedPartitions(shard)] })),
+        this.#hosts.write(partition, (shard) => ({
+          records: [],
+          reply: { tracked: [...trackedPartitions(shard)], producers: [...producerEpochs(shard, producerIds)] },
+        })),
       ),
     )
     return {
       statePartitionCount: this.#options.partitionCount(),
       statePartitions: partitions.filter((_, index) => 'reply' in results[index]!),
-      tracked: results.flatMap((result) => ('error' in result ? [] : result.reply)),
+      tracked: results.flatMap((result) => ('error' in result ? [] : result.reply.tracked)),
+      producers: results.flatMap((result) => ('error' in result ? [] : result.reply.producers)),
     }
   }
 
@@ -311,4 +315,11 @@ function* trackedPartitions({ transactions }: TransactionShard): Generator<Trans
 
 function codeOf(result: Result<number>): number {
   return 'error' in result ? result.error : result.reply
+}
+
+function* producerEpochs(shard: TransactionShard, producerIds: ReadonlySet<number>): Generator<ProducerIdentity> {
+  if (producerIds.size === 0) return
+  for (const [, { producerId, producerEpoch }] of shard.transactions.entries()) {
+    if (producerIds.has(producerId)) yield { producerId, producerEpoch }
+  }
 }

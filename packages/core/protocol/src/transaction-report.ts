@@ -25,6 +25,8 @@ export interface TransactionReport {
   readonly statePartitions: readonly number[]
   /** The markers that they still owe. */
   readonly tracked: readonly ProducerInPartition[]
+  /** The current epochs of those producers in the request's `producerIdFilters` that they know. */
+  readonly producers: readonly { readonly producerId: number; readonly producerEpoch: number }[]
   /** The open transactions in the partitions that this broker leads. */
   readonly open: readonly OpenTransaction[]
 }
@@ -39,7 +41,7 @@ export function decodeTransactionReport(tags: readonly UnknownTag[] | null): Tra
   if (field === undefined) return null
   checkJsonSize(field.data)
   const report = JSON.parse(field.data.toString()) as TransactionReport | null
-  const hasLists = [report?.statePartitions, report?.tracked, report?.open].every(Array.isArray)
+  const hasLists = [report?.statePartitions, report?.tracked, report?.producers, report?.open].every(Array.isArray)
   if (hasLists && typeof report?.statePartitionCount === 'number') return report
   throw new TypeError('the broker sent a malformed transaction report')
 }

@@ -25,9 +25,7 @@ it('ottla txn shows transactions and ends a live one only as a whole', async () 
   expect(writing).toMatchObject({ openSince: 2 })
 
   const abort = ['txn', 'abort', 'orders', '-p', '0', '--producer', String(writing!.producerId), '--yes']
-  for (const flags of [[], ['--force']]) {
-    expect((await run(...abort, ...flags)).err).toMatch(/is not hanging.*"billing-1".*ottla txn terminate/s)
-  }
+  expect((await run(...abort)).err).toMatch(/is not hanging.*"billing-1".*ottla txn terminate/s)
   expect(await producers()).toMatchObject([{ openSince: 2 }])
   expect(JSON.parse(await output('txn', 'find-hanging', '-o', 'json'))).toEqual([])
 

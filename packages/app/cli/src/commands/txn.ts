@@ -135,7 +135,6 @@ function addTerminateCommand(command: Command): void {
 interface AbortOptions extends ClusterOptions {
   readonly partition: number
   readonly producer: string
-  readonly force?: boolean
   readonly yes?: boolean
 }
 
@@ -148,7 +147,6 @@ function addAbortCommand(command: Command): void {
   )
     .requiredOption('-p, --partition <number>', 'the partition with the open transaction', parsePartitionNumber)
     .requiredOption('--producer <id>', 'the producer id from `ottla txn find-hanging`')
-    .option('--force', 'proceed if the brokers cannot verify that it hangs, as on Apache Kafka')
     .option('-y, --yes', 'do not ask for confirmation')
     .addHelpText('after', '\nExample:\n  ottla txn abort orders -p 0 --producer 4000')
     .action(async (topic: string, options: AbortOptions) => {
@@ -165,13 +163,12 @@ function addAbortCommand(command: Command): void {
             exitCode: 3,
           })
         }
-        const { force = false } = options
-        await transactions.checkAbort(open, force)
+        await transactions.checkAbort(open)
         await confirm(
           `This aborts the transaction of producer ${open.producerId}, open since offset ${open.openSince}`,
           options.yes,
         )
-        await transactions.abort(open, { force })
+        await transactions.abort(open)
         print(`aborted the transaction of producer ${open.producerId}\n`)
       })
     })

@@ -15,6 +15,8 @@ interface HangingSearch {
   readonly hanging: OpenTransaction[]
   /** False if a broker sent no report or a coordinator was unavailable, so that more transactions may hang. */
   readonly isComplete: boolean
+  /** The coordinators' epochs for the requested producers, regardless of ACLs. Present if any transaction hangs. */
+  readonly producers?: TransactionReport['producers']
 }
 
 /** Finds nothing unless all partitions of `__transaction_state` are served by Ottla brokers. */
@@ -22,10 +24,11 @@ export async function findHangingTransactions(
   engine: Engine,
   brokerIds: readonly number[],
   options: AdminCallOptions,
+  producerIds: readonly number[] = [],
 ): Promise<HangingSearch> {
   let isComplete = brokerIds.length > 0
   const fetchAll = async (): Promise<TransactionReport[]> => {
-    const reports = await Promise.all(brokerIds.map((id) => fetchReport(engine, id, options)))
+    const reports = await Promise.all(brokerIds.map((id) => fetchReport(engine, id, producerIds, options)))
     if (reports.includes(null)) isComplete = false
     return reports.filter((report) => report !== null)
   }
@@ -45,18 +48,24 @@ export async function findHangingTransactions(
   const hanging = untracked.filter(
     (transaction) => firstOffsets.get(transactionKey(transaction)) === transaction.firstOffset,
   )
-  return { hanging, isComplete }
+  return { hanging, isComplete, producers: reports.flatMap((report) => report.producers) }
 }
 
 async function fetchReport(
   engine: Engine,
   brokerId: number,
+  producerIds: readonly number[],
   options: AdminCallOptions,
 ): Promise<TransactionReport | null> {
   const type = ListTransactionsRequestType
   const unknownTags = [{ tag: TRANSACTION_REPORT_TAG, data: Buffer.alloc(0) }]
   // No transaction is listed in this state, which keeps the response of other brokers small.
-  const request = type.create({ stateFilters: ['Dead'], durationFilter: -1, unknownTags })
+  const request = type.create({
+    stateFilters: ['Dead'],
+    producerIdFilters: [...producerIds],
+    durationFilter: -1,
+    unknownTags,
+  })
   try {
     return decodeTransactionReport((await engine.call(type, request, broker(brokerId), options)).unknownTags)
   } catch (error) {

@@ -179,21 +179,12 @@ export class Transactions {
   ): Promise<HangingTransaction[]> {
     checkOptions('`transactions.findHanging`', options, { ...CALL_OPTIONS, topics: option.arrayOf(option.string) })
     const { topics, ...call } = options
-    return await this.#findHanging(
-      topics === undefined ? null : await resolvePartitions(this.#engine, topics, call),
-      call,
-    )
-  }
-
-  async #findHanging(
-    partitions: readonly TopicPartition[] | null,
-    options: AdminCallOptions,
-  ): Promise<HangingTransaction[]> {
+    const partitions = topics === undefined ? null : await resolvePartitions(this.#engine, topics, call)
     await this.#engine.refresh()
     const brokerIds = [...this.#engine.metadata.brokers.keys()]
-    const { hanging, isComplete } = await findHangingTransactions(this.#engine, brokerIds, options)
+    const { hanging, isComplete } = await findHangingTransactions(this.#engine, brokerIds, call)
     if (!isComplete) {
-      return await this.#findUnlisted(partitions ?? (await this.#allTopics(brokerIds[0]!, options)), brokerIds, options)
+      return await this.#findUnlisted(partitions ?? (await this.#allTopics(brokerIds[0]!, call)), brokerIds, call)
     }
     const selected = new Set(partitions?.map(partitionName))
     return hanging
@@ -245,7 +236,7 @@ export class Transactions {
   }
 
   /** @internal Throws INVALID_TXN_STATE if an abort marker in this partition could split a live transaction. */
-  async checkAbort(producer: ActiveProducer, force: boolean, options: AdminCallOptions = {}): Promise<void> {
+  async checkAbort(producer: ActiveProducer, options: AdminCallOptions = {}): Promise<void> {
     const { topic, partition, producerId, producerEpoch, openSince } = producer
     const refusal = (reason: string): KafkaError =>
       new KafkaError(
@@ -253,39 +244,42 @@ export class Transactions {
         `the transaction of producer ${producerId} in ${topic}-${partition} ${reason}`,
         { errorCode: ErrorCode.INVALID_TXN_STATE, topic, partition },
       )
-    const listed = (await this.list(options)).find((transaction) => transaction.producerId === producerId)
-    const owner = listed === undefined ? null : await this.describe(listed.transactionalId, options)
-    const candidates = await this.#findHanging([{ topic, partition }], options)
-    const hanging = candidates.find((found) => found.producerId === producerId && found.firstOffset === openSince)
-    const ownerId = JSON.stringify(owner?.transactionalId)
+    // ACLs can hide an id from this list, so it only serves to word a refusal.
+    const owner = (await this.list(options)).find((transaction) => transaction.producerId === producerId)
+    const ownerId =
+      owner === undefined ? 'a transactional id that you may not describe' : JSON.stringify(owner.transactionalId)
     const terminate = '`ottla txn terminate` or `transactions.terminate`'
-    if (hanging === undefined) {
-      if (owner === null) throw refusal('is not hanging: it has ended, or a coordinator still tracks it')
+    const brokerIds = [...this.#engine.metadata.brokers.keys()]
+    const search = await findHangingTransactions(this.#engine, brokerIds, options, [producerId])
+    const isHanging = search.hanging.some(
+      (found) => transactionKey(found) === transactionKey(producer) && found.firstOffset === openSince,
+    )
+    if (!isHanging && !search.isComplete) {
+      throw refusal(
+        `may still be live. Verifying that it hangs requires DESCRIBE on the cluster, and this partition and all of ${TRANSACTION_TOPIC} online on Ottla brokers. Abort a live transaction with ${terminate}. For a hanging one on Apache Kafka, use kafka-transactions.sh`,
+      )
+    }
+    if (!isHanging) {
+      if (owner === undefined) throw refusal('is not hanging: it has ended, or a coordinator still tracks it')
       throw refusal(
         `is not hanging. It belongs to ${ownerId}, which could still commit its other partitions. Abort it as a whole with ${terminate}`,
       )
     }
     // Such a producer could append a new transaction just before the marker. After a fence, that append would raise
     // the partition's epoch, and the marker would be rejected.
-    if (owner?.producerId === producerId && owner.producerEpoch <= producerEpoch) {
+    if (search.producers!.some((current) => current.producerEpoch <= producerEpoch)) {
       throw refusal(`is hanging, but ${ownerId} can still write to it. First fence that producer with ${terminate}`)
-    }
-    if (!hanging.isVerified && !force) {
-      throw refusal(
-        'may still be live: the brokers cannot verify that it hangs. If all coordinators are online and you may describe every transactional id, use the force option',
-      )
     }
   }
 
   /**
    * Aborts a hanging transaction in one partition (KIP-664), so that consumers can continue. `producer` comes from
-   * `producers`. Throws INVALID_TXN_STATE if the transaction is live: use `terminate` for that. `force` accepts a
-   * transaction that `findHanging` lists but cannot verify, as on Apache Kafka.
+   * `producers`. Throws INVALID_TXN_STATE unless the brokers verify that it hangs, which Apache Kafka's cannot. Use
+   * `terminate` for a live transaction.
    */
-  async abort(producer: ActiveProducer, options: AdminCallOptions & { readonly force?: boolean } = {}): Promise<void> {
-    checkOptions('`transactions.abort`', options, { ...CALL_OPTIONS, force: option.boolean })
-    const { force = false, ...call } = options
-    await this.checkAbort(producer, force, call)
+  async abort(producer: ActiveProducer, options: AdminCallOptions = {}): Promise<void> {
+    checkOptions('`transactions.abort`', options, CALL_OPTIONS)
+    await this.checkAbort(producer, options)
     const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = producer
     const type = WriteTxnMarkersRequestType
     const marker = {
@@ -297,7 +291,12 @@ export class Transactions {
       transactionVersion: 0,
       unknownTags: null,
     }
-    const response = await this.#engine.call(type, type.create({ markers: [marker] }), leaderOf(topic, partition), call)
+    const response = await this.#engine.call(
+      type,
+      type.create({ markers: [marker] }),
+      leaderOf(topic, partition),
+      options,
+    )
     const errorCode = response.markers[0]?.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE
     if (errorCode !== ErrorCode.NONE) {
       throw brokerError(errorCode, null, { request: 'WriteTxnMarkers', topic, partition })

@@ -31,7 +31,8 @@ export const listTransactionsHandler: AnyHandler = handler<ListTransactionsReque
 
 async function listTransactions(request: ListTransactionsRequest, call: Call): Promise<ListTransactionsResponse> {
   if (request.unknownTags?.some(({ tag }) => tag === TRANSACTION_REPORT_TAG) && isAllowedOnCluster(call, 'DESCRIBE')) {
-    const report = { ...(await call.broker.coordinators.transactions.report()), open: [...openTransactions(call)] }
+    const coordinated = await call.broker.coordinators.transactions.report(new Set(request.producerIdFilters))
+    const report = { ...coordinated, open: [...openTransactions(call)] }
     return createListTransactionsResponse({ unknownTags: [encodeTransactionReport(report)] })
   }
   const matches = compileMatcher(request.transactionalIdPattern)

@@ -12,6 +12,17 @@ import { expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
 const STATE = { topic: '__transaction_state', partition: 0 }
+const AUTHORIZER = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'allow.everyone.if.no.acl.found': 'true',
+}
+/** Hides the transactional id from everyone else. */
+const OWNER_ACL = {
+  resource: 'transactional-id',
+  name: 'billing',
+  principal: 'User:billing',
+  operation: 'write',
+} as const
 const SEGMENT = '/kafka/__transaction_state-0/00000000000000000000.log'
 
 /** Broker 3 holds `orders`. The transaction state is on `replicas`, and node 9 is the controller. */
@@ -66,10 +77,10 @@ async function start(replicas: number[], properties: Record<string, string> = {}
       await restart(1)
       for (const id of replicas) await acceptLoss(id)
     },
-    async abortOpen(force = false): Promise<void> {
+    async abortOpen(options = {}): Promise<void> {
       const { transactions } = admin()
       const producers = await clock.drive(transactions.producers('orders'))
-      await clock.drive(transactions.abort(producers.find(({ openSince }) => openSince !== null)!, { force }))
+      await clock.drive(transactions.abort(producers.find(({ openSince }) => openSince !== null)!, options))
     },
     health() {
       const kafka = cluster.client()
@@ -183,18 +194,20 @@ it('a transaction whose marker is lost is reported', async () => {
   expect(await t.health()).toMatchObject([{ subject: 'orders-0', problem: 'hanging transaction' }])
 })
 
-it('a transaction whose coordinator is offline is aborted only by force', async () => {
+it('a transaction whose coordinator is offline cannot be aborted', async () => {
   const t = await start([1])
-  await t.begin('open')
+  const transaction = await t.begin('open')
   await t.cluster.stop(1)
   expect(await t.clock.drive(t.admin().transactions.findHanging())).toMatchObject([{ isVerified: false }])
   await expect(t.abortOpen()).rejects.toThrow('may still be live')
-  await t.abortOpen(true)
-  expect(await t.readCommitted()).toEqual([])
+  await expect(t.abortOpen({ force: true })).rejects.toThrow('force')
+  await t.restart(1)
+  await t.clock.drive(transaction.commit())
+  expect(await t.readCommitted()).toEqual(['open'])
 })
 
 it('a hanging transaction is aborted only once its producer can no longer write to it', async () => {
-  const t = await start([1], { 'transaction.partition.verification.enable': 'false' })
+  const t = await start([1], { ...AUTHORIZER, 'transaction.partition.verification.enable': 'false' })
   const { engine } = t.cluster.client()
   const transactionalId = 'billing'
   const init = InitProducerIdRequestType.create({ transactionalId, transactionTimeoutMs: 60_000 })
@@ -210,6 +223,11 @@ it('a hanging transaction is aborted only once its producer can no longer write 
   const produce = ProduceRequestType.create({ transactionalId, acks: -1, timeoutMs: 5000, topicData })
   // Later versions would add the partition to the transaction.
   await t.clock.drive(engine.call({ ...ProduceRequestType, maxVersion: 11 }, produce, broker(3)))
+  await t.clock.drive(t.admin().acls.create(OWNER_ACL))
+  await t.clock.runFor(1000)
+  await expect(t.abortOpen()).rejects.toThrow('that you may not describe can still write')
+  await t.clock.drive(t.admin().acls.delete(OWNER_ACL))
+  await t.clock.runFor(1000)
   await expect(t.abortOpen()).rejects.toThrow('First fence that producer')
   await t.clock.drive(t.admin().transactions.terminate(transactionalId))
   await t.abortOpen()
@@ -217,14 +235,14 @@ it('a hanging transaction is aborted only once its producer can no longer write 
 })
 
 it('a transaction that the caller may not describe is not reported as hanging', async () => {
-  const t = await start([1], {
-    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    'allow.everyone.if.no.acl.found': 'true',
-  })
+  const t = await start([1], AUTHORIZER)
   await t.begin('open')
-  const acl = { resource: 'transactional-id', name: 'billing', principal: 'User:billing', operation: 'write' } as const
-  await t.clock.drive(t.admin().acls.create(acl))
+  await t.clock.drive(t.admin().acls.create(OWNER_ACL))
   await t.clock.runFor(1000)
   expect(await t.health()).toEqual([])
-  await expect(t.abortOpen(true)).rejects.toThrow('is not hanging')
+  await expect(t.abortOpen()).rejects.toThrow('is not hanging')
+  const onCluster = { resource: 'cluster', name: 'kafka-cluster', principal: 'User:ANONYMOUS' } as const
+  await t.clock.drive(t.admin().acls.create({ ...onCluster, operation: 'cluster-action' }))
+  await t.clock.runFor(1000)
+  await expect(t.abortOpen()).rejects.toThrow('may still be live')
 })
