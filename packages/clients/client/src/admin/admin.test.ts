@@ -137,6 +137,19 @@ describe('the admin with a real node', () => {
     await admin.groups.delete('archive')
   })
 
+  it('counts the records behind an open transaction as lag', async () => {
+    await admin.topics.create('blocked')
+    const transaction = await kafka.producer({ transactionalId: 'slow' }).beginTransaction()
+    await transaction.send('blocked', { value: 'a', timestamp: Date.now() - 60_000 })
+    await fill('blocked', 2)
+    await admin.groups.commit('audit', { topic: 'blocked', partition: 0, offset: 0 })
+    const [lag] = await admin.groups.lag('audit', { time: true })
+    await transaction.abort()
+    await admin.groups.delete('audit')
+    expect(lag).toMatchObject({ end: 3, lag: 3 })
+    expect(lag!.lagMs).toBeGreaterThanOrEqual(60_000)
+  })
+
   it('shows the members of a group, and protects their offsets', async () => {
     await admin.topics.create('live')
     await fill('live', 3)

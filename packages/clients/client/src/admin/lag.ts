@@ -33,6 +33,7 @@ export interface PartitionLag extends TopicPartition {
    */
   readonly committed: number | null
   readonly start: number
+  /** The high watermark, as in Kafka's tools. Records that an open transaction holds back therefore count as lag. */
   readonly end: number
   /** The number of records after the committed offset. If `committed` is null, all records of the partition count. */
   readonly lag: number
@@ -114,7 +115,7 @@ export async function fetchLags(
   const partitions = [...new Map(rows.map((row) => [partitionName(row), row])).values()]
   const [starts, ends] = await Promise.all([
     partial(offsets.list(partitions, 'start', options)),
-    partial(offsets.list(partitions, 'end', { ...options, isolation: 'committed' })),
+    partial(offsets.list(partitions, 'end', options)),
   ])
   const startOf = new Map(starts.succeeded.map((start) => [partitionName(start), start.offset]))
   const endOf = new Map(ends.succeeded.map((end) => [partitionName(end), end.offset]))
