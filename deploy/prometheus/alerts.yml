@@ -36,7 +36,7 @@ groups:
 
       - alert: KafkaPartitionsAtMinIsr
         # Partitions that are at the minimum with all their replicas, such as those with only one, do not count.
-        expr: sum(kafka_cluster_partition_atminisr * kafka_topic_partition_under_replicated_partition) > 0
+        expr: sum(ottla_replication_reduced_to_min_isr_partitions) > 0
         for: 5m
         labels: { severity: warning }
         annotations:

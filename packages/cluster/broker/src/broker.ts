@@ -217,7 +217,7 @@ export class Broker implements MetadataPublisher {
     this.batchSummaries = this.summarizer === null ? null : new BatchSummaries(clock, this.summarizer)
     this.clientQuotas = new ClientQuotas({ config, clock, image: () => metadata.newest.clientQuotas })
     this.clientLoad = new ClientLoad(deps, this.clientQuotas)
-    this.#openTransactions = new OpenTransactions(deps)
+    this.#openTransactions = new OpenTransactions({ ...deps, verifier: this.addPartitionsToTxnManager })
     this.telemetry = new ClientTelemetry({ clock, metrics, metadata, maxBytes: config.number('telemetry.max.bytes') })
     this.#consumerLag = new ConsumerLag(deps)
     this.#registerMetrics(metrics)

@@ -26,6 +26,7 @@ import {
   ApiKey,
   apiInfo,
   ErrorCode,
+  fetchingReplicaId,
   ProtocolError,
   Reader,
   readRequestHeader,
@@ -88,6 +89,8 @@ interface ApiRoute<Services> {
   readonly requests: Meter[]
   readonly errors: ErrorMeters
   readonly totalTimeMs: Histogram
+  /** For Fetch: the same route with the metrics of followers. */
+  readonly forFollowers: ApiRoute<Services> | null
 }
 
 interface DecodedRequest<Services> {
@@ -171,7 +174,6 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
 
   handle(frame: Frame): void {
     const route = this.#routes.get(frame.apiKey)!
-    route.requests[Math.max(0, Math.min(frame.apiVersion, route.max))]!.mark(1)
     if (isLarge(frame)) {
       frame.own()
       this.#handleLarge(route, frame).catch((error: unknown) => this.#handleUnexpectedError(route, frame, error, null))
@@ -203,13 +205,16 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     })
   }
 
-  /** Returns null if it has already responded. */
-  #decode(route: ApiRoute<Services>, frame: Frame): DecodedRequest<Services> | null {
+  /** Also counts the request. Returns null if it has already responded. */
+  #decode(apiRoute: ApiRoute<Services>, frame: Frame): DecodedRequest<Services> | null {
+    let route = apiRoute
     try {
       const reader = Reader.ofRequest(frame.bytes, MANY_PARTITION_APIS.has(frame.apiKey))
       const clientId = readRequestHeader(reader).clientId ?? ''
       if (frame.apiVersion >= route.min && frame.apiVersion <= route.max) {
-        return { route, frame, reader, clientId, request: route.handler.request.read(reader, frame.apiVersion) }
+        const request = route.handler.request.read(reader, frame.apiVersion)
+        if (route.forFollowers !== null && fetchingReplicaId(request) >= 0) route = route.forFollowers
+        return { route, frame, reader, clientId, request }
       }
       // This can only be ApiVersions, because `policy` rejects unknown versions of other APIs. The server cannot read
       // the body of an unknown version.
@@ -217,6 +222,8 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error
       this.#close(frame, 'protocol', `${route.name} v${frame.apiVersion}: ${error.message}`)
+    } finally {
+      route.requests[Math.max(0, Math.min(frame.apiVersion, route.max))]!.mark(1)
     }
     return null
   }
@@ -402,10 +409,10 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     this.#options.events.requestNotServed?.({ ...clientOf(client, ''), ...adviceFor(apiKey, name) })
   }
 
-  #createRoute(key: number, entry: AnyHandler<Services>): ApiRoute<Services> {
+  #createRoute(key: number, entry: AnyHandler<Services>, fetchName = 'FetchConsumer'): ApiRoute<Services> {
     const info = apiInfo(key)!
     const announced = (this.#options.listenerKind === 'broker' ? info.broker : info.controller)!
-    const name = key === ApiKey.Fetch ? 'FetchConsumer' : info.name
+    const name = key === ApiKey.Fetch ? fetchName : info.name
     const carriesRecords = key === ApiKey.Produce
     const { metrics, maxRequestBytes } = this.#options
     const id = (metric: string, tags: Record<string, string> = {}) => ({
@@ -433,6 +440,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       ),
       errors,
       totalTimeMs: metrics.histogram(id('TotalTimeMs')),
+      forFollowers: name === 'FetchConsumer' ? this.#createRoute(key, entry, 'FetchFollower') : null,
     }
   }
 }

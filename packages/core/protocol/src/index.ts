@@ -47,6 +47,7 @@ export {
   metadataVersionOf,
   type SupportedFeature,
 } from './features.ts'
+export { fetchingReplicaId } from './fetching-replica.ts'
 export {
   decodeMetadataRecord,
   decodeRemoteLogRecord,

@@ -12,7 +12,7 @@ import {
   type QuotaKey,
   userOf,
 } from '@ottla/metadata'
-import { ApiKey, type FetchRequest } from '@ottla/protocol'
+import { ApiKey, type FetchRequest, fetchingReplicaId } from '@ottla/protocol'
 
 export interface QuotaClient {
   readonly principal: string
@@ -83,8 +83,7 @@ const INTER_BROKER_APIS: ReadonlySet<number> = new Set([
 
 export function isFromBroker(apiKey: number, request: object): boolean {
   if (apiKey !== ApiKey.Fetch) return INTER_BROKER_APIS.has(apiKey)
-  const { replicaId, replicaState } = request as FetchRequest
-  return Math.max(replicaId, replicaState.replicaId) >= 0
+  return fetchingReplicaId(request as FetchRequest) >= 0
 }
 
 /** Above this number of clients, idle ones are evicted. */

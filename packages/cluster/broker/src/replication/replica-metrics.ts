@@ -40,6 +40,11 @@ export class ReplicaMetrics {
       { group: 'kafka.server', type: 'ReplicaFetcherManager', name: 'MaxLag', tags: { clientId: 'Replica' } },
       () => [...opened()].reduce((max, { followerRole }) => Math.max(max, followerRole?.lag ?? 0), 0),
     )
+    // Unlike AtMinIsrPartitionCount, this is 0 in a healthy cluster that has topics with a single replica.
+    metrics.gauge(
+      { group: 'ottla', type: 'replication', name: 'reduced_to_min_isr_partitions' },
+      () => [...opened()].filter((replica) => replica.isUnderReplicated && this.#isrMargin(replica) === 0).length,
+    )
     if (metrics.hasPartitionSeries) metrics.source(() => this.#partitionSamples())
     metrics.source(() => this.#followerLagSamples())
   }

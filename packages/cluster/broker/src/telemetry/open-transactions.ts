@@ -7,6 +7,7 @@ import { type Clock, type Logger, LogSummarizer, type MetricSample, type Metrics
 import type { BrokerConfig } from '@ottla/metadata'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
+import type { AddPartitionsToTxnManager } from '../transactions/add-partitions-to-txn-manager.ts'
 import { topSamples } from './top-samples.ts'
 
 const CHECK_INTERVAL_MS = 15_000
@@ -30,6 +31,7 @@ interface OpenTransactionsOptions {
   readonly logger: Logger
   readonly metrics: Metrics
   readonly replicas: ReplicaManager
+  readonly verifier: AddPartitionsToTxnManager
 }
 
 export class OpenTransactions {
@@ -85,10 +87,11 @@ export class OpenTransactions {
   #warn(blocker: Blocker): void {
     blocker.isLogged = true
     const { partition, producerId, firstOffset, ageMs } = blocker
+    const transactionalId = this.#options.verifier.transactionalIdOf(producerId)
     this.#logger.log(
       'warn',
       'an open transaction is blocking read_committed consumers. See `ottla txn ls` and `ottla txn find-hanging`',
-      { topic: partition.topic, partition: partition.index, producerId, firstOffset, ageMs },
+      { topic: partition.topic, partition: partition.index, producerId, transactionalId, firstOffset, ageMs },
     )
   }
 

@@ -6,7 +6,7 @@
  * verifies.
  */
 
-import { type Clock, sleep } from '@ottla/base'
+import { type Clock, LruCache, sleep } from '@ottla/base'
 import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import { contains, type ProducerIdentity, type TopicPartitions, type TransactionCoordinator } from '@ottla/coordinator'
 import type { BrokerConfig } from '@ottla/metadata'
@@ -41,6 +41,8 @@ type TransactionResult = AddPartitionsToTxnResponseAddPartitionsToTxnResult
 const INTER_BROKER_SINCE = 4
 /** The transaction version of clients that let the leader add their partitions. */
 const TRANSACTION_VERSION_2 = 2
+const MAX_REMEMBERED_ID_BYTES = 2 * 1024 * 1024
+const ENTRY_OVERHEAD_BYTES = 100
 
 export interface AddPartitionsToTxnManagerOptions {
   readonly id: number
@@ -54,6 +56,10 @@ export interface AddPartitionsToTxnManagerOptions {
 export class AddPartitionsToTxnManager {
   readonly #options: AddPartitionsToTxnManagerOptions
   readonly #byCoordinator = new Map<number, RequestBatcher<TransactionRequest, TransactionResult | null>>()
+  readonly #transactionalIds = new LruCache<number, string>({
+    maxSize: MAX_REMEMBERED_ID_BYTES,
+    sizeOf: (transactionalId) => transactionalId.length + ENTRY_OVERHEAD_BYTES,
+  })
 
   constructor(options: AddPartitionsToTxnManagerOptions) {
     this.#options = options
@@ -65,7 +71,18 @@ export class AddPartitionsToTxnManager {
     const index = transactions.partitionFor(transactionalId)
     const coordinator = metadata.image.topics.topic(TRANSACTION_TOPIC)?.partitions.get(index)?.leader ?? -1
     if (coordinator < 0) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE
-    return coordinator === id ? await this.#verifyLocally(request) : await this.#verifyWithRetries(coordinator, request)
+    const result =
+      coordinator === id ? await this.#verifyLocally(request) : await this.#verifyWithRetries(coordinator, request)
+    // Until the coordinator confirms it, the producer id is only the client's claim.
+    if (hasOutcome(request, result, ErrorCode.NONE)) {
+      this.#transactionalIds.set(request.producer.producerId, transactionalId)
+    }
+    return result
+  }
+
+  /** For diagnostics. Batches carry only the producer id, so this knows just the recently verified producers. */
+  transactionalIdOf(producerId: number): string | undefined {
+    return this.#transactionalIds.get(producerId)
   }
 
   /** Retries while the producer's previous transaction is completing, which usually takes a few milliseconds. */
@@ -74,9 +91,7 @@ export class AddPartitionsToTxnManager {
     const deadline = clock.monotonic() + config.number('add.partitions.to.txn.retry.backoff.max.ms')
     for (;;) {
       const result = await this.#verifyRemotely(coordinator, request)
-      const isBusy = Array.from(request.partitions).some(([topic, indexes]) =>
-        indexes.some((index) => result(topic, index) === ErrorCode.CONCURRENT_TRANSACTIONS),
-      )
+      const isBusy = hasOutcome(request, result, ErrorCode.CONCURRENT_TRANSACTIONS)
       if (!isBusy || clock.monotonic() >= deadline) return result
       await sleep(clock, config.number('add.partitions.to.txn.retry.backoff.ms'))
     }
@@ -147,4 +162,8 @@ export class AddPartitionsToTxnManager {
         : null,
     )
   }
+}
+
+function hasOutcome({ partitions }: VerificationRequest, result: VerificationResult, errorCode: number): boolean {
+  return Array.from(partitions).some(([topic, indexes]) => indexes.some((index) => result(topic, index) === errorCode))
 }

@@ -3,7 +3,7 @@
  * cannot forward them in an Envelope.
  */
 import { commonHandlers, type HandlerTable } from '@ottla/dispatch'
-import { ApiKey, type BrokerHeartbeatRequest, type BrokerRegistrationRequest, type FetchRequest } from '@ottla/protocol'
+import { ApiKey, type BrokerHeartbeatRequest, type BrokerRegistrationRequest, fetchingReplicaId } from '@ottla/protocol'
 import type { ControllerServices } from '../handler.ts'
 import { fetchHandler } from './001-fetch.ts'
 import { createTopicsHandler } from './019-create-topics.ts'
@@ -47,8 +47,6 @@ import { unregisterControllerHandler } from './094-unregister-controller.ts'
 import { withNodeIdentity } from './from-node.ts'
 
 const senderOf = ({ brokerId }: BrokerHeartbeatRequest | BrokerRegistrationRequest) => brokerId
-/** From version 15, the follower id is in `replicaState`. */
-const followerOf = ({ replicaId, replicaState }: FetchRequest) => Math.max(replicaId, replicaState.replicaId)
 
 const ownHandlers: HandlerTable<ControllerServices> = new Map([
   [ApiKey.CreateTopics, createTopicsHandler],
@@ -85,7 +83,7 @@ const ownHandlers: HandlerTable<ControllerServices> = new Map([
 export const controllerHandlers: HandlerTable<ControllerServices> = new Map([
   ...commonHandlers,
   ...ownHandlers,
-  [ApiKey.Fetch, withNodeIdentity(fetchHandler, followerOf)],
+  [ApiKey.Fetch, withNodeIdentity(fetchHandler, fetchingReplicaId)],
   [ApiKey.DescribeCluster, describeClusterHandler],
   [ApiKey.DescribeDelegationToken, describeDelegationTokenHandler],
   [ApiKey.DescribeUserScramCredentials, describeUserScramCredentialsHandler],

@@ -119,6 +119,32 @@ it('a frozen broker is logged as the cause of leader and ISR changes, once and i
   expect(takeLog()).toMatch(/INFO .*ISR shrank topic=orders partition=0 reason="broker 3 is shutting down"/)
 })
 
+it('the fetches of followers and consumers are counted separately', async () => {
+  const { cluster, clock, series } = await start()
+  const fetchKinds = async (metric: string): Promise<string[]> => {
+    await clock.runFor(2000)
+    const points: { request?: string; value: number }[] = await series(`kafka_network_requestmetrics_${metric}`)
+    return ['FetchConsumer', 'FetchFollower'].filter((kind) =>
+      points.some(({ request, value }) => request === kind && value > 0),
+    )
+  }
+  expect(await fetchKinds('requests_total')).toEqual(['FetchFollower'])
+  expect(await fetchKinds('totaltimems_count')).toEqual(['FetchFollower'])
+  void cluster
+    .client()
+    .consumer({ topics: ['orders'] })
+    .run(() => {})
+  expect(await fetchKinds('requests_total')).toEqual(['FetchConsumer', 'FetchFollower'])
+})
+
+it('only partitions that have lost a replica count as reduced to the minimum ISR', async () => {
+  const { cluster, clock, admin, series } = await start({ 'min.insync.replicas': '2' })
+  await clock.drive(admin.topics.create({ name: 'pair', assignments: [[1, 2]] }))
+  await cluster.stop(3)
+  await clock.runFor(1000)
+  expect((await series('ottla_replication_reduced_to_min_isr_partitions'))[0]).toEqual({ value: 2 })
+})
+
 it('a leader logs why it drops a follower', async () => {
   const { cluster, clock, takeLog } = await start({ 'broker.session.timeout.ms': '120000' })
   await clock.runFor(2000)
@@ -196,7 +222,11 @@ it('a transaction that blocks consumers is reported until its coordinator aborts
   expect(await late()).toBe(0)
   await clock.runFor(270_000)
   expect(await late()).toBe(1)
-  expect(takeLog().match(/blocking read_committed consumers.* topic=orders partition=1 producerId=\d/g)).toHaveLength(1)
+  expect(
+    takeLog().match(
+      /blocking read_committed consumers.* topic=orders partition=1 producerId=\d+ transactionalId=payments/g,
+    ),
+  ).toHaveLength(1)
 
   await clock.drive(cluster.start(3))
   await clock.runFor(40_000)

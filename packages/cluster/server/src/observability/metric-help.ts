@@ -139,6 +139,8 @@ export const METRIC_HELP: Readonly<Record<string, string>> = {
   ottla_disk_unwrittenbytes: 'Appended bytes that are only in memory',
   ottla_disk_waitingrequests: 'Produce requests that wait because a log directory has too many unwritten bytes',
   ottla_follower_lag_records: 'Committed records that the follower lacks, as seen by the leader',
+  ottla_replication_reduced_to_min_isr_partitions:
+    'Under-replicated partitions led here whose ISR is at its minimum size',
   ottla_repair_completed_total: 'Replicas that were copied again after damage or a lost disk',
   ottla_repair_damagedreplicacount: 'Damaged replicas that no other replica can replace yet',
   ottla_repair_datalosspartitioncount: 'Partitions with a data loss that no operator has accepted yet',

@@ -1,4 +1,5 @@
 /** Generates docs/reference/metrics.md from the metrics that a running node exports. */
+import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
 import { METRIC_HELP } from './metric-help.ts'
@@ -16,12 +17,13 @@ const SECTIONS: Readonly<Record<string, RegExp>> = {
   Process: /./,
 }
 
-async function scrapeBusyNode(): Promise<Map<string, MetricFamily>> {
+async function scrapeBusyNode(properties: Record<string, string> = {}): Promise<Map<string, MetricFamily>> {
   const roles = new Map<number, Roles>().set(1, 'broker,controller').set(2, 'broker')
   const cluster = await SimCluster.format(1, roles, {
     'offsets.topic.num.partitions': '2',
     'transaction.state.log.num.partitions': '1',
     'transaction.state.log.replication.factor': '2',
+    ...properties,
   })
   await cluster.startAll()
   const { clock } = cluster
@@ -71,4 +73,11 @@ it.runIf(process.platform === 'linux')('docs/reference/metrics.md is up to date'
     parts.push(`## ${title}`, ['| Metric | Description |', '| --- | --- |', ...rows].join('\n'))
   }
   await expect(`${parts.join('\n\n')}\n`).toMatchFileSnapshot('../../../../../docs/reference/metrics.md')
+})
+
+it('the supplied alerts need no per-partition series', async () => {
+  const families = await scrapeBusyNode({ 'ottla.metrics.per.partition': 'false' })
+  const alerts = readFileSync(new URL('../../../../../deploy/prometheus/alerts.yml', import.meta.url), 'utf8')
+  const used = alerts.match(/\b(kafka|ottla)_\w+/g)!.filter((name) => name in METRIC_HELP)
+  expect(used.filter((name) => !families.has(name))).toEqual([])
 })
