@@ -41,6 +41,23 @@ describe('placeReplicas', () => {
     expect(new Set(placeReplicas(perRack, 3, all, seededRandom()).flat()).size).toBe(all.length)
   })
 
+  it.for([
+    { racks: 'aaa', factor: 3, heirs: 2 },
+    { racks: 'abc', factor: 3, heirs: 2 },
+    { racks: 'aaaaa', factor: 2, heirs: 4 },
+    { racks: 'aabbcc', factor: 3, heirs: 4 },
+  ])("spreads a failed broker's leaderships over $heirs brokers, given racks $racks", ({ racks, factor, heirs }) => {
+    const random = seededRandom()
+    const place = (partitions: number) => placeReplicas(partitions, factor, brokers(...racks.split('')), random)
+    const smallTopics = Array.from({ length: 1200 }, () => place(1)).flat()
+    for (const placed of [place(1200), smallTopics]) {
+      const led = placed.filter(([leader]) => leader === 0)
+      for (const inherited of Map.groupBy(led, ([, heir]) => heir).values()) {
+        expect(inherited.length).toBeLessThan((1.5 * led.length) / heirs)
+      }
+    }
+  })
+
   it('never chooses a fenced broker as leader, and uses fenced brokers only if there are too few others', () => {
     const all = [...brokers('a', 'b', 'b'), { id: 3, rack: 'a', fenced: true }, { id: 4, rack: 'c', fenced: true }]
     for (const replicas of placeReplicas(20, 4, all, seededRandom(3))) {

@@ -2,8 +2,12 @@
  * Chooses the brokers for the replicas of new partitions. Round-robin over racks, and over the brokers of each rack,
  * balances leaders and followers. Unfenced brokers come before fenced ones. The first replica leads and is never on a
  * fenced broker.
+ *
+ * The order is shuffled for each topic and after each round. With a fixed order, every partition that a broker leads
+ * would have the same second replica, which would inherit all of them when that broker fails.
  */
-import type { Random } from '@ottla/base'
+import { groupBy, type Random } from '@ottla/base'
+import { maxOf, shuffle } from '@ottla/base/arrays'
 import { ErrorCode } from '@ottla/protocol'
 import { ControllerError } from './controller-error.ts'
 
@@ -24,8 +28,11 @@ export function placeReplicas(
   random: Random,
 ): number[][] {
   checkReplicationFactor(replicationFactor, brokers)
-  const racks = new Racks(brokers, random)
-  return Array.from({ length: partitions }, () => racks.place(replicationFactor))
+  let round = new Round(brokers, random)
+  return Array.from({ length: partitions }, () => {
+    if (round.isComplete) round = new Round(brokers, random)
+    return round.place(replicationFactor)
+  })
 }
 
 function checkReplicationFactor(replicationFactor: number, brokers: readonly UsableBroker[]): void {
@@ -45,16 +52,21 @@ function checkReplicationFactor(replicationFactor: number, brokers: readonly Usa
   }
 }
 
-/** Selects brokers round-robin, from a random origin. */
+/** Selects brokers round-robin, in a random order. */
 class Stripe {
   readonly #ids: readonly number[]
-  readonly #origin: number
   #offset = 0
   #taken = 0
 
   constructor(ids: readonly number[], random: Random) {
-    this.#ids = [...ids].sort((a, b) => a - b)
-    this.#origin = ids.length === 0 ? 0 : random.below(ids.length)
+    this.#ids = shuffle(
+      ids.toSorted((a, b) => a - b),
+      random,
+    )
+  }
+
+  get size(): number {
+    return this.#ids.length
   }
 
   /**
@@ -68,7 +80,7 @@ class Stripe {
     const period = (this.#ids.length * rackCount) / divisor
     const extraSteps = Math.floor(index / period) % divisor
     this.#taken = 0
-    this.#offset = this.#origin + index + 1 + extraSteps
+    this.#offset = index + extraSteps
   }
 
   next(): number | null {
@@ -82,20 +94,25 @@ interface Rack {
   readonly fenced: Stripe
 }
 
-class Racks {
+/** One order of the racks and brokers, which lasts until every unfenced broker has had its turn to lead. */
+class Round {
   readonly #racks: readonly Rack[]
-  #offset: number
+  readonly #length: number
   #placedPartitions = 0
 
   constructor(brokers: readonly UsableBroker[], random: Random) {
-    const names = [...new Set(brokers.map((broker) => broker.rack))].sort(byName)
-    this.#racks = names.map((name) => {
-      const rackBrokers = brokers.filter((broker) => broker.rack === name)
+    const byRack = groupBy(brokers, ({ rack }) => rack)
+    this.#racks = shuffle([...byRack.keys()].sort(byName), random).map((name) => {
+      const rackBrokers = byRack.get(name)!
       const ids = (fenced: boolean) =>
         rackBrokers.filter((broker) => broker.fenced === fenced).map((broker) => broker.id)
       return { unfenced: new Stripe(ids(false), random), fenced: new Stripe(ids(true), random) }
     })
-    this.#offset = random.below(this.#racks.length)
+    this.#length = this.#racks.length * maxOf(this.#racks.map(({ unfenced }) => unfenced.size))
+  }
+
+  get isComplete(): boolean {
+    return this.#placedPartitions === this.#length
   }
 
   place(replicationFactor: number): number[] {
@@ -105,9 +122,7 @@ class Racks {
       rack.unfenced.startPartition(index, count)
       rack.fenced.startPartition(index, count)
     }
-    const start = this.#offset
-    this.#offset = (this.#offset + 1) % count
-    let at = start
+    let at = index % count
     const replicas: number[] = []
     // Take the leader from the next rack that has an unfenced broker.
     while (replicas.length === 0) {

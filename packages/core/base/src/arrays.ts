@@ -1,4 +1,5 @@
 /** Replacements for calls such as `Math.max(...values)`, which overflow the stack at about 120,000 arguments. */
+import type { Random } from './random.ts'
 
 /** -Infinity if there are no values. */
 export function maxOf(values: Iterable<number>): number {
@@ -22,4 +23,15 @@ export function pushAll<T>(target: T[], items: readonly NoInfer<T>[]): void {
 /** Consecutive slices of `items` with `size` elements each, except for the last. */
 export function* chunksOf<T>(items: readonly T[], size: number): Generator<T[]> {
   for (let start = 0; start < items.length; start += size) yield items.slice(start, start + size)
+}
+
+/** Puts the items in a uniformly random order, in place, and returns them. */
+export function shuffle<T>(items: T[], random: Random): T[] {
+  for (let index = items.length - 1; index > 0; index--) {
+    const other = random.below(index + 1)
+    const item = items[index]!
+    items[index] = items[other]!
+    items[other] = item
+  }
+  return items
 }

@@ -1,4 +1,4 @@
-import { pushAll } from '@ottla/base/arrays'
+import { pushAll, shuffle } from '@ottla/base/arrays'
 import { FileContent } from './file-content.ts'
 import { DirNode, FileNode, type NameChange, type TreeNode } from './file-tree.ts'
 import type { SimRandom } from './sim-random.ts'
@@ -323,15 +323,6 @@ function chooseSectors(write: PendingWrite, sectorBytes: number, random: SimRand
     from = to
   }
   return kept
-}
-
-function shuffle<T>(items: T[], random: SimRandom): void {
-  for (let i = items.length - 1; i > 0; i--) {
-    const other = random.below(i + 1)
-    const item = items[i]!
-    items[i] = items[other]!
-    items[other] = item
-  }
 }
 
 function applyChange(content: FileContent, change: PendingChange): void {

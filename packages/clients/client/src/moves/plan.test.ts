@@ -162,6 +162,12 @@ describe('a replication factor change', () => {
     expect(result.moves.flatMap(addedReplicas).sort((a, b) => a - b)).toEqual([4, 4, 5, 5, 6, 6])
   })
 
+  it("shares each broker's leaderships between the others if it fails", () => {
+    const { partitions } = execute({ brokers: brokers(3), partitions: striped(30, 2) }, factor(3))
+    const bySuccession = Map.groupBy(partitions, ({ replicas }) => replicas.slice(0, 2).join())
+    expect(Array.from(bySuccession.values(), ({ length }) => length)).toEqual([5, 5, 5, 5, 5, 5])
+  })
+
   it('removes lagging replicas first, and then those that share a rack', () => {
     const partitions = [place([1, 2, 3], 0), place([2, 1, 3], 1, { isr: [1, 2] })]
     expect(execute({ brokers: racks('aab'), partitions }, factor(2)).moves).toMatchObject([

@@ -16,6 +16,7 @@ import {
 import { LoadSearch } from './planner/load-search.ts'
 import { type Entry, Placement } from './planner/placement.ts'
 import { reassignReplicas, relieveDisks, separateReplicas } from './planner/repairs.ts'
+import { spreadSuccessors } from './planner/successors.ts'
 
 /** The differences between two brokers that are left alone, as fractions of the average load. */
 const TOLERANCES = { fine: 0.04, coarse: 0.15 } as const
@@ -72,6 +73,7 @@ export function* planInSteps(layout: ClusterLayout, goals: PlanGoals): Generator
     for (const problem of yield* relieveDisks(placement, [...movable])) problems.add(problem)
   }
   yield* evenOutLoad(placement, changeable, movable, goals.balance ?? 'fine')
+  yield* spreadSuccessors(placement, entries)
   return { moves: yield* collectMoves(entries, movable, goals), problems: problems.list() }
 }
 
