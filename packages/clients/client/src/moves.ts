@@ -24,5 +24,5 @@ export {
   type PlannedMove,
 } from './moves/model.ts'
 export { planInSteps, planMoves, requireFeasible } from './moves/plan.ts'
-export { type MoveProgress, runMoves } from './moves/run.ts'
+export { isAsPlanned, type MoveProgress, runMoves } from './moves/run.ts'
 export { removeThrottle, setThrottle } from './moves/throttle.ts'

@@ -781,6 +781,8 @@ export interface PlannedMove {
   readonly leader: number | null
   /** The current replicas. `target` lists the new ones, with the future leader first. */
   readonly replicas: readonly number[]
+  /** The target of a reassignment that is already in progress. */
+  readonly movingTo?: readonly number[]
   readonly target: readonly number[]
 }
 

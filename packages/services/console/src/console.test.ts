@@ -237,3 +237,22 @@ it('shows a plan of moves, and runs it', async () => {
   await expect.poll(async () => (await get<MoveList>(`${base}/api/moves`)).job?.state, LONG).toBe('done')
   expect(await kafka.admin().cluster.logDirectories(2)).toMatchObject([{ isCordoned: true }])
 })
+
+it('refuses a plan whose partitions have been reassigned since', async () => {
+  await using server = await startKafka({ brokers: 3 })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const { topics, replicas } = kafka.admin()
+  await topics.create({ name: 'orders', assignments: [[1]] })
+  await server.broker(3).stop()
+  const base = await serveConsole(server.bootstrapServers)
+  const plan = async () => (await get<MovePlan>(`${base}/api/moves/plan?drain=1`)).moves
+  const start = (moves: MovePlan['moves']) => send('POST', `${base}/api/moves`, { moves })
+  const stale = await plan()
+  // Neither can complete while broker 3 is down. The first also raises the replication factor.
+  for (const target of [[1, 3], [3]]) {
+    await replicas.reassign({ topic: 'orders', partition: 0, replicas: target })
+    expect(await start(stale)).toMatchObject({ status: 409 })
+  }
+  expect(await start(await plan())).toMatchObject({ status: 200 })
+  await expect.poll(async () => (await get<MoveList>(`${base}/api/moves`)).job?.state, LONG).toBe('done')
+})

@@ -7,7 +7,7 @@ import { type BrokerReport, measureMove } from './broker-report.ts'
 import { LagTrend } from './lag-trend.ts'
 import { fetchReport } from './layout.ts'
 import { copiedBytes, type Move, nameOf } from './model.ts'
-import { removeThrottle, setThrottle } from './throttle.ts'
+import { removeThrottle, restoreThrottle, setThrottle } from './throttle.ts'
 
 /** The maximum number of partitions that move at the same time. After a stop, only these are cancelled. */
 const MAX_CONCURRENT_MOVES = 50
@@ -52,7 +52,9 @@ export async function runMoves(admin: Admin, moves: readonly Move[], options: Mo
     if (bytesPerSecond !== null) await setThrottle(admin, moves, bytesPerSecond)
     const waiting = [...moves]
     while (!signal.aborted && (waiting.length > 0 || running.size > 0)) {
-      await start(admin, await stillApplicable(admin, waiting.splice(0, MAX_CONCURRENT_MOVES - running.size)), running)
+      const batch = await stillApplicable(admin, waiting.splice(0, MAX_CONCURRENT_MOVES - running.size))
+      if (bytesPerSecond !== null) await restoreThrottle(admin, [...running.values(), ...batch], bytesPerSecond)
+      await start(admin, batch, running)
       for (const move of await takeCompleted(admin, running)) {
         completed++
         // Empty partitions, for example, make progress without reducing the lag.
@@ -82,11 +84,21 @@ async function stillApplicable(admin: Admin, moves: readonly Move[]): Promise<Mo
   if (moves.length === 0) return []
   const { succeeded } = await partial(admin.topics.describe([...new Set(moves.map(({ topic }) => topic))]))
   const topics = new Map(succeeded.map(({ name, partitions }) => [name, partitions]))
-  return moves.filter(({ topic, partition, replicas, movingTo = replicas }) => {
-    const current = topics.get(topic)?.find(({ index }) => index === partition)?.replicas ?? []
-    // A reassignment that was in progress may have been cancelled, have completed, or still be running.
-    return [replicas, movingTo, [...replicas, ...movingTo]].some((expected) => hasSameBrokers(expected, current))
-  })
+  return moves.filter((move) =>
+    isAsPlanned(move, topics.get(move.topic)?.find(({ index }) => index === move.partition)?.replicas ?? []),
+  )
+}
+
+/** True if a partition is where the plan found it. `current` includes the replicas that are being added or removed. */
+export function isAsPlanned(
+  {
+    replicas,
+    movingTo = replicas,
+  }: { readonly replicas: readonly number[]; readonly movingTo?: readonly number[] | undefined },
+  current: readonly number[],
+): boolean {
+  // A reassignment that was in progress may have been cancelled, have completed, or still be running.
+  return [replicas, movingTo, [...replicas, ...movingTo]].some((expected) => hasSameBrokers(expected, current))
 }
 
 /** A reassignment also leaves the controller's list when it is cancelled or replaced. */

@@ -7,6 +7,7 @@ import {
   cordonForDrain,
   fetchBalancerStatus,
   fetchLayout,
+  isAsPlanned,
   type Move,
   nameOf,
   type PlanGoals,
@@ -30,6 +31,7 @@ const NewMoves = jsonObject({
       topic: v.string(),
       partition: integerField,
       replicas: v.optional(integersField),
+      movingTo: v.optional(integersField),
       target: integersField,
     }),
   ),
@@ -147,17 +149,16 @@ async function startReassignments(call: Call): Promise<object> {
     const partition = placed.get(nameOf(move))
     // The topic was deleted after the plan was made.
     if (partition === undefined) return []
-    // The move is skipped unless the partition is still where the plan found it, and keeps its replication factor.
-    const { movingTo, ...placement } = partition
-    const isResumed = movingTo !== undefined && (move.replicas === undefined || movingTo.length === move.target.length)
-    return [
-      {
-        ...placement,
-        ...(isResumed && { movingTo }),
-        replicas: move.replicas ?? partition.replicas,
-        target: move.target,
-      },
-    ]
+    const { replicas, movingTo, target } = move
+    const current = [...partition.replicas, ...(partition.movingTo ?? [])]
+    if (replicas !== undefined && !isAsPlanned({ replicas, movingTo }, current)) {
+      throw new ApiError(
+        409,
+        'INVALID_REPLICA_ASSIGNMENT',
+        `cannot start the reassignment: ${nameOf(move)} has been reassigned since the plan was made; reload the plan`,
+      )
+    }
+    return [{ ...partition, target }]
   })
   const drain = typeof body.drain === 'number' ? [body.drain] : []
   if (call.reassigner.job?.state !== 'runs') {

@@ -3149,6 +3149,13 @@ export const schemas: Readonly<Record<string, object>> = {
         },
         "description": "The current replicas. `target` lists the new ones, with the future leader first."
       },
+      "movingTo": {
+        "type": "array",
+        "items": {
+          "type": "number"
+        },
+        "description": "The target of a reassignment that is already in progress."
+      },
       "target": {
         "type": "array",
         "items": {

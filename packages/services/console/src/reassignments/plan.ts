@@ -6,11 +6,12 @@ export function summarizePlan({ brokers, partitions: before }: ClusterLayout, { 
   const after = afterMoves(before, moves)
   return {
     problems: problems.map(({ message }) => message),
-    moves: moves.map(({ topic, partition, leader, replicas, target }) => ({
+    moves: moves.map(({ topic, partition, leader, replicas, movingTo, target }) => ({
       topic,
       partition,
       leader: leader < 0 ? null : leader,
       replicas,
+      ...(movingTo !== undefined && { movingTo }),
       target,
     })),
     bytes: String(moves.reduce((sum, move) => sum + copiedBytes(move), 0)),
