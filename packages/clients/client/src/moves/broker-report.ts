@@ -19,6 +19,7 @@ const FIRST_FLEXIBLE_VERSION = 2
 
 export interface BrokerReport extends Pick<PlanBroker, 'disk' | 'isCordoned'> {
   readonly hasSlowDisk: boolean
+  readonly hasFailedDirectory: boolean
   /** False for Apache Kafka. */
   readonly reportsTraffic: boolean
   /** By `nameOf`. */
@@ -59,6 +60,7 @@ export function brokerReportOf({ results, unknownTags }: DescribeLogDirsResponse
     disk: totalBytes === 0 ? null : { totalBytes, usedBytes: totalBytes - usableBytes },
     isCordoned: online.length > 0 && online.every(({ isCordoned }) => isCordoned),
     hasSlowDisk: online.some((directory) => decodeDiskSpeed(directory.unknownTags)?.isSlow === true),
+    hasFailedDirectory: online.length < results.length,
     reportsTraffic: unknownTags?.some(({ tag }) => tag === PARTITION_TRAFFIC_TAG) === true,
     replicas,
   }

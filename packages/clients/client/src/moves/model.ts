@@ -26,6 +26,8 @@ export interface PlacedPartition extends TopicPartition {
   readonly bytesOutPerSecond?: number
   /** The target replicas of a reassignment already in progress. */
   readonly movingTo?: readonly number[]
+  /** Unavailable brokers that have lost this replica with a log directory. It leaves them as if they were drained. */
+  readonly lostReplicas?: readonly number[]
   /** Its load counts, but it moves only to leave a drained broker or to change its replication factor. */
   readonly isPinned?: boolean
 }

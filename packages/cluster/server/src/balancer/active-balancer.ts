@@ -1,13 +1,13 @@
 import { groupBy, type Logger, TimeSlicer } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
-import { nameOf, type Plan, type PlanGoals, planInSteps } from '@ottla/client/moves'
+import { LagTrend, nameOf, type PlacedPartition, type Plan, type PlanGoals, planInSteps } from '@ottla/client/moves'
 import { isCordoned } from '@ottla/controller'
 import type { BalancerSettings } from '@ottla/metadata'
 import { BALANCER_THROTTLE_CONFIG, type BalancerStatus, type ControllerReport } from '@ottla/protocol'
 import type { BrokerOutages } from './broker-outages.ts'
 import { reassign } from './controller-link.ts'
 import { LoadMonitor, type Observation } from './load-monitor.ts'
-import { MoveExecutor } from './move-executor.ts'
+import { MoveExecutor, STALL_CHECKS } from './move-executor.ts'
 
 /** An imbalance must show in this many consecutive checks. That also lets disks free the space of earlier moves. */
 const CONFIRMING_CHECKS = 3
@@ -33,13 +33,14 @@ export class ActiveBalancer {
   #fullDisks: readonly number[] = []
   #lastCheckMs = -Infinity
   #lastOperatorRequestMs = -Infinity
+  #operatorProgress: { readonly moves: string; readonly trend: LagTrend } | null = null
   #imbalancedChecks = 0
 
   constructor(broker: Broker, logger: Logger, outages: BrokerOutages) {
     this.#broker = broker
     this.#logger = logger
     this.#outages = outages
-    this.#monitor = new LoadMonitor(broker)
+    this.#monitor = new LoadMonitor(broker, outages)
     this.#executor = new MoveExecutor(broker, logger)
   }
 
@@ -73,10 +74,12 @@ export class ActiveBalancer {
       broker.id,
       broker.epoch,
       broker.fenced,
+      broker.directories,
       isCordoned(broker),
     ])
     const { mode, maxDiskPercent, excludedTopics } = this.#settings
-    const assumptions = JSON.stringify([brokers, this.#outages.dead(), mode, maxDiskPercent, excludedTopics])
+    const outages = [this.#outages.dead(), this.#outages.withDeadDirectory()]
+    const assumptions = JSON.stringify([brokers, outages, mode, maxDiskPercent, excludedTopics])
     if (assumptions === this.#assumptions) return
     this.#assumptions = assumptions
     this.#startOver('the brokers or the settings have changed')
@@ -115,8 +118,11 @@ export class ActiveBalancer {
     const { brokers } = observation.layout
     this.#outages.trackUnregistered(observation.occupied)
     this.#executor.measure(observation.reports)
+    this.#measureOperatorMoves(observation)
     const lost = [...this.#outages.dead(), ...brokers.filter((broker) => broker.isCordoned).map(({ id }) => id)]
     await this.#executor.abandon((id) => lost.includes(id), 'the destination is dead or cordoned')
+    const hasFailedDirectory = (id: number): boolean => observation.reports.get(id)?.hasFailedDirectory === true
+    await this.#executor.abandon(hasFailedDirectory, 'the destination has a failed log directory')
     const fullDisks = brokers
       .filter(({ disk }) => disk !== null && (100 * disk.usedBytes) / disk.totalBytes > this.#settings.maxDiskPercent)
       .map(({ id }) => id)
@@ -127,6 +133,23 @@ export class ActiveBalancer {
     if (this.#settings.mode === 'paused') this.#executor.discardPlan()
     const activity = this.#executor.hasPlan ? this.#activity : await this.#decide(observation, signal)
     this.#report(activity, [...observation.problems, ...this.#planProblems, ...this.#describeStalls()])
+  }
+
+  /** They are measured together, because under a shared throttle some make no progress until others are complete. */
+  #measureOperatorMoves({ operatorMoves, operatorLagBytes }: Observation): void {
+    if (operatorMoves.length === 0) {
+      this.#operatorProgress = null
+      return
+    }
+    const moves = summarize(operatorMoves)
+    if (this.#operatorProgress?.moves !== moves) {
+      this.#operatorProgress = { moves, trend: new LagTrend(STALL_CHECKS * this.#settings.intervalMs) }
+    }
+    this.#operatorProgress.trend.record(this.#broker.clock.monotonic(), operatorLagBytes)
+  }
+
+  get #isOperatorStalled(): boolean {
+    return this.#operatorProgress?.trend.remainingMs === Infinity
   }
 
   async #decide(observation: Observation, signal: AbortSignal): Promise<Activity> {
@@ -141,13 +164,15 @@ export class ActiveBalancer {
     if (isOperatorActive) return operatorActivity
 
     const drain = this.#outages.dead().filter((id) => observation.occupied.has(id))
-    if (drain.length > 0) {
+    if (drain.length > 0 || observation.hasLostReplicas) {
       const repair = await this.#plan(observation, { drain }, signal)
-      const purpose = `replacing the replicas of dead broker ${drain.join(', ')}`
+      const casualty = drain.length > 0 ? `dead broker ${drain.join(', ')}` : 'a failed log directory'
+      const purpose = `replacing the replicas of ${casualty}`
       if (repair.moves.length > 0) return await this.#adopt(repair, observation, purpose)
     }
     if (this.#executor.hasActiveMoves) return { state: 'moving', detail: 'finishing the moves in progress' }
-    if (observation.operatorMoves > 0) return operatorActivity
+    if (this.#isOperatorStalled) return { state: 'blocked', detail: "an operator's reassignment has stalled" }
+    if (observation.operatorMoves.length > 0) return operatorActivity
     const absent = this.#outages.down().find((id) => observation.occupied.has(id) && !drain.includes(id))
     if (absent !== undefined) return { state: 'waiting', detail: `broker ${absent} is down, and may still return` }
 
@@ -201,12 +226,19 @@ export class ActiveBalancer {
   }
 
   #describeStalls(): string[] {
-    const [first, ...others] = this.#executor.stalled
-    if (first === undefined) return []
-    const partitions = others.length === 0 ? nameOf(first) : `${nameOf(first)} and ${others.length} more`
-    return [
-      `the new replicas of ${partitions} are not catching up. Check their brokers, or raise ${BALANCER_THROTTLE_CONFIG}`,
-    ]
+    const { stalled } = this.#executor
+    const problems: string[] = []
+    if (stalled.length > 0) {
+      problems.push(
+        `the new replicas of ${summarize(stalled)} are not catching up. Check their brokers, or raise ${BALANCER_THROTTLE_CONFIG}`,
+      )
+    }
+    if (this.#isOperatorStalled) {
+      problems.push(
+        `an operator's reassignment of ${this.#operatorProgress!.moves} is not catching up. Check its brokers and its throttle, or cancel it`,
+      )
+    }
+    return problems
   }
 
   /** Logs only what has changed since the last check. */
@@ -218,6 +250,11 @@ export class ActiveBalancer {
     this.#activity = activity
     this.#problems = problems
   }
+}
+
+function summarize(partitions: readonly PlacedPartition[]): string {
+  const first = nameOf(partitions[0]!)
+  return partitions.length === 1 ? first : `${first} and ${partitions.length - 1} more`
 }
 
 /** The most urgent move comes first. */

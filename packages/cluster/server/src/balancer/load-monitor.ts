@@ -7,14 +7,22 @@ import {
   brokerReportOf,
   brokerReportRequest,
   type ClusterLayout,
+  measureMove,
   nameOf,
   type PlacedPartition,
   planBrokerOf,
   reportedSize,
 } from '@ottla/client/moves'
 import { isCordoned } from '@ottla/controller'
-import { isReassigning, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
+import {
+  directoryOf,
+  isOnlineDirectory,
+  isReassigning,
+  type MetadataImage,
+  type PartitionRegistration,
+} from '@ottla/metadata'
 import { balancerMoveKey, DescribeLogDirsRequestType, ErrorCode, errorInfo } from '@ottla/protocol'
+import type { BrokerOutages } from './broker-outages.ts'
 import { TrafficAverages, type TrafficReading } from './traffic-averages.ts'
 
 /** The first version with the size of the disk. */
@@ -28,17 +36,22 @@ export interface Observation {
   readonly reports: BrokerReports
   /** The ids of all brokers that have replicas, registered or not. */
   readonly occupied: ReadonlySet<number>
-  /** The number of reassignments in progress that do not belong to the balancer. */
-  readonly operatorMoves: number
+  /** The reassignments in progress that do not belong to the balancer. */
+  readonly operatorMoves: readonly PlacedPartition[]
+  /** What they have yet to copy. */
+  readonly operatorLagBytes: number
+  readonly hasLostReplicas: boolean
   readonly problems: readonly string[]
 }
 
 export class LoadMonitor {
   readonly #broker: Broker
+  readonly #outages: BrokerOutages
   readonly #traffic = new TrafficAverages()
 
-  constructor(broker: Broker) {
+  constructor(broker: Broker, outages: BrokerOutages) {
     this.#broker = broker
+    this.#outages = outages
   }
 
   async observe(signal: AbortSignal): Promise<Observation> {
@@ -63,6 +76,12 @@ export class LoadMonitor {
         problems.push(`broker ${id} did not report its load: ${(error as Error).message}`)
       }
     })
+    this.#outages.trackDirectories(reports)
+    for (const [id, { hasFailedDirectory }] of reports) {
+      if (hasFailedDirectory) {
+        problems.push(`broker ${id} has a failed log directory. Replace the disk, and restart the broker`)
+      }
+    }
     const readings = await slicer.runSteps(readTraffic(image, reports), signal)
     await slicer.runSteps(this.#traffic.update(readings, startMs), signal)
     return { image, reports, problems, ...(await slicer.runSteps(this.#layoutOf(image, ownMoves, reports), signal)) }
@@ -72,12 +91,15 @@ export class LoadMonitor {
     image: MetadataImage,
     ownMoves: ReadonlySet<string>,
     reports: BrokerReports,
-  ): Generator<void, Pick<Observation, 'layout' | 'occupied' | 'operatorMoves'>> {
+  ): Generator<void, Omit<Observation, 'image' | 'reports' | 'problems'>> {
     const { config, metadata } = this.#broker
     const { excludedTopics } = metadata.balancerConfig.settings
     const partitions: PlacedPartition[] = []
     const occupied = new Set<number>()
-    let operatorMoves = 0
+    const operatorMoves: PlacedPartition[] = []
+    let operatorLagBytes = 0
+    const withDeadDirectory = this.#outages.withDeadDirectory().filter((id) => reports.has(id))
+    let hasLostReplicas = false
     for (const topic of image.topics.topicsById.values()) {
       if (metadata.newest.topics.topicById(topic.id) === undefined) continue
       const isExcluded = excludedTopics.some((pattern) => matches(pattern, topic.name))
@@ -88,19 +110,31 @@ export class LoadMonitor {
         // With fewer replicas than the minimum, a partition rejects `acks=all` writes for as long as it is copied.
         const isPinned = isExcluded || isReassigning(registration) || placed.replicas.length < minInsyncReplicas
         const bytes = reportedSize(reports, placed, placed.replicas) ?? 0
-        partitions.push({ ...placed, ...this.#traffic.of(key), bytes, isPinned })
+        // A replica that is being repaired in a healthy directory is offline too, but its broker still reports it.
+        const lostReplicas = withDeadDirectory.filter(
+          (id) =>
+            !isOnlineDirectory(directoryOf(registration, id), image.cluster.broker(id)!.directories) &&
+            !reports.get(id)!.replicas.has(nameOf(placed)),
+        )
+        hasLostReplicas ||= lostReplicas.length > 0
+        partitions.push({ ...placed, ...this.#traffic.of(key), bytes, isPinned, lostReplicas })
         for (const id of registration.replicas) occupied.add(id)
-        if (isReassigning(registration) && !ownMoves.has(key)) operatorMoves++
+        if (placed.movingTo !== undefined && !ownMoves.has(key)) {
+          operatorMoves.push(placed)
+          operatorLagBytes += measureMove(reports, { ...placed, target: placed.movingTo }).lagBytes
+        }
         yield
       }
     }
     const brokers = Array.from(image.cluster.brokers.values(), (registration) => {
       const { id, rack, listeners, inControlledShutdown } = registration
       const host = listeners.get(config.interBrokerListenerName)?.host ?? ''
-      const reported = planBrokerOf({ id, rack, host }, inControlledShutdown ? undefined : reports.get(id))
+      // Its remaining disks must not be filled with the share of the failed one.
+      const isExcluded = inControlledShutdown || reports.get(id)?.hasFailedDirectory === true
+      const reported = planBrokerOf({ id, rack, host }, isExcluded ? undefined : reports.get(id))
       return { ...reported, isCordoned: reported.isCordoned || isCordoned(registration) }
     })
-    return { layout: { brokers, partitions }, occupied, operatorMoves }
+    return { layout: { brokers, partitions }, occupied, operatorMoves, operatorLagBytes, hasLostReplicas }
   }
 }
 

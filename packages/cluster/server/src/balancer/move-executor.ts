@@ -21,8 +21,9 @@ const MAX_COPIES_PER_BROKER = 20
 /** A new replica must also copy incoming writes. They may take this share of the throttle, so that it catches up. */
 const MAX_WRITE_SHARE = 0.5
 /** A move is stalled if its lag has not shrunk for this many checks. */
-const STALL_CHECKS = 5
+export const STALL_CHECKS = 5
 const MAX_LISTED_MOVES = 100
+const URGENT_REASONS = ['dead-broker', 'failed-disk', 'disk']
 
 interface OwnMove extends Move {
   readonly topicId: Uuid
@@ -82,8 +83,7 @@ export class MoveExecutor {
   async setPlan(moves: readonly PlannedMove[], image: MetadataImage): Promise<void> {
     this.discardPlan()
     await TimeSlicer.of(this.#broker.clock).forEach(moves, (move) => {
-      const reason = move.reason === 'drain' ? 'dead-broker' : move.reason
-      this.#planned.add({ ...move, reason, topicId: image.topics.topic(move.topic)!.id })
+      this.#planned.add({ ...move, reason: reasonOf(move), topicId: image.topics.topic(move.topic)!.id })
       this.#plannedBytes += copiedBytes(move)
     })
   }
@@ -142,7 +142,7 @@ export class MoveExecutor {
   *#takeBatch(): Generator<void, (OwnMove & ConditionalChange)[]> {
     // More copies would slow stalled ones further, which is acceptable only to restore redundancy or disk space.
     const [next] = this.#planned
-    const isUrgent = next?.reason === 'dead-broker' || next?.reason === 'disk'
+    const isUrgent = next !== undefined && URGENT_REASONS.includes(next.reason)
     const active = [...this.#running.values()].filter((running) => !isUrgent || !isStalled(running))
     const capacity = new CopyCapacity(this.#broker.metadata.balancerConfig.settings.throttleBytesPerSecond)
     for (const { move } of active) capacity.reserve(move)
@@ -218,6 +218,11 @@ class CopyCapacity {
       this.#used.set(id, { copies: copies + 1, writeRate: writeRate + (move.bytesInPerSecond ?? 0) })
     }
   }
+}
+
+function reasonOf({ reason, lostReplicas = [] }: PlannedMove): string {
+  if (reason !== 'drain') return reason
+  return lostReplicas.length > 0 ? 'failed-disk' : 'dead-broker'
 }
 
 function participantsOf(move: Move): number[] {

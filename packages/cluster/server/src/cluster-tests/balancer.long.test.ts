@@ -1,5 +1,12 @@
 import { type Logger } from '@ottla/base'
-import { fetchBalancerStatus, fetchLayout, type MoveProgress, planMoves, runMoves } from '@ottla/client/moves'
+import {
+  fetchBalancerStatus,
+  fetchLayout,
+  type MoveProgress,
+  planMoves,
+  runMoves,
+  setThrottle,
+} from '@ottla/client/moves'
 import { ConfigResourceType, isReassigning } from '@ottla/metadata'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { reassign } from '../balancer/controller-link.ts'
@@ -73,6 +80,11 @@ async function setUp(assignments: number[][], racks = '') {
       clock.drive(admin.configs.change({ type: 'broker', name: '' }, { set })),
     counts: () => [1, 2, 3, 4].map((id) => partitions().filter(({ replicas }) => replicas.includes(id)).length),
     isMoving: () => partitions().some(isReassigning),
+    throttles: () =>
+      Object.fromEntries([
+        ...image().configs.of(ConfigResourceType.BROKER, ''),
+        ...image().configs.of(ConfigResourceType.TOPIC, 't'),
+      ]),
     listedMoves: () => image().configs.of(ConfigResourceType.BROKER, '').get('ottla.balancer.moves'),
   }
 }
@@ -228,6 +240,46 @@ describe('the balancer', () => {
     expect([...image().configs.of(ConfigResourceType.TOPIC, 't').values()]).toEqual(['0:3'])
   })
 
+  it("reports an operator's reassignment that is stuck", async () => {
+    const { cluster, clock, admin, configure, status } = await setUp(WITHOUT_4)
+    await cluster.stop(4)
+    await clock.drive(admin.replicas.reassign({ topic: 't', partition: 0, replicas: [1, 4] }))
+    await configure({ [MODE]: 'on' })
+    await clock.runFor(12_000)
+    expect(await status()).toMatchObject({
+      state: 'blocked',
+      problems: [expect.stringContaining("an operator's reassignment of t-0")],
+    })
+    await clock.drive(admin.replicas.reassign({ topic: 't', partition: 0, replicas: null }))
+    await clock.runFor(5000)
+    expect(await status()).toMatchObject({ state: 'balanced', problems: [] })
+  })
+
+  it.for(['keeps running', 'restarts'])(
+    'replaces the replicas of a failed log directory whose broker %s',
+    async (fate) => {
+      const { cluster, clock, admin, configure, status, partitions } = await setUp(EVEN)
+      await cluster.addLogDir(4, '/second')
+      await clock.drive(admin.replicas.moveToDirectory(4, '/second', [{ topic: 't', partition: 2 }]))
+      await clock.runFor(5000)
+      cluster.disk(4).faults.add({ operation: ['open', 'sync'], path: /^\/second/, code: 'EIO', times: Infinity })
+      await cluster.until(() => !partitions()[2]!.isr.includes(4))
+      if (fate === 'restarts') {
+        cluster.kill(4)
+        await clock.drive(cluster.start(4))
+      }
+      await configure({ [MODE]: 'on' })
+      const onBroker4 = () => partitions().map(({ replicas }) => replicas.includes(4))
+      await clock.runFor(20_000)
+      expect(onBroker4()).toEqual([false, false, true, true])
+      await clock.runFor(25_000)
+      expect(onBroker4()).toEqual([false, false, false, true])
+      expect(partitions()[2]!.isr).toHaveLength(2)
+      const { state, problems } = await status()
+      expect([state, problems[0]]).toEqual(['blocked', expect.stringContaining('broker 4 has a failed log directory')])
+    },
+  )
+
   it('hands a move over to an operator, and cancels the others when it is turned off', async () => {
     const { cluster, clock, admin, configure, status, counts, isMoving, listedMoves } = await setUp(WITHOUT_4)
     await configure({ [MODE]: 'on', [THROTTLE]: '1000' })
@@ -306,6 +358,23 @@ it('reports a growing lag while a drain is throttled below the write rate', asyn
   expect(counts()[3]).toBe(0)
 })
 
+it('keeps the throttle of a reassignment in progress when another one finishes', async () => {
+  const { clock, admin, throttles } = await setUp([[1, 4]])
+  await clock.drive(admin.topics.addPartitions('t', 2))
+  const [full, empty] = (await clock.drive(fetchLayout(admin))).partitions
+  const slow = { ...full!, target: [1, 2] }
+  await clock.drive(setThrottle(admin, [slow], 5000))
+  await clock.drive(admin.replicas.reassign({ topic: 't', partition: 0, replicas: slow.target }))
+  const options = { bytesPerSecond: 5000, clock, signal: new AbortController().signal, progress() {} }
+  await clock.drive(runMoves(admin, [{ ...empty!, target: [1, 3, 4] }], options))
+  expect(throttles()).toMatchObject({
+    'follower.replication.throttled.rate': '5000',
+    'follower.replication.throttled.replicas': expect.stringMatching(/^0:2,1:/) as string,
+  })
+  await clock.drive(runMoves(admin, [{ ...slow, movingTo: slow.target }], { ...options, bytesPerSecond: 1e6 }))
+  expect(Object.keys(throttles()).join()).not.toContain('throttled')
+})
+
 describe('a drain that others interfere with', () => {
   async function planDrain() {
     const context = await setUp([[1, 4]])
@@ -332,6 +401,22 @@ describe('a drain that others interfere with', () => {
     await cluster.until(isMoving)
     await reassign(null)
     expect(await clock.drive(running)).toContain('another client')
+  })
+
+  it('restores its throttle if another tool removes it', async () => {
+    const { cluster, clock, admin, isMoving, throttles, run } = await planDrain()
+    const running = run()
+    await cluster.until(isMoving)
+    const before = throttles()
+    await clock.drive(
+      admin.configs.change({ type: 'broker', name: '' }, { reset: ['leader.replication.throttled.rate'] }),
+    )
+    await clock.drive(
+      admin.configs.change({ type: 'topic', name: 't' }, { reset: ['leader.replication.throttled.replicas'] }),
+    )
+    await clock.runFor(2000)
+    expect(throttles()).toEqual(before)
+    expect(await clock.drive(running)).toBe('done')
   })
 
   it('fails if a new topic has a replica on the broker', async () => {

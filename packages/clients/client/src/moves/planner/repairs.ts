@@ -14,17 +14,18 @@ import {
 const RELIEF_MARGIN = 0.05
 
 /**
- * Gives a partition `factor` replicas, none of them on a drained broker. If it returns a problem, it has at most
- * replaced some dead replicas.
+ * Gives a partition `factor` replicas, none of them lost or on a drained broker. If it returns a problem, it has at
+ * most replaced some dead replicas.
  */
 export function reassignReplicas(placement: Placement, entry: Entry, factor: number): PlanProblem | null {
   const { partition } = entry
   const isDown = ({ id, isAvailable }: BrokerSlot): boolean => !isAvailable && !partition.isr.includes(id)
+  const mustLeave = ({ id, isDrained }: BrokerSlot): boolean =>
+    isDrained || partition.lostReplicas?.includes(id) === true
   // An earlier attempt may still be waiting for a destination that has since failed.
   const failed = entry.target.filter((broker) => needsCopy(entry, broker) && isDown(broker))
   const isDrained =
-    entry.target.some((broker) => broker.isDrained) ||
-    (failed.length > 0 && partition.replicas.some((id) => placement.isDrained(id)))
+    entry.target.some(mustLeave) || (failed.length > 0 && partition.replicas.some((id) => placement.isDrained(id)))
   if (!isDrained && factor === entry.target.length) return null
   if (partition.leader < 0) {
     return {
@@ -34,7 +35,7 @@ export function reassignReplicas(placement: Placement, entry: Entry, factor: num
   }
   // The controller completes a reduction only once all remaining replicas are in sync, so lagging ones go first.
   const surplus = Math.max(0, entry.target.length - factor)
-  const allowed = entry.target.filter((broker) => broker.isAssignable && !broker.isDrained && !failed.includes(broker))
+  const allowed = entry.target.filter((broker) => broker.isAssignable && !mustLeave(broker) && !failed.includes(broker))
   const lagging = allowed.filter(({ id }) => !partition.isr.includes(id)).slice(0, surplus)
   const target = allowed.filter((broker) => !lagging.includes(broker))
   while (target.length > factor) target.splice(target.indexOf(mostDispensable(placement, entry, target)), 1)
@@ -54,7 +55,7 @@ export function reassignReplicas(placement: Placement, entry: Entry, factor: num
   const shortage = `${nameOf(partition)} needs ${factor} ${factor === 1 ? 'broker' : 'brokers'}, but only ${target.length} can hold it`
   const message = `${shortage}. Add a broker, or check for brokers that are down, cordoned or full`
   const dead = entry.target.filter(
-    (broker) => broker.isDrained && broker.isAssignable && isDown(broker) && !failed.includes(broker),
+    (broker) => mustLeave(broker) && broker.isAssignable && isDown(broker) && !failed.includes(broker),
   )
   if (surplus > 0 || dead.length < missing) return { kind: 'no-broker', message }
   // One more live replica can make the partition writable again. The dead ones that stay preserve its factor.
