@@ -2,6 +2,7 @@ import type { NetworkError } from '@ottla/base'
 import { SimRandom } from '@ottla/io-sim'
 import {
   ApiVersionsResponseType,
+  ErrorCode,
   FetchRequestType,
   MetadataRequestType,
   MetadataResponseType,
@@ -74,6 +75,21 @@ describe('a channel', () => {
     channel.close()
     await server.clock.runFor(100)
     expect(requests.map(({ connection }) => connection.closed)).toEqual([true])
+  })
+
+  it('treats an error in the handshake as a failed connection, not as a peer without APIs', async () => {
+    const { server, channel } = await world()
+    const { onRequest } = server.handler
+    server.handler.onRequest = (request) => {
+      server.handler.onRequest = onRequest
+      const writer = new Writer()
+      const body = ApiVersionsResponseType.create({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
+      writeResponseFrame(writer, ApiVersionsResponseType, body, request.apiVersion, request.correlationId)
+      request.respond(writer.chunks())
+    }
+    const ask = () => server.clock.drive(channel.request(MetadataRequestType, METADATA))
+    await expect(ask()).rejects.toMatchObject({ name: 'NetworkError' })
+    expect((await ask()).clusterId).toBe('v5')
   })
 
   it('distinguishes a corrupt Kafka response from another protocol', async () => {

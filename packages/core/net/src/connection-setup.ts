@@ -1,5 +1,5 @@
 import { ConnectFailedError, formatAddress, NetworkError, untilAborted } from '@ottla/base'
-import { ApiVersionsRequestType } from '@ottla/protocol'
+import { ApiVersionsRequestType, ErrorCode, errorInfo } from '@ottla/protocol'
 import {
   closedLocallyError,
   DEFAULT_REQUEST_TIMEOUT_MS,
@@ -53,7 +53,11 @@ export class ConnectionSetup {
       this.#negotiating = connection
       try {
         if (this.#closed) throw closedLocallyError()
-        await connection.apiVersions(softwareName, softwareVersion, version)
+        const { errorCode } = await connection.apiVersions(softwareName, softwareVersion, version)
+        // A Kafka controller that is shutting down responds with an error and no APIs, which is not permanent.
+        if (errorCode !== ErrorCode.NONE) {
+          throw new NetworkError(`ApiVersions failed with ${errorInfo(errorCode).name}`, 'ECONNABORTED')
+        }
         // The resets may have come from a restart. Without its features, the broker would seem to lack KIP-890.
         if (version !== undefined && !hasRetriedFeatures && omitsFeatures(connection, version)) {
           hasRetriedFeatures = true
