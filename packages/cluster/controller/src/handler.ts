@@ -75,7 +75,18 @@ export function controllerOperation<Q, S extends object>(
     }
   }
   const { request, response } = operation
-  return controllerHandler({ request, response, handle })
+  return Object.assign(controllerHandler({ request, response, handle }), { operation })
+}
+
+/** The response to a request that has failed as a whole. APIs other than operations have a top-level error. */
+export function errorResponse(
+  handler: AnyHandler<ControllerServices> & { readonly operation?: ControllerOperation<object, object> },
+  request: object,
+  { errorCode, message: errorMessage }: OperationError,
+  apiVersion: number,
+): object {
+  const refused = handler.operation?.refused(request, errorCode, errorMessage, apiVersion)
+  return refused ?? { ...handler.response.create(), errorCode, errorMessage }
 }
 
 /** Defines a handler that needs only a `ControllerCall`, so it can also serve requests without a connection. */

@@ -213,3 +213,17 @@ describe('forwarding to a controller that lacks the latest version of a request'
     expect(await forward(UpdateFeaturesRequestType, {}, { results })).toMatchObject({ errorCode })
   })
 })
+
+it.each([
+  ['a retriable error', { errorCode: ErrorCode.REQUEST_TIMED_OUT }, ErrorCode.NONE],
+  ['a denial of the broker', { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED }, ErrorCode.UNKNOWN_SERVER_ERROR],
+  ['an unsupported version', { errorCode: ErrorCode.UNSUPPORTED_VERSION }, ErrorCode.UNSUPPORTED_VERSION],
+  ['unreadable content', { responseData: Buffer.alloc(1) }, ErrorCode.UNKNOWN_SERVER_ERROR],
+])('a client gets a response after an envelope with %s', async (_, fields, errorCode) => {
+  const envelope = { ...controllerHandlers.get(ApiKey.Envelope)! }
+  vi.spyOn(envelope, 'handle').mockReturnValueOnce(envelope.response.create(fields))
+  const quorum = await Quorum.start(new Map(controllerHandlers).set(ApiKey.Envelope, envelope))
+  await quorum.log.join(1)
+  const response = await quorum.clock.drive(quorum.client().forward(CreateTopicsRequestType, createTopic('a'), ALICE))
+  expect(response.topics).toMatchObject([{ name: 'a', errorCode }])
+})

@@ -18,6 +18,8 @@ import {
 import type { ActiveController, ForwardedClient } from './active-controller.ts'
 import { ControllerError } from './controller-error.ts'
 import { isNotController, packAddress, packPrincipal, packRequest, unpackResponse } from './envelope.ts'
+import { errorResponse } from './handler.ts'
+import { controllerHandlers } from './handlers/index.ts'
 
 export interface RemoteControllerOptions {
   readonly network: Network
@@ -65,7 +67,7 @@ export class RemoteController implements ActiveController {
   }
 
   /**
-   * Rejects with ControllerError if no controller responds in time, or if the controller rejects requests of this node.
+   * Rejects with ControllerError if no controller responds in time. Any other failure becomes an error response.
    * During a migration, an older Kafka controller gets the request in the latest version that it supports.
    */
   async forward<Q extends object, S extends object>(
@@ -86,10 +88,11 @@ export class RemoteController implements ActiveController {
       const { errorCode, responseData } = await channel.request(EnvelopeRequestType, () => envelopeFor(channel), {
         timeoutMs,
       })
-      if (errorCode === ErrorCode.NOT_CONTROLLER) return null
+      if (errorInfo(errorCode).retriable) return null
       if (errorCode !== ErrorCode.NONE || responseData === null) {
+        // The error concerns this broker, and would mislead the client. Kafka replaces it too.
         throw new ControllerError(
-          errorCode,
+          errorCode === ErrorCode.UNSUPPORTED_VERSION ? errorCode : ErrorCode.UNKNOWN_SERVER_ERROR,
           `the controller rejected a forwarded ${type.name}: ${errorInfo(errorCode).name}`,
         )
       }
@@ -102,10 +105,10 @@ export class RemoteController implements ActiveController {
       }
       return response
     } catch (error) {
-      const empty = type.response.create()
-      if (!(error instanceof ProtocolError) || apiVersion === client.apiVersion || !('errorCode' in empty)) throw error
-      const errorMessage = `The active controller is too old for this request: ${error.message}`
-      return { ...empty, errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage }
+      const failure = forwardingFailure(error as Error, apiVersion < client.apiVersion)
+      if (failure.errorCode === ErrorCode.REQUEST_TIMED_OUT) throw failure
+      this.#options.logger.log('warn', 'failed to forward a request to the controller', { api: type.name, error })
+      return errorResponse(controllerHandlers.get(type.key)!, request, failure, client.apiVersion) as S
     }
   }
 
@@ -187,6 +190,16 @@ export class RemoteController implements ActiveController {
     this.#connection?.channel.close()
     this.#connection = null
   }
+}
+
+function forwardingFailure(error: Error, isDowngraded: boolean): ControllerError {
+  if (error instanceof ControllerError) return error
+  if (error instanceof ProtocolError && isDowngraded) {
+    const message = `The active controller is too old for this request: ${error.message}`
+    return new ControllerError(ErrorCode.UNSUPPORTED_VERSION, message)
+  }
+  const message = "Forwarding to the active controller failed. See the broker's log for details."
+  return new ControllerError(ErrorCode.UNKNOWN_SERVER_ERROR, message)
 }
 
 /** Version 2 has no results for individual features, so their errors would be lost. */
