@@ -19,12 +19,15 @@ export interface LogDeleterOptions {
 
 /** Closing a log waits for its running flushes. Some of the node's 16 file I/O threads must remain for other logs. */
 const MAX_CONCURRENT_CLOSES = 12
+/** Nobody waits for a removal, but a produce request would wait behind thousands of them for an I/O thread. */
+const MAX_CONCURRENT_REMOVALS = 2
 
 type OnRenamed = (dir: LogDir, path: string, log: PartitionLog) => void
 
 export class LogDeleter {
   readonly #options: LogDeleterOptions
   readonly #permits = new Semaphore(MAX_CONCURRENT_CLOSES)
+  readonly #removals = new Semaphore(MAX_CONCURRENT_REMOVALS)
 
   constructor(options: LogDeleterOptions) {
     this.#options = options
@@ -53,7 +56,12 @@ export class LogDeleter {
   /** Removes a directory that was renamed. */
   removeLater(dir: LogDir, path: string, delayMs: number): void {
     const { scheduler, onFailure } = this.#options
-    scheduler.after('log removal', delayMs, () => this.#remove(path).catch((error: Error) => onFailure(dir, error)))
+    scheduler.after('log removal', delayMs, (signal) =>
+      this.#removals.runExclusive(async () => {
+        // After a shutdown, the next startup removes the directory.
+        if (!signal.aborted) await this.#remove(path).catch((error: Error) => onFailure(dir, error))
+      }),
+    )
   }
 
   /** Removes the files first, as Kafka does: if `path` is a symbolic link, `removeDir` would leave them behind. */
@@ -98,7 +106,7 @@ export class LogDeleter {
     })
     for (const [path, log] of renamed) onRenamed(dir, path, log)
     await this.#options.checkpoints.forgetRemoved(dir)
-    await Promise.all(Array.from(renamed, ([path, log]) => log.onRenamed(path)))
+    await awaitAll(Array.from(renamed, ([path, log]) => this.#permits.runExclusive(() => log.onRenamed(path))))
     if (failure !== null) throw failure
   }
 }

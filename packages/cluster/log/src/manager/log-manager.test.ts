@@ -253,6 +253,26 @@ describe('log manager', () => {
     expect((await world.sim.list('/logs')).some((entry) => entry.name.endsWith('-delete'))).toBe(false)
   })
 
+  it('does not flood the I/O threads when many logs are deleted', async () => {
+    const world = makeWorld()
+    await formatLogDirs(world)
+    const manager = await startLogManager(world, { fileDeleteDelayMs: 500 }, { world })
+    const topicId = randomUuid(world.random)
+    const creations = Array.from({ length: 40 }, (_, index) => manager.create('t', index, topicId))
+    const logs = await world.clock.drive(Promise.all(creations))
+    const slowDisk = Promise.withResolvers<void>()
+    const markerRemoval = vi.fn(() => slowDisk.promise)
+    for (const log of logs) vi.spyOn(log, 'onRenamed').mockImplementation(markerRemoval)
+    const dirRemoval = vi.spyOn(world.disk, 'removeDir').mockReturnValue(slowDisk.promise)
+    const deleted = manager.delete(logs)
+    await world.clock.runFor(5000)
+    for (const removal of [markerRemoval, dirRemoval]) expect.soft(removal.mock.calls.length).toBeLessThan(16)
+    slowDisk.resolve()
+    await world.clock.drive(deleted)
+    await world.clock.runFor(5000)
+    for (const removal of [markerRemoval, dirRemoval]) expect(removal).toHaveBeenCalledTimes(40)
+  })
+
   it('writes checkpoints and applies retention as time passes', async () => {
     const world = makeWorld()
     await formatLogDirs(world)
