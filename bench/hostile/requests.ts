@@ -53,6 +53,7 @@ export const REQUEST_TYPES: readonly string[] = [...new Set(VECTORS.map(({ type 
 
 /** Just below the broker's limits. A name that accompanies each element multiplies the work. */
 const EXTREMES = [
+  { count: 19_900, isDistinct: true, nameLength: 0 },
   { count: 49_900, isDistinct: true, nameLength: 0 },
   { count: 49_900, isDistinct: false, nameLength: 0 },
   { count: 199_900, isDistinct: true, nameLength: 0 },

@@ -20,7 +20,7 @@ export const onPurpose: readonly string[] = [
   'A client must send its first request within 30 s, complete each request within 30 s, and read a response within 60 s.',
   'A tagged field must have exactly the length that it announces, and a message has at most 10,000 of them.',
   'After decompression, a produced batch may occupy 16 MiB (or `max.decompressed.message.bytes`, if that is set higher) plus 16 times its own size, and at most 100 MiB. It may contain 500,000 records and headers plus one for each of its bytes. A larger one is refused with MESSAGE_TOO_LARGE. A record with more than 65,536 headers is refused with INVALID_RECORD.',
-  'A request with more than 50,000 array elements closes its connection. Producer, consumer and replica requests that list partitions may contain 200,000.',
+  'A request with more than 50,000 array elements closes its connection. Metadata and OffsetFetch may contain 200,000. Requests that produce, fetch, list or commit offsets, and group heartbeats, may contain 20,000 plus two for each topic and partition of the cluster, up to 200,000.',
   'If stored records are damaged, Ottla sets the files aside and copies the partition again from another replica. Without one, it does not serve the partition. Apache Kafka truncates the log there and loses what follows.',
   'A consumer group whose members send unreadable metadata completes its join. In Apache Kafka it hangs.',
   'In consumer and streams groups (KIP-848, KIP-1071), the offset of a quiet partition is renewed while a member subscribes to its topic. Apache Kafka counts its retention from the last commit, so it can expire during a short restart.',

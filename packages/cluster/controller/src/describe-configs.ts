@@ -11,7 +11,7 @@
  * - A broker also has the levels of its loggers.
  * - Unlike in Apache Kafka, resources beyond 80 MiB of response fail with INVALID_REQUEST.
  */
-import type { LogLevels } from '@ottla/base'
+import type { LogLevels, LoopBudget } from '@ottla/base'
 import type { Access } from '@ottla/dispatch'
 import {
   type ConfigEntry,
@@ -44,6 +44,8 @@ export interface ConfiguredNode {
   readonly image: MetadataImage
   /** Absent if the levels cannot change. */
   readonly logLevels?: LogLevels | undefined
+  /** Spreads a long list of resources over several turns of the event loop. */
+  readonly budget?: LoopBudget
 }
 
 interface ApiError {
@@ -80,7 +82,7 @@ export async function describeConfigs(
     return description
   }
   let responseBytes = 0
-  const results = resources.map((resource) => {
+  const resultFor = (resource: DescribeConfigsRequestDescribeConfigsResource) => {
     const { resourceType, resourceName, configurationKeys } = resource
     const error = hasUnknownType
       ? invalidRequest(errorInfo(ErrorCode.INVALID_REQUEST).text)
@@ -91,7 +93,8 @@ export async function describeConfigs(
     const configs = selectKeys(describe(resource), configurationKeys)
     responseBytes += estimatedBytes(configs)
     return createDescribeConfigsResponseDescribeConfigsResult({ resourceType, resourceName, configs })
-  })
+  }
+  const results = node.budget === undefined ? resources.map(resultFor) : await node.budget.map(resources, resultFor)
   return createDescribeConfigsResponse({ results })
 }
 

@@ -1,7 +1,9 @@
 /** Detects small requests that would cause a huge amount of work or a huge response. */
 import { type Steps } from '@ottla/base'
 import type { Reader } from '@ottla/protocol'
+import { maxPartitionElements } from './element-limits.ts'
 import type { AnyHandler } from './handler.ts'
+import { hasOversizedEntry } from './request-parts.ts'
 
 /** See `Handler.requestedNames`. */
 const MAX_DUPLICATE_NAMES = 64
@@ -15,8 +17,13 @@ const NAME_FIELD = /^(name|topic|path|user)$|(Id|Name)$/
 export function* findAmplification(
   request: never,
   reader: Reader,
-  { requestedNames }: Pick<AnyHandler, 'requestedNames'>,
+  { requestedNames, divisible }: Pick<AnyHandler, 'requestedNames' | 'divisible'>,
+  clusterSize: number,
 ): Steps<string | null> {
+  const maxElements = maxPartitionElements(clusterSize)
+  if (reader.elementCount > maxElements && (yield* hasOversizedEntry(request, divisible ?? [], maxElements))) {
+    return `one entry of the request contains more than ${maxElements} array elements`
+  }
   if (reader.longestStringBytes > ORDINARY_NAME_LENGTH && repeatedNameBytes(request, 0) > MAX_REPEATED_NAME_BYTES) {
     return `the request repeats names longer than ${ORDINARY_NAME_LENGTH} characters across too many entries`
   }

@@ -43,6 +43,7 @@ import { type Authentication, noAuthentication } from './authentication.ts'
 import type { Authorizer } from './authorization.ts'
 import { type ClientEvents, type ConnectedClient } from './client-events.ts'
 import { type ConnectionContext, clientOf, type ListenerKind } from './connection-context.ts'
+import { maxRequestElements } from './element-limits.ts'
 import { ErrorMeters } from './error-meters.ts'
 import type { AnyHandler, HandlerResult, HandlerTable, RequestContext } from './handler.ts'
 import { unsupportedApiVersions } from './handlers/018-api-versions.ts'
@@ -76,6 +77,8 @@ export interface DispatcherOptions<Services extends object> {
   readonly recordUsage?: (client: ConnectedClient, usage: RequestUsage) => void
   /** Returns a reason to close this client's connection instead of serving it, or null. */
   readonly refusal?: (clientId: string) => string | null
+  /** The number of topics plus partitions that clients may list. Absent on a controller's listener. */
+  readonly clusterSize?: () => number
   /** `socket.request.max.bytes`, for requests that carry records. */
   readonly maxRequestBytes: number
 }
@@ -181,7 +184,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     }
     const decoded = this.#decode(route, frame)
     if (decoded === null) return
-    const amplification = runToEnd(findAmplification(decoded.request, decoded.reader, route.handler))
+    const amplification = runToEnd(findAmplification(decoded.request, decoded.reader, route.handler, this.#clusterSize))
     if (this.#admit(decoded, amplification)) this.#run(decoded)
   }
 
@@ -198,18 +201,22 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       if (decoded === null) return
       this.#budget.spend(decoded.reader.elementCount * BUDGET_BYTES_PER_ELEMENT)
       const amplification = await this.#budget.runSteps(
-        findAmplification(decoded.request, decoded.reader, route.handler),
+        findAmplification(decoded.request, decoded.reader, route.handler, this.#clusterSize),
       )
       if (!this.#admit(decoded, amplification)) return
       await this.#budget.schedule(() => (connection.closed ? frame.respond(null) : this.#run(decoded)))
     })
   }
 
+  get #clusterSize(): number {
+    return this.#options.clusterSize?.() ?? 0
+  }
+
   /** Also counts the request. Returns null if it has already responded. */
   #decode(apiRoute: ApiRoute<Services>, frame: Frame): DecodedRequest<Services> | null {
     let route = apiRoute
     try {
-      const reader = Reader.ofRequest(frame.bytes, MANY_PARTITION_APIS.has(frame.apiKey))
+      const reader = Reader.ofRequest(frame.bytes, maxRequestElements(frame.apiKey, this.#clusterSize))
       const clientId = readRequestHeader(reader).clientId ?? ''
       if (frame.apiVersion >= route.min && frame.apiVersion <= route.max) {
         const request = route.handler.request.read(reader, frame.apiVersion)
@@ -457,20 +464,6 @@ const LARGE_REQUEST_ELEMENTS = 5000
 const BUDGET_BYTES_PER_ELEMENT = 100
 /** An estimate for the work after a handler's first `await`, which cannot be timed. */
 const BUDGET_BYTES_PER_PART = 1024 * 1024
-/** APIs whose requests can list all partitions of a broker or consumer. */
-const MANY_PARTITION_APIS: ReadonlySet<number> = new Set([
-  ApiKey.Produce,
-  ApiKey.Fetch,
-  ApiKey.ListOffsets,
-  ApiKey.Metadata,
-  ApiKey.OffsetCommit,
-  ApiKey.OffsetFetch,
-  ApiKey.OffsetForLeaderEpoch,
-  ApiKey.AlterPartition,
-  ApiKey.AssignReplicasToDirs,
-  ApiKey.ConsumerGroupHeartbeat,
-  ApiKey.StreamsGroupHeartbeat,
-])
 /** JoinGroup and SyncGroup carry the subscriptions and assignments of whole groups. */
 const MAX_GROUP_REQUEST_BYTES = 16 * 1024 * 1024
 

@@ -21,6 +21,7 @@ export type { ClientDescription, ClientEvents, ConnectedClient, NotServed } from
 export { type ConnectionContext, type ListenerKind, onConnectionClosed, whileConnected } from './connection-context.ts'
 export { mayManageTokens } from './delegation-tokens.ts'
 export { Dispatcher, type DispatcherOptions } from './dispatcher.ts'
+export { MAX_REQUEST_ELEMENTS, maxPartitionElements } from './element-limits.ts'
 export {
   type AnyHandler,
   type BaseCall,

@@ -1,4 +1,5 @@
 /** Serves a large request as a series of small ones, so that its handler need not yield itself. */
+import type { Steps } from '@ottla/base'
 import { pushAll } from '@ottla/base/arrays'
 import { ErrorCode } from '@ottla/protocol'
 
@@ -41,6 +42,26 @@ export async function handleInParts(
   return { ...response, [list.response]: results }
 }
 
+/** True if a single entry, which cannot be divided, has more than `maxElements`. */
+export function* hasOversizedEntry(
+  request: object,
+  lists: readonly AnyDivisibleList[],
+  maxElements: number,
+): Steps<boolean> {
+  let elements = 0
+  for (const list of lists) {
+    for (const entry of entriesOf(request, list.request)) {
+      const weight = weightOf(entry, maxElements + 1)
+      if (weight > maxElements) return true
+      elements += weight
+      if (elements < ELEMENTS_PER_PART) continue
+      elements = 0
+      yield
+    }
+  }
+  return false
+}
+
 function entriesOf(message: object, field: string): readonly unknown[] {
   return ((message as Message)[field] ?? []) as readonly unknown[]
 }
@@ -62,18 +83,18 @@ function* partsOf(entries: readonly unknown[], { distinctBy }: AnyDivisibleList)
       elements = 0
     }
     part.push(entry)
-    elements += weightOf(entry)
+    elements += weightOf(entry, ELEMENTS_PER_PART)
   }
   yield part
 }
 
-/** Counts the entry and the elements of its nested lists, but stops once they fill a part. */
-function weightOf(entry: unknown): number {
+/** Counts the entry and the elements of its nested lists, but stops at `limit`. */
+function weightOf(entry: unknown, limit: number): number {
   let weight = 1
   if (typeof entry !== 'object' || entry === null) return weight
   for (const value of Object.values(entry)) {
     if (!Array.isArray(value)) continue
-    for (let index = 0; index < value.length && weight < ELEMENTS_PER_PART; index++) weight += weightOf(value[index])
+    for (let index = 0; index < value.length && weight < limit; index++) weight += weightOf(value[index], limit)
   }
   return weight
 }

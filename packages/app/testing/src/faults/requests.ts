@@ -14,7 +14,7 @@ export function decodeRequest({ bytes, apiKey, apiVersion }: Frame): Message | n
   const type = apiInfo(apiKey)?.request
   if (type == null || !isVersionOf(type, apiVersion)) return null
   return unlessMalformed(() => {
-    const reader = Reader.ofRequest(bytes, true)
+    const reader = Reader.ofRequest(bytes, Infinity)
     readRequestHeader(reader)
     return type.read(reader, apiVersion) as Message
   })

@@ -37,6 +37,7 @@ export class MetadataView {
   #image: MetadataImage = MetadataImage.EMPTY
   #newest: MetadataImage = MetadataImage.EMPTY
   #balancerConfig: BalancerConfig | null = null
+  #peakSize = 0
   #generation = 0
   #settingsGeneration = 0
   #waiters: { readonly offset: number; readonly done: () => void }[] = []
@@ -72,6 +73,11 @@ export class MetadataView {
   /** The offset of the last metadata record in `image`. -1 before the first. */
   get appliedOffset(): number {
     return this.#image.provenance.lastContainedOffset
+  }
+
+  /** The most topics plus partitions since startup. It never shrinks, because clients learn of deletions late. */
+  get peakSize(): number {
+    return this.#peakSize
   }
 
   /** The broker configs that apply if a topic or group has no config of its own. */
@@ -125,6 +131,7 @@ export class MetadataView {
     this.#advanceGenerations(this.#newest, image)
     if (image.configs !== this.#newest.configs) this.#balancerConfig = null
     this.#newest = image
+    this.#peakSize = Math.max(this.#peakSize, image.topics.topicsById.size + image.topics.partitionCount)
   }
 
   /** Call this when this broker's partitions have applied the image. Clients see it from now on. */

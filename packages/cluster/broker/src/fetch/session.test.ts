@@ -45,6 +45,7 @@ function request(sessionId: number, sessionEpoch: number, changes: Partial<Sessi
     principal: ME,
     targets: [],
     forgotten: [],
+    maxPartitions: Infinity,
     assumptions: [],
     nameOf: () => null,
     ...changes,

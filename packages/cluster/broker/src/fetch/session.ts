@@ -101,6 +101,8 @@ export interface SessionRequest {
   readonly principal: string
   readonly targets: readonly FetchTarget[]
   readonly forgotten: readonly { readonly topicId: Uuid; readonly topic: string | null; readonly partition: number }[]
+  /** Every request reads all partitions that have an error, so a session may be no larger than a full request. */
+  readonly maxPartitions: number
   /** See `Watchlist.assume`. */
   readonly assumptions: readonly unknown[]
   /** Finds the name for partitions whose topic id was unknown when they were added. */
@@ -232,6 +234,10 @@ export class FetchSessionCache {
     const before = session.partitions.size
     session.update(request)
     this.#cachedPartitions += session.partitions.size - before
+    if (session.partitions.size > request.maxPartitions) {
+      this.#remove(session)
+      return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND }
+    }
     if (session.partitions.size === 0) {
       this.#remove(session)
       return new FullFetchContext([], this.#purgatory)

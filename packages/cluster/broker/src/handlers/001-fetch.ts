@@ -18,7 +18,7 @@
  */
 
 import { ZERO_UUID } from '@ottla/base'
-import { isAllowedOnCluster, whileConnected } from '@ottla/dispatch'
+import { isAllowedOnCluster, maxPartitionElements, whileConnected } from '@ottla/dispatch'
 import {
   CLEANED_OFFSET_TAG,
   createFetchResponse,
@@ -91,6 +91,7 @@ function fetch(request: FetchRequest, call: Call): HandlerResult<FetchResponse> 
       forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
         partitions.map((partition) => ({ topicId, topic, partition })),
       ),
+      maxPartitions: maxPartitionElements(broker.metadata.peakSize),
       assumptions: idleFetchDependencies(request, call),
       nameOf: (topicId) => broker.metadata.image.topics.topicById(topicId)?.name ?? null,
     },

@@ -1,4 +1,5 @@
 /** DescribeConfigs, versions 1-4. Shares `describe-configs.ts` of `@ottla/controller` with controllers. */
+import { LoopBudget } from '@ottla/base'
 import { describeConfigs } from '@ottla/controller'
 import {
   type DescribeConfigsRequest,
@@ -20,6 +21,7 @@ export const describeConfigsHandler: AnyHandler = handler<DescribeConfigsRequest
       configs: metadata.configs,
       image: metadata.image,
       logLevels: logger.levels,
+      budget: LoopBudget.of(call.clock),
     })
   },
 })

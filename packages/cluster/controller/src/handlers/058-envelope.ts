@@ -6,7 +6,7 @@
  *   one.
  * - An API that brokers do not forward is INVALID_REQUEST.
  */
-import { type AnyHandler, type HandlerTable, isAllowedOnCluster } from '@ottla/dispatch'
+import { type AnyHandler, type HandlerTable, isAllowedOnCluster, MAX_REQUEST_ELEMENTS } from '@ottla/dispatch'
 import {
   apiInfo,
   createEnvelopeResponse,
@@ -51,7 +51,7 @@ async function handleEnvelope(
     if (!(error instanceof ProtocolError)) throw error
     return refused(ErrorCode.PRINCIPAL_DESERIALIZATION_FAILURE)
   }
-  const reader = Reader.ofRequest(envelope.requestData)
+  const reader = Reader.ofRequest(envelope.requestData, MAX_REQUEST_ELEMENTS)
   try {
     const header = readRequestHeader(reader)
     const handler = handlers.get(header.requestApiKey)

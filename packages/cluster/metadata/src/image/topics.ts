@@ -35,13 +35,19 @@ export interface TopicImage {
 }
 
 export class TopicsImage {
-  static readonly EMPTY: TopicsImage = new TopicsImage(PersistentMap.empty(), PersistentMap.empty())
+  static readonly EMPTY: TopicsImage = new TopicsImage(PersistentMap.empty(), PersistentMap.empty(), 0)
   readonly topicsById: PersistentMap<Uuid, TopicImage>
   readonly topicsByName: PersistentMap<string, TopicImage>
+  readonly partitionCount: number
 
-  constructor(topicsById: PersistentMap<Uuid, TopicImage>, topicsByName: PersistentMap<string, TopicImage>) {
+  constructor(
+    topicsById: PersistentMap<Uuid, TopicImage>,
+    topicsByName: PersistentMap<string, TopicImage>,
+    partitionCount: number,
+  ) {
     this.topicsById = topicsById
     this.topicsByName = topicsByName
+    this.partitionCount = partitionCount
   }
 
   topic(name: string): TopicImage | undefined {
@@ -366,20 +372,22 @@ export class TopicsDelta {
   }
 
   apply(): TopicsImage {
-    let { topicsById, topicsByName } = this.image
+    let { topicsById, topicsByName, partitionCount } = this.image
     // Deletions come first, because a topic may be deleted and recreated with the same name.
     for (const id of this.deletedTopicIds) {
       const topic = topicsById.get(id)!
+      partitionCount -= topic.partitions.size
       topicsById = topicsById.delete(id)
       topicsByName = topicsByName.delete(topic.name)
     }
     for (const [id, delta] of this.changedTopics) {
       if (delta.changedPartitions.size === 0 && topicsById.has(id)) continue
       const topic = delta.apply()
+      partitionCount += topic.partitions.size - (topicsById.get(id)?.partitions.size ?? 0)
       topicsById = topicsById.set(id, topic)
       topicsByName = topicsByName.set(topic.name, topic)
     }
-    return new TopicsImage(topicsById, topicsByName)
+    return new TopicsImage(topicsById, topicsByName, partitionCount)
   }
 
   #getOrCreateDelta(id: Uuid): TopicDelta {

@@ -1,6 +1,15 @@
-/** Requests that the dispatcher serves in parts. */
+/** Requests that the dispatcher serves in parts, or limits by the size of the cluster. */
 import { ZERO_UUID } from '@ottla/base'
-import { ErrorCode, MetadataRequestType, OffsetFetchRequestType } from '@ottla/protocol'
+import { ConfigResourceType } from '@ottla/metadata'
+import {
+  createFetchRequestFetchPartition,
+  createFetchRequestFetchTopic,
+  DescribeConfigsRequestType,
+  ErrorCode,
+  FetchRequestType,
+  MetadataRequestType,
+  OffsetFetchRequestType,
+} from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
 
@@ -19,7 +28,13 @@ async function start() {
   const kafka = cluster.client()
   await cluster.clock.drive(kafka.admin().topics.create({ name: 'topic-4321', assignments: [[1]] }))
   const { groups } = cluster.node(1).broker.coordinators
-  return { groups, clock: cluster.clock, engine: kafka.engine, admin: kafka.admin() }
+  return {
+    metadata: cluster.node(1).broker.metadata,
+    groups,
+    clock: cluster.clock,
+    engine: kafka.engine,
+    admin: kafka.admin(),
+  }
 }
 
 it('a large request spans several turns, and gets every result in order', async () => {
@@ -54,4 +69,52 @@ it('duplicates are recognized across parts', async () => {
   expect((await clock.drive(engine.call(MetadataRequestType, request, BROKER))).topics).toHaveLength(NAMES.length)
   const fetching = engine.attempt(OffsetFetchRequestType, offsetFetch(twice), BROKER, { maxVersion: 7 })
   await expect(clock.drive(fetching)).rejects.toMatchObject({ errorCode: ErrorCode.NETWORK_EXCEPTION })
+})
+
+it('DescribeConfigs spans several turns', async () => {
+  const { clock, engine, metadata } = await start()
+  const turns = new Set<number>()
+  using _spy = vi.spyOn(metadata.image.topics, 'topic').mockImplementation(() => void turns.add(clock.eventsRun))
+  const common = { resourceType: ConfigResourceType.TOPIC, configurationKeys: null, unknownTags: null }
+  const resources = NAMES.map((resourceName) => ({ ...common, resourceName }))
+  const type = DescribeConfigsRequestType
+  const { results } = await clock.drive(engine.attempt(type, type.create({ resources }), BROKER))
+  expect(results.map(({ resourceName }) => resourceName)).toEqual(NAMES)
+  expect(turns.size).toBeGreaterThan(1)
+})
+
+it('the limit on listed partitions applies to each entry of a divisible request', async () => {
+  const { clock, engine, admin } = await start()
+  await clock.drive(admin.groups.committed('billing'))
+  const fetch = async (names: readonly string[], length: number): Promise<void> => {
+    const request = offsetFetch(names)
+    for (const topic of request.topics!) topic.partitionIndexes = Array.from({ length }, (_, index) => index)
+    await clock.drive(engine.attempt(OffsetFetchRequestType, request, BROKER, { maxVersion: 7 }))
+  }
+  await fetch(['a', 'b'], 11_000)
+  await expect(fetch(['a'], 22_000)).rejects.toMatchObject({ errorCode: ErrorCode.NETWORK_EXCEPTION })
+})
+
+function fetchOf(first: number, count: number, sessionId = 0, sessionEpoch = -1) {
+  const partitions = Array.from({ length: count }, (_, n) => createFetchRequestFetchPartition({ partition: first + n }))
+  return FetchRequestType.create({ sessionId, sessionEpoch, topics: [createFetchRequestFetchTopic({ partitions })] })
+}
+
+it('the limit on listed partitions grows with the cluster, and survives a deletion', async () => {
+  const { clock, engine, admin } = await start()
+  const fetch = (count: number) => clock.drive(engine.attempt(FetchRequestType, fetchOf(0, count), BROKER))
+  await expect(fetch(20_040)).rejects.toMatchObject({ errorCode: ErrorCode.NETWORK_EXCEPTION })
+  for (let round = 0; round < 2; round++) {
+    await clock.drive(admin.topics.create({ name: 'wide', partitions: 20, replicationFactor: 1 }))
+    await clock.drive(admin.topics.delete(['wide']))
+  }
+  expect((await fetch(20_040)).responses[0]!.partitions).toHaveLength(20_040)
+  await expect(fetch(20_050)).rejects.toMatchObject({ errorCode: ErrorCode.NETWORK_EXCEPTION })
+})
+
+it('a fetch session cannot outgrow a full request', async () => {
+  const { clock, engine } = await start()
+  const { sessionId } = await clock.drive(engine.attempt(FetchRequestType, fetchOf(0, 11_000, 0, 0), BROKER))
+  const growing = engine.attempt(FetchRequestType, fetchOf(11_000, 11_000, sessionId, 1), BROKER)
+  await expect(clock.drive(growing)).rejects.toMatchObject({ errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
 })

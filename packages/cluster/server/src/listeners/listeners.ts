@@ -278,6 +278,7 @@ function createDispatcher(
         handlers: brokerHandlers,
         services: { broker: broker! },
         refusal,
+        clusterSize: () => broker!.metadata.peakSize,
         recordAndGetThrottleMs: (client, cost) => broker!.clientQuotas.recordRequest(client, cost),
         recordUsage: (client, usage) => broker!.clientLoad.record(client, usage),
       })

@@ -2,10 +2,6 @@
 
 /** The maximum number of elements in an array. */
 export const MAX_ARRAY_ELEMENTS = 1_000_000
-/** The maximum total of array elements in a request. A one-byte element still costs a handler time and allocations. */
-export const MAX_REQUEST_ELEMENTS = 50_000
-/** The element limit for requests that can list all partitions of a broker or consumer. */
-export const MAX_WIDE_REQUEST_ELEMENTS = 200_000
 /**
  * The maximum size of a string in bytes. This is the largest int16, the length field of non-compact strings. Kafka has
  * the same limit for compact strings.

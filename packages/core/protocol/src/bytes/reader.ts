@@ -4,10 +4,8 @@ import type { Uuid } from '@ottla/base'
 import {
   ELEMENTS_BYTES,
   MAX_ARRAY_ELEMENTS,
-  MAX_REQUEST_ELEMENTS,
   MAX_STRING_BYTES,
   MAX_TAGGED_FIELDS,
-  MAX_WIDE_REQUEST_ELEMENTS,
   MEMORY_ALLOWANCE,
   MEMORY_PER_BYTE,
   SLOT_BYTES,
@@ -52,9 +50,9 @@ export class Reader {
   }
 
   /** A reader for a request to this node. Its budget does not grow with the records that a request carries. */
-  static ofRequest(buffer: Buffer, isWide = false): Reader {
+  static ofRequest(buffer: Buffer, maxElements: number): Reader {
     const reader = new Reader(buffer)
-    reader.#maxElements = isWide ? MAX_WIDE_REQUEST_ELEMENTS : MAX_REQUEST_ELEMENTS
+    reader.#maxElements = maxElements
     reader.#memoryBudgetBytes = Math.min(reader.#memoryBudgetBytes, 2 * MEMORY_ALLOWANCE)
     return reader
   }
