@@ -131,7 +131,7 @@ export class ServerSession {
     return { type: 'entities', entities }
   }
 
-  /** Resolves when all persistent queries, or those that feed `sources`, have processed what this session has written. */
+  /** Resolves when all persistent queries, or those that feed `sources`, have processed this session's writes. */
   async caughtUp(sources?: readonly string[]): Promise<void> {
     const { signal } = this.#closed
     const current = this.#currentSources

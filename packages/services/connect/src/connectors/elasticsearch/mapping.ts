@@ -54,7 +54,7 @@ const MAPPING_KINDS: readonly (readonly { readonly type: string }[])[] = [
   [{ type: 'binary' }],
 ]
 
-/** Whether the sink would have chosen `existing` for another kind of value. Other mappings come from the index's owner. */
+/** Whether the sink would have chosen `existing` for another kind of value. Other mappings are the user's. */
 export function isMappedForOtherKind(existing: object, schema: Schema): boolean {
   const kind = MAPPING_KINDS.find((mappings) => mappings.some((mapping) => isDeepStrictEqual(mapping, existing)))
   const { type } = mappingOf(schema, true) as { type?: string }
