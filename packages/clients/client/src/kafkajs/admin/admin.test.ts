@@ -7,6 +7,7 @@ import {
   KafkaJSAggregateError,
   type LogEntry,
   logLevel,
+  Partitioners,
 } from '../../kafkajs.ts'
 
 describe('the admin of KafkaJS with a real node', () => {
@@ -58,7 +59,8 @@ describe('the admin of KafkaJS with a real node', () => {
 
   it('returns the offsets of topics and groups, and sets those of groups', async () => {
     const topic = 'read'
-    const producer = kafka.producer()
+    // Otherwise, the first producer of the process warns about its partitioner.
+    const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
     await producer.connect()
     const messages = [1000, 2000, 3000].map((time) => ({ value: `${time}`, timestamp: `${time}` }))
     await producer.send({ topic, messages })
