@@ -51,7 +51,8 @@ export function compareKinds(columnType: string, valueType: string): 'same' | 'a
 function isAssignable(column: string, value: string): boolean {
   const kinds = [column, value]
   if (kinds.includes('bytes')) return false
-  if (value.endsWith('[]'))
+  if (value.endsWith('[]')) {
     return ROUNDING_ARRAYS[column]?.includes(value) ?? (column.endsWith('[]') || column === 'json')
+  }
   return kinds.includes('text') || RELATED_KINDS.some((related) => kinds.every((kind) => related.includes(kind)))
 }
