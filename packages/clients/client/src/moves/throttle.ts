@@ -33,8 +33,12 @@ async function setRates(admin: Admin, bytesPerSecond: number): Promise<void> {
   // Only a broker itself can remove its own configs, so a broker that dies would keep them. Prefer the default.
   // Brokers before 4.0 may ignore it, though.
   const hasDefault = await isKafka4OrLater(admin)
-  for (const name of hasDefault ? [''] : (await aliveBrokers(admin)).map(String)) {
-    await admin.configs.change({ type: 'broker', name }, { set: rates })
+  if (hasDefault) await admin.configs.change({ type: 'broker', name: '' }, { set: rates })
+  for (const id of await aliveBrokers(admin)) {
+    const resource = { type: 'broker', name: String(id) } as const
+    // Other tools leave rates on individual brokers, which would take precedence over the default.
+    if (hasDefault) await removeFrom(admin, [resource])
+    else await admin.configs.change(resource, { set: rates })
   }
 }
 
