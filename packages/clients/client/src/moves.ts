@@ -8,6 +8,7 @@ export {
   measureMove,
   reportedSize,
 } from './moves/broker-report.ts'
+export { hasHiddenTopics, requireAllTopicsVisible } from './moves/hidden-topics.ts'
 export { LagTrend } from './moves/lag-trend.ts'
 export { fetchLayout, planBrokerOf } from './moves/layout.ts'
 export {

@@ -12,6 +12,7 @@ import {
   type TopicInfo,
 } from '@ottla/client'
 import { broker, describeQuorum, type Engine, findHangingTransactions, topicInfo } from '@ottla/client/internal'
+import { hasHiddenTopics } from '@ottla/client/moves'
 import { describeLostOffsets, ErrorCode, MetadataRequestType, type OpenTransaction } from '@ottla/protocol'
 
 export interface HealthProblem {
@@ -31,6 +32,13 @@ const NO_CONTROLLER: HealthProblem = {
   subject: 'quorum',
   problem: 'no controller',
   details: 'has no reachable leader. Start a majority of the controllers',
+}
+
+const HIDDEN_TOPICS: HealthProblem = {
+  kind: 'partition',
+  subject: 'hidden topics',
+  problem: 'not checked',
+  details: 'may have problems that ACLs conceal. Grant this user DESCRIBE on all topics',
 }
 
 /** A follower fetches twice a second. If it was not caught up for this many ms, it lags or is down. */
@@ -146,6 +154,9 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
   const type = MetadataRequestType
   const { topics } = await engine.call(type, type.create({ topics: null }), broker(source.id))
   const infos = topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map((topic) => topicInfo(topic))
+  const directories = reports.flatMap((report) => (report.directories instanceof KafkaError ? [] : report.directories))
+  const visible = infos.map(({ name }) => name)
+  if (await hasHiddenTopics(admin, directories, visible)) problems.push(HIDDEN_TOPICS)
   const { hanging } = await probeTransactions(
     engine,
     responding.map(({ id }) => id),

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Address, formatAddress, ZERO_UUID } from '@ottla/base'
 import { type Kafka, KafkaError, type Quorum, type QuorumReplica } from '@ottla/client'
 import { parseAddress } from '@ottla/client/internal'
+import { requireAllTopicsVisible } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
 import { controllersAmong, isCaughtUp } from '@ottla/platform'
 import type { Command } from 'commander'
@@ -140,6 +141,7 @@ function isFollowing(quorum: Quorum, id: number): boolean {
 }
 
 async function requireDrained(kafka: Kafka, id: number): Promise<void> {
+  await requireAllTopicsVisible(kafka.admin(), `verify that node ${id} holds no replicas`)
   const topics = await kafka.admin().topics.list({ internal: true })
   const held = topics.flatMap(({ partitions }) => partitions).filter(({ replicas }) => replicas.includes(id))
   if (held.length > 0) {

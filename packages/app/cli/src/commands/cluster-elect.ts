@@ -1,5 +1,6 @@
 /** `ottla cluster elect-unclean`: gives partitions a leader again if all their in-sync replicas are lost. */
 import type { Kafka } from '@ottla/client'
+import { requireAllTopicsVisible } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
 import { checkHealth } from '@ottla/platform'
 import type { Command } from 'commander'
@@ -32,6 +33,7 @@ async function electUnclean(kafka: Kafka, options: ConfirmOptions): Promise<void
     partitions.filter(({ leader }) => leader < 0).map(({ index, replicas }) => ({ topic, partition: index, replicas })),
   )
   if (offline.length === 0) {
+    await requireAllTopicsVisible(admin, 'verify that every partition has a leader')
     printNote('Every partition has a leader. Nothing was changed.')
     return
   }

@@ -14,6 +14,7 @@ import {
   type PlanGoals,
   planMoves,
   removeThrottle,
+  requireAllTopicsVisible,
   runMoves,
 } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
@@ -147,6 +148,7 @@ async function planAndMove(options: MoveOptions, goalsOf: GoalsOf): Promise<void
     const admin = kafka.admin()
     const layout = await fetchLayout(admin)
     const goals = await goalsOf(layout, admin)
+    if (goals.drain?.length) await requireAllTopicsVisible(admin, 'drain a broker')
     const { moves, problems } = planMoves(layout, goals)
     const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)
     for (const { message } of problems) printNote(`Warning: ${message}.`)

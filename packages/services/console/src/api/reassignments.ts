@@ -12,6 +12,7 @@ import {
   nameOf,
   type PlanGoals,
   planInSteps,
+  requireAllTopicsVisible,
   requireFeasible,
 } from '@ottla/client/moves'
 import { jsonObject, validateInput } from '@ottla/http'
@@ -22,6 +23,8 @@ import { ApiError, type Call, type Route } from '../http/route.ts'
 import { summarizePlan } from '../reassignments/plan.ts'
 import { CONTROLLER_CALL_OPTIONS, nullIfUnavailable } from './cluster.ts'
 import { completeChange } from './topics.ts'
+
+const LOG_DIRS_TIMEOUT_MS = 2000
 
 const NewMoves = jsonObject({
   megabytesPerSecond: optionalInteger,
@@ -66,6 +69,7 @@ export const moveRoutes: readonly Route[] = [
         )
       }
       const drain = query.get('drain')
+      if (drain !== null) await requireAllTopicsVisible(admin, 'drain a broker')
       // A cluster before 4.0 does not list a broker that is down, but its partitions still name it.
       const known = new Set([...brokers.map(({ id }) => id), ...layout.partitions.flatMap(({ replicas }) => replicas)])
       if (drain !== null && !(/^\d+$/.test(drain) && known.has(Number(drain)))) {
@@ -106,11 +110,16 @@ async function listReassignments({ kafka, reassigner, clock, signal }: Call): Pr
   const balancer = describeBalancer(kafka.admin(), signal)
   const moving = (await replicas.reassignments({ signal, ...CONTROLLER_CALL_OPTIONS }).catch(nullIfUnavailable)) ?? []
   const brokers = [...new Set(moving.flatMap(({ replicas: all }) => all))]
-  const directories = brokers.length === 0 ? [] : await cluster.logDirectories(brokers).catch(() => [])
+  // A dead broker must neither delay the list for long, nor hide the progress of the others.
+  const directories = await Promise.all(
+    brokers.map((id) => cluster.logDirectories(id, { signal, totalTimeoutMs: LOG_DIRS_TIMEOUT_MS }).catch(() => [])),
+  )
   const sizes = new Map(
-    directories.flatMap((directory) =>
-      directory.replicas.map((replica) => [`${directory.brokerId} ${nameOf(replica)}`, replica.bytes]),
-    ),
+    directories
+      .flat()
+      .flatMap((directory) =>
+        directory.replicas.map((replica) => [`${directory.brokerId} ${nameOf(replica)}`, replica.bytes]),
+      ),
   )
   return {
     time: clock.now(),
