@@ -49,7 +49,7 @@ import {
   SyncGroupRequestType,
   SyncGroupResponseType,
 } from '@ottla/protocol'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createTopics } from '../lifecycle/create-topics.ts'
 import { produce } from '../node.test-support.ts'
 import { HostileStage } from './hostile.test-support.ts'
@@ -57,6 +57,10 @@ import { HostileStage } from './hostile.test-support.ts'
 let stage: HostileStage
 beforeAll(async () => {
   stage = await HostileStage.start({ 'auto.create.topics.enable': 'false' })
+})
+beforeEach(() => {
+  // Only a large cluster accepts requests of this size.
+  vi.spyOn(stage.node.broker.metadata, 'peakSize', 'get').mockReturnValue(100_000)
 })
 afterEach(async () => {
   expect(await stage.isHealthy()).toBe(true)
