@@ -69,6 +69,7 @@ class WorkerSourceTask {
   readonly #isPassThrough: boolean
   readonly #committer: SourceOffsetCommitter
   readonly #preparedTopics = new Set<string>()
+  #sourceTransaction: { readonly id: string; readonly timestamp: number } | null = null
 
   constructor(host: TaskHost, task: Task, clients: TaskClients) {
     const { worker } = host
@@ -149,10 +150,13 @@ class WorkerSourceTask {
         await this.#committer.settled()
         this.#committer.throwError()
       },
-      send: (topic, records) =>
-        this.#isExactlyOnce
+      send: (topic, records) => {
+        // The rest of a source transaction must not appear older than these tombstones.
+        this.#sourceTransaction = null
+        return this.#isExactlyOnce
           ? this.#producer.transact((transaction) => transaction.sendBatch(topic, records))
-          : this.#producer.sendBatch(topic, records),
+          : this.#producer.sendBatch(topic, records)
+      },
     })
   }
 
@@ -166,7 +170,7 @@ class WorkerSourceTask {
         await this.#addRaw(record, batches)
         continue
       }
-      const converted = await this.#convertWithRetries(recordOf(record), record.source)
+      const converted = await this.#convertWithRetries(recordOf(record, this.#timestampOf(record)), record.source)
       if (converted !== null) batches.push(converted)
     }
     for (const { topic } of batches) {
@@ -186,6 +190,14 @@ class WorkerSourceTask {
       const stored = Promise.all(batches.map((batch) => this.#sendOne(batch, waiting.length > 0)))
       await this.#committer.add(stored, offsets, weight, MAX_IN_FLIGHT, acknowledge)
     }
+  }
+
+  /** null leaves the timestamp to the producer. */
+  #timestampOf({ timestamp, transactionId: id }: SourceRecord): number | null {
+    if (id !== this.#sourceTransaction?.id) {
+      this.#sourceTransaction = id === undefined ? null : { id, timestamp: Date.now() }
+    }
+    return timestamp ?? this.#sourceTransaction?.timestamp ?? null
   }
 
   async #addRaw(
@@ -294,8 +306,8 @@ function recordOfRaw(topic: string, { partition, timestamp, key, value, headers 
   return { topic, partition, timestamp, key: data(key), value: data(value), headers: all }
 }
 
-function recordOf(from: SourceRecord): ConnectRecord {
-  const { topic, partition = null, timestamp = null, headers = {} } = from
+function recordOf(from: SourceRecord, timestamp: number | null): ConnectRecord {
+  const { topic, partition = null, headers = {} } = from
   const data = (schema: Data['schema'] | undefined, value: unknown): Data => ({
     schema: schema ?? null,
     value: value ?? null,

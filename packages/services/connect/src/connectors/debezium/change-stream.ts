@@ -74,7 +74,12 @@ export class ChangeStream {
   async *#syncTables(sync: TableSync, source: TableSource, batch: readonly StreamItem[]): AsyncIterable<Records> {
     let items: StreamItem[] = []
     for (const item of batch) {
-      if ('topic' in item) sync.checkKey(item)
+      if ('topic' in item) {
+        sync.checkKey(item)
+        // With one timestamp, the changes of a transaction are atomic for a temporal join.
+        items.push({ ...item, transactionId: source.transactionIdOf(item.offset) })
+        continue
+      }
       if (!('event' in item)) {
         items.push(item)
         continue

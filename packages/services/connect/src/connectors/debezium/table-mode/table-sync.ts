@@ -39,6 +39,8 @@ export interface TableSource {
   readonly pollIntervalMs: number
   /** Throws a ConfigError if a table cannot be captured completely. */
   list(): Promise<readonly VersionedTable[]>
+  /** Identifies the transaction of a streamed record. */
+  transactionIdOf(offset: Fields): string
   /** Resolves to a test of whether the stream has passed the current end of the log. */
   barrier(): Promise<() => boolean>
   /** Resolves once queries see every transaction that has been streamed. */
