@@ -62,7 +62,9 @@ function completeRow(input: Input, value: Value): Awaitable<Row> {
     const { partition, offset } = record
     const time = source.timestamp === null || value === null ? record.timestamp : readTimestamp(source, key, value)
     let row: Row = { id: record.key && record.key.toString('latin1'), value, time, partition, offset, key }
-    if (source.kind === 'table' && source.timestamp !== null) row = { ...row, recordTime: record.timestamp }
+    if (source.timestamp !== null && (source.kind === 'table' || source.isCaptured === true)) {
+      row = { ...row, recordTime: record.timestamp }
+    }
     if (windowSuffixBytes(source) > 0) row = { ...row, window: readWindow(record.key!, source) }
     const needsIdentity = source.kind === 'table' || source.isDeduplicated === true
     return after(needsIdentity ? withDecodedId(input, row) : row, (identified): Awaitable<Row> => {

@@ -77,7 +77,12 @@ export function planJoin(
     const right = read(sourceIndex)
       .filter((_key, row) => row.value !== null, { name: `${name}-has-value` })
       .selectKey((_key, row) => streamKey(row), { name: `${name}-key` })
-    const options = { name, store: name }
+    const onUnmatched = (side: 'left' | 'right'): void => {
+      const other = side === 'left' ? source : scope.sources[0]!
+      const advice = 'To keep such records, widen the window or use an outer join'
+      context.onProblem(`a record found no match in ${other.name}. ${advice}`, 'unmatched')
+    }
+    const options = { name, store: name, ...(join.type === 'inner' && context.isBatch !== true && { onUnmatched }) }
     const stream =
       join.type === 'right'
         ? right.leftJoin(left, swappedJoiner, joinWindows(afterMs, beforeMs, graceMs, context), options)
@@ -209,9 +214,17 @@ function lookupOptions(name: string, sourceIndex: number, isOnKey: boolean, cont
   const hasValidTime = table.timestamp !== null || table.topic === scope.sources[0]!.topic
   // A row has always had its primary key, but any other column may have had another value.
   const backdateMs = isOnKey ? Infinity : table.isCaptured === true ? CAPTURE_DELAY_MS : 0
+  // A column such as created_at is set before the commit, so it predates the updates of its own transaction.
+  const [stream, ...joined] = scope.sources.slice(0, sourceIndex)
+  const sharesTransactions =
+    !hasValidTime &&
+    table.isCaptured === true &&
+    stream!.isCaptured === true &&
+    joined.every(({ kind }) => kind === 'table')
   return {
     name,
     awaitsTable: true,
+    transactionTime: sharesTransactions ? ([row]: Rows) => row!.recordTime ?? row!.time : undefined,
     firstVersionTime: firstVersionTime && (() => firstVersionTime(sourceIndex)),
     backdateMs: hasValidTime ? 0 : backdateMs,
     onBackdated: (ms: number): void => {

@@ -18,7 +18,7 @@ export interface Row {
   readonly value: Value
   /** In ms since 1970. */
   readonly time: number
-  /** The timestamp of a table's Kafka record, if the table has a timestamp column. */
+  /** The timestamp of the Kafka record, if a table or a captured stream has a timestamp column. */
   readonly recordTime?: number
   readonly partition: number
   readonly offset: number

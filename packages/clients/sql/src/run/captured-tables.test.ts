@@ -1,9 +1,11 @@
+import { setTimeout } from 'node:timers/promises'
 import { Decimal } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { encodePrefix, encodeValue, RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { jsonText } from '../functions/json.ts'
+import { parse } from '../language/statements.ts'
 import { recordsOf, Script } from '../script.test-support.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -44,16 +46,19 @@ async function setUp() {
     return Buffer.concat([encodePrefix({ id }, null), data])
   }
   /** Returns a function that writes a row or a tombstone. Unless the value is an envelope, it repeats the key. */
-  const table = (topic: string, keyFields: Fields, fields: Fields) => async (key: Fields, row: Fields | null) => {
-    const isFlat = !('op' in fields)
-    await producer.send(topic, {
-      partition: 0,
-      key: await encode(`${topic}-key`, keyFields, key),
-      value:
-        row &&
-        (await encode(`${topic}-value`, { ...(isFlat && keyFields), ...fields }, { ...(isFlat && key), ...row })),
-    })
-  }
+  const table =
+    (topic: string, keyFields: Fields, fields: Fields) =>
+    async (key: Fields, row: Fields | null, timestamp?: number) => {
+      const isFlat = !('op' in fields)
+      await producer.send(topic, {
+        partition: 0,
+        ...(timestamp !== undefined && { timestamp }),
+        key: await encode(`${topic}-key`, keyFields, key),
+        value:
+          row &&
+          (await encode(`${topic}-value`, { ...(isFlat && keyFields), ...fields }, { ...(isFlat && key), ...row })),
+      })
+    }
   const select = async (text: string): Promise<string[]> =>
     (await script.run(text)).map((row) => jsonText(Object.values(row))).sort()
   return { kafka, script, table, select }
@@ -367,3 +372,20 @@ it('reports a change event that is declared as a flat row, instead of reading nu
   expect(await select('select * from items')).toEqual([])
   expect(script.problems).toContainEqual(expect.stringContaining('is a change event'))
 })
+
+it('joins a captured record with an update of its transaction that arrives after it', async () => {
+  const { script, table, select } = await setUp()
+  const item = table('items', { id: 'long' }, { price: 'int' })
+  const line = table('lines', { id: 'long' }, { item: 'long', created: 'long' })
+  const now = Date.now()
+  await item({ id: 1 }, { price: 1 }, now - 1000)
+  await line({ id: 1 }, { item: 1, created: now - 10 }, now)
+  await script.run(`${declare('items')} set 'ottla.join.wait.ms' = '4000';
+    create stream lines with (kafka_topic = 'lines', format = 'avro', timestamp = 'created', deduplicate = true)`)
+  // Unlike `run`, this does not wait for the query. The pause lets the record reach the join before the update.
+  await script.execute(parse('create stream billed as select item, price from lines join items on item = items.id'))
+  await setTimeout(2000)
+  await item({ id: 1 }, { price: 2 }, now)
+  await item({ id: 1 }, { price: 3 }, now + 1)
+  expect(await select('select * from billed')).toEqual(['[1,2]'])
+}, 60_000)

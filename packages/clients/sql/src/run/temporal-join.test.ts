@@ -175,3 +175,20 @@ it.each(['temporal', 'current'])(
     expect(await billed()).toEqual(['{"PRICE":1}', '{"PRICE":2}'])
   },
 )
+
+it('reports the records that an inner join of streams omits, once their window closes', async () => {
+  const { kafka, script } = await startScript({ orders: 1, payments: 1 })
+  const producer = kafka.producer()
+  const send = (topic: string, id: string, timestamp: number) =>
+    producer.send(topic, { value: JSON.stringify({ id }), timestamp })
+  for (const id of ['paid', 'unpaid', 'unpaid']) await send('orders', id, 1000)
+  for (const id of ['paid', 'paid', 'stray']) await send('payments', id, 1500)
+  for (const time of [9000, 9001]) await Promise.all(['orders', 'payments'].map((topic) => send(topic, 'last', time)))
+  await script.run(`create stream orders (id string) with (kafka_topic = 'orders', value_format = 'json');
+    create stream payments (id string) with (kafka_topic = 'payments', value_format = 'json');
+    create stream settled as select * from orders o
+    join payments p within 1 second grace period 0 seconds on o.id = p.id`)
+  await expect
+    .poll(() => script.problems.map((problem) => /no match in (\w+)/.exec(problem)?.[1]))
+    .toEqual(['PAYMENTS', 'PAYMENTS', 'ORDERS'])
+})

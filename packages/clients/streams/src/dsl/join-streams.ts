@@ -1,3 +1,4 @@
+import type { Serde } from '@ottla/client'
 import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
@@ -6,13 +7,17 @@ import { type UnmatchedStore, unmatchedStore } from '../state/unmatched-store.ts
 import { latenessClock } from '../watermarks/watermark.ts'
 import type { JoinWindows } from '../windows.ts'
 import type { Graph, GraphNode } from './graph.ts'
+import type { StreamJoinOptions } from './options.ts'
 
 interface Side<K, V> {
   readonly node: GraphNode
   readonly serdes: KeyValueSerdes<K, V>
 }
 
-interface JoinOptions {
+/** A record that is only counted needs no value. */
+const NO_VALUE: Serde<never> = { serialize: () => Buffer.alloc(0), deserialize: () => null as never }
+
+interface JoinOptions extends Pick<StreamJoinOptions<unknown>, 'onUnmatched'> {
   readonly name: string | undefined
   readonly store: string | undefined
   /** The sides whose unmatched records are emitted. */
@@ -30,7 +35,7 @@ export function joinStreams<K, L, R>(
   right: Side<K, R>,
   joiner: Joiner<L, R, K>,
   windows: JoinWindows,
-  { name, store, emitsUnmatched }: JoinOptions,
+  { name, store, emitsUnmatched, onUnmatched }: JoinOptions,
 ): GraphNode {
   const named = (suffix: string): string | undefined => name && name + suffix
   const leftWindowed = graph.name('KSTREAM-WINDOWED-', named('-this-windowed'))
@@ -47,12 +52,15 @@ export function joinStreams<K, L, R>(
     `${store === undefined ? generated : store + suffix}-store`
   const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.serdes, retentionMs)
   const rightStore = joinStore(storeName(generatedRight, suffixRight), right.serdes, retentionMs)
+  const countsUnmatched = onUnmatched !== undefined
+  const unmatchedSerdes = <V>({ serdes }: Side<K, V>): KeyValueSerdes<K, V> =>
+    countsUnmatched ? { key: serdes.key, value: NO_VALUE } : serdes
   const unmatched =
-    emitsUnmatched.left && !isEager
+    countsUnmatched || (emitsUnmatched.left && !isEager)
       ? unmatchedStore(
           storeName(generatedLeft.replace(/^.*-/, 'KSTREAM-OUTERSHARED-'), suffixShared),
-          left.serdes,
-          right.serdes,
+          unmatchedSerdes(left),
+          unmatchedSerdes(right),
           { left: afterMs + graceMs, right: beforeMs + graceMs },
         )
       : null
@@ -60,7 +68,7 @@ export function joinStreams<K, L, R>(
   graph.add(windowStoreNode(rightWindowed, right.node, rightStore, beforeMs + graceMs))
   const joinLeft = named(suffixLeft) ?? generatedLeft
   const joinRight = named(suffixRight) ?? generatedRight
-  const common = { joiner, unmatched: unmatched?.name, beforeMs, afterMs }
+  const common = { joiner, onUnmatched, unmatched: unmatched?.name, beforeMs, afterMs }
   const forLeft = findMatches({
     ...common,
     isLeft: true,
@@ -89,7 +97,7 @@ export function joinStreams<K, L, R>(
         .copartition(merge)
       if (unmatched === null) return
       topology.addStateStore(unmatched, joinLeft, joinRight)
-      topology.outputDelays.set(merge, Math.max(beforeMs, afterMs) + graceMs)
+      if (!countsUnmatched) topology.outputDelays.set(merge, Math.max(beforeMs, afterMs) + graceMs)
     },
   })
 }
@@ -124,7 +132,7 @@ function windowStoreNode<K, V>(
   }
 }
 
-interface JoinSideOptions<K, L, R> {
+interface JoinSideOptions<K, L, R> extends Pick<JoinOptions, 'onUnmatched'> {
   readonly joiner: Joiner<L, R, K>
   readonly isLeft: boolean
   /** True if unmatched records are emitted. */
@@ -138,7 +146,7 @@ interface JoinSideOptions<K, L, R> {
 }
 
 function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSupplier {
-  const { joiner, isLeft, emitsUnmatched, beforeMs, afterMs } = search
+  const { joiner, isLeft, emitsUnmatched, onUnmatched, beforeMs, afterMs } = search
   return (context) => {
     const otherStore = context.store<JoinStore<K, unknown>>(search.otherStore)
     const unmatched = search.unmatched === undefined ? null : context.store<UnmatchedStore<K, L, R>>(search.unmatched)
@@ -148,8 +156,11 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
         () => joiner(left as L | null, right as R | null, record.key as K),
         (value) => context.forward({ ...record, value }),
       )
-    const emitUnmatched = (record: StreamRecord, isLeft: boolean, value: unknown): void =>
-      isLeft ? join(record, value, null) : join(record, null, value)
+    const emitUnmatched = (record: StreamRecord, isLeft: boolean, value: unknown): void => {
+      if (onUnmatched === undefined) return isLeft ? join(record, value, null) : join(record, null, value)
+      context.countUnmatched()
+      return onUnmatched(isLeft ? 'left' : 'right')
+    }
     const watermark = search.unmatched === undefined ? undefined : context.watermarkOf(search.unmatched)
     // Both sides share the store, so one of them emits for both.
     if (isLeft) {
@@ -182,7 +193,7 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
         if (isLeft) join(joined, value, other.value)
         else join(joined, other.value, value)
       }
-      if (found.length > 0 || !emitsUnmatched) return undefined
+      if (found.length > 0 || !(emitsUnmatched || onUnmatched !== undefined)) return undefined
       // There is no outer join buffer, or the record's join window has already passed.
       if (unmatched === null || (usesStreamTime && timestamp + afterMs < unmatched.newestTime)) {
         return emitUnmatched(record, isLeft, value)

@@ -8,7 +8,10 @@ import { type Awaitable, after } from './stream-steps.ts'
 import type { TableView } from './table-view.ts'
 
 interface LookupOptions
-  extends Pick<TableJoinOptions<unknown>, 'firstVersionTime' | 'backdateMs' | 'onBackdated' | 'onUnmatched'> {
+  extends Pick<
+    TableJoinOptions<unknown>,
+    'firstVersionTime' | 'transactionTime' | 'backdateMs' | 'onBackdated' | 'onUnmatched'
+  > {
   /** The store in which records wait for the grace period. */
   readonly bufferName?: string | undefined
 }
@@ -22,7 +25,7 @@ export function joinTable<K, V, G, T>(
   selector: (key: K, value: V) => G,
   joiner: (value: V, tableValue: T | null, key: K) => unknown,
   isLeft: boolean,
-  { bufferName, ...options }: LookupOptions = {},
+  { bufferName, transactionTime, ...options }: LookupOptions = {},
 ): ProcessorSupplier {
   return (context) => {
     const lookUp = openLookup(context, view, options)
@@ -31,7 +34,8 @@ export function joinTable<K, V, G, T>(
       const { key, value } = record
       const hasKey = tableKey !== null && tableKey !== undefined
       // Read the table now, because an async function may run after the next change of the table.
-      const found = hasKey ? lookUp(tableKey, record) : null
+      const asOf = transactionTime === undefined ? record : { ...record, timestamp: transactionTime(value as never) }
+      const found = hasKey ? lookUp(tableKey, asOf) : null
       const join = (match: Match<T>): unknown => {
         if (match !== null && match !== 'late') return joiner(value, match.value, key)
         if (isLeft) return joiner(value, null, key)

@@ -127,6 +127,11 @@ export interface TableJoinOptions<V> extends ValueOptions<V> {
   readonly gracePeriodMs?: number
   /** @internal With watermarks, the stream waits for the table to load even if it is not versioned. */
   readonly awaitsTable?: boolean
+  /**
+   * @internal For a stream and a table that are captured from one database: returns the time of the record's
+   * transaction, which selects the table's version. That version may still be in transit, so every record waits for it.
+   */
+  readonly transactionTime?: ((value: never) => number) | undefined
   /** @internal Records from before this time join the current version, because the table has no history for them. */
   readonly firstVersionTime?: (() => number | Promise<number>) | undefined
   /**
@@ -138,6 +143,11 @@ export interface TableJoinOptions<V> extends ValueOptions<V> {
   readonly onBackdated?: ((ms: number) => void) | undefined
   /** @internal Called for each record that an inner join omits, unless it is late. */
   readonly onUnmatched?: (() => void) | undefined
+}
+
+export type StreamJoinOptions<V> = StoreOptions<V> & {
+  /** @internal Called for each record that an inner join omits, once its window has closed. This adds a store. */
+  readonly onUnmatched?: ((side: 'left' | 'right') => void) | undefined
 }
 
 export interface PrintOptions<K, V> extends StepOptions {

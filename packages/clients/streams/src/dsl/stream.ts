@@ -22,6 +22,7 @@ import type {
   SinkOptions,
   StepOptions,
   StoreOptions,
+  StreamJoinOptions,
   TableJoinOptions,
   TableOptions,
   ValueOptions,
@@ -388,13 +389,13 @@ export class KStream<K, V> {
     other: KStream<K, O>,
     joiner: Joiner<V, O, K, V2>,
     windows: JoinWindows,
-    options: StoreOptions<V2>,
+    options: StreamJoinOptions<V2>,
     emitsUnmatched: typeof INNER_JOIN,
   ): KStream<K, V2> {
-    const { name, store } = options
+    const { name, store, onUnmatched } = options
     const left = { node: this.#repartitionForJoin(name && `${name}-left`), serdes: this.#serdes }
     const right = { node: other.#repartitionForJoin(name && `${name}-right`), serdes: other.#serdes }
-    const node = joinStreams(this.#graph, left, right, joiner, windows, { name, store, emitsUnmatched })
+    const node = joinStreams(this.#graph, left, right, joiner, windows, { name, store, emitsUnmatched, onUnmatched })
     return new KStream(this.#graph, node, { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value })
   }
 
@@ -425,7 +426,9 @@ export class KStream<K, V> {
           supplier: joinTable(view, (key: K) => key, joiner, isLeft, { ...options, bufferName: buffer[0]?.name }),
           parents,
         })
-        if (table.isVersioned || options.awaitsTable === true) topology.tableJoins.add(name)
+        if (table.isVersioned || options.awaitsTable === true) {
+          topology.tableJoins.set(name, { delaysMatches: options.transactionTime !== undefined })
+        }
         topology.addStores([...view.stores, ...buffer], name).copartition(name)
       },
     })
