@@ -3,7 +3,7 @@ import { Kafka, KafkaError } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { ClusterPage, GroupList, MovePlan, Overview, TopicPage } from '../api-types.ts'
+import type { ClusterPage, GroupList, MoveList, MovePlan, Overview, TopicPage } from '../api-types.ts'
 import { serveConsole } from '../console.test-support.ts'
 import type { FoundRecords } from '../record-types.ts'
 import { Leaders } from '../records/leaders.ts'
@@ -173,4 +173,11 @@ it('plans moves with the present leader, and only for a broker that exists', asy
   const { moves } = await get<MovePlan>('/moves/plan?drain=3')
   expect(moves).toMatchObject([{ topic: 'single', partition: 2, leader: 3 }])
   for (const id of ['abc', '9', '']) expect((await fetch(`${url}/api/moves/plan?drain=${id}`)).status).toBe(404)
+})
+
+it('lists the progress of a move to a dead broker, without waiting for the default timeout', async () => {
+  const { server, kafka, get } = await scene()
+  await server.broker(3).stop()
+  await kafka.admin().replicas.reassign({ topic: 'single', partition: 0, replicas: [1, 2, 3] })
+  await expect.poll(async () => (await get<MoveList>('/moves')).moves, POLL).toMatchObject([{ share: 0.5 }])
 })
