@@ -2,6 +2,7 @@
 // the errors must be equal.
 import { brokerHandlers } from '@ottla/broker'
 import { Kafka, type NewAcl } from '@ottla/client'
+import { hasHiddenTopics } from '@ottla/client/moves'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
 import { createAuthenticator, PeerConnection } from '@ottla/net'
 import * as protocol from '@ottla/protocol'
@@ -149,13 +150,43 @@ async function verdicts(
   return all
 }
 
+/** Whether topics are hidden from the first user, as each further rule takes effect. */
+async function topicVisibility({ plain, sasl }: SecuredServer): Promise<boolean[]> {
+  await using owner = new Kafka({ brokers: [plain], logger: 'error' })
+  await using user = new Kafka({
+    brokers: [sasl],
+    sasl: { mechanism: 'plain', username: 'u0', password: 'u' },
+    logger: 'error',
+  })
+  const rules: OwnAcl[] = [
+    cluster,
+    { ...topic, name: '*' },
+    { ...topic, name: 'o', pattern: 'prefixed', permission: 'deny' },
+  ]
+  const { acls } = owner.admin()
+  const principal = 'User:u0'
+  const results: boolean[] = []
+  for (const rule of rules) {
+    await acls.create({ ...rule, principal })
+    while ((await acls.list({ ...rule, principal })).length === 0) await sleep(100)
+    results.push(await hasHiddenTopics(user.admin()))
+  }
+  return results
+}
+
+let visibility: boolean[][]
 let theirs: unknown[][]
 let ours: unknown[][]
 beforeAll(async () => {
   const servers = [await securedKafka('4.4.0', { settings }), await securedOttla({ settings })] as const
   theirs = await verdicts(servers[0], stopWildcardsAtInternalTopics)
   ours = await verdicts(servers[1])
+  visibility = await Promise.all(servers.map(topicVisibility))
   for (const { target } of servers) await target.stop()
+})
+
+test('the client detects hidden topics on both brokers', () => {
+  for (const results of visibility) expect(results).toEqual([true, false, true])
 })
 
 for (const [at, { type }] of REQUESTS.entries()) {

@@ -66,7 +66,8 @@ it.each<[string, (port: number) => unknown]>([
   const health = await run('cluster', 'health')
   expect(health.code).toBe(0)
   expect(health.out).toContain('all brokers respond')
-  expect(health.err).toMatch(/Not checked: controllers .*, disks /)
+  expect(health.err).toMatch(/Not checked: controllers .*, disks .*, hidden topics /)
+  expect(health.out).toContain('every visible partition')
   expect((await run('acl', 'ls')).err).toContain('DescribeAcls')
 
   const url = await serveConsole(cluster.bootstrapServers)

@@ -154,9 +154,7 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
   const type = MetadataRequestType
   const { topics } = await engine.call(type, type.create({ topics: null }), broker(source.id))
   const infos = topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map((topic) => topicInfo(topic))
-  const directories = reports.flatMap((report) => (report.directories instanceof KafkaError ? [] : report.directories))
-  const visible = infos.map(({ name }) => name)
-  if (await hasHiddenTopics(admin, directories, visible)) problems.push(HIDDEN_TOPICS)
+  pushAll(problems, await visibilityProblems(admin, source.id, onSkipped))
   const { hanging } = await probeTransactions(
     engine,
     responding.map(({ id }) => id),
@@ -166,6 +164,18 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
     ...infos.flatMap((info) => partitionProblems(info, running)),
     ...hanging.map(hangingTransactionProblem),
   ]
+}
+
+async function visibilityProblems(admin: Admin, brokerId: number, onSkipped?: OnSkipped): Promise<HealthProblem[]> {
+  try {
+    return (await hasHiddenTopics(admin, { brokerId, ...PROBE_OPTIONS })) ? [HIDDEN_TOPICS] : []
+  } catch (error) {
+    if (onSkipped === undefined || !isUnavailableApi(error)) {
+      return [{ ...HIDDEN_TOPICS, details: `cannot be ruled out: ${asProblem(error).message}` }]
+    }
+    onSkipped(HIDDEN_TOPICS.subject, error.code)
+    return []
+  }
 }
 
 /** Finds the hanging transactions that the brokers can verify. Unlike `findHanging`, it never scans the partitions. */

@@ -83,7 +83,7 @@ export { apiInfo, messageTypeByName } from './registry.ts'
 export { decodeReplicaLogEnd, encodeReplicaLogEnd, type ReplicaLogEnd } from './replica-log-end.ts'
 export { DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
 export { requestsSafeShutdown, SAFE_SHUTDOWN_FIELD } from './safe-shutdown.ts'
-export { SECURITY_CONTEXT_TAG } from './security-context.ts'
+export { HIDDEN_TOPICS_TAG, SECURITY_CONTEXT_TAG } from './security-context.ts'
 export { contains, type Field, type Struct } from './table/schema.ts'
 export {
   decodeTransactionReport,

@@ -3,3 +3,9 @@
  * JSON. Other brokers ignore the field.
  */
 export const SECURITY_CONTEXT_TAG = 20_309
+
+/**
+ * Only in Ottla: empty on a DescribeCluster request. If the caller has DESCRIBE on the cluster, the response has one
+ * byte, which is 0 if the caller may also describe every existing topic, and 1 otherwise.
+ */
+export const HIDDEN_TOPICS_TAG = 20_331

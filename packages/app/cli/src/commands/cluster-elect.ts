@@ -48,5 +48,5 @@ First start each one that has any surviving log directory. Format its replaced d
   }
   if (!(await confirmChange(`${pluralize(offline.length, 'partition')} will get a leader`, options))) return
   await admin.replicas.electLeaders('unclean', offline)
-  printNote('Every partition has a leader.')
+  printNote('Every listed partition has a leader.')
 }

@@ -121,7 +121,8 @@ async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   if (skipped.size > 0) printNote(`Not checked: ${[...skipped].sort().join(', ')}.`)
   if (output === 'table' && problems.length === 0) {
     const nodes = skipped.size === 0 ? 'all brokers and controllers respond' : 'all brokers respond'
-    print(`healthy: every partition has a leader and all its replicas, and ${nodes}\n`)
+    const partition = skipped.size === 0 ? 'partition' : 'visible partition'
+    print(`healthy: every ${partition} has a leader and all its replicas, and ${nodes}\n`)
     return
   }
   printRows(output === 'table' ? collapseProblems(problems) : problems, output, {

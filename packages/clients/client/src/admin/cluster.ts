@@ -19,6 +19,7 @@ import {
   decodeDataLosses,
   decodeDiskSpeed,
   ErrorCode,
+  HIDDEN_TOPICS_TAG,
   MetadataRequestType,
   RemoveRaftVoterRequestType,
   TIERING_PROBLEM_TAG,
@@ -328,10 +329,26 @@ export class Cluster {
 
   /** @internal Returns null if the broker is not Ottla. */
   async balancerStatusAt(brokerId: number, options: AdminCallOptions): Promise<BalancerStatus | null> {
+    return decodeBalancerStatus(await this.#describeExtension(BALANCER_TAG, brokerId, options))
+  }
+
+  /** @internal Returns null if the broker is not Ottla, or the user lacks DESCRIBE on the cluster. */
+  async hidesTopics(brokerId: number | undefined, options: AdminCallOptions): Promise<boolean | null> {
+    const tags = await this.#describeExtension(HIDDEN_TOPICS_TAG, brokerId, options)
+    const field = tags?.find(({ tag }) => tag === HIDDEN_TOPICS_TAG)
+    return field === undefined ? null : field.data[0] !== 0
+  }
+
+  async #describeExtension(
+    tag: number,
+    brokerId: number | undefined,
+    options: AdminCallOptions,
+  ): Promise<DescribeClusterResponse['unknownTags']> {
     const type = DescribeClusterRequestType
-    const body = type.create({ unknownTags: [{ tag: BALANCER_TAG, data: Buffer.alloc(0) }] })
+    const body = type.create({ unknownTags: [{ tag, data: Buffer.alloc(0) }] })
+    const destination = brokerId === undefined ? anyBroker : broker(brokerId)
     try {
-      return decodeBalancerStatus((await this.#engine.call(type, body, broker(brokerId), options)).unknownTags)
+      return (await this.#engine.call(type, body, destination, options)).unknownTags
     } catch (error) {
       if (error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION') return null
       throw error

@@ -1,46 +1,52 @@
 /** Brokers silently omit the topics that a user may not describe, so a list of topics may be incomplete. */
+import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { ErrorCode } from '@ottla/protocol'
 import type { Admin } from '../admin/admin.ts'
-import type { LogDirectory } from '../admin/cluster.ts'
-import { partial } from '../admin/partial.ts'
+import { type AdminCallOptions, partial } from '../admin/partial.ts'
 import { KafkaError } from '../errors.ts'
 
-/** Only an ACL for all topics is likely to match this name. */
-const PROBE_TOPIC = '.ottla-visibility-probe'
-const LOG_DIRS_OPTIONS = { totalTimeoutMs: 5000 } as const
+/** Only an ACL for all topics matches this name. Brokers authorize a name before they validate it. */
+const PROBE_NAME = '?visibility-probe'
 
-/** True if ACLs hide a topic that has a replica in these directories. `visible` are the names that brokers list. */
-export function hasHiddenTopics(
+/**
+ * False only if the user may describe every topic, including those whose brokers are all down. An Ottla broker's report
+ * is exact. With other brokers, a rule that matches no existing topic counts too.
+ * Rejects with a KafkaError if the result is unknown, for example without DESCRIBE on the cluster.
+ */
+export async function hasHiddenTopics(
   admin: Admin,
-  directories: readonly LogDirectory[],
-  visible: readonly string[],
+  { brokerId, ...options }: AdminCallOptions & { readonly brokerId?: number } = {},
 ): Promise<boolean> {
-  const unlisted = new Set(directories.flatMap(({ replicas }) => replicas.map(({ topic }) => topic)))
-  for (const name of visible) unlisted.delete(name)
-  return isAnyDenied(admin, [...unlisted])
+  return (await admin.cluster.hidesTopics(brokerId, options)) ?? (await isAnyNameDenied(admin, options))
 }
 
 /** Rejects with TOPIC_AUTHORIZATION_FAILED if ACLs may hide a topic. `purpose` follows "cannot" in the message. */
 export async function requireAllTopicsVisible(admin: Admin, purpose: string): Promise<void> {
-  const [{ brokers }, topics] = await Promise.all([admin.cluster.describe(), admin.topics.list({ internal: true })])
-  // The probe also covers topics whose brokers are all down. The responding brokers reveal the effect of DENY rules.
-  const directories = await Promise.all(
-    brokers
-      .filter(({ isFenced }) => !isFenced)
-      .map(({ id }) => admin.cluster.logDirectories(id, LOG_DIRS_OPTIONS).catch(() => [])),
-  )
-  const visible = topics.map(({ name }) => name)
-  if ((await isAnyDenied(admin, [PROBE_TOPIC])) || (await hasHiddenTopics(admin, directories.flat(), visible))) {
+  if (await hasHiddenTopics(admin)) {
     throw new KafkaError(
       'TOPIC_AUTHORIZATION_FAILED',
-      `cannot ${purpose}: ACLs may hide some topics from this user. Use one that has DESCRIBE on all topics ("*")`,
+      `cannot ${purpose}: ACLs may hide some topics from this user. Use one that has DESCRIBE on all topics ("*"), and no DENY rule for it`,
       { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED },
     )
   }
 }
 
-async function isAnyDenied(admin: Admin, topics: readonly string[]): Promise<boolean> {
-  if (topics.length === 0) return false
-  const { failed } = await partial(admin.topics.describe(topics))
+/**
+ * Every topic matches the same ACLs as one of the names tried here. The broker evaluates them, because only it knows
+ * the user's principal and address, the super users, and `allow.everyone.if.no.acl.found`.
+ */
+async function isAnyNameDenied(admin: Admin, options: AdminCallOptions): Promise<boolean> {
+  const names = new Set([PROBE_NAME])
+  try {
+    for (const { name, pattern } of await admin.acls.list({ resource: 'topic' }, options)) {
+      // These names stand for a permission, not for a topic.
+      if (name.startsWith(UNMASK_PREFIX)) continue
+      names.add(pattern === 'prefixed' ? name + PROBE_NAME : name)
+    }
+  } catch (error) {
+    if (!(error instanceof KafkaError && error.code === 'SECURITY_DISABLED')) throw error
+    return false
+  }
+  const { failed } = await partial(admin.topics.describe([...names], options))
   return [...failed.values()].some(({ code }) => code === 'TOPIC_AUTHORIZATION_FAILED')
 }

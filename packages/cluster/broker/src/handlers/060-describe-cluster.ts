@@ -8,6 +8,7 @@
  * - v2: on request, the response also lists fenced brokers.
  * - Only in Ottla: a request with `SECURITY_CONTEXT_TAG` also gets its principal and the names of control resources.
  *   One with `BALANCER_TAG` gets the status of the balancer, and requires DESCRIBE on the cluster.
+ *   With that permission, `HIDDEN_TOPICS_TAG` reveals whether Metadata omits any topic.
  */
 
 import type { SecurityContext } from '@ottla/base'
@@ -23,6 +24,7 @@ import {
   DescribeClusterResponseType,
   ErrorCode,
   encodeBalancerReport,
+  HIDDEN_TOPICS_TAG,
   SECURITY_CONTEXT_TAG,
   type UnknownTag,
 } from '@ottla/protocol'
@@ -85,7 +87,16 @@ function requestedExtensions({ unknownTags }: DescribeClusterRequest, call: Call
     tags.push({ tag: SECURITY_CONTEXT_TAG, data: Buffer.from(JSON.stringify(securityContextOf(call))) })
   }
   if (balancerField(unknownTags) !== null) tags.push(encodeBalancerReport(balancerStatusOf(call)))
+  if (unknownTags?.some(({ tag }) => tag === HIDDEN_TOPICS_TAG) === true && isAllowedOnCluster(call, 'DESCRIBE')) {
+    tags.push({ tag: HIDDEN_TOPICS_TAG, data: Buffer.of(mayDescribeAllTopics(call) ? 0 : 1) })
+  }
   return tags.length === 0 ? null : tags
+}
+
+function mayDescribeAllTopics(call: Call): boolean {
+  const names = call.broker.metadata.image.topics.names()
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', names)
+  return names.every((name) => allowed.has(name))
 }
 
 function balancerStatusOf({ broker }: Call): BalancerStatus {

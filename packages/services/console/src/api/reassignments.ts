@@ -170,6 +170,7 @@ async function startReassignments(call: Call): Promise<object> {
     return [{ ...partition, target }]
   })
   const drain = typeof body.drain === 'number' ? [body.drain] : []
+  if (drain.length > 0) await requireAllTopicsVisible(call.kafka.admin(), 'drain a broker')
   if (call.reassigner.job?.state !== 'runs') {
     await cordonForDrain(call.kafka.admin(), drain)
   }
