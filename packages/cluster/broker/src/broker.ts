@@ -130,6 +130,7 @@ export class Broker implements MetadataPublisher {
   readonly autoTopics: AutoTopics
   readonly peers: BrokerPeers
   readonly addPartitionsToTxnManager: AddPartitionsToTxnManager
+  readonly openTransactions: OpenTransactions
   readonly topicMetrics: TopicMetrics
   readonly clientQuotas: ClientQuotas
   readonly clientLoad: ClientLoad
@@ -148,7 +149,6 @@ export class Broker implements MetadataPublisher {
   readonly #fetchers: ReplicaFetchers
   readonly #alterPartitionManager: AlterPartitionManager
   readonly #consumerLag: ConsumerLag
-  readonly #openTransactions: OpenTransactions
   readonly #imageMutex = new Mutex()
   /** The last update in the mutex's queue, until it begins to be applied. */
   #queuedUpdate: MetadataUpdate | null = null
@@ -217,7 +217,7 @@ export class Broker implements MetadataPublisher {
     this.batchSummaries = this.summarizer === null ? null : new BatchSummaries(clock, this.summarizer)
     this.clientQuotas = new ClientQuotas({ config, clock, image: () => metadata.newest.clientQuotas })
     this.clientLoad = new ClientLoad(deps, this.clientQuotas)
-    this.#openTransactions = new OpenTransactions({ ...deps, verifier: this.addPartitionsToTxnManager })
+    this.openTransactions = new OpenTransactions({ ...deps, verifier: this.addPartitionsToTxnManager })
     this.telemetry = new ClientTelemetry({ clock, metrics, metadata, maxBytes: config.number('telemetry.max.bytes') })
     this.#consumerLag = new ConsumerLag(deps)
     this.#registerMetrics(metrics)
@@ -299,7 +299,7 @@ export class Broker implements MetadataPublisher {
     this.shares.partitions.close()
     this.telemetry.close()
     this.clientLoad.close()
-    this.#openTransactions.close()
+    this.openTransactions.close()
     this.peers.close()
     this.replicas.close()
     this.metadata.close()

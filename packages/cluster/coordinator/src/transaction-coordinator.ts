@@ -204,7 +204,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
   }
 
   /** The partitions that will get a marker, and the epochs of `producerIds`, according to the loaded shards. */
-  async report(producerIds: ReadonlySet<number>): Promise<Omit<TransactionReport, 'open'>> {
+  async report(producerIds: ReadonlySet<number>): Promise<Omit<TransactionReport, 'open' | 'long'>> {
     const partitions = this.#hosts.partitions()
     const results = await Promise.all(
       partitions.map((partition) =>

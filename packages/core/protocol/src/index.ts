@@ -88,6 +88,7 @@ export { contains, type Field, type Struct } from './table/schema.ts'
 export {
   decodeTransactionReport,
   encodeTransactionReport,
+  type LongTransaction,
   type OpenTransaction,
   TRANSACTION_REPORT_TAG,
   type TransactionReport,

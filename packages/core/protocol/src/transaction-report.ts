@@ -18,6 +18,11 @@ export interface OpenTransaction extends ProducerInPartition {
   readonly firstOffset: number
 }
 
+export interface LongTransaction extends OpenTransaction {
+  /** A lower bound on the time for which it has held back the partition's last stable offset. */
+  readonly ageMs: number
+}
+
 export interface TransactionReport {
   /** The number of partitions of `__transaction_state`. */
   readonly statePartitionCount: number
@@ -29,6 +34,8 @@ export interface TransactionReport {
   readonly producers: readonly { readonly producerId: number; readonly producerEpoch: number }[]
   /** The open transactions in the partitions that this broker leads. */
   readonly open: readonly OpenTransaction[]
+  /** Those that have blocked consumers for so long that the broker has logged a warning. */
+  readonly long: readonly LongTransaction[]
 }
 
 export function encodeTransactionReport(report: TransactionReport): UnknownTag {
@@ -41,7 +48,9 @@ export function decodeTransactionReport(tags: readonly UnknownTag[] | null): Tra
   if (field === undefined) return null
   checkJsonSize(field.data)
   const report = JSON.parse(field.data.toString()) as TransactionReport | null
-  const hasLists = [report?.statePartitions, report?.tracked, report?.producers, report?.open].every(Array.isArray)
+  const hasLists = [report?.statePartitions, report?.tracked, report?.producers, report?.open, report?.long].every(
+    Array.isArray,
+  )
   if (hasLists && typeof report?.statePartitionCount === 'number') return report
   throw new TypeError('the broker sent a malformed transaction report')
 }

@@ -19,6 +19,8 @@ export interface Overview {
   readonly groups: number
   /** False if groups may be missing, because a broker does not respond. */
   readonly hasAllGroups: boolean
+  /** True if ACLs hide topics from this user. The counts and problems then cover only the others. */
+  readonly hasHiddenTopics: boolean
   /** Most severe first. */
   readonly problems: readonly Problem[]
   /** The checks that could not run, each with its reason. `problems` is complete only if there are none. */
@@ -55,6 +57,7 @@ export interface Problem {
     | 'tiering'
     | 'uploads'
     | 'hanging-transaction'
+    | 'long-transaction'
     | 'hot-partition'
     | 'mirror-failed'
     | 'mirror-waiting'

@@ -76,6 +76,7 @@ export type AlertKind =
   | 'tiering'
   | 'uploads'
   | 'hanging-transaction'
+  | 'long-transaction'
   | 'hot-partition'
   | 'mirror-failed'
   | 'mirror-waiting'

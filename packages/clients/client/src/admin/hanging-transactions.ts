@@ -2,6 +2,7 @@
 import {
   decodeTransactionReport,
   ListTransactionsRequestType,
+  type LongTransaction,
   type OpenTransaction,
   TRANSACTION_REPORT_TAG,
   type TransactionReport,
@@ -13,6 +14,8 @@ import type { AdminCallOptions } from './partial.ts'
 
 interface HangingSearch {
   readonly hanging: OpenTransaction[]
+  /** The transactions that have long blocked consumers, whether they hang or not. */
+  readonly long: readonly LongTransaction[]
   /** False if a broker sent no report or a coordinator was unavailable, so that more transactions may hang. */
   readonly isComplete: boolean
   /** The coordinators' epochs for the requested producers, regardless of ACLs. Present if any transaction hangs. */
@@ -33,22 +36,24 @@ export async function findHangingTransactions(
     return reports.filter((report) => report !== null)
   }
   // A transaction hangs only if it is open both before and after the moment at which no coordinator tracks it.
-  const open = (await fetchAll()).flatMap((report) => report.open)
-  if (open.length === 0) return { hanging: [], isComplete }
+  const initial = await fetchAll()
+  const open = initial.flatMap((report) => report.open)
+  const long = initial.flatMap((report) => report.long)
+  if (open.length === 0) return { hanging: [], long, isComplete }
   const reports = await fetchAll()
   const loaded = new Set(reports.flatMap((report) => report.statePartitions))
   if (reports.length === 0 || reports.some((report) => loaded.size < report.statePartitionCount)) {
-    return { hanging: [], isComplete: false }
+    return { hanging: [], long, isComplete: false }
   }
   const tracked = new Set(reports.flatMap((report) => report.tracked).map(transactionKey))
   const untracked = open.filter((transaction) => !tracked.has(transactionKey(transaction)))
-  if (untracked.length === 0) return { hanging: [], isComplete }
+  if (untracked.length === 0) return { hanging: [], long, isComplete }
   const stillOpen = (await fetchAll()).flatMap((report) => report.open)
   const firstOffsets = new Map(stillOpen.map((transaction) => [transactionKey(transaction), transaction.firstOffset]))
   const hanging = untracked.filter(
     (transaction) => firstOffsets.get(transactionKey(transaction)) === transaction.firstOffset,
   )
-  return { hanging, isComplete, producers: reports.flatMap((report) => report.producers) }
+  return { hanging, long, isComplete, producers: reports.flatMap((report) => report.producers) }
 }
 
 async function fetchReport(

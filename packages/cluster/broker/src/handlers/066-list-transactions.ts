@@ -32,7 +32,11 @@ export const listTransactionsHandler: AnyHandler = handler<ListTransactionsReque
 async function listTransactions(request: ListTransactionsRequest, call: Call): Promise<ListTransactionsResponse> {
   if (request.unknownTags?.some(({ tag }) => tag === TRANSACTION_REPORT_TAG) && isAllowedOnCluster(call, 'DESCRIBE')) {
     const coordinated = await call.broker.coordinators.transactions.report(new Set(request.producerIdFilters))
-    const report = { ...coordinated, open: [...openTransactions(call)] }
+    const report = {
+      ...coordinated,
+      open: [...openTransactions(call)],
+      long: call.broker.openTransactions.longTransactions(),
+    }
     return createListTransactionsResponse({ unknownTags: [encodeTransactionReport(report)] })
   }
   const matches = compileMatcher(request.transactionalIdPattern)

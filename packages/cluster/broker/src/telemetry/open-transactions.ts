@@ -5,6 +5,7 @@
  */
 import { type Clock, type Logger, LogSummarizer, type MetricSample, type Metrics, Scheduler } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
+import type { LongTransaction } from '@ottla/protocol'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import type { AddPartitionsToTxnManager } from '../transactions/add-partitions-to-txn-manager.ts'
@@ -59,6 +60,20 @@ export class OpenTransactions {
       [...replicas.all()].reduce((sum, { log }) => sum + (log?.producerCount ?? 0), 0),
     )
     metrics.source(() => this.#samples())
+  }
+
+  /** The transactions that had reached the warning age at the last check. */
+  longTransactions(): LongTransaction[] {
+    const nowMs = this.#options.clock.monotonic()
+    return this.#onLeaders()
+      .filter(({ ageMs }) => ageMs >= WARNING_AGE_MS)
+      .map(({ partition: { topic, index }, producerId, firstOffset, firstSeenMs }) => ({
+        topic,
+        partition: index,
+        producerId,
+        firstOffset,
+        ageMs: Math.round(nowMs - firstSeenMs),
+      }))
   }
 
   close(): void {

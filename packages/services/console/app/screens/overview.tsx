@@ -37,7 +37,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
       {offersDemo && data.topics < DEMO_OFFER_TOPIC_LIMIT && <OfferDemo />}
       {data.problems.length > 0 && <ProblemList data={data} />}
       {data.unchecked.length > 0 && <UncheckedList checks={data.unchecked} />}
-      {data.topics === 0 ? (
+      {data.topics === 0 && !data.hasHiddenTopics ? (
         <GettingStarted data={data} />
       ) : (
         <>
@@ -56,7 +56,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
 /** Summarizes the cluster's health in one sentence. */
 function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode {
   if (data === null) return <h1 class="sentence dim">Checking the cluster …</h1>
-  const { brokers, topics, problems, unchecked, outage } = data
+  const { brokers, topics, problems, unchecked, hasHiddenTopics, outage } = data
   if (outage !== null) {
     return (
       <h1 class="sentence">
@@ -68,15 +68,16 @@ function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode 
   }
   // As in `ottla cluster health`, an under-replicated partition counts although clients can still use it.
   const isHealthy = !problems.some(({ isBad, kind }) => isBad || kind === 'replicas')
-  if (topics === 0 && isHealthy) {
+  if (topics === 0 && !hasHiddenTopics && isHealthy) {
     return <h1 class="sentence">{plural(brokers, 'broker')} ready for your first topic.</h1>
   }
   const verdict = unchecked.length === 0 ? 'Healthy.' : 'Partly checked.'
   const isInSync = !problems.some(({ kind }) => ['replicas', 'offline', 'broker', 'damage', 'data-loss'].includes(kind))
   return (
     <h1 class="sentence">
-      {isHealthy ? verdict : 'Unhealthy.'} {plural(brokers, 'broker')}, <a href="/topics">{plural(topics, 'topic')}</a>
-      {isInSync ? ', all replicas in sync.' : '.'}
+      {isHealthy ? verdict : 'Unhealthy.'} {plural(brokers, 'broker')},{' '}
+      <a href="/topics">{plural(topics, hasHiddenTopics ? 'visible topic' : 'topic')}</a>
+      {isInSync && !hasHiddenTopics ? ', all replicas in sync.' : '.'}
       <br />
       <Readiness data={data} />
     </h1>

@@ -21,6 +21,7 @@ export const PROBLEM_KINDS: Readonly<
   tiering: ['Tiering failure', 'Open topic', '/topics/', '/partitions'],
   uploads: ['Uploads failing', 'Open topic', '/topics/', '/partitions'],
   'hanging-transaction': ['Reads blocked', 'Open topic', '/topics/', '/partitions'],
+  'long-transaction': ['Reads delayed', 'Transactions', '/transactions#'],
   'hot-partition': ['Hot partition', 'Open topic', '/topics/', '/partitions'],
   'mirror-failed': ['Mirror failed', 'Open mirror', '/mirrors#'],
   'mirror-waiting': ['Mirror waiting', 'Open mirror', '/mirrors#'],

@@ -25,6 +25,7 @@ export function buildOverview(
     partitions: topics.reduce((total, { partitions }) => total + partitions.length, 0),
     groups: groups.size,
     hasAllGroups: snapshot.hasAllGroups,
+    hasHiddenTopics: watcher.visibility.hasHiddenTopics,
     problems: [...connectors, ...detectProblems(snapshot, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
     unchecked: describeUnchecked(snapshot, watcher),
     readers: groupRows(snapshot, watcher).slice(0, MAX_SHOWN_GROUPS),

@@ -51,6 +51,10 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "boolean",
         "description": "False if groups may be missing, because a broker does not respond."
       },
+      "hasHiddenTopics": {
+        "type": "boolean",
+        "description": "True if ACLs hide topics from this user. The counts and problems then cover only the others."
+      },
       "problems": {
         "type": "array",
         "items": {
@@ -113,6 +117,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "partitions",
       "groups",
       "hasAllGroups",
+      "hasHiddenTopics",
       "problems",
       "unchecked",
       "readers",
@@ -183,6 +188,9 @@ export const schemas: Readonly<Record<string, object>> = {
           },
           {
             "const": "hanging-transaction"
+          },
+          {
+            "const": "long-transaction"
           },
           {
             "const": "hot-partition"
@@ -4150,6 +4158,9 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "hanging-transaction"
+      },
+      {
+        "const": "long-transaction"
       },
       {
         "const": "hot-partition"

@@ -35,6 +35,7 @@ const SUBJECT_PREFIXES: Readonly<Record<ClusterProblem['kind'], string>> = {
   tiering: 'Topic ',
   uploads: 'Topic ',
   'hanging-transaction': 'Topic ',
+  'long-transaction': 'Topic ',
   'hot-partition': 'Topic ',
   behind: 'Group ',
   stopped: 'Group ',

@@ -34,6 +34,7 @@ export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>
   tiering: 'A broker cannot upload, verify or read a segment in the object store',
   uploads: `The upload of a segment to the object store has not succeeded for ${STALLED_UPLOAD_MS / 60_000} minutes`,
   'hanging-transaction': 'A partition has an open transaction that no coordinator tracks. Requires Ottla brokers',
+  'long-transaction': 'A transaction has blocked read_committed consumers for 75 s. Requires Ottla brokers',
   'hot-partition': `A partition receives ${HOT_PARTITION_MIN_RATE} records/s, and ${HOT_PARTITION_FACTOR} times the average of its topic's other partitions`,
   'mirror-failed': 'A mirrored partition has failed',
   'mirror-waiting': 'A mirrored partition is waiting, or a mirror cannot copy a selected resource',
@@ -82,13 +83,15 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
 }
 
 /** Describes the checks that could not run, each with its reason. */
-export function describeUnchecked({ storage }: ClusterSnapshot, { quorum }: Watcher): string[] {
+export function describeUnchecked({ storage }: ClusterSnapshot, { quorum, visibility }: Watcher): string[] {
   const unchecked = quorum.failure === null ? [] : [`the controller quorum (${quorum.failure})`]
   for (const [reason, ids] of Map.groupBy(storage.brokers, (id) => storage.failures.get(id))) {
     if (reason === undefined) continue
     const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
     unchecked.push(`disks, replica damage and tiered storage on ${brokers} (${reason})`)
   }
+  if (visibility.failure !== null) unchecked.push(`whether ACLs hide any topics (${visibility.failure})`)
+  else if (visibility.hasHiddenTopics) unchecked.push('the topics that ACLs hide (needs DESCRIBE on all topics)')
   return unchecked
 }
 

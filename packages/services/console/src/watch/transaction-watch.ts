@@ -1,4 +1,4 @@
-/** Looks for hanging transactions in the background. */
+/** Looks for hanging and long-running transactions in the background. */
 import type { Kafka } from '@ottla/client'
 import { probeTransactions } from '@ottla/platform'
 import type { OpenTransaction } from '@ottla/protocol'
@@ -9,10 +9,12 @@ const INTERVAL_MS = 15_000
 
 export class TransactionWatch {
   #hanging: readonly OpenTransaction[] = []
+  /** Oldest first. */
+  #long: readonly (OpenTransaction & { readonly since: number })[] = []
   #checkedAt = -Infinity
   #isRefreshing = false
 
-  /** Never rejects. After an inconclusive check, the previous findings remain. */
+  /** Never rejects. After an inconclusive check, the known hanging transactions remain. */
   async refresh(kafka: Kafka, { time, storage }: ClusterSnapshot): Promise<void> {
     if (this.#isRefreshing || Math.abs(time - this.#checkedAt) < INTERVAL_MS) return
     this.#isRefreshing = true
@@ -21,21 +23,31 @@ export class TransactionWatch {
     const brokers = storage.brokers.filter((id) => !storage.failures.has(id))
     const found = await probeTransactions(kafka.engine, brokers).catch(() => null)
     if (found !== null && (found.isComplete || found.hanging.length > 0)) this.#hanging = found.hanging
+    if (found !== null) {
+      this.#long = found.long.map((long) => ({ ...long, since: time - long.ageMs })).sort((a, b) => a.since - b.since)
+    }
     this.#isRefreshing = false
   }
 
   /** One problem for each affected topic that the user may describe. */
   problems({ topics }: ClusterSnapshot): ClusterProblem[] {
-    const visible = this.#hanging.filter(({ topic }) => topics.has(topic))
-    return Array.from(
-      Map.groupBy(visible, ({ topic }) => topic),
-      ([subject, transactions]) => {
-        const { partition, producerId, firstOffset } = transactions[0]!
-        const text =
-          `has a hanging transaction of producer ${producerId}, which blocks read_committed consumers ` +
-          `at offset ${firstOffset} of partition ${partition}. List all with ottla txn find-hanging.`
-        return { kind: 'hanging-transaction', isBad: true, subject, text, since: null }
-      },
-    )
+    const problems = new Map<string, ClusterProblem>()
+    for (const transaction of this.#hanging) {
+      const { topic: subject } = transaction
+      if (problems.has(subject)) continue
+      const text = `has a hanging ${describeBlocker(transaction)}. List all with ottla txn find-hanging.`
+      problems.set(subject, { kind: 'hanging-transaction', isBad: true, subject, text, since: null })
+    }
+    for (const transaction of this.#long) {
+      const { topic: subject, since } = transaction
+      if (problems.has(subject)) continue
+      const text = `has a long-running ${describeBlocker(transaction)}.`
+      problems.set(subject, { kind: 'long-transaction', isBad: false, subject, text, since })
+    }
+    return [...problems.values()].filter(({ subject }) => topics.has(subject))
   }
+}
+
+function describeBlocker({ producerId, firstOffset, partition }: OpenTransaction): string {
+  return `transaction of producer ${producerId}, which blocks read_committed consumers at offset ${firstOffset} of partition ${partition}`
 }

@@ -18,6 +18,7 @@ import { RebalanceLog } from './rebalances.ts'
 import { type ClusterSnapshot, hasUnknownLag, takeSnapshot } from './snapshot.ts'
 import { TierWatch } from './tier-watch.ts'
 import { TransactionWatch } from './transaction-watch.ts'
+import { VisibilityWatch } from './visibility-watch.ts'
 
 const INTERVAL_MS = 2000
 /** Poll less often while no page is open. */
@@ -48,6 +49,7 @@ export class Watcher {
   readonly quorum: QuorumWatch = new QuorumWatch()
   readonly deadLetters: DeadLetterWatch = new DeadLetterWatch()
   readonly transactions: TransactionWatch = new TransactionWatch()
+  readonly visibility: VisibilityWatch = new VisibilityWatch()
   readonly mirrors: MirrorWatch
   readonly tiers: TierWatch
   readonly backups: BackupWatch
@@ -138,6 +140,7 @@ export class Watcher {
       // The first page should include these results, but a slow topic must not delay it.
       const extras = Promise.all([
         this.transactions.refresh(this.#kafka, snapshot),
+        this.visibility.refresh(this.#kafka, snapshot, isAlertsOnly),
         this.quorum.refresh(this.#kafka, snapshot, this.probe),
         this.deadLetters.refresh(this.#kafka, snapshot),
         isAlertsOnly ? null : this.idleTopicTimestamps.refresh(this.#kafka, snapshot),
