@@ -154,3 +154,17 @@ it.for([
     expect(errors).toEqual([NONE, UNKNOWN_MEMBER_ID])
   },
 )
+
+it('a large commit stores only the last offset of a repeated partition', () => {
+  const world = newWorld()
+  const request = commitRequest('', -1)
+  request.topics[0]!.partitions = Array.from({ length: 2000 }, (_, index) =>
+    createOffsetCommitRequestPartition({ partitionIndex: index % 2, committedOffset: BigInt(index) }),
+  )
+  const { records, reply } = world.shard.commitOffsets(request, 9, world.now)
+  expect(reply).toHaveProperty('0.partitions.length', 2000)
+  expect(records.filter(({ kind }) => kind === 'offset')).toMatchObject([
+    { partition: 0, value: { offset: 1998n } },
+    { partition: 1, value: { offset: 1999n } },
+  ])
+})

@@ -22,7 +22,7 @@ import type { GroupConfig } from './config.ts'
 import type { TopicResolver } from './context.ts'
 import type { GroupState } from './group-state.ts'
 import { type CommittedOffset, offsetKey } from './offset-table.ts'
-import { type GroupRecord, NO_EXPIRY, offsetRecord, offsetTombstone } from './records.ts'
+import { type GroupRecord, NO_EXPIRY, type OffsetRecord, offsetRecord, offsetTombstone } from './records.ts'
 
 const NO_OFFSET = -1n
 const NO_EPOCH = -1
@@ -30,6 +30,8 @@ const NO_EPOCH = -1
 const DEFAULT_RETENTION = -1
 /** Larger than any possible time. Kafka does not check for this overflow. */
 const INT64_LIMIT = 2 ** 63
+/** In a smaller commit, repeated partitions cost too little to search for them. */
+const LARGE_COMMIT_RECORDS = 1000
 
 /** Each offset is stored with its topic id, even if the request has only the name. See `isOtherTopic`. */
 export function commitOffsets(
@@ -40,7 +42,7 @@ export function commitOffsets(
 ): { readonly records: GroupRecord[]; readonly topics: OffsetCommitResponse['topics'] } {
   const retentionMs = Number(request.retentionTimeMs)
   const expireTimestamp = retentionMs === DEFAULT_RETENTION ? NO_EXPIRY : wrappedSum(now, retentionMs)
-  const records: GroupRecord[] = []
+  const records: OffsetRecord[] = []
   const topics = request.topics.map(({ name, topicId, partitions }) =>
     createOffsetCommitResponseTopic({
       name,
@@ -67,7 +69,12 @@ export function commitOffsets(
       }),
     }),
   )
-  return { records, topics }
+  return { records: records.length > LARGE_COMMIT_RECORDS ? lastPerPartition(records) : records, topics }
+}
+
+/** A commit is written in one step. This bounds that step by the partitions that exist and that the client may read. */
+function lastPerPartition(records: readonly OffsetRecord[]): OffsetRecord[] {
+  return [...new Map(records.map((record) => [`${record.topic}-${record.partition}`, record])).values()]
 }
 
 /** Adds with int64 wraparound, like Kafka: a huge retention overflows, and the offset expires immediately. */
