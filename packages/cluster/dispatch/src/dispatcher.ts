@@ -115,6 +115,8 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   readonly #listenerContext: ListenerContext
   readonly #budget: LoopBudget
   readonly #largeRequests = new KeyedMutex()
+  /** The total size of the large requests that have not started yet. */
+  #waitingBytes = 0
 
   constructor(options: DispatcherOptions<Services>) {
     this.#options = options
@@ -177,15 +179,27 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
 
   handle(frame: Frame): void {
     const route = this.#routes.get(frame.apiKey)!
-    if (isLarge(frame)) {
-      frame.own()
-      this.#handleLarge(route, frame).catch((error: unknown) => this.#handleUnexpectedError(route, frame, error, null))
-      return
-    }
-    const decoded = this.#decode(route, frame)
+    if (isLarge(frame)) return this.#defer(route, frame)
+    const decoded = this.#decode(route, frame, frame.apiKey === ApiKey.Produce)
     if (decoded === null) return
     const amplification = runToEnd(findAmplification(decoded.request, decoded.reader, route.handler, this.#clusterSize))
     if (this.#admit(decoded, amplification)) this.#run(decoded)
+  }
+
+  /** Later requests of the connection wait too, because only the handler can allow them. */
+  #defer(route: ApiRoute<Services>, frame: Frame): void {
+    frame.own()
+    this.#waitingBytes += frame.size
+    this.#handleLarge(route, frame)
+      .finally(() => {
+        this.#waitingBytes -= frame.size
+      })
+      .catch((error: unknown) => this.#handleUnexpectedError(route, frame, error, null))
+  }
+
+  /** With acks=0, a producer never retries, and normally disconnects without waiting. */
+  #isAbandoned({ connection, apiKey }: Frame): boolean {
+    return connection.closed && (apiKey !== ApiKey.Produce || this.#waitingBytes > MAX_WAITING_BYTES)
   }
 
   /**
@@ -193,10 +207,9 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
    * connections do not give it more CPU time.
    */
   #handleLarge(route: ApiRoute<Services>, frame: Frame): Promise<void> {
-    const { connection } = frame
-    const { principal, clientHost } = connection.context
+    const { principal, clientHost } = frame.connection.context
     return this.#largeRequests.runExclusive(senderOf({ principal, host: clientHost }), async () => {
-      if (connection.closed) return frame.respond(null)
+      if (this.#isAbandoned(frame)) return frame.respond(null)
       const decoded = await this.#budget.schedule(() => this.#decode(route, frame))
       if (decoded === null) return
       this.#budget.spend(decoded.reader.elementCount * BUDGET_BYTES_PER_ELEMENT)
@@ -204,7 +217,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
         findAmplification(decoded.request, decoded.reader, route.handler, this.#clusterSize),
       )
       if (!this.#admit(decoded, amplification)) return
-      await this.#budget.schedule(() => (connection.closed ? frame.respond(null) : this.#run(decoded)))
+      await this.#budget.schedule(() => (this.#isAbandoned(frame) ? frame.respond(null) : this.#run(decoded)))
     })
   }
 
@@ -212,11 +225,16 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     return this.#options.clusterSize?.() ?? 0
   }
 
-  /** Also counts the request. Returns null if it has already responded. */
-  #decode(apiRoute: ApiRoute<Services>, frame: Frame): DecodedRequest<Services> | null {
+  /**
+   * Also counts the request. Returns null if it has already responded. With `mayDefer`, it stops as soon as the request
+   * proves to be large, defers it, and returns null too.
+   */
+  #decode(apiRoute: ApiRoute<Services>, frame: Frame, mayDefer = false): DecodedRequest<Services> | null {
     let route = apiRoute
+    let isDeferred = false
+    const maxElements = mayDefer ? LARGE_REQUEST_ELEMENTS : maxRequestElements(frame.apiKey, this.#clusterSize)
+    const reader = Reader.ofRequest(frame.bytes, maxElements)
     try {
-      const reader = Reader.ofRequest(frame.bytes, maxRequestElements(frame.apiKey, this.#clusterSize))
       const clientId = readRequestHeader(reader).clientId ?? ''
       if (frame.apiVersion >= route.min && frame.apiVersion <= route.max) {
         const request = route.handler.request.read(reader, frame.apiVersion)
@@ -228,9 +246,11 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       this.#respond(route, frame, 0, unsupportedApiVersions(this.#listenerContext.apis), null)
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error
-      this.#close(frame, 'protocol', `${route.name} v${frame.apiVersion}: ${error.message}`)
+      isDeferred = mayDefer && reader.elementCount > maxElements
+      if (isDeferred) this.#defer(route, frame)
+      else this.#close(frame, 'protocol', `${route.name} v${frame.apiVersion}: ${error.message}`)
     } finally {
-      route.requests[Math.max(0, Math.min(frame.apiVersion, route.max))]!.mark(1)
+      if (!isDeferred) route.requests[Math.max(0, Math.min(frame.apiVersion, route.max))]!.mark(1)
     }
     return null
   }
@@ -461,6 +481,8 @@ const LARGE_REQUEST_BYTES = 16 * 1024
 const LARGE_FETCH_BYTES = 256 * 1024
 /** Above this size, a request is served in parts, and auditing it and encoding its response wait for the budget. */
 const LARGE_REQUEST_ELEMENTS = 5000
+/** Beyond this backlog, a waiting Produce request no longer outlives its connection. */
+const MAX_WAITING_BYTES = 32 * 1024 * 1024
 const BUDGET_BYTES_PER_ELEMENT = 100
 /** An estimate for the work after a handler's first `await`, which cannot be timed. */
 const BUDGET_BYTES_PER_PART = 1024 * 1024
@@ -471,7 +493,7 @@ function maxBytesOf(key: number): number {
   return key === ApiKey.JoinGroup || key === ApiKey.SyncGroup ? MAX_GROUP_REQUEST_BYTES : 4 * MAX_SMALL_REQUEST_BYTES
 }
 
-/** The size of Produce says nothing about its cost, and its handler has its own budget for batches. */
+/** The size of Produce says nothing about its cost: `#decode` counts its elements, and its handler budgets batches. */
 function isLarge({ apiKey, size }: Frame): boolean {
   return apiKey !== ApiKey.Produce && size > (apiKey === ApiKey.Fetch ? LARGE_FETCH_BYTES : LARGE_REQUEST_BYTES)
 }

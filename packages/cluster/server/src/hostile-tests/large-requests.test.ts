@@ -1,14 +1,17 @@
 /** Requests that the dispatcher serves in parts, or limits by the size of the cluster. */
-import { ZERO_UUID } from '@ottla/base'
+import { LoopBudget, ZERO_UUID } from '@ottla/base'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
+  BatchBuilder,
   createFetchRequestFetchPartition,
   createFetchRequestFetchTopic,
+  createProduceRequestTopicProduceData,
   DescribeConfigsRequestType,
   ErrorCode,
   FetchRequestType,
   MetadataRequestType,
   OffsetFetchRequestType,
+  ProduceRequestType,
 } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { type Roles, SimCluster } from '../cluster-tests/cluster.test-support.ts'
@@ -31,6 +34,8 @@ async function start() {
   return {
     metadata: cluster.node(1).broker.metadata,
     groups,
+    kafka,
+    cluster,
     clock: cluster.clock,
     engine: kafka.engine,
     admin: kafka.admin(),
@@ -117,4 +122,59 @@ it('a fetch session cannot outgrow a full request', async () => {
   const { sessionId } = await clock.drive(engine.attempt(FetchRequestType, fetchOf(0, 11_000, 0, 0), BROKER))
   const growing = engine.attempt(FetchRequestType, fetchOf(11_000, 11_000, sessionId, 1), BROKER)
   await expect(clock.drive(growing)).rejects.toMatchObject({ errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
+})
+
+/** One record for the only partition, and `padding` entries for partitions that do not exist. */
+function produceOf(padding: number) {
+  const builder = new BatchBuilder()
+  builder.append(0, null, Buffer.from('a'))
+  const partitionData = Array.from({ length: 1 + padding }, (_, index) => ({
+    index,
+    records: index === 0 ? builder.build() : null,
+    unknownTags: null,
+  }))
+  const topicData = [createProduceRequestTopicProduceData({ name: 'topic-4321', partitionData })]
+  return ProduceRequestType.create({ acks: 1, timeoutMs: 30_000, topicData })
+}
+
+async function startWithSpentBudget() {
+  const { clock, cluster, kafka, engine } = await start()
+  const { broker } = cluster.node(1)
+  const produce = async (padding: number) => {
+    const { responses } = await engine.attempt(ProduceRequestType, produceOf(padding), BROKER, { maxVersion: 9 })
+    return responses[0]!.partitionResponses[0]!.baseOffset
+  }
+  await clock.drive(kafka.admin().offsets.list('topic-4321', 'end'))
+  const budget = LoopBudget.of(broker.clock)
+  const refill = Promise.withResolvers<void>()
+  const isSpent = vi.spyOn(budget, 'isSpent', 'get').mockReturnValue(true)
+  const refilled = vi.spyOn(budget, 'refilled').mockReturnValue(refill.promise)
+  const resume = (): void => {
+    isSpent.mockRestore()
+    refilled.mockRestore()
+    refill.resolve()
+  }
+  const log = [...broker.replicas.all()].find(({ topic }) => topic === 'topic-4321')!.log!
+  return { clock, kafka, produce, resume, log }
+}
+
+it('only a Produce request for thousands of partitions waits for its turn, and is not overtaken', async () => {
+  const { clock, produce, resume, log } = await startWithSpentBudget()
+  const offsets = Promise.all([produce(0), produce(6000), produce(0)])
+  await clock.runFor(500)
+  expect(log.highWatermark).toBe(1)
+  resume()
+  expect(await clock.drive(offsets)).toEqual([0, 1, 2])
+})
+
+it('a waiting Produce request outlives its connection, as acks=0 requires', async () => {
+  const { clock, kafka, produce, resume, log } = await startWithSpentBudget()
+  produce(6000).catch(() => {})
+  await clock.runFor(500)
+  await clock.drive(kafka.close())
+  await clock.runFor(500)
+  expect(log.highWatermark).toBe(0)
+  resume()
+  await clock.runFor(500)
+  expect(log.highWatermark).toBe(1)
 })
