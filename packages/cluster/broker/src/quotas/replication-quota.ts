@@ -3,6 +3,9 @@
  * Replicas in the ISR are never throttled. `leader.replication.throttled.rate` counts what this broker sends,
  * `follower.replication.throttled.rate` what it copies.
  *
+ * A replica that has caught up is not held back either, because `acks=all` writes already wait for it. Its bytes still
+ * count until it joins the ISR. On the follower's side, `ReplicaFetcher` applies this exemption.
+ *
  * The balancer's moves have a separate limit, so that it never has to change an operator's throttle. Both can apply.
  */
 import { type Clock, TokenBucket } from '@ottla/base'
@@ -32,6 +35,7 @@ export class ReplicationQuota {
   /** True if the follower has to wait before it gets more records of this partition. */
   shouldThrottle(partition: Partition, followerId: number): boolean {
     if (partition.registration.isr.includes(followerId)) return false
+    if (partition.leaderRole?.isr.isAwaited(followerId, partition.log!.writtenOffset) === true) return false
     return this.#bucketsFor(partition, followerId).some(
       (bucket) => bucket.available(this.#options.clock.monotonic()) < 0,
     )

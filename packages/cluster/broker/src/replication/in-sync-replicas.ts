@@ -65,9 +65,11 @@ export class InSyncReplicas {
   /** Records a follower's fetch at `endOffset`. `leaderEnd` is the leader's current fetchable end offset. */
   fetched(brokerId: number, endOffset: number, brokerEpoch: number, leaderEnd: number): void {
     const now = this.#context.now()
-    const follower = this.#followers.get(brokerId) ?? unknownFollower(-Infinity)
+    let follower = this.#followers.get(brokerId) ?? unknownFollower(-Infinity)
     // The broker has restarted after it sent this request. It may have lost its last records, so ignore the request.
     if (brokerEpoch < follower.brokerEpoch) return
+    // A restarted follower may be throttled, so its earlier progress must not make the high watermark wait for it.
+    if (brokerEpoch > follower.brokerEpoch && !this.isInMaximalIsr(brokerId)) follower = unknownFollower(-Infinity)
     this.#followers.set(brokerId, follower)
     // Under constant writes no follower reaches the log end. Reaching the end as of its previous fetch suffices.
     follower.keepsUp = endOffset >= Math.min(leaderEnd, follower.leaderEndAtFetch)
@@ -96,13 +98,18 @@ export class InSyncReplicas {
     let smallest = ownEnd
     for (const id of replicas) {
       if (id === this.#brokerId) continue
-      const follower = this.#followers.get(id)
-      const end = follower?.endOffset ?? -1
-      if (end >= smallest) continue
-      // Wait also for a follower that will soon join the ISR. Otherwise it would be behind again when it joins.
-      if (this.isInMaximalIsr(id) || this.#isJoining(id, follower, leaderEnd)) smallest = end
+      const end = this.followerEndOffset(id)
+      if (end < smallest && this.isAwaited(id, leaderEnd)) smallest = end
     }
     return smallest
+  }
+
+  /**
+   * True if the high watermark waits for this follower. That includes one that is about to join the ISR, which might
+   * otherwise never reach the high watermark.
+   */
+  isAwaited(brokerId: number, leaderEnd: number): boolean {
+    return this.isInMaximalIsr(brokerId) || this.#isJoining(brokerId, this.#followers.get(brokerId), leaderEnd)
   }
 
   /** The maximal ISR is the union of the committed ISR and the proposed one (KIP-497). */

@@ -40,6 +40,7 @@ import {
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationQuota } from '../quotas/replication-quota.ts'
 import { type TopicMetrics } from '../telemetry/topic-metrics.ts'
+import { CatchUpEstimate } from './catch-up-estimate.ts'
 import {
   checkRemoteStart,
   decideFetchAction,
@@ -83,6 +84,7 @@ const EARLIEST_LOCAL = -4n
 const FIRST_BACKOFF_MS = 50
 
 interface FollowedPartition {
+  readonly catchUp: CatchUpEstimate
   readonly partition: Partition
   /** Stops listening to the log. */
   readonly unsubscribe: (() => void) | undefined
@@ -136,7 +138,13 @@ export class ReplicaFetcher {
   add(partition: Partition): void {
     this.#followed.get(partition)?.unsubscribe?.()
     const unsubscribe = partition.log?.onStored(() => this.#stalePartitions.add(partition))
-    this.#followed.set(partition, { partition, unsubscribe, failures: 0, notBeforeMs: 0 })
+    this.#followed.set(partition, {
+      partition,
+      unsubscribe,
+      catchUp: new CatchUpEstimate(),
+      failures: 0,
+      notBeforeMs: 0,
+    })
     this.#stalePartitions.add(partition)
     this.#running ??= this.#run()
   }
@@ -204,7 +212,7 @@ export class ReplicaFetcher {
     const directory = directoryOf(partition.registration, brokerId)
     const isDemoted = this.#options.isDemoted(partition)
     if (!mayFetch({ brokerEpoch: brokerEpoch(), broker, directory, isDemoted, log, notBeforeMs }, now)) return null
-    if (quota.shouldThrottle(partition, brokerId)) return null
+    if (quota.shouldThrottle(partition, brokerId) && !this.#mayBeAwaited(followed, now)) return null
     return {
       followed,
       role,
@@ -216,6 +224,11 @@ export class ReplicaFetcher {
       logStartOffset: log.logStartOffset,
       cleanedOffset: log.config.cleanupCompact ? log.firstDirtyOffset : undefined,
     }
+  }
+
+  /** The follower's estimate of `InSyncReplicas.isAwaited`. */
+  #mayBeAwaited({ catchUp }: FollowedPartition, now: number): boolean {
+    return now - catchUp.lastCaughtUpMs <= this.#options.config.number('replica.lag.time.max.ms')
   }
 
   async #fetch(): Promise<void> {
@@ -310,6 +323,8 @@ export class ReplicaFetcher {
     }
     const appendError = role.append(bytes, currentLeaderEpoch, highWatermark)
     if (appendError !== ErrorCode.NONE) return appendError
+    const { partition, catchUp } = requested.followed
+    catchUp.record(this.#options.clock.monotonic(), partition.log!.endOffset, highWatermark)
     role.minCleanedOffset = decodeOffsetTag(unknownTags, CLEANED_OFFSET_TAG) ?? 0
     await role.stored()
     await role.followLogStart(logStartOffset)

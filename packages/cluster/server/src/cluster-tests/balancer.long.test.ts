@@ -89,6 +89,8 @@ async function setUp(assignments: number[][], racks = '') {
   }
 }
 
+type Context = Awaited<ReturnType<typeof setUp>>
+
 describe('the balancer', () => {
   it('is off by default, previews while paused, and then fills an empty broker', async () => {
     const { cluster, clock, configure, status, counts, partitions, lines, listedMoves } = await setUp(WITHOUT_4)
@@ -356,6 +358,57 @@ it('reports a growing lag while a drain is throttled below the write rate', asyn
   await clock.drive(running, 600_000)
   expect((clock.monotonic() - startMs) / remainingMs!).toBeCloseTo(1, 0)
   expect(counts()[3]).toBe(0)
+})
+
+describe.for(['leader', 'follower'])('a low replication throttle on the %s', (side) => {
+  async function throttle(replicas: number[]) {
+    const context = await setUp([replicas])
+    const { clock, admin, configure } = context
+    await clock.drive(admin.topics.addPartitions('t', 2))
+    await clock.drive(admin.replicas.reassign({ topic: 't', partition: 1, replicas }))
+    await clock.runFor(3000)
+    await clock.drive(admin.replicas.electLeaders('preferred', [{ topic: 't', partition: 1 }]))
+    const set = { [`${side}.replication.throttled.replicas`]: '*' }
+    await clock.drive(admin.configs.change({ type: 'topic', name: 't' }, { set }))
+    await configure({ [`${side}.replication.throttled.rate`]: '1000' })
+    return context
+  }
+
+  /** Writes to t-1 for a while, and returns the longest latency in virtual ms. */
+  async function slowestWrite({ clock, write }: Context): Promise<number> {
+    let slowestMs = 0
+    for (let count = 0; count < 150; count++) {
+      const startMs = clock.monotonic()
+      await write([1], 10)
+      slowestMs = Math.max(slowestMs, clock.monotonic() - startMs)
+      await clock.runFor(100)
+    }
+    return slowestMs
+  }
+
+  it('does not delay writes to a small partition that moves beside a large one', async () => {
+    const context = await throttle([1, 2])
+    const { cluster, clock, admin, partitions, write } = context
+    // The other replicas commit further records while this one stores a response.
+    cluster.disk(3).faults.add({ operation: 'write', path: /t-\d\/\d+\.log$|\.wal/, delayMs: 150, times: Infinity })
+    await write([1], 2000)
+    await clock.drive(
+      admin.replicas.reassign([0, 1].map((partition) => ({ topic: 't', partition, replicas: [1, 2, 3] }))),
+    )
+    expect(await slowestWrite(context)).toBeLessThan(1000)
+    expect(partitions().map(({ isr }) => isr.includes(3))).toEqual([false, true])
+  })
+
+  it('does not delay writes while a restarted follower catches up', async () => {
+    const context = await throttle([1, 2, 3])
+    const { cluster, clock, partitions, write } = context
+    await write([1], 10)
+    await cluster.stop(3)
+    for (let count = 0; count < 20; count++) await write([1], 4000)
+    await clock.drive(cluster.start(3))
+    expect(await slowestWrite(context)).toBeLessThan(1000)
+    expect(partitions()[1]!.isr).not.toContain(3)
+  })
 })
 
 it('keeps the throttle of a reassignment in progress when another one finishes', async () => {
