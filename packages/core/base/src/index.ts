@@ -35,6 +35,7 @@ export {
   readWhole,
   replaceWhole,
 } from './disk.ts'
+export { DEFAULT_MAX_DISK_USAGE, DISK_HEADROOM, directoriesWithSpace } from './disk-usage.ts'
 export { addToGroup, groupBy } from './group-by.ts'
 export { Heap } from './heap.ts'
 export {

@@ -18,11 +18,22 @@ export class DiskSpaceGuard {
   /** Bytes that were reserved. The disk may not count them as used yet. */
   #pendingBytes = 0
   #refreshing: Promise<void> | null = null
+  #usage = 0
 
   /** Watches the free space of the file system that contains `path`. */
   constructor(disk: Disk, path: string) {
     this.#disk = disk
     this.#path = path
+  }
+
+  /** The used fraction of the disk at the last check. 0 if unknown. */
+  get usage(): number {
+    return this.#usage
+  }
+
+  /** True if writes can proceed without another check of the disk. */
+  get hasAllowance(): boolean {
+    return this.#allowedBytes > 0
   }
 
   /**
@@ -42,7 +53,6 @@ export class DiskSpaceGuard {
 
   /** Call this periodically, because the allowance does not reflect what others write to the disk. Throws DiskError. */
   async recheck(): Promise<void> {
-    if (this.#allowedBytes === 0) return
     const spareBytes = await this.#spareBytes()
     if (spareBytes < 2 * this.#allowedBytes && this.#refreshing === null) this.#allowedBytes = 0
   }
@@ -73,6 +83,7 @@ export class DiskSpaceGuard {
 
   async #spareBytes(): Promise<number> {
     const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
+    this.#usage = totalBytes > 0 ? 1 - freeBytes / totalBytes : 0
     return freeBytes - reservedBytes(totalBytes) - this.#pendingBytes
   }
 }

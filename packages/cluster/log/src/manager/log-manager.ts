@@ -2,7 +2,15 @@
  * Owns all logs of a broker: loads them at startup, creates and deletes them, runs their periodic tasks and closes them
  * at shutdown.
  */
-import { DiskError, forEachConcurrently, Scheduler, Semaphore, TimeSlicer, type Uuid } from '@ottla/base'
+import {
+  DiskError,
+  directoriesWithSpace,
+  forEachConcurrently,
+  Scheduler,
+  Semaphore,
+  TimeSlicer,
+  type Uuid,
+} from '@ottla/base'
 import { DEFAULT_TAIL_BYTES, TailBudget } from '../append/tail-budget.ts'
 import { UnwrittenBudget } from '../append/unwritten-budget.ts'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from '../cleaner/log-cleaner.ts'
@@ -62,6 +70,8 @@ export interface LogManagerOptions {
   readonly cleaner?: () => CleanerSettings
   /** True if the directory should get no new logs (`cordoned.log.dirs`). Default: always false. */
   readonly isCordoned?: (dir: LogDir) => boolean
+  /** The current `ottla.balancer.max.disk.percent`, as a fraction. See `directoriesWithSpace`. */
+  readonly maxDiskUsage?: () => number
   /** Called when a directory went offline. Its logs are `failed`. */
   readonly onDirFailure?: (dir: LogDir, error: Error) => void
   /** The limit for moves between directories, in bytes per second. Default: no limit. */
@@ -212,6 +222,12 @@ export class LogManager {
         if (!(error instanceof DiskError)) throw error
       })
     }
+    for (const dir of options.dirs) {
+      // The periodic check logs a failure.
+      await manager.#checkFreeSpace(dir).catch((error: Error) => {
+        if (!(error instanceof DiskError)) throw error
+      })
+    }
     return manager
   }
 
@@ -277,9 +293,9 @@ export class LogManager {
   }
 
   /**
-   * Creates a log in the online directory with the fewest logs that is not cordoned. Resolves when the new directory is
-   * flushed. On a full disk it resolves to a log in state `full`, which creates its files as soon as there is space.
-   * Throws DiskError, also for a name collision (see `caseCollisionOf`).
+   * Creates a log in the online directory with the fewest logs, avoiding cordoned and nearly full ones. Resolves when
+   * the new directory is flushed. On a full disk it resolves to a log in state `full`, which creates its files as soon
+   * as there is space. Throws DiskError, also for a name collision (see `caseCollisionOf`).
    */
   async create(topic: string, partition: number, topicId: Uuid): Promise<PartitionLog> {
     const existing = this.get(topic, partition)
@@ -431,9 +447,7 @@ export class LogManager {
       }
     })
     for (const dir of this.dirs) {
-      scheduler.every('free space check', FREE_SPACE_CHECK_MS, async () => {
-        if (dir.online) await this.#spaceGuards.get(dir)!.recheck()
-      })
+      scheduler.every('free space check', FREE_SPACE_CHECK_MS, () => this.#checkFreeSpace(dir))
       const monitor = new UnlinkedFileMonitor(() => this.#logs.inDir(dir))
       scheduler.every('deleted file check', UNLINKED_FILE_CHECK_INTERVAL_MS, () => monitor.check())
       scheduler.every(
@@ -459,6 +473,12 @@ export class LogManager {
         for (const dir of this.dirs) await this.#checkpoints.write(dir, name)
       })
     }
+  }
+
+  async #checkFreeSpace(dir: LogDir): Promise<void> {
+    const guard = this.#spaceGuards.get(dir)!
+    // The choice between directories also needs the usage of idle ones.
+    if (dir.online && (guard.hasAllowance || this.dirs.length > 1)) await guard.recheck()
   }
 
   #recoveryPointIntervalMs(dir: LogDir): number {
@@ -731,13 +751,15 @@ export class LogManager {
   }
 
   #emptiestDir(): LogDir {
-    const { isCordoned } = this.#options
+    const { isCordoned, maxDiskUsage } = this.#options
     const online = this.dirs.filter((dir) => dir.online)
     const uncordoned = online.filter((dir) => isCordoned?.(dir) !== true)
     let best: LogDir | null = null
     // Normally the controller assigns no replica to a broker whose directories are all cordoned. This happens only if
     // the cordon is newer than the replica.
-    for (const dir of uncordoned.length > 0 ? uncordoned : online) {
+    const allowed = uncordoned.length > 0 ? uncordoned : online
+    const usageOf = (dir: LogDir): number => this.#spaceGuards.get(dir)!.usage
+    for (const dir of directoriesWithSpace(allowed, usageOf, maxDiskUsage?.())) {
       if (best === null || this.#logs.countIn(dir) < this.#logs.countIn(best)) best = dir
     }
     if (best === null) throw new DiskError('create', this.dirs.map((dir) => dir.path).join(','), 'EIO')

@@ -289,6 +289,7 @@ async function openLogs(
     },
     cleaner: () => cleanerSettingsOf(metadata.configs),
     isCordoned: (dir) => isCordoned(config, metadata.configs, dir.path),
+    maxDiskUsage: () => metadata.balancerConfig.settings.maxDiskPercent / 100,
     world: logWorldOf(options),
     ...(tailBytes === undefined ? {} : { tailBytes }),
     walLimits: options.walLimits,
