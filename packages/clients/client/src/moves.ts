@@ -17,6 +17,8 @@ export {
   type ClusterLayout,
   clientTraffic,
   copiedBytes,
+  directoryName,
+  diskUsage,
   type Move,
   nameOf,
   type PlacedPartition,

@@ -13,11 +13,11 @@ import {
 } from '@ottla/protocol'
 import { groupByTopic } from '../admin/partitions.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
-import { addedReplicas, type Move, nameOf, type PlanBroker } from './model.ts'
+import { addedReplicas, type Move, nameOf, type PlanBroker, type PlanDirectory } from './model.ts'
 
 const FIRST_FLEXIBLE_VERSION = 2
 
-export interface BrokerReport extends Pick<PlanBroker, 'disk' | 'isCordoned'> {
+export interface BrokerReport extends Pick<PlanBroker, 'directories' | 'isCordoned'> {
   readonly hasSlowDisk: boolean
   readonly hasFailedDirectory: boolean
   /** False for Apache Kafka. */
@@ -48,16 +48,23 @@ export function brokerReportRequest(
 export function brokerReportOf({ results, unknownTags }: DescribeLogDirsResponse): BrokerReport {
   const online = results.filter(({ errorCode }) => errorCode === ErrorCode.NONE)
   const replicas = new Map<string, PartitionTraffic & { bytes: number }>()
-  for (const { name: topic, partitions } of online.flatMap(({ topics }) => topics)) {
-    for (const { partitionIndex: partition, partitionSize: bytes, isFutureKey, unknownTags: tags } of partitions) {
-      if (!isFutureKey) replicas.set(nameOf({ topic, partition }), { bytes, ...decodePartitionTraffic(tags) })
+  const directories: PlanDirectory[] = []
+  for (const { logDir: path, topics, totalBytes, usableBytes, isCordoned } of online) {
+    const replicaBytes = new Map<string, number>()
+    for (const { name: topic, partitions } of topics) {
+      for (const { partitionIndex: partition, partitionSize: bytes, isFutureKey, unknownTags: tags } of partitions) {
+        if (isFutureKey) continue
+        const name = nameOf({ topic, partition })
+        replicas.set(name, { bytes, ...decodePartitionTraffic(tags) })
+        replicaBytes.set(name, bytes)
+      }
+    }
+    if (totalBytes > 0) {
+      directories.push({ path, totalBytes, usedBytes: totalBytes - usableBytes, isCordoned, replicaBytes })
     }
   }
-  const measured = online.filter(({ isCordoned, totalBytes }) => !isCordoned && totalBytes > 0)
-  const totalBytes = measured.reduce((sum, directory) => sum + directory.totalBytes, 0)
-  const usableBytes = measured.reduce((sum, directory) => sum + directory.usableBytes, 0)
   return {
-    disk: totalBytes === 0 ? null : { totalBytes, usedBytes: totalBytes - usableBytes },
+    directories,
     isCordoned: online.length > 0 && online.every(({ isCordoned }) => isCordoned),
     hasSlowDisk: online.some((directory) => decodeDiskSpeed(directory.unknownTags)?.isSlow === true),
     hasFailedDirectory: online.length < results.length,

@@ -1,9 +1,10 @@
 /** Generates clusters, and checks plans without using any of the planner's code. */
+import { directoriesWithSpace } from '@ottla/base'
 import type { SimRandom } from '@ottla/io-sim'
-import type { ClusterLayout, Move, PlacedPartition, PlanBroker, PlanGoals } from './model.ts'
+import type { ClusterLayout, Move, PlacedPartition, PlanBroker, PlanDirectory, PlanGoals } from './model.ts'
 
 export function broker(id: number, overrides: Partial<PlanBroker> = {}): PlanBroker {
-  return { id, rack: null, host: `host${id}`, isAvailable: true, isCordoned: false, disk: null, ...overrides }
+  return { id, rack: null, host: `host${id}`, isAvailable: true, isCordoned: false, directories: [], ...overrides }
 }
 
 export function place(
@@ -12,6 +13,18 @@ export function place(
   overrides: Partial<PlacedPartition> = {},
 ): PlacedPartition {
   return { topic: 't', partition, replicas, leader: replicas[0]!, isr: replicas, bytes: 0, ...overrides }
+}
+
+/** A directory that holds the partitions, and `otherBytes` of other files. */
+export function directory(
+  path: string,
+  totalBytes: number,
+  partitions: readonly PlacedPartition[],
+  otherBytes = 0,
+): PlanDirectory {
+  const replicaBytes = new Map(partitions.map(({ topic, partition, bytes }) => [`${topic}-${partition}`, bytes]))
+  const usedBytes = partitions.reduce((sum, { bytes }) => sum + bytes, otherBytes)
+  return { path, totalBytes, usedBytes, isCordoned: false, replicaBytes }
 }
 
 interface ClusterShape {
@@ -47,13 +60,17 @@ export function generateCluster(random: SimRandom, shape: ClusterShape): Cluster
 
 /** Adds shared machines, limited disks, lagging replicas, and brokers that are down, cordoned or unregistered. */
 export function degrade(random: SimRandom, layout: ClusterLayout): ClusterLayout {
-  const stored = totals(layout, 'bytes')
   const brokers = layout.brokers
-    .map((healthy, index): PlanBroker => {
-      const usedBytes = stored[index]! + 1e10
-      const disk = { usedBytes, totalBytes: usedBytes / random.pick([0.05, 0.3, 0.6, 0.85, 0.96]) }
+    .map((healthy): PlanBroker => {
+      const stored = layout.partitions.filter(({ replicas }) => replicas.includes(healthy.id))
+      const count = random.pick([1, 1, 2, 3])
+      const directories = Array.from({ length: count }, (_, position) => {
+        const share = stored.filter((_, index) => index % count === position)
+        const filled = directory(`/data${position}`, 0, share, 1e10)
+        return { ...filled, totalBytes: filled.usedBytes / random.pick([0.05, 0.3, 0.6, 0.85, 0.96]) }
+      })
       const host = `${healthy.rack}-${random.below(3)}`
-      return { ...healthy, host, disk, isAvailable: random.chance(0.9), isCordoned: random.chance(0.1) }
+      return { ...healthy, host, directories, isAvailable: random.chance(0.9), isCordoned: random.chance(0.1) }
     })
     .filter(() => random.chance(0.95))
   const running = new Set(brokers.filter(({ isAvailable }) => isAvailable).map(({ id }) => id))
@@ -84,13 +101,27 @@ export function applyMoves(layout: ClusterLayout, moves: readonly Move[]): Clust
     const isr = replicas.filter((id) => old.isr.includes(id) || !old.replicas.includes(id))
     return { ...old, replicas, isr, leader: isr[0] ?? -1 }
   })
-  const before = totals(layout, 'bytes')
-  const after = totals({ ...layout, partitions }, 'bytes')
-  const brokers = layout.brokers.map(({ disk, ...rest }, index) => ({
-    ...rest,
-    disk: disk && { ...disk, usedBytes: disk.usedBytes + after[index]! - before[index]! },
-  }))
+  const brokers = layout.brokers.map((old) => ({ ...old, directories: directoriesAfter(old, moves) }))
   return { brokers, partitions }
+}
+
+/** Places new replicas as a broker does if all moves start at once. */
+function directoriesAfter({ id, directories }: PlanBroker, moves: readonly Move[]): PlanDirectory[] {
+  if (directories.length === 0) return []
+  const result = directories.map((old) => ({ ...old, replicaBytes: new Map(old.replicaBytes) }))
+  const receiving = directoriesWithSpace(result, ({ usedBytes, totalBytes }) => usedBytes / totalBytes)
+  for (const { topic, partition, replicas, target, bytes } of moves) {
+    if (replicas.includes(id) || !target.includes(id)) continue
+    const chosen = receiving.toSorted((a, b) => a.replicaBytes.size - b.replicaBytes.size)[0]!
+    chosen.replicaBytes.set(`${topic}-${partition}`, bytes)
+    chosen.usedBytes += bytes
+  }
+  for (const { topic, partition, bytes } of moves.filter(({ target }) => !target.includes(id))) {
+    for (const source of result) {
+      if (source.replicaBytes.delete(`${topic}-${partition}`)) source.usedBytes -= bytes
+    }
+  }
+  return result
 }
 
 /** One sum for each broker. */
@@ -145,15 +176,17 @@ export function violationsOf(layout: ClusterLayout, goals: PlanGoals, moves: rea
     must(inSync >= Math.min(factor, isr.length), 'keeps as many replicas in sync')
     for (const id of added) incoming.set(id, (incoming.get(id) ?? 0) + bytes)
     if (factor !== replicas.length || replicas.some((id) => goals.drain?.includes(id))) continue
-    must(goals.balance !== undefined && isPinned !== true && isr.length === factor, 'may be moved')
+    const keepsIsr = added.length > 0 && isr.every((id) => target.includes(id))
+    must(goals.balance !== undefined && isPinned !== true && (isr.length === factor || keepsIsr), 'may be moved')
     for (const domain of ['rack', 'host'] as const) {
       const count = (ids: readonly number[]): number => new Set(ids.map((id) => brokers.get(id)?.[domain])).size
       must(count(target) >= count(replicas), `stays on as many ${domain}s`)
     }
   }
   for (const [id, bytes] of incoming) {
-    const disk = brokers.get(id)?.disk
-    if (disk != null && disk.usedBytes + bytes > disk.totalBytes) violations.push(`broker ${id} runs out of space`)
+    const { directories = [] } = brokers.get(id) ?? {}
+    const freeBytes = directories.reduce((sum, { totalBytes, usedBytes }) => sum + totalBytes - usedBytes, 0)
+    if (directories.length > 0 && bytes > freeBytes) violations.push(`broker ${id} runs out of space`)
   }
   return violations
 }

@@ -54,8 +54,8 @@ export function planBrokerOf(
   broker: Pick<PlanBroker, 'id' | 'rack' | 'host'>,
   report: BrokerReport | undefined,
 ): PlanBroker {
-  const { isCordoned = false, disk = null } = report ?? {}
-  return { ...broker, isAvailable: report?.hasSlowDisk === false, isCordoned, disk }
+  const { isCordoned = false, directories = [] } = report ?? {}
+  return { ...broker, isAvailable: report?.hasSlowDisk === false, isCordoned, directories }
 }
 
 export async function fetchReport(

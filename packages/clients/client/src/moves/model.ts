@@ -9,8 +9,18 @@ export interface PlanBroker {
   /** False if it is fenced, shutting down, or has a slow disk. It then receives no replicas or leaderships. */
   readonly isAvailable: boolean
   readonly isCordoned: boolean
-  /** The sum over the log directories that accept replicas. null if unknown. */
-  readonly disk: { readonly totalBytes: number; readonly usedBytes: number } | null
+  /** The online log directories whose size is known. */
+  readonly directories: readonly PlanDirectory[]
+}
+
+export interface PlanDirectory {
+  readonly path: string
+  /** Both sizes describe its file system. */
+  readonly totalBytes: number
+  readonly usedBytes: number
+  readonly isCordoned: boolean
+  /** The size of each replica in it, by `nameOf`. */
+  readonly replicaBytes: ReadonlyMap<string, number>
 }
 
 export interface PlacedPartition extends TopicPartition {
@@ -48,7 +58,7 @@ export interface PlanGoals {
    * fluctuating load could explain, so it finds nothing to do after a `fine` plan until the load has really changed.
    */
   readonly balance?: 'fine' | 'coarse'
-  /** The fraction of a disk above which a broker sheds replicas. Default: 0.8. */
+  /** The fraction of a disk above which a log directory sheds replicas. Default: 0.8. */
   readonly maxDiskUsage?: number
   /** The number of replicas at which a broker receives no more. Default: no limit. */
   readonly maxBrokerReplicas?: number
@@ -84,6 +94,16 @@ export interface Plan {
 /** `orders-0`. */
 export function nameOf({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`
+}
+
+/** `log directory /data of broker 1`. */
+export function directoryName(brokerId: number, { path }: PlanDirectory): string {
+  return `log directory ${path} of broker ${brokerId}`
+}
+
+/** The used fraction of the directory's file system. */
+export function diskUsage({ usedBytes, totalBytes }: PlanDirectory): number {
+  return usedBytes / totalBytes
 }
 
 /** The brokers that have to copy the partition. */

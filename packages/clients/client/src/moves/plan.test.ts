@@ -5,6 +5,7 @@ import {
   broker,
   degrade,
   deviation,
+  directory,
   generateCluster,
   place,
   totals,
@@ -113,10 +114,14 @@ describe('a rebalance', () => {
     expect(execute(layout)).toMatchObject({ moves: [], problems: [{ kind: 'missing-rack' }] })
   })
 
-  const withDisks = (...sizes: number[]): ClusterLayout => ({
-    brokers: sizes.map((size, index) => broker(index + 1, { disk: { totalBytes: size * GB, usedBytes: 18 * GB } })),
-    partitions: striped(54, 1, { bytes: GB }),
-  })
+  function withDisks(...sizes: number[]): ClusterLayout {
+    const partitions = striped(54, 1, { bytes: GB })
+    const sized = sizes.map((size, index) => {
+      const stored = partitions.filter(({ leader }) => leader === index + 1)
+      return broker(index + 1, { directories: [directory('/data', size * GB, stored)] })
+    })
+    return { brokers: sized, partitions }
+  }
 
   it('relieves a full disk, and does not fill it again', () => {
     const result = execute(withDisks(20, 100, 100))
@@ -126,6 +131,25 @@ describe('a rebalance', () => {
 
   it('reports a full disk that no broker can relieve', () => {
     expect(execute(withDisks(20, 24, 24))).toMatchObject({ moves: [], problems: [{ kind: 'disk-full' }] })
+  })
+
+  it('relieves one directory of a broker, and does not move a large partition back into it', () => {
+    const partitions = [
+      place([1], 0, { bytes: 9 * GB }),
+      ...[1, 2, 3].map((index) => place([2], index, { bytes: 9 * GB })),
+    ]
+    const directories = [directory('/small', 10 * GB, partitions.slice(0, 1)), directory('/large', 1000 * GB, [])]
+    const result = execute({ brokers: [broker(1, { directories }), broker(2)], partitions })
+    expect(result.moves[0]).toMatchObject({ partition: 0, target: [2], reason: 'disk' })
+    const grown = [...result.partitions, ...[4, 5].map((index) => place([2], index, { bytes: 9 * GB }))]
+    expect(execute({ ...result, partitions: grown }).brokers[0]!.directories[0]!.usedBytes).toBe(0)
+  })
+
+  it('replaces even an empty replica that a full disk keeps out of sync, but not the last one in sync', () => {
+    const partitions = [place([1, 2], 0, { leader: 2, isr: [2] }), place([1, 2], 1, { isr: [1], bytes: GB })]
+    const directories = [directory('/data', 10 * GB, partitions, 9 * GB)]
+    const { moves } = execute({ brokers: [broker(1, { directories }), broker(2), broker(3)], partitions })
+    expect(moves).toMatchObject([{ partition: 0, target: [3, 2], reason: 'disk' }])
   })
 
   it('observes the replica limit', () => {

@@ -15,7 +15,7 @@ import {
 } from './model.ts'
 import { LoadSearch } from './planner/load-search.ts'
 import { type Entry, Placement } from './planner/placement.ts'
-import { reassignReplicas, relieveDisks, separateReplicas } from './planner/repairs.ts'
+import { laggingReplicas, reassignReplicas, relieveDisks, separateReplicas } from './planner/repairs.ts'
 import { spreadSuccessors } from './planner/successors.ts'
 
 /** The differences between two brokers that are left alone, as fractions of the average load. */
@@ -54,6 +54,7 @@ export function* planInSteps(layout: ClusterLayout, goals: PlanGoals): Generator
   const rackProblem = goals.balance === undefined ? null : missingRack(placement)
   if (rackProblem !== null) problems.add(rackProblem)
   const movable = new Set<Entry>()
+  const unhealthy: Entry[] = []
   const changeable: Entry[] = []
   for (const entry of yield* heaviestFirst(placement, entries)) {
     const { partition } = entry
@@ -62,16 +63,18 @@ export function* planInSteps(layout: ClusterLayout, goals: PlanGoals): Generator
     if (problem !== null) {
       problems.add(problem)
     } else if (goals.balance !== undefined && partition.isPinned !== true) {
-      if (isHealthy(entry)) movable.add(entry)
-      else if (entry.reason === null) problems.add(unmovable(entry))
+      if (hasEligibleBrokers(entry) && laggingReplicas(entry).length === 0) movable.add(entry)
+      else if (entry.reason === null) unhealthy.push(entry)
     }
     if (movable.has(entry) && rackProblem === null) separateReplicas(placement, entry)
     if (movable.has(entry) || entry.reason !== null) changeable.push(entry)
     yield
   }
   if (goals.balance !== undefined) {
-    for (const problem of yield* relieveDisks(placement, [...movable])) problems.add(problem)
+    const relievable = [...unhealthy.filter(hasEligibleBrokers), ...movable]
+    for (const problem of yield* relieveDisks(placement, relievable)) problems.add(problem)
   }
+  yield* reportUnmoved(unhealthy, problems)
   yield* evenOutLoad(placement, changeable, movable, goals.balance ?? 'fine')
   yield* spreadSuccessors(placement, entries)
   return { moves: yield* collectMoves(entries, movable, goals), problems: problems.list() }
@@ -109,8 +112,15 @@ function missingRack({ eligible }: Placement): PlanProblem | null {
   }
 }
 
-function isHealthy({ partition: { leader, replicas, isr }, target }: Entry): boolean {
-  return leader >= 0 && target.every(({ id, isEligible }) => isEligible && (isr.includes(id) || !replicas.includes(id)))
+function hasEligibleBrokers({ partition, target }: Entry): boolean {
+  return partition.leader >= 0 && target.every(({ isEligible }) => isEligible)
+}
+
+function* reportUnmoved(unhealthy: readonly Entry[], problems: ProblemSummary): Generator<void, void> {
+  for (const entry of unhealthy) {
+    if (entry.reason === null) problems.add(unmovable(entry))
+    yield
+  }
 }
 
 function unmovable({ partition, target }: Entry): PlanProblem {

@@ -1,6 +1,15 @@
 import { groupBy, type Logger, TimeSlicer } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
-import { LagTrend, nameOf, type PlacedPartition, type Plan, type PlanGoals, planInSteps } from '@ottla/client/moves'
+import {
+  directoryName,
+  diskUsage,
+  LagTrend,
+  nameOf,
+  type PlacedPartition,
+  type Plan,
+  type PlanGoals,
+  planInSteps,
+} from '@ottla/client/moves'
 import { isCordoned } from '@ottla/controller'
 import type { BalancerSettings } from '@ottla/metadata'
 import { BALANCER_THROTTLE_CONFIG, type BalancerStatus, type ControllerReport } from '@ottla/protocol'
@@ -13,6 +22,13 @@ import { MoveExecutor, STALL_CHECKS } from './move-executor.ts'
 const CONFIRMING_CHECKS = 3
 
 type Activity = Pick<BalancerStatus, 'state' | 'detail'>
+
+/** A log directory above the disk usage limit. */
+interface FullDirectory {
+  readonly brokerId: number
+  readonly name: string
+  readonly replicaBytes: ReadonlyMap<string, number>
+}
 
 const MEASURING: Activity = { state: 'waiting', detail: 'measuring the load' }
 const STALLED: Activity = { state: 'blocked', detail: 'the moves in progress have stalled' }
@@ -30,7 +46,7 @@ export class ActiveBalancer {
   #controller: ControllerReport | null = null
   /** The brokers and settings for which the current plan was made. */
   #assumptions = ''
-  #fullDisks: readonly number[] = []
+  #fullDirectories: readonly FullDirectory[] = []
   #lastCheckMs = -Infinity
   #lastOperatorRequestMs = -Infinity
   #operatorProgress: { readonly moves: string; readonly trend: LagTrend } | null = null
@@ -123,12 +139,10 @@ export class ActiveBalancer {
     await this.#executor.abandon((id) => lost.includes(id), 'the destination is dead or cordoned')
     const hasFailedDirectory = (id: number): boolean => observation.reports.get(id)?.hasFailedDirectory === true
     await this.#executor.abandon(hasFailedDirectory, 'the destination has a failed log directory')
-    const fullDisks = brokers
-      .filter(({ disk }) => disk !== null && (100 * disk.usedBytes) / disk.totalBytes > this.#settings.maxDiskPercent)
-      .map(({ id }) => id)
-    const hasFilled = fullDisks.some((id) => !this.#fullDisks.includes(id))
+    const full = fullDirectoriesOf(observation, this.#settings.maxDiskPercent)
+    const hasFilled = full.some(({ name }) => !this.#fullDirectories.some((known) => known.name === name))
     if (hasFilled && this.#executor.hasPlan) this.#startOver('a disk has exceeded the limit')
-    this.#fullDisks = fullDisks
+    this.#fullDirectories = full
     // A preview is renewed with every check.
     if (this.#settings.mode === 'paused') this.#executor.discardPlan()
     const activity = this.#executor.hasPlan ? this.#activity : await this.#decide(observation, signal)
@@ -160,30 +174,42 @@ export class ActiveBalancer {
     if (foreign !== undefined) return { state: 'blocked', detail: `broker ${foreign[0]} is not Ottla` }
     // A tool that works in batches has no reassignment in progress between two of them.
     const isOperatorActive = this.#broker.clock.monotonic() - this.#lastOperatorRequestMs < this.#settings.intervalMs
-    const operatorActivity: Activity = { state: 'waiting', detail: 'an operator is reassigning partitions' }
-    if (isOperatorActive) return operatorActivity
-
     const drain = this.#outages.dead().filter((id) => observation.occupied.has(id))
     if (drain.length > 0 || observation.hasLostReplicas) {
       const repair = await this.#plan(observation, { drain }, signal)
       const casualty = drain.length > 0 ? `dead broker ${drain.join(', ')}` : 'a failed log directory'
       const purpose = `replacing the replicas of ${casualty}`
-      if (repair.moves.length > 0) return await this.#adopt(repair, observation, purpose)
+      if (repair.moves.length > 0 && !isOperatorActive) return await this.#adopt(repair, observation, purpose)
+      this.#planProblems = [...this.#planProblems, ...describeDeferredRepairs(observation, drain)]
     }
     if (this.#executor.hasActiveMoves) return { state: 'moving', detail: 'finishing the moves in progress' }
-    if (this.#isOperatorStalled) return { state: 'blocked', detail: "an operator's reassignment has stalled" }
-    if (observation.operatorMoves.length > 0) return operatorActivity
+    if (this.#isOperatorStalled) {
+      return { ...this.#waitBecause("an operator's reassignment has stalled"), state: 'blocked' }
+    }
+    if (isOperatorActive || observation.operatorMoves.length > 0) {
+      return this.#waitBecause('an operator is reassigning partitions')
+    }
     const absent = this.#outages.down().find((id) => observation.occupied.has(id) && !drain.includes(id))
-    if (absent !== undefined) return { state: 'waiting', detail: `broker ${absent} is down, and may still return` }
+    if (absent !== undefined) return this.#waitBecause(`broker ${absent} is down, and may still return`)
 
     const coarse = await this.#plan(observation, { drain, balance: 'coarse' }, signal)
     if (coarse.moves.length === 0) return this.#restingActivity(observation, coarse)
     if (imbalancedChecks < CONFIRMING_CHECKS && this.#settings.mode === 'on') {
       this.#imbalancedChecks = imbalancedChecks
+      // A passing imbalance must not reset the alert for a problem that remains.
+      const resting = this.#restingActivity(observation, coarse)
+      if (resting.state === 'blocked' && this.#activity.state === 'blocked') return resting
       return { state: 'waiting', detail: 'checking whether an imbalance persists' }
     }
     const plan = await this.#plan(observation, { drain, balance: 'fine' }, signal)
-    return await this.#adopt(plan, observation, purposeOf(plan, this.#fullDisks))
+    return await this.#adopt(plan, observation, purposeOf(plan, this.#fullDirectories))
+  }
+
+  /** A wait counts as blocked while replicas stay dead or a disk stays full, so that the alert is not reset. */
+  #waitBecause(detail: string): Activity {
+    const full = this.#fullDirectories.map(({ name }) => `${name} is more than ${this.#settings.maxDiskPercent}% full`)
+    this.#planProblems = [...this.#planProblems, ...full]
+    return { state: this.#planProblems.length > 0 ? 'blocked' : 'waiting', detail }
   }
 
   #restingActivity(observation: Observation, { problems }: Plan): Activity {
@@ -229,8 +255,12 @@ export class ActiveBalancer {
     const { stalled } = this.#executor
     const problems: string[] = []
     if (stalled.length > 0) {
+      const full = this.#fullDirectories.find(({ brokerId, replicaBytes }) =>
+        stalled.some((move) => !move.replicas.includes(brokerId) && replicaBytes.has(nameOf(move))),
+      )
+      const suspect = full === undefined ? 'their brokers' : `the free space in ${full.name}`
       problems.push(
-        `the new replicas of ${summarize(stalled)} are not catching up. Check their brokers, or raise ${BALANCER_THROTTLE_CONFIG}`,
+        `the new replicas of ${summarize(stalled)} are not catching up. Check ${suspect}, or raise ${BALANCER_THROTTLE_CONFIG}`,
       )
     }
     if (this.#isOperatorStalled) {
@@ -252,13 +282,38 @@ export class ActiveBalancer {
   }
 }
 
+function fullDirectoriesOf({ reports }: Observation, maxPercent: number): FullDirectory[] {
+  return [...reports]
+    .sort(([a], [b]) => a - b)
+    .flatMap(([brokerId, { directories }]) =>
+      directories
+        .filter((directory) => diskUsage(directory) > maxPercent / 100)
+        .map((directory) => ({
+          brokerId,
+          name: directoryName(brokerId, directory),
+          replicaBytes: directory.replicaBytes,
+        })),
+    )
+}
+
+/** The balancer never changes an operator's reassignment, not even to replace a dead replica. */
+function describeDeferredRepairs({ operatorMoves }: Observation, dead: readonly number[]): string[] {
+  const deferred = operatorMoves.filter(({ movingTo = [], lostReplicas = [] }) =>
+    movingTo.some((id) => dead.includes(id) || lostReplicas.includes(id)),
+  )
+  if (deferred.length === 0) return []
+  return [
+    `an operator's reassignment of ${summarize(deferred)} keeps a dead replica, which cannot be replaced until it ends. Raise its throttle, or cancel it`,
+  ]
+}
+
 function summarize(partitions: readonly PlacedPartition[]): string {
   const first = nameOf(partitions[0]!)
   return partitions.length === 1 ? first : `${first} and ${partitions.length - 1} more`
 }
 
 /** The most urgent move comes first. */
-function purposeOf({ moves: [first] }: Plan, fullDisks: readonly number[]): string {
-  if (first?.reason === 'disk') return `relieving the disk of broker ${fullDisks.join(', ')}`
+function purposeOf({ moves: [first] }: Plan, full: readonly FullDirectory[]): string {
+  if (first?.reason === 'disk') return `relieving ${full.map(({ name }) => name).join(', ') || 'a filling disk'}`
   return first?.reason === 'rack' ? 'separating replicas that share a rack or machine' : 'evening out the load'
 }

@@ -120,7 +120,7 @@ export class LoadMonitor {
         partitions.push({ ...placed, ...this.#traffic.of(key), bytes, isPinned, lostReplicas })
         for (const id of registration.replicas) occupied.add(id)
         if (placed.movingTo !== undefined && !ownMoves.has(key)) {
-          operatorMoves.push(placed)
+          operatorMoves.push({ ...placed, lostReplicas })
           operatorLagBytes += measureMove(reports, { ...placed, target: placed.movingTo }).lagBytes
         }
         yield

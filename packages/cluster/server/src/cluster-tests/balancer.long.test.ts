@@ -194,7 +194,81 @@ describe('the balancer', () => {
     await configure({ [MODE]: 'on' })
     await clock.runFor(8000)
     expect(counts()[2]).toBeLessThan(2)
-    expect(lines).toContainEqual(expect.stringContaining('relieving the disk of broker 3'))
+    expect(lines).toContainEqual(expect.stringContaining('relieving log directory /kafka of broker 3'))
+  })
+
+  describe('with a full log directory beside an empty one', () => {
+    /** Another program fills `/second` on broker 4, which holds the last partition. */
+    async function fillDirectory(assignments: number[][], beforeFilling?: (context: Context) => Promise<void>) {
+      const context = await setUp(assignments)
+      const { cluster, clock, write } = context
+      const partition = assignments.length - 1
+      await cluster.addLogDir(4, '/second')
+      const { logs } = cluster.node(4).broker.replicas
+      await clock.runFor(2000)
+      logs.place({ topic: 't', partition }, logs.dirs[1]!)
+      await clock.runFor(5000)
+      await beforeFilling?.(context)
+      const space = vi
+        .spyOn(cluster.disk(4).mount(), 'space')
+        .mockImplementation(async (path) =>
+          path.startsWith('/second') ? { totalBytes: 1e8, freeBytes: 0 } : { totalBytes: 1e10, freeBytes: 9e9 },
+        )
+      await clock.runFor(2000)
+      await write([partition], 100)
+      await clock.runFor(2000)
+      return { ...context, freeSpace: () => space.mockRestore() }
+    }
+    const named = expect.stringContaining('log directory /second of broker 4') as string
+
+    it('creates new replicas in the other directory', async () => {
+      const { cluster, clock, admin } = await fillDirectory(EVEN)
+      await clock.drive(admin.topics.create({ name: 'new', assignments: [[4], [4], [4]] }))
+      await clock.runFor(1000)
+      const { logs } = cluster.node(4).broker.replicas
+      expect([0, 1, 2].map((partition) => logs.dirOf('new', partition)?.path)).toEqual(['/kafka', '/kafka', '/kafka'])
+    })
+
+    it('replaces the replicas that have left the ISR, and then rests', async () => {
+      const { clock, configure, partitions } = await fillDirectory(EVEN)
+      expect(partitions()[3]!.isr).toEqual([1])
+      await configure({ [MODE]: 'on' })
+      await clock.runFor(20_000)
+      const relieved = partitions()
+      expect(relieved.map(({ isr }) => isr.length)).toEqual([2, 2, 2, 2])
+      await clock.runFor(20_000)
+      expect(partitions()).toEqual(relieved)
+    })
+
+    it('is blocked, and names the directory, if no other broker can take them', async () => {
+      const { clock, configure, status, freeSpace } = await fillDirectory([[1, 2, 3, 4]])
+      await configure({ [MODE]: 'on' })
+      await clock.runFor(5000)
+      expect(await status()).toMatchObject({ state: 'blocked', problems: expect.arrayContaining([named]) as string[] })
+      freeSpace()
+      await clock.runFor(15_000)
+      expect(await status()).toMatchObject({ state: 'balanced', problems: [] })
+    })
+
+    it('names the directory while it waits for a broker', async () => {
+      const { cluster, clock, configure, status } = await fillDirectory(EVEN)
+      await cluster.stop(3)
+      await configure({ [MODE]: 'on' })
+      await clock.runFor(5000)
+      expect(await status()).toMatchObject({ state: 'blocked', problems: [named] })
+    })
+
+    it('names the directory when a move stalls there', async () => {
+      const { clock, status } = await fillDirectory([[1, 2, 3]], async ({ cluster, configure, isMoving }) => {
+        await configure({ [MODE]: 'on', [THROTTLE]: '1000', 'ottla.balancer.dead.broker.timeout.ms': '1000' })
+        await cluster.stop(3)
+        await cluster.until(isMoving)
+        await cluster.clock.runFor(1000)
+      })
+      await clock.runFor(15_000)
+      const { state, problems } = await status()
+      expect([state, problems.find((problem) => problem.includes('not catching up'))]).toEqual(['blocked', named])
+    })
   })
 
   it('separates replicas that share a rack', async () => {
@@ -255,6 +329,28 @@ describe('the balancer', () => {
     await clock.drive(admin.replicas.reassign({ topic: 't', partition: 0, replicas: null }))
     await clock.runFor(5000)
     expect(await status()).toMatchObject({ state: 'balanced', problems: [] })
+  })
+
+  it("stays blocked while an operator's reassignment keeps a dead replica, and replaces it afterwards", async () => {
+    const { cluster, clock, admin, configure, status, partitions } = await setUp([[1, 4]])
+    const [placed] = (await clock.drive(fetchLayout(admin))).partitions
+    const submit = () => clock.drive(admin.replicas.reassign({ topic: 't', partition: 0, replicas: [2, 4] }))
+    await clock.drive(setThrottle(admin, [{ ...placed!, target: [2, 4] }], 700))
+    await submit()
+    await cluster.stop(4)
+    await configure({ [MODE]: 'on', 'ottla.balancer.dead.broker.timeout.ms': '1000' })
+    await clock.runFor(5000)
+    const states = new Set<string>()
+    for (let second = 0; second < 20; second++) {
+      if (second === 10) await submit()
+      await clock.runFor(1000)
+      states.add((await status()).state)
+    }
+    expect([...states]).toEqual(['blocked'])
+    expect((await status()).problems).toContainEqual(expect.stringContaining('t-0 keeps a dead replica'))
+    await clock.drive(setThrottle(admin, [], 1e6))
+    await clock.runFor(10_000)
+    expect(partitions()[0]!.isr).toHaveLength(2)
   })
 
   it.for(['keeps running', 'restarts'])(

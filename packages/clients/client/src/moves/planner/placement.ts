@@ -1,18 +1,9 @@
 /** The assignment that a plan is building, and the constraints on changing it. */
-import { replicaAssignmentError } from '@ottla/base'
-import {
-  type ClusterLayout,
-  clientTraffic,
-  type MoveReason,
-  type PlacedPartition,
-  type PlanBroker,
-  type PlanGoals,
-} from '../model.ts'
+import { DEFAULT_MAX_DISK_USAGE, DISK_HEADROOM, replicaAssignmentError } from '@ottla/base'
+import { type ClusterLayout, clientTraffic, type MoveReason, type PlacedPartition, type PlanGoals } from '../model.ts'
+import { BrokerDisks } from './broker-disks.ts'
 import { type Load, LoadTable } from './load-table.ts'
 
-const DEFAULT_MAX_DISK_USAGE = 0.8
-/** A disk stops receiving replicas this far below the limit, so that it does not have to shed them again soon. */
-const DISK_HEADROOM = 0.1
 /** Not even a drain fills a disk beyond this. */
 const CRITICAL_DISK_USAGE = 0.97
 /** Disks whose usage differs by less are equally full, as when brokers share a file system. */
@@ -27,7 +18,7 @@ export interface BrokerSlot {
   readonly index: number
   readonly rack: string | null
   readonly machine: string
-  readonly disk: PlanBroker['disk']
+  readonly disks: BrokerDisks
   readonly isAvailable: boolean
   readonly isDrained: boolean
   /** False if the controller rejects every assignment that includes it. */
@@ -53,14 +44,13 @@ export class Placement {
   readonly maxDiskUsage: number
   readonly #maxBrokerReplicas: number
   readonly #brokers: ReadonlyMap<number, BrokerSlot>
-  readonly #incomingBytes: Float64Array
-  readonly #outgoingBytes: Float64Array
 
   /** `brokerIds` also includes unregistered brokers that still have replicas. */
   constructor({ brokers }: ClusterLayout, brokerIds: ReadonlySet<number>, goals: PlanGoals) {
+    this.maxDiskUsage = goals.maxDiskUsage ?? DEFAULT_MAX_DISK_USAGE
     const registered = new Map(brokers.map((broker) => [broker.id, broker]))
     const slots = [...brokerIds].map((id, index): BrokerSlot => {
-      const { rack = null, host = '', disk = null, isAvailable = false } = registered.get(id) ?? {}
+      const { rack = null, host = '', directories = [], isAvailable = false } = registered.get(id) ?? {}
       const isDrained = goals.drain?.includes(id) === true
       const isAssignable = replicaAssignmentError([id], (brokerId) => registered.get(brokerId)) === null
       const isEligible = isAvailable && isAssignable && !isDrained
@@ -69,7 +59,7 @@ export class Placement {
         index,
         rack,
         machine: JSON.stringify([rack, host]),
-        disk,
+        disks: new BrokerDisks(directories, this.maxDiskUsage),
         isAvailable,
         isDrained,
         isAssignable,
@@ -80,10 +70,7 @@ export class Placement {
     this.eligible = slots.filter(({ isEligible }) => isEligible)
     this.replicas = new LoadTable(slots.length, this.eligible.length, REPLICA_TRAFFIC_WEIGHT)
     this.leaders = new LoadTable(slots.length, this.eligible.length, CLIENT_TRAFFIC_WEIGHT)
-    this.maxDiskUsage = goals.maxDiskUsage ?? DEFAULT_MAX_DISK_USAGE
     this.#maxBrokerReplicas = goals.maxBrokerReplicas ?? Infinity
-    this.#incomingBytes = new Float64Array(slots.length)
-    this.#outgoingBytes = new Float64Array(slots.length)
   }
 
   add(partition: PlacedPartition): Entry {
@@ -113,34 +100,21 @@ export class Placement {
   /** True if the broker can store the replica at all. */
   canHold(entry: Entry, broker: BrokerSlot): boolean {
     if (this.replicas.count(broker.index) >= this.#maxBrokerReplicas) return false
-    return this.#peakDiskUsage(entry, broker) <= CRITICAL_DISK_USAGE
+    return peakUsage(entry, broker) <= CRITICAL_DISK_USAGE
   }
 
-  /** True if the broker's disk stays well below the limit with the replica. */
+  /** True if the broker stays well below the limit with the replica, and the replica's directory does not exceed it. */
   hasHeadroom(entry: Entry, broker: BrokerSlot): boolean {
-    return this.#peakDiskUsage(entry, broker) <= this.maxDiskUsage - DISK_HEADROOM
+    if (peakUsage(entry, broker) > this.maxDiskUsage - DISK_HEADROOM) return false
+    return peakDirectoryUsage(entry, broker) <= this.maxDiskUsage
   }
 
   /** True if a move that is merely desirable harms neither fault tolerance nor the destination's disk. */
   canMove(entry: Entry, from: BrokerSlot, to: BrokerSlot): boolean {
-    if (entry.target.includes(to) || !this.canHold(entry, to)) return false
-    const isNoFuller = this.#peakDiskUsage(entry, to) <= this.finalDiskUsage(from) + SIMILAR_DISK_USAGE
+    if (entry.target.includes(to) || isLagging(entry, to) || !this.canHold(entry, to)) return false
+    const isNoFuller = peakDirectoryUsage(entry, to) <= from.disks.finalUsage() + SIMILAR_DISK_USAGE
     if (!isNoFuller && !this.hasHeadroom(entry, to)) return false
     return separation(to, entry.target, from) >= separation(from, entry.target)
-  }
-
-  /** The used fraction of the disk once all moves are complete. 0 if unknown. */
-  finalDiskUsage({ disk, index }: BrokerSlot): number {
-    if (disk === null) return 0
-    return (disk.usedBytes + this.#incomingBytes[index]! - this.#outgoingBytes[index]!) / disk.totalBytes
-  }
-
-  /** Space that other moves will free does not count, because they may run later or never. */
-  #peakDiskUsage(entry: Entry, broker: BrokerSlot): number {
-    const { disk, index } = broker
-    if (disk === null) return 0
-    const bytes = needsCopy(entry, broker) ? entry.partition.bytes : 0
-    return (disk.usedBytes + this.#incomingBytes[index]! + bytes) / disk.totalBytes
   }
 
   #account(entry: Entry, sign: 1 | -1): void {
@@ -148,13 +122,24 @@ export class Placement {
     this.leaders.update(target[0]!.index, leaderLoad, sign)
     for (const broker of target) {
       this.replicas.update(broker.index, replicaLoad, sign)
-      if (needsCopy(entry, broker)) this.#incomingBytes[broker.index]! += sign * replicaLoad.bytes
+      if (needsCopy(entry, broker)) broker.disks.countIncoming(partition, sign)
     }
     for (const id of partition.replicas) {
       const broker = this.#brokers.get(id)!
-      if (!target.includes(broker)) this.#outgoingBytes[broker.index]! += sign * replicaLoad.bytes
+      if (!target.includes(broker)) broker.disks.countOutgoing(partition, sign)
     }
   }
+}
+
+function peakUsage(entry: Entry, broker: BrokerSlot): number {
+  return broker.disks.peakUsage(needsCopy(entry, broker) ? entry.partition.bytes : 0)
+}
+
+/** Of the directory that would hold the replica. One that returns to its broker within a plan stays where it is. */
+function peakDirectoryUsage(entry: Entry, broker: BrokerSlot): number {
+  const { disks } = broker
+  const current = needsCopy(entry, broker) ? undefined : disks.directoryOf(entry.partition)
+  return current === undefined ? disks.peakDestinationUsage(entry.partition.bytes) : disks.peakUsageOf(current)
 }
 
 export const Separation = { SHARED_MACHINE: 0, SHARED_RACK: 1, OWN_RACK: 2 } as const
@@ -172,6 +157,11 @@ export function separation(broker: BrokerSlot, replicas: readonly BrokerSlot[], 
 
 export function needsCopy({ partition }: Entry, { id }: BrokerSlot): boolean {
   return !partition.replicas.includes(id)
+}
+
+/** True if the broker already has a replica, which is out of sync. */
+export function isLagging(entry: Entry, broker: BrokerSlot): boolean {
+  return !needsCopy(entry, broker) && !entry.partition.isr.includes(broker.id)
 }
 
 export function replaced(replicas: readonly BrokerSlot[], from: BrokerSlot, to: BrokerSlot): BrokerSlot[] {

@@ -1,8 +1,9 @@
 /** The changes that take precedence over an even load. */
-import { nameOf, type PlanProblem } from '../model.ts'
+import { directoryName, nameOf, type PlanDirectory, type PlanProblem } from '../model.ts'
 import {
   type BrokerSlot,
   type Entry,
+  isLagging,
   needsCopy,
   type Placement,
   replaced,
@@ -81,28 +82,53 @@ export function separateReplicas(placement: Placement, entry: Entry): void {
   }
 }
 
-/** Moves replicas off the disks that exceed the limit. */
+/**
+ * Moves replicas out of the log directories that exceed the limit. Replicas on a completely full disk have left the
+ * ISR. Replacing them restores redundancy, whereas the in-sync replicas of such a partition stay where they are.
+ */
 export function* relieveDisks(placement: Placement, entries: readonly Entry[]): Generator<void, PlanProblem[]> {
-  const isFull = (broker: BrokerSlot): boolean => placement.finalDiskUsage(broker) > placement.maxDiskUsage
-  const full = new Set(placement.eligible.filter(isFull))
+  const { eligible, maxDiskUsage } = placement
+  const fullDirectoriesOf = ({ disks }: BrokerSlot): PlanDirectory[] =>
+    disks.directories.filter((directory) => disks.finalUsageOf(directory) > maxDiskUsage)
+  const full = new Set(eligible.flatMap(fullDirectoriesOf))
   if (full.size === 0) return []
   for (const entry of entries) {
-    for (const from of entry.target) {
-      if (!full.has(from) || entry.partition.bytes === 0) continue
+    const lagging = laggingReplicas(entry)
+    const worthMoving = lagging.length > 0 || entry.partition.bytes === 0 ? lagging : entry.target
+    for (const from of worthMoving) {
+      const directory = from.disks.directoryOf(entry.partition)
+      if (directory === undefined || !full.has(directory)) continue
       const others = entry.target.filter((broker) => broker !== from)
-      const candidates = placement.eligible.filter(
+      const candidates = eligible.filter(
         (broker) => placement.hasHeadroom(entry, broker) && placement.canMove(entry, from, broker),
       )
       const to = bestDestination(placement, entry, others, candidates)
       if (to !== null) placement.assign(entry, replaced(entry.target, from, to), 'disk')
-      if (placement.finalDiskUsage(from) <= placement.maxDiskUsage - RELIEF_MARGIN) full.delete(from)
+      if (from.disks.finalUsageOf(directory) <= maxDiskUsage - RELIEF_MARGIN) full.delete(directory)
     }
     yield
   }
-  return [...full].filter(isFull).map(({ id }) => ({
+  return eligible.flatMap((broker) =>
+    fullDirectoriesOf(broker).map((directory) => unrelieved(broker, directory, maxDiskUsage)),
+  )
+}
+
+function unrelieved({ id, disks }: BrokerSlot, directory: PlanDirectory, maxUsage: number): PlanProblem {
+  const state = `${directoryName(id, directory)} stays more than ${Math.round(maxUsage * 100)}% full`
+  if (directory.replicaBytes.size === 0) {
+    return { kind: 'disk-full', message: `${state}, although it holds no replicas. Free space on its disk` }
+  }
+  const sibling = disks.directories.find((other) => !other.isCordoned && disks.finalUsageOf(other) <= maxUsage)
+  const remedy = sibling === undefined ? 'add capacity' : `move replicas to ${sibling.path}`
+  return {
     kind: 'disk-full',
-    message: `the disk of broker ${id} stays more than ${Math.round(placement.maxDiskUsage * 100)}% full, because no other broker can take its replicas. Add capacity or lower retention`,
-  }))
+    message: `${state}, because too little of its data can move to other brokers. Free space, lower retention, or ${remedy}`,
+  }
+}
+
+/** The existing replicas in the target that are out of sync. */
+export function laggingReplicas(entry: Entry): BrokerSlot[] {
+  return entry.target.filter((broker) => isLagging(entry, broker))
 }
 
 function bestDestination(
@@ -112,6 +138,7 @@ function bestDestination(
   candidates: readonly BrokerSlot[],
 ): BrokerSlot | null {
   return lowestRanked(candidates, (broker) => [
+    Number(isLagging(entry, broker)),
     -separation(broker, others),
     Number(!placement.hasHeadroom(entry, broker)),
     placement.replicas.cost(broker.index, entry.replicaLoad, 1, 0),
