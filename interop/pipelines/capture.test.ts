@@ -55,6 +55,10 @@ const POSTGRES: Readonly<Record<string, Scenario>> = {
 
 const MYSQL: Readonly<Record<string, Scenario>> = {
   ...COMMON,
+  swapped_atomically: {
+    change:
+      "CREATE TABLE _$t_gho LIKE $t; INSERT INTO _$t_gho VALUES (5, 'new'); RENAME TABLE $t TO _$t_del, _$t_gho TO $t; DROP TABLE _$t_del",
+  },
   key_widened: { change: 'ALTER TABLE $t MODIFY id bigint; DELETE FROM $t WHERE id = 1' },
   partition_dropped: {
     setup: `${PLAIN}; ALTER TABLE $t ${MYSQL_PARTITIONS}`,
@@ -142,6 +146,32 @@ describe.each([
     await expect
       .poll(() => copy.query('SELECT * FROM polled'), { timeout: TIMEOUT_MS })
       .toEqual([['1', '2024-02-29', '\\x00ff']])
+  })
+
+  test('a table that stays renamed or dropped stops the connector, and both remedies work', async () => {
+    const capture = (names: readonly string[]): Promise<string> => {
+      const args = ['--changes', '--name', 'app-changes', 'ottla.missing.table.timeout.ms=500']
+      return platform.cli('connect', 'create', source.url, '--tables', names.join(), ...args)
+    }
+    const expectFailure = (): Promise<void> =>
+      expect
+        .poll(() => platform.failures(), { timeout: TIMEOUT_MS })
+        .toEqual([expect.stringMatching(/^app-changes: .*table_replaced was renamed or dropped/)])
+    const expectStreaming = async (id: number): Promise<void> => {
+      await source.execute(`INSERT INTO null_with_default (id) VALUES (${id})`)
+      await expectEqual(copy, 'null_with_default')
+    }
+    await capture(tables)
+    await expectStreaming(20)
+    await source.execute("ALTER TABLE table_replaced RENAME TO away; UPDATE away SET v = 'missed'")
+    await expectFailure()
+    await source.execute('ALTER TABLE away RENAME TO table_replaced')
+    await platform.cli('connect', 'restart', 'app-changes')
+    await expectEqual(copy, 'table_replaced')
+    await source.execute('DROP TABLE table_replaced')
+    await expectFailure()
+    await capture(tables.filter((table) => table !== 'table_replaced'))
+    await expectStreaming(21)
   })
 
   test('a different key stops the connector instead of duplicating rows', async () => {

@@ -11,6 +11,7 @@ import { validateTableMode } from './table-mode/validate.ts'
 export interface CaptureConfig {
   readonly 'topic.prefix': string
   readonly 'ottla.table.mode': boolean
+  readonly 'ottla.missing.table.timeout.ms': number
   readonly 'topic.delimiter': string
   readonly 'table.include.list': readonly string[]
   readonly 'table.exclude.list': readonly string[]
@@ -86,6 +87,10 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'ottla.table.mode': boolean(
     'Whether to keep each compacted topic equal to its table, including after TRUNCATE and migrations. Ottla only.',
     { default: false },
+  ),
+  'ottla.missing.table.timeout.ms': int(
+    'In table mode, how long a captured table may be missing, as while a migration replaces it, before the task fails. Ottla only.',
+    { default: 60_000, check: atLeast(0) },
   ),
   'topic.delimiter': string('The delimiter between the parts of a topic name.', { default: '.' }),
   'table.include.list': patternsSetting('tables to read, such as `public.orders`'),

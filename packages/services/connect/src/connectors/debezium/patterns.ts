@@ -35,3 +35,8 @@ export function validatePatterns(patterns: readonly string[]): string | null {
   }
   return null
 }
+
+/** The only name that a pattern matches, or null if it has wildcards. A plain dot counts as a separator. */
+export function literalNameOf(pattern: string): string | null {
+  return /^(?:[^\\^$*+?()[\]{}|]|\\\W)+$/.test(pattern) ? pattern.replaceAll(/\\(.)/g, '$1') : null
+}

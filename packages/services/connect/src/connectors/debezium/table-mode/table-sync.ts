@@ -11,6 +11,7 @@ import type { CompactedTopics } from '../../../worker/compacted-topics.ts'
 import type { CaptureContext } from '../config.ts'
 import type { CapturedTable, Checkpoint, TableEvent } from '../envelope.ts'
 import { tableTopic } from '../names.ts'
+import { literalNameOf } from '../patterns.ts'
 import type { ChunkReader, Key } from '../snapshot/chunks.ts'
 import type { TableId } from '../table-filter.ts'
 import { checkDistinctTopics } from './validate.ts'
@@ -19,6 +20,7 @@ const OFFSET_FIELD = 'ottla_tables'
 /** Matches no version of a table. */
 const STALE = ''
 const TOPIC_CHECK_INTERVAL_MS = 5000
+const MISSING_TABLE_POLL_INTERVAL_MS = 2000
 
 export interface VersionedTable {
   readonly name: TableId
@@ -78,6 +80,8 @@ export class TableSync {
   #nextPollAtMs = 0
   #nextTopicCheckAtMs = 0
   #capturedTopics: readonly string[] = []
+  /** When each missing table was first missed, by qualified name. */
+  #missingSinceMs: ReadonlyMap<string, number> = new Map()
   /** The tables to refresh once the stream has no more changes from their earlier versions. */
   #pending: { readonly tables: readonly VersionedTable[]; readonly isReached: () => boolean } | null = null
 
@@ -157,7 +161,32 @@ export class TableSync {
     }
     const tables = all.filter((table, index) => this.#states.get(topics[index]!)?.version !== this.#versionOf(table))
     this.#pending = tables.length === 0 ? null : { tables, isReached: await source.barrier() }
-    this.#nextPollAtMs = performance.now() + source.pollIntervalMs
+    this.#checkMissingTables(captured)
+    const intervalMs = this.#missingSinceMs.size > 0 ? MISSING_TABLE_POLL_INTERVAL_MS : source.pollIntervalMs
+    this.#nextPollAtMs = performance.now() + intervalMs
+  }
+
+  /**
+   * Throws a ConfigError if a table that was captured, and is still listed by name, stays missing. Tables that match
+   * only a wildcard may come and go, like the temporary tables of an online migration.
+   */
+  #checkMissingTables(capturedTopics: ReadonlySet<string>): void {
+    const { config, props } = this.#context
+    const missing = config['table.include.list']
+      .flatMap((pattern) => literalNameOf(pattern) ?? [])
+      .filter((name) => {
+        const [owner, ...table] = name.split('.')
+        const topic = this.#topicOf([owner!, table.join('.')])
+        return this.#states.has(topic) && !capturedTopics.has(topic)
+      })
+    const nowMs = performance.now()
+    this.#missingSinceMs = new Map(missing.map((name) => [name, this.#missingSinceMs.get(name) ?? nowMs]))
+    for (const [name, sinceMs] of this.#missingSinceMs) {
+      if (nowMs - sinceMs < config['ottla.missing.table.timeout.ms']) continue
+      throw new ConfigError(
+        `table ${name} was renamed or dropped, so its topic and its copies no longer follow it. Restore the table and restart this connector, or repeat \`ottla connect create\` with --name ${props['name']} and the current --tables. A renamed table gets a new topic`,
+      )
+    }
   }
 
   /** A recreated topic needs all rows again. Throws a ConfigError if keys would move to other partitions. */
