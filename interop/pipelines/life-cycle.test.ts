@@ -1,4 +1,4 @@
-// Targets that are dropped, topics that are recreated, and names that collide. Each refusal's remedy is followed.
+// Targets that are dropped or emptied, topics that are recreated, and names that collide. Each remedy is followed.
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { startMongoDb } from '../connect/servers/mongodb.ts'
 import { startOpenSearch } from '../connect/servers/opensearch.ts'
@@ -12,6 +12,7 @@ interface Store {
   readonly args: (topic: string, table: string) => readonly string[]
   readonly count: (table: string) => Promise<unknown>
   readonly drop: (table: string) => Promise<unknown>
+  readonly empty: (table: string) => Promise<unknown>
   readonly stop: () => Promise<void>
 }
 
@@ -24,6 +25,7 @@ const STORES: Readonly<Record<string, () => Promise<Store>>> = {
       args: (_topic, table) => [database.url, '--tables', table],
       count: async (table) => (await database.query(`SELECT id FROM ${table}`)).length,
       drop: (table) => database.execute(`DROP TABLE ${table}`),
+      empty: (table) => database.execute(`TRUNCATE TABLE ${table}`),
       stop: async () => {
         await database[Symbol.asyncDispose]()
         await server.stop()
@@ -37,6 +39,7 @@ const STORES: Readonly<Record<string, () => Promise<Store>>> = {
       args: (_topic, table) => [url, '--tables', table],
       count: (table) => client.db('reports').collection(table).countDocuments(),
       drop: (table) => client.db('reports').dropCollection(table),
+      empty: (table) => client.db('reports').collection(table).deleteMany(),
       stop,
     }
   },
@@ -46,6 +49,7 @@ const STORES: Readonly<Record<string, () => Promise<Store>>> = {
       args: (topic, table) => [url, `topic.index.map=${topic}:${table}`],
       count: async (table) => ((await (await fetch(`${url}/${table}/_count`)).json()) as { count: number }).count,
       drop: (table) => fetch(`${url}/${table}`, { method: 'DELETE' }),
+      empty: (table) => fetch(`${url}/${table}/_delete_by_query?q=*:*&refresh`, { method: 'POST' }),
       stop,
     }
   },
@@ -58,6 +62,7 @@ const STORES: Readonly<Record<string, () => Promise<Store>>> = {
       args: (_topic, table) => [`iceberg+${lake.catalog['uri']}`, '--tables', `reports.${table}`, ...settings],
       count: (table) => lake.python(`result = len(catalog.load_table("reports.${table}").scan().to_arrow())`),
       drop: (table) => lake.python(`result = catalog.drop_table("reports.${table}")`),
+      empty: (table) => lake.python(`result = catalog.load_table("reports.${table}").delete()`),
       stop: lake.stop,
     }
   },
@@ -142,6 +147,41 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     await expectRows(topic, 5)
   })
 
+  test.concurrent.each(['idle', 'stopped'])('a target is emptied while its sink is %s', async (state) => {
+    const { topic, connector } = await startCopy(`emptied_${state}`)
+    await expectRows(topic, 4)
+    if (state === 'stopped') await platform.cli('connect', 'stop', connector)
+    await store.empty(topic)
+    if (state === 'stopped') {
+      await send(topic, [5])
+      await platform.cli('connect', 'resume', connector)
+    }
+    await expectFailure(connector, /was emptied/)
+    if (kind === 'opensearch' || kind === 'iceberg') await store.drop(topic)
+    await copy(topic)
+    await expectRows(topic, state === 'stopped' ? 5 : 4)
+  })
+
+  test.concurrent('a target that was emptied through its topic takes further rows', async () => {
+    const { topic, connector } = await startCopy('drained')
+    await send(topic, [1, 2, 3, 4], true)
+    await waitForCommit(connector, 8)
+    await expectRows(topic, 0)
+    await send(topic, [1, 5])
+    await expectRows(topic, 2)
+  })
+
+  test.concurrent('a new sink takes over existing rows only with --merge', async () => {
+    const { topic, connector } = await startCopy('leftover')
+    await copy(topic)
+    await platform.cli('connect', 'delete', connector)
+    await platform.kafka.admin().topics.delete(topic)
+    await createTopic(topic, [9])
+    await expect(copy(topic)).rejects.toThrow(/already has rows.*--merge/)
+    await copy(topic, topic, '--merge')
+    await expectRows(topic, 5)
+  })
+
   test.concurrent('a recreated topic stops its sink, even while it is empty', async () => {
     const { topic, connector } = await startCopy('recreated')
     await platform.kafka.admin().topics.delete(topic)
@@ -162,11 +202,13 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     ['string', 'int32', 'nine', 9],
     ['string', 'boolean', 'sure', true],
     ['bytes', 'int32', 'AQID', 1234],
+    ['time', 'int32', 1000, 9],
   ])('a copy is rebuilt after a column has changed from %s to %s', async (from, to, oldValue, newValue) => {
     const topic = `${kind}_${from}_to_${to}`
     const sendRows = async (type: string, amount: unknown, ids: readonly number[]): Promise<void> => {
       const keySchema = { type: 'struct', fields: [{ field: 'id', type: 'int32' }] }
-      const schema = { type: 'struct', fields: [...keySchema.fields, { field: 'amount', type, optional: true }] }
+      const column = type === 'time' ? { type: 'int64', name: 'io.debezium.time.MicroTime' } : { type }
+      const schema = { type: 'struct', fields: [...keySchema.fields, { field: 'amount', ...column, optional: true }] }
       await using producer = platform.kafka.producer()
       for (const id of ids) {
         const key = JSON.stringify({ schema: keySchema, payload: { id } })

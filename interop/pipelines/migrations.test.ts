@@ -52,10 +52,27 @@ const MARIADB_REWRITES: Readonly<Record<string, Rewrite>> = {
   text_to_int: ['text', "'nine'", 'int', 'length(v)'],
 }
 
+/** A column of an existing table that stores one value faithfully, and would silently change the other. */
+type LossyColumn = readonly [sourceType: string, targetType: string, kept: string, changed: string]
+
+const POSTGRES_LOSSY: Readonly<Record<string, LossyColumn>> = {
+  lost_zone: ['text', 'timestamp', "'2024-03-04T05:06:07Z'", "'2024-03-04 05:06:07+02'"],
+  lost_digits: ['text', 'real', "'1.5'", "'0.123456789'"],
+  lost_cents: ['numeric', 'money', '1.25', '1.255'],
+  lost_in_array: ['numeric(9, 3)[]', 'numeric(9, 2)[]', "'{1.25,NULL}'", "'{1.255}'"],
+  lost_zeros: ['text[]', 'int[]', "'{7}'", "'{007}'"],
+}
+const MARIADB_LOSSY: Readonly<Record<string, LossyColumn>> = {
+  lost_digits: ['text', 'float', "'1.5'", "'0.123456789'"],
+  lost_scale: ['double', 'double(9, 2)', '1.25', '1.255'],
+  lost_century: ['int', 'year', '2005', '5'],
+  lost_label: ['text', "enum('a', 'it''s')", "'it''s'", "'1'"],
+}
+
 describe.each([
-  { dialect: 'postgres', changes: POSTGRES, rewrites: POSTGRES_REWRITES },
-  { dialect: 'mariadb', changes: MARIADB, rewrites: MARIADB_REWRITES },
-] as const)('$dialect', ({ dialect, changes, rewrites }) => {
+  { dialect: 'postgres', changes: POSTGRES, rewrites: POSTGRES_REWRITES, lossy: POSTGRES_LOSSY },
+  { dialect: 'mariadb', changes: MARIADB, rewrites: MARIADB_REWRITES, lossy: MARIADB_LOSSY },
+] as const)('$dialect', ({ dialect, changes, rewrites, lossy }) => {
   const resources = new AsyncDisposableStack()
   const isPostgres = dialect === 'postgres'
   const prefix = isPostgres ? 'app.public' : 'app.app'
@@ -132,6 +149,33 @@ describe.each([
       await expectEqual(table)
     },
   )
+
+  test('an existing column stops the sink at the first value that it would change', async () => {
+    const names = Object.keys(lossy)
+    const topics = names.map((table) => `${prefix}.${table}`)
+    for (const [table, [sourceType, targetType, kept]] of Object.entries(lossy)) {
+      await source.execute(
+        `CREATE TABLE ${table} (id int PRIMARY KEY, v ${sourceType}); INSERT INTO ${table} VALUES (1, ${kept})`,
+      )
+      await copy.execute(`CREATE TABLE ${table} (id int PRIMARY KEY, v ${targetType})`)
+    }
+    tables.push(...names)
+    await platform.cli('connect', 'create', source.url, '--tables', tables.join(), '--changes')
+    await platform.cli('connect', 'create', copy.url, '--topics', topics.join(), '--tables', names.join())
+    for (const [table, [, , , changed]] of Object.entries(lossy)) {
+      await expectEqual(table, 'v IS NULL')
+      await source.execute(`INSERT INTO ${table} VALUES (2, ${changed})`)
+    }
+    await vi.waitFor(async () => {
+      const failures = String(await platform.failures())
+      expect(names.filter((table) => !failures.includes(`of table ${table} would change a value`))).toEqual([])
+    }, POLL)
+    for (const [table, [sourceType]] of Object.entries(lossy)) {
+      await copy.execute(`ALTER TABLE ${table} DROP v; ALTER TABLE ${table} ADD v ${sourceType}`)
+    }
+    await platform.cli('connect', 'create', copy.url, '--topics', topics.join(), '--tables', names.join())
+    for (const table of names) await expectEqual(table)
+  })
 
   test('connectors recover from lost connections, and an idle source stops reporting retries', async () => {
     await source.dropConnections()

@@ -138,10 +138,29 @@ export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
    */
   readonly confirmOwnership?: () => Promise<void>
   /**
-   * @internal Set if the sink copies a table. Call it before creating a missing target, such as `table orders`. Rejects
-   * with a ConfigError if the new target would lack rows that the connector has already consumed.
+   * @internal Set if the sink copies a table. Call it before creating or writing to the target. Rejects with a
+   * ConfigError if the target is missing or empty, although it should have rows.
    */
-  readonly confirmNewTarget?: ((target: string) => Promise<void>) | undefined
+  readonly checkTarget?: ((target: CopyTarget) => Promise<void>) | undefined
+}
+
+/** @internal */
+export type TargetState = 'missing' | 'empty' | 'populated'
+
+/** @internal The table, index or collection that copies a table. */
+export interface CopyTarget {
+  /** For example, `table orders`. */
+  readonly name: string
+  /** The topic of its records after transformations, if that determines the target. */
+  readonly topic?: string
+  /** Must reflect every write that has completed before the call. */
+  readonly inspect: () => Promise<TargetState>
+  /** For a sink that buffers: the offset after the records that the inspected target has received from a log. */
+  readonly storedOffset?: (topic: string, log: LogIdentity) => number
+  /** Whether the sink omits rows without rejecting them. */
+  readonly mayOmitRows?: boolean
+  /** Whether the target remembers offsets, so that it ignores a replay even after it was emptied. */
+  readonly ignoresReplay?: boolean
 }
 
 export interface TopicOffset {
@@ -169,6 +188,8 @@ export interface SinkTask {
    * a RetriableError. Default: `flush`.
    */
   onLogChanged?(partition: Omit<TopicOffset, 'offset'>): void | Promise<void>
+  /** @internal Called periodically if the sink copies a table, to run `checkTarget`. May throw a RetriableError. */
+  checkCopy?(topic: string): Promise<void>
   /** Called once when the task stops. Close connections here. */
   close?(): void | Promise<void>
 }

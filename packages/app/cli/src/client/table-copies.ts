@@ -14,12 +14,16 @@ const POLL_INTERVAL_MS = 100
 
 export const isTableCopy = ({ config }: Plan): boolean => config['ottla.table.copy'] === 'true'
 
-/** Throws a CliError if a copy would replace another connector, share its target, or keep an earlier topic's rows. */
-export async function checkTableCopies(plans: readonly Plan[], options: WorkerOptions): Promise<void> {
+/** Throws a CliError if a copy would replace another connector, share its target, or keep rows of unknown origin. */
+export async function checkTableCopies(
+  plans: readonly Plan[],
+  options: WorkerOptions & { readonly merge?: boolean },
+): Promise<void> {
   if (!plans.some(isTableCopy)) return
   const all = await callWorker(options, 'configs', 'GET', '/connectors?expand=info')
   const configs = new Map(Object.entries(all).map(([name, { info }]) => [name, info.config]))
-  for (const { name, config } of plans.filter(isTableCopy)) {
+  for (const plan of plans.filter(isTableCopy)) {
+    const { name, config } = plan
     const previous = configs.get(name)
     if (previous !== undefined) checkReplacement(name, previous, config, options)
     const target = targetOf(config)
@@ -29,8 +33,31 @@ export async function checkTableCopies(plans: readonly Plan[], options: WorkerOp
         `connectors ${rival} and ${name} would overwrite each other's rows in ${target}. Choose another target with --tables, or for an index with topic.index.map=TOPIC:INDEX`,
       )
     }
+    if (options.merge !== true && !(await continuesCopy(plan, previous, options))) await refuseExistingRows(plan)
     configs.set(name, config)
   }
+}
+
+/** Whether the plan replaces a sink that has filled the target from this very topic. Requires `checkReplacement`. */
+async function continuesCopy({ name }: Plan, previous: Config | undefined, options: WorkerOptions): Promise<boolean> {
+  if (previous === undefined) return false
+  if (previous['ottla.topic.id']) return true
+  // The sink predates its topic. Deleting a topic also deletes its offsets.
+  const { offsets } = await callWorker(options, 'offsets', 'GET', `/connectors/${encodeURIComponent(name)}/offsets`)
+  return offsets.length > 0
+}
+
+/** A replay cannot delete a row whose tombstone has expired, or that came from an earlier topic of the same name. */
+async function refuseExistingRows({ config, targetHasRows }: Plan): Promise<void> {
+  const hasRows = await targetHasRows?.(config).catch((error: unknown) => {
+    throw new CliError(
+      `cannot check whether ${targetOf(config)} is empty: ${(error as Error).message}. Fix the cause, or add --merge to keep any rows that it has`,
+    )
+  })
+  if (hasRows !== true) return
+  throw new CliError(
+    `${targetOf(config)} already has rows, and those that topic ${config['topics']} no longer contains would never be deleted. Drop the target, or empty it if it is a database table, and repeat this command. To keep its rows, add --merge`,
+  )
 }
 
 /** Throws a CliError if a generated name belongs to a sink that writes something that the plan does not. */

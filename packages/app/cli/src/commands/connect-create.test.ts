@@ -77,6 +77,26 @@ it('a copy of a table also deletes rows, if the keys of the records are its prim
   }
 })
 
+it('a copy stops if its table is emptied by hand, but not if it is empty because rows were rejected', async () => {
+  const { dir, kafka } = await start()
+  const file = join(dir, 'copy.db')
+  using database = new DatabaseSync(file, { timeout: WAIT.timeout })
+  const copy = async (name: string, ids: readonly number[], ...settings: readonly string[]): Promise<void> => {
+    database.exec(`CREATE TABLE ${name} (id INTEGER PRIMARY KEY CHECK (id > 0))`)
+    await kafka.admin().topics.create({ name, partitions: 1, configs: { 'cleanup.policy': 'compact' } })
+    for (const id of ids) await kafka.producer().send(name, { key: `{"id":${id}}`, value: `{"id":${id}}` })
+    await output('connect', 'create', file, '--topics', name, ...settings)
+    await expect.poll(() => database.prepare(`SELECT id FROM ${name}`).all(), WAIT).toEqual([{ id: 1 }])
+  }
+  await copy('tolerant', [-1, 1], 'errors.tolerance=all', 'consumer.override.max.poll.records=1')
+  await copy('emptied', [1])
+  database.exec('DELETE FROM emptied')
+  await kafka.producer().send('emptied', { key: '{"id":2}', value: '{"id":2}' })
+  await expect
+    .poll(async () => (await run('connect', 'status', 'emptied-to-copy')).out, WAIT)
+    .toContain('table emptied was emptied')
+})
+
 it('a sink gets the converter for the schema of its topic, and bytes without a schema are an error', async () => {
   const { dir, kafka } = await start()
   const avro = ['value.converter=AvroConverter', `value.converter.schema.registry.url=${process.env['OTTLA_REGISTRY']}`]

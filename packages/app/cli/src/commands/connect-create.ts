@@ -22,6 +22,7 @@ interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
   readonly tables: readonly string[]
   readonly topics: readonly string[]
   readonly changes?: boolean
+  readonly merge?: boolean
   readonly name?: string
   readonly dryRun?: boolean
 }
@@ -50,6 +51,7 @@ export function addCreateCommand(parent: Command): void {
       [],
     )
     .option('--changes', 'capture changes, including deletes, from the database log (PostgreSQL, MySQL, MariaDB)')
+    .option('--merge', 'copy a table into a target that already has rows; rows whose keys are not in the topic remain')
     .option('--name <name>', 'connector name (default: derived from the address)')
     .option('--dry-run', 'print the configuration as JSON without creating the connector')
     .option('-f, --file <file>', 'a JSON configuration file in the REST API format')
@@ -71,6 +73,9 @@ Examples:
     )
     .action(async (target: string, words: readonly string[], options: CreateOptions) => {
       const settings = Object.fromEntries(words.map(parseSetting))
+      if (options.merge === true && options.topics.length === 0) {
+        throw new CliError('--merge requires --topics', { exitCode: 2 })
+      }
       if (isAddress(target, settings, options)) await createFromAddress(target, settings, options)
       else await createNamed(target, settings, options)
     })

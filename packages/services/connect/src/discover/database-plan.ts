@@ -1,5 +1,6 @@
 /** Inspects a database's tables, and plans connectors for them. */
 import type { Database } from '../connectors/jdbc/database.ts'
+import { inspectTable } from '../connectors/jdbc/table-state.ts'
 import { ConfigError } from '../errors.ts'
 import { capturableTables } from './changes-checks.ts'
 import { planForChanges } from './changes-plan.ts'
@@ -89,6 +90,10 @@ async function planForTopics(
       name: safeName(`${topic}-to-${location.name}`),
       topics: [],
       summary: [`topic ${topic} → table ${name}   ${summary}`],
+      targetHasRows: async (config) => {
+        const chosen = config['table.name.format']!.replaceAll('${topic}', topic)
+        return (await withDatabase(location, (connection) => inspectTable(connection, chosen))) === 'populated'
+      },
       config: {
         'connector.class': 'io.confluent.connect.jdbc.JdbcSinkConnector',
         ...location.connection,

@@ -11,6 +11,8 @@ export interface Plan {
   readonly topics: readonly string[]
   /** Cleanup advice for when the connector is deleted. */
   readonly cleanupAdvice?: string
+  /** Set if a sink can copy a table. `config` includes the user's settings. Rejects if the target is unreadable. */
+  readonly targetHasRows?: (config: Props) => Promise<boolean>
 }
 
 export interface PlanOptions {

@@ -92,7 +92,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
     default: '',
   }),
   'ottla.table.copy': boolean(
-    'Whether to fail if the topic is recreated, or if the table, index or collection that copies it is dropped.',
+    'Whether to fail if the topic is recreated, or if the table, index or collection that copies it is dropped or emptied.',
     { default: false },
   ),
   'ottla.topic.id': string(

@@ -12,7 +12,7 @@ import {
 } from '@ottla/client'
 import { sampleTopic } from '@ottla/client/internal'
 import { type ConfigDef, type Props, readConfig } from '../config/read.ts'
-import type { SinkConnector, SinkContext, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
+import type { CopyTarget, SinkConnector, SinkContext, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
 import type { Data } from '../data/schema.ts'
 import { ConfigError, RetriableError } from '../errors.ts'
 import { digestOf, fingerprintAt } from '../fingerprint.ts'
@@ -29,7 +29,7 @@ import {
 import { DeadLetterQueue, sendRuleDeadLetters } from './dead-letters.ts'
 import { InternalSinkRecord } from './internal-sink-record.ts'
 import { SinkPositions } from './sink-positions.ts'
-import { type Delivery, TableCopy } from './table-copy.ts'
+import { type CopiedRow, type Delivery, TableCopy } from './table-copy.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 import { ErrorTolerance, runStage, StageError, withoutSecrets } from './tolerance.ts'
@@ -98,7 +98,7 @@ class WorkerSinkTask {
       kafka: this.#kafka,
       groupId: clients.consumerOptions.groupId,
       signal: task.signal,
-      rowOf: (record) => this.#rowOf(record),
+      rowOf: (record, log) => this.#rowOf(record, log),
       touch: () => this.#batch?.touch(),
     })
     this.#consumer = this.#kafka.consumer<never>({
@@ -162,15 +162,15 @@ class WorkerSinkTask {
       throwIfStale: () => this.#throwIfStale(),
       confirmOwnership: () => this.#confirmOwnership().catch(retryKafkaError),
       ...(this.#copy !== null && {
-        confirmNewTarget: (target: string) => this.#copy!.confirmNewTarget(target).catch(retryKafkaError),
+        checkTarget: (target: CopyTarget) => this.#copy!.checkTarget(target).catch(retryKafkaError),
       }),
     }
   }
 
   /** A record that cannot be converted now may have been written earlier, so it counts as a row. */
-  async #rowOf(original: ConsumerRecord): Promise<Pick<SinkRecord, 'valueSchema'> | null> {
+  async #rowOf(original: ConsumerRecord, log: LogIdentity): Promise<CopiedRow | null> {
     try {
-      const record = await this.#convert(original, { ...this.#batch!.log, partition: original.partition })
+      const record = await this.#convert(original, log)
       return record?.value === null ? null : record
     } catch (error) {
       if (!(error instanceof StageError)) throw error
@@ -224,7 +224,7 @@ class WorkerSinkTask {
       }
       const slice = deliveries.slice(at, at + this.#maxRecords).map(({ record }) => record)
       if (!(await this.#withRetries(() => this.#sink!.write(slice)))) return false
-      this.#copy?.markWritten(slice)
+      this.#copy?.markWritten(deliveries[at + slice.length - 1]!.original)
       batch.touch()
     }
     return true
@@ -389,6 +389,18 @@ class WorkerSinkTask {
       if (signal.aborted) return
       this.#copy?.checkIdleTopic()
       await this.#commit()
+      if (this.#copy !== null) await this.#mutex.runExclusive(() => this.#checkCopy(signal))
+    }
+  }
+
+  /** A table that rarely changes would otherwise stay empty until its next record. */
+  async #checkCopy(signal: AbortSignal): Promise<void> {
+    this.#copy!.expireCommittedOffsets()
+    try {
+      if (!signal.aborted) await this.#sink!.checkCopy?.(this.#config.topics[0]!)
+    } catch (error) {
+      // The next interval or batch repeats the check.
+      if (!(error instanceof RetriableError) && !signal.aborted) throw this.#redactSinkError(error)
     }
   }
 

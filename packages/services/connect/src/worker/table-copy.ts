@@ -1,15 +1,23 @@
 /** Selects the rows of a table's copy, and stops it if it can no longer equal its topic. See docs/design/tables.md. */
-import { type ConsumerRecord, type Kafka, readRanges } from '@ottla/client'
-import type { SinkRecord } from '../connector.ts'
+import type { LogIdentity, Uuid } from '@ottla/base'
+import { type ConsumerRecord, type Kafka, type OffsetRange, readRanges } from '@ottla/client'
+import type { CopyTarget, SinkRecord } from '../connector.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import type { SinkConfig } from './connector-config.ts'
 import { SupersededRows, type TopicReader } from './superseded-rows.ts'
+
+/** Bounds the memory of a search for a current row. Ignoring further keys cannot cause a false alarm. */
+const MAX_TRACKED_KEYS = 100_000
+
+/** The topic is unknown if the record cannot be converted. */
+export type CopiedRow = Pick<SinkRecord, 'valueSchema'> & { readonly topic?: string }
 
 interface CopyContext {
   readonly kafka: Kafka
   readonly groupId: string
   readonly signal: AbortSignal
-  readonly rowOf: TopicReader['rowOf']
+  /** Resolves to null unless the sink receives the record as a row. */
+  readonly rowOf: (record: ConsumerRecord, log: LogIdentity) => Promise<CopiedRow | null>
   /** Reports progress during a long read. */
   readonly touch: () => void
 }
@@ -25,7 +33,13 @@ export class TableCopy {
   readonly #superseded: SupersededRows
   /** Empty until the first batch, unless it is configured. */
   #topicId: string
-  #hasWrittenRows = false
+  readonly #toleratesErrors: boolean
+  /** By partition: the offset after the records that this task has written. */
+  readonly #written = new Map<number, number>()
+  /** The group's offsets at some earlier time, by partition. Loaded on demand. */
+  #committed: ReadonlyMap<number, number> | null = null
+  /** By partition and target: an offset that no current row precedes. An empty table is thus searched only once. */
+  readonly #searched = new Map<string, number>()
 
   /** Returns null for other sinks. Throws a ConfigError. */
   static of(config: SinkConfig, context: CopyContext): TableCopy | null {
@@ -41,7 +55,8 @@ export class TableCopy {
     this.#topic = config.topics[0]!
     this.#topicId = config['ottla.topic.id']
     this.#context = context
-    this.#superseded = new SupersededRows(topicReader(this.#topic, context))
+    this.#toleratesErrors = config['errors.tolerance'] === 'all'
+    this.#superseded = new SupersededRows(topicReader(this.#topic, context, (record) => this.#rowOf(record)))
   }
 
   /** Omits superseded rows with outdated column types. Rejects with a KafkaError if the topic cannot be read. */
@@ -59,6 +74,9 @@ export class TableCopy {
 
   forgetOffsets(): void {
     this.#superseded.reset()
+    this.#written.clear()
+    this.#committed = null
+    this.#searched.clear()
   }
 
   /** Adds the remedy to the error for a row that the target cannot store. */
@@ -85,45 +103,85 @@ export class TableCopy {
     if (topic && topic.partitions.length > 0) this.checkTopicId(topic.id)
   }
 
-  markWritten(records: readonly SinkRecord[]): void {
-    this.#hasWrittenRows ||= records.some(({ value }) => value !== null)
+  markWritten({ partition, offset }: ConsumerRecord): void {
+    this.#written.set(partition, offset + 1)
   }
 
-  /** Rejects with a ConfigError if a target that is created now would lack earlier rows. */
-  async confirmNewTarget(target: string): Promise<void> {
-    if (!this.#hasWrittenRows && !(await this.#hasCommittedRows())) return
-    throw new ConfigError(
-      `${target} was dropped, and a new one would lack the earlier rows of topic ${this.#topic}. Repeat \`ottla connect create\` with the target's address to copy all rows again`,
-    )
+  /** Lets the next check cover what other tasks have written since the last one. */
+  expireCommittedOffsets(): void {
+    this.#committed = null
   }
 
-  /** Committed offsets alone prove nothing, because deletes and skipped rows do not create a target. */
-  async #hasCommittedRows(): Promise<boolean> {
-    const { kafka, groupId, signal, rowOf } = this.#context
-    const committed = (await kafka.admin().groups.committed(groupId)).filter(({ topic }) => topic === this.#topic)
-    if (committed.length === 0) return false
-    const offsets = new Map(committed.map(({ partition, offset }) => [partition, offset]))
-    const ranges = (await kafka.admin().offsets.ranges(this.#topic)).map((range) => ({
-      ...range,
-      to: Math.min(range.to ?? Infinity, offsets.get(range.partition) ?? range.from),
-    }))
-    let hasRows = false
-    const findRow = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+  /**
+   * Rejects with a ConfigError if the target has no rows, although the latest record of some key is a row that it has
+   * received. Other tasks keep writing, so the order matters: first the offsets, then the target, then the topic's end.
+   */
+  async checkTarget(target: CopyTarget): Promise<void> {
+    const committed = this.#committed ?? (await this.#loadCommittedOffsets())
+    const state = await target.inspect()
+    if (state === 'populated') return
+    if (state === 'empty' && (this.#toleratesErrors || target.mayOmitRows === true)) return
+    // The topic may not exist yet.
+    if (committed.size === 0 && this.#written.size === 0) return
+    for (const range of await this.#context.kafka.admin().offsets.ranges(this.#topic)) {
+      const { partition } = range
+      const stored = target.storedOffset?.(this.#topic, this.#logOf(partition)) ?? this.#written.get(partition) ?? 0
+      if (!(await this.#hasCurrentRow(target, range, Math.max(stored, committed.get(partition) ?? 0)))) continue
+      this.checkIdleTopic()
+      const remedy = state === 'empty' && target.ignoresReplay === true ? 'Drop it, and repeat' : 'Repeat'
+      throw new ConfigError(
+        `${target.name} was ${state === 'empty' ? 'emptied' : 'dropped'}, so the copy lacks earlier rows of topic ${this.#topic}. ${remedy} \`ottla connect create\` with the target's address to copy all rows again`,
+      )
+    }
+  }
+
+  async #loadCommittedOffsets(): Promise<ReadonlyMap<number, number>> {
+    const { kafka, groupId } = this.#context
+    const offsets = (await kafka.admin().groups.committed(groupId)).filter(({ topic }) => topic === this.#topic)
+    this.#committed = new Map(offsets.map(({ partition, offset }) => [partition, offset]))
+    return this.#committed
+  }
+
+  /** Whether the latest record of some key is a row of the target, and precedes `position`. */
+  async #hasCurrentRow(target: CopyTarget, range: OffsetRange, position: number): Promise<boolean> {
+    const { kafka, signal, touch } = this.#context
+    const searchKey = `${range.partition} ${target.name}`
+    const from = Math.max(range.from, this.#searched.get(searchKey) ?? 0)
+    if (from >= position) return false
+    const keys = new Set<string>()
+    const track = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
+      touch()
       for (const record of records) {
-        const row = await rowOf(record)
-        if (row === null) continue
-        hasRows ||= row.valueSchema === null || !(await this.#superseded.includes(record, row.valueSchema))
-        if (hasRows) return record
+        if (record.offset >= position && keys.size === 0) return record
+        const key = record.key?.toString('latin1')
+        if (key === undefined) continue
+        keys.delete(key)
+        if (record.value === null || record.offset >= position || keys.size === MAX_TRACKED_KEYS) continue
+        const row = await this.#rowOf(record)
+        if (row !== null && belongsTo(target, row)) keys.add(key)
       }
       return null
     }
-    await readRanges(kafka, ranges, findRow, { signal, isolationLevel: 'read_committed' })
+    await readRanges(kafka, [{ ...range, from }], track, { signal, isolationLevel: 'read_committed' })
     signal.throwIfAborted()
-    return hasRows
+    if (keys.size === 0) this.#searched.set(searchKey, position)
+    return keys.size > 0
+  }
+
+  #rowOf(record: ConsumerRecord): Promise<CopiedRow | null> {
+    return this.#context.rowOf(record, this.#logOf(record.partition))
+  }
+
+  #logOf(partition: number): LogIdentity {
+    return { clusterId: this.#context.kafka.engine.metadata.clusterId, topicId: this.#topicId as Uuid, partition }
   }
 }
 
-function topicReader(topic: string, { kafka, signal, rowOf, touch }: CopyContext): TopicReader {
+function belongsTo(target: CopyTarget, row: CopiedRow): boolean {
+  return target.topic === undefined || row.topic === undefined || row.topic === target.topic
+}
+
+function topicReader(topic: string, { kafka, signal, touch }: CopyContext, rowOf: TopicReader['rowOf']): TopicReader {
   return {
     rowOf,
     ranges: () => kafka.admin().offsets.ranges(topic),

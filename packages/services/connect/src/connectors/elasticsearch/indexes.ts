@@ -1,8 +1,8 @@
 /** Creates indexes, and extends their mappings. */
 import * as v from 'valibot'
-import type { SinkContext, SinkRecord } from '../../connector.ts'
+import type { SinkContext, SinkRecord, TargetState } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
-import { DataError } from '../../errors.ts'
+import { DataError, RetriableError } from '../../errors.ts'
 import { requireSuccess, type SearchClient } from './client.ts'
 import type { SearchConfig } from './config.ts'
 import { indexNameOf } from './document.ts'
@@ -10,6 +10,7 @@ import { isMappedForOtherKind, mappingOf } from './mapping.ts'
 
 const NOT_FOUND = 404
 const Acknowledged = v.object({ acknowledged: v.boolean() })
+const ShardResult = v.object({ _shards: v.object({ failed: v.number() }), count: v.optional(v.number()) })
 const FieldMapping = v.looseObject({ type: v.optional(v.string()) })
 const MappingsByIndex = v.record(
   v.string(),
@@ -19,22 +20,54 @@ const MappingsByIndex = v.record(
 export class Indexes {
   readonly #client: SearchClient
   readonly #config: SearchConfig
-  readonly #confirmNewTarget: SinkContext<never>['confirmNewTarget']
+  readonly #checkTarget: SinkContext<never>['checkTarget']
   /** The fields that are known to be mapped, with their types, for each topic whose index exists. */
   readonly #fieldsByTopic = new Map<string, Set<string>>()
 
-  constructor(client: SearchClient, config: SearchConfig, confirmNewTarget: SinkContext<never>['confirmNewTarget']) {
+  constructor(client: SearchClient, config: SearchConfig, checkTarget?: SinkContext<never>['checkTarget']) {
     this.#client = client
     this.#config = config
-    this.#confirmNewTarget = confirmNewTarget
+    this.#checkTarget = checkTarget
   }
 
-  /** A bulk request would silently recreate the dropped index of a table's copy. */
-  async forgetDropped(): Promise<void> {
-    if (this.#confirmNewTarget === undefined) return
-    for (const topic of this.#fieldsByTopic.keys()) {
-      if (!(await this.#exists(topic))) this.#fieldsByTopic.delete(topic)
+  /** Call before writing to a table's copy, because a bulk request would silently recreate a dropped index. */
+  async checkCopy(topic: string): Promise<void> {
+    const config = this.#config
+    await this.#checkTarget?.({
+      name: `index ${indexNameOf(config, topic)}`,
+      topic,
+      mayOmitRows: config['drop.invalid.message'] || config['behavior.on.malformed.documents'].toUpperCase() !== 'FAIL',
+      // The server remembers the versions of deleted documents for a while.
+      ignoresReplay: true,
+      inspect: async () => {
+        const state = await this.inspect(topic)
+        if (state === 'missing') this.#fieldsByTopic.delete(topic)
+        return state
+      },
+    })
+  }
+
+  async inspect(topic: string): Promise<TargetState> {
+    const count = async (): Promise<TargetState> => {
+      const result = await this.#askShards(topic, '_count?terminate_after=1')
+      if (result === null) return 'missing'
+      return result.count === 0 ? 'empty' : 'populated'
     }
+    const state = await count()
+    if (state !== 'empty') return state
+    // Recent writes are invisible until a refresh.
+    await this.#askShards(topic, '_refresh')
+    return await count()
+  }
+
+  /** Resolves to null if the index does not exist. */
+  #askShards(topic: string, endpoint: string): Promise<v.InferOutput<typeof ShardResult> | null> {
+    return this.#client.request('GET', `${this.#pathOf(topic)}/${endpoint}`, null, (response) => {
+      if (response.status === NOT_FOUND) return null
+      const result = requireSuccess(response, `check whether the index for ${topic} is empty`).json(ShardResult)
+      if (result._shards.failed > 0) throw new RetriableError(`some shards of the index for ${topic} are unavailable`)
+      return result
+    })
   }
 
   /** Throws a DataError if a field of a table's copy has changed its kind. */
@@ -66,7 +99,6 @@ export class Indexes {
 
   async #createIfMissing(topic: string, schema: Schema | null): Promise<void> {
     if (await this.#exists(topic)) return
-    await this.#confirmNewTarget?.(`index ${indexNameOf(this.#config, topic)}`)
     // An evolving mapping is added afterwards, so that index templates take precedence.
     const isMapped = schema !== null && !this.#config['ottla.evolve.mapping']
     const body = isMapped ? JSON.stringify({ mappings: mappingOf(schema, false) }) : null
@@ -86,7 +118,7 @@ export class Indexes {
     const existing = new Map(
       Object.values(indexes).flatMap(({ mappings }) => Object.entries(mappings.properties ?? {})),
     )
-    for (const field of this.#confirmNewTarget === undefined ? [] : schema.fields!) {
+    for (const field of this.#checkTarget === undefined ? [] : schema.fields!) {
       const mapping = existing.get(field.name)
       // The server would coerce many values, and then sort 10 before 9, or leave them unindexed.
       if (mapping !== undefined && isMappedForOtherKind(mapping, field.schema)) {

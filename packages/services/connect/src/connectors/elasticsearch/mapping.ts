@@ -24,12 +24,14 @@ const TEXT_MAPPING = { type: 'text', fields: { keyword: { type: 'keyword', ignor
 /** Values that the server cannot index, such as `infinity` and NaN, are still stored in the document. */
 const LENIENT_DATE = { type: 'date', ignore_malformed: true }
 const LENIENT_DOUBLE = { type: 'double', ignore_malformed: true }
+/** No time is this long. The limit only distinguishes the mapping from a `keyword` that the user has chosen. */
+const TIME_MAPPING = { type: 'keyword', ignore_above: 47 }
 
 const TEXT_TYPE_MAPPINGS: ReadonlyMap<string | undefined, object> = new Map<string, object>([
   [TextType.date, LENIENT_DATE],
   [TextType.timestamp, LENIENT_DATE],
   [TextType.zonedTimestamp, LENIENT_DATE],
-  [TextType.time, { type: 'keyword' }],
+  [TextType.time, TIME_MAPPING],
   [TextType.decimal, LENIENT_DOUBLE],
 ])
 
@@ -50,6 +52,7 @@ const MAPPING_KINDS: readonly (readonly { readonly type: string }[])[] = [
   [STRICT_LONG, LENIENT_DOUBLE],
   [LENIENT_DATE],
   [TEXT_MAPPING],
+  [TIME_MAPPING],
   [{ type: 'boolean' }],
   [{ type: 'binary' }],
 ]

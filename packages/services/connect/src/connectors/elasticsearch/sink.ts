@@ -23,7 +23,7 @@ export const elasticsearchSink: Connector = sinkConnector({
   open: async (context): Promise<SinkTask> => {
     const { config, name, signal, logger, reject, hasSecrets } = context
     const client = new SearchClient(config, await loadTlsOptions(config), signal)
-    const indexes = new Indexes(client, config, context.confirmNewTarget)
+    const indexes = new Indexes(client, config, context.checkTarget)
 
     const warn = ({ topic, partition, offset }: SinkRecord, type: string, reason: string): void => {
       const error = `${type}: ${hasSecrets?.() === true ? HIDDEN_REASON : reason}`
@@ -41,8 +41,9 @@ export const elasticsearchSink: Connector = sinkConnector({
     // Report a wrong address or password at startup, rather than at the first record.
     await client.request('GET', '/', null, (response) => requireSuccess(response, 'connect').json(ServerInfo))
     return {
+      checkCopy: (topic) => indexes.checkCopy(topic),
       write: async (all) => {
-        await indexes.forgetDropped()
+        for (const topic of new Set(all.map((record) => record.topic))) await indexes.checkCopy(topic)
         for (let at = 0; at < all.length; at += config['batch.size']) {
           const operations: Operation[] = []
           for (const record of all.slice(at, at + config['batch.size'])) {

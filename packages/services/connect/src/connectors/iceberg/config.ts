@@ -2,7 +2,7 @@
 import { atLeast, between } from '@ottla/base/config-def'
 import { boolean, int, list, long, password, string } from '../../config/key.ts'
 import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
-import type { ConfigDefOf } from '../../config/read.ts'
+import type { ConfigDefOf, Props } from '../../config/read.ts'
 
 export interface IcebergConfig {
   readonly 'iceberg.tables': readonly string[]
@@ -189,3 +189,7 @@ export const otherIcebergSettings: readonly OtherSettings[] = [
     'iceberg.hadoop-conf-dir',
   ]),
 ]
+
+export function commitBranchOf(config: IcebergConfig, props: Props, table: string): string {
+  return props[`iceberg.table.${table}.commit-branch`] ?? config['iceberg.tables.default-commit-branch']
+}

@@ -1,5 +1,6 @@
 /** The subset of Iceberg's table metadata JSON that the sink reads. */
 import * as v from 'valibot'
+import type { TargetState } from '../../connector.ts'
 
 export interface Column {
   readonly id: number
@@ -196,6 +197,13 @@ export function branchHead(table: Table, branch: string): Snapshot | undefined {
     throw new Error(`reference ${branch} of table ${table.name} is not a valid branch`)
   }
   return head
+}
+
+/** Rows that only a delete file removes still count, because the metadata does not tell whether any others remain. */
+export function branchState(table: Table | null, branch: string): TargetState {
+  if (table === null) return 'missing'
+  const head = branchHead(table, branch)
+  return head === undefined || head.summary['total-records'] === '0' ? 'empty' : 'populated'
 }
 
 export function numberProperty(table: Table, name: string, fallback: number): number {

@@ -33,7 +33,7 @@ export function partitionKey(of: Pick<SinkRecord, 'topic' | 'originalTopic' | 'p
 }
 
 /** `TOPIC-PARTITION@CLUSTER_ID/TOPIC_ID` */
-export function logKey(record: SinkRecord): string {
+export function logKey(record: Pick<SinkRecord, 'topic' | 'originalTopic' | 'partition' | 'log'>): string {
   const { log } = record
   return log === undefined ? partitionKey(record) : `${partitionKey(record)}@${log.clusterId}/${log.topicId}`
 }

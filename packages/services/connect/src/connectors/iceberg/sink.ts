@@ -107,6 +107,12 @@ export class IcebergTask implements SinkTask {
     return this.#runExclusive(async () => [...this.#committedOffsets.values()])
   }
 
+  checkCopy(): Promise<void> {
+    return this.#runExclusive(async () => {
+      for (const writer of this.#writers.values()) await writer.load()
+    })
+  }
+
   onLogChanged(): Promise<void> {
     return this.commit()
   }

@@ -14,10 +14,10 @@ import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { pause } from '../../timers.ts'
 import type { Catalog } from './catalog.ts'
 import { SchemaDraft } from './columns.ts'
-import type { IcebergConfig } from './config.ts'
+import { commitBranchOf, type IcebergConfig } from './config.ts'
 import { writeDataFile } from './data-file.ts'
 import { type Manifest, ManifestFormat } from './manifests.ts'
-import type { Table, TableSchema } from './metadata.ts'
+import { branchState, type Table, type TableSchema } from './metadata.ts'
 import { buildPartitionSpec } from './partitions.ts'
 import { type FileChanges, PositionDeletes } from './position-deletes.ts'
 import {
@@ -42,7 +42,7 @@ const MAX_WARNINGS = 100
 /** Expiry reads all manifest lists, so it runs only this many times per maximum snapshot age. */
 const EXPIRY_RUNS_PER_MAX_AGE = 100
 
-export interface WriterContext extends Pick<SinkContext<never>, 'fingerprintAt' | 'confirmNewTarget'> {
+export interface WriterContext extends Pick<SinkContext<never>, 'fingerprintAt' | 'checkTarget'> {
   readonly name: string
   readonly config: IcebergConfig
   readonly props: Props
@@ -79,7 +79,7 @@ export class TableWriter {
     this.#name = name
     this.#context = context
     this.#storage = new Storage(context.openStore)
-    this.#branch = props[`iceberg.table.${name}.commit-branch`] ?? config['iceberg.tables.default-commit-branch']
+    this.#branch = commitBranchOf(config, props, name)
     this.#positionsProperty = positionsProperty(context.name, this.#branch)
     this.#deletes = new PositionDeletes(this.#storage)
     this.#idNames =
@@ -94,7 +94,7 @@ export class TableWriter {
 
   /** False if the table does not exist, and may not be created. */
   async isUsable(): Promise<boolean> {
-    if (this.#table === null) await this.#load()
+    if (this.#table === null) await this.load()
     return this.#table !== null || this.#context.config['iceberg.tables.auto-create-enabled']
   }
 
@@ -134,7 +134,7 @@ export class TableWriter {
   async #findSharedOffset(record: SinkRecord): Promise<number> {
     const { config, fingerprintAt, logger, name } = this.#context
     // A connector in another cluster may have committed since the table was loaded.
-    await this.#load()
+    await this.load()
     const { endOffset, uncertain } = await findSharedHistory(record, this.#committedPositions, fingerprintAt)
     if (uncertain === null) return endOffset
     const problem = `table ${this.#name} already contains the records of ${uncertain.log} before offset ${uncertain.endOffset}, and ${logKey(record)} may repeat some of them from offset ${record.offset} on`
@@ -168,12 +168,12 @@ export class TableWriter {
         throw new RetriableError(`commits to ${this.#name} keep conflicting with other writers`)
       }
       const { bytes } = this
-      await this.#load()
+      await this.load()
       // A proxy may have sent the commit twice, so only rows that remain buffered prove that it failed.
       if (this.bytes === bytes) await inParallel(written, (path) => this.#storage.delete(path))
       if (this.bytes === 0) break
       // Writing files is slow, so reload the table afterwards.
-      if (await this.#writeFiles()) await this.#load()
+      if (await this.#writeFiles()) await this.load()
       await this.#writeFiles()
       if (this.bytes === 0) break
       const positions = mergePositions(this.#committedPositions, this.#bufferedPositions)
@@ -272,14 +272,13 @@ export class TableWriter {
           { action: 'set-current-schema', 'schema-id': -1 },
         ],
       )
-      await this.#load()
+      await this.load()
     }
     throw new RetriableError(`schema changes to ${this.#name} keep conflicting with other writers`)
   }
 
   async #create(draft: TableSchema): Promise<void> {
     const { config, props, catalog } = this.#context
-    await this.#context.confirmNewTarget?.(`table ${this.#name}`)
     const partitionBy =
       props[`iceberg.table.${this.#name}.partition-by`] ?? config['iceberg.tables.default-partition-by']
     const keyed = config['iceberg.tables.upsert-mode-enabled'] ? this.#idsOf(draft).declared() : draft
@@ -290,11 +289,27 @@ export class TableWriter {
     )
   }
 
-  async #load(): Promise<void> {
+  /** Commits require the loaded snapshot, so checking each load keeps a copy from ever writing to an emptied table. */
+  async load(): Promise<void> {
+    const { checkTarget } = this.#context
+    if (checkTarget === undefined) return await this.#fetch()
+    await checkTarget({
+      name: `table ${this.#name}`,
+      ignoresReplay: true,
+      inspect: async () => {
+        await this.#fetch()
+        return branchState(this.#table, this.#branch)
+      },
+      storedOffset: (topic, log) =>
+        this.#committedPositions.get(logKey({ topic, partition: log.partition, log }))?.offset ?? 0,
+    })
+  }
+
+  async #fetch(): Promise<void> {
     const table = await this.#context.catalog.load(this.#name)
     if (this.#table !== null && table?.['table-uuid'] !== this.#table['table-uuid']) {
       const remedy =
-        this.#context.confirmNewTarget === undefined
+        this.#context.checkTarget === undefined
           ? 'Restart the connector to continue with a new one'
           : 'Repeat `ottla connect create` to copy all rows again'
       throw new ConfigError(`table ${this.#name} was dropped. ${remedy}`)
@@ -309,7 +324,7 @@ export class TableWriter {
       const ignoresCase = this.#context.config['iceberg.tables.schema-case-insensitive']
       const read = createRowReader(table.schema, {
         ignoresCase,
-        requiresSameKind: this.#context.confirmNewTarget !== undefined,
+        requiresSameKind: this.#context.checkTarget !== undefined,
         onUnknown: (field) => this.#warnUnknownField(field),
       })
       this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
@@ -375,7 +390,7 @@ export class TableWriter {
     if (Date.now() - this.#lastExpiryAtMs < maxSnapshotAgeMs(this.#table!) / EXPIRY_RUNS_PER_MAX_AGE) return
     this.#lastExpiryAtMs = Date.now()
     try {
-      await this.#load()
+      await this.#fetch()
       await expireSnapshots(catalog, this.#storage, this.#table!, Date.now())
     } catch (error) {
       const details = { connector: name, table: this.#name, error: (error as Error).message }

@@ -85,6 +85,8 @@ export interface Database {
   readonly ignoresCase: boolean
   /** Whether a column stores values of any type, as in SQLite. */
   readonly hasDynamicTypes?: boolean
+  /** Whether a transaction that reads can block all other writers, and cannot wait for them, as in SQLite. */
+  readonly hasGlobalLock?: boolean
   /** The suffix that makes a SELECT lock its rows, and read their latest version rather than a snapshot. */
   readonly rowLock: string
   /** Parameters are `$1`, `$2` and so on. */

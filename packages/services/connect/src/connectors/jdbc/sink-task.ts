@@ -1,13 +1,14 @@
 /** The task shared by both JDBC sinks, which differ only in how they convert records to rows. */
 import type { SinkContext, SinkRecord, SinkTask } from '../../connector.ts'
-import { DataError, RetriableError } from '../../errors.ts'
+import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { inBatches } from '../batches.ts'
 import { type ConnectionConfig, type Database, openDatabase } from './database.ts'
 import { isReplayedRow } from './offset-keys.ts'
 import { backOffOrThrow, retryLimit, withRetries } from './retry.ts'
 import type { SinkRow } from './sink-row.ts'
 import { buildStatements } from './sink-sql.ts'
-import { type TableRules, Tables } from './tables.ts'
+import { inspectExistingTable, inspectTable } from './table-state.ts'
+import { foldName, type TableRules, Tables } from './tables.ts'
 
 export interface SinkPlan extends TableRules {
   readonly connection: ConnectionConfig
@@ -17,6 +18,8 @@ export interface SinkPlan extends TableRules {
   readonly batchSize: number
   /** null if the record changes no row. Throws a DataError if the record does not fit the settings. */
   readonly rowOf: (record: SinkRecord) => SinkRow | null
+  /** The table for a topic's records, if the topic alone determines it. */
+  readonly tableOf?: (topic: string) => string
 }
 
 interface Entry {
@@ -26,43 +29,38 @@ interface Entry {
 
 type Reject = (entry: Entry, error: Error) => Promise<void>
 
+interface TransactionHooks {
+  readonly reject: Reject
+  /** Rejects if the table must not be written. It may wait for Kafka. */
+  readonly check: () => Promise<void>
+}
+
 export async function openSink(
   plan: SinkPlan,
   {
-    name,
-    logger,
     reject,
     signal,
     reportRetry,
-    confirmNewTarget,
-  }: Pick<SinkContext<never>, 'name' | 'logger' | 'confirmNewTarget' | 'reject' | 'signal' | 'reportRetry'>,
+    checkTarget,
+  }: Pick<SinkContext<never>, 'checkTarget' | 'reject' | 'signal' | 'reportRetry'>,
 ): Promise<SinkTask> {
   const context = { config: plan.connection, signal, reportRetry }
   const database = await openDatabase(plan.connection, 'write')
-  const entriesOf = async (records: readonly SinkRecord[]): Promise<Entry[]> => {
-    const entries: Entry[] = []
-    for (const record of records) {
-      try {
-        const row = plan.rowOf(record)
-        if (row !== null) entries.push({ record, row })
-      } catch (error) {
-        if (!(error instanceof DataError)) throw error
-        await reject(record, error)
-      }
-    }
-    return entries
-  }
-  const keptTypes = new Set<string>()
-  const onKeptType = (reason: string): void => {
-    if (keptTypes.has(reason)) return
-    keptTypes.add(reason)
-    logger.log('warn', 'the database converts values to the type of an existing column', { connector: name, reason })
+  const checkTable = async (table: string, topic: string, inspect: typeof inspectTable): Promise<void> => {
+    const mayOmitRows = plan.mode === 'update'
+    await checkTarget?.({ name: `table ${table}`, topic, mayOmitRows, inspect: () => inspect(database, table) })
   }
   const store = async (entries: readonly Entry[]): Promise<void> => {
     const writable: Entry[] = []
     const rejectEntry: Reject = ({ record, row }, error) => reject(record, tables.explain(row, error))
-    const flush = (): Promise<void> => writeInTransaction(database, plan, writable.splice(0), rejectEntry)
-    const tables = new Tables(database, { ...plan, confirmNewTarget }, { flush, onKeptType })
+    const flush = async (): Promise<void> => {
+      if (writable.length === 0) return
+      const { row, record } = writable[0]!
+      const check = (): Promise<void> => checkTable(row.table, record.topic, inspectExistingTable)
+      await writeInTransaction(database, plan, writable.splice(0), { reject: rejectEntry, check })
+    }
+    const beforeCreate = (table: string): Promise<void> => checkTable(table, entries[0]!.record.topic, inspectTable)
+    const tables = new Tables(database, { ...plan, isCopy: checkTarget !== undefined }, { flush, beforeCreate })
     for (const entry of entries) {
       const row = await tables.prepare(entry.row)
       if (row !== null) writable.push({ ...entry, row })
@@ -74,7 +72,7 @@ export async function openSink(
   let failures = 0
   return {
     write: inBatches(plan.batchSize, async (records) => {
-      const entries = await entriesOf(records)
+      const entries = await entriesOf(plan, records, reject)
       try {
         await store(entries)
         failures = 0
@@ -84,8 +82,37 @@ export async function openSink(
         throw new RetriableError((error as Error).message, { cause: error })
       }
     }),
+    checkCopy: async (topic) => {
+      if (plan.tableOf === undefined) return
+      try {
+        await checkTable(foldName(database, plan, plan.tableOf(topic)), topic, inspectTable)
+      } catch (error) {
+        if (error instanceof ConfigError) throw error
+        // Maintenance on the database must not fail a task that has nothing to write.
+        await database.close().catch(() => {})
+        throw new RetriableError((error as Error).message, { cause: error })
+      }
+    },
     close: () => database.close(),
   }
+}
+
+async function entriesOf(
+  plan: SinkPlan,
+  records: readonly SinkRecord[],
+  reject: SinkContext<never>['reject'],
+): Promise<Entry[]> {
+  const entries: Entry[] = []
+  for (const record of records) {
+    try {
+      const row = plan.rowOf(record)
+      if (row !== null) entries.push({ record, row })
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error
+      await reject(record, error)
+    }
+  }
+  return entries
 }
 
 /** Writes all records in one transaction. After a data error, a second pass isolates and rejects the bad records. */
@@ -93,7 +120,7 @@ async function writeInTransaction(
   database: Database,
   plan: SinkPlan,
   entries: readonly Entry[],
-  reject: Reject,
+  { reject, check }: TransactionHooks,
 ): Promise<void> {
   // An upsert would silently replace the row of another record with the same offset.
   const checksReplays = plan.hasOffsetKeys && plan.mode !== 'update'
@@ -126,16 +153,19 @@ async function writeInTransaction(
     }
   }
   try {
-    await inTransaction(database, () => write(entries))
+    await inTransaction(database, check, () => write(entries))
   } catch (error) {
     if (database.failure(error) !== 'record') throw error
-    await inTransaction(database, checksReplays ? skipReplays : () => bisect(entries))
+    await inTransaction(database, check, checksReplays ? skipReplays : () => bisect(entries))
   }
 }
 
-async function inTransaction(database: Database, work: () => Promise<void>): Promise<void> {
+/** Where possible, `check` runs inside the transaction, so that no TRUNCATE can come between it and the writes. */
+async function inTransaction(database: Database, check: () => Promise<void>, work: () => Promise<void>): Promise<void> {
+  if (database.hasGlobalLock === true) await check()
   await database.query('BEGIN')
   try {
+    if (database.hasGlobalLock !== true) await check()
     await work()
     await database.query('COMMIT')
   } catch (error) {

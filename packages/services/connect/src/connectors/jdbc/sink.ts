@@ -33,6 +33,7 @@ export const jdbcSink: Connector = sinkConnector({
       isQuoted: config['quote.sql.identifiers'] === 'always' && config['sql.quote.identifiers'],
       zone,
       rowOf: (record: SinkRecord) => rowOf(config, zone, record),
+      tableOf: (topic: string) => tableNameOf(config, topic),
     }
     return openSink(plan, context)
   },

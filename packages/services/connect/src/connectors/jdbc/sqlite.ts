@@ -50,6 +50,7 @@ export async function openSqlite(file: string): Promise<Database> {
 class Sqlite implements Database {
   readonly rowLock = ''
   readonly hasDynamicTypes = true
+  readonly hasGlobalLock = true
   readonly ignoresCase = true
   readonly #openDatabase: () => DatabaseSync
   #database: DatabaseSync | null = null

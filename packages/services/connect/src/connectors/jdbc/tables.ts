@@ -1,7 +1,7 @@
-import type { SinkContext } from '../../connector.ts'
 import { LogicalType, optional } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import { type Database, type DeclaredColumn, SqlType } from './database.ts'
+import { changesValue } from './lossy-columns.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
 import { addColumnSql, createTableSql } from './sink-sql.ts'
 import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
@@ -10,7 +10,9 @@ import { compareKinds } from './type-kinds.ts'
 const JSON_SCHEMA = { type: 'string', name: SqlType.json } as const
 const REMEDY = "Change the column's type or drop the table, and repeat `ottla connect create` to copy all rows again"
 
-export interface TableRules extends Pick<SinkContext<never>, 'confirmNewTarget'> {
+export interface TableRules {
+  /** See the setting `ottla.table.copy`. */
+  readonly isCopy?: boolean
   readonly mayCreate: boolean
   readonly mayEvolve: boolean
   /** See the setting `ottla.replica`. */
@@ -26,8 +28,8 @@ export interface TableRules extends Pick<SinkContext<never>, 'confirmNewTarget'>
 interface TableHooks {
   /** Writes the rows that have been prepared, which may not fit a column after its conversion. */
   readonly flush: () => Promise<void>
-  /** Describes a column that the sink may not convert, and that stores values of another type. */
-  readonly onKeptType: (description: string) => void
+  /** Rejects if a missing table must not be created. */
+  readonly beforeCreate: (table: string) => Promise<void>
 }
 
 /** A column whose kind differs from that of a value. */
@@ -54,8 +56,7 @@ export class Tables {
 
   /** Adapts a row's names and times to its table. Returns null for a delete from a table that does not exist yet. */
   async prepare(given: SinkRow): Promise<SinkRow | null> {
-    const named = (name: string): string =>
-      this.#rules.isQuoted || this.#database.ignoresCase ? name : name.toLowerCase()
+    const named = (name: string): string => foldName(this.#database, this.#rules, name)
     const row = mapCells({ ...given, table: named(given.table) }, (cell) => ({ ...cell, column: named(cell.column) }))
     if (!this.#isReady(row)) await this.#loadColumns(row.table)
     if (!this.#isReady(row)) {
@@ -83,10 +84,13 @@ export class Tables {
     })
   }
 
+  get #checksTypes(): boolean {
+    return this.#rules.isReplica && this.#rules.isCopy === true && this.#database.hasDynamicTypes !== true
+  }
+
   /** Empty unless the sink copies a table. */
   #mismatches(row: SinkRow): readonly Mismatch[] {
-    const { isReplica, confirmNewTarget } = this.#rules
-    if (!isReplica || confirmNewTarget === undefined || this.#database.hasDynamicTypes === true) return []
+    if (!this.#checksTypes) return []
     return row.nonKeyCells?.flatMap((cell) => this.#compare(this.#columnOf(row, cell)!, cell) ?? []) ?? []
   }
 
@@ -104,7 +108,7 @@ export class Tables {
   /** In a table that the sink creates, a mismatch is the result of a migration. In others, it may be deliberate. */
   async #resolve(table: string, mismatch: Mismatch): Promise<void> {
     if (!this.#rules.mayCreate || !this.#rules.mayEvolve || this.#database.convertColumn === undefined) {
-      if (mismatch.isAssignable) return this.#hooks.onKeptType(describe(table, [mismatch]))
+      if (mismatch.isAssignable) return
       throw new ConfigError(`${describe(table, [mismatch])}. ${REMEDY}`)
     }
     await this.#hooks.flush()
@@ -138,7 +142,19 @@ export class Tables {
       await this.#database.changeType(row.table, column, type)
       await this.#loadColumns(row.table)
     }
-    return { ...row, nonKeyCells, overridesIdentity }
+    const prepared = { ...row, nonKeyCells, overridesIdentity }
+    if (this.#checksTypes) this.#refuseChangedValues(prepared)
+    return prepared
+  }
+
+  #refuseChangedValues(row: SinkRow): void {
+    for (const cell of [...row.keys, ...(row.nonKeyCells ?? [])]) {
+      const column = this.#columnOf(row, cell)!
+      if (cell.schema === null || !changesValue(column, cell.schema, cell.value)) continue
+      throw new ConfigError(
+        `column ${column.name} of table ${row.table} would change a value, because it has the type ${column.fullType}. ${REMEDY}`,
+      )
+    }
   }
 
   /** A replica's columns are nullable, because the source may drop them. Nested values are stored as JSON. */
@@ -190,7 +206,7 @@ export class Tables {
   async #createOrAlter(row: SinkRow): Promise<void> {
     const { mayCreate, mayEvolve, remedies } = this.#rules
     if (this.#columns.get(row.table)!.size === 0) {
-      await this.#rules.confirmNewTarget?.(`table ${row.table}`)
+      await this.#hooks.beforeCreate(row.table)
       if (!mayCreate) throw new ConfigError(`table ${row.table} does not exist. Create it, or set ${remedies.create}`)
       await this.#database.query(createTableSql(this.#database, row))
       return
@@ -202,6 +218,11 @@ export class Tables {
       await this.#database.query(addColumnSql(this.#database, row.table, cell))
     }
   }
+}
+
+/** The name under which the database knows a table or column. */
+export function foldName({ ignoresCase }: Database, { isQuoted }: TableRules, name: string): string {
+  return isQuoted || ignoresCase ? name : name.toLowerCase()
 }
 
 function describe(table: string, mismatches: readonly Mismatch[]): string {

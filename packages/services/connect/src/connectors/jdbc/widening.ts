@@ -78,11 +78,11 @@ function integerLimitOf({ type, fullType }: DeclaredColumn): number {
   return 2 ** ((INTEGER_BITS[type] ?? 64) - (fullType.includes('unsigned') ? 0 : 1))
 }
 
-function modifiersOf({ fullType }: DeclaredColumn): number[] {
+export function modifiersOf({ fullType }: DeclaredColumn): number[] {
   return /\((.*)\)/.exec(fullType)?.[1]!.split(',').map(Number) ?? []
 }
 
-function fractionDigits(text: string): number {
+export function fractionDigits(text: string): number {
   return /\.(\d*[1-9])/.exec(text)?.[1]!.length ?? 0
 }
 

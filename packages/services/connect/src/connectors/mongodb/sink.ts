@@ -1,7 +1,8 @@
 /** Stores records as documents in MongoDB. Accepts the settings of MongoDB's own connector. */
 
 import { groupBy } from '@ottla/base'
-import { type Connector, sinkConnector } from '../../connector.ts'
+import type { Db } from 'mongodb'
+import { type Connector, sinkConnector, type TargetState } from '../../connector.ts'
 import { DataError, RetriableError } from '../../errors.ts'
 import { CollectionWriter, type PlannedWrite } from './collection-writer.ts'
 import { createClient, type Driver, isRetriable, loadDriver } from './connection.ts'
@@ -17,7 +18,7 @@ export const mongoSink: Connector = sinkConnector({
   config: mongoSinkConfig,
   otherSettings: otherMongoSinkSettings,
   validate: (_config, props) => validateTolerance(props),
-  open: async ({ config, props, reject, confirmNewTarget }) => {
+  open: async ({ config, props, reject, checkTarget }) => {
     const driver = await loadDriver()
     const client = await createClient(driver, config['connection.uri'])
     // Report a wrong address or password at startup, rather than at the first record.
@@ -26,13 +27,22 @@ export const mongoSink: Connector = sinkConnector({
       throw connectorErrorOf(driver, error)
     })
     // A write would silently recreate the dropped collection of a table's copy.
-    const checkCollection = async (database: string, name: string): Promise<void> => {
-      if (confirmNewTarget === undefined) return
-      const options = { nameOnly: true, authorizedCollections: true }
-      const found = await client.db(database).listCollections({ name }, options).toArray()
-      if (found.length === 0) await confirmNewTarget(`collection ${name}`)
+    const checkCopy = async (topic: string): Promise<void> => {
+      if (checkTarget === undefined) return
+      const { database, collection } = configOfTopic(props, topic)
+      const name = collection || topic
+      try {
+        await checkTarget({
+          name: `collection ${name}`,
+          topic,
+          inspect: () => inspectCollection(client.db(database), name),
+        })
+      } catch (error) {
+        throw connectorErrorOf(driver, error)
+      }
     }
     return {
+      checkCopy,
       write: async (all) => {
         for (const [topic, records] of groupBy(all, (record) => record.topic)) {
           const own = configOfTopic(props, topic)
@@ -54,8 +64,8 @@ export const mongoSink: Connector = sinkConnector({
           }
           const collection = own.collection || topic
           const writer = new CollectionWriter(driver, client.db(own.database).collection(collection), reject)
+          await checkCopy(topic)
           try {
-            await checkCollection(own.database, collection)
             await writer.insert(inserts)
             await writer.write(writes)
           } catch (error) {
@@ -67,6 +77,14 @@ export const mongoSink: Connector = sinkConnector({
     }
   },
 })
+
+export async function inspectCollection(database: Db, name: string): Promise<TargetState> {
+  // A secondary, or the majority, may not have the latest writes.
+  const collection = database.collection(name, { readPreference: 'primary', readConcern: { level: 'local' } })
+  if ((await collection.findOne({}, { projection: { _id: 1 } })) !== null) return 'populated'
+  const found = await database.listCollections({ name }, { nameOnly: true, authorizedCollections: true }).toArray()
+  return found.length === 0 ? 'missing' : 'empty'
+}
 
 function connectorErrorOf(driver: Driver, error: unknown): Error {
   if (!isRetriable(driver, error)) return error as Error
