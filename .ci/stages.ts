@@ -277,7 +277,7 @@ export const stages: readonly Stage[] = [
   interop('connect/sinks', 50, { requiredBy: CONNECT }),
   interop('connect/transforms', 10, { requiredBy: CONNECT }),
   interop('pipelines/campaign', 800, { covers: CAPTURE, isNightly: true }),
-  interop('pipelines/capture', 150, { covers: CAPTURE }),
+  interop('pipelines/capture', 200, { covers: CAPTURE }),
   interop('pipelines/generated', 150, {
     covers: [...CAPTURE, 'interop/pipelines/'],
     relatedTo: [...CONNECT, 'packages/clients/sql/'],
@@ -286,8 +286,8 @@ export const stages: readonly Stage[] = [
   interop('pipelines/pagila', 60, { covers: CAPTURE, isNightly: true }),
   interop('pipelines/source-safety', 90, { covers: [...CAPTURE, 'packages/services/connect/src/http/diagnostics.ts'] }),
   interop('pipelines/guide', 40, { requiredBy: [...CONNECT, ...SQL], reads: ['docs/pipeline.md'] }),
-  interop('pipelines/migrations', 200, { covers: [...CAPTURE, 'packages/services/connect/src/connectors/jdbc/'] }),
-  interop('pipelines/life-cycle', 180, {
+  interop('pipelines/migrations', 220, { covers: [...CAPTURE, 'packages/services/connect/src/connectors/jdbc/'] }),
+  interop('pipelines/life-cycle', 250, {
     covers: ['packages/services/connect/src/worker/table-copy.ts', 'packages/app/cli/src/client/table-copies.ts'],
     relatedTo: CONNECT,
   }),

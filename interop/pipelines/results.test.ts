@@ -68,7 +68,7 @@ describe.each(databases)('into $dialect', (database) => {
 
   test('keeps primitive, composite and windowed keys', async () => {
     await database.execute('CREATE TABLE singles (shop int PRIMARY KEY, n bigint); INSERT INTO singles VALUES (1, 1)')
-    await copy('REVENUE,SINGLES,DAILY,HOURLY,VISITS,SALES')
+    await copy('REVENUE,SINGLES,DAILY,HOURLY,VISITS,SALES', '--merge')
     await expectRows('SELECT country, round(total, 4), latest FROM revenue', [
       'Chile|7.3000|2024-02-29',
       'chile|5.0000|2024-02-29',
@@ -145,7 +145,7 @@ describe.each(databases)('into $dialect', (database) => {
       [1, null],
       [2 ** 40, { price: 0.0049, name: 'teapot', seen: 1, weight: 0.1 + 0.2, n: null }],
     ])
-    await copy(topic)
+    await copy(topic, '--merge')
     await expectRows(`SELECT * FROM ${topic}`, [
       '1099511627776|0.0049|teapot|1970-01-01 00:00:00.000001|0.30000000000000004||',
     ])

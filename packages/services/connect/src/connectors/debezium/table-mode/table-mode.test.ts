@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { CompactedTopics } from '../../../worker/compacted-topics.ts'
 import { contextOf } from '../capture.test-support.ts'
 import { captureConfig } from '../config.ts'
 import { exactColumn } from '../mysql/columns.ts'
@@ -6,6 +7,7 @@ import { mySqlConfig } from '../mysql/config.ts'
 import { unloggedRowChanges } from '../mysql/ddl/row-changes.ts'
 import type { MySqlColumn } from '../mysql/ddl/table.ts'
 import { keyColumn } from './columns.ts'
+import { type TableSource, TableSync } from './table-sync.ts'
 import { validateTableMode } from './validate.ts'
 
 const columnOf = (column: Omit<MySqlColumn, 'name'>) =>
@@ -46,4 +48,25 @@ test.each([
 ])('table mode rejects %s=%s', (name, value) => {
   const { config, props } = contextOf(captureConfig, { 'ottla.table.mode': 'true', [name]: value })
   expect(Object.keys(validateTableMode(config, props))).toEqual([name])
+})
+
+test('only a captured table that is listed by name and stays missing fails the task', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const context = contextOf(captureConfig, { 'table.include.list': 'app\\.orders,app\\.future,app\\.tmp_.*' })
+  const topics = {
+    prepare: async () => {},
+    describe: async (names: readonly string[]) => names.map((name) => ({ name, id: name, partitions: [{}] })),
+  }
+  const sync = new TableSync(context, topics as unknown as CompactedTopics, null)
+  const pollAfterAMinute = (...tables: readonly string[]): Promise<void> => {
+    vi.advanceTimersByTime(60_000)
+    const list = async () => tables.map((table) => ({ name: ['app', table], version: '1' }))
+    return sync.connect({ pollIntervalMs: Infinity, list, barrier: async () => () => false } as unknown as TableSource)
+  }
+  await pollAfterAMinute('orders', 'tmp_1')
+  await pollAfterAMinute()
+  await pollAfterAMinute('orders')
+  await pollAfterAMinute()
+  await expect(pollAfterAMinute()).rejects.toThrow('app.orders was renamed or dropped')
 })
