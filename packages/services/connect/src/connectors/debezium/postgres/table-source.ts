@@ -24,6 +24,9 @@ const VERSION = `${COLUMNS_VERSION} || md5(ARRAY(SELECT (oid, relfilenode) FROM 
 const MEMBERSHIP =
   '(SELECT r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = c.oid AND pubname = $1)'
 
+/** A table has also missed changes while it had another name. Each rename updates its row type. */
+const LAST_RENAME = '(SELECT xmin FROM pg_type WHERE oid = c.reltype)'
+
 /** Assigning a transaction id appends a commit record, which makes even an idle server flush its log past the LSN. */
 const LOG_END_QUERY = `
 SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()
@@ -71,7 +74,7 @@ export class PostgresTableSource implements TableSource {
     const unpublished = this.#listed.find(({ isPublished }) => !isPublished)
     if (unpublished !== undefined) await this.#publish(unpublished)
     const rows = await this.#connection.query<{ id: number; version: string }>(
-      `SELECT c.oid AS id, concat(${VERSION}, ${MEMBERSHIP}) AS version FROM pg_class c WHERE c.oid = ANY (${oidArray(this.#listed.map(({ id }) => id))})`,
+      `SELECT c.oid AS id, concat(${VERSION}, ${MEMBERSHIP}, '/', ${LAST_RENAME}) AS version FROM pg_class c WHERE c.oid = ANY (${oidArray(this.#listed.map(({ id }) => id))})`,
       [this.#config['publication.name']],
     )
     const versions = new Map(rows.map(({ id, version }) => [id, version]))

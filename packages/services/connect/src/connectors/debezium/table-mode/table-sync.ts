@@ -136,7 +136,11 @@ export class TableSync {
   /** Call between batches. Yields the rows of outdated tables, and an empty batch whenever `stored` has changed. */
   async *refresh(source: TableSource, checkpoint: () => Checkpoint): AsyncIterable<readonly SourceRecord[]> {
     if (performance.now() >= this.#nextTopicCheckAtMs) await this.#checkTopics()
-    if (this.#pending === null && performance.now() >= this.#nextPollAtMs) await this.#poll(source)
+    if (this.#pending === null && performance.now() >= this.#nextPollAtMs) {
+      await this.#poll(source)
+      // The offset must record that a missing table is outdated before the task fails.
+      if (this.#missingSinceMs.size > 0) yield []
+    }
     if (this.#pending?.isReached() !== true) return
     const { tables } = this.#pending
     this.#pending = null
