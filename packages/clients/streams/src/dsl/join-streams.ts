@@ -53,14 +53,13 @@ export function joinStreams<K, L, R>(
   const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.serdes, retentionMs)
   const rightStore = joinStore(storeName(generatedRight, suffixRight), right.serdes, retentionMs)
   const countsUnmatched = onUnmatched !== undefined
-  const unmatchedSerdes = <V>({ serdes }: Side<K, V>): KeyValueSerdes<K, V> =>
-    countsUnmatched ? { key: serdes.key, value: NO_VALUE } : serdes
+  const bufferedValue = countsUnmatched && { value: NO_VALUE }
   const unmatched =
     countsUnmatched || (emitsUnmatched.left && !isEager)
       ? unmatchedStore(
           storeName(generatedLeft.replace(/^.*-/, 'KSTREAM-OUTERSHARED-'), suffixShared),
-          unmatchedSerdes(left),
-          unmatchedSerdes(right),
+          { ...left.serdes, ...bufferedValue },
+          { ...right.serdes, ...bufferedValue },
           { left: afterMs + graceMs, right: beforeMs + graceMs },
         )
       : null
@@ -68,21 +67,11 @@ export function joinStreams<K, L, R>(
   graph.add(windowStoreNode(rightWindowed, right.node, rightStore, beforeMs + graceMs))
   const joinLeft = named(suffixLeft) ?? generatedLeft
   const joinRight = named(suffixRight) ?? generatedRight
-  const common = { joiner, onUnmatched, unmatched: unmatched?.name, beforeMs, afterMs }
-  const forLeft = findMatches({
-    ...common,
-    isLeft: true,
-    emitsUnmatched: emitsUnmatched.left,
-    otherStore: rightStore.name,
-  })
-  const forRight = findMatches({
-    ...common,
-    isLeft: false,
-    emitsUnmatched: emitsUnmatched.right,
-    otherStore: leftStore.name,
-    beforeMs: afterMs,
-    afterMs: beforeMs,
-  })
+  const common = { joiner, onUnmatched, unmatched: unmatched?.name }
+  const leftSide = { isLeft: true, emitsUnmatched: emitsUnmatched.left, otherStore: rightStore.name }
+  const rightSide = { isLeft: false, emitsUnmatched: emitsUnmatched.right, otherStore: leftStore.name }
+  const forLeft = findMatches({ ...common, ...leftSide, beforeMs, afterMs })
+  const forRight = findMatches({ ...common, ...rightSide, beforeMs: afterMs, afterMs: beforeMs })
   return graph.add({
     name: merge,
     parents: [left.node, right.node],
