@@ -72,6 +72,18 @@ test('the plan refuses MariaDB tables without a key or with cascades', async () 
   expect(await warningsOf('cascades-changes')).toEqual([expect.stringContaining('change in cascades.child')])
 })
 
+test('a captured topic retains its tombstones for sinks that have been stopped for weeks', async () => {
+  await using database = await postgres.createDatabase('deleting')
+  await database.execute('CREATE TABLE orders (id int PRIMARY KEY)')
+  await capture(database, 'orders')
+  const retentionDays = async (): Promise<number> => {
+    const topic = { type: 'topic', name: 'deleting.public.orders' } as const
+    const [config] = await platform.kafka.admin().configs.describe(topic, { keys: ['delete.retention.ms'] })
+    return Number(config!.entries[0]!.value) / 86_400_000
+  }
+  await expect.poll(retentionDays, POLL).toBe(30)
+})
+
 test('a topic that would expire rows stops the connector', async () => {
   await using database = await postgres.createDatabase('expiring')
   await database.execute('CREATE TABLE orders (id int PRIMARY KEY)')

@@ -17,6 +17,11 @@ export const CONNECT_STATUS_TOPIC = 'connect-status'
 export const SQL_COMMANDS_TOPIC = '_sql-commands'
 /** Begins the application id of every persistent query, and so the names of its internal topics. */
 export const SQL_PREFIX = 'sql-'
+/**
+ * `delete.retention.ms` for captured tables and SQL tables. With Kafka's default of a day, a sink or query that is down
+ * for a weekend would keep deleted rows forever.
+ */
+export const TABLE_TOMBSTONE_RETENTION_MS: number = 30 * 86_400_000
 /** Compacted. Brokers report the progress of mirrors here. */
 export const MIRROR_STATUS_TOPIC = '_ottla_mirrors'
 /** Compacted. Keyed by the URL of a backup. */

@@ -1,7 +1,7 @@
 /** Turns a statement into a command. All cluster and registry access happens here, not during replay. */
 
 import { crc32c } from '@ottla/base'
-import { isControlTopic } from '@ottla/base/system-topics'
+import { isControlTopic, TABLE_TOMBSTONE_RETENTION_MS } from '@ottla/base/system-topics'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { createWriter } from '../formats/writer.ts'
 import {
@@ -402,6 +402,7 @@ async function ensureTopic(
   const configs = {
     'cleanup.policy':
       properties['CLEANUP_POLICY'] ?? (kind === 'stream' ? 'delete' : window === null ? 'compact' : 'compact,delete'),
+    ...(kind === 'table' && { 'delete.retention.ms': `${TABLE_TOMBSTONE_RETENTION_MS}` }),
     ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
   }
   if (existing === undefined) {

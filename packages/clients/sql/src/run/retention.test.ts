@@ -11,3 +11,14 @@ it('warns once about results that retention will delete at once', async () => {
     create stream lost with (retention_ms = 60000) as select * from quakes`)
   expect(script.problems).toEqual([expect.stringMatching(/2018.* retention.ms of LOST/)])
 })
+
+it('retains the tombstones of a table for readers that have been stopped for weeks', async () => {
+  const { kafka, script } = await startScript({})
+  await script.run(
+    "create table shops (id int primary key, name string) with (kafka_topic = 'shops', format = 'json', partitions = 1)",
+  )
+  const [config] = await kafka
+    .admin()
+    .configs.describe({ type: 'topic', name: 'shops' }, { keys: ['delete.retention.ms'] })
+  expect(Number(config!.entries[0]!.value) / 86_400_000).toBe(30)
+})
