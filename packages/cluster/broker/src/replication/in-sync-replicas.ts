@@ -55,8 +55,13 @@ export class InSyncReplicas {
   }
 
   update(registration: PartitionRegistration): void {
-    const { leaderEpoch, partitionEpoch } = this.#registration
+    const { leaderEpoch, partitionEpoch, isr } = this.#registration
     this.#registration = registration
+    // The controller also removes followers that were caught up a moment ago, as when their disk fails. The high
+    // watermark must not wait for them until they have caught up again.
+    for (const [id, follower] of this.#followers) {
+      if (isr.includes(id) && !registration.isr.includes(id)) follower.lastCaughtUpMs = -Infinity
+    }
     // If the partition epoch is still the same, the controller has not decided about the proposal.
     if (registration.partitionEpoch !== partitionEpoch) this.#proposed = null
     if (registration.leaderEpoch !== leaderEpoch) this.#beginEpoch()
@@ -88,7 +93,8 @@ export class InSyncReplicas {
   wasCaughtUp(brokerId: number, agoMs: number): void {
     const timeMs = this.#context.now() - agoMs
     const follower = this.#followers.get(brokerId)
-    if (follower !== undefined) follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, timeMs)
+    if (follower === undefined || !this.isInMaximalIsr(brokerId)) return
+    follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, timeMs)
   }
 
   /** The offset to which the high watermark may advance: the minimum end offset over the maximal ISR. */

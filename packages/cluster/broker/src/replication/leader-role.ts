@@ -152,7 +152,10 @@ export class LeaderRole {
 
   /** Proposes removing lagging followers from the ISR, and returns their ids. */
   checkLag(): number[] {
-    if (this.#ended || !this.isr.maybeShrinkIsr(this.#log.writtenOffset)) return []
+    if (this.#ended) return []
+    // The wait for a follower outside the ISR ends with time alone, which no append or fetch may follow.
+    if (this.#log.highWatermark < this.#log.storedOffset) this.#advance()
+    if (!this.isr.maybeShrinkIsr(this.#log.writtenOffset)) return []
     const lagging = this.#registration.isr.filter((id) => !this.isr.proposed!.includes(id))
     this.#options.isrProposed()
     return lagging

@@ -387,6 +387,22 @@ describe('the lag check', () => {
     expect([role.isr.proposed, isrProposed.count]).toEqual([[BROKER, 2], 1])
   })
 
+  it('advances the high watermark past a follower that stopped fetching before it joined the ISR', async () => {
+    const world = makeDisk()
+    const time = { nowMs: 0 }
+    const log = await openLog(world)
+    const { partition } = lead(log, { isr: [BROKER], replicas: [BROKER, 2] }, undefined, undefined, () => time.nowMs)
+    const role = partition.leaderRole!
+    role.followerFetched(2, 0)
+    role.isr.refused()
+    produce(partition, 'a', STORED_HERE, {})
+    await world.clock.settle()
+    expect(log.highWatermark).toBe(0)
+    time.nowMs = 30_001
+    role.checkLag()
+    expect(log.highWatermark).toBe(1)
+  })
+
   it('proposes nothing after the leader has resigned', async () => {
     const { time, partition, role, isrProposed } = await withStalledFollower()
     partition.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1 }))

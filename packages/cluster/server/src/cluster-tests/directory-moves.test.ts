@@ -52,6 +52,24 @@ it('elects another leader if the target fails during the switch', async () => {
   await write()
 })
 
+it('stops waiting for a follower as soon as its failed directory removes it from the ISR', async () => {
+  const { cluster, move, write } = await start()
+  const { clock } = cluster
+  const { replicas } = cluster.client().admin()
+  const partition = { topic: 'orders', partition: 0 }
+  await move()
+  await clock.drive(replicas.reassign({ ...partition, replicas: [2, 1] }))
+  await clock.runFor(3000)
+  await clock.drive(replicas.electLeaders('preferred', [partition]))
+  await clock.runFor(3000)
+  await write()
+  cluster.disk(1).faults.add({ operation: 'write', path: /^\/second\//, code: 'EIO', times: Infinity })
+  const failedAtMs = clock.monotonic()
+  await write()
+  // This is virtual time, and replica.lag.time.max.ms is 30 s.
+  expect(clock.monotonic() - failedAtMs).toBeLessThan(5000)
+})
+
 /** At one byte per second, the move would take about half an hour. */
 async function startThrottledMove() {
   const fixture = await start()
