@@ -256,7 +256,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
 
   electLeaders(request: ElectLeadersRequest): ControllerResult<ElectLeadersResponse> {
     const { records, response } = this.#elections.electLeaders(request)
-    return this.#logged(records, response, { reason: 'an administrator requested an election' })
+    return this.#logged(records, response, { reason: 'an administrator or the balancer requested an election' })
   }
 
   updateFeatures(updates: readonly FeatureUpdate[], validateOnly: boolean): ControllerResult<void> {
