@@ -25,6 +25,9 @@ const NODE_KEYS = [
   'ottla.http.address',
 ]
 
+/** Those of `NODE_KEYS` that an operator may want to set on the new machine too. */
+const MACHINE_KEYS = ['log.dirs', 'metadata.log.dir', 'ottla.http.address']
+
 export interface AddNodeOptions {
   readonly dir: string
   readonly id: number
@@ -60,6 +63,10 @@ export async function addNode(host: string, { dir, id, rack }: AddNodeOptions): 
   }
   await writeNodeFiles(nodeDir, node, text, authority)
   await formatDirectories(config, { clusterId, feature: [], addScram: [] })
+  const inherited = parseProperties(template.text)
+  for (const key of MACHINE_KEYS.filter((one) => inherited.has(one) && inherited.get(one) !== own.get(one))) {
+    print(`Not copied, because it depends on the machine: ${key}=${inherited.get(key)}\n`)
+  }
   const ottla = ottlaCommand()
   print(`
 Broker ${id} has the settings of ${template.file}. Copy ${nodeDir} to ${node.host}, and start it there:

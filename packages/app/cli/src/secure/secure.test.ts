@@ -98,12 +98,12 @@ it.each([
 it('adds a broker with the settings of an existing node, but not with its identity', async () => {
   const dir = join(scratchDir(), 'secure')
   await output('secure', 'init', 'a', 'b', 'c', '--dir', dir)
-  appendFileSync(join(dir, 'node-1', 'server.properties'), 'broker.rack=west\nlog.retention.hours=-1\n')
+  appendFileSync(join(dir, 'node-1', 'server.properties'), 'broker.rack=west\nlog.retention.hours=-1\nlog.dirs=a,b\n')
   const add = (line: string) => run('secure', 'add-node', '--dir', dir, ...line.split(' '))
   expect((await add('d --id 3')).err).toContain('node 3 already exists')
   expect((await add('c --id 4')).err).toContain('overlapping ports')
   expect((await add('d --id 4')).err).toContain('needs --rack')
-  expect((await add('d --id 4 --rack east')).code).toBe(0)
+  expect((await add('d --id 4 --rack east')).out).toContain('log.dirs=a,b')
   const properties = parseProperties(readFileSync(join(dir, 'node-4', 'server.properties'), 'utf8'))
   expect(Object.fromEntries(properties)).toMatchObject({
     'process.roles': 'broker',
