@@ -60,13 +60,25 @@ describe('the generated pages', () => {
     const read = publish(row('tls', [{ p99Ms: 200 }]))
     expect(read('docs/performance.md')).toContain('| TLS | 5,000 | 200 / **10.0** |')
     expect(read('docs/performance.svg')).toMatch(/class="worse".*>20\.0×</)
-    expect(read('docs/performance.md')).toContain('| at most 1.25 | TLS (20.0) |')
+    expect(read('docs/performance.md')).toContain('| at most 1 | TLS (20.0) |')
+  })
+
+  it('allow two more flushes only on the cloud disk', () => {
+    const read = publish(row('tls', [{ p99Ms: 14 }]), row('cloud-partitions-100', [{ p99Ms: 14, p999Ms: 25 }]))
+    expect(read('docs/performance.md')).toContain('| p99 latency | at most 1 | TLS (1.40) |')
+    expect(read('docs/performance.md')).toContain('| p99.9 latency | at most 1 | 100 partitions (cloud) (1.25) |')
+  })
+
+  it('show the maximum and the stalls of all rounds, which a median would hide', () => {
+    const quiet = { maxMs: 20, stalls: 0, stallsWithProbe: 0 }
+    const read = publish(row('tls', [quiet, { maxMs: 300, stalls: 2, stallsWithProbe: 1 }, quiet]))
+    expect(read('bench/results.md')).toContain('| 300 | 2 (1) |')
   })
 
   it('name no winner if the rounds overlap', () => {
     const read = publish(row('tls', [{ p99Ms: 2 }, { p99Ms: 3 }, { p99Ms: 11 }]))
     expect(read('docs/performance.md')).toContain('| 3.00 / 10.0 |')
-    expect(read('docs/performance.md')).toContain('| at most 1.25 | none | TLS (0.30) |')
+    expect(read('docs/performance.md')).toContain('| at most 1 | none | TLS (0.30) |')
   })
 
   it('label saturation, an unfinished warm-up, and a record missing in any round', () => {

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { type Bar, chartOf, type Panel } from './chart.ts'
 import { digits, grouped, median, ratioText, spread, table, writeSection } from './report.ts'
 import { COMPARISONS, SIZING } from './workloads/catalog.ts'
+import { CLOUD_PROFILE } from './workloads/cloud-volume.ts'
 import { CLEANUP_SETTINGS } from './workloads/cluster.ts'
 import {
   GENERATED,
@@ -27,11 +28,14 @@ interface Metric extends Panel {
 }
 
 const METRICS: readonly Metric[] = [
-  { key: 'p99Ms', title: 'p99 latency', unit: 'ms', better: 'lower', target: 1.25 },
+  { key: 'p99Ms', title: 'p99 latency', unit: 'ms', better: 'lower', target: 1 },
   { key: 'megabytesPerSecond', title: 'Throughput', unit: 'MB/s', better: 'higher', target: 1.2 },
-  { key: 'cpuMicrosPerRecord', title: 'CPU per record', unit: 'µs', better: 'lower', target: 0.8 },
+  { key: 'cpuMicrosPerRecord', title: 'CPU per record', unit: 'µs', better: 'lower', target: 0.7 },
   { key: 'rssMegabytes', title: 'Memory', unit: 'MiB', better: 'lower', target: 0.5 },
 ]
+const TAIL_LATENCY: Metric = { key: 'p999Ms', title: 'p99.9 latency', unit: 'ms', better: 'lower', target: 1 }
+/** At peak on the cloud disk, this share of the disk's measured limit also meets the target. */
+const DISK_LIMIT_SHARE = 0.9
 const SATURATED_PERCENT = 90
 const CHART_ALT = "Ottla's latency, throughput, CPU and memory relative to Apache Kafka."
 
@@ -173,7 +177,10 @@ export function detailTable(rows: readonly WorkloadResult[]): string {
     'p50, ms',
     'p99, ms',
     'p99.9, ms',
+    'Maximum, ms',
+    'Stalls (with a slow probe)',
     'Slowest probe flush, ms',
+    'Disk writes / MB written, per MB produced',
     'Cores',
     'RSS, MiB',
     'Machine CPU',
@@ -183,7 +190,7 @@ export function detailTable(rows: readonly WorkloadResult[]): string {
   ]
   const warmUpText = ({ seconds, capped }: WarmUp): string => `${Math.round(seconds)}${capped ? ' (limit)' : ''}`
   const lines = rows.flatMap((row) =>
-    measurementsOf(row).map(({ system, rounds, initialWarmUp, warmUp }) => {
+    measurementsOf(row).map(({ system, rounds, initialWarmUp, warmUp, diskWrites }) => {
       const cell = (key: keyof Sample, format = (values: number[]) => digits(median(values))): string =>
         rounds[0]?.[key] === undefined ? '-' : format(valuesOf(rounds, key))
       return [
@@ -194,7 +201,10 @@ export function detailTable(rows: readonly WorkloadResult[]): string {
         cell('p50Ms'),
         cell('p99Ms', spread),
         cell('p999Ms', spread),
+        cell('maxMs', (values) => digits(Math.max(...values))),
+        cell('stalls', () => `${totalOf(rounds, 'stalls')} (${totalOf(rounds, 'stallsWithProbe')})`),
         cell('slowestFlushMs', spread),
+        diskWrites === undefined ? '-' : `${digits(diskWrites.operations)} / ${digits(diskWrites.megabytes)}`,
         cell('cores') + (medianOf(rounds, 'compilerCores') >= 0.01 ? ` (JIT ${cell('compilerCores')})` : ''),
         cell('rssMegabytes'),
         `${Math.round(medianOf(rounds, 'machineUtilization') * 100)} %`,
@@ -268,17 +278,27 @@ function settingText([key, value]: [string, string]): string {
   return `\`${key}=${value}\``
 }
 
+function meetsTarget(row: WorkloadResult, { better, target, unit }: Metric, ottla: number, kafka: number): boolean {
+  const { workload, flushFloor } = row
+  if (better === 'lower') {
+    const allowance = unit === 'ms' && workload.disk === 'cloud' ? 2 * CLOUD_PROFILE.flushMs : 0
+    return ottla <= kafka * target + allowance
+  }
+  const isAtDiskLimit = workload.rate === 0 && ottla >= DISK_LIMIT_SHARE * flushFloor.megabytesPerSecond
+  return ottla >= kafka * target || (workload.disk === 'cloud' && isAtDiskLimit)
+}
+
 function targetTable(rows: readonly WorkloadResult[]): string {
-  const lines = METRICS.map((metric) => {
+  const lines = METRICS.toSpliced(1, 0, TAIL_LATENCY).map((metric) => {
     const { title, better, target } = metric
     const missed: string[] = []
     const unclear: string[] = []
     for (const row of rows) {
       const comparison = compare(row, metric)
       if (comparison === null) continue
-      const { ratio, verdict } = comparison
+      const { ratio, verdict, ottla, kafka } = comparison
       const text = `${row.workload.title} (${ratioText(ratio)})`
-      if (better === 'higher' ? ratio < target : ratio > target) missed.push(text)
+      if (!meetsTarget(row, metric, ottla, kafka)) missed.push(text)
       else if (verdict === 'unclear') unclear.push(text)
     }
     const lists = [missed, unclear].map((list) => list.join('; ') || 'none')
@@ -288,8 +308,10 @@ function targetTable(rows: readonly WorkloadResult[]): string {
 }
 
 function performancePage(rows: readonly WorkloadResult[]): string {
+  const localRows = rows.filter(({ workload }) => workload.disk === undefined)
+  const unmeasured = COMPARISONS.filter(({ name }) => !rows.some(({ workload }) => workload.name === name))
   const floor = (key: keyof WorkloadResult['flushFloor']): string =>
-    digits(median(rows.map(({ flushFloor }) => flushFloor[key])))
+    digits(median(localRows.map(({ flushFloor }) => flushFloor[key])))
   const rounds = rows.flatMap(measurementsOf).map((measurement) => measurement.rounds)
   return `# Performance: throughput, latency and memory
 
@@ -301,8 +323,9 @@ ${overview(rows)}
 
 ${targetTable(rows)}
 
-[The profiles](../bench/README.md#where-kafka-is-ahead) explain the misses.
-
+[The profiles](../bench/README.md#where-kafka-is-ahead) explain some of the misses.
+On [the cloud disk](../bench/README.md#the-cloud-disk), latency may exceed Kafka's by two flushes, and peak throughput need only reach ${DISK_LIMIT_SHARE} of the disk's measured limit.
+${unmeasured.length === 0 ? '' : `\nThese rows have no published results yet: ${unmeasured.map(({ name }) => `\`${name}\``).join(', ')}.\n`}
 ## Method
 
 - **Load.** Unless a row's parameters differ, four producers send 5,000 records of 1 KiB per second to 100 partitions, and one group consumes them.

@@ -13,6 +13,16 @@ interface Load {
   readonly lingerMs: number
   /** Records written before the load starts. */
   readonly backlogRecords: number
+  /** With compression, the values are text instead of random bytes. */
+  readonly compression?: 'lz4' | 'zstd'
+  /** Each producer commits at this interval, and consumers read only committed records. */
+  readonly transactionMs?: number
+  /** The number of distinct keys. By default, no key repeats. */
+  readonly keys?: number
+  /** Meanwhile, topics of this many partitions are created, and each is deleted after a second. */
+  readonly churnPartitions?: number
+  /** Replaces the usual rounds with a single one of this length, whose percentiles cover all its records. */
+  readonly singleRoundSeconds?: number
 }
 
 export interface Workload extends Load {
@@ -21,7 +31,9 @@ export interface Workload extends Load {
   /** Also the number of nodes. */
   readonly replicationFactor: number
   readonly maxWarmUpSeconds: number
-  readonly scenario?: 'tls' | 'drain' | 'retention'
+  readonly scenario?: 'tls' | 'drain' | 'retention' | 'compaction'
+  /** See `CLOUD_PROFILE`. Only for a single node. */
+  readonly disk?: 'cloud'
   readonly topicConfig?: Readonly<Record<string, string>>
 }
 
@@ -50,13 +62,27 @@ const LARGE_BATCHES = { partitions: 1, producers: 1, batchBytes: 1_000_000 }
 export const INITIAL_WARM_UP: Workload = workload('warm-up', 'Warm-up', { maxWarmUpSeconds: 90 })
 
 /** The heavy workloads come late, so that the memory they leave allocated does not count for the light ones. */
-export const COMPARISONS: readonly Workload[] = [
+const ON_LOCAL_DISK: readonly Workload[] = [
   workload('partitions-1', '1 partition', { partitions: 1 }),
   workload('partitions-100', '100 partitions'),
   workload('partitions-1000', '1,000 partitions', { partitions: 1000 }),
   workload('producers-50', '50 producers', { producers: 50 }),
   workload('groups-10', '10 consumer groups', { groups: 10, rate: 2000 }),
   workload('tls', 'TLS', { scenario: 'tls', maxWarmUpSeconds: 40 }),
+  workload('lz4', 'lz4 compression', { compression: 'lz4' }),
+  workload('zstd', 'zstd compression', { compression: 'zstd' }),
+  workload('transactions', 'Transactions of 100 ms', { transactionMs: 100, maxWarmUpSeconds: 60 }),
+  workload('churn', 'Topics created and deleted', { churnPartitions: 50, maxWarmUpSeconds: 40 }),
+  // The cleaner pauses for 15 s between runs, so the median of short rounds would hide it.
+  workload('compaction', 'A compacted topic', {
+    scenario: 'compaction',
+    partitions: 10,
+    keys: 100_000,
+    backlogRecords: 200_000,
+    singleRoundSeconds: 60,
+    topicConfig: { 'cleanup.policy': 'compact', 'segment.bytes': '8388608', 'min.cleanable.dirty.ratio': '0.1' },
+  }),
+  workload('ten-minutes', 'Ten minutes', { singleRoundSeconds: 600 }),
   workload('retention', 'At the retention limit', {
     scenario: 'retention',
     partitions: 10,
@@ -68,6 +94,25 @@ export const COMPARISONS: readonly Workload[] = [
   workload('peak-100', 'Peak, 100 partitions', PEAK),
   workload('peak-1', 'Peak, 1 partition, large batches', { ...PEAK, ...LARGE_BATCHES }),
   workload('replicated', 'Replication factor 3', { replicationFactor: 3, rate: 1000, maxWarmUpSeconds: 240 }),
+  workload('peak-replicated', 'Peak, replication factor 3', { ...PEAK, replicationFactor: 3 }),
+]
+
+const REPEATED_ON_CLOUD_DISK = [
+  'partitions-100',
+  'partitions-1000',
+  'transactions',
+  'churn',
+  'compaction',
+  'ten-minutes',
+  'retention',
+  'peak-100',
+]
+
+export const COMPARISONS: readonly Workload[] = [
+  ...ON_LOCAL_DISK,
+  ...ON_LOCAL_DISK.filter(({ name }) => REPEATED_ON_CLOUD_DISK.includes(name)).map(
+    (local): Workload => ({ ...local, name: `cloud-${local.name}`, title: `${local.title} (cloud)`, disk: 'cloud' }),
+  ),
 ]
 
 const BULK = { ...LARGE_BATCHES, lingerMs: 50 }

@@ -47,6 +47,8 @@ export class Cluster {
       ...CLEANUP_SETTINGS,
       'default.replication.factor': String(size),
       'offsets.topic.replication.factor': String(size),
+      'transaction.state.log.replication.factor': String(size),
+      'transaction.state.log.min.isr': String(Math.min(size, 2)),
       'min.insync.replicas': String(Math.min(size, 2)),
       'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL',
       'ssl.keystore.type': 'PEM',
@@ -131,11 +133,14 @@ export class Cluster {
 
   async #deleteTopic(topic: string): Promise<void> {
     await using kafka = this.client()
-    await kafka.admin().topics.delete(topic)
+    // The load generator may have been stopped before it could delete its last short-lived topic.
+    const all = (await kafka.admin().topics.list()).map(({ name }) => name)
+    const topics = all.filter((name) => name === topic || name.startsWith(`${topic}.`))
+    await kafka.admin().topics.delete(topics)
     await until(
       `the files of ${topic} are deleted`,
       TIMEOUT_MS,
-      async () => (await this.countPartitionDirs([topic])) === 0 || undefined,
+      async () => (await this.countPartitionDirs(topics)) === 0 || undefined,
     )
     flushDirtyPages(this.dir)
   }

@@ -1,14 +1,15 @@
 /** Measures the disk, and controls what the page cache holds. */
 import { execFileSync } from 'node:child_process'
-import { closeSync, fdatasyncSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs'
+import { closeSync, existsSync, fdatasyncSync, openSync, readFileSync, rmSync, statfsSync, writeSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { median } from '../report.ts'
-import type { FlushFloor } from './results.ts'
+import type { DiskWrites, FlushFloor, Interval } from './results.ts'
 
 const PROBE_MS = 500
 const PROBE_INTERVAL_MS = 50
+const SECTOR_BYTES = 512
 const MIN_FREE_GB = 10
 const BULK_BYTES = 8 * 2 ** 20
 
@@ -38,19 +39,30 @@ function timeFlushedAppends(dir: string, bytes: number): number[] {
   return latencies.sort((a, b) => a - b)
 }
 
-/** The slowest of a few small flushes per second until `signal` aborts, in ms. It reveals stalls of the disk. */
-export async function probeFlushes(dir: string, signal: AbortSignal): Promise<number> {
+/** Times a few small flushes per second until `signal` aborts, which reveals stalls of the disk. */
+export async function probeFlushes(dir: string, signal: AbortSignal): Promise<Interval[]> {
   await using file = await open(join(dir, 'flush-probe'), 'w')
   const block = Buffer.alloc(4096, 1)
-  let slowestMs = 0
+  const flushes: Interval[] = []
   while (!signal.aborted) {
     const began = performance.now()
     await file.write(block, 0, block.length, 0)
     await file.datasync()
-    slowestMs = Math.max(slowestMs, performance.now() - began)
+    const endMs = Date.now()
+    flushes.push({ startMs: endMs - (performance.now() - began), endMs })
     await sleep(PROBE_INTERVAL_MS)
   }
-  return slowestMs
+  return flushes
+}
+
+/** What the block device of `dir` has written since boot, for all processes. null if it has none, as with overlayfs. */
+export function deviceWrites(dir: string): DiskWrites | null {
+  const id = execFileSync('findmnt', ['--first-only', '-no', 'MAJ:MIN', '--target', dir], { encoding: 'utf8' }).trim()
+  const file = `/sys/dev/block/${id}/stat`
+  if (!existsSync(file)) return null
+  const fields = readFileSync(file, 'utf8').trim().split(/\s+/).map(Number)
+  const [operations, sectors] = [fields[4]!, fields[6]!]
+  return { operations, megabytes: (sectors * SECTOR_BYTES) / 1e6 }
 }
 
 export function flushDirtyPages(dir: string): void {

@@ -3,11 +3,14 @@ import { createInterface } from 'node:readline'
 import { type Child, killChild, startChild } from '../../interop/harness/process.ts'
 import type { Workload } from './catalog.ts'
 import { CA_FILE, type Cluster, TIMEOUT_MS } from './cluster.ts'
-import type { ClientSample } from './results.ts'
+import type { ClientSample, Interval } from './results.ts'
+
+type WindowReport = ClientSample & { readonly stallIntervals?: readonly Interval[] }
 
 export class LoadGenerator {
   readonly #child: Child
   readonly #lines: AsyncIterator<string>
+  #totalRecords = 0
 
   constructor(binary: string, command: 'run' | 'fill' | 'drain', cluster: Cluster, workload: Workload) {
     const endpoint =
@@ -27,13 +30,20 @@ export class LoadGenerator {
     await this.#readLine()
   }
 
+  /** The records acknowledged from the start until the last window was reported. */
+  get totalRecords(): number {
+    return this.#totalRecords
+  }
+
   beginWindow(): void {
     this.#child.process.stdin.write('begin\n')
   }
 
-  async endWindow(): Promise<ClientSample> {
+  async endWindow(): Promise<WindowReport> {
     this.#child.process.stdin.write('end\n')
-    return JSON.parse(await this.#readLine()) as ClientSample
+    const { totalRecords, ...report } = JSON.parse(await this.#readLine()) as WindowReport & { totalRecords: number }
+    this.#totalRecords = totalRecords
+    return report
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

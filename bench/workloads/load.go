@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"log"
 	"math"
+	mathrand "math/rand"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -27,20 +28,27 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // See Load in catalog.ts.
 var config struct {
-	Brokers                                           []string
-	Topic, CaFile                                     string
-	Partitions, Producers, Groups, Rate               int
-	RecordBytes, BatchBytes, LingerMs, BacklogRecords int
+	Brokers                                                  []string
+	Topic, CaFile, Compression                               string
+	Partitions, Producers, Groups, Rate                      int
+	RecordBytes, BatchBytes, LingerMs, BacklogRecords        int
+	TransactionMs, Keys, ChurnPartitions, SingleRoundSeconds int
 }
 
 // How long a closed window waits for its records before it reports them as missing.
 const gracePeriod = 5 * time.Second
+
+// A record counts as stalled if it takes this much longer than its producer deliberately holds it back.
+const stallThreshold = 50 * time.Millisecond
+
+var codecs = map[string]kgo.CompressionCodec{"": kgo.NoCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression()}
 
 var ctx = context.Background()
 
@@ -64,36 +72,63 @@ func newClient(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// Like Java's producer: acks=all, idempotent, uncompressed, with a buffer of 32 MiB.
+// Like Java's producer: acks=all, idempotent, with a buffer of 32 MiB.
 func newProducer(options ...kgo.Opt) *kgo.Client {
 	return newClient(append([]kgo.Opt{
 		kgo.DefaultProduceTopic(config.Topic),
 		kgo.ProducerLinger(time.Duration(config.LingerMs) * time.Millisecond),
 		kgo.ProducerBatchMaxBytes(int32(config.BatchBytes)),
-		kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.ProducerBatchCompression(codecs[config.Compression]),
 		kgo.MaxBufferedRecords((32 << 20) / config.RecordBytes),
 	}, options...)...)
 }
 
 func newConsumer(options ...kgo.Opt) *kgo.Client {
+	if config.TransactionMs > 0 {
+		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	}
 	return newClient(append(options, kgo.ConsumeTopics(config.Topic), kgo.FetchMaxWait(500*time.Millisecond))...)
 }
 
-// The key is the sequence number, which the partitioner hashes to a pseudorandom partition.
-func newRecord(sequence int, value []byte) *kgo.Record {
-	return &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, uint64(sequence)), Value: value}
+// The key is the sequence number, which the partitioner hashes to a pseudorandom partition. Where keys repeat, a header
+// carries the number.
+func newRecord(sequence int) *kgo.Record {
+	record := &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, uint64(sequence)), Value: values()[sequence%len(values())]}
+	if config.Keys > 0 {
+		record.Headers = []kgo.RecordHeader{{Key: "sequence", Value: record.Key}}
+		record.Key = binary.BigEndian.AppendUint64(nil, uint64(sequence%config.Keys))
+	}
+	return record
 }
 
-func randomValue() []byte {
-	value := make([]byte, config.RecordBytes)
-	rand.Read(value)
-	return value
+func sequenceOf(record *kgo.Record) int {
+	if config.Keys > 0 {
+		return int(binary.BigEndian.Uint64(record.Headers[0].Value))
+	}
+	return int(binary.BigEndian.Uint64(record.Key))
 }
+
+// A codec would store random bytes as they are, and reduce a repeated value to almost nothing.
+var values = sync.OnceValue(func() (all [][]byte) {
+	if config.Compression == "" {
+		value := make([]byte, config.RecordBytes)
+		rand.Read(value)
+		return [][]byte{value}
+	}
+	for range 4096 {
+		var value []byte
+		for len(value) < config.RecordBytes {
+			value = fmt.Appendf(value, `{"item":"%x","quantity":%d},`, mathrand.Uint64(), mathrand.Intn(100))
+		}
+		all = append(all, value[:config.RecordBytes])
+	}
+	return
+})
 
 func fill() {
-	producer, value := newProducer(), randomValue()
+	producer := newProducer()
 	for sequence := range config.BacklogRecords {
-		producer.Produce(ctx, newRecord(sequence, value), func(_ *kgo.Record, err error) { check(err) })
+		producer.Produce(ctx, newRecord(sequence), func(_ *kgo.Record, err error) { check(err) })
 	}
 	check(producer.Flush(ctx))
 }
@@ -144,7 +179,12 @@ func (l *load) fail(err error) {
 
 // Each producer has its own goroutine, so that one with a full buffer does not hold back the others.
 func (l *load) produce(index int, ready func()) {
-	producer, value := newProducer(kgo.WithHooks(l)), randomValue()
+	options := []kgo.Opt{kgo.WithHooks(l)}
+	if config.TransactionMs > 0 {
+		options = append(options, kgo.TransactionalID(fmt.Sprint(config.Topic, "-", index)))
+	}
+	producer := newProducer(options...)
+	var commitTime time.Time
 	onResponse := func(_ *kgo.Record, err error) {
 		if err != nil {
 			l.fail(err)
@@ -157,7 +197,32 @@ func (l *load) produce(index int, ready func()) {
 		if config.Rate > 0 {
 			time.Sleep(time.Until(l.dueTime(sequence)))
 		}
-		producer.Produce(ctx, newRecord(sequence, value), onResponse)
+		if config.TransactionMs > 0 && time.Now().After(commitTime) {
+			// Both calls do nothing before the first transaction.
+			check(producer.Flush(ctx))
+			check(producer.EndTransaction(ctx, kgo.TryCommit))
+			check(producer.BeginTransaction())
+			commitTime = time.Now().Add(time.Duration(config.TransactionMs) * time.Millisecond)
+		}
+		producer.Produce(ctx, newRecord(sequence), onResponse)
+	}
+}
+
+func churn() {
+	client := newClient()
+	for index := 0; ; index++ {
+		topic := fmt.Sprint(config.Topic, ".", index)
+		creation := kmsg.NewPtrCreateTopicsRequest()
+		creation.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: int32(config.ChurnPartitions), ReplicationFactor: -1}}
+		created, err := creation.RequestWith(ctx, client)
+		check(err)
+		check(kerr.ErrorForCode(created.Topics[0].ErrorCode))
+		time.Sleep(time.Second)
+		deletion := kmsg.NewPtrDeleteTopicsRequest()
+		deletion.Topics = []kmsg.DeleteTopicsRequestTopic{{Topic: &topic}}
+		deleted, err := deletion.RequestWith(ctx, client)
+		check(err)
+		check(kerr.ErrorForCode(deleted.Topics[0].ErrorCode))
 	}
 }
 
@@ -172,7 +237,7 @@ func (l *load) consume(group int, ready func()) {
 		l.mutex.Lock()
 		fetches.EachRecord(func(record *kgo.Record) {
 			seen[record.Partition] = true
-			if sequence := int(binary.BigEndian.Uint64(record.Key)); sequence >= l.first {
+			if sequence := sequenceOf(record); sequence >= l.first {
 				if latency := l.slot(group, sequence); *latency == 0 {
 					*latency = now.Sub(l.dueTime(sequence))
 				}
@@ -210,14 +275,43 @@ func (l *load) latenciesBefore(end int) (latencies []time.Duration, missing int)
 	return
 }
 
-func (l *load) measure(untilEnd func()) map[string]float64 {
+// In milliseconds since the epoch.
+type interval struct {
+	StartMs int64 `json:"startMs"`
+	EndMs   int64 `json:"endMs"`
+}
+
+// Merges the overlapping waits of stalled records. The latencies are those of one group, in sequence order.
+func (l *load) stalls(latencies []time.Duration) []interval {
+	stalls := []interval{}
+	for index, latency := range latencies {
+		if latency <= stallThreshold+time.Duration(config.LingerMs+config.TransactionMs)*time.Millisecond {
+			continue
+		}
+		due := l.dueTime(l.first + index)
+		wait := interval{due.UnixMilli(), due.Add(latency).UnixMilli()}
+		if last := len(stalls) - 1; last >= 0 && wait.StartMs <= stalls[last].EndMs {
+			stalls[last].EndMs = max(stalls[last].EndMs, wait.EndMs)
+		} else {
+			stalls = append(stalls, wait)
+		}
+	}
+	return stalls
+}
+
+func (l *load) measure(untilEnd func()) map[string]any {
+	// Growing these during a long round would pause the consumers.
+	empty := make([][]time.Duration, config.Groups)
+	for group := range empty {
+		empty[group] = make([]time.Duration, 0, config.Rate*(config.SingleRoundSeconds+1))
+	}
 	l.mutex.Lock()
-	l.first, l.latencies = l.nextDue(), make([][]time.Duration, config.Groups)
+	l.first, l.latencies = l.nextDue(), empty
 	l.mutex.Unlock()
 	began, acknowledged, batches, requests := time.Now(), l.acknowledged.Load(), l.batches.Load(), l.requests.Load()
 	untilEnd()
 	end, seconds, deadline := l.nextDue(), time.Since(began).Seconds(), time.Now().Add(gracePeriod)
-	result := map[string]float64{
+	result := map[string]any{
 		"recordsPerSecond":  float64(l.acknowledged.Load()-acknowledged) / seconds,
 		"batchesPerSecond":  float64(l.batches.Load()-batches) / seconds,
 		"requestsPerSecond": float64(l.requests.Load()-requests) / seconds,
@@ -231,7 +325,11 @@ func (l *load) measure(untilEnd func()) map[string]float64 {
 		}
 	}
 	result["missing"], result["failures"] = float64(missing), float64(l.failures.Swap(0))
-	if slices.Sort(latencies); len(latencies) > 0 {
+	result["totalRecords"] = l.acknowledged.Load()
+	if len(latencies) > 0 {
+		result["stallIntervals"] = l.stalls(latencies[:end-l.first])
+		slices.Sort(latencies)
+		result["maxMs"] = latencies[len(latencies)-1].Seconds() * 1000
 		for name, permille := range map[string]int{"p50Ms": 500, "p99Ms": 990, "p999Ms": 999} {
 			result[name] = latencies[len(latencies)*permille/1000].Seconds() * 1000
 		}
@@ -250,6 +348,9 @@ func run() {
 		go l.consume(group, sync.OnceFunc(ready.Done))
 	}
 	ready.Wait()
+	if config.ChurnPartitions > 0 {
+		go churn()
+	}
 	fmt.Println("ready")
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		check(json.NewEncoder(os.Stdout).Encode(l.measure(func() { input.Scan() })))

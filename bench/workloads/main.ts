@@ -8,6 +8,7 @@ import { rootDir } from '../../interop/harness/cache.ts'
 import { buildGoProgram, programOf, programOfCheckout, type ServerKind } from '../servers.ts'
 import { detailTable, writePages } from '../summary.ts'
 import { COMPARISONS, INITIAL_WARM_UP, SIZING, type Workload } from './catalog.ts'
+import { cannotCreateCloudVolume, createCloudVolume } from './cloud-volume.ts'
 import { Cluster } from './cluster.ts'
 import { measureFlushFloor } from './disk.ts'
 import { FOOTPRINTS, measureFootprint } from './footprint.ts'
@@ -20,7 +21,7 @@ const USAGE = `npm run bench -- [OPTIONS]
 
   --only A,B       measure and update only these rows
   --rounds N       rounds per row and system (5)
-  --seconds N      length of a round (8)
+  --seconds N      length of a round (8); the compaction and ten-minute rows have one fixed round
   --warm-up X      multiply the time limits of all warm-ups by X (1); 0 skips them
   --render         measure nothing; generate the pages from bench/results.json
 
@@ -95,15 +96,21 @@ function systemsOf(workload: Workload): ServerKind[] {
 }
 
 /** Runs the selected workloads for clusters of `size` nodes. One system idles while the other is measured. */
-async function runWorkloads(run: Run, size: number, kinds: readonly ServerKind[]): Promise<void> {
-  const workloads = WORKLOADS.filter(({ name, replicationFactor }) => rows.includes(name) && replicationFactor === size)
+async function runWorkloads(run: Run, size: number, kinds: readonly ServerKind[], disk?: 'cloud'): Promise<void> {
+  const workloads = WORKLOADS.filter(
+    (row) => rows.includes(row.name) && row.replicationFactor === size && row.disk === disk,
+  )
+  if (workloads.length === 0) return
+  const obstacle = disk === 'cloud' ? cannotCreateCloudVolume() : null
+  if (obstacle !== null) return reportAtExit(`the cloud rows were not measured, because ${obstacle}`)
+  using volume = disk === 'cloud' ? createCloudVolume() : null
   await using clusters = new AsyncDisposableStack()
   const targets: Target[] = []
   for (const kind of kinds.filter((one) => workloads.flatMap(systemsOf).includes(one))) {
     announce(`starting ${kind}, ${size === 1 ? 'one node' : `${size} nodes`}`)
-    const cluster = clusters.use(new Cluster(run.dir))
-    if (kind === 'ottla') await cluster.start(run.ottla, size, values.profile)
-    else await cluster.start(programOf(kind), size)
+    const cluster = clusters.use(new Cluster(volume?.dir ?? run.dir))
+    if (kind === 'ottla') await cluster.start({ ...run.ottla, env: volume?.env }, size, values.profile)
+    else await cluster.start({ ...programOf(kind), env: volume?.env }, size)
     const warmUpOnly = { ...run.options, rounds: 0 }
     const initial =
       size === 1 && warmUpOnly.warmUpFactor > 0 ? await measure(cluster, INITIAL_WARM_UP, warmUpOnly) : null
@@ -130,7 +137,7 @@ async function runRow(run: Run, workload: Workload, { kind, cluster, initialWarm
   announce(`${name}: ${kind}`)
   try {
     const result: WorkloadResult = {
-      ...(run.results.get(name) ?? { ...run.provenance, workload, flushFloor: measureFlushFloor(run.dir) }),
+      ...(run.results.get(name) ?? { ...run.provenance, workload, flushFloor: measureFlushFloor(cluster.dir) }),
       [kind]: { initialWarmUp, ...(await measure(cluster, workload, run.options)) },
     }
     run.results.set(name, result)
@@ -138,9 +145,13 @@ async function runRow(run: Run, workload: Workload, { kind, cluster, initialWarm
     if (isComplete && resultsFile !== undefined) updateResults(resultsFile, { workloads: { [name]: result } })
   } catch (error) {
     console.error(error)
-    process.exitCode = 1
-    process.once('exit', () => console.error(`${name} failed on ${kind}, so its row was not updated`))
+    reportAtExit(`${name} failed on ${kind}, so its row was not updated`)
   }
+}
+
+function reportAtExit(failure: string): void {
+  process.exitCode = 1
+  process.once('exit', () => console.error(failure))
 }
 
 async function runFootprints({ dir, ottla, provenance }: Run): Promise<void> {
@@ -163,6 +174,7 @@ async function benchmark(): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
   const run = await prepare(dir)
   await runWorkloads(run, 1, systems)
+  await runWorkloads(run, 1, systems, 'cloud')
   // Three idle nodes exchange enough heartbeats to disturb the other system, so these clusters do not overlap.
   for (const kind of systems) await runWorkloads(run, 3, [kind])
   if (systems.includes('ottla')) await runFootprints(run)

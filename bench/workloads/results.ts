@@ -18,6 +18,7 @@ export interface ClientSample {
   readonly p50Ms?: number
   readonly p99Ms?: number
   readonly p999Ms?: number
+  readonly maxMs?: number
 }
 
 /** One measurement window. CPU and memory are sums over all nodes. */
@@ -32,6 +33,10 @@ export interface Sample extends ClientSample {
   readonly machineUtilization: number
   /** The slowest flush of a separate process that used the same disk during the window. */
   readonly slowestFlushMs?: number
+  /** The periods in which records took over 50 ms, beyond the linger and transaction times. */
+  readonly stalls?: number
+  /** Those that a slow flush of the probe accompanied. The cause then lies in the disk or the machine. */
+  readonly stallsWithProbe?: number
   /** The drain rate of a backlog, or the acknowledged rate at peak. Absent where the rate is fixed. */
   readonly megabytesPerSecond?: number
 }
@@ -47,6 +52,19 @@ export interface Measurement {
   readonly warmUp: WarmUp
   readonly rounds: readonly Sample[]
   readonly deletedSegments: number
+  /** Per MB of values produced, from the start of the warm-up until no dirty page is left. */
+  readonly diskWrites?: DiskWrites | undefined
+}
+
+export interface DiskWrites {
+  readonly operations: number
+  readonly megabytes: number
+}
+
+/** In ms since the epoch. */
+export interface Interval {
+  readonly startMs: number
+  readonly endMs: number
 }
 
 export interface Provenance {

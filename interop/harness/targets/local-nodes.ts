@@ -15,6 +15,8 @@ export interface Program {
   readonly command: string
   readonly format: readonly string[]
   readonly start: readonly string[]
+  /** Additional environment variables for `start`. */
+  readonly env?: Readonly<Record<string, string>> | undefined
 }
 
 /** Ottla, run from the sources of a checkout. */
@@ -111,13 +113,13 @@ export class LocalNode {
 
   /** Resolves when the node serves clients. A listener that requires authentication needs its own `isReady`. */
   async start(
-    { name, command, start }: Program = OTTLA,
+    { name, command, start, env = {} }: Program = OTTLA,
     isReady: (address: string) => Promise<boolean> = isServing,
     timeoutMs: number = LIMIT_MS,
   ): Promise<void> {
     const { namespace } = this.place
     const whole = [...(namespace === null ? [] : ['ip', 'netns', 'exec', namespace]), command, ...start]
-    const child = startChild(whole[0]!, [...whole.slice(1), this.properties])
+    const child = startChild(whole[0]!, [...whole.slice(1), this.properties], env)
     this.#child = child
     this.#hasStarted = false
     for (const input of [child.process.stdout, child.process.stderr]) {
