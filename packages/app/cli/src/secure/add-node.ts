@@ -64,7 +64,8 @@ export async function addNode(host: string, { dir, id, rack }: AddNodeOptions): 
   await writeNodeFiles(nodeDir, node, text, authority)
   await formatDirectories(config, { clusterId, feature: [], addScram: [] })
   const inherited = parseProperties(template.text)
-  for (const key of MACHINE_KEYS.filter((one) => inherited.has(one) && inherited.get(one) !== own.get(one))) {
+  for (const key of MACHINE_KEYS) {
+    if (!inherited.has(key) || inherited.get(key) === own.get(key)) continue
     print(`Not copied, because it depends on the machine: ${key}=${inherited.get(key)}\n`)
   }
   const ottla = ottlaCommand()
