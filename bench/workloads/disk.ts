@@ -7,7 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { median } from '../report.ts'
 import type { DiskWrites, FlushFloor, Interval } from './results.ts'
 
-const PROBE_MS = 500
+/** A throttled device allows an initial burst, which would inflate a short measurement. */
+const PROBE_MS = 3000
 const PROBE_INTERVAL_MS = 50
 const SECTOR_BYTES = 512
 const MIN_FREE_GB = 10
