@@ -391,7 +391,7 @@ async function ensureTopic(
 ): Promise<void> {
   const { kafka, registry, runner = kafka } = environment
   const [{ topics }, { groups }] = [kafka.admin(), runner.admin()]
-  const { topic: name, kind, window } = source
+  const { topic: name, kind } = source
   const all = await topics.list({ internal: true })
   const partitionCount = (topic: string | undefined): number | undefined =>
     all.find((candidate) => candidate.name === topic)?.partitions.length
@@ -400,9 +400,7 @@ async function ensureTopic(
   const retentionMs = integerProperty(properties, 'RETENTION_MS', -1)
   const existing = all.find((candidate) => candidate.name === name)
   const configs = {
-    'cleanup.policy':
-      properties['CLEANUP_POLICY'] ?? (kind === 'stream' ? 'delete' : window === null ? 'compact' : 'compact,delete'),
-    ...(kind === 'table' && { 'delete.retention.ms': `${TABLE_TOMBSTONE_RETENTION_MS}` }),
+    ...cleanupConfigs(source, properties['CLEANUP_POLICY']),
     ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
   }
   if (existing === undefined) {
@@ -457,4 +455,12 @@ async function checkEarlierRows(
   const problem = `topic ${topic} already has records, which stay in the table unless this query replaces their keys`
   if (!isTopicNamed) throw new SqlError(`${problem}. Choose another name, or run \`ottla topic delete ${topic}\``)
   onProblem(problem)
+}
+
+function cleanupConfigs({ kind, window }: Source, policy: string | undefined): Record<string, string> {
+  if (kind === 'stream') return { 'cleanup.policy': policy ?? 'delete' }
+  return {
+    'cleanup.policy': policy ?? (window === null ? 'compact' : 'compact,delete'),
+    'delete.retention.ms': `${TABLE_TOMBSTONE_RETENTION_MS}`,
+  }
 }
