@@ -142,6 +142,7 @@ it('checks the options of every admin call', async () => {
     'checkAbort',
     'describeLogDirs',
     'balancerStatusAt',
+    'hidesTopics',
     'describeOpen',
     'constructor',
     'defaultAt',
