@@ -147,6 +147,7 @@ Ottla-specific properties, set in the same file:
   ottla.http.trusted.proxies=10.0.0.0/8 proxies whose X-Forwarded-For header is trusted (default: none)
   ottla.http.address=127.0.0.1:8080     the console, /metrics, /healthz and /readyz (default: none)
   ottla.console.oidc.issuer=URL         single sign-on for the console, with .client.id and .public.url
+  ottla.console.read.only=false         true makes the console reject every change
   ottla.console.search.bytes.per.second=50000000
                                         combined read rate of all console searches, or unlimited
 

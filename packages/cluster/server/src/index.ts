@@ -1,8 +1,15 @@
 export { NodeClock, NodeNetwork, type NodeNetworkOptions, NodeRandom, nodeCryptography } from '@ottla/io-node'
 export { NodeDisk } from '@ottla/io-node/disk'
 export { DEV_GROUPS, DEV_TIERING, type DevOptions, devProperties } from './config/dev-properties.ts'
+export { readFlag } from './config/flag.ts'
 export { httpAddressOf, type MetricsPortSettings, metricsPortOf } from './config/http-ports.ts'
-export { nodeOidcSettingsOf, type OidcSettings, oidcSettingsOf } from './config/oidc.ts'
+export {
+  nodeOidcSettingsOf,
+  type OidcSettings,
+  oidcSettingsOf,
+  parseBasePath,
+  type RoleMapping,
+} from './config/oidc.ts'
 export { replicationAdvice } from './config/replication-advice.ts'
 export {
   checkSupported,

@@ -48,7 +48,7 @@ export interface RequestAuditEvent {
   readonly api: string
   readonly resource: { readonly type: string; readonly name: string } | null
   readonly errors: readonly string[]
-  readonly details: { readonly path: string }
+  readonly details: { readonly path: string; readonly displayName?: string }
 }
 
 export type AuditSink = (event: RequestAuditEvent, request: IncomingMessage) => void
@@ -72,12 +72,14 @@ export function audit<U extends User>(record: AuditSink | null): Middleware<U> {
     if (change === undefined && !isDenied) return
     const url = new URL(c.req.url)
     if (url.searchParams.has('token')) url.searchParams.delete('token')
+    const { principal, displayName } = c.get('user')
+    const path = change === undefined ? url.pathname : url.pathname + url.search
     const event: RequestAuditEvent = {
       event: isDenied ? 'refused' : 'change',
-      principal: c.get('user').principal,
+      principal,
       ...(change ?? { api: `${c.req.method} ${url.pathname}`, resource: null }),
       errors: status < 400 ? [] : [`HTTP_${status}`],
-      details: { path: change === undefined ? url.pathname : url.pathname + url.search },
+      details: displayName === undefined ? { path } : { path, displayName },
     }
     record(event, incoming)
   }

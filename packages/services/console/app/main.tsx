@@ -3,13 +3,15 @@ import { render } from 'preact'
 import { loadClusters } from './shell/cluster-switch.tsx'
 import { Frame } from './shell/frame.tsx'
 import { listenToKeys } from './shell/keys.ts'
-import { nameClusterInLinks } from './state/cluster.ts'
+import { reportInput } from './state/api.ts'
+import { prefixLinks } from './state/cluster.ts'
 import { followOverview } from './state/overview.ts'
 import { interceptLinks } from './state/route.ts'
 
-nameClusterInLinks()
+prefixLinks()
 void loadClusters()
 interceptLinks()
 listenToKeys()
+reportInput()
 followOverview()
 render(<Frame />, document.body)

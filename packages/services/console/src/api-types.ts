@@ -3,6 +3,18 @@
 /** A 64-bit integer as text, because JavaScript's numbers lose digits from 2^53 on. */
 export type Int64 = string
 
+export type Role = 'viewer' | 'editor' | 'admin'
+
+/** What an operation requires. `write` and `administer` change something. */
+export type Permission = 'read' | 'write' | 'read-sensitive' | 'administer'
+
+/** The console's own restrictions, which apply in addition to the cluster's ACLs. */
+export interface Access {
+  /** null if no roles apply to this user. */
+  readonly role: Role | null
+  readonly isReadOnly: boolean
+}
+
 export interface Overview {
   readonly time: number
   readonly clusterId: string
@@ -12,6 +24,9 @@ export interface Overview {
   readonly command: string
   /** The logged-in principal, such as `User:alice`. null without authentication. */
   readonly user: string | null
+  /** The user's name at the identity provider. Users can often edit it, so it is only for display. */
+  readonly displayName: string | null
+  readonly access: Access
   readonly isDemoRunning: boolean
   readonly brokers: number
   readonly topics: number
@@ -21,6 +36,8 @@ export interface Overview {
   readonly hasAllGroups: boolean
   /** True if ACLs hide topics from this user. The counts and problems then cover only the others. */
   readonly hasHiddenTopics: boolean
+  /** True if the user has no DESCRIBE permission on the cluster. Whether ACLs hide topics is then unknown. */
+  readonly isClusterDenied: boolean
   /** Most severe first. */
   readonly problems: readonly Problem[]
   /** The checks that could not run, each with its reason. `problems` is complete only if there are none. */

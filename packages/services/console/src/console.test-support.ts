@@ -4,8 +4,8 @@ import { startHttp } from '@ottla/host'
 import { NodeClock } from '@ottla/server'
 import { type StartKafkaOptions, startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
-import { Console } from './console.ts'
-import type { Rights } from './http/app.ts'
+import { Console, type ConsoleOptions } from './console.ts'
+import type { Caller } from './http/app.ts'
 import { SearchLimit } from './records/search-limit.ts'
 
 /** Serves the console of a cluster until the test ends. Resolves to its address. */
@@ -14,7 +14,8 @@ export async function serveConsole(
   registry = 'http://127.0.0.1:1',
   worker = 'http://127.0.0.1:1',
   world?: ClientWorld,
-  rights?: Rights,
+  caller: Caller = {},
+  options: Partial<ConsoleOptions> = {},
 ): Promise<string> {
   const connect = (clientId: string): Kafka =>
     new Kafka({ brokers: [bootstrap], clientId, ...(world === undefined ? { logger: 'error' } : { world }) })
@@ -27,13 +28,14 @@ export async function serveConsole(
     worker,
     logger: silentLogger,
     searchLimit: new SearchLimit(new NodeClock(), Infinity),
+    ...options,
   })
   const http = await startHttp({
     host: '127.0.0.1',
     port: 0,
     metrics: new MetricRegistry(),
     notReady: () => null,
-    fallback: () => ({ fetch: (request, env) => shown.app.fetch(request, { ...env, rights }) }),
+    fallback: () => ({ fetch: (request, env) => shown.app.fetch(request, { ...env, ...caller }) }),
   })
   onTestFinished(async () => {
     await http.close()

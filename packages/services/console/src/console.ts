@@ -11,7 +11,8 @@ import { FailedConnectors } from './connect/failed.ts'
 import { Demo } from './demo/demo.ts'
 import { DeclaredTopics } from './flow/declared.ts'
 import { TaggedTopics } from './flow/tagged-topics.ts'
-import { ALL_RIGHTS, type ConsoleApp, type ConsoleContext, consoleApp, type Rights } from './http/app.ts'
+import { type Caller, type ConsoleApp, type ConsoleContext, consoleApp, type Rights } from './http/app.ts'
+import { authorizeRoute } from './http/authorize.ts'
 import { encodeGroupSegment } from './http/group-path.ts'
 import type { OperationResult, Operations } from './http/operations.ts'
 import type { Call } from './http/route.ts'
@@ -25,6 +26,7 @@ import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
 
 const MAX_CONCURRENT_FETCHES = 32
+const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
 
 export interface ConsoleOptions {
   /** Creates a client, which the console closes. */
@@ -46,8 +48,12 @@ export interface ConsoleOptions {
   readonly sql?: ServiceAddress | null
   /** Shared by all consoles of one cluster in this process. */
   readonly searchLimit: SearchLimit
-  /** The logged-in principal. Absent without authentication. */
+  /** The principal of the console's clients. Absent without authentication. */
   readonly user?: string
+  /** Rejects every change, whoever requests it. Default: false. */
+  readonly isReadOnly?: boolean
+  /** The prefix below which browsers see the console, such as `/kafka`. The server strips it from requests. */
+  readonly basePath?: string
   /** The broker's authorizer settings. Available only to an embedded console. */
   readonly authorizer?: AuthorizerSettings
   /** The broker that embeds this console. */
@@ -96,6 +102,7 @@ export class Console {
     this.#options = options
     const kafka = connect('ottla-console')
     this.notReady = new ReadinessProbe(kafka, clock).notReady
+    const backgroundLogger = options.user === undefined ? logger : withUser(logger, options.user)
     const alerts = new AlertLog()
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
     const leaders = new Leaders(kafka, watcher.probe)
@@ -115,11 +122,11 @@ export class Console {
       declared: new DeclaredTopics(),
       tagged: new TaggedTopics(),
       catalog: new TopicCatalog(kafka),
-      demo: new Demo(connect, clock, logger),
+      demo: new Demo(connect, clock, backgroundLogger),
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
-      reassigner: new ReassignmentRunner(kafka.admin(), clock, logger),
+      reassigner: new ReassignmentRunner(kafka.admin(), clock, backgroundLogger),
     }
-    this.app = consoleApp(routes, (rights) => this.#createContext(rights))
+    this.app = consoleApp(routes, (caller) => this.#createContext(caller), options.basePath ?? '')
   }
 
   /** Calls the API without HTTP. Rejects with the error that the API would send. */
@@ -128,11 +135,13 @@ export class Console {
     const path: Call['path'] = request.path
     const route = routes.find((candidate) => candidate.operationId === operationId)!
     const named = 'group' in path ? { ...path, group: decodeURIComponent(encodeGroupSegment(path['group'])) } : path
-    const call = { ...this.#createContext(ALL_RIGHTS), path: named, query: new URLSearchParams(query), body, signal }
+    const context = { ...this.#createContext({}), onChange: () => {} }
+    const call = { ...context, path: named, query: new URLSearchParams(query), body, signal }
+    await authorizeRoute(call, route)
     return (await route.run(call)) as OperationResult<Id>
   }
 
-  #createContext(rights: Rights): ConsoleContext {
+  #createContext({ rights = ALL_RIGHTS, person }: Caller): ConsoleContext {
     const options = this.#options
     return {
       ...options,
@@ -140,7 +149,10 @@ export class Console {
       isAdministrator: rights.isAdministrator,
       brokers: rights.maySeeCluster ? this.#tools.brokers : null,
       sql: options.sql ?? null,
-      user: options.user ?? null,
+      user: person?.principal ?? options.user ?? null,
+      displayName: person?.displayName ?? null,
+      access: { role: person?.role ?? null, isReadOnly: options.isReadOnly === true },
+      logger: person === undefined ? options.logger : withUser(options.logger, person.principal),
       authorizer: options.authorizer ?? null,
     }
   }
@@ -159,5 +171,13 @@ export class Console {
     failedConnectors.close()
     await demo.stop()
     await kafka.close()
+  }
+}
+
+function withUser(logger: Logger, user: string): Logger {
+  return {
+    enabled: (level) => logger.enabled(level),
+    log: (level, message, fields) => logger.log(level, message, { ...fields, user }),
+    child: (name) => withUser(logger.child(name), user),
   }
 }

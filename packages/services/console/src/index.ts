@@ -1,7 +1,7 @@
 export type * from './api-types.ts'
 export type { LocalBroker } from './brokers/own-broker.ts'
 export { Console, type ConsoleOptions } from './console.ts'
-export type { Rights } from './http/app.ts'
+export type { Person, Rights } from './http/app.ts'
 export { clusterPath, isClusterName } from './http/cluster-path.ts'
 export { clustersApp } from './http/clusters.ts'
 export type { OperationResult, Operations } from './http/operations.ts'

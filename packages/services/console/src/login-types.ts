@@ -8,4 +8,4 @@ export interface LoginMethods {
 }
 
 /** The parameter `login_error` after a failed single sign-on. It is a code, so no link can put text on the page. */
-export type LoginFailure = 'expired' | 'denied' | 'provider' | 'token' | 'cluster' | 'busy'
+export type LoginFailure = 'expired' | 'denied' | 'provider' | 'token' | 'role' | 'cluster' | 'busy'

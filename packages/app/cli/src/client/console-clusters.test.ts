@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startKafka } from '@ottla/testing'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
+import { failureOf, Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
 import { type ClusterChoice, selectClusters } from './console-clusters.ts'
 
 afterEach(() => {
@@ -103,4 +103,24 @@ it('does not expose a cluster without a login through the public URL of another'
   onTestFinished(() => void started.child.kill())
   await started.ended
   expect(started.err).toContain('cluster local does not use authentication')
+})
+
+it.for<[string[], string]>([
+  [['--host', '0.0.0.0', '--trusted-proxies', '10.0.0.0/8'], 'without a login'],
+  [['--trusted-proxies', '127.0.0.1'], 'without a login'],
+  [['--base-path', '/kafka'], 'without a login'],
+  [['--host', '0.0.0.0', '--users', 'USERS'], 'without TLS'],
+  [['--read-only', 'prod'], 'names none of these clusters'],
+  [['-X', 'console.read.only=yes'], 'expected true or false'],
+  [
+    ['issuer=https://a.example', 'client.id=a', 'public.url=https://b.example', 'service.account=true'].flatMap(
+      (setting) => ['-X', `console.oidc.${setting}`],
+    ),
+    'requires roles',
+  ],
+])('refuses to start with %j', async ([options, message]) => {
+  const users = join(scratchDir(), 'users')
+  writeFileSync(users, 'ann=secret')
+  const args = options.map((arg) => arg.replace('USERS', users))
+  expect(await failureOf(['console', '-b', '127.0.0.1:1', ...args])).toContain(message)
 })

@@ -5,14 +5,14 @@ import { isClusterName } from '@ottla/console'
 import { defaultConnectUrl, defaultRegistryUrl, defaultSqlUrl, parseConnectClusters } from '@ottla/host/addresses'
 import type { ServiceUrls } from '@ottla/host/console'
 import { CliError } from '@ottla/host/process'
-import { type OidcSettings, oidcSettingsOf } from '@ottla/server'
+import { type OidcSettings, oidcSettingsOf, readFlag } from '@ottla/server'
 import {
   type ClusterOptions,
   loadProperties,
   loadUnresolvedProperties,
   resolveClusterFromProperties,
 } from './cluster.ts'
-import { CONSOLE_OIDC_PREFIX, CONSOLE_URLS } from './properties.ts'
+import { CONSOLE_OIDC_PREFIX, CONSOLE_READ_ONLY, CONSOLE_URLS } from './properties.ts'
 import { registryUrlIn, resolveNamedRegistry, urlWithCredentials } from './registry-address.ts'
 
 export interface ClusterChoice extends Omit<ClusterOptions, 'brokers' | 'profile'> {
@@ -21,6 +21,14 @@ export interface ClusterChoice extends Omit<ClusterOptions, 'brokers' | 'profile
   readonly registry?: readonly string[]
   readonly connect?: readonly string[]
   readonly sql?: readonly string[]
+  /** true for all clusters, or their names. */
+  readonly readOnly?: true | readonly string[]
+}
+
+interface ConsoleOidcSettings extends OidcSettings {
+  readonly userClaim: string
+  /** False if each user's token replaces the credentials in the client properties. */
+  readonly usesServiceAccount: boolean
 }
 
 export interface ChosenCluster {
@@ -28,7 +36,8 @@ export interface ChosenCluster {
   readonly options: ClusterOptions
   readonly services: ServiceUrls
   /** null without single sign-on. */
-  readonly oidc: (OidcSettings & { readonly userClaim: string }) | null
+  readonly oidc: ConsoleOidcSettings | null
+  readonly isReadOnly: boolean
 }
 
 /** With several clusters, no option is shared, so credentials and schemas cannot leak between them. Throws CliError. */
@@ -42,6 +51,10 @@ export async function selectClusters(
   const registries = urlsOf('registry', choice, names)
   const workers = urlsOf('connect', choice, names)
   const sqlServers = urlsOf('sql', choice, names)
+  const readOnlyNames = choice.readOnly === true ? names : (choice.readOnly ?? [])
+  const unknown = readOnlyNames.find((name) => !names.includes(name))
+  if (unknown !== undefined)
+    throw usageError(`--read-only ${unknown} names none of these clusters: ${names.join(', ')}`)
   if (!isSingleCluster) validateMultiClusterOptions(names, choice)
   const serviceUrl = (url: string | undefined, variable: string, fallback: string): ServiceUrls['registry'] => {
     if (url !== undefined) return { url, isConfigured: true }
@@ -50,14 +63,16 @@ export async function selectClusters(
   return await Promise.all(
     clusters.map(async ({ name, options }) => {
       const properties = await loadProperties(options)
-      const oidc = hasSingleSignOn ? oidcSettingsOf(properties, CONSOLE_OIDC_PREFIX, ['user.claim']) : null
-      // Single sign-on lends no credentials from the client properties.
-      const clientUrl =
-        oidc === null ? registryUrlIn(properties) : registryUrlIn(properties)?.replaceAll(/\/\/[^/]*@/g, '//')
+      const oidc = hasSingleSignOn ? consoleOidcSettingsOf(properties) : null
+      // Users who connect with their own tokens borrow no credentials from the client properties.
+      const lendsCredentials = oidc?.usesServiceAccount !== false
+      const clientUrl = lendsCredentials
+        ? registryUrlIn(properties)
+        : registryUrlIn(properties)?.replaceAll(/\/\/[^/]*@/g, '//')
       const url = registries.get(name) ?? properties.get(CONSOLE_URLS.registry) ?? clientUrl
       // $OTTLA_REGISTRY applies only to a single cluster.
       const registry =
-        oidc === null && (url !== undefined || isSingleCluster)
+        lendsCredentials && (url !== undefined || isSingleCluster)
           ? await resolveNamedRegistry({ ...options, registry: url })
           : undefined
       const worker = workers.get(name) ?? properties.get(CONSOLE_URLS.connect)
@@ -75,18 +90,35 @@ export async function selectClusters(
         ),
         sql: serviceUrl(sql, 'OTTLA_SQL', defaultSqlUrl()),
       }
-      const userClaim = properties.get(`${CONSOLE_OIDC_PREFIX}user.claim`)?.trim() || 'sub'
-      return { name, options, services, oidc: oidc && { ...oidc, userClaim } }
+      const isReadOnly = readFlag({ properties }, CONSOLE_READ_ONLY) || readOnlyNames.includes(name)
+      return { name, options, services, oidc, isReadOnly }
     }),
   )
 }
 
-/** With single sign-on, the result has no `sasl`: each user's token replaces the credentials in the properties. */
+function consoleOidcSettingsOf(properties: ReadonlyMap<string, string>): ConsoleOidcSettings | null {
+  const settings = oidcSettingsOf(properties, CONSOLE_OIDC_PREFIX, ['user.claim', 'service.account'])
+  if (settings === null) return null
+  const usesServiceAccount = readFlag({ properties }, `${CONSOLE_OIDC_PREFIX}service.account`)
+  if (usesServiceAccount && settings.roles === null) {
+    throw usageError(
+      `${CONSOLE_OIDC_PREFIX}service.account requires roles, or every account at the identity provider would get its permissions: set ${CONSOLE_OIDC_PREFIX}role.viewer, .editor or .admin`,
+    )
+  }
+  const userClaim = properties.get(`${CONSOLE_OIDC_PREFIX}user.claim`)?.trim() || 'sub'
+  return { ...settings, userClaim, usesServiceAccount }
+}
+
+/** If users connect with their own tokens, the result has no `sasl`. */
 export async function clientOptionsOf({ options, oidc }: ChosenCluster): Promise<KafkaOptions> {
   const properties = await loadUnresolvedProperties(options)
-  if (oidc !== null) {
+  if (oidc?.usesServiceAccount === false) {
     const protocol = /^SASL_(SSL|PLAINTEXT)$/i.exec(properties.get('security.protocol')?.trim() ?? '')?.[1]
-    if (protocol === undefined) throw usageError('single sign-on requires security.protocol=SASL_SSL or SASL_PLAINTEXT')
+    if (protocol === undefined) {
+      throw usageError(
+        `single sign-on requires security.protocol=SASL_SSL or SASL_PLAINTEXT. If the brokers do not accept your provider's tokens, set ${CONSOLE_OIDC_PREFIX}service.account=true`,
+      )
+    }
     if (properties.has('sasl.oauthbearer.extensions')) {
       throw usageError('single sign-on does not support sasl.oauthbearer.extensions')
     }

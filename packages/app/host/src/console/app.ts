@@ -3,8 +3,8 @@
 import type { Clock, Logger } from '@ottla/base'
 import { type App, type Context, createApp, HttpError, respond } from '@ottla/http'
 import type { Exchange } from '@ottla/http/light'
-import type { KafkaNode } from '@ottla/server'
-import { type NodeLogin, startingResponse } from '../login/node-login.ts'
+import type { KafkaNode, KnownUser } from '@ottla/server'
+import { type NodeLogin, startingResponse, tokenClaims } from '../login/node-login.ts'
 import { SingleSignOn } from '../login/oidc/single-sign-on.ts'
 import { protectedConsole } from '../login/protected-app.ts'
 import type { Sender } from './user-consoles.ts'
@@ -14,11 +14,12 @@ interface Options {
   readonly logger: Logger
   readonly login: NodeLogin | null
   readonly node: () => KafkaNode | null
+  readonly displayNameOf: (user: KnownUser) => string | undefined
   /** Forwards the request to the console process. `sender` is null for static pages. */
   readonly serve: (exchange: Exchange, sender: Sender | null) => Promise<Response>
 }
 
-export function nodeConsoleApp({ clock, logger, login, node, serve }: Options): App {
+export function nodeConsoleApp({ clock, logger, login, node, displayNameOf, serve }: Options): App {
   const app = createApp()
   const onError = (error: Error, { req, env }: Pick<Context, 'req' | 'env'>): Response => {
     const status = error instanceof HttpError ? error.status : 500
@@ -36,7 +37,8 @@ export function nodeConsoleApp({ clock, logger, login, node, serve }: Options): 
     return app
   }
   const { authenticator, oidc } = login
-  const singleSignOn = oidc && new SingleSignOn({ settings: oidc, path: '', authenticator, clock, logger })
+  const singleSignOn =
+    oidc && new SingleSignOn({ settings: oidc, path: '', authenticator, claimsOf: tokenClaims, clock, logger })
   const forward = (c: Pick<Context, 'req' | 'env'>, sender: Sender | null): Promise<Response> =>
     serve(c.env, sender).catch((error: Error) => onError(error, c))
   // The broker audits what the console does for a user.
@@ -48,7 +50,8 @@ export function nodeConsoleApp({ clock, logger, login, node, serve }: Options): 
       maySeeCluster: login.maySeeCluster(user, incoming),
       isAdministrator: login.isAdministrator(user, incoming),
     }
-    return forward(c, { user, rights, host: authenticator.addressOf(incoming) })
+    const person = { principal: user.principal, displayName: displayNameOf(user), role: user.role ?? null }
+    return forward(c, { user, person, rights, host: authenticator.addressOf(incoming) })
   })
   secured.all('*', (c) => forward(c, null))
   return app.all('*', ({ req, env }) => secured.fetch(req.raw, env))

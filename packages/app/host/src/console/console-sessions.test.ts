@@ -9,7 +9,7 @@ it("supplies only the user's own tokens, until the console has closed after the 
   const open = (sub: string, token: string) => {
     const user = { sub }
     const revoke = vi.fn(async () => {})
-    sessions.open(user, { identity: { sub }, accessToken: async () => token, revoke })
+    sessions.open(user, { identity: { sub }, accessToken: async () => token, claims: {}, revoke })
     return { user, revoke }
   }
   const [first, idle] = [open('alice', 'first'), open('alice', 'idle'), open('bob', 'other')]

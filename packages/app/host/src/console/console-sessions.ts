@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import { type Credentials, type Grant, tokenExpiryMs } from '@ottla/http/auth'
+import { displayNameOf } from '../login/oidc/claims.ts'
 
 interface Session {
   readonly key: string
@@ -52,6 +53,11 @@ export class ConsoleSessions<U> {
     }
     // Some providers revoke all of a browser's tokens together, so an idle session must not end the active ones.
     if (isLogout) await grant?.revoke()
+  }
+
+  displayNameOf(user: U): string | undefined {
+    const grant = this.#sessions.get(user)?.grant
+    return grant && displayNameOf(grant.identity)
   }
 
   /** Resolves to a bearer token for the console of this user, or of an equal one. */

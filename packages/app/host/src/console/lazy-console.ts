@@ -123,9 +123,16 @@ export class LazyConsole {
       record: (event) => node()!.audit?.record(event),
       log: (...line) => logger.log(...line),
     }
-    const settings = (): ConsolesSettings => settingsOf(node()!)
+    const settings = (): ConsolesSettings => settingsOf(node()!, this.login?.oidc?.basePath ?? '')
     this.#child = new Child({ name: 'console', clock, logger, settings, functions, code: childCode })
-    return nodeConsoleApp({ clock, logger, node, login: this.login, serve: (...args) => this.#serve(...args) })
+    return nodeConsoleApp({
+      clock,
+      logger,
+      node,
+      login: this.login,
+      displayNameOf: (user) => this.#sessions.displayNameOf(user),
+      serve: (...args) => this.#serve(...args),
+    })
   }
 
   async #serve(exchange: Exchange, sender: Sender | null): Promise<Response> {
@@ -147,9 +154,11 @@ export class LazyConsole {
   }
 }
 
-function settingsOf({ nodeId, config }: KafkaNode): ConsolesSettings {
+function settingsOf({ nodeId, config }: KafkaNode, basePath: string): ConsolesSettings {
   return {
     nodeId,
+    basePath,
+    isReadOnly: nodeSettingsOf(config).isConsoleReadOnly,
     command: ottlaCommand(),
     authorizer: authorizerSettings(config),
     auditTopic: config.properties.get('ottla.audit.topic') || null,

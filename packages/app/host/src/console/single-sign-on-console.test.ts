@@ -50,8 +50,8 @@ async function setUp() {
   onTestFinished(() => service.close().then(() => server.close()))
   const get = (path: string, cookie = '', headers = {}) =>
     fetch(`http://127.0.0.1:${server.address.port}${path}`, { headers: { cookie, ...headers }, redirect: 'manual' })
-  const logIn = async (otherCookie?: string): Promise<Response> => {
-    const started = await get(START_PATH)
+  const logIn = async (otherCookie?: string, sessionCookie = ''): Promise<Response> => {
+    const started = await get(START_PATH, sessionCookie)
     const query = redirectQuery(started)
     return await get(
       `${CALLBACK_PATH}?code=${query.get('nonce')}&state=${query.get('state')}`,
@@ -90,4 +90,32 @@ it('accepts no bearer token in a header, even a valid one', async () => {
   const { provider, get } = await setUp()
   const tokens = (await (await fetch(`${provider.settings.issuer}/token`)).json()) as { access_token: string }
   expect((await get('/api/topics', '', { authorization: `Bearer ${tokens.access_token}` })).status).toBe(401)
+})
+
+it('ends the session that a login replaces, although the callback lacks its cookie', async () => {
+  const { provider, get, logIn } = await setUp()
+  const first = cookiesOf(await logIn())
+  const second = cookiesOf(await logIn(undefined, first))
+  expect([(await get('/api/topics', first)).status, (await get('/api/topics', second)).status]).toEqual([401, 200])
+  expect(provider.revoked).toEqual([])
+})
+
+it('asks for consent only if a provider withholds the refresh token without it', async () => {
+  const { provider, get, logIn } = await setUp()
+  provider.metadata = { scopes_supported: ['openid', 'offline_access'] }
+  const parameters = (response: Response) => ['scope', 'prompt'].map((name) => redirectQuery(response).get(name))
+  const finish = (started: Response) => {
+    const query = redirectQuery(started)
+    return get(`${CALLBACK_PATH}?code=${query.get('nonce')}&state=${query.get('state')}`, cookiesOf(started))
+  }
+  expect(parameters(await get(START_PATH))).toEqual(['openid offline_access', null])
+  provider.response = { refresh_token: undefined }
+  const repeated = await logIn()
+  expect(parameters(repeated)).toEqual(['openid offline_access', 'consent'])
+  // A provider that never issues one must not cause a loop.
+  expect((await get('/api/topics', cookiesOf(await finish(repeated)))).status).toBe(200)
+  const next = await logIn()
+  provider.response = {}
+  await finish(next)
+  expect(parameters(await get(START_PATH))).toEqual(['openid offline_access', 'consent'])
 })

@@ -3,7 +3,15 @@
 import { formatAddress, type Logger, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
-import { Console, type ConsoleOptions, type LocalBroker, type Rights, SearchLimit, sendPage } from '@ottla/console'
+import {
+  Console,
+  type ConsoleOptions,
+  type LocalBroker,
+  type Person,
+  type Rights,
+  SearchLimit,
+  sendPage,
+} from '@ottla/console'
 import { createApp } from '@ottla/http'
 import { errorResponse, HttpError } from '@ottla/http/light'
 import { NodeClock } from '@ottla/io-node'
@@ -18,6 +26,8 @@ import { authorizationOf, bearerSasl, type ServiceUrls, serviceAddresses, type U
 /** The settings shared by all users' consoles. */
 export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'authorizer'> {
   readonly nodeId: number
+  readonly basePath: string
+  readonly isReadOnly: boolean
   readonly auditTopic: string | null
   readonly allowPlaintextPasswords: boolean
   readonly searchBytesPerSecond: number
@@ -35,6 +45,7 @@ export interface UserSettings {
 export interface Sender {
   /** null if the node has no login. */
   readonly user: KnownUser | null
+  readonly person?: Person
   readonly rights?: Rights
   /** The address of the browser. */
   readonly host: string
@@ -57,10 +68,11 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
   )
   const app = createApp().all('*', async ({ req, env }) => {
     const sender = JSON.parse(Buffer.from(req.header(SENDER_HEADER)!, 'base64').toString()) as Sender | null
-    if (sender === null) return await sendPage(req.path)
+    if (sender === null) return await sendPage(req.path, settings.basePath)
     const actor = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
     const onExport = createExportAuditor(actor, (event) => void parent.record(event).catch(() => {}))
-    return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })
+    const { user, person, rights } = sender
+    return await (await consoles.of(user)).app.fetch(req.raw, { ...env, person, rights, onExport })
   })
   app.onError((error) => {
     if (error instanceof HttpError) return errorResponse(error)
@@ -83,7 +95,7 @@ class ConsoleFactory {
   }
 
   async open(user: KnownUser | null): Promise<Console> {
-    const { command, authorizer } = this.#settings
+    const { command, authorizer, basePath, isReadOnly } = this.#settings
     const { broker, services } = await this.#parent.settingsOf(user)
     const bootstrap = typeof broker === 'string' ? broker : formatAddress(broker.advertised)
     const sasl = user === null ? null : this.#saslOf(user)
@@ -91,9 +103,11 @@ class ConsoleFactory {
     return new Console({
       connect: (clientId) => new Kafka({ brokers: [bootstrap], clientId, logger: 'error', ...login }),
       clock: this.#clock,
-      logger: this.#loggerOf(user),
+      logger: this.#logger(),
       bootstrap,
       command,
+      basePath,
+      isReadOnly,
       searchLimit: this.#searchLimit,
       ...serviceAddresses(services, sasl),
       ...(user === null ? {} : { user: user.principal }),
@@ -129,10 +143,10 @@ class ConsoleFactory {
     }
   }
 
-  /** Writes to the node's log, adding the user to each line. */
-  #loggerOf(user: KnownUser | null): Logger {
+  /** Writes to the node's log. */
+  #logger(): Logger {
     const log: Logger['log'] = (level, message, fields) => {
-      const all = Object.entries({ ...fields, ...(user === null ? {} : { user: user.principal }) })
+      const all = Object.entries({ ...fields })
       const plain = all.map(([name, value]: [string, unknown]): [string, unknown] => [
         name,
         value instanceof Error ? value.message : value,

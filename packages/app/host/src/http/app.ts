@@ -62,10 +62,20 @@ export function serverListener(options: HttpOptions): RequestListener {
   } else {
     for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, methodNotAllowed)
     app.notFound(async ({ req, env }) => {
-      const isPublicHost = publicHosts.has(env.incoming.headers.host ?? '')
+      const isPublicHost = options.hasOwnLogin === true || publicHosts.has(env.incoming.headers.host ?? '')
       const refused = rejectionReason(env.incoming, isLoopbackOnly && !isPublicHost, options.allowedOrigins)
       return refused === null ? await (await fallback()).fetch(req.raw, env) : textResponse(403, refused)
     })
   }
-  return toRequestListener(app)
+  return withoutBasePath(options.basePath ?? '', toRequestListener(app))
+}
+
+/** Changes Node's request itself, because that is what gets forwarded to a child process. */
+function withoutBasePath(basePath: string, listener: RequestListener): RequestListener {
+  if (basePath === '') return listener
+  return (request, response) => {
+    const rest = request.url?.startsWith(basePath) === true ? request.url.slice(basePath.length) : null
+    if (rest !== null && /^(?:[/?]|$)/.test(rest)) request.url = rest.startsWith('/') ? rest : `/${rest}`
+    listener(request, response)
+  }
 }

@@ -1,7 +1,8 @@
-/** A node's HTTP port has no TLS, so by default it accepts passwords only from the local machine. */
+/** By default, a port without TLS accepts passwords only from the local machine. */
 import type { IncomingMessage } from 'node:http'
-import { isLoopback } from '@ottla/base'
-import { respond } from '@ottla/http/light'
+import { type IpNetwork, isInNetwork, isLoopback, parseIpAddress, stripMapped } from '@ottla/base'
+import { type Exchange, respond } from '@ottla/http/light'
+import type { FetchHandler } from './server.ts'
 
 const ALLOW_PLAINTEXT_CONFIG = 'ottla.http.allow.plaintext.passwords'
 
@@ -13,8 +14,24 @@ export function plaintextWarning(isAllowed: boolean): string {
 }
 
 /** Returns null for a local connection. The response has no challenge, so browsers send no password. */
-export function plaintextRefusal({ socket }: IncomingMessage): Response | null {
-  const peer = socket.remoteAddress?.replace(/^::ffff:/, '')
-  if (peer !== undefined && isLoopback(peer)) return null
-  return respond(403, 'text/plain', `${plaintextWarning(false)}\n`)
+export function plaintextRefusal(request: IncomingMessage): Response | null {
+  return isTrustedPeer(request, []) ? null : respond(403, 'text/plain', `${plaintextWarning(false)}\n`)
+}
+
+/** Keeps other machines from bypassing the proxies that provide TLS for `app`. */
+export function onlyFromProxies(app: FetchHandler, proxies: readonly IpNetwork[]): FetchHandler {
+  return {
+    fetch(request, env) {
+      const { incoming } = env as Exchange
+      if (isTrustedPeer(incoming, proxies)) return app.fetch(request, env)
+      const peer = stripMapped(incoming.socket.remoteAddress ?? '')
+      return respond(403, 'text/plain', `this port has no TLS, and ${peer} is not one of its --trusted-proxies\n`)
+    },
+  }
+}
+
+function isTrustedPeer({ socket }: IncomingMessage, proxies: readonly IpNetwork[]): boolean {
+  if (socket.remoteAddress === undefined) return false
+  const peer = stripMapped(socket.remoteAddress)
+  return isLoopback(peer) || proxies.some((network) => isInNetwork(parseIpAddress(peer), network))
 }

@@ -44,8 +44,12 @@ export interface HttpOptions {
   readonly checkReader?: (request: IncomingMessage) => Promise<Response | null>
   /** Behind a reverse proxy, an authenticated port accepts any `Host`. */
   readonly isBehindProxy?: boolean
+  /** True if the app authenticates every user and may be behind a proxy, so that a loopback port accepts any `Host`. */
+  readonly hasOwnLogin?: boolean
   /** A loopback port also accepts the hosts of these URLs. The app must then authenticate every user. */
   readonly publicUrls?: readonly string[]
+  /** A prefix such as `/kafka`, which is removed from the paths that have it. A proxy may or may not forward it. */
+  readonly basePath?: string
   /** The certificate and its private key as PEM, or a function that returns the current ones. Missing: no TLS. */
   readonly tls?: { readonly cert: string | Buffer; readonly key: string | Buffer } | (() => SecureContextOptions)
   /** False: each response closes its connection. Default: true. */

@@ -1,2 +1,2 @@
-export { hasCredentials } from './listed-users.ts'
+export { hasCredentials, type ListedUser, readUsers } from './listed-users.ts'
 export { ServiceLogin } from './service-login.ts'

@@ -2,14 +2,26 @@
 
 import type { IncomingMessage } from 'node:http'
 import type { Clock } from '@ottla/base'
-import { Authenticator } from '@ottla/http/auth'
+import type { Role } from '@ottla/console'
+import { Authenticator, type Claims, unverifiedClaims } from '@ottla/http/auth'
 import { respond } from '@ottla/http/light'
 import { type KafkaNode, type KnownUser, nodeSettingsOf, type OidcSettings } from '@ottla/server'
 import type { ConsoleSessions } from '../console/console-sessions.ts'
+import { roleOf } from './oidc/claims.ts'
 import { readClientSecret } from './oidc/client-secret.ts'
 
+/** Roles apply only to the users of tokens. A password has no groups, and lets administrators in during an outage. */
+export interface NodeUser extends KnownUser {
+  readonly role?: Role
+}
+
+/** The consoles of other brokers receive only the access token, so a role must follow from it alone. */
+export function tokenClaims(accessToken: string): Claims[] {
+  return [unverifiedClaims(accessToken) ?? {}]
+}
+
 export class NodeLogin {
-  readonly authenticator: Authenticator<KnownUser>
+  readonly authenticator: Authenticator<NodeUser>
   /** null without single sign-on. The port then rejects all bearer tokens. */
   readonly oidc: OidcSettings | null
   readonly #node: () => KafkaNode | null
@@ -24,12 +36,17 @@ export class NodeLogin {
     if (oidc !== null) readClientSecret(oidc)
     this.oidc = oidc
     this.#node = node
-    this.authenticator = new Authenticator({
+    this.authenticator = new Authenticator<NodeUser>({
       verify: async (credentials, address, isRenewal) => {
         const users = node()?.users ?? null
         if (users === null) return null
         if ('name' in credentials) return await users.find(credentials.name, credentials.password, address, isRenewal)
-        return oidc === null ? null : await users.findByToken(credentials.bearer, address)
+        if (oidc === null) return null
+        const user = await users.findByToken(credentials.bearer, address)
+        if (user === null || oidc.roles === null) return user
+        // The broker has just verified the token's signature.
+        const role = roleOf(oidc.roles, ...tokenClaims(credentials.bearer))
+        return role === null ? null : { ...user, role }
       },
       trustedProxies: () => {
         const config = node()?.config

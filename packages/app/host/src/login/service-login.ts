@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { IpNetwork } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
+import type { Person } from '@ottla/console'
 import { HttpError, jsonResponse } from '@ottla/http'
 import { Authenticator, type Credentials, principalOf, type Verify } from '@ottla/http/auth'
 import { fetchTopicRights, rightsOfTopics, type TopicRights } from '@ottla/platform'
@@ -87,6 +88,11 @@ export class ServiceLogin {
     }
   }
 
+  /** The users of a file share the console's account. Those who may only read get the viewer role. */
+  static forConsoleUsers(users: readonly ListedUser[], path: string, proxies: readonly IpNetwork[]): ServiceLogin {
+    return new ServiceLogin({ users }, proxies, path)
+  }
+
   /** Accepts one static bearer token, and none of the cluster's users. */
   static forToken(token: string): ServiceLogin {
     return new ServiceLogin({ users: [], token }, [])
@@ -107,10 +113,12 @@ export class ServiceLogin {
 
   protectConsole(webConsole: FetchHandler): FetchHandler {
     const app = protectedConsole(this.#authenticator, this.#audit.sink(this.#authenticator))
-    app.get('/api/*', (c) => {
-      const actor = { principal: c.get('user').principal, host: this.#authenticator.addressOf(c.env.incoming) }
+    app.all('/api/*', (c) => {
+      const { principal, mayChange } = c.get('user')
+      const actor = { principal, host: this.#authenticator.addressOf(c.env.incoming) }
       const onExport = createExportAuditor(actor, (event) => this.#audit.record(event))
-      return webConsole.fetch(c.req.raw, { ...c.env, onExport })
+      const person: Person = { principal, role: mayChange ? null : 'viewer' }
+      return webConsole.fetch(c.req.raw, { ...c.env, person, onExport })
     })
     return app.all('*', ({ req, env }) => webConsole.fetch(req.raw, env))
   }

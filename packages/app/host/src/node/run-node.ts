@@ -272,6 +272,7 @@ async function openHttp(
       mayUseOtherPort: options.mayUseOtherHttpPort,
       onKafkaClient,
       publicUrls: login?.oidc == null ? [] : [login.oidc.publicUrl],
+      basePath: login?.oidc?.basePath ?? '',
       isBehindProxy: nodeSettingsOf(config).trustedProxies.length > 0,
       ...(login === null
         ? {}

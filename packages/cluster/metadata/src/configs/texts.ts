@@ -213,6 +213,7 @@ offsets.topic.num.partitions: The number of partitions of the offsets topic; it 
 offsets.topic.replication.factor: The replication factor of the offsets topic, which cannot be created with fewer brokers.
 offsets.topic.segment.bytes: The maximum size of a segment of the offsets topic, in bytes.
 ottla.allow.remote.plaintext: Whether other machines may connect without authentication.
+ottla.console.read.only: Whether the console of this broker rejects every change, including SQL statements and changes to connectors.
 ottla.console.search.bytes.per.second: The maximum number of bytes per second that all searches of the console read together, or "unlimited".
 ottla.durability: What an acknowledged record survives: "fsync" a power loss, "interval" most of one, "os" only the end of the process.
 ottla.max.broker.partitions: The number of replicas on a broker above which the controller refuses new topics and partitions.

@@ -34,7 +34,8 @@ it.each([
   ['issuer', 'https://a:hunter2@login.example.com', 'without credentials'],
   ['issuer', 'https://login.example.com/.well-known/openid-configuration', 'must end before'],
   ['public.url', 'http://kafka.example.com', 'must be an https URL'],
-  ['public.url', 'https://example.com/kafka', 'must not contain a path'],
+  ['public.url', 'https://example.com/a"b', 'must look like /kafka'],
+  ['public.url', 'https://example.com/api', 'cannot begin with /api'],
 ])('rejects %s=%s', (name, value, message) => {
   expect(() => parse({ [name]: value })).toThrow(message)
   expect(() => parse({ [name]: value })).not.toThrow('hunter2')

@@ -8,11 +8,16 @@ import {
   lacksLocalUserPolicy,
   tokenListenersOf,
 } from '../security/token-settings.ts'
+import { readFlag } from './flag.ts'
 import { OIDC_PREFIX } from './settings.ts'
 
 const REQUIRED_NAMES = ['issuer', 'client.id', 'public.url']
 /** No key holds the secret itself, because configs are visible in process arguments and through DescribeConfigs. */
-const SETTING_NAMES = [...REQUIRED_NAMES, 'client.secret.file', 'scope', 'audience', 'resource']
+const SETTING_NAMES = [
+  ...REQUIRED_NAMES,
+  ...['client.secret.file', 'scope', 'offline.access', 'audience', 'resource'],
+  ...['groups.claim', 'role.viewer', 'role.editor', 'role.admin'],
+]
 
 export interface OidcSettings {
   readonly issuer: string
@@ -21,12 +26,24 @@ export interface OidcSettings {
   readonly clientSecretFile: string | null
   /** The origin at which browsers reach the console. */
   readonly publicUrl: string
+  /** The path of `public.url`, such as `/kafka`. Empty if it has none. */
+  readonly basePath: string
   /** Space-separated. Includes `openid`. */
   readonly scope: string
+  /** Also request the scope `offline_access`, if the provider supports it. */
+  readonly requestsOfflineAccess: boolean
   /** Auth0's parameter that selects the audience of the access token. */
   readonly audience: string | null
   /** A resource indicator (RFC 8707). */
   readonly resource: string | null
+  /** null if the console has no roles. */
+  readonly roles: RoleMapping | null
+}
+
+/** The groups at the identity provider that have each role. `*` stands for every user. */
+export interface RoleMapping extends Readonly<Record<'viewer' | 'editor' | 'admin', readonly string[]>> {
+  /** The name of the claim that lists a user's groups, or a path such as `realm_access.roles`. */
+  readonly groupsClaim: string
 }
 
 /** Returns null if no key starts with `prefix`. The caller reads `extraNames` itself. Throws ConfigError. */
@@ -47,18 +64,44 @@ export function oidcSettingsOf(
   // Given the discovery document's URL, openid-client would not compare the issuer in it.
   if (issuer.pathname.includes('/.well-known/')) throw new ConfigError(`${prefix}issuer must end before /.well-known/`)
   const publicUrl = parseSecureUrl(`${prefix}public.url`, text('public.url')!)
-  if (publicUrl.pathname !== '/') {
-    throw new ConfigError(`${prefix}public.url must not contain a path: give the console its own host name`)
-  }
   return {
     issuer: issuer.href,
     clientId: text('client.id')!,
     clientSecretFile: text('client.secret.file'),
     publicUrl: publicUrl.origin,
+    basePath: parseBasePath(`the path of ${prefix}public.url`, publicUrl.pathname),
     scope: [...new Set(['openid', ...(text('scope') ?? 'profile email').split(/[\s,]+/)])].join(' '),
+    requestsOfflineAccess: readFlag({ properties }, `${prefix}offline.access`, true),
     audience: text('audience'),
     resource: text('resource'),
+    roles: roleMappingOf(properties, prefix),
   }
+}
+
+/** A role setting without groups still enables roles, so that an unset variable in a template grants nothing. */
+function roleMappingOf(properties: ReadonlyMap<string, string>, prefix: string): RoleMapping | null {
+  const lists = ['viewer', 'editor', 'admin'].map((role) => properties.get(`${prefix}role.${role}`))
+  const groupsClaim = properties.get(`${prefix}groups.claim`)
+  if (groupsClaim === undefined && lists.every((list) => list === undefined)) return null
+  const [viewer = [], editor = [], admin = []] = lists.map((list = '') => splitGroups(list))
+  if (viewer.length + editor.length + admin.length === 0) {
+    throw new ConfigError(`no group has a role, so nobody could log in: set ${prefix}role.viewer, .editor or .admin`)
+  }
+  return { groupsClaim: groupsClaim?.trim() || 'groups', viewer, editor, admin }
+}
+
+/** Splits at commas. A name that contains commas, such as an LDAP distinguished name, is written in double quotes. */
+function splitGroups(list: string): string[] {
+  const names = Array.from(list.matchAll(/\s*"([^"]*)"\s*|[^,]+/g), ([whole, quoted]) => quoted ?? whole.trim())
+  return names.filter((name) => name !== '')
+}
+
+/** Returns a URL path without its trailing slash. It needs no escapes in HTML or in a cookie. Throws ConfigError. */
+export function parseBasePath(name: string, path: string): string {
+  if (/^(?!\/(?:api|assets|clusters)(?:\/|$))(?:\/\w[\w.-]*)*\/?$/.test(path)) return path.replace(/\/$/, '')
+  throw new ConfigError(
+    `${name} must look like /kafka or /tools/kafka, and cannot begin with /api, /assets or /clusters`,
+  )
 }
 
 /** Returns null if the node offers no single sign-on. Throws ConfigError if it could not verify the users' tokens. */

@@ -50,12 +50,15 @@ export interface NodeSettings {
   readonly scrubBytesPerSecond: number
   /** `ottla.console.search.bytes.per.second`: the combined read rate of console searches, or `Infinity`. */
   readonly searchBytesPerSecond: number
+  /** `ottla.console.read.only`: the console rejects every change. */
+  readonly isConsoleReadOnly: boolean
   /** `ottla.http.trusted.proxies`: the proxies whose `X-Forwarded-For` header is trusted. */
   readonly trustedProxies: readonly IpNetwork[]
 }
 
 export const IGNORE_STORED_SECURITY = 'ottla.ignore.stored.security.configs'
 const SEARCH_LIMIT_KEY = 'ottla.console.search.bytes.per.second'
+const CONSOLE_READ_ONLY_KEY = 'ottla.console.read.only'
 /** `nodeOidcSettingsOf` validates the keys with this prefix. */
 export const OIDC_PREFIX = 'ottla.console.oidc.'
 const TRUSTED_PROXIES_KEY = 'ottla.http.trusted.proxies'
@@ -93,6 +96,7 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   MAX_BROKER_PARTITIONS_KEY,
   SCRUB_LIMIT_KEY,
   SEARCH_LIMIT_KEY,
+  CONSOLE_READ_ONLY_KEY,
   REMOTE_STORAGE_KEY,
   REMOTE_CACHE_KEY,
   ...BALANCER_SETTING_KEYS,
@@ -124,6 +128,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     auditsFirstAccess: readFlag(config, 'ottla.audit.first.access'),
     auditIntervalMs: auditIntervalOf(config),
     searchBytesPerSecond,
+    isConsoleReadOnly: readFlag(config, CONSOLE_READ_ONLY_KEY),
     trustedProxies: parseNetworks(TRUSTED_PROXIES_KEY, config.properties.get(TRUSTED_PROXIES_KEY)),
     diskTimeoutMs: diskTimeoutOf(config),
     slowDiskMs: slowDiskThresholdOf(config),

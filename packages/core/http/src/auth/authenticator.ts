@@ -9,6 +9,7 @@ import {
   type Grant,
   loginNameOf,
   parseAuthorization,
+  sha256,
   type User,
   type Verify,
 } from './credentials.ts'
@@ -17,6 +18,8 @@ import { credentialsOf, MAX_SESSION_MS, type SessionOptions, SessionStore } from
 
 /** The default of `connection.failed.authentication.delay.ms`. */
 const FAILURE_DELAY_MS = 100
+/** A page sends this header on the reads that follow its user's input. Its other reads are only polls. */
+const ACTIVITY_HEADER = 'ottla-activity'
 
 interface AuthenticatorOptions<U> {
   readonly verify: Verify<U>
@@ -77,11 +80,12 @@ export class Authenticator<U extends User> {
     return await this.#throttled(credentials, address, () => verify(credentials, address))
   }
 
-  /** Requires the option `sessions`. `cookie` is the value for `Set-Cookie`. */
+  /** Replaces the browser's session. Requires the option `sessions`. `cookie` is the value for `Set-Cookie`. */
   async openSession(request: IncomingMessage, credentials: Credentials): Promise<{ user: U; cookie: string }> {
     rejectCrossSite(request)
     const token = randomBytes(32).toString('base64url')
-    const user = await this.#open(`cookie ${token}`, credentials, this.addressOf(request))
+    const user = await this.#open(cookieKey(sha256(token)), credentials, this.addressOf(request))
+    this.endSession(this.sessionIdOf(request))
     return { user, cookie: this.#cookie(request, token, MAX_SESSION_MS / 1000) }
   }
 
@@ -93,13 +97,23 @@ export class Authenticator<U extends User> {
     const token = randomBytes(32).toString('base64url')
     const credentials = await credentialsOf(grant)
     if (credentials === null) return null
-    const user = await this.#sessions!.open(`cookie ${token}`, credentials, this.addressOf(request), grant)
+    const user = await this.#sessions!.open(cookieKey(sha256(token)), credentials, this.addressOf(request), grant)
     return user === null ? null : this.#cookie(request, token, MAX_SESSION_MS / 1000, isSecure)
+  }
+
+  /** Identifies the session of the request's cookie, if there is one. The id cannot be used to log in. */
+  sessionIdOf(request: IncomingMessage): string {
+    return sha256(cookieOf(request, this.#cookieScope(request).name))
+  }
+
+  /** Ends a session that a new login has replaced. It is no logout, which could revoke the new session's tokens too. */
+  endSession(sessionId: string): void {
+    this.#sessions?.end(cookieKey(sessionId))
   }
 
   /** Returns the value for `Set-Cookie` that deletes the cookie. */
   closeSession(request: IncomingMessage): string {
-    this.#sessions?.end(this.#cookieKey(request), true)
+    this.#sessions?.end(cookieKey(this.sessionIdOf(request)), true)
     return this.#cookie(request, '', 0)
   }
 
@@ -116,10 +130,13 @@ export class Authenticator<U extends User> {
     const arrivedAtMs = this.#options.clock.monotonic()
     const address = this.addressOf(request)
     // The result of `verify` may depend on the address. The prefixes keep a forged cookie from matching such a key.
-    const key = credentials === null ? this.#cookieKey(request) : `header ${address} ${credentialsKey(credentials)}`
+    const key =
+      credentials === null ? cookieKey(this.sessionIdOf(request)) : `header ${address} ${credentialsKey(credentials)}`
     if (credentials !== null) await this.#open(key, credentials, address)
-    const user = await sessions.resume(key, request.method === 'GET', arrivedAtMs)
+    const isRead = request.method === 'GET'
+    const user = await sessions.resume(key, isRead, arrivedAtMs)
     if (user === null) throw unauthorized(credentials)
+    if (!isRead || ACTIVITY_HEADER in request.headers) sessions.touch(key)
     return user
   }
 
@@ -141,10 +158,6 @@ export class Authenticator<U extends User> {
     return formatCookie(name, value, { path, maxAgeSeconds, sameSite: 'Strict', isSecure })
   }
 
-  #cookieKey(request: IncomingMessage): string {
-    return `cookie ${cookieOf(request, this.#cookieScope(request).name)}`
-  }
-
   #cookieScope({ socket, headers }: IncomingMessage): { name: string; path: string; isHostBound: boolean } {
     const { cookiePath = '/', publicUrl } = this.#options.sessions ?? {}
     // Browsers send a cookie to all ports of a host, so each port uses its own name.
@@ -154,6 +167,10 @@ export class Authenticator<U extends User> {
     // path.
     return { name: `__Host-${name}${encodeURIComponent(cookiePath)}`, path: '/', isHostBound: true }
   }
+}
+
+function cookieKey(sessionId: string): string {
+  return `cookie ${sessionId}`
 }
 
 function rejectCrossSite(request: IncomingMessage): void {

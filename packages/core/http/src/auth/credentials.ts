@@ -8,10 +8,14 @@ export const LOGIN_RENEWAL_INTERVAL_MS = 30_000
 /** A user name and password, or an OAuth bearer token. */
 export type Credentials = { readonly name: string; readonly password: string } | { readonly bearer: string }
 
+export type Claims = Readonly<Record<string, unknown>>
+
 /** A user's authorization at an identity provider, which yields a succession of bearer tokens. */
 export interface Grant {
-  /** The claims of the verified ID token. */
-  readonly identity: { readonly sub: string; readonly [claim: string]: unknown }
+  /** The claims of the verified ID token and of the UserInfo endpoint, at the time of the login. */
+  readonly identity: Claims & { readonly sub: string }
+  /** The same claims as of the last refresh. */
+  readonly claims: Claims
   /** Resolves to an unexpired token, or to null once the grant has ended. Never rejects. */
   accessToken(): Promise<string | null>
   /** Ends the grant, also at the provider. Never rejects. */
@@ -21,6 +25,8 @@ export interface Grant {
 export interface User {
   /** For example `User:alice`. Empty for an anonymous user. */
   readonly principal: string
+  /** The name at the identity provider. Users can often edit it, so never authorize by it. */
+  readonly displayName?: string | undefined
 }
 
 /**
@@ -64,7 +70,7 @@ function subjectOf(token: string): string | null {
 }
 
 /** Decodes a JWT without checking its signature. Returns null for any other token. */
-export function unverifiedClaims(token: string): Readonly<Record<string, unknown>> | null {
+export function unverifiedClaims(token: string): Claims | null {
   try {
     return { ...(JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as object) }
   } catch {
@@ -88,6 +94,6 @@ export function credentialsKey(credentials: Credentials | null): string {
   return credentials === null ? '' : sha256(JSON.stringify(credentials))
 }
 
-function sha256(text: string): string {
+export function sha256(text: string): string {
   return createHash('sha256').update(text).digest('base64url')
 }

@@ -2,6 +2,7 @@
 export { Authenticator, tooManyLogins } from './authenticator.ts'
 export { cookieOf, formatCookie, withCookie } from './cookies.ts'
 export {
+  type Claims,
   type Credentials,
   credentialsKey,
   type Grant,

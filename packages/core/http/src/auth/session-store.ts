@@ -62,7 +62,7 @@ export class SessionStore<U extends User> {
 
   /** Opens the session unless it exists. Resolves to null if the credentials are wrong. */
   async open(key: string, credentials: Credentials, address: string, grant?: Grant): Promise<U | null> {
-    const cached = this.#touch(key)
+    const cached = this.touch(key)
     if (cached !== null) return cached
     const user = await this.#verify(credentials, address, false, grant)
     if (user === null) return null
@@ -73,7 +73,7 @@ export class SessionStore<U extends User> {
     this.#options.onOpen?.(user, address, grant ?? credentials)
     this.#scheduleRevalidation(key, session)
     if (this.#sessions.size > MAX_SESSIONS) this.#evict()
-    return this.#touch(key)
+    return this.touch(key)
   }
 
   /** Resolves to the session's user after a sufficiently recent verification. Rejects if a required one fails. */
@@ -86,7 +86,17 @@ export class SessionStore<U extends User> {
       const revalidation = this.#revalidate(key, session)
       await (isRead && ageMs < LOGIN_LEASE_MS ? settledWithin(this.#clock, READ_WAIT_MS, revalidation) : revalidation)
     }
-    return this.#touch(key)
+    return this.#liveUser(key)
+  }
+
+  /** Restarts the idle timeout of a live session, and returns its user. */
+  touch(key: string): U | null {
+    const user = this.#liveUser(key)
+    if (user === null) return null
+    const session = this.#sessions.get(key)!
+    session.idleTimer?.cancel()
+    session.idleTimer = this.#clock.schedule(IDLE_TIMEOUT_MS, () => this.end(key))
+    return user
   }
 
   end(key: string, isLogout = false): void {
@@ -115,16 +125,13 @@ export class SessionStore<U extends User> {
     this.end(largest[0]![0])
   }
 
-  /** Restarts the idle timeout of a live session, and returns its user. */
-  #touch(key: string): U | null {
+  #liveUser(key: string): U | null {
     const session = this.#sessions.get(key)
     if (session === undefined) return null
     if (this.#clock.monotonic() >= session.expiresAtMs || this.#options.isDeleted?.(session.user) === true) {
       this.end(key)
       return null
     }
-    session.idleTimer?.cancel()
-    session.idleTimer = this.#clock.schedule(IDLE_TIMEOUT_MS, () => this.end(key))
     return session.user
   }
 

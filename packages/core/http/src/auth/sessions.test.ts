@@ -67,7 +67,7 @@ it('ends an active session after twelve hours', async () => {
   const { clock, identify, logIn } = setUp()
   const cookie = await logIn()
   for (let minutes = 0; minutes < 12 * 60; minutes += 20) {
-    expect(await identify({ cookie })).toBe('alice')
+    expect(await identify({ cookie, 'ottla-activity': '1' })).toBe('alice')
     await clock.runFor(20 * MINUTE)
   }
   expect(await identify({ cookie })).toMatchObject({ status: 401 })
@@ -107,7 +107,7 @@ it.each([null, 'admin'])("ends a single sign-on session when the grant's token b
   const verify = async ({ bearer }: { bearer: string }) => ({ principal: bearer })
   const { clock, authenticator, identify } = setUp({ verify, sessions: { isDeleted: () => false } })
   let token: string | null = 'alice'
-  const grant = { identity: { sub: 'alice' }, accessToken: async () => token, revoke: async () => {} }
+  const grant = { identity: { sub: 'alice' }, claims: {}, accessToken: async () => token, revoke: async () => {} }
   const cookie = (await authenticator.openGrantSession(get({}), grant, true))!
   await clock.drive(sleep(clock, 2 * MINUTE))
   expect(await identify({ cookie })).toBe('alice')
@@ -161,8 +161,30 @@ it('ends an idle session as soon as its token expires or its grant is revoked', 
   const { clock, authenticator, identify } = setUp({ verify, sessions: { isDeleted: () => false, onEnd } })
   await identify({ authorization: `Bearer a.${btoa(JSON.stringify({ exp: clock.now() / 1000 + 1 }))}.c` })
   const accessToken = vi.fn().mockResolvedValueOnce('token').mockResolvedValue(null)
-  const grant = { identity: { sub: 'alice' }, accessToken, revoke: async () => {} }
+  const grant = { identity: { sub: 'alice' }, claims: {}, accessToken, revoke: async () => {} }
   expect(await authenticator.openGrantSession(get({}), grant, true)).toMatch(/HttpOnly; SameSite=Strict; Secure/)
   await clock.runFor(3000)
   expect(onEnd).toHaveBeenCalledTimes(2)
+})
+
+it('ends a session after 30 minutes in which its page has only polled', async () => {
+  const { clock, identify, logIn } = setUp()
+  const [polling, active] = [await logIn(), await logIn()]
+  for (let minute = 0; minute < 40; minute += 10) {
+    await identify({ cookie: polling })
+    await identify({ cookie: active, 'ottla-activity': '1' })
+    await clock.runFor(10 * MINUTE)
+  }
+  expect(await identify({ cookie: polling })).toMatchObject({ code: 'LOGIN_REQUIRED' })
+  expect(await identify({ cookie: active })).toBe('alice')
+})
+
+it('ends the session that a successful login replaces', async () => {
+  const { clock, authenticator, identify, logIn } = setUp()
+  const cookie = await logIn()
+  const again = (password: string) => clock.drive(authenticator.openSession(get({ cookie }), { ...ALICE, password }))
+  await expect(again('wrong')).rejects.toMatchObject({ status: 401 })
+  expect(await identify({ cookie })).toBe('alice')
+  expect(await identify({ cookie: (await again('secret')).cookie })).toBe('alice')
+  expect(await identify({ cookie })).toMatchObject({ code: 'LOGIN_REQUIRED' })
 })

@@ -2,6 +2,8 @@
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import type { Permission } from '../../src/api-types.ts'
+import { denialReason } from '../state/overview.ts'
 import { restoreFocus } from './focus.ts'
 
 interface ActionProps {
@@ -9,6 +11,8 @@ interface ActionProps {
   /** CSS classes. */
   readonly kind?: string
   readonly title: string
+  /** Default: `write`. */
+  readonly permission?: Permission | undefined
   /** The dialog's explanation and input fields. */
   readonly children: ComponentChildren
   /** The user must type this text, because the change cannot be undone. */
@@ -20,12 +24,15 @@ interface ActionProps {
 export function Action(props: ActionProps): VNode {
   const isOpen = useSignal(false)
   const button = useRef<HTMLButtonElement>(null)
+  const denial = denialReason(props.permission ?? 'write')
   return (
     <>
       <button
         class={`button ${props.kind ?? ''}`}
         type="button"
         ref={button}
+        disabled={denial !== null}
+        title={denial ?? undefined}
         onClick={() => {
           isOpen.value = true
         }}
@@ -42,6 +49,25 @@ export function Action(props: ActionProps): VNode {
         />
       )}
     </>
+  )
+}
+
+interface ActionLinkProps extends Pick<ActionProps, 'kind' | 'permission'> {
+  readonly href: string
+  readonly children: ComponentChildren
+}
+
+/** A link to a page that makes a change. */
+export function ActionLink({ href, kind = '', permission = 'write', children }: ActionLinkProps): VNode {
+  const denial = denialReason(permission)
+  return denial === null ? (
+    <a class={`button ${kind}`} href={href}>
+      {children}
+    </a>
+  ) : (
+    <button class={`button ${kind}`} type="button" disabled title={denial}>
+      {children}
+    </button>
   )
 }
 

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumNode, QuorumState } from '../../src/api-types.ts'
+import { ActionLink } from '../components/action.tsx'
 import { Count, Size } from '../components/amount.tsx'
 import { Duration } from '../components/duration.tsx'
 import { FailureNotice } from '../components/notice.tsx'
@@ -83,9 +84,9 @@ const drainColumn: Column<BrokerRow> = {
   kind: 'n wide',
   cell: ({ id, replicas }) =>
     replicas > 0 && (
-      <a class="button small" href={`/move-partitions?drain=${id}`}>
+      <ActionLink kind="small" permission="administer" href={`/move-partitions?drain=${id}`}>
         Drain
-      </a>
+      </ActionLink>
     ),
 }
 
@@ -97,9 +98,9 @@ export function Cluster(): VNode {
         <h1>Cluster</h1>
         <span class="end" />
         {data !== null && data.brokers.length > 1 && (
-          <a class="button" href="/move-partitions">
+          <ActionLink permission="administer" href="/move-partitions">
             Rebalance partitions
-          </a>
+          </ActionLink>
         )}
       </div>
       <p class="facts">

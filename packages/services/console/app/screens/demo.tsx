@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { Action } from '../components/action.tsx'
 import { callApi } from '../state/api.ts'
-import { overview } from '../state/overview.ts'
+import { denialReason, overview } from '../state/overview.ts'
 
 interface StartButtonProps {
   readonly label: string
@@ -25,7 +25,12 @@ function StartButton({ label, kind }: StartButtonProps): VNode {
   }
   return (
     <>
-      <button class={`button ${kind}`} type="button" disabled={isBusy.value} onClick={() => void run()}>
+      <button
+        class={`button ${kind}`}
+        type="button"
+        disabled={isBusy.value || denialReason('write') !== null}
+        onClick={() => void run()}
+      >
         {label}
       </button>
       {error.value !== '' && (

@@ -1,6 +1,7 @@
 /** The routing table. The first screen whose path matches the URL is shown. */
 
 import type { ComponentType } from 'preact'
+import type { Permission } from '../../src/api-types.ts'
 import { decodeGroupSegment } from '../../src/http/group-path.ts'
 import { lazy } from '../components/lazy.tsx'
 import { AddAcls } from './access/add.tsx'
@@ -36,6 +37,8 @@ export interface Screen {
   readonly within?: string
   /** True if the query string identifies the page's subject, so the command palette cannot open it. */
   readonly needsQuery?: boolean
+  /** Default: `read`. */
+  readonly permission?: Permission
 }
 
 const schemaPage = (name: keyof typeof SchemaPages): Screen['show'] =>
@@ -71,28 +74,37 @@ export const screens: readonly Screen[] = [
   { path: '/charts', title: 'Charts', show: lazy(async () => (await import('./charts/charts.tsx')).Charts), key: 'm' },
   { path: '/alerts', title: 'Alerts', show: Alerts, key: 'w' },
   { path: '/access', title: 'Access', show: AclsPage, key: 'a' },
-  { path: '/audit', title: 'Audit', show: lazy(async () => (await import('./audit/audit.tsx')).Audit), key: 'u' },
+  {
+    path: '/audit',
+    title: 'Audit',
+    permission: 'read-sensitive',
+    show: lazy(async () => (await import('./audit/audit.tsx')).Audit),
+    key: 'u',
+  },
   { path: '/settings', title: 'Settings', show: BrokerSettings, key: 'e' },
   { path: '/access/users', title: 'Users', show: Users },
   { path: '/access/check', title: 'Check access', show: CheckAccess },
-  { path: '/access/add', title: 'Add a permission', show: AddAcls },
+  { path: '/access/add', title: 'Add a permission', permission: 'administer', show: AddAcls },
   {
     path: '/move-partitions',
     title: 'Reassign partitions',
+    permission: 'administer',
     show: lazy(async () => (await import('./reassignments/plan.tsx')).PlanReassignment),
     within: '/cluster',
   },
-  { path: '/demo', title: 'Start the demo', show: DemoPage, within: '/' },
-  { path: '/create-topic', title: 'Create a topic', show: CreateTopic, within: '/topics' },
+  { path: '/demo', title: 'Start the demo', permission: 'write', show: DemoPage, within: '/' },
+  { path: '/create-topic', title: 'Create a topic', permission: 'write', show: CreateTopic, within: '/topics' },
   {
     path: '/create-connector',
     title: 'Create a connector',
+    permission: 'administer',
     show: lazy(async () => (await import('./connect/create.tsx')).CreateConnector),
     within: '/connectors',
   },
   {
     path: '/create-schema',
     title: 'Register a schema',
+    permission: 'write',
     show: lazy(async () => (await import('./schemas/register.tsx')).NewSubject),
     within: '/schemas',
   },
@@ -126,7 +138,7 @@ export const screens: readonly Screen[] = [
     show: lazy(async () => (await import('./topic/overview.tsx')).TopicOverview),
   },
   { path: '/topics/{name}/partitions', title: 'Topic partitions', show: TopicPartitions },
-  { path: '/topics/{name}/write', title: 'Write a record', show: WriteRecord },
+  { path: '/topics/{name}/write', title: 'Write a record', permission: 'write', show: WriteRecord },
   { path: '/topics/{name}/producers', title: 'Topic producers', show: TopicProducers },
   { path: '/topics/{name}/consumers', title: 'Topic consumers', show: TopicConsumers },
   { path: '/topics/{name}/schema', title: 'Topic schema', show: schemaPage('TopicSchemas') },

@@ -5,10 +5,11 @@ import { encodeGroupSegment } from '../../src/http/group-path.ts'
 import { Count } from '../components/amount.tsx'
 import { Duration } from '../components/duration.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
+import { NoVisibleTopics } from '../components/no-access.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { formatCount, plural, timeOfDay } from '../format.ts'
-import { overview } from '../state/overview.ts'
+import { denialReason, mayHideTopics, overview } from '../state/overview.ts'
 import { DemoRunningBanner, OfferDemo } from './demo.tsx'
 import { GettingStarted } from './getting-started.tsx'
 import { LoadTiles } from './load.tsx'
@@ -30,14 +31,15 @@ export function Overview(): VNode {
 }
 
 function Sections({ data }: { readonly data: OverviewData }): VNode {
-  const offersDemo = data.topics > 0 && !data.isDemoRunning && data.hasAllGroups
+  const offersDemo = data.topics > 0 && !data.isDemoRunning && data.hasAllGroups && denialReason('write') === null
   return (
     <>
       {data.isDemoRunning && <DemoRunningBanner />}
       {offersDemo && data.topics < DEMO_OFFER_TOPIC_LIMIT && <OfferDemo />}
+      {data.topics === 0 && mayHideTopics() && <NoVisibleTopics />}
       {data.problems.length > 0 && <ProblemList data={data} />}
       {data.unchecked.length > 0 && <UncheckedList checks={data.unchecked} />}
-      {data.topics === 0 && !data.hasHiddenTopics ? (
+      {data.topics === 0 && !mayHideTopics() ? (
         <GettingStarted data={data} />
       ) : (
         <>
@@ -56,7 +58,8 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
 /** Summarizes the cluster's health in one sentence. */
 function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode {
   if (data === null) return <h1 class="sentence dim">Checking the cluster …</h1>
-  const { brokers, topics, problems, unchecked, hasHiddenTopics, outage } = data
+  const { brokers, topics, problems, unchecked, outage } = data
+  const hasHiddenTopics = mayHideTopics()
   if (outage !== null) {
     return (
       <h1 class="sentence">

@@ -2,17 +2,20 @@ import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
 import type { Catalog, TopicEntry } from '../../src/team-types.ts'
+import { ActionLink } from '../components/action.tsx'
 import { Count, Size } from '../components/amount.tsx'
 import { ChoiceLinks } from '../components/choice.tsx'
 import { TimeAgo } from '../components/duration.tsx'
 import { FilterInput, pageFilter } from '../components/filter.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
+import { NoVisibleTopics } from '../components/no-access.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { isStarred, StarButton } from '../components/star.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { formatRate, plural, UNKNOWN } from '../format.ts'
 import { downsample, Sparkline } from '../parts/sparkline.tsx'
 import { useLive } from '../state/live.ts'
+import { mayHideTopics } from '../state/overview.ts'
 import { queryParam, withQuery } from '../state/route.ts'
 import { describeRetention } from './retention.ts'
 
@@ -181,9 +184,9 @@ export function Topics(): VNode {
     <>
       <div class="head">
         <h1>Topics</h1>
-        <a class="button main end" href="/create-topic">
+        <ActionLink kind="main end" href="/create-topic">
           Create topic
-        </a>
+        </ActionLink>
       </div>
       {summary}
       {error !== null && <FailureNotice text={error} />}
@@ -239,6 +242,7 @@ function Summary({ topics }: { readonly topics: readonly TopicRow[] | null }): V
 }
 
 function EmptyState({ all }: { readonly all: number }): VNode {
+  if (all === 0 && mayHideTopics()) return <NoVisibleTopics />
   if (all === 0) {
     return (
       <section class="empty">

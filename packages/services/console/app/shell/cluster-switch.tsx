@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { CLUSTERS_PATH, clusterPath } from '../../src/http/cluster-path.ts'
 import { screens } from '../screens/index.ts'
 import { callApi } from '../state/api.ts'
-import { cluster } from '../state/cluster.ts'
+import { basePath, cluster } from '../state/cluster.ts'
 import { currentUrl } from '../state/route.ts'
 
 const clusterNames = signal(cluster === null ? [] : [cluster])
@@ -11,7 +11,9 @@ const clusterNames = signal(cluster === null ? [] : [cluster])
 /** Errors are ignored, because the page's other requests report the same failure. */
 export async function loadClusters(): Promise<void> {
   if (cluster === null) return
-  const found = await callApi<{ clusters: string[] }>(window.location.origin + CLUSTERS_PATH).catch(() => null)
+  const found = await callApi<{ clusters: string[] }>(window.location.origin + basePath + CLUSTERS_PATH).catch(
+    () => null,
+  )
   if (found !== null) clusterNames.value = found.clusters
 }
 
@@ -19,7 +21,8 @@ export async function loadClusters(): Promise<void> {
 function switchTo(name: string): void {
   const section = `/${currentUrl.value.pathname.split('/')[1]!}`
   window.location.assign(
-    clusterPath(name) +
+    basePath +
+      clusterPath(name) +
       (screens.some(({ path, needsQuery }) => path === section && needsQuery !== true) ? section : '/'),
   )
 }

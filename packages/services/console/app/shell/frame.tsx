@@ -2,10 +2,10 @@
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { formatCount, UNKNOWN } from '../format.ts'
-import { screenAt, screens } from '../screens/index.ts'
+import { type Screen, screenAt, screens } from '../screens/index.ts'
 import { needsLogin } from '../state/api.ts'
 import { cluster } from '../state/cluster.ts'
-import { overview } from '../state/overview.ts'
+import { denialReason, overview } from '../state/overview.ts'
 import { currentUrl } from '../state/route.ts'
 import { ClusterSwitch } from './cluster-switch.tsx'
 import { ShortcutList } from './key-list.tsx'
@@ -38,6 +38,7 @@ function Page(): VNode {
             </span>{' '}
             <kbd>{IS_MAC ? '⌘K' : 'Ctrl K'}</kbd>
           </button>
+          {overview.value.data?.access.isReadOnly === true && <span class="read-only">Read-only</span>}
           <ConsoleClock />
           <ThemeSwitch />
           <User />
@@ -45,12 +46,23 @@ function Page(): VNode {
         <main id="main" tabIndex={-1}>
           {/* The overview says the same in its heading. */}
           {currentUrl.value.pathname !== '/' && <OutageBanner />}
-          {found === null ? <NotFound /> : <found.screen.show key={currentUrl.value.pathname} name={found.name} />}
+          {found === null ? <NotFound /> : <Content key={currentUrl.value.pathname} {...found} />}
         </main>
       </div>
       <Palette />
       <ShortcutList />
     </div>
+  )
+}
+
+function Content({ screen, name }: { readonly screen: Screen; readonly name: string }): VNode {
+  const denial = denialReason(screen.permission ?? 'read')
+  if (denial === null) return <screen.show name={name} />
+  return (
+    <>
+      <h1>{screen.title}</h1>
+      <p class="facts">{denial}.</p>
+    </>
   )
 }
 

@@ -20,7 +20,7 @@ export function Login(): VNode {
       </p>
       <ClusterSwitch />
       <h1>Log in</h1>
-      <p class="soft">Your Kafka permissions determine what you can see and change.</p>
+      <p class="soft">Your permissions determine what you can see and change.</p>
       {error !== null && <FailureNotice text={error} />}
       {methods?.singleSignOnUrl != null && <SingleSignOn url={methods.singleSignOnUrl} />}
       {methods?.hasPasswords === true && <PasswordForm isPrimary={methods.singleSignOnUrl === null} />}
@@ -44,7 +44,7 @@ function PasswordForm({ isPrimary }: { readonly isPrimary: boolean }): VNode {
   }
   return (
     <form class="form" onSubmit={(event) => void send(event)}>
-      <p class="soft">{isPrimary ? 'Enter' : 'Or enter'} the credentials of a Kafka user.</p>
+      <p class="soft">{isPrimary ? 'Enter' : 'Or enter'} your name and password.</p>
       {error.value !== null && <FailureNotice text={error.value} />}
       <label class="line">
         Name

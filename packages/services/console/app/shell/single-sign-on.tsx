@@ -9,6 +9,7 @@ const FAILURE_MESSAGES: Readonly<Record<LoginFailure, string>> = {
   provider: "The login could not be completed with the identity provider. The console's log shows the reason.",
   token:
     "The identity provider logged you in, but the brokers rejected your access token. Ask an administrator to compare the issuer and audience in the console's log with the brokers' OAUTHBEARER settings.",
+  role: 'Your account has no role in this console. Ask an administrator to add you to a group that has one.',
   cluster: 'No broker could be reached to verify your access token. Try again later.',
   busy: 'Too many logins are in progress. Try again in a moment.',
 }

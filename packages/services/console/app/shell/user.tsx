@@ -3,11 +3,13 @@ import { overview } from '../state/overview.ts'
 import { logOut } from '../state/session.ts'
 
 export function User(): VNode | null {
-  const user = overview.value.data?.user ?? null
-  if (user === null) return null
+  const { data } = overview.value
+  if (data?.user == null) return null
+  const { user, displayName, access } = data
   return (
-    <button class="button quiet" type="button" title={`Log out ${user}`} onClick={() => void logOut()}>
-      <b class="wide">{user.replace(/^User:/, '')}</b> Log out
+    <button class="button quiet user" type="button" title={`Log out ${user}`} onClick={() => void logOut()}>
+      <b class="wide">{displayName ?? user.replace(/^User:/, '')}</b>{' '}
+      {access.role !== null && <span class="soft wide">{access.role}</span>} Log out
     </button>
   )
 }

@@ -1,7 +1,7 @@
 /** Calls the API of the console. */
 import { type Signal, signal } from '@preact/signals'
 import type { ApiFailure } from '../../src/api-types.ts'
-import { inCluster } from './cluster.ts'
+import { withPrefix } from './cluster.ts'
 
 /** A failed API call, with a message for the user. */
 export class CallError extends Error {
@@ -29,6 +29,15 @@ export const needsLogin: Signal<boolean> = signal(false)
 /** Fires after each call that may have changed the cluster. */
 export const clusterChanges: EventTarget = new EventTarget()
 
+/** Only input keeps a session alive, so that an unattended tab is logged out although it polls. */
+let hasUnreportedInput = true
+
+export function reportInput(): void {
+  for (const type of ['keydown', 'pointerdown', 'pointermove', 'wheel']) {
+    window.addEventListener(type, () => (hasUnreportedInput = true), { capture: true, passive: true })
+  }
+}
+
 export interface CallOptions {
   readonly method?: 'GET' | 'POST' | 'PATCH' | 'DELETE'
   readonly body?: object
@@ -44,10 +53,18 @@ export async function callApi<T>(path: string, options: CallOptions = {}): Promi
 /** Resolves when the response headers arrive. Rejects with CallError for an error response. */
 export async function sendRequest(path: string, options: CallOptions): Promise<Response> {
   const { body, ...rest } = options
-  const sent = body === undefined ? {} : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
+  const headers = {
+    ...(body !== undefined && { 'content-type': 'application/json' }),
+    ...(hasUnreportedInput && { 'ottla-activity': '1' }),
+  }
+  hasUnreportedInput = false
   let response: Response
   try {
-    response = await fetch(inCluster(path), { ...rest, ...sent })
+    response = await fetch(withPrefix(path), {
+      ...rest,
+      headers,
+      body: body === undefined ? null : JSON.stringify(body),
+    })
   } catch (error) {
     if (options.signal?.aborted === true) throw error
     throw new CallError('Ottla is not responding. Is it still running?')

@@ -1,19 +1,19 @@
 /** The URL holds all page state, so that every view can be shared and the back button works. */
 import { type Signal, signal } from '@preact/signals'
-import { splitPath } from '../../src/http/cluster-path.ts'
-import { inCluster } from './cluster.ts'
+import { splitLocation, withPrefix } from './cluster.ts'
 
-/** The current URL, without the cluster prefix. */
-export const currentUrl: Signal<URL> = signal(withoutCluster(new URL(window.location.href)))
+/** The current URL, without its prefix. */
+export const currentUrl: Signal<URL> = signal(withoutPrefix(window.location.href))
 
-function withoutCluster(url: URL): URL {
-  url.pathname = splitPath(url.pathname).rest
+function withoutPrefix(href: string): URL {
+  const url = new URL(href)
+  url.pathname = splitLocation(url.pathname).rest
   return url
 }
 
 /** The URL as the browser shows it. */
 export function fullUrl({ origin, pathname, search, hash }: URL = currentUrl.value): string {
-  return origin + inCluster(pathname) + search + hash
+  return origin + withPrefix(pathname) + search + hash
 }
 
 /** Updating the browser history is slower than rendering, so it is debounced while the user types. */
@@ -28,7 +28,7 @@ function writeHistory(): void {
 
 /** Navigates within the console. `replace` avoids a new history entry, for example while the user types. */
 export function navigate(href: string, replace = false): void {
-  const next = withoutCluster(new URL(href, currentUrl.value))
+  const next = new URL(href, currentUrl.value)
   if (next.href === currentUrl.value.href) return
   const isNewPage = next.pathname !== currentUrl.value.pathname
   if (replace && !isNewPage) {
@@ -64,7 +64,7 @@ export function withQuery(changes: Readonly<Record<string, string>>): string {
 /** Intercepts clicks on ordinary links for client-side navigation. */
 export function interceptLinks(): void {
   window.addEventListener('popstate', () => {
-    currentUrl.value = withoutCluster(new URL(window.location.href))
+    currentUrl.value = withoutPrefix(window.location.href)
   })
   document.addEventListener('click', (event) => {
     const link = (event.target as Element).closest('a')
@@ -72,6 +72,6 @@ export function interceptLinks(): void {
     if (link === null || !isPlain || event.defaultPrevented) return
     if (link.origin !== window.location.origin || link.target !== '' || link.hasAttribute('download')) return
     event.preventDefault()
-    navigate(link.href)
+    navigate(withoutPrefix(link.href).href)
   })
 }

@@ -19,6 +19,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/acls',
+    permission: 'read',
     summary: 'All ACLs',
     responseType: 'AclList',
     run: async (call): Promise<AclList> => ({ acls: await listAcls(call) }),
@@ -26,6 +27,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/acls',
+    permission: 'administer',
     summary: 'Creates ACLs. `acls` has the same format as in the GET response',
     responseType: 'Done',
     body: NewAcls,
@@ -44,6 +46,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/acls',
+    permission: 'administer',
     summary: 'Deletes one ACL. The body is an entry from the ACL list',
     responseType: 'Done',
     body: AclBody,
@@ -56,6 +59,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/acls/check',
+    permission: 'read',
     summary: 'Whether an operation is authorized, and the deciding ACL',
     query: {
       principal: 'for example User:alice',
@@ -70,6 +74,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/access',
+    permission: 'read',
     summary: 'The effective permissions on a topic, and the deciding ACLs',
     responseType: 'TopicAccess',
     run: async (call): Promise<TopicAccess> => topicAccess(await listAcls(call), call.authorizer, call.path['topic']!),
@@ -77,6 +82,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/users',
+    permission: 'read',
     summary: 'The users with SCRAM passwords',
     responseType: 'UserList',
     run: async ({ kafka, signal }): Promise<UserList> => {
@@ -92,6 +98,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/users',
+    permission: 'administer',
     summary: 'Adds the user `name` with `password`, or changes the password',
     responseType: 'Done',
     body: NewUser,
@@ -108,6 +115,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/users/{user}',
+    permission: 'administer',
     summary: 'Deletes all SCRAM credentials of a user. ACLs are kept',
     responseType: 'Done',
     run: async (call) => {

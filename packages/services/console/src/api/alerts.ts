@@ -6,6 +6,7 @@ export const alertRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/alerts',
+    permission: 'read',
     summary: 'The rules of `ottla watch`, and the problems that they have found since the console was opened',
     query: { after: `Only problems that lasted at least this many ms: ${ALERT_DELAYS_MS.join(', ')}. Default 0` },
     responseType: 'AlertList',

@@ -13,6 +13,7 @@ export const auditRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/audit',
+    permission: 'read-sensitive',
     summary: 'Recent audit events from all brokers',
     responseType: 'AuditList',
     run: async (call): Promise<AuditList> => {
@@ -33,6 +34,7 @@ export const auditRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/usage',
+    permission: 'read-sensitive',
     summary: 'The users who produced to or consumed from a topic. Requires READ on the audit topic',
     query: { days: 'The number of days to include. Default: 7' },
     responseType: 'TopicUsage',
@@ -51,6 +53,7 @@ export const auditRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: BROKER_AUDIT_PATH,
+    permission: 'read-sensitive',
     summary: 'Recent audit events from this broker',
     responseType: 'OwnAudit',
     run: async (call): Promise<OwnAudit> => {

@@ -13,6 +13,7 @@ export const catalogRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/catalog',
+    permission: 'read',
     operationId: 'getCatalog',
     summary: 'The owners, descriptions and tags of the topics that the user may describe',
     responseType: 'Catalog',
@@ -31,6 +32,7 @@ export const catalogRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/topics/{topic}/catalog',
+    permission: 'write',
     summary: 'Replaces the `owner`, the `description` and the `tags` of a topic',
     responseType: 'TopicEntry',
     body: EntryBody,

@@ -23,6 +23,7 @@ export const chartRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/charts',
+    permission: 'read',
     summary: 'The metric history of all brokers',
     query: { span: SPAN_DOC, broker: 'Only the broker with this id' },
     responseType: 'Charts',
@@ -31,6 +32,7 @@ export const chartRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: BROKER_CHARTS_PATH,
+    permission: 'read',
     summary: 'The metric history of this broker',
     query: { span: SPAN_DOC },
     responseType: 'OwnCharts',

@@ -8,6 +8,7 @@ export const clientRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/clients',
+    permission: 'read',
     summary: 'The clients that are connected to the brokers',
     responseType: 'ClientList',
     run: async (call): Promise<ClientList> => {
@@ -20,6 +21,7 @@ export const clientRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/broker',
+    permission: 'read',
     summary: 'Broker-local state: open connections and the in-flight records of share groups',
     responseType: 'BrokerLocalState',
     run: async (call): Promise<BrokerLocalState> => {

@@ -18,6 +18,7 @@ export const clusterRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/cluster',
+    permission: 'read',
     operationId: 'getCluster',
     summary: 'The brokers, the controllers, and the features of the cluster',
     responseType: 'ClusterPage',

@@ -32,6 +32,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connectors',
+    permission: 'read',
     operationId: 'listConnectors',
     summary: 'All connectors, with their states and their lag',
     responseType: 'ConnectorList',
@@ -40,6 +41,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/connectors',
+    permission: 'administer',
     summary: 'Creates the connector `name` with `settings`',
     responseType: 'Done',
     body: NewConnector,
@@ -53,6 +55,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connectors/{connector}',
+    permission: 'read',
     operationId: 'getConnector',
     summary: 'One connector with its tasks and offsets',
     responseType: 'ConnectorPage',
@@ -61,6 +64,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/connectors/{connector}',
+    permission: 'write',
     operationId: 'controlConnector',
     summary: 'Changes the state of a connector. `do` is pause, resume or restart',
     responseType: 'Done',
@@ -75,6 +79,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/connectors/{connector}',
+    permission: 'administer',
     summary: 'Deletes a connector. Its topics are kept',
     responseType: 'Done',
     run: async (call) => {
@@ -85,6 +90,8 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connectors/{connector}/settings',
+    // Secrets are recognized only by their names and types.
+    permission: 'read-sensitive',
     summary: 'All settings of a connector, with descriptions',
     responseType: 'Settings',
     run: fetchSettings,
@@ -92,6 +99,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'PATCH',
     path: '/api/connectors/{connector}/settings',
+    permission: 'administer',
     summary:
       'Changes settings of a connector: `set` contains new values, `reset` names settings to restore to their defaults. The connector restarts',
     responseType: 'Settings',
@@ -113,6 +121,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connector-kinds',
+    permission: 'read',
     summary: 'The connector plugins installed in each Connect cluster',
     responseType: 'ConnectorKinds',
     run: async (call): Promise<ConnectorKinds> => {
@@ -129,6 +138,8 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/connector-kinds/{kind}/check',
+    // Validation runs plugin code, which connects to the hosts in the settings.
+    permission: 'administer',
     summary: 'Describes the settings of a plugin and validates `settings`, without creating a connector',
     responseType: 'ConnectorForm',
     body: SettingsToCheck,

@@ -10,6 +10,7 @@ export const demoRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/demo',
+    permission: 'write',
     summary: 'Starts the demo shop, which uses topics whose names begin with `demo-`',
     responseType: 'Done',
     run: async (call) => {
@@ -21,6 +22,7 @@ export const demoRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/demo',
+    permission: 'write',
     summary: 'Stops the shop, and deletes its topics, groups and schemas',
     responseType: 'Done',
     run: async (call) => {
@@ -32,6 +34,7 @@ export const demoRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: BROKER_DEMO_PATH,
+    permission: 'write',
     summary: 'Stops and deletes the demo only if it is running in this console',
     responseType: 'Done',
     run: async (call) => {

@@ -4,6 +4,7 @@ import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import { openDeadLetterSource } from '../failures/read.ts'
 import { redrive } from '../failures/redrive.ts'
+import { authorizeTopic } from '../http/authorize.ts'
 import { flagField, optionalInteger, optionalString } from '../http/fields.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { Failures, RedriveProgress, TopicReaders } from '../record-types.ts'
@@ -20,6 +21,7 @@ export const failureRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/failures',
+    permission: 'read',
     summary: 'The failure reasons and pending counts of a dead letter topic',
     query: UNMASK_PARAMETER,
     responseType: 'Failures',
@@ -31,6 +33,7 @@ export const failureRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/readers',
+    permission: 'read',
     summary: 'The groups that would receive a record again if it is redriven to this original topic',
     responseType: 'TopicReaders',
     run: async ({ kafka, path, signal }): Promise<TopicReaders> => ({
@@ -40,16 +43,20 @@ export const failureRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/topics/{topic}/redrive',
+    permission: 'write',
     summary:
       'Redrives each pending record once, to the group that failed. `only` selects one entry from the failure list. ' +
       'With `toOriginal`, the records of that original topic are written to it instead, and all its groups receive them again. ' +
       'With `delete`, the records are deleted afterwards. Stops when the caller disconnects. Each line reports progress',
     query: UNMASK_PARAMETER,
     responseType: 'RedriveProgress',
+    isStream: true,
     run: runRedrive,
   },
 ]
 
 async function* runRedrive(call: Call): AsyncGenerator<RedriveProgress> {
-  yield* redrive(call, call.path['topic']!, validateInput(RedriveBody, call.body))
+  const options = validateInput(RedriveBody, call.body)
+  if (options.toOriginal !== null) await authorizeTopic(call, options.toOriginal, 'change')
+  yield* redrive(call, call.path['topic']!, options)
 }

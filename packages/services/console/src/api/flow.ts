@@ -28,6 +28,7 @@ export const flowRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/flow',
+    permission: 'read',
     summary:
       'The data flow graph: the clients, connectors and groups that write to each topic, and the groups that consume it',
     responseType: 'Flow',
@@ -36,6 +37,7 @@ export const flowRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/flow/tags',
+    permission: 'read',
     summary: 'For each field tag, the topics and groups that receive or may receive tagged fields',
     responseType: 'TagFlow',
     run: buildTagFlow,

@@ -32,6 +32,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups',
+    permission: 'read',
     operationId: 'listGroups',
     summary: 'All groups with their lag',
     responseType: 'GroupList',
@@ -43,6 +44,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups/{group}',
+    permission: 'read',
     operationId: 'getGroup',
     summary: 'One group with its members, offsets and ten minutes of history',
     responseType: 'GroupPage',
@@ -60,6 +62,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups/{group}/rebalances',
+    permission: 'read',
     summary: 'The rebalances of a group that this console has seen',
     responseType: 'RebalanceList',
     run: async ({ watcher, path }): Promise<RebalanceList> => {
@@ -73,6 +76,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/groups/{group}',
+    permission: 'write',
     summary: 'Deletes an empty group and its offsets',
     responseType: 'Done',
     run: async (call) => {
@@ -84,6 +88,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/groups/{group}/plan',
+    permission: 'read',
     summary:
       "Previews an offset reset for `topics`. Specify the new position with one of `to` (start or end), `time` (ms), `offset`, `shift` or `group` (another group's offsets)",
     responseType: 'ResetPlan',
@@ -110,6 +115,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/groups/{group}/offsets',
+    permission: 'write',
     summary: 'Resets the offsets of an empty group. `offsets` comes from a plan',
     responseType: 'Done',
     body: NewOffsets,

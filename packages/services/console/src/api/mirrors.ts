@@ -5,6 +5,7 @@ export const mirrorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/mirrors',
+    permission: 'read',
     summary: 'The mirrors that copy topics into this cluster, with the state and the lag of each partition',
     responseType: 'MirrorList',
     run: async ({ watcher, clock }): Promise<MirrorList> => ({

@@ -1,6 +1,6 @@
 import type { Overview, Problem } from '../api-types.ts'
 import { describeUnchecked, detectProblems } from '../watch/problems.ts'
-import type { ClusterSnapshot } from '../watch/snapshot.ts'
+import { CLUSTER_DENIED_TEXT, type ClusterSnapshot } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { groupRows } from './rows.ts'
 
@@ -11,7 +11,7 @@ export function buildOverview(
   snapshot: ClusterSnapshot,
   watcher: Watcher,
   connectors: readonly Problem[],
-  more: Pick<Overview, 'bootstrap' | 'command' | 'user' | 'isDemoRunning'>,
+  more: Pick<Overview, 'bootstrap' | 'command' | 'user' | 'displayName' | 'access' | 'isDemoRunning'>,
 ): Overview {
   const { history, events, outage } = watcher
   const { cluster, groups, time } = snapshot
@@ -26,6 +26,7 @@ export function buildOverview(
     groups: groups.size,
     hasAllGroups: snapshot.hasAllGroups,
     hasHiddenTopics: watcher.visibility.hasHiddenTopics,
+    isClusterDenied: [...snapshot.storage.failures.values()].includes(CLUSTER_DENIED_TEXT),
     problems: [...connectors, ...detectProblems(snapshot, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
     unchecked: describeUnchecked(snapshot, watcher),
     readers: groupRows(snapshot, watcher).slice(0, MAX_SHOWN_GROUPS),

@@ -7,6 +7,7 @@ export const quotaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/quotas',
+    permission: 'read',
     summary: 'The quotas of users, client ids and IP addresses. Requires DESCRIBE_CONFIGS on the cluster',
     responseType: 'QuotaList',
     run: listQuotas,

@@ -44,6 +44,7 @@ export const moveRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/moves',
+    permission: 'read',
     summary: 'Ongoing reassignments, and the latest plan started from this console',
     responseType: 'MoveList',
     run: listReassignments,
@@ -51,6 +52,7 @@ export const moveRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/moves/plan',
+    permission: 'read',
     summary: 'Plans a reassignment that balances the brokers or empties the broker `drain`, without starting it',
     query: { drain: 'the id of a broker' },
     responseType: 'MovePlan',
@@ -83,6 +85,7 @@ export const moveRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/moves',
+    permission: 'administer',
     summary:
       'Starts a reassignment. `moves` comes from a plan. `megabytesPerSecond` is the replication throttle of each broker. `drain` names a broker that the balancer must not fill again',
     responseType: 'Done',
@@ -92,6 +95,7 @@ export const moveRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/moves',
+    permission: 'administer',
     summary: 'Cancels all reassignments. Unfinished partitions stay on their original brokers',
     responseType: 'Done',
     run: async (call) => {

@@ -38,6 +38,7 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/records',
+    permission: 'read',
     operationId: 'searchRecords',
     summary: 'Searches records. Each line contains new matches and the progress',
     query: SEARCH_PARAMETERS,
@@ -48,6 +49,7 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/export',
+    permission: 'read',
     summary: 'Exports matching records in full, one per line',
     query: {
       ...SEARCH_PARAMETERS,
@@ -65,6 +67,7 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/records/{partition}/{offset}',
+    permission: 'read',
     operationId: 'getRecord',
     summary: 'One record, and which groups have consumed it',
     query: { whole: 'Set to 1 to return large values in full', ...KEY_WINDOW_PARAMETERS, ...UNMASK_PARAMETER },
@@ -79,6 +82,7 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/volume',
+    permission: 'read',
     summary: 'A histogram of record timestamps',
     query: { since: 'Only records at or after this time, in epoch milliseconds' },
     responseType: 'Volume',

@@ -1,7 +1,7 @@
 /** The API's route table. */
 import type { Overview } from '../api-types.ts'
 import type { Route } from '../http/route.ts'
-import { withoutTeamTopic } from '../team/guard.ts'
+import { guardRecords } from '../records/guard.ts'
 import { accessRoutes } from './access.ts'
 import { alertRoutes } from './alerts.ts'
 import { auditRoutes } from './audit.ts'
@@ -33,10 +33,12 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/overview',
+    permission: 'read',
     operationId: 'getOverview',
     summary: 'Cluster health and current problems',
     responseType: 'Overview',
-    run: async ({ watcher, failedConnectors, isAdministrator, bootstrap, command, user, demo }): Promise<Overview> => {
+    run: async (call): Promise<Overview> => {
+      const { watcher, failedConnectors, isAdministrator, bootstrap, command, user, displayName, access, demo } = call
       const snapshot = await watcher.latest()
       // In `ottla dev`, a request would start the worker, so query it only if the cluster uses Connect.
       const connectors = isAdministrator && snapshot.hasConnect ? failedConnectors.problems() : []
@@ -44,6 +46,8 @@ export const routes: readonly Route[] = [
         bootstrap,
         command,
         user,
+        displayName,
+        access,
         isDemoRunning: demo.isRunning || hasDemo(snapshot),
       })
     },
@@ -51,6 +55,7 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/openapi.json',
+    permission: 'read',
     summary: 'This OpenAPI document',
     responseType: 'Description',
     run: () => openApi(routes),
@@ -74,8 +79,8 @@ export const routes: readonly Route[] = [
   ...connectorRoutes,
   ...schemaRoutes,
   ...sqlRoutes,
-  ...recordRoutes.map(withoutTeamTopic),
-  ...failureRoutes.map(withoutTeamTopic),
+  ...recordRoutes.map(guardRecords),
+  ...failureRoutes.map(guardRecords),
   ...sharedFilterRoutes,
   ...catalogRoutes,
   ...writeRoutes,

@@ -5,6 +5,7 @@ import { jsonObject, validateInput } from '@ottla/http'
 import { fetchTopicRights } from '@ottla/platform'
 import * as v from 'valibot'
 import { integerField, optionalString } from '../http/fields.ts'
+import { denialOf } from '../http/permissions.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
 import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
@@ -26,6 +27,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas',
+    permission: 'read',
     operationId: 'listSubjects',
     summary: 'All subjects of the schema registry, each with its newest version',
     responseType: 'SubjectList',
@@ -37,6 +39,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas/{subject}',
+    permission: 'read',
     operationId: 'getSubject',
     summary: 'One subject with its versions and its compatibility level',
     responseType: 'SubjectPage',
@@ -47,6 +50,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/subjects',
+    permission: 'read',
     operationId: 'getTopicSubjects',
     summary: 'The newest schemas for the keys and the values of a topic',
     responseType: 'TopicSubjects',
@@ -59,6 +63,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'PATCH',
     path: '/api/schemas/{subject}',
+    permission: 'write',
     summary: 'Sets the compatibility `level` of a subject. null restores the global level',
     responseType: 'Done',
     body: NewLevel,
@@ -72,6 +77,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/schemas/{subject}',
+    permission: 'write',
     summary: 'Deletes all versions of a subject. Their ids remain valid, so consumers can still read old records',
     responseType: 'Done',
     run: withPermission('WRITE', async (subjects, call) => {
@@ -82,6 +88,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/schemas/{subject}/check',
+    permission: 'read',
     summary: `Checks whether the registry would accept ${NEW_SCHEMA_DOC}, without registering it`,
     responseType: 'SchemaVerdict',
     body: SchemaBody,
@@ -90,6 +97,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/schemas/{subject}/versions',
+    permission: 'write',
     summary: `Registers ${NEW_SCHEMA_DOC}`,
     responseType: 'Done',
     body: SchemaBody,
@@ -101,6 +109,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas/{subject}/versions/{version}',
+    permission: 'read',
     operationId: 'getSchemaVersion',
     summary: 'One version of a subject. `version` is a number or `latest`',
     responseType: 'SchemaVersion',
@@ -109,6 +118,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas/{subject}/versions/{version}/types',
+    permission: 'read',
     summary: 'A version as TypeScript types',
     responseType: 'SchemaTypeScript',
     run: withPermission('READ', async (subjects, { path }): Promise<SchemaTypeScript> => {
@@ -118,6 +128,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/schemas/{subject}/versions/{version}/changes',
+    permission: 'read',
     summary: 'Compares two versions line by line, and checks whether each can read records written with the other',
     query: { from: 'The version to compare with. Default: the previous version' },
     responseType: 'SchemaChanges',
@@ -137,7 +148,7 @@ export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayW
 /** Rejects if the user lacks the permission. Resolves to whether the user may also change schemas. */
 export async function checkSchemaRight(call: Call, permission: Permission): Promise<boolean> {
   const { mayRead, mayWrite } = await schemaRights(call)
-  if (permission === 'READ' ? mayRead : mayWrite) return mayWrite
+  if (permission === 'READ' ? mayRead : mayWrite) return mayWrite && denialOf('write', call.access) === null
   throw new ApiError(403, 'NO_SCHEMAS', `This operation requires ${permission} permission on topic ${SCHEMAS_TOPIC}`)
 }
 

@@ -20,6 +20,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
     {
       method: 'GET',
       path: `/api/${type}s/{${type}}/settings`,
+      permission: 'read',
       ...(type === 'topic' ? { operationId: 'getTopicSettings' as const } : {}),
       summary: `All settings of a ${type}, with their sources and descriptions`,
       responseType: 'Settings',
@@ -28,6 +29,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
     {
       method: 'PATCH',
       path: `/api/${type}s/{${type}}/settings`,
+      permission: type === 'broker' ? 'administer' : 'write',
       summary: `Changes settings of a ${type}: \`set\` contains new values, \`reset\` names settings to restore to their defaults`,
       responseType: 'Settings',
       body: SettingsChange,

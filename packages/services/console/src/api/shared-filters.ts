@@ -36,6 +36,7 @@ export const sharedFilterRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: PATH,
+    permission: 'read',
     summary: 'The shared filters of a topic',
     responseType: 'SharedFilters',
     run: async (call): Promise<SharedFilters> => {
@@ -49,6 +50,7 @@ export const sharedFilterRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: PATH,
+    permission: 'write',
     summary: 'Shares `filter` under `name`. Returns all filters of the topic',
     responseType: 'SharedFilters',
     body: FilterBody,
@@ -76,6 +78,7 @@ export const sharedFilterRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: PATH,
+    permission: 'write',
     summary: 'Deletes the shared filter with this `name`. Returns the remaining filters of the topic',
     responseType: 'SharedFilters',
     body: FilterName,

@@ -25,6 +25,7 @@ export const sqlRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/sql',
+    permission: 'read',
     summary: 'The persistent queries of the SQL server with their lag, and its streams and tables',
     responseType: 'SqlPage',
     run: (call) => sqlPage(call).catch(rethrowAsApiError),
@@ -32,6 +33,8 @@ export const sqlRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/sql',
+    // `authorizeScript` checks each statement.
+    permission: 'read',
     summary:
       'Runs `statements`, of which only the last can be a select. `unmask` shows tagged fields. `drop ... delete topic` needs `mayDelete`',
     responseType: 'SqlProgress',
@@ -48,6 +51,7 @@ export const sqlRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/sql/check',
+    permission: 'read',
     summary: 'Checks the syntax of `statements` without running them',
     responseType: 'SqlCheck',
     body: DraftBody,
@@ -56,6 +60,7 @@ export const sqlRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/sql/columns',
+    permission: 'read',
     summary: 'The columns of a stream or table, or those inferred from the latest records of a topic',
     query: { source: 'The name as written in a statement, including any quotes' },
     responseType: 'SqlFields',
@@ -139,6 +144,7 @@ async function describeColumns(call: Call): Promise<SqlFields> {
   if (!SOURCE_NAME.test(source)) {
     throw new ApiError(400, 'INVALID_REQUEST', '`source` must be the name of a stream, table or topic')
   }
+  await (await import('../sql/authorize.ts')).authorizeSource(call, source.replace(/^[`"]|[`"]$/g, ''))
   const client = await createSqlClient(call)
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)])
   const [entity] = await client.execute(`describe ${source}`, { signal })
@@ -157,6 +163,7 @@ async function* runScript(call: Call): AsyncGenerator<SqlProgress, void> {
   if (statements.slice(0, -1).some(({ type }) => type === 'select')) {
     throw new ApiError(400, 'INVALID_REQUEST', 'The page shows one result, so only the last statement can be a SELECT')
   }
+  await (await import('../sql/authorize.ts')).authorizeScript(call, statements, unmask)
   const deleted = statements.flatMap((statement) =>
     statement.type === 'drop' && statement.deletesTopic ? statement.name.text : [],
   )

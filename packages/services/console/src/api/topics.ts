@@ -28,6 +28,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics',
+    permission: 'read',
     operationId: 'listTopics',
     summary: 'All topics with their size, throughput and consumers',
     responseType: 'TopicList',
@@ -39,6 +40,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/topics',
+    permission: 'write',
     operationId: 'createTopic',
     summary: 'Creates a topic: `name`, and optionally `partitions`, `replicas` and `settings`',
     responseType: 'Done',
@@ -57,6 +59,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}',
+    permission: 'read',
     operationId: 'getTopic',
     summary: 'One topic with its partitions, its load in the last ten minutes, and the groups that read it',
     responseType: 'TopicPage',
@@ -65,6 +68,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'PATCH',
     path: '/api/topics/{topic}',
+    permission: 'write',
     summary: "Increases the topic's partition count to `partitions`",
     responseType: 'Done',
     body: AddPartitionsBody,
@@ -78,6 +82,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/topics/{topic}',
+    permission: 'write',
     summary: 'Deletes a topic with all its records',
     responseType: 'Done',
     run: async (call) => {
@@ -89,6 +94,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/topics/{topic}/records',
+    permission: 'write',
     summary:
       'Deletes all records of a topic, or only those in `partition` that precede the offset `before`. The topic is kept',
     responseType: 'Done',

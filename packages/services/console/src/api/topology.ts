@@ -8,6 +8,7 @@ export const topologyRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups/{group}/topology',
+    permission: 'read',
     summary: 'The topology of an ottla/streams application, with the throughput and lag of each step',
     responseType: 'Topology',
     run: async (call): Promise<Topology> => {

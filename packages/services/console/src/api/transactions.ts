@@ -14,6 +14,7 @@ export const transactionRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/transactions',
+    permission: 'read',
     summary: `The oldest ${MAX_LISTED_TRANSACTIONS} open transactions that the user is authorized to describe`,
     responseType: 'TransactionList',
     run: listTransactions,
@@ -21,6 +22,7 @@ export const transactionRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/transaction',
+    permission: 'read',
     summary: 'One transaction, and the records that it blocks in each partition',
     // A path segment could not hold ids such as "..".
     query: { id: 'The transactional id' },

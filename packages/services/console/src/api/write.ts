@@ -35,6 +35,7 @@ export const writeRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/topics/{topic}/records',
+    permission: 'write',
     operationId: 'writeRecords',
     summary:
       'Writes a record with `key`, `value`, `headers` (a list of `name` and `value`) and `partition`, or several with `copies`. ' +
@@ -49,6 +50,7 @@ export const writeRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/schema',
+    permission: 'read',
     summary: 'The newest schema of the subject TOPIC-value',
     responseType: 'TopicSchema',
     run: async (call): Promise<TopicSchema> => await newestSchema(call.registry, await topicForSchema(call)),
@@ -56,6 +58,7 @@ export const writeRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/made-up-value',
+    permission: 'read',
     summary: 'Generates a sample value for the newest schema of the subject TOPIC-value. Nothing is written',
     responseType: 'SampleValue',
     run: async (call): Promise<SampleValue> => await generateSample(call, await topicForSchema(call)),

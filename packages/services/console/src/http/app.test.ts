@@ -8,8 +8,17 @@ import { ApiError, type Call, type Route } from './route.ts'
 
 /** Returns the URL of a route that runs `run`. */
 async function serve(run: Route['run']): Promise<string> {
-  const route: Route = { method: 'GET', path: '/api/lines', summary: '', responseType: 'RecordRow', run }
-  const server = createServer(toRequestListener(consoleApp([route], () => ({}) as Call))).listen(0, '127.0.0.1')
+  const route: Route = {
+    method: 'GET',
+    path: '/api/lines',
+    permission: 'read',
+    summary: '',
+    responseType: 'RecordRow',
+    run,
+  }
+  const server = createServer(
+    toRequestListener(consoleApp([route], () => ({ access: { role: null, isReadOnly: false } }) as Call, '')),
+  ).listen(0, '127.0.0.1')
   await once(server, 'listening')
   onTestFinished(() => server.close().closeAllConnections())
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/api/lines`

@@ -14,12 +14,13 @@ import {
   requireJsonType,
   respond,
 } from '@ottla/http'
-import type { ApiFailure } from '../api-types.ts'
+import type { ApiFailure, Role } from '../api-types.ts'
+import { authorizeRoute } from './authorize.ts'
 import { SECURITY_HEADERS } from './headers.ts'
 import { sendPage } from './pages.ts'
 import { ApiError, type Call, type Route, StatementError } from './route.ts'
 
-export type ConsoleContext = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
+export type ConsoleContext = Omit<Call, 'path' | 'query' | 'body' | 'signal' | 'onChange'>
 
 /** Permissions for operations that are not Kafka requests, and that no broker therefore authorizes. */
 export interface Rights {
@@ -29,17 +30,32 @@ export interface Rights {
   readonly isAdministrator: boolean
 }
 
-type Bindings = {
+/** The logged-in sender of a request. Several people may share one `Console`. */
+export interface Person {
+  readonly principal: string
+  readonly displayName?: string | undefined
+  /** null if no roles apply to this person. */
+  readonly role: Role | null
+}
+
+export interface Caller {
   /** Default: everything is allowed. */
-  readonly rights?: Rights
+  readonly rights?: Rights | undefined
+  /** Absent without authentication. */
+  readonly person?: Person | undefined
+}
+
+type Bindings = Caller & {
   /** Called when an export begins, or fails with `error` before its first record. */
   readonly onExport?: (topic: string, query: Readonly<Record<string, string>>, error: string | null) => void
 }
 export type ConsoleApp = App<Bindings>
 
-export const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
-
-export function consoleApp(routes: readonly Route[], createContext: (rights: Rights) => ConsoleContext): ConsoleApp {
+export function consoleApp(
+  routes: readonly Route[],
+  createContext: (caller: Caller) => ConsoleContext,
+  basePath: string,
+): ConsoleApp {
   const app = createApp<Bindings>()
   app.onError((error) => json(...failureOf(error)))
   app.use('/api/*', checkPath)
@@ -48,16 +64,20 @@ export function consoleApp(routes: readonly Route[], createContext: (rights: Rig
     const error = c.error === undefined ? null : failureOf(c.error)[1].error.code
     c.env.onExport?.(c.req.param('topic'), c.req.query(), error)
   })
-  for (const { method, path, run } of routes) {
+  for (const route of routes) {
+    const { method, path } = route
     // The route table uses OpenAPI's path syntax.
     app.on(method, path.replace(/\{(\w+)\}/g, ':$1'), async (c) => {
-      const result = run({
-        ...createContext(c.env.rights ?? ALL_RIGHTS),
+      const call: Call = {
+        ...createContext(c.env),
+        onChange: c.env.onChange ?? (() => {}),
         path: c.req.param(),
         query: new URL(c.req.url).searchParams,
         body: method === 'GET' ? undefined : await readJsonBody(c),
         signal: closeSignal(c),
-      })
+      }
+      await authorizeRoute(call, route)
+      const result = route.run(call)
       return Symbol.asyncIterator in result
         ? await streamResponse(result[Symbol.asyncIterator]())
         : json(200, await result)
@@ -70,7 +90,7 @@ export function consoleApp(routes: readonly Route[], createContext: (rights: Rig
       `no route for ${req.method} ${req.path}. See /api/openapi.json for the available endpoints`,
     )
   })
-  app.get('*', ({ req }) => sendPage(req.path))
+  app.get('*', ({ req }) => sendPage(req.path, basePath))
   app.notFound(() => respond(405, 'text/plain', 'only GET and HEAD are allowed\n'))
   return app
 }

@@ -5,12 +5,12 @@ import { SECURITY_HEADERS } from './headers.ts'
 import { sendPage } from './pages.ts'
 
 /** The keys are names that pass `isClusterName`. A page without a cluster leads to the first one. */
-export function clustersApp(consoles: ReadonlyMap<string, Pick<App, 'fetch'>>): App {
+export function clustersApp(consoles: ReadonlyMap<string, Pick<App, 'fetch'>>, basePath: string): App {
   const clusters = [...consoles.keys()]
   const json = (status: number, value: object): Response => jsonResponse(status, value, SECURITY_HEADERS)
   const app = createApp()
   app.get(CLUSTERS_PATH, () => json(200, { clusters }))
-  app.get('/assets/*', ({ req }) => sendPage(req.path))
+  app.get('/assets/*', ({ req }) => sendPage(req.path, basePath))
   app.all('*', async ({ req, env }) => {
     const url = new URL(req.url)
     const { cluster, rest } = splitPath(url.pathname)
@@ -23,7 +23,7 @@ export function clustersApp(consoles: ReadonlyMap<string, Pick<App, 'fetch'>>): 
     }
     // API requests are never redirected to a default cluster.
     if (cluster === null && !rest.startsWith('/api/')) {
-      return respond(302, 'text/plain', '', { location: clusterPath(clusters[0]!) + rest + url.search })
+      return respond(302, 'text/plain', '', { location: basePath + clusterPath(clusters[0]!) + rest + url.search })
     }
     const message = `this console has several clusters. Begin the path with one of ${clusters.map(clusterPath).join(', ')}`
     return json(404, { error: { code: 'NO_SUCH_CLUSTER', message } })

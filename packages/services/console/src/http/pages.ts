@@ -13,7 +13,8 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   svg: 'image/svg+xml',
 }
 
-export async function sendPage(path: string): Promise<Response> {
+/** `basePath` is the prefix below which browsers see the console, such as `/kafka`, or empty. */
+export async function sendPage(path: string, basePath: string): Promise<Response> {
   const asset = /^\/assets\/([\w-]+\.(js|css|svg))$/.exec(path)
   // All other paths are pages. The application reads the path and shows the right one.
   const [name, type] = asset === null ? ['index.html', 'html'] : [asset[1]!, asset[2]!]
@@ -25,6 +26,7 @@ export async function sendPage(path: string): Promise<Response> {
       asset === null ? 'The console is not part of this build. Start Ottla with `npm start` or `npx ottla`.' : ''
     return new Response(`${text}\n`, { status: 404, headers: { ...SECURITY_HEADERS, 'content-type': 'text/plain' } })
   }
+  if (asset === null) body = Buffer.from(body.toString().replaceAll('"/assets/', `"${basePath}/assets/`))
   const headers = {
     ...SECURITY_HEADERS,
     'content-type': CONTENT_TYPES[type]!,

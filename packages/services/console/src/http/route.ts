@@ -6,6 +6,7 @@ import type { RouteSpec } from '@ottla/http'
 import { HttpError } from '@ottla/http/light'
 import type { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
+import type { Access, Permission } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import type { ConnectClusters } from '../connect/clusters.ts'
 import type { FailedConnectors } from '../connect/failed.ts'
@@ -45,6 +46,10 @@ export interface Call {
   readonly failedConnectors: FailedConnectors
   /** The logged-in principal. null without authentication. */
   readonly user: string | null
+  readonly displayName: string | null
+  readonly access: Access
+  /** Announces a change to the audit log, which adds the user and the outcome. */
+  readonly onChange: (api: string, resourceType: string, resourceName: string | undefined) => void
   /** True without a login, and if the sender of this request has the permission ALTER for the cluster. */
   readonly isAdministrator: boolean
   /** null if the console is not inside a broker. */
@@ -78,6 +83,7 @@ type TypedOperation = {
 }[keyof Operations]
 
 interface RouteDefinition extends RouteSpec {
+  readonly permission: Permission
   readonly summary: string
   /** The name of the type that it returns, from api-types.ts or another file whose name ends with -types.ts. */
   readonly responseType: string

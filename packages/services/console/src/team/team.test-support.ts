@@ -44,5 +44,9 @@ export async function openGuardedConsole(
     await expect.poll(() => acls.list({ resource: 'topic', name })).toHaveLength(1 + operations.length)
   }
   const rights = { maySeeCluster: false, isAdministrator: false }
-  return { url: await serveConsole(broker.bootstrapServers, registry, undefined, undefined, rights), kafka, allowOnly }
+  return {
+    url: await serveConsole(broker.bootstrapServers, registry, undefined, undefined, { rights }),
+    kafka,
+    allowOnly,
+  }
 }

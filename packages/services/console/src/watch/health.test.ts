@@ -18,7 +18,14 @@ async function watchCluster(properties: Record<string, string>) {
   const kafka = cluster.client()
   const watcher = new Watcher(kafka, cluster.clock)
   onTestFinished(() => watcher.close())
-  const context = { bootstrap: '', command: '', user: null, isDemoRunning: false }
+  const context = {
+    bootstrap: '',
+    command: '',
+    user: null,
+    displayName: null,
+    access: { role: null, isReadOnly: false },
+    isDemoRunning: false,
+  }
   const look = async () => buildOverview(await cluster.clock.drive(watcher.latest()), watcher, [], context)
   return { cluster, kafka, look }
 }

@@ -225,9 +225,11 @@ async function fetchStorageInfo(
   return { time: clock.now(), brokers, directories: directories.flat(), failures, configs }
 }
 
+export const CLUSTER_DENIED_TEXT = 'needs DESCRIBE on the cluster'
+
 export function checkFailureText(error: unknown): string {
   if (!(error instanceof KafkaError)) return String(error)
-  return error.code === 'CLUSTER_AUTHORIZATION_FAILED' ? 'needs DESCRIBE on the cluster' : error.code
+  return error.code === 'CLUSTER_AUTHORIZATION_FAILED' ? CLUSTER_DENIED_TEXT : error.code
 }
 
 async function fetchConfigs(admin: Admin, infos: readonly TopicInfo[]): Promise<Map<string, TopicConfigs>> {

@@ -1,6 +1,6 @@
 /** All requests to the OpenID provider. Only this file imports openid-client, and the first login loads it. */
 import { type Clock, isSecureUrl, type Logger } from '@ottla/base'
-import { type Grant, tokenExpiryMs } from '@ottla/http/auth'
+import { type Claims, type Grant, tokenExpiryMs } from '@ottla/http/auth'
 import { libraryFetch } from '@ottla/http-client'
 import type { OidcSettings } from '@ottla/server'
 import * as oidc from 'openid-client'
@@ -15,6 +15,9 @@ const DISCOVERY_RETRY_MS = 2000
 /** For an opaque token without `expires_in`. */
 const DEFAULT_LIFETIME_MS = 5 * 60_000
 const MAX_REASON_LENGTH = 400
+const OFFLINE_SCOPE = 'offline_access'
+
+type TokenResponse = oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers
 
 export class IdentityProvider implements TokenIssuer {
   readonly #settings: OidcSettings
@@ -24,6 +27,11 @@ export class IdentityProvider implements TokenIssuer {
   readonly #resource: Readonly<Record<string, string>>
   #discovery: Promise<oidc.Configuration> | null = null
   #rediscoverAtMs = Infinity
+  /**
+   * OpenID Connect Core 11 lets a provider ignore `offline_access` without `prompt=consent`. Others would then demand
+   * consent, or an administrator's approval, at every login. So the prompt is sent only where it has proven necessary.
+   */
+  #requiresConsent = false
 
   constructor(settings: OidcSettings, redirectUri: string, clock: Clock, logger: Logger) {
     this.#settings = settings
@@ -34,19 +42,22 @@ export class IdentityProvider implements TokenIssuer {
   }
 
   /** Resolves to null, after logging the reason, if the provider is unavailable. */
-  async authorizationUrl({ state, nonce, codeVerifier }: LoginAttempt, forcesLogin: boolean): Promise<URL | null> {
-    const { scope, audience } = this.#settings
+  async authorizationUrl(attempt: LoginAttempt, forcesLogin: boolean): Promise<URL | null> {
+    const { state, nonce, codeVerifier, isConsentRetry } = attempt
+    const { audience } = this.#settings
+    const prompts = [...(forcesLogin ? ['login'] : []), ...(isConsentRetry || this.#requiresConsent ? ['consent'] : [])]
     try {
-      return oidc.buildAuthorizationUrl(await this.#configuration(), {
+      const configuration = await this.#configuration()
+      return oidc.buildAuthorizationUrl(configuration, {
         redirect_uri: this.#redirectUri,
-        scope,
+        scope: this.#scopes(configuration).join(' '),
         state,
         nonce,
         code_challenge: await oidc.calculatePKCECodeChallenge(codeVerifier),
         code_challenge_method: 'S256',
         ...this.#resource,
         ...(audience !== null && { audience }),
-        ...(forcesLogin && { prompt: 'login' }),
+        ...(prompts.length > 0 && { prompt: prompts.join(' ') }),
       })
     } catch (error) {
       this.#warn('cannot discover the identity provider', error)
@@ -54,19 +65,30 @@ export class IdentityProvider implements TokenIssuer {
     }
   }
 
-  /** Redeems the code in the callback's query string. Resolves to null, after logging the reason, if that fails. */
-  async redeem(search: string, { state, nonce, codeVerifier }: LoginAttempt): Promise<Grant | null> {
+  /**
+   * Redeems the code in the callback's query string. Resolves to `needs-consent` if the login should be repeated to
+   * obtain a refresh token. Resolves to null, after logging the reason, if it fails.
+   */
+  async redeem(search: string, attempt: LoginAttempt): Promise<Grant | 'needs-consent' | null> {
+    const { state, nonce, codeVerifier, isConsentRetry } = attempt
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: codeVerifier }
     let refreshToken: string | undefined
     try {
       const url = new URL(this.#redirectUri + search)
-      const response = await oidc.authorizationCodeGrant(await this.#configuration(), url, checks, this.#resource)
+      const configuration = await this.#configuration()
+      const response = await oidc.authorizationCodeGrant(configuration, url, checks, this.#resource)
       refreshToken = response.refresh_token
-      if (refreshToken === undefined) {
-        const advice = 'allow refresh tokens for this client, or add offline_access to oidc.scope'
+      if (refreshToken !== undefined) {
+        this.#requiresConsent ||= isConsentRetry
+      } else if (!isConsentRetry && this.#scopes(configuration).includes(OFFLINE_SCOPE)) {
+        return 'needs-consent'
+      } else {
+        const advice = 'allow the refresh token grant and the scope offline_access for this client'
         this.#logger.log('warn', 'single sign-on: the session will end with its first access token', { advice })
       }
-      return new RefreshingGrant(response.claims()!, this.#tokensOf(response), this, this.#clock)
+      const idClaims = response.claims()!
+      const tokens = await this.#tokensOf(response, idClaims.sub)
+      return new RefreshingGrant({ ...idClaims, ...tokens.userInfo, sub: idClaims.sub }, tokens, this, this.#clock)
     } catch (error) {
       this.#warn('a login failed', error)
       if (refreshToken !== undefined) await this.revoke(refreshToken)
@@ -78,7 +100,7 @@ export class IdentityProvider implements TokenIssuer {
     try {
       const response = await oidc.refreshTokenGrant(await this.#configuration(), refreshToken, this.#resource)
       // OpenID Connect Core 12.2 leaves this check to the application.
-      return (response.claims()?.sub ?? subject) === subject ? this.#tokensOf(response) : 'ended'
+      return (response.claims()?.sub ?? subject) === subject ? await this.#tokensOf(response, subject) : 'ended'
     } catch (error) {
       this.#warn('cannot refresh an access token', error)
       return error instanceof oidc.ResponseBodyError && error.error === 'invalid_grant' ? 'ended' : 'unavailable'
@@ -95,13 +117,32 @@ export class IdentityProvider implements TokenIssuer {
     }
   }
 
-  #tokensOf(response: oidc.TokenEndpointResponse): Tokens {
+  #scopes(configuration: oidc.Configuration): string[] {
+    const { scope, requestsOfflineAccess } = this.#settings
+    const isSupported = configuration.serverMetadata().scopes_supported?.includes(OFFLINE_SCOPE) === true
+    return [...new Set([...scope.split(' '), ...(requestsOfflineAccess && isSupported ? [OFFLINE_SCOPE] : [])])]
+  }
+
+  async #tokensOf(response: TokenResponse, subject: string): Promise<Tokens> {
     const { access_token: accessToken, refresh_token: refreshToken, expires_in: seconds = Infinity } = response
     const lifetimeMs = Math.min(seconds * 1000, tokenExpiryMs(accessToken) - this.#clock.now())
     if (lifetimeMs <= 0) {
       throw new Error("the newly issued access token has already expired: check this machine's clock")
     }
-    return { accessToken, refreshToken, lifetimeMs: lifetimeMs === Infinity ? DEFAULT_LIFETIME_MS : lifetimeMs }
+    return {
+      accessToken,
+      refreshToken,
+      lifetimeMs: lifetimeMs === Infinity ? DEFAULT_LIFETIME_MS : lifetimeMs,
+      idClaims: response.claims(),
+      userInfo: await this.#userInfo(accessToken, subject),
+    }
+  }
+
+  /** Some providers report names and groups only here. Others reject a token for another audience, which is fine. */
+  async #userInfo(accessToken: string, subject: string): Promise<Claims | undefined> {
+    const configuration = await this.#configuration()
+    if (configuration.serverMetadata().userinfo_endpoint === undefined) return undefined
+    return await oidc.fetchUserInfo(configuration, accessToken, subject).catch(() => undefined)
   }
 
   #configuration(): Promise<oidc.Configuration> {

@@ -14,6 +14,10 @@ export interface LoginAttempt {
   readonly codeVerifier: string
   /** The page to return to, without the cluster prefix. */
   readonly page: string
+  /** The session that the login replaces. Its Strict cookie is absent from the callback, which is cross-site. */
+  readonly replacedSessionId: string
+  /** True if the login is repeated with `prompt=consent`, because it yielded no refresh token. */
+  readonly isConsentRetry: boolean
 }
 
 /**
@@ -30,10 +34,11 @@ export class LoginAttempts {
   }
 
   /** `next` is untrusted. Anything but a page of the console becomes the overview. */
-  start(next: string): LoginAttempt {
+  start(next: string, replacedSessionId = '', isConsentRetry = false): LoginAttempt {
     const expiresAtMs = Math.floor(this.#clock.now() + LOGIN_TIMEOUT_MS)
     const page = Buffer.from(sanitizeRedirect(next)).toString('base64url')
-    return this.#derive(`${expiresAtMs}.${page}.${randomBytes(32).toString('base64url')}`)
+    const random = randomBytes(32).toString('base64url')
+    return this.#derive([expiresAtMs, page, replacedSessionId, isConsentRetry ? 'consent' : '', random].join('.'))
   }
 
   /** Returns null if the state does not belong to the cookie, or the login has timed out. */
@@ -46,8 +51,16 @@ export class LoginAttempts {
   #derive(cookie: string): LoginAttempt {
     const hmac = (purpose: string): string =>
       createHmac('sha256', this.#key).update(`${purpose} ${cookie}`).digest('base64url')
-    const page = Buffer.from(cookie.split('.')[1] ?? '', 'base64url').toString()
-    return { cookie, state: hmac('state'), nonce: hmac('nonce'), codeVerifier: hmac('verifier'), page }
+    const [, page = '', replacedSessionId = '', retry] = cookie.split('.')
+    return {
+      cookie,
+      state: hmac('state'),
+      nonce: hmac('nonce'),
+      codeVerifier: hmac('verifier'),
+      page: Buffer.from(page, 'base64url').toString(),
+      replacedSessionId,
+      isConsentRetry: retry === 'consent',
+    }
   }
 }
 

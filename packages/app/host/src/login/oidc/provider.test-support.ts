@@ -9,7 +9,7 @@ import { onTestFinished } from 'vitest'
 const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
 
 export interface TestProvider {
-  readonly settings: OidcSettings
+  settings: OidcSettings
   /** These override the discovery document, the claims of both tokens, and the token response. */
   metadata: object
   claims: object
@@ -30,7 +30,8 @@ export async function startProvider(): Promise<TestProvider> {
   await once(server, 'listening')
   const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const client = { clientId: 'console', clientSecretFile: null, publicUrl: 'https://console.example' }
-  const settings = { ...client, issuer, scope: 'openid', audience: null, resource: null }
+  const request = { scope: 'openid', requestsOfflineAccess: true, audience: null, resource: null }
+  const settings = { ...client, ...request, issuer, basePath: '', roles: null }
   const provider: TestProvider = { settings, metadata: {}, claims: {}, response: {}, revoked: [] }
   const respond = (path: string | undefined, form: URLSearchParams): object => {
     if (path === '/keys') return { keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'key', alg: 'RS256' }] }

@@ -1,5 +1,5 @@
 import type { Clock } from '@ottla/base'
-import type { Grant } from '@ottla/http/auth'
+import type { Claims, Grant } from '@ottla/http/auth'
 
 /** A Kafka client reauthenticates after 85 % of the remaining lifetime, and must find a new token by then. */
 const REFRESH_AT_FRACTION = 0.5
@@ -11,6 +11,9 @@ export interface Tokens {
   readonly accessToken: string
   readonly refreshToken: string | undefined
   readonly lifetimeMs: number
+  /** The claims of the ID token, which a refresh may omit. */
+  readonly idClaims?: Claims | undefined
+  readonly userInfo?: Claims | undefined
 }
 
 export interface TokenIssuer {
@@ -25,6 +28,8 @@ export class RefreshingGrant implements Grant {
   readonly identity: Grant['identity']
   readonly #issuer: TokenIssuer
   readonly #clock: Clock
+  #idClaims: Claims = {}
+  #userInfo: Claims | undefined
   #accessToken = ''
   #refreshToken: string | undefined
   /** Wall-clock times, because tokens also expire while the machine is suspended. */
@@ -39,6 +44,10 @@ export class RefreshingGrant implements Grant {
     this.#issuer = issuer
     this.#clock = clock
     this.#store(tokens)
+  }
+
+  get claims(): Claims {
+    return { ...this.#idClaims, ...this.#userInfo }
   }
 
   async accessToken(): Promise<string | null> {
@@ -69,7 +78,9 @@ export class RefreshingGrant implements Grant {
     }
   }
 
-  #store({ accessToken, refreshToken, lifetimeMs }: Tokens): void {
+  #store({ accessToken, refreshToken, lifetimeMs, idClaims, userInfo }: Tokens): void {
+    this.#idClaims = idClaims ?? this.#idClaims
+    this.#userInfo = userInfo
     this.#accessToken = accessToken
     // A provider without rotation sends no new refresh token.
     this.#refreshToken = refreshToken ?? this.#refreshToken

@@ -1,6 +1,7 @@
 /** Checks whether a user may perform an operation, and shows the deciding ACL. */
 import type { VNode } from 'preact'
 import type { AccessResponse } from '../../../src/api-types.ts'
+import { ActionLink } from '../../components/action.tsx'
 import { useLive } from '../../state/live.ts'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { AccessFailure, AccessHeader } from './head.tsx'
@@ -89,9 +90,12 @@ function AccessVerdict({ request }: { readonly request: AccessRequest }): VNode 
       )}
       {!data.isAllowed && data.rule === null && (
         <p>
-          <a class="button" href={`/access/add?${new URLSearchParams({ for: 'other', ...request }).toString()}`}>
+          <ActionLink
+            permission="administer"
+            href={`/access/add?${new URLSearchParams({ for: 'other', ...request }).toString()}`}
+          >
             Grant access
-          </a>
+          </ActionLink>
         </p>
       )}
     </section>

@@ -1,7 +1,7 @@
 /** The list of ACLs. */
 import type { VNode } from 'preact'
 import type { AclList, AclRow } from '../../../src/api-types.ts'
-import { Action } from '../../components/action.tsx'
+import { Action, ActionLink } from '../../components/action.tsx'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { callApi } from '../../state/api.ts'
@@ -32,7 +32,7 @@ function DeleteAclButton({ acl }: { readonly acl: AclRow }): VNode {
     await callApi('/api/acls', { method: 'DELETE', body: acl })
   }
   return (
-    <Action label="Delete" kind="small" title="Delete this ACL?" run={run}>
+    <Action label="Delete" permission="administer" kind="small" title="Delete this ACL?" run={run}>
       <p>{describeAcl(acl)}.</p>
     </Action>
   )
@@ -53,9 +53,9 @@ export function AclsPage(): VNode {
     <>
       <AccessHeader>
         {acls !== null && (
-          <a class="button main" href="/access/add">
+          <ActionLink kind="main" permission="administer" href="/access/add">
             Add permission
-          </a>
+          </ActionLink>
         )}
       </AccessHeader>
       {error !== null && <AccessFailure text={error} code={errorCode} />}

@@ -30,12 +30,18 @@ function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
   }
   return (
     <>
-      <Action label="New password" kind="small" title={`New password for ${name}`} run={setPassword}>
+      <Action
+        label="New password"
+        permission="administer"
+        kind="small"
+        title={`New password for ${name}`}
+        run={setPassword}
+      >
         <input type="hidden" name="name" value={name} />
         <PasswordField />
         <p>Existing connections stay open. Clients need the new password when they reconnect.</p>
       </Action>{' '}
-      <Action label="Delete" kind="small" title={`Delete the user ${name}?`} run={remove}>
+      <Action label="Delete" permission="administer" kind="small" title={`Delete the user ${name}?`} run={remove}>
         <p>{name} will no longer be able to log in. The ACLs remain, and apply to any new user with this name.</p>
       </Action>
     </>
@@ -63,7 +69,7 @@ export function Users(): VNode {
     <>
       <AccessHeader>
         {data !== null && (
-          <Action label="Add user" kind="main" title="Add a user" run={setPassword}>
+          <Action label="Add user" permission="administer" kind="main" title="Add a user" run={setPassword}>
             <label class="line">
               Name
               <input class="field" name="name" required autocomplete="off" spellcheck={false} />

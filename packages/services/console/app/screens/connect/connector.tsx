@@ -204,7 +204,7 @@ function Actions({
   const isPausedOrStopped = status === 'paused' || status === 'stopped'
   return (
     <span class="bar">
-      <Action label="Delete" title={`Delete the connector ${name}`} run={remove}>
+      <Action label="Delete" permission="administer" title={`Delete the connector ${name}`} run={remove}>
         <p>Its topics and records are kept. A new connector with the same name resumes from the same offsets.</p>
         {slot !== null && (
           <>

@@ -1,6 +1,7 @@
 /** All connectors, with their status and lag. */
 import type { VNode } from 'preact'
 import type { ConnectorList, ConnectorRow } from '../../../src/api-types.ts'
+import { ActionLink } from '../../components/action.tsx'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { TimeLag } from '../../components/lag.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
@@ -61,9 +62,9 @@ export function Connectors(): VNode {
         <h1>Connect</h1>
         <span class="end" />
         {connectors !== null && (
-          <a class="button main" href="/create-connector">
+          <ActionLink kind="main" permission="administer" href="/create-connector">
             Create connector
-          </a>
+          </ActionLink>
         )}
       </div>
       <p class="facts">

@@ -12,6 +12,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, plural, UNKNOWN } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
+import { denialReason } from '../../state/overview.ts'
 import { currentUrl, navigate, queryParam } from '../../state/route.ts'
 import { isComplete, ResetForm, targetRequestFields, toOption } from './reset-form.tsx'
 
@@ -108,6 +109,7 @@ function describeMembers(members: GroupPage['members']): string {
 function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode {
   const changed = plan.offsets.filter(({ before, offset }) => before !== offset)
   const option = toOption()
+  const denial = denialReason('write')
   const topic = queryParam('topic') === '' ? '' : ` --topic ${queryParam('topic')}`
   return (
     <section>
@@ -124,12 +126,18 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
         </p>
       )}
       <p class="bar tools">
-        <button class="button main" type="button" disabled={members.length > 0 || changed.length === 0} onClick={move}>
+        <button
+          class="button main"
+          type="button"
+          disabled={denial !== null || members.length > 0 || changed.length === 0}
+          onClick={move}
+        >
           Reset offsets
         </button>
         <a class="button quiet" href={`/groups/${encodeGroupSegment(group.id)}`}>
           Cancel
         </a>
+        {denial !== null && <span class="soft">{denial}.</span>}
       </p>
       {option !== null && <CliEquivalent args={`group reset ${shellQuote(group.id)}${topic} --to ${option}`} />}
       <Table

@@ -49,7 +49,13 @@ function Progress({ data }: { readonly data: MoveList }): VNode {
         </span>
         {isMoving && (
           <span class="end">
-            <Action label="Stop" kind="small" title="Stop all reassignments?" run={stopReassignments}>
+            <Action
+              label="Stop"
+              permission="administer"
+              kind="small"
+              title="Stop all reassignments?"
+              run={stopReassignments}
+            >
               <p>
                 Completed reassignments are kept. The remaining partitions stay on their original brokers, and no data
                 is lost.

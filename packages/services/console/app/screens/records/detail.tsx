@@ -5,6 +5,7 @@ import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { sqlString } from '../../../src/filter/syntax.ts'
 import type { Payload, RecordRow, WholeRecord } from '../../../src/record-types.ts'
+import { ActionLink } from '../../components/action.tsx'
 import { CloseButton } from '../../components/close.tsx'
 import { CopyButton } from '../../components/copy.tsx'
 import { restoreFocus } from '../../components/focus.ts'
@@ -184,12 +185,11 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
           />
         )}
         <CopyButton label="Copy link" text={() => fullUrl()} />
-        <a
-          class="button"
+        <ActionLink
           href={`${currentUrl.value.pathname}/write?from=${record.partition}:${record.offset}${unmaskParameter('&')}`}
         >
           Edit and resend
-        </a>
+        </ActionLink>
       </p>
     </>
   )

@@ -6,6 +6,7 @@ import { MAX_NAME_LENGTH } from '../../../src/team/filter-limits.ts'
 import type { NamedFilter, SharedFilters } from '../../../src/team-types.ts'
 import { Action } from '../../components/action.tsx'
 import { callApi } from '../../state/api.ts'
+import { denialReason } from '../../state/overview.ts'
 import { queryParam, withQuery } from '../../state/route.ts'
 import { ownFilters, setOwnFilters } from './own-filters.ts'
 
@@ -64,7 +65,13 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
           <SaveFilterButton filter={now} name={chosen?.name ?? null} save={save} />
         )}
         {chosen !== undefined && (
-          <Action label="Delete filter" kind="quiet small" title={`Delete the filter "${chosen.name}"`} run={remove}>
+          <Action
+            label="Delete filter"
+            permission={chosen.isShared ? 'write' : 'read'}
+            kind="quiet small"
+            title={`Delete the filter "${chosen.name}"`}
+            run={remove}
+          >
             <p class="data">{now}</p>
             <p>
               {chosen.isShared
@@ -90,6 +97,7 @@ function SaveFilterButton({ filter, name, save }: SaveProps): VNode {
     save({ name: (fields.get('name') as string).trim(), filter }, fields.get('for') === 'everybody')
   return (
     <Action
+      permission="read"
       label={name === null ? 'Save filter' : 'Rename or share'}
       kind="quiet small"
       title="Save this filter"
@@ -116,7 +124,7 @@ function SaveFilterButton({ filter, name, save }: SaveProps): VNode {
           <span class="soft">Stored in this browser.</span>
         </label>
         <label class="option">
-          <input type="radio" name="for" value="everybody" />
+          <input type="radio" name="for" value="everybody" disabled={denialReason('write') !== null} />
           <b>Everyone</b>
           <span class="soft">Stored in the cluster for all users who can read this topic.</span>
         </label>

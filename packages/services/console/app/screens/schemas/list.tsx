@@ -1,6 +1,7 @@
 /** All subjects of the registry. */
 import type { VNode } from 'preact'
 import type { SubjectList, SubjectRow } from '../../../src/schema-types.ts'
+import { ActionLink } from '../../components/action.tsx'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { plural } from '../../format.ts'
@@ -53,9 +54,9 @@ export function Subjects(): VNode {
         <h1>Schemas</h1>
         <span class="end" />
         {data?.mayChange === true && (
-          <a class="button main" href="/create-schema">
+          <ActionLink kind="main" href="/create-schema">
             Register a schema
-          </a>
+          </ActionLink>
         )}
       </div>
       <p class="facts">

@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { Setting, Settings } from '../../../src/api-types.ts'
+import type { Permission, Setting, Settings } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
 import { ChoiceLinks } from '../../components/choice.tsx'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
@@ -37,6 +37,7 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
       },
     )
   }, [path])
+  const permission = /^\/api\/(?:topics|groups)\//.test(path) ? 'write' : 'administer'
   const change = async (body: object): Promise<void> => {
     settings.value = await callApi<Settings>(path, { method: 'PATCH', body })
   }
@@ -75,7 +76,7 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
           key={area}
           label={hasCategories ? `Settings: ${area}` : 'Settings'}
           kind="settings"
-          columns={columns(area, change)}
+          columns={columns(area, change, permission)}
           rows={rows}
           keyOf={({ name }) => name}
         />
@@ -91,7 +92,7 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
   )
 }
 
-const columns = (area: string, change: (body: object) => Promise<void>): readonly Column<Setting>[] => [
+const columns = (area: string, change: ChangeProps['run'], permission: Permission): readonly Column<Setting>[] => [
   { id: 'name', head: area, cell: (setting) => <Name setting={setting} /> },
   { id: 'value', head: 'Value', kind: 'value', cell: (setting) => <Value setting={setting} /> },
   {
@@ -104,7 +105,7 @@ const columns = (area: string, change: (body: object) => Promise<void>): readonl
     id: 'change',
     head: <span class="hidden">Change</span>,
     kind: 'n',
-    cell: (setting) => <SettingChange of={setting} run={change} />,
+    cell: (setting) => <SettingChange of={setting} run={change} permission={permission} />,
   },
 ]
 
@@ -132,10 +133,11 @@ function Value({ setting: { name, value, isSecret } }: { readonly setting: Setti
 
 interface ChangeProps {
   readonly of: Setting
+  readonly permission: Permission
   readonly run: (body: object) => Promise<void>
 }
 
-function SettingChange({ of: setting, run }: ChangeProps): VNode | null {
+function SettingChange({ of: setting, run, permission }: ChangeProps): VNode | null {
   const { name, value, origin, isReadOnly, isSecret, explanation } = setting
   if (isReadOnly) return <span class="dim wide">{origin === 'connector' ? 'fixed' : 'needs a restart'}</span>
   const save = async (fields: FormData): Promise<void> => {
@@ -143,7 +145,7 @@ function SettingChange({ of: setting, run }: ChangeProps): VNode | null {
     await run(fields.has('reset') ? { reset: [name] } : { set: { [name]: parseWithUnit(name, next) } })
   }
   return (
-    <Action label="Change" kind="quiet small" title={name} run={save}>
+    <Action label="Change" kind="quiet small" title={name} permission={permission} run={save}>
       {explanation !== null && <p>{explanation}</p>}
       <label class="line">
         New value

@@ -1,6 +1,7 @@
 /** Who may read, write and change a topic, and which rule decides. */
 import type { VNode } from 'preact'
 import type { TopicAccess as Access, AclRow, UserAccess, Verdict } from '../../../src/api-types.ts'
+import { ActionLink } from '../../components/action.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { useLive } from '../../state/live.ts'
 import { AccessFailure } from '../access/head.tsx'
@@ -47,9 +48,9 @@ function Permissions({ topic }: { readonly topic: string }): VNode | null {
       <section aria-labelledby="rules">
         <div class="bar">
           <h2 id="rules">ACLs for this topic</h2>
-          <a class="button end" href={`/access/add?name=${encodeURIComponent(topic)}`}>
+          <ActionLink kind="end" permission="administer" href={`/access/add?name=${encodeURIComponent(topic)}`}>
             Add permission
-          </a>
+          </ActionLink>
         </div>
         <ol class="some numbered">
           {rules.map((rule, index) => (

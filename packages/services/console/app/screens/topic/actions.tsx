@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import type { TopicRow } from '../../../src/api-types.ts'
-import { Action } from '../../components/action.tsx'
+import { Action, ActionLink } from '../../components/action.tsx'
 import { formatCount } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { navigate } from '../../state/route.ts'
@@ -31,9 +31,7 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
   if (mirror !== null) return <div class="bar">{deletion}</div>
   return (
     <div class="bar">
-      <a class="button" href={`/topics/${encodeURIComponent(name)}/write`}>
-        Write a record
-      </a>
+      <ActionLink href={`/topics/${encodeURIComponent(name)}/write`}>Write a record</ActionLink>
       <Action label="Add partitions" title={`Add partitions to ${name}`} run={addPartitions}>
         <p>Existing keys may map to different partitions afterwards. The partition count cannot be reduced.</p>
         <label class="line">
