@@ -164,7 +164,7 @@ export interface FailureReason {
   readonly group: string | null
   /** The original topic. null if no header names it. */
   readonly origin: string | null
-  /** The error, with numbers and ids replaced by `…`. null if no header contains it. */
+  /** The error, with ids and numbers other than status codes replaced by `…`. null if no header contains it. */
   readonly reason: string | null
   readonly waiting: number
   readonly redriven: number

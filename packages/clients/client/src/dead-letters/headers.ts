@@ -89,11 +89,27 @@ export function quotesRecord({ key }: Header): boolean {
   return /(?:message|stacktrace)$/.test(key) && HEADER_CONVENTIONS.some(({ prefix }) => key.startsWith(prefix))
 }
 
-/** The first line of the reason with numbers and ids masked, for grouping similar failures. */
+const STATUS_CODE_PATTERNS = [
+  // `status code 503`, `errno=111`, `SQLSTATE 23P01`
+  /\b(?:status|code|statuscode|errorcode|errno|sqlstate)["']?[\s:=[(]{0,3}\d[\dA-Z]{0,4}\b(?![.-]\d)/,
+  // `HTTP/1.1 400`, `SMTP 550 5.1.1`, `responded with 429`, `503 Service Unavailable` at the start
+  /(?:^|\b(?:https?(?:\/[\d.]{1,3})?|e?smtp|ftp|error|exception|returned|responded(?: with)?|response))[\s:=[(]{0,3}[1-5]\d\d\b(?![.-]\d)(?: [245]\.\d{1,3}\.\d{1,3})?/,
+  /\b[45]\d\d[ :]{1,2}(?:bad (?:request|gateway)|unauthorized|forbidden|too many|internal server|service unavailable|gateway time)/,
+  /\b(?:ORA-\d{5}|E11000)\b/,
+]
+const STATUS_CODE_OR_NUMBER = new RegExp(
+  `(${STATUS_CODE_PATTERNS.map(({ source }) => source).join('|')})|\\b[\\da-f]{8}-[\\da-f-]{27}\\b|\\d+`,
+  'gi',
+)
+
+/**
+ * The first line of the reason with numbers and ids masked, for grouping similar failures. Status codes stay, because
+ * they decide whether a redrive can succeed.
+ */
 export function normalizeReason({ reason }: Failure): string | null {
   if (reason === null) return null
   const [line = ''] = reason.trim().split('\n', 1)
-  return line.replace(/\b[\da-f]{8}-[\da-f-]{27}\b|\d+/gi, '…').slice(0, MAX_REASON_LENGTH)
+  return line.replace(STATUS_CODE_OR_NUMBER, (_, code?: string) => code ?? '…').slice(0, MAX_REASON_LENGTH)
 }
 
 /** The headers that the record had before it failed. */
