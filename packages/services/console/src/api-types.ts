@@ -34,6 +34,8 @@ export interface Overview {
   readonly groups: number
   /** False if groups may be missing, because a broker does not respond. */
   readonly hasAllGroups: boolean
+  /** True if a group may be behind without appearing in `problems`. */
+  readonly hasUnknownLag: boolean
   /** True if ACLs hide topics from this user. The counts and problems then cover only the others. */
   readonly hasHiddenTopics: boolean
   /** True if the user has no DESCRIBE permission on the cluster. Whether ACLs hide topics is then unknown. */
@@ -142,7 +144,7 @@ export interface TopicRow {
   readonly retentionBytes: Int64 | null
   /** null if the console does not know all groups, because a broker does not respond. */
   readonly groups: number | null
-  /** The largest time lag among groups that have members. */
+  /** The largest time lag among its groups. */
   readonly lagMs: number | null
   readonly health: 'ok' | 'missing replicas' | 'offline'
 }

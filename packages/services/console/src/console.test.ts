@@ -22,10 +22,17 @@ it('shows topics, groups and how far they are behind', async () => {
   expect(topics.find(({ name }) => name === 'orders')).toMatchObject({ partitions: 2, records: '2', groups: 1 })
   expect(topics.find(({ name }) => name === 'payments')).toMatchObject({ records: '0', groups: 0, health: 'ok' })
   const { groups } = await get<GroupList>(`${base}/api/groups`)
-  expect(groups).toMatchObject([{ id: 'billing', status: 'no members', unread: '2', topics: ['orders'] }])
+  expect(groups).toMatchObject([{ id: 'billing', status: 'stopped', unread: '2', topics: ['orders'] }])
   expect(groups[0]!.lagMs).toBeGreaterThanOrEqual(60_000)
   const overview = await get<Overview>(`${base}/api/overview`)
-  expect(overview).toMatchObject({ brokers: 1, topics: 2, partitions: 3, groups: 1, problems: [], outage: null })
+  expect(overview).toMatchObject({
+    brokers: 1,
+    topics: 2,
+    partitions: 3,
+    groups: 1,
+    problems: [{ kind: 'stopped' }],
+    outage: null,
+  })
 })
 
 it('serves the last snapshot and the error when the brokers stop responding', { tags: 'long' }, async () => {

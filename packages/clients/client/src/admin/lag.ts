@@ -131,8 +131,9 @@ export async function fetchLags(
         const timestamp = await cachedTimestampAt(engine, row, lag.end - lag.lag, options, cache)
         return timestamp === null ? lag : { ...lag, lagMs: Math.max(0, engine.world.clock.now() - timestamp) }
       } catch (failure) {
-        if (failure instanceof KafkaError && options.signal?.aborted !== true) return failure
-        throw failure
+        if (!(failure instanceof KafkaError) || options.signal?.aborted === true) throw failure
+        // The number of records needs only DESCRIBE, whereas their age needs READ.
+        return failure.code === 'TOPIC_AUTHORIZATION_FAILED' ? lag : failure
       }
     }),
   )

@@ -78,7 +78,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     id: 'distance',
     head: <Axis marks={AXIS_TICKS_MS} />,
     kind: 'dist wide',
-    cell: ({ lagMs, lateMs, members }) => <LagBar ms={members === 0 ? null : lagMs} lateMs={lateMs} />,
+    cell: ({ lagMs, lateMs }) => <LagBar ms={lagMs} lateMs={lateMs} />,
   },
 ]
 

@@ -87,7 +87,7 @@ function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode 
   )
 }
 
-function Readiness({ data: { problems, silent, groups: all } }: { readonly data: OverviewData }): VNode {
+function Readiness({ data: { problems, silent, groups: all, hasUnknownLag } }: { readonly data: OverviewData }): VNode {
   if (silent.length > 0) {
     return (
       <a class="bad-text" href="/cluster">
@@ -120,7 +120,10 @@ function Readiness({ data: { problems, silent, groups: all } }: { readonly data:
       </a>
     )
   }
-  if (groups === 0) return <>{all === 0 ? 'No consumer groups yet.' : 'No running consumer is falling behind.'}</>
+  if (groups === 0 && hasUnknownLag) return <>The lag of some consumer groups is unknown.</>
+  if (groups === 0 && all === 0)
+    return <>{mayHideTopics() ? 'No visible consumer groups.' : 'No consumer groups yet.'}</>
+  if (groups === 0) return <>No consumer is falling behind.</>
   return (
     <a class="warn-text" href="/groups">
       {groups === 1 ? 'One consumer group is' : `${groups} consumer groups are`} falling behind.
@@ -195,7 +198,7 @@ const readerColumns: readonly Column<GroupRow>[] = [
     id: 'distance',
     head: <Axis marks={AXIS_TICKS_MS} />,
     kind: 'dist',
-    cell: ({ lagMs, lateMs, members }) => <LagBar ms={members === 0 ? null : lagMs} lateMs={lateMs} />,
+    cell: ({ lagMs, lateMs }) => <LagBar ms={lagMs} lateMs={lateMs} />,
   },
   { id: 'behind', head: 'Time lag', kind: 'n', cell: ({ lagMs, lateMs }) => <TimeLag ms={lagMs} lateMs={lateMs} /> },
   {

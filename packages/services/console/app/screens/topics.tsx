@@ -116,7 +116,7 @@ const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] =
   },
   {
     id: 'behind',
-    head: <span title="The slowest group that has members">Time lag</span>,
+    head: <span title="The slowest group">Time lag</span>,
     kind: 'n',
     sortKey: ({ lagMs }) => lagMs,
     cell: ({ lagMs }) => <TimeLag ms={lagMs} />,

@@ -126,7 +126,7 @@ function NavBadge({ path }: { readonly path: string }): VNode | null {
     return <span class="warn-text">{formatCount(data.problems.length)}</span>
   }
   if (path !== '/groups') return null
-  const behind = data.problems.filter(({ kind }) => kind === 'behind').length
+  const behind = data.problems.filter(({ kind }) => kind === 'behind' || kind === 'stopped').length
   return behind > 0 ? (
     <span class="warn-text">{behind} behind</span>
   ) : (

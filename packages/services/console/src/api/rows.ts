@@ -2,9 +2,8 @@
 
 import { maxOf } from '@ottla/base/arrays'
 import type { GroupRow, TopicRow } from '../api-types.ts'
-import { lagThresholdMs, statusOf, timeLagOf, totalLag } from '../watch/group-status.ts'
+import { activityOf, groupTrend, lagThresholdMs, statusOf, timeLagOf, totalLag } from '../watch/group-status.ts'
 import type { ClusterSnapshot, GroupState, TopicState } from '../watch/snapshot.ts'
-import { TREND_STEP_MS, type Trend, trendOf } from '../watch/trend.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 
 export function topicRows(snapshot: ClusterSnapshot, watcher: Watcher): TopicRow[] {
@@ -77,12 +76,11 @@ function sizesOf({ storage }: ClusterSnapshot): Map<string, number> {
 
 function readersOf({ groups }: ClusterSnapshot): Map<string, { count: number; lagMs: number | null }> {
   const readers = new Map<string, { count: number; lagMs: number | null }>()
-  for (const { lag, topics, members } of groups.values()) {
+  for (const { lag, topics } of groups.values()) {
     for (const topic of topics) {
       const all = readers.get(topic) ?? { count: 0, lagMs: null }
       readers.set(topic, all)
       all.count++
-      if (members.length === 0) continue
       for (const entry of lag ?? []) {
         if (entry.topic === topic && entry.lagMs !== null) all.lagMs = Math.max(all.lagMs ?? 0, entry.lagMs)
       }
@@ -94,31 +92,25 @@ function readersOf({ groups }: ClusterSnapshot): Map<string, { count: number; la
 /** Smaller time lags count as equal. Otherwise the order would change with every poll. */
 const NEGLIGIBLE_LAG_MS = 5000
 
-/** Sorted by descending lag. Groups that are nearly caught up follow by name. */
+/** Groups that need attention come first, by descending lag. Groups that are nearly caught up follow by name. */
 export function groupRows(snapshot: ClusterSnapshot, watcher: Watcher): GroupRow[] {
   const distance = ({ lagMs }: GroupRow): number => (lagMs === null ? -1 : lagMs < NEGLIGIBLE_LAG_MS ? 0 : lagMs)
+  const rank = ({ status, members }: GroupRow): number =>
+    status === 'behind' || status === 'stopped' ? 2 : Number(members > 0)
   return Array.from(snapshot.groups.values(), (group) => groupRow(group, snapshot, watcher)).sort(
-    (a, b) => Number(b.members > 0) - Number(a.members > 0) || distance(b) - distance(a) || a.id.localeCompare(b.id),
+    (a, b) => rank(b) - rank(a) || distance(b) - distance(a) || a.id.localeCompare(b.id),
   )
 }
 
-export function groupTrend(group: GroupState, time: number, history: Watcher['history']): Trend {
-  if (totalLag(group) === 0) return { direction: 'steady', perSecond: 0 }
-  const { groupId: id } = group
-  const unread = history.levels(`unread ${id}`, time, 600_000 / TREND_STEP_MS)
-  const lateMs = lagThresholdMs(group)
-  return trendOf(unread, history.speed(`written for ${id}`, time) ?? 0, lateMs, (timeLagOf(group) ?? 0) >= lateMs)
-}
-
-export function groupRow(group: GroupState, { time }: ClusterSnapshot, { history, active }: Watcher): GroupRow {
+export function groupRow(group: GroupState, { time }: ClusterSnapshot, watcher: Watcher): GroupRow {
+  const { history } = watcher
   const { groupId: id, type, topics, members } = group
   const unread = totalLag(group)
-  const status = statusOf(group, active.has(id))
   const trend = groupTrend(group, time, history).direction
   return {
     id,
     type,
-    status: status === 'keeps up' && trend === 'grows' ? 'not late yet' : status,
+    status: statusOf(group, activityOf(group, trend, watcher)),
     members: members.length,
     topics,
     unread: unread === null ? null : String(unread),

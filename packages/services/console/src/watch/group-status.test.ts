@@ -1,14 +1,31 @@
 import { expect, it } from 'vitest'
-import { statusOf } from './group-status.ts'
+import { type GroupActivity, statusOf } from './group-status.ts'
 import type { GroupState } from './snapshot.ts'
 
-it.each([
-  [{}, 20_000, 'behind'],
-  [{ type: 'streams' }, 30_000, 'keeps up'],
-  [{ assignor: 'stream' }, 30_000, 'keeps up'],
-  [{ type: 'streams' }, 50_000, 'behind'],
-  [{ groupId: 'connect-files' }, 60_000, 'keeps up'],
-])('a group with %j that is %i ms behind: %s', (kind, lagMs, status) => {
-  const group = { groupId: 'g', type: 'classic', state: 'Stable', members: [{}], lag: [{ lag: 1, lagMs }], ...kind }
-  expect(statusOf(group as unknown as GroupState, true)).toBe(status)
+const EMPTY = { state: 'Empty', members: [] }
+
+it.each<[object, number | null, Partial<GroupActivity>, string]>([
+  [{}, 20_000, {}, 'behind'],
+  [{ type: 'streams' }, 30_000, {}, 'keeps up'],
+  [{ assignor: 'stream' }, 30_000, {}, 'keeps up'],
+  [{ type: 'streams' }, 50_000, {}, 'behind'],
+  [{ groupId: 'connect-files' }, 60_000, {}, 'keeps up'],
+  [{ state: 'PreparingRebalance' }, 5000, {}, 'rebalancing'],
+  [{ state: 'PreparingRebalance' }, 20_000, {}, 'behind'],
+  [{}, null, {}, 'keeps up'],
+  [{}, null, { isLagGrowing: true }, 'behind'],
+  [EMPTY, 5000, {}, 'no members'],
+  [EMPTY, 5000, { hadMembers: true }, 'stopped'],
+  [EMPTY, 1_800_000, {}, 'stopped'],
+  [EMPTY, null, { isLagGrowing: true }, 'stopped'],
+  [EMPTY, 120_000, { isCommitting: true }, 'no members'],
+  [EMPTY, 1_800_000, { isCommitting: true }, 'behind'],
+])('a group with %j, a lag of %s ms and the activity %j: %s', (kind, lagMs, activity, status) => {
+  const lag = [
+    { lag: 1, lagMs },
+    { lag: 0, lagMs: 0 },
+  ]
+  const group = { groupId: 'g', type: 'classic', state: 'Stable', members: [{}], lag, ...kind }
+  const none = { hadMembers: false, isCommitting: false, isLagGrowing: false }
+  expect(statusOf(group as unknown as GroupState, { ...none, ...activity })).toBe(status)
 })

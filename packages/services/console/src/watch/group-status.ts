@@ -2,7 +2,9 @@
 
 import { maxOf } from '@ottla/base/arrays'
 import type { GroupStatus } from '../api-types.ts'
+import type { History } from './history.ts'
 import type { GroupState } from './snapshot.ts'
+import { TREND_STEP_MS, type Trend, trendOf } from './trend.ts'
 
 /** Many consumers commit every five seconds, so a healthy group can be some seconds behind. */
 export const MIN_LAG_THRESHOLD_MS = 15_000
@@ -20,18 +22,63 @@ export function totalLag({ lag }: GroupState): number | null {
 
 /** The age of the oldest unread record. null if it is unknown. */
 export function timeLagOf({ lag }: GroupState): number | null {
-  const ages = (lag ?? []).map((partition) => partition.lagMs).filter((age) => age !== null)
-  return ages.length === 0 ? null : Math.max(0, maxOf(ages))
+  if (lag === null || lag.length === 0) return null
+  // A partition without lag says nothing about the age of the others' records.
+  const lagging = lag.filter((partition) => partition.lag > 0)
+  const ages = lagging.map((partition) => partition.lagMs).filter((age) => age !== null)
+  return lagging.length > 0 && ages.length === 0 ? null : Math.max(0, maxOf(ages))
 }
 
 export function isRebalancing({ state }: Pick<GroupState, 'state'>): boolean {
   return /Rebalance|Assigning|Reconciling/.test(state)
 }
 
-/** `hadMembers`: the group had members since the console began to watch. */
-export function statusOf(group: GroupState, hadMembers: boolean): GroupStatus {
+/** What the console has observed of a group over time. */
+export interface GroupActivity {
+  readonly hadMembers: boolean
+  /** True if the committed offsets have advanced in the last ten minutes. */
+  readonly isCommitting: boolean
+  readonly isLagGrowing: boolean
+}
+
+/** Flink and Spark assign partitions themselves, so their groups have no members, and commit only at checkpoints. */
+const UNMANAGED_LAG_THRESHOLD_MS = 600_000
+
+/** The age of the lag decides, so the first snapshot is enough. Its growth decides only where the age is unknown. */
+export function statusOf(group: GroupState, { hadMembers, isCommitting, isLagGrowing }: GroupActivity): GroupStatus {
   if (group.lag === null) return 'unknown'
-  if (isRebalancing(group)) return 'rebalancing'
-  if (group.members.length === 0) return hadMembers && totalLag(group)! > 0 ? 'stopped' : 'no members'
-  return (timeLagOf(group) ?? 0) >= lagThresholdMs(group) ? 'behind' : 'keeps up'
+  const isLate = (thresholdMs: number): boolean => {
+    const lagMs = timeLagOf(group)
+    return lagMs === null ? isLagGrowing : lagMs >= thresholdMs
+  }
+  if (group.members.length > 0 || isRebalancing(group)) {
+    // A group that never finishes rebalancing falls behind too.
+    if (isLate(lagThresholdMs(group))) return 'behind'
+    return isRebalancing(group) ? 'rebalancing' : isLagGrowing ? 'not late yet' : 'keeps up'
+  }
+  if (totalLag(group) === 0) return 'no members'
+  if (hadMembers) return 'stopped'
+  if (isCommitting) return isLate(UNMANAGED_LAG_THRESHOLD_MS) ? 'behind' : 'no members'
+  return isLate(lagThresholdMs(group)) ? 'stopped' : 'no members'
+}
+
+export function groupTrend(group: GroupState, time: number, history: History): Trend {
+  if (totalLag(group) === 0) return { direction: 'steady', perSecond: 0 }
+  const { groupId: id } = group
+  const unread = history.levels(`unread ${id}`, time, 600_000 / TREND_STEP_MS)
+  const lateMs = lagThresholdMs(group)
+  return trendOf(unread, history.speed(`written for ${id}`, time) ?? 0, lateMs, (timeLagOf(group) ?? 0) >= lateMs)
+}
+
+export function activityOf(
+  { groupId }: GroupState,
+  trend: Trend['direction'],
+  { active, history }: { readonly active: ReadonlySet<string>; readonly history: History },
+): GroupActivity {
+  const hadMembers = active.has(groupId)
+  return {
+    hadMembers,
+    isCommitting: !hadMembers && history.growth(`read ${groupId}`) > 0,
+    isLagGrowing: trend === 'grows',
+  }
 }

@@ -2,7 +2,15 @@
 import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/platform'
 import { describeLostOffsets } from '@ottla/protocol'
 import type { Problem } from '../api-types.ts'
-import { lagThresholdMs, MIN_LAG_THRESHOLD_MS, statusOf, timeLagOf, totalLag } from './group-status.ts'
+import {
+  activityOf,
+  groupTrend,
+  lagThresholdMs,
+  MIN_LAG_THRESHOLD_MS,
+  statusOf,
+  timeLagOf,
+  totalLag,
+} from './group-status.ts'
 import { HOT_PARTITION_FACTOR, HOT_PARTITION_MIN_RATE, hotPartitionProblem } from './hot-partition.ts'
 import { MAX_MIRROR_LAG_MS, MIRROR_CONTACT_TIMEOUT_MS } from './mirror-watch.ts'
 import type { ClusterSnapshot, GroupState, TopicState } from './snapshot.ts'
@@ -27,7 +35,7 @@ export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>
   replicas: 'A partition has fewer in-sync replicas than assigned replicas',
   disk: `A disk is ${FULL_DISK_RATIO * 100} % full`,
   behind: `The oldest unread record of a group is ${MIN_LAG_THRESHOLD_MS / 1000} s old. Streams and Connect have higher thresholds`,
-  stopped: 'A group has lost its last member and has unread records',
+  stopped: `A group has lost its last member and has unread records, or has no members and its oldest unread record is ${MIN_LAG_THRESHOLD_MS / 1000} s old`,
   'failed-records': 'A dead letter topic has records that are neither redriven nor deleted',
   'data-loss': 'A partition has lost records, and no operator has accepted the loss',
   damage: 'A broker has found damage in a replica',
@@ -55,7 +63,7 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
     ),
     ...replicaProblems(snapshot, 'damage', 'damage'),
     ...replicaProblems(snapshot, 'tiering', 'tieringProblem'),
-    ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, watcher)).filter(
+    ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, snapshot, watcher)).filter(
       (problem) => problem !== null,
     ),
     ...Array.from(snapshot.topics.values(), (topic) => failedRecordsProblem(topic, watcher)).filter(
@@ -83,13 +91,15 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
 }
 
 /** Describes the checks that could not run, each with its reason. */
-export function describeUnchecked({ storage }: ClusterSnapshot, { quorum, visibility }: Watcher): string[] {
+export function describeUnchecked({ storage, groups }: ClusterSnapshot, { quorum, visibility }: Watcher): string[] {
   const unchecked = quorum.failure === null ? [] : [`the controller quorum (${quorum.failure})`]
   for (const [reason, ids] of Map.groupBy(storage.brokers, (id) => storage.failures.get(id))) {
     if (reason === undefined) continue
     const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
     unchecked.push(`disks, replica damage and tiered storage on ${brokers} (${reason})`)
   }
+  const unknown = [...groups.values()].filter(({ lag, topics }) => lag === null && topics.length > 0).length
+  if (unknown > 0) unchecked.push(`the lag of ${unknown} ${unknown === 1 ? 'group' : 'groups'} (no response)`)
   if (visibility.failure !== null) unchecked.push(`whether ACLs hide any topics (${visibility.failure})`)
   else if (visibility.hasHiddenTopics) unchecked.push('the topics that ACLs hide (needs DESCRIBE on all topics)')
   return unchecked
@@ -179,23 +189,28 @@ function failedRecordsProblem(topic: TopicState, { deadLetters }: Watcher): Clus
   return { kind: 'failed-records', isBad: false, subject: topic.info.name, text, since: null }
 }
 
-function groupProblem(group: GroupState, { active, history }: Watcher): ClusterProblem | null {
+function groupProblem(group: GroupState, { time }: ClusterSnapshot, watcher: Watcher): ClusterProblem | null {
   const { groupId: subject } = group
-  const status = statusOf(group, active.has(subject))
+  const { history } = watcher
+  const lagMs = timeLagOf(group)
+  // The trend is expensive, and matters only if the age of the lag is unknown.
+  const trend = lagMs === null ? groupTrend(group, time, history).direction : null
+  const status = statusOf(group, activityOf(group, trend, watcher))
+  if (status !== 'stopped' && status !== 'behind') return null
+  const problem = { kind: status, isBad: false, subject }
+  const records = `${totalLag(group)!} ${totalLag(group) === 1 ? 'record' : 'records'}`
+  const unreadSince = history.aboveSince(`unread ${subject}`, 1)
   if (status === 'stopped') {
-    const text = `has no active members and a lag of ${totalLag(group)!} records.`
-    return { kind: 'stopped', isBad: false, subject, text, since: history.aboveSince(`unread ${subject}`, 1) }
+    const age = lagMs === null ? '' : `, the oldest from ${formatAge(lagMs)} ago`
+    return { ...problem, text: `has no active members and a lag of ${records}${age}.`, since: unreadSince }
   }
-  if (status !== 'behind') return null
-  const slowest = group.lag!.reduce((most, partition) =>
-    (partition.lagMs ?? 0) > (most.lagMs ?? 0) ? partition : most,
-  )
-  const text = `is ${Math.round(timeLagOf(group)! / 1000)} s behind on ${slowest.topic}.`
-  return {
-    kind: 'behind',
-    isBad: false,
-    subject,
-    text,
-    since: history.aboveSince(`behind ${subject}`, lagThresholdMs(group) / 1000),
-  }
+  if (lagMs === null) return { ...problem, text: `has a growing lag of ${records}.`, since: null }
+  const slowest = group.lag!.find((partition) => partition.lagMs === lagMs)!
+  const since = history.aboveSince(`behind ${subject}`, lagThresholdMs(group) / 1000)
+  return { ...problem, text: `is ${formatAge(lagMs)} behind on ${slowest.topic}.`, since }
+}
+
+function formatAge(ms: number): string {
+  if (ms < 120_000) return `${Math.round(ms / 1000)} s`
+  return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`
 }

@@ -87,9 +87,6 @@ const TOPICS_PER_REQUEST = 500
 /** These groups share one lookup of log offsets. It must closely follow their commits, or it overstates the lag. */
 const GROUPS_PER_ROUND = 32
 
-/** A group for which this returns false gets an unknown lag. */
-type NeedsLag = (group: ListedGroup) => boolean
-
 /** Rejects if no broker responds. `forceRefresh` forces a refresh of log directories and configs. */
 export async function takeSnapshot(
   kafka: Kafka,
@@ -97,7 +94,6 @@ export async function takeSnapshot(
   clock: Clock,
   before: ClusterSnapshot | null,
   forceRefresh: boolean,
-  needsLag: NeedsLag = () => true,
 ): Promise<ClusterSnapshot> {
   const admin = kafka.admin()
   // Probe first, so that the following requests avoid a broker that has just become unresponsive.
@@ -121,7 +117,7 @@ export async function takeSnapshot(
     const started = clock.monotonic()
     const content = await probe.whileResponsive(
       brokers,
-      fetchState(kafka, clock, brokers, unresponsiveBrokers, before, forceRefresh, needsLag),
+      fetchState(kafka, clock, brokers, unresponsiveBrokers, before, forceRefresh),
     )
     if (content === null) continue
     const ms = clock.monotonic() - started
@@ -150,7 +146,6 @@ async function fetchState(
   unresponsiveBrokers: ClusterSnapshot['unresponsiveBrokers'],
   before: ClusterSnapshot | null,
   forceRefresh: boolean,
-  needsLag: NeedsLag,
 ): Promise<Pick<ClusterSnapshot, 'topics' | 'groups' | 'hasAllGroups' | 'storage' | 'hasConnect'>> {
   const admin = kafka.admin()
   const listed = await admin.topics.list({ internal: true, ...POLL_OPTIONS })
@@ -165,7 +160,7 @@ async function fetchState(
     before?.topics.size === infos.length &&
     before.storage.brokers.join() === brokers.join() &&
     clock.now() - before.storage.time < STORAGE_REFRESH_MS
-  const groupsRequest = fetchGroups(admin, brokers, hasLiveLeader, needsLag).catch((error: unknown) => {
+  const groupsRequest = fetchGroups(admin, brokers, hasLiveLeader).catch((error: unknown) => {
     // A slow coordinator must not look like a cluster outage. Known groups remain, with unknown lag.
     if (before !== null && error instanceof KafkaError && error.retriable) return null
     throw error
@@ -278,15 +273,12 @@ async function fetchGroups(
   admin: Admin,
   brokers: readonly number[],
   hasLiveLeader: HasLiveLeader,
-  needsLag: NeedsLag,
 ): Promise<{ groups: Map<string, GroupState>; hasConnect: boolean }> {
   const all = await admin.groups.list({ brokers, ...GROUP_REQUEST_OPTIONS })
   const listed = all.filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
   const groups = new Map<string, GroupState>()
   for (let at = 0; at < listed.length; at += GROUPS_PER_ROUND) {
-    const round = await Promise.all(
-      listed.slice(at, at + GROUPS_PER_ROUND).map((group) => fetchGroup(admin, group, needsLag)),
-    )
+    const round = await Promise.all(listed.slice(at, at + GROUPS_PER_ROUND).map((group) => fetchGroup(admin, group)))
     const reachable = round.map(({ partitions }) => partitions?.filter(hasLiveLeader) ?? [])
     const results = await admin.groups.lagOf(reachable.flat(), GROUP_REQUEST_OPTIONS).catch(() => [])
     for (const [index, { partitions, ...group }] of round.entries()) {
@@ -302,8 +294,8 @@ async function fetchGroups(
   return { groups, hasConnect: all.some(({ protocolType }) => protocolType === 'connect') }
 }
 
-/** `partitions` is null if they are unknown or not needed. */
-async function fetchGroup(admin: Admin, listed: ListedGroup, needsLag: NeedsLag) {
+/** `partitions` is null if they are unknown. */
+async function fetchGroup(admin: Admin, listed: ListedGroup) {
   const withoutMembers = { ...listed, members: [], assignor: '' }
   const [described] =
     listed.state === 'Empty'
@@ -313,6 +305,6 @@ async function fetchGroup(admin: Admin, listed: ListedGroup, needsLag: NeedsLag)
   if (described === undefined) return { ...withoutMembers, isDescribed: false, partitions: null }
   const { state, members, assignor } = described
   const options = listed.type === 'share' ? SHARE_REQUEST_OPTIONS : GROUP_REQUEST_OPTIONS
-  const partitions = needsLag(listed) ? await admin.groups.partitionsOf(described, options).catch(() => null) : null
+  const partitions = await admin.groups.partitionsOf(described, options).catch(() => null)
   return { ...listed, state, members, assignor, isDescribed: true, partitions }
 }

@@ -1,6 +1,7 @@
 import { type Roles, SimCluster } from '@ottla/server/test-support'
 import { expect, it, onTestFinished } from 'vitest'
-import { timeLagOf, totalLag } from './group-status.ts'
+import { findingsOf } from './alerts.ts'
+import { timeLagOf } from './group-status.ts'
 import { Watcher } from './watcher.ts'
 
 const GROUP_COUNT = 20
@@ -48,10 +49,13 @@ it('does not reuse the timestamps of a deleted topic', async () => {
   expect(timeLagOf(await readGroup())).toBeLessThan(60_000)
 })
 
-it('without readers, polls only the groups that can raise an alert', async () => {
-  const { clock, watcher, readGroup, requestsPerPoll } = await watchStoppedGroups()
-  watcher.active.add('group-1')
+it('reports groups that stopped before the first poll, also without readers', async () => {
+  const { clock, watcher } = await watchStoppedGroups()
+  const stopped = () => findingsOf(watcher, clock.now()).filter(({ kind }) => kind === 'stopped')
+  expect(stopped()[0]!.text).toBe(
+    'Group group-0 has no active members and a lag of 1 record, the oldest from 60 min ago.',
+  )
   clock.jumpWall(3_600_000)
-  expect(await requestsPerPoll('OffsetFetch')).toBe(1)
-  expect(totalLag(await readGroup())).toBe(1)
+  await clock.drive(watcher.refresh())
+  expect(stopped()).toHaveLength(GROUP_COUNT)
 })

@@ -1,7 +1,7 @@
 /** Polls the cluster to build the history that the pages show. Without readers, it polls only for the alerts. */
 import { type Clock, settledWithin, type Timer } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
-import type { Kafka, ListedGroup } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { BackupWatch } from './backup-watch.ts'
@@ -28,7 +28,6 @@ const IDLE_AFTER_MS = 30_000
 const MAX_DUTY_CYCLE = 0.1
 const IDLE_MAX_DUTY_CYCLE = 0.02
 const MAX_INTERVAL_MS = 30_000
-/** A reader who returns sooner finds no gap in the charts. */
 const ALERTS_ONLY_AFTER_MS = 600_000
 const BACKGROUND_WAIT_MS = 250
 const MAX_EVENTS = 100
@@ -129,9 +128,8 @@ export class Watcher {
     const forceRefresh = this.#forcedRefreshes > 0
     if (forceRefresh) this.#forcedRefreshes--
     const isAlertsOnly = this.#clock.now() - this.#lastReadAtMs > ALERTS_ONLY_AFTER_MS
-    const needsLag = (group: ListedGroup): boolean => !isAlertsOnly || this.#mayAlert(group)
     try {
-      const snapshot = await takeSnapshot(this.#kafka, this.probe, this.#clock, this.#latest, forceRefresh, needsLag)
+      const snapshot = await takeSnapshot(this.#kafka, this.probe, this.#clock, this.#latest, forceRefresh)
       const begin = this.#clock.monotonic()
       this.#record(snapshot)
       workMs = snapshot.workMs + this.#clock.monotonic() - begin
@@ -162,13 +160,6 @@ export class Watcher {
     this.#lastWorkMs = workMs
     const pause = Math.max(isRead ? INTERVAL_MS : IDLE_INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest))
     this.#timer = this.#clock.schedule(pause, () => void this.refresh())
-  }
-
-  /** A group that never had members raises no alert. Its topics are needed once, for the dead letter alerts. */
-  #mayAlert({ groupId, state }: ListedGroup): boolean {
-    return (
-      state !== 'Empty' || this.active.has(groupId) || (this.#latest?.groups.get(groupId)?.topics.length ?? 0) === 0
-    )
   }
 
   #record(snapshot: ClusterSnapshot): void {
