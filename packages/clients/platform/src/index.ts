@@ -57,3 +57,4 @@ export {
   type TopicRights,
   unmaskRefusal,
 } from './topic-rights.ts'
+export { inferKeyPlacement, sampleTopic, type TopicSample } from './topic-sample.ts'

@@ -45,7 +45,14 @@ export {
   readableText,
   toFramedValue,
 } from './serde/decode.ts'
-export { bytesToSend, encodeJsonText, encodeValue, messageNamed, type PendingWrite } from './serde/encode.ts'
+export {
+  bytesToSend,
+  encodeJsonText,
+  encodeReadableText,
+  encodeValue,
+  messageNamed,
+  type PendingWrite,
+} from './serde/encode.ts'
 export { detectSchema, encodePrefix, headerName, namedSchema, type SchemaPayload } from './serde/frame.ts'
 export { type DecodeFailure, type DecodeOptions, type DecodeResult, RecordDecoder } from './serde/record-decoder.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'

@@ -136,6 +136,16 @@ export interface TopicSchema {
   readonly text: string
   /** Why no schema is available. */
   readonly problem: string | null
+  /** True if the registry could not say whether the topic has one. */
+  readonly isUnknown: boolean
+}
+
+/** How the console writes a key that is entered as text. */
+export interface KeyFormat {
+  /** null if the key is written as it is. */
+  readonly schemaId: number | null
+  /** Why the console refuses such a key. */
+  readonly problem: string | null
 }
 
 export interface SampleValue {

@@ -1,19 +1,13 @@
 /** How `ottla produce` encodes keys and values: with the newest schemas of the topic's subjects. */
 
-import {
-  type ConsumerRecord,
-  type Encoded,
-  type Kafka,
-  KafkaError,
-  type Producer,
-  type ProducerRecord,
-  readRanges,
-} from '@ottla/client'
+import { type Encoded, type Kafka, type Producer, type ProducerRecord } from '@ottla/client'
 import { defaultRegistryUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
+import { inferKeyPlacement, sampleTopic, type TopicSample } from '@ottla/platform'
 import {
   bytesToSend,
   encodeJsonText,
+  encodeReadableText,
   headerName,
   isAvro,
   isProtobuf,
@@ -28,7 +22,7 @@ import {
   toFramedValue,
 } from '@ottla/schema'
 import type { Avro } from '@ottla/schema/avro'
-import { hasPlausibleId } from '@ottla/schema/frame'
+import { findFramedKey, hasPlausibleId } from '@ottla/schema/frame'
 import { columnsOf, isStringSchema } from '../produce/column-types.ts'
 import type { SchemaColumn } from '../produce/csv-rows.ts'
 import { resolveNamedRegistry } from './registry-address.ts'
@@ -37,10 +31,8 @@ import { type RegistryOption, registryOf } from './registry-options.ts'
 type KeyOrValue = 'key' | 'value'
 type Encode = (text: string) => Promise<Buffer>
 
-const PARTS = ['key', 'value'] as const
 /** A short timeout, because the user has not asked for the default registry. */
 const REGISTRY_PROBE_TIMEOUT_MS = 2000
-const READ_TIMEOUT_MS = 2000
 const RAW_FLAG_HINT = 'To send the bytes as they are, add --raw'
 
 interface EncodingOptions extends RegistryOption {
@@ -50,6 +42,14 @@ interface EncodingOptions extends RegistryOption {
   readonly keyField?: string
   readonly message?: string
   readonly dlqTopic?: string
+}
+
+interface Target {
+  readonly kafka: Kafka
+  readonly registry: RegistryClient
+  readonly topic: string
+  readonly sample: TopicSample
+  readonly options: EncodingOptions
 }
 
 interface Encoder {
@@ -71,20 +71,21 @@ export interface TopicSchemas {
 
 /** With `json`, input bytes that already carry a schema id are passed through. */
 export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOptions): Promise<TopicSchemas> {
-  const registry = await registryFor(kafka, options)
+  const [registry, sample] = await Promise.all([registryFor(kafka, options), sampleTopic(kafka, topic)])
   const encoders = new Map<KeyOrValue, Encode>()
   let valueEncoder: Encoder | undefined
   if (registry === null) {
-    const last = await lastRecord(kafka, topic)
-    if (last !== null && hasSchemaId(last)) encoders.set('value', () => throwMissingRegistry(topic))
+    if (findFramedKey(sample.records, false) !== undefined) encoders.set('key', () => throwMissingRegistry(topic))
+    if (valuesHaveSchema(sample)) encoders.set('value', () => throwMissingRegistry(topic))
   } else {
-    for (const part of PARTS) {
-      const encoder = await createEncoder(kafka, registry, topic, part, options)
-      if (encoder === null) continue
-      encoders.set(part, encoder.encode)
-      if (part === 'value') valueEncoder = encoder
-    }
+    const target = { kafka, registry, topic, sample, options }
+    const encodeKey = await createKeyEncoder(target, await latestIdOf(target, 'key'))
+    if (encodeKey !== null) encoders.set('key', encodeKey)
+    const valueId = await latestIdOf(target, 'value')
+    valueEncoder = valueId === null ? undefined : await createEncoder(target, 'value', valueId)
+    if (valueEncoder !== undefined) encoders.set('value', valueEncoder.encode)
   }
+  const place = createPlacer({ topic, sample })
   const encodePart = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
     const given = record[part] ?? null
     const encode = encoders.get(part)
@@ -101,12 +102,13 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
     valueSchemaType: valueEncoder?.known.schemaType,
     encode:
       encoders.size === 0
-        ? (record) => record
-        : async (record) => ({
-            ...record,
-            key: await encodePart(record, 'key'),
-            value: await encodePart(record, 'value'),
-          }),
+        ? place
+        : async (record) =>
+            place({
+              ...record,
+              key: await encodePart(record, 'key'),
+              value: await encodePart(record, 'value'),
+            }),
   }
 }
 
@@ -121,27 +123,24 @@ async function registryFor(kafka: Kafka, options: RegistryOption): Promise<Regis
   return new RegistryClient(defaultRegistryUrl())
 }
 
-async function createEncoder(
-  kafka: Kafka,
-  registry: RegistryClient,
-  topic: string,
-  part: KeyOrValue,
-  options: EncodingOptions,
-): Promise<Encoder | null> {
-  const named = part === 'value' ? options.message : undefined
-  const dlqTopics = options.dlqTopic === undefined ? [] : [options.dlqTopic]
-  const subject = `${topic}-${part}`
-  let id: number
+async function latestIdOf({ registry, topic }: Target, part: KeyOrValue): Promise<number | null> {
   try {
-    id = await registry.latestId(subject)
+    return await registry.latestId(`${topic}-${part}`)
   } catch (error) {
     if (!(error instanceof SchemaError)) throw error
     if (error.status === 404) return null
     throw new CliError(`${error.message}, so the schema of ${topic} is unknown. ${RAW_FLAG_HINT}`, { cause: error })
   }
+}
+
+async function createEncoder(target: Target, part: KeyOrValue, id: number): Promise<Encoder> {
+  const { kafka, registry, topic, sample, options } = target
+  const named = part === 'value' ? options.message : undefined
+  const dlqTopics = options.dlqTopic === undefined ? [] : [options.dlqTopic]
+  const subject = `${topic}-${part}`
   const known = await registry.byId(id)
   const { schema } = known
-  const message = isProtobuf(schema) ? (named ?? (await lastMessageType(kafka, registry, topic, part))) : undefined
+  const message = isProtobuf(schema) ? (named ?? (await lastMessageType(sample, registry, part))) : undefined
   const root = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, message)?.message : null
   // The encoder reports an unknown message.
   const columns: Encoder['columns'] = root === undefined ? new Map() : columnsOf({ known, message: root })
@@ -153,7 +152,7 @@ async function createEncoder(
     }
     // A union, or a JSON Schema without `type`, would accept an invalid object as a string.
     const isJson = text.trimStart().startsWith('{') ? !isString : part === 'value' && options.hasJsonValues
-    return (isJson ? encodeJsonText : encodePrintedText)(text, id, known, message)
+    return (isJson ? encodeJsonText : encodeReadableText)(text, id, known, message)
   }
   // With --raw, a secret would be sent as plain text.
   const raw = known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${subject}`
@@ -186,39 +185,21 @@ async function createEncoder(
   return { encode, known, columns }
 }
 
-/** Encodes text in the output format of `ottla consume`: JSON, except that a top-level string is unquoted. */
-function encodePrintedText(text: string, id: number, known: KnownSchema, message: string | undefined): PendingWrite {
-  const asString = JSON.stringify(text)
-  let failure: unknown
-  for (const json of isQuoted(text) ? [asString, text] : [text, asString]) {
-    try {
-      return encodeJsonText(json, id, known, message)
-    } catch (error) {
-      failure ??= error
-    }
-  }
-  throw failure
-}
-
-function isQuoted(text: string): boolean {
-  return text.trimStart().startsWith('"')
-}
-
 /** A Protobuf file can define several messages, so the topic's last record decides. */
 async function lastMessageType(
-  kafka: Kafka,
+  { records }: TopicSample,
   registry: RegistryClient,
-  topic: string,
   part: KeyOrValue,
 ): Promise<string | undefined> {
-  const last = await lastRecord(kafka, topic)
+  const last = records.find((record) => record[part] !== null)
   const named = last?.[part] ? namedSchema(last[part], last.headers[headerName(part)]) : null
   const known = named && (await registry.schema(named.frame.schema).catch(() => null))
   return known === null ? undefined : toFramedValue(named!, known).message?.name
 }
 
-function hasSchemaId({ value, headers }: ConsumerRecord): boolean {
-  const named = value && namedSchema(value, headers[headerName('value')])
+function valuesHaveSchema({ records }: TopicSample): boolean {
+  const last = records.find(({ value }) => value !== null)
+  const named = last?.value ? namedSchema(last.value, last.headers[headerName('value')]) : null
   return named !== null && hasPlausibleId(named)
 }
 
@@ -231,31 +212,41 @@ function throwMissingRegistry(topic: string): never {
   )
 }
 
-/** One of the last records with a value. null if there is none, or if the user may only write. */
-async function lastRecord(kafka: Kafka, topic: string): Promise<ConsumerRecord | null> {
-  let found: ConsumerRecord | null = null
-  try {
-    const { offsets, topics } = kafka.admin()
-    const call = { totalTimeoutMs: READ_TIMEOUT_MS }
-    // `describe` fails fast for a missing topic, whereas `list` would wait for its creation.
-    await topics.describe(topic, call)
-    const [starts, ends] = await Promise.all([offsets.list(topic, 'start', call), offsets.list(topic, 'end', call)])
-    const position = ends.findIndex(({ offset }, index) => offset > starts[index]!.offset)
-    if (position === -1) return null
-    const { partition, offset: to } = ends[position]!
-    // The last offsets may be transaction markers or tombstones.
-    const range = { topic, partition, from: Math.max(starts[position]!.offset, to - 5), to }
-    const keep = async (records: readonly ConsumerRecord[]): Promise<null> => {
-      const last = records.findLast(({ value }) => value !== null)
-      if (last !== undefined) found = last
-      return null
-    }
-    await readRanges(kafka, [range], keep, {
-      isolationLevel: 'read_uncommitted',
-      signal: AbortSignal.timeout(READ_TIMEOUT_MS),
-    })
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error
+/**
+ * A key's bytes include its schema id, so a key must keep the id that the topic's producers use, or it would be another
+ * key. Only a key that does not fit that schema gets the latest one.
+ */
+async function createKeyEncoder(target: Target, latestId: number | null): Promise<Encode | null> {
+  const latest = latestId === null ? null : (await createEncoder(target, 'key', latestId)).encode
+  const framed = findFramedKey(target.sample.records, latest !== null)
+  if (framed === undefined) return latest
+  const { schema } = framed.frame
+  if (framed.isInHeader || !('id' in schema)) {
+    const problem = `the keys of ${target.topic} name their schema in a header, which this command cannot write`
+    return () => Promise.reject(new CliError(`${problem}. ${RAW_FLAG_HINT}`, { exitCode: 2 }))
   }
-  return found
+  if (schema.id === latestId) return latest
+  const used = await createEncoder(target, 'key', schema.id).catch((error: unknown) => {
+    // Binary keys can resemble a schema id.
+    if (error instanceof SchemaError && error.status === 404) return null
+    throw error
+  })
+  if (used === null || latest === null) return used?.encode ?? latest
+  return (text) => used.encode(text).catch(() => latest(text))
+}
+
+/** Returns a function that sends each keyed record to the partition in which the topic's own producers put its key. */
+function createPlacer({ topic, sample }: Pick<Target, 'topic' | 'sample'>): (record: ProducerRecord) => ProducerRecord {
+  const partitionOf = inferKeyPlacement(sample)
+  return (record) => {
+    const { key, value, partition } = record
+    if (key == null || partition !== undefined) return record
+    const found = partitionOf(typeof key === 'string' ? Buffer.from(key) : key)
+    if (typeof found === 'number') return { ...record, partition: found }
+    if (found === 'default' || value != null) return record
+    throw new CliError(
+      `the keys of ${topic} follow no known partitioner, so this tombstone could miss its key. Specify --partition, or add --raw to use the default partitioner`,
+      { exitCode: 2 },
+    )
+  }
 }

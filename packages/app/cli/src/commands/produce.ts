@@ -66,7 +66,7 @@ export function produce(command: Command): void {
       "Protobuf message type of the values (default: the last record's type, or the first in the schema)",
     )
     .option('--dlq-topic <topic>', 'allow rules with the DLQ action to write rejected records to this topic')
-    .option('--raw', 'send the input unchanged, even if the topic uses a schema')
+    .option('--raw', 'send the input unchanged and with the default partitioner, even if the topic uses a schema')
     .option('-q, --quiet', 'print no progress or summary')
   withFileOptions(command)
     .addHelpText('after', HELP)
@@ -87,6 +87,7 @@ export function produce(command: Command): void {
 
 const HELP = `
 Each CSV, Parquet or Avro row becomes a JSON object. If the registry contains the subject TOPIC-value or TOPIC-key, the JSON is encoded with its latest schema.
+Keys follow the schema version and the partitioner of the topic's latest records.
 
 Examples:
   echo a:hello | ottla produce orders -K :

@@ -41,6 +41,20 @@ export function encodeJsonText(text: string, id: number, known: KnownSchema, mes
   }
 }
 
+/** Like `encodeJsonText`, for the output of `readableText`: JSON, except that a top-level string is unquoted. */
+export function encodeReadableText(text: string, id: number, known: KnownSchema, messageName?: string): PendingWrite {
+  const asString = JSON.stringify(text)
+  let failure: unknown
+  for (const json of text.trimStart().startsWith('"') ? [asString, text] : [text, asString]) {
+    try {
+      return encodeJsonText(json, id, known, messageName)
+    } catch (error) {
+      failure ??= error
+    }
+  }
+  throw failure
+}
+
 /** Executes the rules, and returns the key or value for a record. Synchronous without rules. Fails with SchemaError. */
 export function bytesToSend(client: RegistryClient, unsent: PendingWrite, context: RuleContext): Awaitable<Buffer> {
   const write = (): Awaitable<Buffer> => client.contracts.write(unsent, context)

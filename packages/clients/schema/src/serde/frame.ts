@@ -102,6 +102,16 @@ export function isLikelySchema(payload: SchemaPayload): boolean {
   return hasPlausibleId(payload) && !mayBeLong(payload)
 }
 
+/** The first key that names a schema. A key that may be a long counts only if the topic is known to have a key schema. */
+export function findFramedKey(
+  records: readonly { readonly key: Buffer | null; readonly headers: Readonly<Record<string, unknown>> }[],
+  hasKeySubject: boolean,
+): SchemaPayload | undefined {
+  return records
+    .flatMap(({ key, headers }) => (key && detectSchema(key, headers[headerName('key')])) ?? [])
+    .find(hasKeySubject ? hasPlausibleId : isLikelySchema)
+}
+
 /** The id or GUID as a string. */
 export function schemaKey(name: SchemaName): string {
   return 'id' in name ? String(name.id) : name.guid

@@ -1,10 +1,12 @@
 import { isBase64 } from '@ottla/base'
 import { type ProducerRecord, partial } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
+import { sampleTopic, type TopicSample } from '@ottla/platform'
 import * as v from 'valibot'
 import { flagField, integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { SampleValue, TopicSchema, WrittenRecords } from '../record-types.ts'
+import type { KeyFormat, SampleValue, TopicSchema, WrittenRecords } from '../record-types.ts'
+import { describeKeyFormat, placeByKey, resolveKeySchemas } from '../records/keys.ts'
 import { MASKED } from '../records/masked.ts'
 import { countPlaceholders, expandPlaceholders } from '../records/placeholders.ts'
 import { encodedValues, generateSample, newestSchema, type ValueRequest } from '../records/schema-writer.ts'
@@ -18,6 +20,7 @@ const MAX_HEADERS_AND_PLACEHOLDERS = 200_000
 
 const WriteBody = jsonObject({
   key: optionalString,
+  plainKey: flagField,
   value: optionalString,
   headers: v.nullish(v.array(jsonObject({ name: v.string(), value: optionalString })), []),
   partition: optionalInteger,
@@ -40,6 +43,7 @@ export const writeRoutes: readonly Route[] = [
     summary:
       'Writes a record with `key`, `value`, `headers` (a list of `name` and `value`) and `partition`, or several with `copies`. ' +
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
+      "A key follows the schema and the partitioner of the topic's latest records. With `plainKey`, it is written as text. " +
       'With `schemaId`, the value is JSON, and is serialized with that registry schema. ' +
       'With `madeUp` and `schemaId`, each copy gets a newly generated value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
       '`failed` contains the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
@@ -54,6 +58,17 @@ export const writeRoutes: readonly Route[] = [
     summary: 'The newest schema of the subject TOPIC-value',
     responseType: 'TopicSchema',
     run: async (call): Promise<TopicSchema> => await newestSchema(call.registry, await topicForSchema(call)),
+  },
+  {
+    method: 'GET',
+    path: '/api/topics/{topic}/key-format',
+    permission: 'read',
+    summary: 'How a key that is entered as text would be written',
+    responseType: 'KeyFormat',
+    run: async (call): Promise<KeyFormat> => {
+      const topic = await requireExistingTopic(call)
+      return await describeKeyFormat(call, topic, await sampleTopic(call.kafka, topic))
+    },
   },
   {
     method: 'GET',
@@ -91,7 +106,8 @@ async function writeRecords(call: Call): Promise<WrittenRecords> {
   const topic = await requireExistingTopic(call)
   const begin = clock.monotonic()
   const plain = values.map(({ text }, index) => recordOf(body, text, index + 1, clock.now()))
-  const records = body.schemaId !== null ? await encodeWithSchema(call, body, plain, values) : plain
+  const withValues = body.schemaId !== null ? await encodeWithSchema(call, body, plain, values) : plain
+  const records = body.key === null ? withValues : await withValidKeys(call, body, withValues)
   const written = await producer.sendBatch(topic, records, { signal })
   const notStored = await markRedriven(call, body.failed)
   call.watcher.invalidate()
@@ -167,7 +183,11 @@ async function encodeWithSchema(
   const requested = values.map(({ name }, index) => ({ name, text: records[index]!.value as string | null }))
   const encoded: ProducerRecord[] = []
   let size = 0
-  for await (const value of encodedValues(call, call.path['topic']!, body.schemaId!, requested)) {
+  for await (const value of encodedValues(
+    call,
+    { topic: call.path['topic']!, part: 'value', schemaId: body.schemaId! },
+    requested,
+  )) {
     size += value.length
     if (size > MAX_BYTES) {
       throw invalid(`The values exceed the size limit for one write. Write at most ${encoded.length} at a time`)
@@ -175,6 +195,44 @@ async function encodeWithSchema(
     encoded.push({ ...records[encoded.length]!, value })
   }
   return encoded
+}
+
+async function withValidKeys(call: Call, body: Body, records: readonly ProducerRecord[]): Promise<ProducerRecord[]> {
+  const topic = call.path['topic']!
+  const sample = await sampleTopic(call.kafka, topic)
+  const isVerbatim = body.plainKey || body.base64.includes('key')
+  return placeByKey(topic, isVerbatim ? records : await encodeKeys(call, records, sample), sample)
+}
+
+async function encodeKeys(
+  call: Call,
+  records: readonly ProducerRecord[],
+  sample: TopicSample,
+): Promise<readonly ProducerRecord[]> {
+  const topic = call.path['topic']!
+  const { ids, example } = await resolveKeySchemas(call, topic, sample)
+  if (ids.length === 0) return records
+  await checkSchemaRight(call, 'READ')
+  const requested = records.map(({ key }) => ({ name: 'The key', text: key as string }))
+  let failure: unknown
+  for (const [index, schemaId] of ids.entries()) {
+    const target = { topic, part: 'key', schemaId, exampleKey: index === 0 ? example : undefined } as const
+    try {
+      const encoded: ProducerRecord[] = []
+      let size = 0
+      for await (const key of encodedValues(call, target, requested)) {
+        size += key.length
+        if (size > MAX_BYTES) throw invalid('The keys exceed the size limit for one write')
+        encoded.push({ ...records[encoded.length]!, key })
+      }
+      return encoded
+    } catch (error) {
+      // Only a key that does not fit the schema of the stored keys can be a new one.
+      if (!(error instanceof ApiError && error.code === 'INVALID_RECORD')) throw error
+      failure ??= error
+    }
+  }
+  throw failure
 }
 
 function invalid(message: string): ApiError {

@@ -1,11 +1,15 @@
 /** Encodes and generates values for a schema. This can be slow, so it runs in the worker thread. */
+import type { PendingWrite } from '@ottla/schema'
 import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 
 export interface ValuesJob {
   readonly topic: string
+  readonly part: 'key' | 'value'
   readonly schemaId: number
+  /** A stored key with this schema, which selects the Protobuf message. */
+  readonly exampleKey?: Uint8Array | undefined
   /** The JSON of each value. null generates a sample. */
   readonly texts: readonly (string | null)[]
   /** True if the user will edit the sample. */
@@ -28,26 +32,31 @@ const MAX_JOB_BYTES = 4 * 1024 * 1024
 
 export async function schemaValues(job: ValuesJob, registry: ServiceAddress | null): Promise<ValuesResult> {
   if (registry === null) throw new Error(NO_REGISTRY_MESSAGE)
-  const { topic, schemaId, texts, isExample, now } = job
-  const { RegistryClient, bytesToSend, encodeJsonText, schemaForWriter, sampleGenerator } = await import(
-    '@ottla/schema'
-  )
+  const { topic, part, schemaId, exampleKey, texts, isExample, now } = job
+  const library = await import('@ottla/schema')
+  const { RegistryClient, bytesToSend, encodeJsonText, schemaForWriter, sampleGenerator } = library
   const client = new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS))
   const known = await client.byId(schemaId)
   const generate = sampleGenerator(schemaId, known)
+  const stored = exampleKey && library.namedSchema(Buffer.from(exampleKey), null)
+  const messageName = stored ? library.toFramedValue(stored, known).message?.name : undefined
+  const encode = (given: string): PendingWrite =>
+    part === 'value'
+      ? encodeJsonText(given, schemaId, known)
+      : library.encodeReadableText(withoutWhitespace(given), schemaId, known, messageName)
   const end = performance.now() + MAX_JOB_DURATION_MS
   const values: Uint8Array[] = []
   let text = ''
   let size = 0
   try {
-    await schemaForWriter(client, `${topic}-value`, schemaId)
+    await schemaForWriter(client, `${topic}-${part}`, schemaId)
     for (const given of texts) {
       const value =
         given === null
           ? generate({ random: Math.random, now, isComplete: isExample })
-          : { text: '', unsent: encodeJsonText(given, schemaId, known) }
+          : { text: '', unsent: encode(given) }
       // An example is not produced, and the user can still edit it to satisfy the rules.
-      const bytes = isExample ? Buffer.alloc(0) : await bytesToSend(client, value.unsent, { topic, part: 'value' })
+      const bytes = isExample ? Buffer.alloc(0) : await bytesToSend(client, value.unsent, { topic, part })
       // A small Buffer is a view of a pool, which `postMessage` would copy in full.
       values.push(new Uint8Array(bytes))
       text = value.text
@@ -58,4 +67,9 @@ export async function schemaValues(job: ValuesJob, registry: ServiceAddress | nu
     return { values, text, problem: (error as Error).message }
   }
   return { values, text, problem: null }
+}
+
+/** A JSON Schema key is stored as its text, and serializers write that without whitespace. */
+function withoutWhitespace(key: string): string {
+  return /^\s*\{\s*"/.test(key) ? key.replace(/("(?:[^"\\]|\\.)*")|\s+/g, '$1') : key
 }

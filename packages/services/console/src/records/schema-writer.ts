@@ -4,25 +4,31 @@ import type { SampleValue, TopicSchema } from '../record-types.ts'
 import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
+import type { ValuesJob } from './schema-values.ts'
 
-/** The newest schema for the values of a topic. The registry may be missing, because most topics have no schema. */
-export async function newestSchema(registry: ServiceAddress | null, topic: string): Promise<TopicSchema> {
-  if (registry === null) return { id: null, text: '', problem: NO_REGISTRY_MESSAGE }
+/** The newest schema for the keys or values of a topic. The registry may be missing, because most topics have no schema. */
+export async function newestSchema(
+  registry: ServiceAddress | null,
+  topic: string,
+  part: 'key' | 'value' = 'value',
+): Promise<TopicSchema> {
+  if (registry === null) return { id: null, text: '', problem: NO_REGISTRY_MESSAGE, isUnknown: false }
   const { RegistryClient } = await import('@ottla/schema')
-  const path = `/subjects/${encodeURIComponent(`${topic}-value`)}/versions/latest`
+  const path = `/subjects/${encodeURIComponent(`${topic}-${part}`)}/versions/latest`
   try {
     const { id, schema } = await new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS)).request(
       'version',
       'GET',
       path,
     )
-    return { id, text: schema, problem: null }
+    return { id, text: schema, problem: null, isUnknown: false }
   } catch (error) {
     const { status, message } = error as Error & { readonly status?: number | null }
     return {
       id: null,
       text: '',
-      problem: status === 404 ? `subject ${topic}-value does not exist in the schema registry` : message,
+      problem: status === 404 ? `subject ${topic}-${part} does not exist in the schema registry` : message,
+      isUnknown: status !== 404,
     }
   }
 }
@@ -33,7 +39,14 @@ export async function generateSample({ registry, thread, clock }: Call, topic: s
   if (schemaId === null) {
     throw new ApiError(404, 'NO_SCHEMA', `Generating sample values requires a schema, but ${missing!}`)
   }
-  const { text, problem } = await thread.encode({ topic, schemaId, texts: [null], isExample: true, now: clock.now() })
+  const { text, problem } = await thread.encode({
+    topic,
+    part: 'value',
+    schemaId,
+    texts: [null],
+    isExample: true,
+    now: clock.now(),
+  })
   if (problem !== null) throw sampleError(schemaId, problem)
   return { schemaId, text }
 }
@@ -50,14 +63,14 @@ const VALUES_PER_JOB = 2000
 /** Throws an ApiError that names the invalid field. */
 export async function* encodedValues(
   { thread, clock, signal }: Call,
-  topic: string,
-  schemaId: number,
+  target: Pick<ValuesJob, 'topic' | 'part' | 'schemaId' | 'exampleKey'>,
   requested: readonly ValueRequest[],
 ): AsyncGenerator<Buffer> {
+  const { schemaId } = target
   for (let done = 0; done < requested.length; ) {
     signal.throwIfAborted()
     const texts = requested.slice(done, done + VALUES_PER_JOB).map(({ text }) => text)
-    const { values, problem } = await thread.encode({ topic, schemaId, texts, isExample: false, now: clock.now() })
+    const { values, problem } = await thread.encode({ ...target, texts, isExample: false, now: clock.now() })
     done += values.length
     if (problem !== null) {
       const { text, name } = requested[done]!

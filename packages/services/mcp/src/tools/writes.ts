@@ -28,7 +28,7 @@ export const writeTools: readonly Tool[] = [
     'Appends one record to an existing topic. If the topic uses a value schema, `value` must be JSON that conforms to it',
     {
       topic: TOPIC_ARGUMENT,
-      key: v.optional(textArgument('The key as a string')),
+      key: v.optional(textArgument('The key as a string. If the topic uses a key schema, JSON that conforms to it')),
       value: textArgument('The value as a string'),
       headers: v.optional(v.record(v.string(), v.string())),
       withoutSchema: v.optional(v.pipe(v.boolean(), v.description('Set this if the cluster has no schema registry'))),
@@ -42,9 +42,6 @@ export const writeTools: readonly Tool[] = [
           cause: error,
         })
       })
-      if (key !== undefined && subjects?.key != null) {
-        throw new Error(`The keys of ${topic} have a schema, and this tool writes only string keys`)
-      }
       const schemaId = subjects?.value?.id ?? null
       const body = {
         key,

@@ -190,6 +190,13 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
         >
           Edit and resend
         </ActionLink>
+        {key !== null && value !== null && (
+          <ActionLink
+            href={`${currentUrl.value.pathname}/write?from=${record.partition}:${record.offset}&tombstone=1${unmaskParameter('&')}`}
+          >
+            Write a tombstone
+          </ActionLink>
+        )}
       </p>
     </>
   )

@@ -26,7 +26,7 @@ export function useSchema(topic: string, first: number | null | 'newest'): Chose
     }
     isLoading.value = true
     found.value = await callApi<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch(
-      ({ message }: Error) => ({ id: null, text: '', problem: message }),
+      ({ message }: Error) => ({ id: null, text: '', problem: message, isUnknown: true }),
     )
     id.value = found.value.id
     isLoading.value = false

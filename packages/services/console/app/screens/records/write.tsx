@@ -13,6 +13,7 @@ import { formatCount, formatDuration } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { queryParam } from '../../state/route.ts'
 import { copyDeadLetter, type DeadLetterCopy } from './failed-copy.ts'
+import { type KeyEncoding, KeyField } from './key-field.tsx'
 import { SchemaChoice, useSchema } from './schema-choice.tsx'
 import { OneValue, SampleValues, ValueLines, ValueText } from './values.tsx'
 
@@ -23,12 +24,14 @@ interface Header {
 
 interface Draft {
   readonly key: string
-  readonly hasKey: boolean
+  /** The key of the copied record, which an unedited copy keeps exactly. null if it has none. */
+  readonly storedKey: { readonly base64: string; readonly partition: number } | null
+  readonly keyEncoding: KeyEncoding
   readonly value: string
   readonly hasValue: boolean
   readonly headers: readonly Header[]
   /** Binary fields, which the form shows in base64. */
-  readonly base64: readonly ('key' | 'value' | 'headers')[]
+  readonly base64: readonly ('value' | 'headers')[]
   /** For a copy whose value the form shows as JSON: its schema, and its bytes in base64. */
   readonly decoded: { readonly id: number; readonly base64: string } | null
   /** For the copy of a record in a dead letter topic. */
@@ -37,7 +40,8 @@ interface Draft {
 
 const EMPTY_DRAFT: Draft = {
   key: '',
-  hasKey: false,
+  storedKey: null,
+  keyEncoding: 'topic',
   value: '',
   hasValue: true,
   headers: [],
@@ -57,6 +61,7 @@ type Source = (typeof VALUE_SOURCES)[number]['id']
 export function WriteRecord({ name }: { readonly name: string }): VNode {
   const path = recordsPath(name)
   const from = queryParam('from')
+  const isTombstone = queryParam('tombstone') !== ''
   const draft = useSignal<Draft | null>(from === '' ? EMPTY_DRAFT : null)
   const error = useSignal<string | null>(null)
   const isMasked = useSignal(false)
@@ -66,8 +71,9 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
     error.value = null
     callApi<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1${unmaskParameter('&')}`).then(
       (record) => {
-        isMasked.value = record.key?.isMasked === true || record.value?.isMasked === true
-        draft.value = isMasked.value ? null : draftOf(name, record)
+        const source = isTombstone ? asTombstone(record) : record
+        isMasked.value = source.key?.isMasked === true || source.value?.isMasked === true
+        draft.value = isMasked.value ? null : draftOf(source, isTombstone ? null : copyDeadLetter(name, record))
       },
       (failure: Error) => {
         error.value = failure.message
@@ -77,11 +83,13 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
   return (
     <>
       <div class="head">
-        <h1>{from === '' ? `Write to ${name}` : 'Edit and resend'}</h1>
+        <h1>{from === '' ? `Write to ${name}` : isTombstone ? 'Write a tombstone' : 'Edit and resend'}</h1>
       </div>
       {from !== '' && (
         <p class="facts">
-          A copy of record {from} of {name}. The original is unchanged.
+          {isTombstone
+            ? `For the key of record ${from} of ${name}. Compaction then deletes the records with this key.`
+            : `A copy of record ${from} of ${name}. The original is unchanged.`}
         </p>
       )}
       <MaskNotice isMasked={isMasked.value} text="This record has masked fields. Unmask them to copy it." />
@@ -95,21 +103,31 @@ function recordsPath(topic: string): string {
   return `/api/topics/${encodeURIComponent(topic)}/records`
 }
 
-function draftOf(topic: string, record: WholeRecord): Draft {
-  const failed = copyDeadLetter(topic, record)
-  const { key, value } = record
+/** Keeps only the header that consumers need to decode the key. */
+function asTombstone(record: WholeRecord): WholeRecord {
+  return { ...record, value: null, headers: record.headers.filter(({ name }) => name === '__key_schema_id') }
+}
+
+function keyDraftOf({ key, partition }: WholeRecord): Pick<Draft, 'key' | 'storedKey' | 'keyEncoding'> {
+  if (key === null) return { key: '', storedKey: null, keyEncoding: 'topic' }
+  const text = key.decoded?.text ?? textOf(bytesOf(key))
+  const storedKey = { base64: key.base64, partition }
+  return { key: text ?? key.base64, storedKey, keyEncoding: text === null ? 'base64' : 'topic' }
+}
+
+function draftOf(record: WholeRecord, failed: DeadLetterCopy | null): Draft {
+  const { value } = record
   const { headers } = failed ?? record
   const all = headers.map((header) => header.value)
   const isBytes = (payloads: readonly (Payload | null)[]): boolean =>
     payloads.some((payload) => payload !== null && textOf(bytesOf(payload)) === null)
   const decoded = decodedValueOf(value)
-  const parts = { key: [key], value: decoded === null ? [value] : [], headers: all }
-  const base64 = (['key', 'value', 'headers'] as const).filter((part) => isBytes(parts[part]))
+  const parts = { value: decoded === null ? [value] : [], headers: all }
+  const base64 = (['value', 'headers'] as const).filter((part) => isBytes(parts[part]))
   const show = (part: keyof typeof parts, payload: Payload | null): string =>
     payload === null ? '' : base64.includes(part) ? payload.base64 : textOf(bytesOf(payload))!
   return {
-    key: show('key', key),
-    hasKey: key !== null,
+    ...keyDraftOf(record),
     value: decoded === null ? show('value', value) : value!.decoded!.text,
     hasValue: value !== null,
     headers: headers.map((header) => ({ name: header.name, value: show('headers', header.value) })),
@@ -143,20 +161,38 @@ interface ValueInput {
   readonly schemaId: number | null
 }
 
+interface RequestFields {
+  /** The fields that are in base64. */
+  readonly base64?: readonly string[]
+  readonly [field: string]: unknown
+}
+
 /** The request fields for the value. `shown` is the form's initial text. */
-function valueFields({ source, text, schemaId }: ValueInput, initial: Draft, shown: string): object {
+function valueFields({ source, text, schemaId }: ValueInput, initial: Draft, shown: string): RequestFields {
   if (source === 'made-up') return { madeUp: true, schemaId }
   if (source === 'lines') return { eachLine: true, value: text, schemaId }
   // A textarea normalizes line endings.
   if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, schemaId }
   // An unedited value keeps its exact bytes and whitespace.
   return initial.decoded?.id === schemaId
-    ? { value: initial.decoded.base64, base64: [...initial.base64, 'value'] }
+    ? { value: initial.decoded.base64, base64: ['value'] }
     : { value: initial.value, schemaId }
+}
+
+function keyFields(text: string, encoding: KeyEncoding, initial: Draft, isSameTopic: boolean): RequestFields {
+  const { storedKey } = initial
+  if (storedKey !== null && text === initial.key && encoding === initial.keyEncoding) {
+    return { key: storedKey.base64, base64: ['key'], ...(isSameTopic && { partition: storedKey.partition }) }
+  }
+  // An empty key would put all such records into one partition.
+  if (text === '') return { key: null }
+  return encoding === 'base64' ? { key: text, base64: ['key'] } : { key: text, plainKey: encoding === 'text' }
 }
 
 interface FormState {
   readonly source: Source
+  readonly key: Signal<string>
+  readonly keyEncoding: Signal<KeyEncoding>
   readonly headers: Signal<readonly Header[]>
   readonly hasValue: Signal<boolean>
   readonly value: Signal<string>
@@ -176,6 +212,8 @@ interface FormState {
 
 function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
   const source = isCopy ? '' : (VALUE_SOURCES.find(({ id }) => id === queryParam('values'))?.id ?? '')
+  const key = useSignal(initial.key)
+  const keyEncoding = useSignal(initial.keyEncoding)
   const headers = useSignal(initial.headers)
   const hasValue = useSignal(initial.hasValue)
   const shown = prettyPrint(initial.value, isCopy)
@@ -198,15 +236,16 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
     }
     isBusy.value = true
     const to = destination.value
+    const ofKey = keyFields(key.value, keyEncoding.value, initial, to === topic)
+    const ofValue = valueFields(entered, initial, shown)
     try {
       result.value = await callApi<WrittenRecords>(recordsPath(to), {
         method: 'POST',
         body: {
-          // An empty key would put all such records into one partition.
-          key: text('key') === '' && !initial.hasKey ? null : text('key'),
+          ...ofKey,
+          ...ofValue,
           headers: headers.value.filter(({ name }) => name !== ''),
-          base64: initial.base64,
-          ...valueFields(entered, initial, shown),
+          base64: [...initial.base64, ...(ofKey.base64 ?? []), ...(ofValue.base64 ?? [])],
           ...(text('partition') === '' ? {} : { partition: text('partition') }),
           copies: text('copies'),
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
@@ -219,7 +258,8 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
     }
     isBusy.value = false
   }
-  return { source, headers, hasValue, value, lines, destination, schema, sampleId, target, isBusy, result, submit }
+  const fields = { source, key, keyEncoding, headers, hasValue, value, lines, destination, schema, sampleId }
+  return { ...fields, target, isBusy, result, submit }
 }
 
 function WriteForm(props: FormProps): VNode {
@@ -230,11 +270,7 @@ function WriteForm(props: FormProps): VNode {
     <form class="form write" onSubmit={(event) => void submit(event)}>
       {!isCopy && <ChoiceLinks label="Record source" name="values" options={VALUE_SOURCES} />}
       {isCopy && <DestinationField topic={topic} destination={destination} failed={initial.failed} />}
-      <label class="line">
-        Key{initial.base64.includes('key') && ' in base64'}
-        <input class="field data" name="key" autocomplete="off" spellcheck={false} defaultValue={initial.key} />
-        <span class="soft">Records with the same key stay in order. Without a key, they go to any partition.</span>
-      </label>
+      <KeyField topic={destination.value} text={form.key} encoding={form.keyEncoding} />
       <ValueEditor topic={topic} form={form} isBytes={initial.base64.includes('value')} />
       <Headers
         headers={headers.value}

@@ -1,0 +1,118 @@
+/** Keys that the console and `ottla produce` write must equal those of the topic's own producer, byte for byte. */
+
+import { crc32 } from 'node:zlib'
+import { Ottla } from '@ottla/cli/test-support'
+import { Kafka, partitionOfKey } from '@ottla/client'
+import { afterAll, describe, expect, it } from 'vitest'
+
+const PARTITIONS = 6
+const dev = new Ottla(['dev', '--json', '--memory', '--kafka-port', '0', '--http-port', '0'])
+const addresses = await dev.json()
+const kafka = new Kafka({ brokers: [addresses.kafka], logger: 'error' })
+afterAll(async () => {
+  await kafka.close()
+  dev.child.kill('SIGINT')
+  await dev.ended
+})
+
+async function post(url: string, body: object): Promise<string> {
+  const headers = { 'content-type': 'application/json' }
+  return await (await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) })).text()
+}
+
+/** Returns the wire format prefix of the new version. */
+async function register(subject: string, schemaType: string, schema: string): Promise<Buffer> {
+  const response = await post(`${addresses.registry}/subjects/${subject}/versions`, { schemaType, schema })
+  const prefix = Buffer.alloc(5)
+  prefix.writeInt32BE((JSON.parse(response) as { id: number }).id, 1)
+  return prefix
+}
+
+const avroKey = (name: string, ...fields: object[]): string =>
+  JSON.stringify({ type: 'record', name, fields: [{ name: 'id', type: 'int' }, ...fields] })
+
+/** Writes the keys 1 to 20 with the given partitioner. */
+async function fill(topic: string, keyOf: (id: number) => Buffer, partitionOf = partitionOfKey): Promise<void> {
+  await kafka.admin().topics.create({ name: topic, partitions: PARTITIONS })
+  const keys = Array.from({ length: 20 }, (_, index) => keyOf(index + 1))
+  const records = keys.map((key) => ({ key, value: 'a', partition: partitionOf(key, PARTITIONS) }))
+  await kafka.producer().sendBatch(topic, records)
+}
+
+async function tombstoneIn(topic: string): Promise<{ key: Buffer | null; partition: number }> {
+  for await (const { key, value, partition } of kafka.consumer({ topics: [topic], autoOffsetReset: 'earliest' })) {
+    if (value === null) return { key, partition }
+  }
+  throw new Error('the consumer has stopped')
+}
+
+/** Each resolves to what the tool reports. */
+const writers = {
+  console: (topic: string, key: string) => post(`${addresses.http}/api/topics/${topic}/records`, { key }),
+  async cli(topic: string, key: string, registry = ['--registry', addresses.registry]): Promise<string> {
+    const producing = new Ottla(['produce', topic, '-b', addresses.kafka, '-k', key, '-Z', ...registry])
+    producing.child.stdin!.end('\n')
+    return (await producing.ended).err
+  },
+}
+
+describe.each(['console', 'cli'] as const)('a tombstone from the %s', { timeout: 60_000 }, (tool) => {
+  async function expectKey(topic: string, text: string, key: Buffer, partitionOf = partitionOfKey): Promise<void> {
+    expect(await writers[tool](topic, text)).toMatch(/"records":1|sent 1 record/)
+    expect(await tombstoneIn(topic)).toEqual({ key, partition: partitionOf(key, PARTITIONS) })
+  }
+
+  it('keeps the schema version of the stored keys', async () => {
+    const prefix = await register(`${tool}-avro-key`, 'AVRO', avroKey('Key'))
+    const keyOf = (id: number): Buffer => Buffer.from([...prefix, 2 * id])
+    await fill(`${tool}-avro`, keyOf)
+    await register(`${tool}-avro-key`, 'AVRO', avroKey('Key', { name: 'region', type: 'string', default: '' }))
+    await expectKey(`${tool}-avro`, '{"id":7}', keyOf(7))
+  })
+
+  it('finds a schema whose subject is not named after the topic', async () => {
+    const prefix = await register('shop.CustomerKey', 'AVRO', avroKey('CustomerKey'))
+    const keyOf = (id: number): Buffer => Buffer.from([...prefix, 2 * id])
+    await fill(`${tool}-named`, keyOf)
+    await expectKey(`${tool}-named`, '{"id":7}', keyOf(7))
+  })
+
+  it('uses the Protobuf message of the stored keys', async () => {
+    const schema = 'syntax = "proto3"; message Other { string name = 1; } message Key { int32 id = 1; }'
+    const prefix = await register(`${tool}-proto-key`, 'PROTOBUF', schema)
+    const keyOf = (id: number): Buffer => Buffer.from([...prefix, 2, 2, 8, id])
+    await fill(`${tool}-proto`, keyOf)
+    await expectKey(`${tool}-proto`, '{"id":7}', keyOf(7))
+  })
+
+  it("reaches the partition that librdkafka's partitioner chose", async () => {
+    const partitionOf = (key: Uint8Array, count: number): number => crc32(key) % count
+    await fill(`${tool}-crc`, (id) => Buffer.from(`user-${id}`), partitionOf)
+    const key = Buffer.from('user-700')
+    expect(partitionOf(key, PARTITIONS)).not.toBe(partitionOfKey(key, PARTITIONS))
+    await expectKey(`${tool}-crc`, 'user-700', key, partitionOf)
+  })
+
+  it('is refused if no known partitioner explains the topic', async () => {
+    const firstPartition = (): number => 0
+    await fill(`${tool}-custom`, (id) => Buffer.from(`user-${id}`), firstPartition)
+    expect(await writers[tool](`${tool}-custom`, 'user-700')).toContain('follow no known partitioner')
+  })
+})
+
+it('the console encodes a key for an empty topic, and refuses text for binary keys', { timeout: 60_000 }, async () => {
+  await kafka.admin().topics.create({ name: 'empty', partitions: 1 })
+  const prefix = await register('empty-key', 'JSON', '{"type":"object"}')
+  await writers.console('empty', '{ "id": "a b" }')
+  expect((await tombstoneIn('empty')).key).toEqual(Buffer.concat([prefix, Buffer.from('{"id":"a b"}')]))
+  await fill('longs', (id) => Buffer.from([0, 0, 0, 0, 0, 0, 0, id]))
+  expect(await writers.console('longs', '7')).toContain('are binary, not text')
+  expect(await post(`${addresses.http}/api/topics/longs/records`, { key: '7', plainKey: true })).toContain(
+    '"records":1',
+  )
+})
+
+it('`ottla produce` refuses a text key if only the keys have a schema, and no registry is known', async () => {
+  await fill('unknown', (id) => Buffer.from([0, 0, 0, 0, 99, id]))
+  expect(await writers.cli('unknown', '{"id":7}', [])).toContain('appear to have a schema')
+}, 60_000)

@@ -1,0 +1,71 @@
+/** Writes keys as the topic's own producers do. Other bytes, or another partition, would make a different key. */
+import { isUtf8 } from 'node:buffer'
+import type { ProducerRecord } from '@ottla/client'
+import { inferKeyPlacement, type TopicSample } from '@ottla/platform'
+import { findFramedKey } from '@ottla/schema/frame'
+import { ApiError, type Call } from '../http/route.ts'
+import type { KeyFormat } from '../record-types.ts'
+import { newestSchema } from './schema-writer.ts'
+
+const COPY_ADVICE =
+  'Open a record with this key and copy it or write its tombstone, or choose another encoding for the key'
+
+export interface KeySchemas {
+  /** In order of preference. Empty if keys are plain text. */
+  readonly ids: readonly number[]
+  /** A stored key with the first schema, which selects the Protobuf message. */
+  readonly example?: Uint8Array
+}
+
+/**
+ * Finds the schemas for a key that was entered as text. A key's bytes include the schema id, so the id of the latest
+ * records precedes the latest version. Rejects with ApiError 400 if text cannot become a valid key.
+ */
+export async function resolveKeySchemas(call: Call, topic: string, { records }: TopicSample): Promise<KeySchemas> {
+  const latest = await newestSchema(call.registry, topic, 'key')
+  const latestIds = latest.id === null ? [] : [latest.id]
+  const framed = findFramedKey(records, latest.id !== null)
+  if (framed !== undefined) {
+    const { schema } = framed.frame
+    if (framed.isInHeader || !('id' in schema)) throw refusal(`The keys of ${topic} name their schema in a header`)
+    if (call.registry === null || latest.isUnknown)
+      throw refusal(`The keys of ${topic} have a schema, but ${latest.problem!}`)
+    return { ids: [...new Set([schema.id, ...latestIds])], example: new Uint8Array(framed.bytes) }
+  }
+  if (latest.id !== null) return { ids: latestIds }
+  const keys = records.flatMap(({ key }) => (key === null || key.length === 0 ? [] : [key]))
+  if (keys.length > 0 && keys.every(isBinary)) throw refusal(`The keys of ${topic} are binary, not text`)
+  return { ids: [] }
+}
+
+/** Describes how `resolveKeySchemas` would treat a key. */
+export async function describeKeyFormat(call: Call, topic: string, sample: TopicSample): Promise<KeyFormat> {
+  try {
+    return { schemaId: (await resolveKeySchemas(call, topic, sample)).ids[0] ?? null, problem: null }
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error
+    return { schemaId: null, problem: error.message }
+  }
+}
+
+/** Sends keyed records without a partition to the one in which the topic's producers put their key. */
+export function placeByKey(topic: string, records: readonly ProducerRecord[], sample: TopicSample): ProducerRecord[] {
+  const partitionOf = inferKeyPlacement(sample)
+  return records.map((record) => {
+    const { key, value, partition } = record
+    if (key == null || partition !== undefined) return record
+    const found = partitionOf(Buffer.from(key))
+    if (typeof found === 'number') return { ...record, partition: found }
+    if (found === 'default' || value != null) return record
+    const message = `The keys of ${topic} follow no known partitioner, so this tombstone could miss its key. Specify the partition, or open a record with this key and write its tombstone`
+    throw new ApiError(400, 'UNKNOWN_PARTITIONER', message)
+  })
+}
+
+function isBinary(key: Buffer): boolean {
+  return !isUtf8(key) || key.includes(0)
+}
+
+function refusal(problem: string): ApiError {
+  return new ApiError(400, 'INVALID_KEY', `${problem.replace(/\.$/, '')}. ${COPY_ADVICE}`)
+}
