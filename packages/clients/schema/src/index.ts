@@ -53,7 +53,7 @@ export {
   messageNamed,
   type PendingWrite,
 } from './serde/encode.ts'
-export { detectSchema, encodePrefix, headerName, namedSchema, type SchemaPayload } from './serde/frame.ts'
+export { detectSchema, encodePrefix, headerName, namedSchema, readIndexes, type SchemaPayload } from './serde/frame.ts'
 export { type DecodeFailure, type DecodeOptions, type DecodeResult, RecordDecoder } from './serde/record-decoder.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'
 export type { RegistryResponses } from './serde/registry-responses.ts'

@@ -18,6 +18,7 @@ import type { OperationResult, Operations } from './http/operations.ts'
 import type { Call } from './http/route.ts'
 import { ReassignmentRunner } from './moves/runner.ts'
 import { Leaders } from './records/leaders.ts'
+import { ProtoUploads } from './records/proto-uploads.ts'
 import type { SearchLimit } from './records/search-limit.ts'
 import { VolumeHistograms } from './records/volume.ts'
 import { SearchThread } from './search/thread.ts'
@@ -87,6 +88,7 @@ export class Console {
     | 'cpu'
     | 'leaders'
     | 'volumes'
+    | 'protoUploads'
     | 'declared'
     | 'tagged'
     | 'catalog'
@@ -119,6 +121,7 @@ export class Console {
       failedConnectors: new FailedConnectors(connectClusters, clock),
       leaders,
       volumes: new VolumeHistograms(leaders),
+      protoUploads: new ProtoUploads(),
       declared: new DeclaredTopics(),
       tagged: new TaggedTopics(),
       catalog: new TopicCatalog(kafka),

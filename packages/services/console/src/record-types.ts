@@ -140,6 +140,19 @@ export interface TopicSchema {
   readonly isUnknown: boolean
 }
 
+export interface ProtoFile {
+  /** Imports are matched by this name. */
+  readonly name: string
+  readonly text: string
+}
+
+export interface ProtoUpload {
+  /** The value for the parameter `proto` of a search. */
+  readonly id: string
+  /** The full names of all messages. */
+  readonly messages: readonly string[]
+}
+
 /** How the console writes a key that is entered as text. */
 export interface KeyFormat {
   /** null if the key is written as it is. */

@@ -5,12 +5,14 @@ import { Count } from '../components/amount.tsx'
 import { FilterInput, pageFilter } from '../components/filter.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
 import { FailureNotice } from '../components/notice.tsx'
+import { SelectionBar, useSelection } from '../components/selection.tsx'
 import { GroupState } from '../components/status.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { plural, UNKNOWN } from '../format.ts'
 import { downsample, Sparkline } from '../parts/sparkline.tsx'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
+import { BulkGroupActions } from './group/bulk.tsx'
 import { summarizeTopics } from './overview.tsx'
 
 const AXIS_TICKS_MS = [300_000, 60_000, 10_000, 1000]
@@ -88,6 +90,7 @@ export function Groups(): VNode {
   const hasAll = overview.value.data?.hasAllGroups !== false
   const isSelected = pageFilter()
   const shown = groups?.filter(({ id, type, topics }) => isSelected(id, type, ...topics)) ?? null
+  const selection = useSelection(shown ?? [], ({ id }) => id)
   return (
     <>
       <div class="head">
@@ -107,10 +110,19 @@ export function Groups(): VNode {
           <div class="bar tools">
             <FilterInput placeholder="Filter by group, type or topic" />
           </div>
-          <Table label="Consumer groups" kind="groups" columns={groupColumns} rows={shown} keyOf={({ id }) => id} />
+          <Table
+            label="Consumer groups"
+            kind="groups"
+            columns={[selection.column, ...groupColumns]}
+            rows={shown}
+            keyOf={({ id }) => id}
+          />
           {shown?.length === 0 && hasAll && <p class="more">No group matches the filter.</p>}
         </>
       )}
+      <SelectionBar selection={selection} noun="group">
+        <BulkGroupActions rows={selection.rows} />
+      </SelectionBar>
     </>
   )
 }

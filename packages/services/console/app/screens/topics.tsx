@@ -10,6 +10,7 @@ import { FilterInput, pageFilter } from '../components/filter.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
 import { NoVisibleTopics } from '../components/no-access.tsx'
 import { FailureNotice } from '../components/notice.tsx'
+import { SelectionBar, useSelection } from '../components/selection.tsx'
 import { isStarred, StarButton } from '../components/star.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { formatRate, plural, UNKNOWN } from '../format.ts'
@@ -18,6 +19,7 @@ import { useLive } from '../state/live.ts'
 import { mayHideTopics } from '../state/overview.ts'
 import { queryParam, withQuery } from '../state/route.ts'
 import { describeRetention } from './retention.ts'
+import { BulkTopicActions } from './topic/bulk.tsx'
 
 type Entries = ReadonlyMap<string, TopicEntry>
 
@@ -180,6 +182,7 @@ export function Topics(): VNode {
     topics?.filter(
       (topic) => choice.matches(topic) && isSelected(topic.name, ...searchableTexts(entries.get(topic.name))),
     ) ?? null
+  const selection = useSelection(shown ?? [], ({ name }) => name)
   return (
     <>
       <div class="head">
@@ -203,12 +206,15 @@ export function Topics(): VNode {
       <Table
         label="Topics"
         kind="topics"
-        columns={columnsAt(data?.time ?? 0, entries)}
+        columns={[selection.column, ...columnsAt(data?.time ?? 0, entries)]}
         rows={shown}
         keyOf={({ name }) => name}
         reusesRows
       />
       {shown?.length === 0 && <EmptyState all={topics!.length} />}
+      <SelectionBar selection={selection} noun="topic">
+        <BulkTopicActions rows={selection.rows} />
+      </SelectionBar>
     </>
   )
 }

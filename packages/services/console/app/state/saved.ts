@@ -24,6 +24,7 @@ function read(name: string): string {
 
 function write(name: string, value: string): void {
   try {
-    localStorage.setItem(name, value)
+    if (value === '') localStorage.removeItem(name)
+    else localStorage.setItem(name, value)
   } catch {}
 }

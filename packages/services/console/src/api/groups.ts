@@ -12,20 +12,24 @@ import { CHART_BUCKETS } from '../watch/history.ts'
 import type { ClusterSnapshot, GroupState } from '../watch/snapshot.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 import { nullIfUnavailable } from './cluster.ts'
+import { unmaskedRecords } from './records.ts'
 import { groupRow, groupRows } from './rows.ts'
 import { deliveriesOf, sumByDeliveryCount, withRecordsInFlight } from './share-work.ts'
 import { completeChange } from './topics.ts'
 
 const ResetBody = jsonObject({
   topics: stringsField,
+  partition: optionalInteger,
   group: optionalString,
   time: optionalInteger,
   offset: optionalInteger,
   shift: optionalInteger,
-  to: v.nullish(v.picklist(['start', 'end']), null),
+  to: v.nullish(v.picklist(['start', 'end', 'skip']), null),
 })
 const NewOffsets = jsonObject({
-  offsets: v.array(jsonObject({ topic: v.string(), partition: integerField, offset: integerField })),
+  offsets: v.array(
+    jsonObject({ topic: v.string(), partition: integerField, offset: integerField, before: optionalInteger }),
+  ),
 })
 
 export const groupRoutes: readonly Route[] = [
@@ -90,41 +94,29 @@ export const groupRoutes: readonly Route[] = [
     path: '/api/groups/{group}/plan',
     permission: 'read',
     summary:
-      "Previews an offset reset for `topics`. Specify the new position with one of `to` (start or end), `time` (ms), `offset`, `shift` or `group` (another group's offsets)",
+      "Previews an offset reset for `topics`, or for one `partition` of one topic. Specify the new position with one of `to` (start, end, or skip for the partition's next record), `time` (ms), `offset`, `shift` or `group` (another group's offsets)",
     responseType: 'ResetPlan',
     body: ResetBody,
-    run: async ({ kafka, path, body }): Promise<ResetPlan> => {
-      const fields = validateInput(ResetBody, body)
-      const { groups } = kafka.admin()
-      const group = decodeGroupSegment(path['group']!)
-      const topics = fields.topics
-      if (fields.group === null) {
-        return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(toPlannedPosition) }
-      }
-      const other = fields.group
-      const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, topics, { shift: 0 })))
-      // A partition stays as it is if the other group has no committed offset in it.
-      const plan = own!.flatMap((current) => {
-        const found = theirs!.find(({ topic, partition }) => topic === current.topic && partition === current.partition)
-        return found === undefined || found.before === null ? [] : [{ ...current, offset: found.offset }]
-      })
-      if (plan.length > 0) return { offsets: plan.map(toPlannedPosition) }
-      throw new ApiError(400, 'INVALID_REQUEST', `group "${other}" has no committed offset in ${topics.join(', ')}`)
-    },
+    run: async (call): Promise<ResetPlan> => ({ offsets: (await planReset(call)).map(toPlannedPosition) }),
   },
   {
     method: 'POST',
     path: '/api/groups/{group}/offsets',
     permission: 'write',
-    summary: 'Resets the offsets of an empty group. `offsets` comes from a plan',
+    summary:
+      'Resets the offsets of an empty group. `offsets` comes from a plan, and is rejected if the group has committed since',
     responseType: 'Done',
     body: NewOffsets,
     run: async (call) => {
       const group = decodeGroupSegment(call.path['group']!)
       const { offsets } = validateInput(NewOffsets, call.body)
+      await checkPlanIsCurrent(call, group, offsets)
       call.watcher.moving.add(group)
       try {
-        await call.kafka.admin().groups.commit(group, offsets)
+        await call.kafka.admin().groups.commit(
+          group,
+          offsets.map(({ before: _, ...offset }) => offset),
+        )
         return await completeChange(call, 'positions moved', { group, partitions: offsets.length })
       } finally {
         call.watcher.moving.delete(group)
@@ -132,6 +124,54 @@ export const groupRoutes: readonly Route[] = [
     },
   },
 ]
+
+async function planReset(call: Call): Promise<PlannedOffset[]> {
+  const fields = validateInput(ResetBody, call.body)
+  const { topics, partition, group: other } = fields
+  const { groups } = call.kafka.admin()
+  const group = decodeGroupSegment(call.path['group']!)
+  if (partition === null ? fields.to === 'skip' : topics.length !== 1) {
+    throw new ApiError(400, 'INVALID_REQUEST', 'Choose one topic and one of its partitions')
+  }
+  const selection = partition === null ? topics : [{ topic: topics[0]!, partition }]
+  if (fields.to === 'skip') {
+    const [current] = await groups.planReset(group, selection, { shift: 0 })
+    return [{ ...current!, offset: await offsetAfterNextRecord(call, current!) }]
+  }
+  if (other === null) return await groups.planReset(group, selection, targetOf(fields))
+  const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, selection, { shift: 0 })))
+  // A partition stays as it is if the other group has no committed offset in it.
+  const plan = own!.flatMap((current) => {
+    const found = theirs!.find(({ topic, partition }) => topic === current.topic && partition === current.partition)
+    return found === undefined || found.before === null ? [] : [{ ...current, offset: found.offset }]
+  })
+  if (plan.length > 0) return plan
+  throw new ApiError(400, 'INVALID_REQUEST', `group "${other}" has no committed offset in ${topics.join(', ')}`)
+}
+
+/** The committed offset may be a transaction marker or a gap left by compaction, so adding one could skip nothing. */
+async function offsetAfterNextRecord(call: Call, { topic, partition, offset }: PlannedOffset): Promise<number> {
+  const query = new URLSearchParams({ start: 'offset', at: String(offset), partition: String(partition), limit: '1' })
+  for await (const record of unmaskedRecords({ ...call, path: { topic }, query })) return Number(record.offset) + 1
+  return offset
+}
+
+/** A consumer that keeps restarting may commit after the preview. A planned skip would then rewind it. */
+async function checkPlanIsCurrent(
+  { kafka, signal }: Call,
+  group: string,
+  offsets: v.InferOutput<typeof NewOffsets>['offsets'],
+): Promise<void> {
+  if (offsets.every(({ before }) => before === null)) return
+  const committed = await kafka.admin().groups.committed(group, { signal })
+  const current = new Map(committed.map(({ topic, partition, offset }) => [`${topic} ${partition}`, offset]))
+  const stale = offsets.find(({ topic, partition, before }) => {
+    return before !== null && before !== current.get(`${topic} ${partition}`)
+  })
+  if (stale === undefined) return
+  const message = `The offset of partition ${stale.partition} of ${stale.topic} has changed since the preview, so nothing was reset`
+  throw new ApiError(409, 'STALE_PLAN', message)
+}
 
 /** A share group's in-flight records and dead letter topic. */
 interface ShareState {
@@ -174,7 +214,7 @@ function targetOf({ time, offset, shift, to }: v.InferOutput<typeof ResetBody>):
   if (time !== null) return { to: Math.max(0, time) }
   if (offset !== null) return { offset }
   if (shift !== null) return { shift }
-  if (to !== null) return { to }
+  if (to === 'start' || to === 'end') return { to }
   throw new ApiError(400, 'INVALID_REQUEST', '`to` must be start or end')
 }
 

@@ -1,15 +1,17 @@
 /** Routes for reading records. */
 
+import { validateInput } from '@ottla/http'
 import { compileColumns } from '../filter/columns.ts'
 import { FilterError } from '../filter/expression.ts'
 import { compileFilter } from '../filter/filter.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { FoundRecords, RecordRow, Volume, WholeRecord } from '../record-types.ts'
+import type { FoundRecords, ProtoUpload, RecordRow, Volume, WholeRecord } from '../record-types.ts'
 import { csvLines } from '../records/csv.ts'
 import { KEY_WINDOW_PARAMETERS, keyWindowOf } from '../records/key-window.ts'
 import { UnreadableError } from '../records/leaders.ts'
 import { tail } from '../records/live.ts'
 import { merge } from '../records/merge.ts'
+import { PROTO_PARAMETERS, ProtoUploadBody } from '../records/proto-uploads.ts'
 import { parseNumber, resolveRanges } from '../records/ranges.ts'
 import { sizeOfRows } from '../records/row-size.ts'
 import { PartitionScan, type ScanOptions } from '../records/scan.ts'
@@ -31,6 +33,7 @@ const SEARCH_PARAMETERS = {
   limit: `The maximum number of records. Default ${DEFAULT_LIMIT}`,
   after: 'The `next` value of a previous response, to resume that search',
   ...KEY_WINDOW_PARAMETERS,
+  ...PROTO_PARAMETERS,
   ...UNMASK_PARAMETER,
 }
 
@@ -70,7 +73,12 @@ export const recordRoutes: readonly Route[] = [
     permission: 'read',
     operationId: 'getRecord',
     summary: 'One record, and which groups have consumed it',
-    query: { whole: 'Set to 1 to return large values in full', ...KEY_WINDOW_PARAMETERS, ...UNMASK_PARAMETER },
+    query: {
+      whole: 'Set to 1 to return large values in full',
+      ...KEY_WINDOW_PARAMETERS,
+      ...PROTO_PARAMETERS,
+      ...UNMASK_PARAMETER,
+    },
     responseType: 'WholeRecord',
     run: async (call): Promise<WholeRecord> => {
       const { path, query } = call
@@ -94,6 +102,22 @@ export const recordRoutes: readonly Route[] = [
     },
   },
 ]
+
+export const protoUploadRoute: Route = {
+  method: 'POST',
+  path: '/api/proto-files',
+  permission: 'read',
+  summary: 'Parses `.proto` files for searches. The console keeps them in memory for a while, and changes nothing',
+  responseType: 'ProtoUpload',
+  body: ProtoUploadBody,
+  run: async ({ protoUploads, thread, body }): Promise<ProtoUpload> => {
+    const upload = protoUploads.add(validateInput(ProtoUploadBody, body).files)
+    const messages = await thread.protoMessages(upload).catch(({ message }: Error) => {
+      throw new ApiError(400, 'INVALID_SCHEMA', message)
+    })
+    return { id: upload.id, messages }
+  },
+}
 
 /** Yields complete, unmasked records. They are for internal use, and must not reach the user. */
 export function unmaskedRecords(call: Call): AsyncGenerator<RecordRow> {
@@ -135,12 +159,13 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   const isCommitted = wantsCommitted(call)
   const masking = isInternalUse ? { isUnmasked: true } : await resolveMasking(call)
   const keyWindow = keyWindowOf(call)
+  const proto = call.protoUploads.choiceOf(query)
   const admin = kafka.admin()
   const options: ScanOptions = {
     clock: call.clock,
     engine: kafka.engine,
     leaders,
-    search: (job: SearchJob) => thread.run({ ...job, ...masking, keyWindow }),
+    search: (job: SearchJob) => thread.run({ ...job, ...masking, keyWindow, proto }),
     startOf: async (partition: number) =>
       (await admin.offsets.list({ topic, partition }, 'start', { signal }))[0]!.offset,
     topic,

@@ -19,7 +19,7 @@ import { openApi } from './openapi.ts'
 import { buildOverview } from './overview.ts'
 import { quotaRoutes } from './quotas.ts'
 import { moveRoutes } from './reassignments.ts'
-import { recordRoutes } from './records.ts'
+import { protoUploadRoute, recordRoutes } from './records.ts'
 import { schemaRoutes } from './schemas.ts'
 import { settingRoutes } from './settings.ts'
 import { sharedFilterRoutes } from './shared-filters.ts'
@@ -80,6 +80,7 @@ export const routes: readonly Route[] = [
   ...schemaRoutes,
   ...sqlRoutes,
   ...recordRoutes.map(guardRecords),
+  protoUploadRoute,
   ...failureRoutes.map(guardRecords),
   ...sharedFilterRoutes,
   ...catalogRoutes,

@@ -4,6 +4,60 @@ export const schemas: Readonly<Record<string, object>> = {
     "type": "string",
     "description": "A 64-bit integer as text, because JavaScript's numbers lose digits from 2^53 on."
   },
+  "Role": {
+    "anyOf": [
+      {
+        "const": "viewer"
+      },
+      {
+        "const": "editor"
+      },
+      {
+        "const": "admin"
+      }
+    ]
+  },
+  "Permission": {
+    "anyOf": [
+      {
+        "const": "read"
+      },
+      {
+        "const": "write"
+      },
+      {
+        "const": "read-sensitive"
+      },
+      {
+        "const": "administer"
+      }
+    ],
+    "description": "What an operation requires. `write` and `administer` change something."
+  },
+  "Access": {
+    "type": "object",
+    "properties": {
+      "role": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/Role"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if no roles apply to this user."
+      },
+      "isReadOnly": {
+        "type": "boolean"
+      }
+    },
+    "required": [
+      "role",
+      "isReadOnly"
+    ],
+    "description": "The console's own restrictions, which apply in addition to the cluster's ACLs."
+  },
   "Overview": {
     "type": "object",
     "properties": {
@@ -32,6 +86,20 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "The logged-in principal, such as `User:alice`. null without authentication."
       },
+      "displayName": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The user's name at the identity provider. Users can often edit it, so it is only for display."
+      },
+      "access": {
+        "$ref": "#/components/schemas/Access"
+      },
       "isDemoRunning": {
         "type": "boolean"
       },
@@ -51,9 +119,17 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "boolean",
         "description": "False if groups may be missing, because a broker does not respond."
       },
+      "hasUnknownLag": {
+        "type": "boolean",
+        "description": "True if a group may be behind without appearing in `problems`."
+      },
       "hasHiddenTopics": {
         "type": "boolean",
         "description": "True if ACLs hide topics from this user. The counts and problems then cover only the others."
+      },
+      "isClusterDenied": {
+        "type": "boolean",
+        "description": "True if the user has no DESCRIBE permission on the cluster. Whether ACLs hide topics is then unknown."
       },
       "problems": {
         "type": "array",
@@ -111,13 +187,17 @@ export const schemas: Readonly<Record<string, object>> = {
       "bootstrap",
       "command",
       "user",
+      "displayName",
+      "access",
       "isDemoRunning",
       "brokers",
       "topics",
       "partitions",
       "groups",
       "hasAllGroups",
+      "hasUnknownLag",
       "hasHiddenTopics",
+      "isClusterDenied",
       "problems",
       "unchecked",
       "readers",
@@ -455,7 +535,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The largest time lag among groups that have members."
+        "description": "The largest time lag among its groups."
       },
       "health": {
         "anyOf": [
@@ -3754,13 +3834,86 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ],
         "description": "Why no schema is available."
+      },
+      "isUnknown": {
+        "type": "boolean",
+        "description": "True if the registry could not say whether the topic has one."
       }
     },
     "required": [
       "id",
       "text",
-      "problem"
+      "problem",
+      "isUnknown"
     ]
+  },
+  "ProtoFile": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string",
+        "description": "Imports are matched by this name."
+      },
+      "text": {
+        "type": "string"
+      }
+    },
+    "required": [
+      "name",
+      "text"
+    ]
+  },
+  "ProtoUpload": {
+    "type": "object",
+    "properties": {
+      "id": {
+        "type": "string",
+        "description": "The value for the parameter `proto` of a search."
+      },
+      "messages": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "The full names of all messages."
+      }
+    },
+    "required": [
+      "id",
+      "messages"
+    ]
+  },
+  "KeyFormat": {
+    "type": "object",
+    "properties": {
+      "schemaId": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if the key is written as it is."
+      },
+      "problem": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why the console refuses such a key."
+      }
+    },
+    "required": [
+      "schemaId",
+      "problem"
+    ],
+    "description": "How the console writes a key that is entered as text."
   },
   "SampleValue": {
     "type": "object",
@@ -3862,7 +4015,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The error, with numbers and ids replaced by `…`. null if no header contains it."
+        "description": "The error, with ids and numbers other than status codes replaced by `…`. null if no header contains it."
       },
       "waiting": {
         "type": "number"

@@ -58,6 +58,7 @@ const ADMIN_READS = [
 const READS_WITH_BODY = [
   'POST /api/groups/{group}/plan',
   'POST /api/schemas/{subject}/check',
+  'POST /api/proto-files',
   'POST /api/sql',
   'POST /api/sql/check',
 ]

@@ -15,6 +15,7 @@ import type { DeclaredTopics } from '../flow/declared.ts'
 import type { TaggedTopics } from '../flow/tagged-topics.ts'
 import type { ReassignmentRunner } from '../moves/runner.ts'
 import type { Leaders } from '../records/leaders.ts'
+import type { ProtoUploads } from '../records/proto-uploads.ts'
 import type { SearchLimit } from '../records/search-limit.ts'
 import type { VolumeHistograms } from '../records/volume.ts'
 import type { SearchThread } from '../search/thread.ts'
@@ -36,6 +37,7 @@ export interface Call {
   readonly cpu: CpuQuota
   readonly leaders: Leaders
   readonly volumes: VolumeHistograms
+  readonly protoUploads: ProtoUploads
   readonly declared: DeclaredTopics
   readonly tagged: TaggedTopics
   readonly catalog: TopicCatalog

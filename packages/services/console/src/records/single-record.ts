@@ -31,6 +31,7 @@ export async function fetchWholeRecord(
     ...batches,
     ...masking,
     keyWindow: keyWindowOf(call),
+    proto: call.protoUploads.choiceOf(call.query),
     limit: isUntruncated ? Infinity : PREVIEW_BYTES,
   })
   if (found === null) throw missingRecordError(location)

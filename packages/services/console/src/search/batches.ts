@@ -14,10 +14,11 @@ import { forEachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { decodeInternalRecord } from './internal-topics.ts'
 import { type KeyWindowJob, type WindowedRecord, withKeyWindow } from './key-window.ts'
 import { type MaskedRecord, type Masking, type MaskJob, withMasks } from './masking.ts'
+import type { ProtoDecoder, ProtoJob } from './proto-files.ts'
 import { isUndecoded, type SchemaTexts, schemaHeader, type UndecodedReason } from './schema-texts.ts'
 import { createTransactionTracker, type TransactionOutcomes } from './transactions.ts'
 
-export interface SearchJob extends MaskJob, KeyWindowJob {
+export interface SearchJob extends MaskJob, KeyWindowJob, ProtoJob {
   readonly bytes: Uint8Array
   readonly outcomes: TransactionOutcomes
   /** Skips the records of aborted transactions. */
@@ -68,7 +69,12 @@ const MAX_STEPS = 250_000
 /** Limits the memory of a job. */
 const MAX_ROW_BYTES = 8 * 1024 * 1024
 
-export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking: Masking | null = null): SearchResult {
+export function searchBatches(
+  job: SearchJob,
+  texts: SchemaTexts | null,
+  masking: Masking | null = null,
+  proto?: ProtoDecoder,
+): SearchResult {
   const { bytes, topic, partition, from, to, filter, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const rowIfMatching = createRowMapper(job)
@@ -106,8 +112,8 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null, masking
       return true
     }
     const split = withKeyWindow(raw, masked, job)
-    const record: DecodedRecord = texts === null ? split : withMaskedTexts(topic, split, masked, texts)
-    if (filter !== '') undecoded ??= record.undecoded ?? null
+    const record: DecodedRecord = texts === null ? split : withMaskedTexts(topic, split, masked, { texts, proto })
+    if (filter !== '' || proto !== undefined) undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
     const row = rowIfMatching(split, record)
@@ -179,11 +185,22 @@ interface DecodedRecord extends CandidateRecord {
   readonly isMasked?: boolean
 }
 
+interface Decoders {
+  readonly texts: SchemaTexts
+  readonly proto: ProtoDecoder | undefined
+}
+
 /** Filters and columns see the decoded key and value. */
-function withDecodedTexts(topic: string, record: CandidateRecord, texts: SchemaTexts): DecodedRecord {
+function withDecodedTexts(topic: string, record: CandidateRecord, { texts, proto }: Decoders): DecodedRecord {
   const { key, value, headers } = record
-  const keyText = decodeInternalRecord(topic, record, 'key') ?? texts.read(key, schemaHeader(headers, 'key'), true)
-  const valueText = decodeInternalRecord(topic, record, 'value') ?? texts.read(value, schemaHeader(headers, 'value'))
+  const keyText =
+    proto?.('key', key) ??
+    decodeInternalRecord(topic, record, 'key') ??
+    texts.read(key, schemaHeader(headers, 'key'), true)
+  const valueText =
+    proto?.('value', value) ??
+    decodeInternalRecord(topic, record, 'value') ??
+    texts.read(value, schemaHeader(headers, 'value'))
   if (keyText === null && valueText === null) return record
   for (const text of [valueText, keyText]) {
     if (isUndecoded(text) && text.replacesRecord) return { ...record, problem: text.problem }
@@ -197,11 +214,11 @@ function withMaskedTexts(
   topic: string,
   raw: CandidateRecord,
   masked: MaskedRecord | null,
-  texts: SchemaTexts,
+  decoders: Decoders,
 ): DecodedRecord {
-  if (masked === null) return withDecodedTexts(topic, raw, texts)
+  if (masked === null) return withDecodedTexts(topic, raw, decoders)
   const others = { ...raw, key: masked.key === null ? raw.key : null, value: masked.value === null ? raw.value : null }
-  const record = { ...withMasks(withDecodedTexts(topic, others, texts), masked), isMasked: true }
+  const record = { ...withMasks(withDecodedTexts(topic, others, decoders), masked), isMasked: true }
   const undecoded = masked.value?.undecoded ?? null
   if (undecoded === null) return record
   const { problem, replacesRecord } = undecoded

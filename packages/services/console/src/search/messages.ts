@@ -2,6 +2,7 @@
 import type { ValuesJob } from '../records/schema-values.ts'
 import type { SearchJob } from './batches.ts'
 import type { RecordJob } from './one-record.ts'
+import type { ProtoFileSet } from './proto-files.ts'
 
 /** In the published package, the worker's bundle is next to this file. */
 export const WORKER_ENTRY_POINT: URL = new URL(
@@ -14,7 +15,7 @@ export const JOB_TIMEOUT_MS = 20_000
 
 export interface WorkerRequest {
   readonly id: number
-  readonly job: SearchJob | RecordJob | ValuesJob
+  readonly job: SearchJob | RecordJob | ValuesJob | ProtoFileSet
   /** The URL of the schema registry. */
   readonly registry: string | null
   /** The user's current bearer token, if the registry receives it. */

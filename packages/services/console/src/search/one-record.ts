@@ -6,10 +6,11 @@ import { forEachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { decodeInternalRecord } from './internal-topics.ts'
 import { type KeyWindowJob, withKeyWindow } from './key-window.ts'
 import type { Masking, MaskJob } from './masking.ts'
+import type { ProtoDecoder, ProtoJob } from './proto-files.ts'
 import { isUndecoded, type SchemaTexts, schemaHeader, type UndecodedReason } from './schema-texts.ts'
 import { createTransactionTracker, type TransactionOutcomes } from './transactions.ts'
 
-export interface RecordJob extends MaskJob, KeyWindowJob {
+export interface RecordJob extends MaskJob, KeyWindowJob, ProtoJob {
   readonly bytes: Uint8Array
   readonly outcomes: TransactionOutcomes
   readonly partition: number
@@ -24,7 +25,12 @@ export type RecordResult =
   | { readonly code: 'CORRUPT_MESSAGE' | 'TOO_MANY_HEADERS'; readonly problem: string }
   | null
 
-export function findRecord(job: RecordJob, texts: SchemaTexts, masking: Masking | null): RecordResult {
+export function findRecord(
+  job: RecordJob,
+  texts: SchemaTexts,
+  masking: Masking | null,
+  proto?: ProtoDecoder,
+): RecordResult {
   const { bytes, partition, offset } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const stateOf = createTransactionTracker(job.outcomes)
@@ -36,7 +42,7 @@ export function findRecord(job: RecordJob, texts: SchemaTexts, masking: Masking 
       buffer.subarray(at, at + size),
       { partition, from: offset, to: offset + 1 },
       (found) => {
-        result = resultOf(found, transaction, job, texts, masking)
+        result = resultOf(found, transaction, job, texts, masking, proto)
         return false
       },
     )
@@ -51,6 +57,7 @@ function resultOf(
   { topic, limit, keyWindow }: RecordJob,
   texts: SchemaTexts,
   masking: Masking | null,
+  proto: ProtoDecoder | undefined,
 ): RecordResult {
   const problem = headerProblem(stored)
   if (problem !== null) return { code: 'TOO_MANY_HEADERS', problem }
@@ -58,7 +65,9 @@ function resultOf(
   const found = withKeyWindow(stored, masked, { keyWindow })
   const { partition, offset, timestamp, headers, window } = found
   const decoded = (part: 'key' | 'value'): SchemaText | UndecodedReason | null =>
-    decodeInternalRecord(topic, found, part) ?? texts.read(found[part], schemaHeader(headers, part))
+    proto?.(part, found[part]) ??
+    decodeInternalRecord(topic, found, part) ??
+    texts.read(found[part], schemaHeader(headers, part))
   const shown = (part: 'key' | 'value'): Payload | null => {
     const own = masked?.[part] ?? null
     if (own === null) return payload(found[part], limit, decoded(part))

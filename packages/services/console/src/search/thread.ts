@@ -5,6 +5,7 @@ import type { ServiceAddress } from '../service-address.ts'
 import type { SearchJob, SearchResult } from './batches.ts'
 import { JOB_TIMEOUT_MS, MAX_HEAP_MB, WORKER_ENTRY_POINT, type WorkerRequest, type WorkerResponse } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
+import type { ProtoFileSet } from './proto-files.ts'
 import type { ThreadBudget } from './thread-budget.ts'
 
 const CLOSED_MESSAGE = 'The search was canceled because the console has been closed'
@@ -47,6 +48,11 @@ export class SearchThread {
 
   async encode(job: ValuesJob): Promise<ValuesResult> {
     return (await this.#send(job)) as ValuesResult
+  }
+
+  /** Resolves to the names of the messages in the files. */
+  async protoMessages(files: ProtoFileSet): Promise<string[]> {
+    return (await this.#send(files)) as string[]
   }
 
   async #sendBatches(job: SearchJob | RecordJob): Promise<unknown> {

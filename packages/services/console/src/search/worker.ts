@@ -10,6 +10,7 @@ import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
 import { loadMaskTools, Masking, type MaskTools } from './masking.ts'
 import type { WorkerRequest, WorkerResponse } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
+import { loadProtoDecoder, loadProtoFiles } from './proto-files.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
 /** Any lower, and searches would starve on a busy machine. */
@@ -33,8 +34,9 @@ async function search(
     job.isUnmasked === true || registry === null
       ? null
       : new Masking(await (maskToolsPromise ??= loadMaskTools(registry)), known, job)
+  const proto = job.proto && (await loadProtoDecoder(job.proto))
   const runPass = (): SearchResult | RecordResult =>
-    'offset' in job ? findRecord(job, known, masking) : searchBatches(job, known, masking)
+    'offset' in job ? findRecord(job, known, masking, proto) : searchBatches(job, known, masking, proto)
   let result = runPass()
   // The first pass discovers which schemas are needed.
   while ((await Promise.all([known.load(), masking?.load()])).includes(true)) result = runPass()
@@ -44,6 +46,7 @@ async function search(
 async function handleRequest({ id, job, registry: url, token }: WorkerRequest): Promise<WorkerResponse> {
   const registry = url === null || token === null ? url : { url, token: async () => latestToken }
   try {
+    if ('files' in job) return { id, result: (await loadProtoFiles(job)).messageNames }
     return { id, result: await ('schemaId' in job ? schemaValues(job, registry) : search(job, registry)) }
   } catch (error) {
     return { id, error: error instanceof Error ? error.message : String(error) }

@@ -6,6 +6,7 @@ import { Axis, LagBar, TimeLag } from '../../components/lag.tsx'
 import { GroupState } from '../../components/status.tsx'
 import { plural, UNKNOWN } from '../../format.ts'
 import { NextRecords } from './next-records.tsx'
+import { resetHref } from './reset-href.ts'
 
 const AXIS_TICKS_MS = [300_000, 60_000, 10_000, 1000]
 
@@ -56,11 +57,15 @@ function TopicOffsets({ topic, data }: TopicProps): VNode {
             <th class="axis wide">
               <Axis marks={AXIS_TICKS_MS} />
             </th>
+            <th>
+              <span class="hidden">Actions</span>
+            </th>
           </tr>
         </thead>
         {readers.map((id) => (
           <MemberRows
             key={id}
+            group={data.group.id}
             lateMs={lateMs}
             isGrowing={data.group.trend === 'grows'}
             member={members.find((member) => member.id === id) ?? null}
@@ -86,6 +91,7 @@ function summarizeLag(parts: readonly GroupPartition[], members: readonly Member
 }
 
 interface MemberRowsProps {
+  readonly group: string
   readonly lateMs: number
   /** True if the lag of the group grows. The console does not know the trend of each member. */
   readonly isGrowing: boolean
@@ -94,7 +100,7 @@ interface MemberRowsProps {
 }
 
 /** A member's status for its partitions of one topic. */
-function MemberState({ parts, lateMs, isGrowing }: Omit<MemberRowsProps, 'member'>): VNode {
+function MemberState({ parts, lateMs, isGrowing }: Omit<MemberRowsProps, 'group' | 'member'>): VNode {
   const hasLag = parts.some(({ unread }) => Number(unread) > 0)
   const isLate = parts.some(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   return (
@@ -104,10 +110,10 @@ function MemberState({ parts, lateMs, isGrowing }: Omit<MemberRowsProps, 'member
   )
 }
 
-function MemberRows({ member, parts, lateMs, isGrowing }: MemberRowsProps): VNode {
+function MemberRows({ group, member, parts, lateMs, isGrowing }: MemberRowsProps): VNode {
   return (
     <tbody>
-      {parts.map(({ partition, committed, end, unread, lagMs }, index) => (
+      {parts.map(({ topic, partition, committed, end, unread, lagMs }, index) => (
         <tr key={partition}>
           {index === 0 && (
             <th class="member" rowSpan={parts.length} scope="rowgroup">
@@ -127,6 +133,22 @@ function MemberRows({ member, parts, lateMs, isGrowing }: MemberRowsProps): VNod
           </td>
           <td class="dist wide">
             <LagBar ms={lagMs} lateMs={lateMs} />
+          </td>
+          <td class="n row-actions">
+            <a
+              class={`button quiet small wide ${unread === '0' ? 'invisible' : ''}`}
+              href={resetHref(group, { topic, partition, to: 'skip' })}
+              aria-label={`Skip the next record of partition ${partition}`}
+            >
+              Skip
+            </a>
+            <a
+              class="button quiet small"
+              href={resetHref(group, { topic, partition })}
+              aria-label={`Reset partition ${partition}`}
+            >
+              Reset
+            </a>
           </td>
         </tr>
       ))}

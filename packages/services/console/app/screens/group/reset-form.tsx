@@ -1,11 +1,13 @@
 /** The offset reset form. Its state is in the URL, so a colleague can review it before the change. */
 import type { VNode } from 'preact'
+import type { GroupPage } from '../../../src/api-types.ts'
 import { parseDateTimeInput } from '../../format.ts'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
 
 const RESET_TARGETS = [
   ['start', 'the earliest offset'],
   ['end', 'the latest offset'],
+  ['skip', 'after the next record'],
   ['time', 'a timestamp'],
   ['offset', 'a specific offset'],
   ['shift', 'a relative offset'],
@@ -21,6 +23,7 @@ export function isComplete(): boolean {
   const to = selectedTarget()
   const value = queryParam('value')
   if (to === 'start' || to === 'end') return true
+  if (to === 'skip') return queryParam('partition') !== ''
   if (to === 'group') return value !== ''
   return to === 'time' ? !Number.isNaN(parseDateTimeInput(value)) : /^-?\d+$/.test(value)
 }
@@ -37,18 +40,23 @@ export function targetRequestFields(): object {
 export function toOption(): string | null {
   const to = selectedTarget()
   const value = queryParam('value')
-  if (to === 'group') return null
+  if (to === 'group' || queryParam('partition') !== '') return null
   if (to === 'time') return `@${new Date(parseDateTimeInput(value)).toISOString()}`
   if (to === 'shift') return value.startsWith('-') ? value : `+${value}`
   return to === 'offset' ? value : to
 }
 
-export function ResetForm({ topics }: { readonly topics: readonly string[] }): VNode {
+/** A change of a field clears the one that depends on it. */
+const DEPENDENT_FIELDS: Readonly<Record<string, object>> = { to: { value: '' }, topic: { partition: '' } }
+
+export function ResetForm({ data }: { readonly data: GroupPage }): VNode {
+  const { topics } = data.group
+  const partitions = data.parts.filter(({ topic }) => topic === queryParam('topic'))
   const to = selectedTarget()
   const set =
     (name: string) =>
     ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>
-      navigate(withQuery({ [name]: currentTarget.value, ...(name === 'to' ? { value: '' } : {}) }), true)
+      navigate(withQuery({ [name]: currentTarget.value, ...DEPENDENT_FIELDS[name] }), true)
   return (
     <form class="bar tools" onSubmit={(event) => event.preventDefault()}>
       <label>
@@ -57,6 +65,15 @@ export function ResetForm({ topics }: { readonly topics: readonly string[] }): V
           <option value="">all topics</option>
           {topics.map((topic) => (
             <option key={topic}>{topic}</option>
+          ))}
+        </select>
+      </label>
+      <label>
+        Partition{' '}
+        <select value={queryParam('partition')} disabled={queryParam('topic') === ''} onChange={set('partition')}>
+          <option value="">all</option>
+          {partitions.map(({ partition }) => (
+            <option key={partition}>{partition}</option>
           ))}
         </select>
       </label>
@@ -70,6 +87,7 @@ export function ResetForm({ topics }: { readonly topics: readonly string[] }): V
           ))}
         </select>
       </label>
+      {to === 'skip' && !isComplete() && <span class="soft">Choose a topic and a partition.</span>}
       {to === 'group' && (
         <input
           class="field"

@@ -7,10 +7,10 @@ import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-typ
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
 import { shellQuote } from '../../components/command.tsx'
-import { FailureNotice } from '../../components/notice.tsx'
+import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, plural, UNKNOWN } from '../../format.ts'
-import { callApi } from '../../state/api.ts'
+import { callApi, errorCodeOf } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { denialReason } from '../../state/overview.ts'
 import { currentUrl, navigate, queryParam } from '../../state/route.ts'
@@ -31,6 +31,8 @@ function describeEffect({ before, offset }: PlannedPosition): string {
   const step = Number(BigInt(offset) - BigInt(before ?? 0))
   if (before === null) return 'sets the initial offset'
   if (step === 0) return 'stays'
+  // The offsets before a skipped record hold no records.
+  if (queryParam('to') === 'skip') return 'skips 1 record'
   return step < 0 ? `replays ${plural(-step, 'record')}` : `skips ${plural(step, 'record')}`
 }
 
@@ -39,6 +41,7 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
   const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
   const plan = useSignal<ResetPlan | null>(null)
   const failure = useSignal<string | null>(null)
+  const staleCount = useSignal(0)
   const topics = queryParam('topic') === '' ? data?.group.topics.join(' ') : queryParam('topic')
   const isReady = topics !== undefined && isComplete()
   useEffect(() => {
@@ -47,7 +50,7 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
     if (!isReady) return undefined
     const controller = new AbortController()
     const preview = async (): Promise<void> => {
-      const body = { topics: topics.split(' '), ...targetRequestFields() }
+      const body = { topics: topics.split(' '), partition: queryParam('partition') || null, ...targetRequestFields() }
       plan.value = await callApi<ResetPlan>(`/api/groups/${path}/plan`, {
         method: 'POST',
         body,
@@ -65,13 +68,14 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
       clearTimeout(timer)
       controller.abort()
     }
-  }, [isReady, topics, currentUrl.value.search])
+  }, [isReady, topics, currentUrl.value.search, data?.group.members, staleCount.value])
   const move = async (): Promise<void> => {
     try {
       await callApi(`/api/groups/${path}/offsets`, { method: 'POST', body: plan.value! })
       navigate(`/groups/${path}`)
     } catch (error) {
-      failure.value = (error as Error).message
+      if (errorCodeOf(error) === 'STALE_PLAN') staleCount.value++
+      else failure.value = (error as Error).message
     }
   }
   return (
@@ -81,8 +85,11 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
       </div>
       <p class="facts">The group will resume from the new offsets. Records are not changed.</p>
       {error !== null && <FailureNotice text={error} />}
-      {data !== null && <ResetForm topics={data.group.topics} />}
+      {data !== null && <ResetForm data={data} />}
       {failure.value !== null && <FailureNotice text={failure.value} />}
+      {staleCount.value > 0 && (
+        <WarningNotice text="The group has committed since the preview, so nothing was reset. Check the new preview." />
+      )}
       {data !== null && isReady && plan.value !== null && (
         <Preview data={data} plan={plan.value} move={() => void move()} />
       )}
@@ -106,11 +113,25 @@ function describeMembers(members: GroupPage['members']): string {
   return `The ${members.length === 1 ? 'member' : 'members'} ${names.join(', ')}${more}`
 }
 
+function SkippedRecord({ position: { topic, partition, offset } }: { readonly position: PlannedPosition }): VNode {
+  const record = `${partition}:${BigInt(offset) - 1n}`
+  return (
+    <p class="gap">
+      The group will skip{' '}
+      <a class="link" href={`/topics/${encodeURIComponent(topic)}?record=${record}`}>
+        record {record}
+      </a>
+      , which stays in the topic.
+    </p>
+  )
+}
+
 function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode {
   const changed = plan.offsets.filter(({ before, offset }) => before !== offset)
   const option = toOption()
   const denial = denialReason('write')
-  const topic = queryParam('topic') === '' ? '' : ` --topic ${queryParam('topic')}`
+  const topic = queryParam('topic') === '' ? '' : ` --topic ${shellQuote(queryParam('topic'))}`
+  const skipped = queryParam('to') === 'skip' ? changed[0] : undefined
   return (
     <section>
       <div class="bar">
@@ -119,6 +140,7 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
           {formatCount(changed.length)} of {plural(plan.offsets.length, 'partition')} will change
         </span>
       </div>
+      {skipped !== undefined && <SkippedRecord position={skipped} />}
       {members.length > 0 && (
         <p class="stop-first">
           <span class="is warn">Stop the consumers first.</span> {describeMembers(members)} would overwrite the new

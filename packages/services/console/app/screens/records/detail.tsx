@@ -14,12 +14,16 @@ import { FailureNotice } from '../../components/notice.tsx'
 import { formatBytes, formatCount, formatTimestamp } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { currentUrl, fullUrl, navigate, queryParam, withQuery } from '../../state/route.ts'
+import { resetHref } from '../group/reset-href.ts'
 import { describeWindow } from './key-window.tsx'
 import { displayText, isTruncated, PayloadView } from './payload.tsx'
 import { recordPosition } from './search.ts'
 import { TRANSACTION_LABELS } from './transaction.tsx'
 
 interface DetailProps {
+  readonly topic: string
+  /** The parameters of the list that also apply to one record. */
+  readonly decoding: string
   /** The path of the topic in the API. */
   readonly path: string
   /** `partition:offset` */
@@ -27,17 +31,14 @@ interface DetailProps {
   readonly records: readonly RecordRow[]
 }
 
-export function RecordDetail({ path, position, records }: DetailProps): VNode {
+export function RecordDetail({ topic, decoding, path, position, records }: DetailProps): VNode {
   const record = useSignal<WholeRecord | null>(null)
   const error = useSignal<string | null>(null)
   const source = `${path}/records/${position.replace(':', '/')}`
   const load = async (whole: string): Promise<void> => {
     error.value = null
     try {
-      const parameters = new URLSearchParams(whole)
-      for (const name of ['keyWindow', 'unmask']) {
-        if (queryParam(name) !== '') parameters.set(name, queryParam(name))
-      }
+      const parameters = new URLSearchParams(`${whole}&${decoding}`)
       record.value = await callApi<WholeRecord>(parameters.size === 0 ? source : `${source}?${parameters.toString()}`)
     } catch (failure) {
       error.value = (failure as Error).message
@@ -45,7 +46,7 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
   }
   useEffect(() => void load(''), [])
   const wholeValue = async (): Promise<string> =>
-    displayText((await callApi<WholeRecord>(`${source}?whole=1${unmaskParameter('&')}`)).value!)
+    displayText((await callApi<WholeRecord>(`${source}?whole=1&${decoding}`)).value!)
   const panel = useRef<HTMLElement>(null)
   useLayoutEffect(() => {
     panel.current!.focus({ preventScroll: true })
@@ -81,7 +82,7 @@ export function RecordDetail({ path, position, records }: DetailProps): VNode {
         </div>
       )}
       {record.value !== null && (
-        <Content record={record.value} loadAll={() => void load('?whole=1')} wholeValue={wholeValue} />
+        <Content topic={topic} record={record.value} loadAll={() => void load('?whole=1')} wholeValue={wholeValue} />
       )}
     </aside>
   )
@@ -117,6 +118,7 @@ function NavigationLink({ label, sign, keys, href }: NavigationLinkProps): VNode
 }
 
 interface ContentProps {
+  readonly topic: string
   readonly record: WholeRecord
   readonly loadAll: () => void
   readonly wholeValue: () => Promise<string>
@@ -134,7 +136,7 @@ function SameKeyLink({ payload }: { readonly payload: Payload }): VNode | null {
   return <a href={withQuery({ filter, start: '', at: '', partition: '', paused: '' })}>Same key</a>
 }
 
-function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
+function Content({ topic, record, loadAll, wholeValue }: ContentProps): VNode {
   const { key, value, headers, readers, transaction } = record
   const part = queryParam('part')
   const parts = [
@@ -172,6 +174,20 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
                 <span class="soft">
                   {before === null ? 'consumed' : before === '0' ? 'next to consume' : `≈ ${formatCount(before)} to go`}
                 </span>
+                {before !== null && (
+                  <a
+                    class="link"
+                    href={resetHref(group, {
+                      topic,
+                      partition: record.partition,
+                      to: 'offset',
+                      value: BigInt(record.offset) + 1n,
+                    })}
+                    aria-label={`Skip past this record for ${group}`}
+                  >
+                    Skip past
+                  </a>
+                )}
               </li>
             ))}
           </ul>

@@ -9,12 +9,14 @@ import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
 import { omitPartitionsParameter, SkippedPartitionsNotice, UndecodedNotice } from './left-out.tsx'
 import { RecordList } from './list.tsx'
+import { ProtoAction, ProtoNotice, useProtoDecoding } from './proto-files.tsx'
 import { hasChart, QueryBar } from './query-bar.tsx'
 import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
-const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation', 'keyWindow', 'unmask'] as const
+const SEARCH_PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation']
+const DECODING_PARAMETERS = ['keyWindow', 'unmask']
 /** Prompts for the start positions that require a value. */
 const PROMPTS = new Map([
   ['time', ['Choose a time', 'Enter it above, or click the chart.']],
@@ -24,27 +26,33 @@ const PROMPTS = new Map([
 
 export function Messages({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`
-  const parameters = new URLSearchParams(
-    PARAMETERS.flatMap((parameter) => (queryParam(parameter) === '' ? [] : [[parameter, queryParam(parameter)]])),
-  )
+  // Incremented to change the URL, which repeats the search.
+  const again = useSignal(0)
+  const proto = useProtoDecoding(name, again.value)
+  const parametersOf = (names: readonly string[]): URLSearchParams => {
+    const given = names.map((parameter) => [parameter, queryParam(parameter)]).filter(([, value]) => value !== '')
+    return new URLSearchParams([...given, ...(proto.parameters ?? []).map((pair) => [...pair])])
+  }
+  const parameters = parametersOf([...SEARCH_PARAMETERS, ...DECODING_PARAMETERS])
+  const decoding = parametersOf(DECODING_PARAMETERS).toString()
   const isLive = queryParam('start') === 'live'
   const list = useRef<HTMLDivElement>(null)
   const isReading = (): boolean =>
     queryParam('paused') !== '' || queryParam('record') !== '' || (list.current?.getBoundingClientRect().top ?? 0) < 0
-  // Incremented to change the URL, which repeats the search.
-  const again = useSignal(0)
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`
   const prompt = queryParam('at') === '' ? PROMPTS.get(queryParam('start')) : undefined
-  const control = useSearch(prompt === undefined ? searched : null, isLive, isReading)
+  const control = useSearch(prompt === undefined && proto.parameters !== null ? searched : null, isLive, isReading)
   const { search, loadMore } = control
   const { records, error, reached, isRunning } = search.value
   useInfiniteScroll(loadMore, searched, isRunning)
   const chosen = queryParam('record')
-  const detailKey = `${chosen} ${queryParam('unmask')} ${queryParam('keyWindow')}`
   return (
     <>
       <QueryBar topic={name} />
-      <SavedFilters topic={name} />
+      <SavedFilters topic={name}>
+        <ProtoAction decoding={proto} />
+      </SavedFilters>
+      <ProtoNotice decoding={proto} />
       {error?.code === 'INVALID_FILTER' && (
         <p class="bad-text gap" role="alert">
           {error.message}
@@ -72,7 +80,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
         <VolumeChart path={path} records={records} reached={reached} selectedPosition={chosen} onSeek={seekTo} />
       )}
       <div class={chosen === '' ? 'browser' : 'browser split'} ref={list}>
-        {prompt === undefined ? (
+        {proto.parameters === null ? null : prompt === undefined ? (
           <RecordList
             control={control}
             isLive={isLive}
@@ -87,7 +95,16 @@ export function Messages({ name }: { readonly name: string }): VNode {
             </section>
           </div>
         )}
-        {chosen !== '' && <RecordDetail key={detailKey} path={path} position={chosen} records={records} />}
+        {chosen !== '' && proto.parameters !== null && (
+          <RecordDetail
+            key={`${chosen} ${decoding}`}
+            topic={name}
+            decoding={decoding}
+            path={path}
+            position={chosen}
+            records={records}
+          />
+        )}
       </div>
     </>
   )

@@ -1,6 +1,6 @@
 /** A topic's saved filters, both local and shared. */
 import { useSignal } from '@preact/signals'
-import type { VNode } from 'preact'
+import type { ComponentChildren, VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { MAX_NAME_LENGTH } from '../../../src/team/filter-limits.ts'
 import type { NamedFilter, SharedFilters } from '../../../src/team-types.ts'
@@ -10,7 +10,13 @@ import { denialReason } from '../../state/overview.ts'
 import { queryParam, withQuery } from '../../state/route.ts'
 import { ownFilters, setOwnFilters } from './own-filters.ts'
 
-export function SavedFilters({ topic }: { readonly topic: string }): VNode {
+export function SavedFilters({
+  topic,
+  children,
+}: {
+  readonly topic: string
+  readonly children: ComponentChildren
+}): VNode {
   const path = `/api/topics/${encodeURIComponent(topic)}/filters`
   const shared = useSignal<SharedFilters | null>(null)
   useEffect(() => {
@@ -61,6 +67,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
       {problem !== null && <p class="dim">Could not load shared filters. {problem}</p>}
       {all.length === 0 && shared.value?.problem === null && <p class="dim">No saved filters</p>}
       <span class="end">
+        {children}
         {now !== '' && chosen?.isShared !== true && (
           <SaveFilterButton filter={now} name={chosen?.name ?? null} save={save} />
         )}

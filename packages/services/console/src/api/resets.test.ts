@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest'
+import type { ResetPlan } from '../api-types.ts'
+import { openConsole } from '../console.test-support.ts'
+
+it('skips one record behind a transaction marker, unless the group has committed since the preview', async () => {
+  const { url, kafka } = await openConsole([{ name: 'orders', partitions: 2 }])
+  const producer = kafka.producer({ transactionalId: 'shop' })
+  for (const value of ['good', 'bad', 'next']) {
+    await producer.transact((transaction) => transaction.send('orders', { value, partition: 1 }))
+  }
+  const { groups } = kafka.admin()
+  const commit = (offset: number) => groups.commit('billing', { topic: 'orders', partition: 1, offset })
+  const post = (path: string, body: object): Promise<Response> => {
+    const headers = { 'content-type': 'application/json' }
+    return fetch(`${url}/api/groups/billing/${path}`, { method: 'POST', headers, body: JSON.stringify(body) })
+  }
+  await commit(1)
+  expect((await post('plan', { topics: ['orders'], to: 'skip' })).status).toBe(400)
+  const plan = (await (await post('plan', { topics: ['orders'], partition: 1, to: 'skip' })).json()) as ResetPlan
+  expect(plan.offsets).toEqual([{ topic: 'orders', partition: 1, before: '1', offset: '3' }])
+  await commit(5)
+  expect((await post('offsets', plan)).status).toBe(409)
+  await commit(1)
+  expect((await post('offsets', plan)).status).toBe(200)
+  expect(await groups.committed('billing')).toMatchObject([{ partition: 1, offset: 3 }])
+})
