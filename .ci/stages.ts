@@ -300,6 +300,16 @@ export const stages: readonly Stage[] = [
     covers: ['packages/services/console/'],
     relatedTo: [...CLIENT, ...APP, 'packages/services/console/'],
   }),
+  interop('console/hosting', 120, {
+    covers: [
+      'packages/services/console/',
+      'packages/app/host/src/login/',
+      'packages/app/host/src/console/',
+      'packages/app/cli/src/commands/console.ts',
+      'deploy/helm-console/',
+    ],
+    relatedTo: APP,
+  }),
   interop('console/single-sign-on', 165, {
     covers: [
       'packages/app/host/src/login/',

@@ -21,6 +21,7 @@ WORKDIR /home/appuser
 EXPOSE 9092 8080
 # As in Apache's and Confluent's images. Compose hands their anonymous volumes on only if the new image declares them.
 VOLUME ["/etc/kafka/secrets", "/var/lib/kafka/data", "/mnt/shared/config"]
+# `ottla console --certificate` serves HTTPS on the same port, with a certificate for its public name.
 HEALTHCHECK --interval=5s --timeout=5s --start-period=60s \
-    CMD ["node", "-e", "fetch('http://127.0.0.1:8080/readyz').then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+    CMD ["node", "-e", "process.env.NODE_TLS_REJECT_UNAUTHORIZED = 0; const get = (scheme) => fetch(scheme + '://127.0.0.1:8080/readyz'); get('http').catch(() => get('https')).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
 CMD ["/etc/confluent/docker/run"]

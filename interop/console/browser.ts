@@ -33,7 +33,8 @@ export interface Locator {
 }
 
 interface Route {
-  request(): { url(): string }
+  request(): { url(): string; headers(): Readonly<Record<string, string>> }
+  continue(): Promise<void>
   fetch(): Promise<unknown>
   abort(): Promise<void>
   fulfill(options: { readonly response: unknown }): Promise<void>
@@ -49,7 +50,10 @@ export interface Page {
   emulateMedia(media: { readonly colorScheme: 'light' | 'dark' }): Promise<void>
   setViewportSize(size: { readonly width: number; readonly height: number }): Promise<void>
   screenshot(options: { readonly path: string }): Promise<unknown>
-  context(): { cookies(url: string): Promise<readonly { readonly name: string; readonly value: string }[]> }
+  context(): {
+    cookies(url: string): Promise<readonly { readonly name: string; readonly value: string }[]>
+    addCookies(cookies: readonly object[]): Promise<void>
+  }
   close(): Promise<void>
   url(): string
   route(pattern: string, handle: (route: Route) => Promise<void>): Promise<void>

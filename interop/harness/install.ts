@@ -294,6 +294,7 @@ const INSTALLERS = {
   'file-systems': (): void =>
     debian({ 'mkfs.ext4': 'e2fsprogs', 'mkfs.xfs': 'xfsprogs', 'mkfs.btrfs': 'btrfs-progs', cc: 'build-essential' }),
   strace: (): void => debian({ strace: 'strace' }),
+  nginx: (): void => debian({ nginx: 'nginx-light' }),
   chromium: (): void => debian({ chromium: 'chromium' }),
   prometheus: (): void => debian({ prometheus: 'prometheus' }),
   redis: (): void => debian({ 'redis-server': 'redis-server' }),

@@ -1,6 +1,15 @@
 // Static checks of the Helm chart and the plain manifest. `kubernetes.test.ts` runs them.
 import { expect, test } from 'vitest'
-import { CHART, dataOf, helm, parseManifests, plainManifests, renderChart, withManifests } from './manifests.ts'
+import {
+  CHART,
+  CONSOLE_CHART,
+  dataOf,
+  helm,
+  parseManifests,
+  plainManifests,
+  renderChart,
+  withManifests,
+} from './manifests.ts'
 
 const MONITORING = [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'monitoring' } } }]
 const ENABLED = { enabled: true }
@@ -137,4 +146,21 @@ test('single sign-on enables OAUTHBEARER, mounts the client secret, and routes b
   expect(renderChart()).not.toMatch(/,OAUTHBEARER|name: oidc/)
   expect(() => renderChart({ config: issuer })).toThrow(/needs ottla.console.oidc.client.id/)
   expect(() => renderChart({ oidc })).toThrow(/needs ottla.console.oidc.issuer/)
+})
+
+test("the console's chart fits the schemas of Kubernetes, and requires a login and TLS", () => {
+  expect(helm('lint', '--strict', CONSOLE_CHART, `--values=${CONSOLE_CHART}/ci/lint-values.yaml`)).toContain(
+    '0 chart(s) failed',
+  )
+  const clusters = { prod: { 'bootstrap.servers': 'kafka:9092', 'request.timeout.ms': 30_000_000 } }
+  const oidc = { issuer: 'https://login.example', 'public.url': 'https://tools.example/kafka' }
+  const ingress = { host: 'tools.example', className: 'nginx', tlsSecret: 'tools' }
+  const render = (values: object): string => renderChart({ clusters, ...values }, CONSOLE_CHART)
+  const behindProxy = render({ oidc, ingress, trustedProxies: ['10.0.0.0/8'] })
+  validate(behindProxy)
+  validate(render({ existingSecret: 'console', usersKey: 'users', certificateKey: 'tls.pem', ingress }))
+  expect(behindProxy).toContain('path: "/kafka"')
+  expect(dataOf(parseManifests(behindProxy), 'ConfigMap', 'kafka')['profiles.json']).toContain('"30000000"')
+  expect(() => render({ oidc })).toThrow('needs TLS')
+  expect(() => render({ trustedProxies: ['10.0.0.0/8'] })).toThrow('needs a login')
 })

@@ -7,6 +7,7 @@ import { condaFolder, pythonKubernetesModules, rootDir } from '../harness/cache.
 type Settings = Readonly<Record<string, string>>
 
 export const CHART: string = join(rootDir, 'deploy', 'helm')
+export const CONSOLE_CHART: string = join(rootDir, 'deploy', 'helm-console')
 
 /** The fields that the tests read. */
 export interface Manifest {
@@ -16,6 +17,7 @@ export interface Manifest {
   readonly spec?: {
     readonly replicas?: number
     readonly ingress?: readonly object[]
+    readonly template?: { readonly spec: { readonly containers: readonly { readonly args: readonly string[] }[] } }
   }
 }
 
@@ -25,9 +27,9 @@ export function helm(...args: readonly string[]): string {
 }
 
 /** The YAML of the release `kafka` in the namespace `shop`. */
-export function renderChart(values: object = {}): string {
+export function renderChart(values: object = {}, chart = CHART): string {
   const set = Object.entries(values).flatMap(([key, value]) => ['--set-json', `${key}=${JSON.stringify(value)}`])
-  return helm('template', 'kafka', CHART, '--namespace', 'shop', ...set)
+  return helm('template', 'kafka', chart, '--namespace', 'shop', ...set)
 }
 
 /** The YAML of `deploy/kubernetes`. */

@@ -20,8 +20,13 @@ export interface Release {
   readonly buildArgs: readonly string[]
 }
 
-/** Helm would give the chart the same file name as the npm package. */
-export const CHART_FILE: string = `ottla-chart-${VERSION}.tgz`
+/** The folder in `deploy` of each chart, by its name. */
+export const CHARTS: Readonly<Record<string, string>> = { ottla: 'helm', 'ottla-console': 'helm-console' }
+
+/** Helm would give a chart the same file name as the npm package. */
+export function chartFile(name: string): string {
+  return `${name}-chart-${VERSION}.tgz`
+}
 
 /** Returns the standard output. Throws if the command fails. */
 export function run(command: string, ...args: readonly string[]): string {
@@ -43,7 +48,7 @@ export function buildRelease(release: Release): void {
   cpSync(join(root, 'deploy'), join(release.dir, 'deploy'), { recursive: true })
   writeFileSync(join(release.dir, 'notes.md'), notes)
   buildPackages(release)
-  buildChart(release)
+  for (const [name, folder] of Object.entries(CHARTS)) buildChart(release, name, folder)
   for (const architecture of release.architectures) buildImages(release, architecture)
   writeChecksums(join(release.dir, 'assets'))
 }
@@ -54,14 +59,14 @@ function buildPackages({ dir, embeddedLicenses }: Release): void {
   for (const file of globSync('*.{tgz,cdx.json}', { cwd: dist })) cpSync(join(dist, file), join(dir, 'assets', file))
 }
 
-function buildChart({ dir, registry }: Release): void {
-  const chart = join(dir, 'deploy', 'helm')
+function buildChart({ dir, registry }: Release, name: string, folder: string): void {
+  const chart = join(dir, 'deploy', folder)
   const values = join(chart, 'values.yaml')
   const image = `image: ${registry}/ottla:${VERSION}`
   writeFileSync(values, readFileSync(values, 'utf8').replace(/^(?:#.*\n)*image: .*/m, image))
-  run('helm', 'lint', '--strict', chart)
+  run('helm', 'lint', '--strict', chart, ...globSync(join(chart, 'ci', '*.yaml')).map((file) => `--values=${file}`))
   run('helm', 'package', chart, '--destination', dir)
-  cpSync(join(dir, `ottla-${VERSION}.tgz`), join(dir, 'assets', CHART_FILE))
+  cpSync(join(dir, `${name}-${VERSION}.tgz`), join(dir, 'assets', chartFile(name)))
 }
 
 function buildImages({ dir, buildArgs }: Release, architecture: string): void {

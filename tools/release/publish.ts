@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { VERSION } from '@ottla/base'
 import type { Manifest } from '../build/packages.ts'
-import { CHART_FILE, localImage, type Release, run } from './artifacts.ts'
+import { CHARTS, chartFile, localImage, type Release, run } from './artifacts.ts'
 
 /** A prerelease must not become what users install by default. */
 const CHANNEL = VERSION.includes('-') ? 'next' : 'latest'
@@ -16,7 +16,9 @@ const CHANNEL = VERSION.includes('-') ? 'next' : 'latest'
 export function publishRelease(release: Release): void {
   const tarballs = unpublishedTarballs(release)
   for (const variant of ['', '-bitnami']) pushImage(release, variant)
-  run('helm', 'push', join(release.dir, 'assets', CHART_FILE), `oci://${release.registry}/charts`)
+  for (const name of Object.keys(CHARTS)) {
+    run('helm', 'push', join(release.dir, 'assets', chartFile(name)), `oci://${release.registry}/charts`)
+  }
   for (const tarball of tarballs) run('npm', 'publish', tarball, '--access=public', `--tag=${CHANNEL}`)
 }
 

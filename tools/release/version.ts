@@ -11,6 +11,7 @@ const OCCURRENCES: Readonly<Record<string, RegExp>> = {
   'examples/*/package.json': /(?<="ottla": ")\d[^"]*/g,
   'packages/core/base/src/version.ts': /(?<=VERSION = ')[^']+/g,
   'deploy/helm/Chart.yaml': /(?<=^(?:version|appVersion): ).+/gm,
+  'deploy/helm-console/Chart.yaml': /(?<=^(?:version|appVersion): ).+/gm,
   'README.md': /(?<=\bottla-)\d[\w.-]*(?=\.tgz)/g,
   'docs/**/*.md': /(?<=\bottla(?:-client)?-)\d[\w.-]*(?=\.tgz)|(?<=\/ottla:)\d[\w.-]*/g,
 }
