@@ -1,4 +1,4 @@
-// `ottla console` as its Helm chart starts it, behind nginx with TLS and a base path, and with oidc-provider's defaults.
+// `ottla console` as its Helm chart starts it, behind nginx with TLS and a base path, and a default oidc-provider.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

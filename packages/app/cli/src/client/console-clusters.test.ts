@@ -124,3 +124,22 @@ it.for<[string[], string]>([
   const args = options.map((arg) => arg.replace('USERS', users))
   expect(await failureOf(['console', '-b', '127.0.0.1:1', ...args])).toContain(message)
 })
+
+it('gives the users of a file their roles, and audits their changes by name', async () => {
+  await using broker = await startKafka()
+  const users = join(scratchDir(), 'users')
+  writeFileSync(users, 'ann=one\nbob=two,read')
+  const args = ['-b', broker.bootstrapServers, '--port', '0', '--users', users, '--base-path', '/kafka/']
+  const started = new Ottla(['console', ...args])
+  onTestFinished(async () => {
+    started.child.kill()
+    await started.ended
+  })
+  const [url] = /http:\S+/.exec(await started.says('--users file'))!
+  const create = async (credentials: string): Promise<number> => {
+    const headers = { authorization: `Basic ${btoa(credentials)}`, 'content-type': 'application/json' }
+    return (await fetch(`${url}/api/topics`, { method: 'POST', headers, body: '{"name":"orders"}' })).status
+  }
+  expect([await create('ann:two'), await create('bob:two'), await create('ann:one')]).toEqual([401, 403, 200])
+  await expect.poll(() => started.err).toMatch(/changed the cluster principal=User:ann .*resource=TOPIC:orders/)
+})

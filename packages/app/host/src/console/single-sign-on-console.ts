@@ -1,4 +1,4 @@
-/** One cluster of `ottla console` with single sign-on. It connects with each user's token, or with a service account. */
+/** One cluster of `ottla console` with single sign-on. It connects with each user's token, or a service account. */
 import { assert, type Clock, type IpNetwork, type Logger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { type Console, type Person, type Rights, sendPage } from '@ottla/console'

@@ -91,16 +91,13 @@ export function quotesRecord({ key }: Header): boolean {
 
 const STATUS_CODE_PATTERNS = [
   // `status code 503`, `errno=111`, `SQLSTATE 23P01`
-  /\b(?:status|code|statuscode|errorcode|errno|sqlstate)["']?[\s:=[(]{0,3}\d[\dA-Z]{0,4}\b(?![.-]\d)/,
+  /\b(?:status|code|statuscode|errorcode|errno|sqlstate)["']?[\s:=[(]{0,3}\d[\dA-Z]{0,4}\b(?![.-]\d)/gi,
   // `HTTP/1.1 400`, `SMTP 550 5.1.1`, `responded with 429`, `503 Service Unavailable` at the start
-  /(?:^|\b(?:https?(?:\/[\d.]{1,3})?|e?smtp|ftp|error|exception|returned|responded(?: with)?|response))[\s:=[(]{0,3}[1-5]\d\d\b(?![.-]\d)(?: [245]\.\d{1,3}\.\d{1,3})?/,
-  /\b[45]\d\d[ :]{1,2}(?:bad (?:request|gateway)|unauthorized|forbidden|too many|internal server|service unavailable|gateway time)/,
-  /\b(?:ORA-\d{5}|E11000)\b/,
+  /(?:^|\b(?:https?(?:\/[\d.]{1,3})?|e?smtp|ftp|error|exception|returned|responded(?: with)?|response))[\s:=[(]{0,3}[1-5]\d\d\b(?![.-]\d)(?: [245]\.\d{1,3}\.\d{1,3})?/gi,
+  /\b[45]\d\d[ :]{1,2}(?:bad (?:request|gateway)|unauthorized|forbidden|too many|internal server|service unavailable|gateway time)/gi,
+  /\b(?:ORA-\d{5}|E11000)\b/gi,
 ]
-const STATUS_CODE_OR_NUMBER = new RegExp(
-  `(${STATUS_CODE_PATTERNS.map(({ source }) => source).join('|')})|\\b[\\da-f]{8}-[\\da-f-]{27}\\b|\\d+`,
-  'gi',
-)
+const ID_OR_NUMBER = /\b[\da-f]{8}-[\da-f-]{27}\b|\d+/gi
 
 /**
  * The first line of the reason with numbers and ids masked, for grouping similar failures. Status codes stay, because
@@ -109,7 +106,13 @@ const STATUS_CODE_OR_NUMBER = new RegExp(
 export function normalizeReason({ reason }: Failure): string | null {
   if (reason === null) return null
   const [line = ''] = reason.trim().split('\n', 1)
-  return line.replace(STATUS_CODE_OR_NUMBER, (_, code?: string) => code ?? '…').slice(0, MAX_REASON_LENGTH)
+  const inCodes = new Set<number>()
+  for (const { 0: code, index } of STATUS_CODE_PATTERNS.flatMap((pattern) => [...line.matchAll(pattern)])) {
+    for (let at = index; at < index + code.length; at++) inCodes.add(at)
+  }
+  return line
+    .replace(ID_OR_NUMBER, (number, at: number) => (inCodes.has(at) ? number : '…'))
+    .slice(0, MAX_REASON_LENGTH)
 }
 
 /** The headers that the record had before it failed. */

@@ -102,7 +102,7 @@ export function isLikelySchema(payload: SchemaPayload): boolean {
   return hasPlausibleId(payload) && !mayBeLong(payload)
 }
 
-/** The first key that names a schema. A key that may be a long counts only if the topic is known to have a key schema. */
+/** The first key that names a schema. A key that may be a long counts only if the topic has a key subject. */
 export function findFramedKey(
   records: readonly { readonly key: Buffer | null; readonly headers: Readonly<Record<string, unknown>> }[],
   hasKeySubject: boolean,

@@ -6,7 +6,7 @@ import { options } from 'preact'
 import { clusterPath, splitPath } from '../../src/http/cluster-path.ts'
 
 /** For example `/kafka`, or empty. Every script is served from `assets` below it. */
-export const basePath: string = new URL('..', import.meta.url).pathname.slice(0, -1)
+export const basePath: string = import.meta.url.slice(window.location.origin.length).replace(/\/assets\/[^/]*$/, '')
 
 /** Splits a path in the browser's address bar. */
 export function splitLocation(pathname: string): ReturnType<typeof splitPath> {

@@ -6,7 +6,7 @@ import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 import type { ValuesJob } from './schema-values.ts'
 
-/** The newest schema for the keys or values of a topic. The registry may be missing, because most topics have no schema. */
+/** The newest key or value schema of a topic. The registry may be missing, because most topics have no schema. */
 export async function newestSchema(
   registry: ServiceAddress | null,
   topic: string,

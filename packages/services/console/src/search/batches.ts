@@ -69,12 +69,7 @@ const MAX_STEPS = 250_000
 /** Limits the memory of a job. */
 const MAX_ROW_BYTES = 8 * 1024 * 1024
 
-export function searchBatches(
-  job: SearchJob,
-  texts: SchemaTexts | null,
-  masking: Masking | null = null,
-  proto?: ProtoDecoder,
-): SearchResult {
+export function searchBatches(job: SearchJob, decoders: Decoders | null, masking: Masking | null = null): SearchResult {
   const { bytes, topic, partition, from, to, filter, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const rowIfMatching = createRowMapper(job)
@@ -112,8 +107,8 @@ export function searchBatches(
       return true
     }
     const split = withKeyWindow(raw, masked, job)
-    const record: DecodedRecord = texts === null ? split : withMaskedTexts(topic, split, masked, { texts, proto })
-    if (filter !== '' || proto !== undefined) undecoded ??= record.undecoded ?? null
+    const record: DecodedRecord = decoders === null ? split : withMaskedTexts(topic, split, masked, decoders)
+    if (filter !== '' || job.proto !== undefined) undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
     const row = rowIfMatching(split, record)

@@ -39,8 +39,7 @@ class ProtoFiles {
         const schema = library.formats['PROTOBUF']!.parse(file.text, importsOf(file, files)) as ProtobufSchema
         this.#index(schema, schema.parsed.file.package, schema.parsed.file.messageType)
       } catch (error) {
-        const reason = (error as Error).message.replace('has no reference with that name', 'that file was not selected')
-        throw new Error(`${file.name}: ${reason}`, { cause: error })
+        throw new Error(`${file.name}: ${(error as Error).message}`, { cause: error })
       }
     }
   }
@@ -83,6 +82,10 @@ function importsOf(root: ProtoFile, files: readonly ProtoFile[]): { name: string
   for (const { text } of pending) {
     for (const [, path] of text.matchAll(IMPORT)) {
       const file = files.find(({ name }) => path === name || path!.endsWith(`/${name}`))
+      // The parser has the well-known types of Google and Confluent.
+      if (file === undefined && !/^(?:google|confluent)\//.test(path!)) {
+        throw new Error(`it imports ${path!}, which was not selected`)
+      }
       if (file === undefined || file === root || imported.has(path!) || path!.startsWith('google/protobuf/')) continue
       imported.set(path!, file.text)
       pending.push(file)

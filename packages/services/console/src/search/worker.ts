@@ -36,7 +36,7 @@ async function search(
       : new Masking(await (maskToolsPromise ??= loadMaskTools(registry)), known, job)
   const proto = job.proto && (await loadProtoDecoder(job.proto))
   const runPass = (): SearchResult | RecordResult =>
-    'offset' in job ? findRecord(job, known, masking, proto) : searchBatches(job, known, masking, proto)
+    'offset' in job ? findRecord(job, known, masking, proto) : searchBatches(job, { texts: known, proto }, masking)
   let result = runPass()
   // The first pass discovers which schemas are needed.
   while ((await Promise.all([known.load(), masking?.load()])).includes(true)) result = runPass()

@@ -37,8 +37,8 @@ export async function authorizeSource(call: Call, name: string): Promise<void> {
 function namesIn(statement: Statement): string[] {
   if (statement.type === 'explain') return 'type' in statement.subject ? namesIn(statement.subject) : []
   if (statement.type === 'set' || statement.type === 'describe function') return []
-  const names = 'name' in statement ? [statement.name] : []
-  if ('select' in statement && statement.select !== null) names.push(...sourceNamesOf(statement.select))
+  const sources = 'select' in statement && statement.select !== null ? sourceNamesOf(statement.select) : []
+  const names = 'name' in statement ? [statement.name, ...sources] : sources
   const topic = 'properties' in statement ? statement.properties['KAFKA_TOPIC'] : undefined
   return [...names.map(({ text }) => text), ...(topic === undefined ? [] : [topic])]
 }
