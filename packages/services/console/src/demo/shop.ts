@@ -1,8 +1,9 @@
 /** A small shop that writes and reads all the time, so that every page has something to show. */
 
 import { type Clock, type Logger, sleep } from '@ottla/base'
-import { type Consumer, type ConsumerRecord, json, type Kafka, partial, string, topic } from '@ottla/client'
+import { type Admin, type Consumer, type ConsumerRecord, json, type Kafka, partial, string, topic } from '@ottla/client'
 import { ledgerTopicOf, redriveTopicOf } from '@ottla/client/dead-letter-headers'
+import { ApiError } from '../http/route.ts'
 import type { ServiceAddress } from '../service-address.ts'
 import { GROUPS, PRODUCTS } from './names.ts'
 import { Reviews } from './reviews.ts'
@@ -38,6 +39,7 @@ const SLOW_PHASE_MS = 120_000
 const FAST_PHASE_MS = 40_000
 const FAILURE_RATE = 0.01
 const REDRIVE_TOPICS = [ledgerTopicOf(DEAD_LETTER_TOPIC), ...Object.values(GROUPS).map(redriveTopicOf)]
+const OWN_TOPICS = [orders.name, payments.name, shipments.name, DEAD_LETTER_TOPIC, ...REDRIVE_TOPICS]
 /** The example filter searches for failed orders with a total over 1000. The first order matches it. */
 const FAILED_ORDER_INTERVAL = 20
 const MACHINE_ORDER_INTERVAL = 7
@@ -45,6 +47,15 @@ const MACHINE_PRICE = 1200
 /** The printer is slow and often jams, so the share group always has in-flight and redelivered records. */
 const PRINT_MS = 400
 const PRINTER_JAM_RATE = 0.2
+
+async function takenNames(admin: Admin): Promise<string[]> {
+  const [topics, groups] = await Promise.all([admin.topics.list(), admin.groups.list()])
+  const ownGroups: readonly string[] = Object.values(GROUPS)
+  return [
+    ...topics.map(({ name }) => name).filter((name) => OWN_TOPICS.includes(name)),
+    ...groups.map(({ groupId }) => groupId).filter((groupId) => ownGroups.includes(groupId)),
+  ]
+}
 
 export class Shop {
   readonly #clock: Clock
@@ -71,11 +82,14 @@ export class Shop {
     const shop = new Shop(connect, clock, logger)
     const admin = shop.#client('demo-shop').admin()
     const unavailableReason = await shareGroupsUnavailableReason(admin)
-    const names = [orders.name, payments.name, shipments.name].map((name) => ({ name, partitions: PARTITIONS }))
-    const { failed } = await partial(admin.topics.create([...names, { name: DEAD_LETTER_TOPIC, partitions: 1 }]))
-    for (const error of failed.values()) {
-      if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+    const taken = await takenNames(admin)
+    if (taken.length > 0) {
+      await shop.#clients[0]!.close()
+      const message = `The demo deletes its topics and groups when it stops, but these already exist: ${taken.join(', ')}. If an earlier demo left them behind, delete them first`
+      throw new ApiError(409, 'TOPIC_ALREADY_EXISTS', message)
     }
+    const names = [orders.name, payments.name, shipments.name].map((name) => ({ name, partitions: PARTITIONS }))
+    await admin.topics.create([...names, { name: DEAD_LETTER_TOPIC, partitions: 1 }])
     shop.#sell()
     shop.#bill()
     shop.#ship()
@@ -96,16 +110,7 @@ export class Shop {
     const admin = first!.admin()
     // Apache Kafka may fail to delete a share group while it still cleans up after the deletion of its topic.
     const groups = await partial(admin.groups.delete(Object.values(GROUPS)))
-    const topics = await partial(
-      admin.topics.delete([
-        orders.name,
-        payments.name,
-        shipments.name,
-        DEAD_LETTER_TOPIC,
-        ...REDRIVE_TOPICS,
-        ...withSchema,
-      ]),
-    )
+    const topics = await partial(admin.topics.delete([...OWN_TOPICS, ...withSchema]))
     for (const [name, { code, message }] of [...topics.failed, ...groups.failed]) {
       if (code === 'GROUP_ID_NOT_FOUND' || code === 'UNKNOWN_TOPIC_OR_PARTITION') continue
       this.#logger.log('warn', 'console: failed to delete a demo topic or group', { name, error: message })
