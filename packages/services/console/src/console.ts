@@ -3,6 +3,7 @@ import type { Kafka } from '@ottla/client'
 import { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
 import { ReadinessProbe } from '@ottla/service-kit'
+import { ServiceTopics } from './access/service-topics.ts'
 import { routes } from './api/routes.ts'
 import { AllBrokers } from './brokers/all-brokers.ts'
 import type { LocalBroker } from './brokers/own-broker.ts'
@@ -89,6 +90,7 @@ export class Console {
     | 'leaders'
     | 'volumes'
     | 'protoUploads'
+    | 'serviceTopics'
     | 'declared'
     | 'tagged'
     | 'catalog'
@@ -122,6 +124,7 @@ export class Console {
       leaders,
       volumes: new VolumeHistograms(leaders),
       protoUploads: new ProtoUploads(),
+      serviceTopics: new ServiceTopics(kafka, clock),
       declared: new DeclaredTopics(),
       tagged: new TaggedTopics(),
       catalog: new TopicCatalog(kafka),

@@ -78,7 +78,7 @@ async function openAs(role: Role | null, isReadOnly = false) {
   onTestFinished(() => server.stop())
   const person = { principal: 'User:alice', role }
   const url = await serveConsole(server.bootstrapServers, undefined, undefined, undefined, { person }, { isReadOnly })
-  return { denial: denialsAt(url) }
+  return { denial: denialsAt(url), brokers: server.brokers }
 }
 
 /** Serves the real route table, but only records which routes would run. */
@@ -90,7 +90,8 @@ async function openWithoutEffects(access: Access) {
     const run = async () => ({ count: executed.push(`${route.method} ${route.path}`) })
     return { ...route, run } as Route
   })
-  const app = consoleApp(recording, () => ({ access, kafka }) as Call, '')
+  const context = { access, kafka, watcher: { latest: async () => ({}) }, serviceTopics: { has: async () => false } }
+  const app = consoleApp(recording, () => context as unknown as Call, '')
   const http = createServer(toRequestListener(app)).listen(0, '127.0.0.1')
   await once(http, 'listening')
   onTestFinished(async () => {
@@ -166,4 +167,22 @@ it('reserves unmasking and the records of internal topics for admins', async () 
     expect(await denial(route, body), `${route} ${JSON.stringify(body)}`).toBe('ROLE_REQUIRED')
   }
   expect(await denial('GET /api/topics/orders/records')).toBeNull()
+})
+
+it("recognizes the topics of Connect by their records, whatever the topics' names", async () => {
+  const { denial, brokers } = await openAs('editor')
+  await using kafka = new Kafka({ brokers, logger: 'error' })
+  for (const [name, key, value, expected] of [
+    ['cdc-a', 'connector-shop', '{"properties":{"database.password":"secret"}}', 'ROLE_REQUIRED'],
+    ['cdc-b', '["shop",{"server":"db"}]', '{"lsn":5}', 'ROLE_REQUIRED'],
+    ['cdc-c', 'status-task-shop-0', '{"state":"RUNNING"}', 'ROLE_REQUIRED'],
+    ['order-status', 'task-17', '{"state":"open"}', null],
+  ] as const) {
+    await kafka.admin().topics.create({ name, configs: { 'cleanup.policy': 'compact' } })
+    await kafka.producer().send(name, { key, value })
+    expect([await denial(`GET /api/topics/${name}/export`), await denial(`DELETE /api/topics/${name}`)], name).toEqual([
+      expected,
+      expected,
+    ])
+  }
 })

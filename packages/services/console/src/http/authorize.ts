@@ -16,11 +16,13 @@ export function authorize({ access }: Pick<Call, 'access'>, permission: Permissi
  * otherwise read connector passwords, and an editor could create a connector by writing a record.
  */
 export async function authorizeTopic(call: Call, topic: string, use: 'read' | 'change'): Promise<void> {
-  const { access, kafka, signal } = call
+  const { access, kafka, watcher, serviceTopics, signal } = call
   if (access.role === null || access.role === 'admin') return
-  if (topicPolicy(topic).isSecret || isControlTopic(topic, await kafka.admin().cluster.controlResources({ signal }))) {
-    authorize(call, use === 'read' ? 'read-sensitive' : 'administer', `${topic} is an internal topic`)
-  }
+  const isInternal =
+    topicPolicy(topic).isSecret ||
+    isControlTopic(topic, await kafka.admin().cluster.controlResources({ signal })) ||
+    (await serviceTopics.has(topic, await watcher.latest()))
+  if (isInternal) authorize(call, use === 'read' ? 'read-sensitive' : 'administer', `${topic} is an internal topic`)
 }
 
 /** The check that precedes every route. Rejects with ApiError 403. */

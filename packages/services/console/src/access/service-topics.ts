@@ -1,0 +1,51 @@
+/** Recognizes the state of Connect workers and registries by its records, because operators choose the topics' names. */
+import { type Clock, LruCache } from '@ottla/base'
+import type { Kafka } from '@ottla/client'
+import { sampleTopic } from '@ottla/platform'
+import { requireSample } from '../records/keys.ts'
+import type { ClusterSnapshot } from '../watch/snapshot.ts'
+
+const CACHE_TTL_MS = 60_000
+const MAX_CACHED_TOPICS = 10_000
+const PREFIX_BYTES = 300
+
+/** Each matches a key, a NUL, and the beginning of the value. */
+const SERVICE_RECORDS: readonly RegExp[] = [
+  /^session-key\0\{/,
+  /^(?:connector|task)-[^\0]+\0\{"properties":/,
+  /^commit-[^\0]+\0\{"tasks":/,
+  /^target-state-[^\0]+\0\{"state"/,
+  /^status-(?:connector|task|topic)-[^\0]+\0\{"(?:state|topic)"/,
+  // Source offsets, with or without the converter's envelope.
+  /^(?:\{"schema":null,"payload":)?\["[^"]+",(?:\{|null)/,
+  /^\{[^\0]*"keytype":"(?:SCHEMA|CONFIG|MODE|NOOP|DELETE_SUBJECT)"/,
+]
+
+export class ServiceTopics {
+  readonly #kafka: Kafka
+  readonly #clock: Clock
+  readonly #results = new LruCache<string, { readonly isService: boolean; readonly atMs: number }>({
+    maxSize: MAX_CACHED_TOPICS,
+  })
+
+  constructor(kafka: Kafka, clock: Clock) {
+    this.#kafka = kafka
+    this.#clock = clock
+  }
+
+  /** Rejects with ApiError 503 if the topic cannot be read. */
+  async has(topic: string, { storage }: ClusterSnapshot): Promise<boolean> {
+    // These services refuse to start with a topic that is not compacted.
+    if (storage.configs.get(topic)?.cleanup === 'delete') return false
+    const cached = this.#results.get(topic)
+    if (cached !== undefined && this.#clock.monotonic() - cached.atMs < CACHE_TTL_MS) return cached.isService
+    const sample = await sampleTopic(this.#kafka, topic)
+    requireSample(sample)
+    const isService = [...sample.records, ...sample.oldest].some(({ key, value }) => {
+      const text = [key, value].map((bytes) => bytes?.toString('latin1', 0, PREFIX_BYTES) ?? '').join('\0')
+      return SERVICE_RECORDS.some((pattern) => pattern.test(text))
+    })
+    if (sample.records.length > 0) this.#results.set(topic, { isService, atMs: this.#clock.monotonic() })
+    return isService
+  }
+}
