@@ -141,5 +141,7 @@ it('gives the users of a file their roles, and audits their changes by name', as
     return (await fetch(`${url}/api/topics`, { method: 'POST', headers, body: '{"name":"orders"}' })).status
   }
   expect([await create('ann:two'), await create('bob:two'), await create('ann:one')]).toEqual([401, 403, 200])
+  writeFileSync(users, 'bob=two,readonly')
+  expect(await failureOf(['console', ...args])).toContain('unknown suffix')
   await expect.poll(() => started.err).toMatch(/changed the cluster principal=User:ann .*resource=TOPIC:orders/)
 })

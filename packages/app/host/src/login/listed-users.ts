@@ -19,7 +19,9 @@ export interface ListedUser {
   readonly mayChange: boolean
 }
 
-const READ_ONLY_SUFFIX = /,\s*read$/
+const READ_ONLY_SUFFIX = /,\s*read\s*$/
+/** As part of the password, such a suffix would leave its user with all permissions. */
+const MISTYPED_SUFFIX = /,\s*(?:read[\w-]*|ro|viewer|editor|admin)\s*$/i
 
 /** True if a client with these options authenticates. */
 export function hasCredentials({ sasl, tls }: KafkaOptions): boolean {
@@ -36,6 +38,15 @@ export async function readUsers(file: string): Promise<ListedUser[]> {
     password: value.replace(READ_ONLY_SUFFIX, ''),
     mayChange: !READ_ONLY_SUFFIX.test(value),
   }))
+  const mistyped = users.find(({ password }) => MISTYPED_SUFFIX.test(password))
+  if (mistyped !== undefined) {
+    throw new CliError(
+      `--users ${file}: the line of ${mistyped.name} has an unknown suffix. Only ",read" is supported`,
+      {
+        exitCode: 2,
+      },
+    )
+  }
   const unresolved = users.find(({ password }) => hasPlaceholder(password))
   if (unresolved !== undefined) {
     throw new CliError(
