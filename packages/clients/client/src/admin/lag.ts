@@ -4,6 +4,7 @@ import {
   type BatchLimits,
   batchBaseTimestamp,
   batchMagic,
+  isControlBatch,
   isLogAppendTime,
   lastOffsetOf,
   maxTimestampOf,
@@ -56,6 +57,11 @@ export interface LagOptions extends AdminCallOptions {
 
 /** What the lag of a group depends on, apart from its offsets. */
 export type LagGroup = Pick<GroupDescription, 'groupId' | 'members'> & { readonly type: string }
+
+/** Stands for the timestamp of a transaction marker. */
+const MARKER = -1
+/** Each costs a fetch, so the age behind a longer run of markers stays unknown. */
+const MAX_MARKERS = 16
 
 /** Record timestamps by topic id, partition, leader epoch and offset. */
 export type TimestampCache = LruCache<string, number>
@@ -128,7 +134,13 @@ export async function fetchLags(
       if (!time) return lag
       if (lag.lag === 0) return { ...lag, lagMs: 0 }
       try {
-        const timestamp = await cachedTimestampAt(engine, row, lag.end - lag.lag, options, cache)
+        let offset = lag.end - lag.lag
+        let timestamp = await cachedTimestampAt(engine, row, offset, options, cache)
+        // A consumer that commits after its last record leaves the transaction's marker unread, but is not behind.
+        for (let markers = 1; timestamp === MARKER; markers++) {
+          if (++offset >= lag.end) return { ...lag, lagMs: 0 }
+          timestamp = markers === MAX_MARKERS ? null : await cachedTimestampAt(engine, row, offset, options, cache)
+        }
         return timestamp === null ? lag : { ...lag, lagMs: Math.max(0, engine.world.clock.now() - timestamp) }
       } catch (failure) {
         if (!(failure instanceof KafkaError) || options.signal?.aborted === true) throw failure
@@ -168,7 +180,7 @@ async function cachedTimestampAt(
   return timestamp
 }
 
-/** Returns the timestamp of the first record from `offset` on, in ms. null if it has none. */
+/** Returns the timestamp of the first record from `offset` on, in ms, or `MARKER`. null if it has none. */
 async function timestampAt(
   engine: Engine,
   topicPartition: TopicPartition,
@@ -182,6 +194,7 @@ async function timestampAt(
   })
   for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
     if (lastOffsetOf(bytes, at) < offset) continue
+    if (batchMagic(bytes, at) >= 2 && isControlBatch(bytes, at)) return MARKER
     const timestamp = findTimestamp(bytes, at, offset) ?? maxTimestampOf(bytes, at)
     return timestamp < 0 ? null : timestamp
   }

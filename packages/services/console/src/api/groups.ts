@@ -152,7 +152,12 @@ async function planReset(call: Call): Promise<PlannedOffset[]> {
 /** The committed offset may be a transaction marker or a gap left by compaction, so adding one could skip nothing. */
 async function offsetAfterNextRecord(call: Call, { topic, partition, offset }: PlannedOffset): Promise<number> {
   const query = new URLSearchParams({ start: 'offset', at: String(offset), partition: String(partition), limit: '1' })
-  for await (const record of unmaskedRecords({ ...call, path: { topic }, query })) return Number(record.offset) + 1
+  for await (const record of unmaskedRecords({ ...call, path: { topic }, query })) {
+    if (record.transaction !== 'aborted') return Number(record.offset) + 1
+    // Brokers do not report a group's isolation level, and a wrong guess would skip a good record, or none.
+    const message = `The next record, ${partition}:${record.offset}, belongs to an aborted transaction, which only some consumers receive. Open the record that fails, and choose "Skip past"`
+    throw new ApiError(409, 'ABORTED_RECORD', message)
+  }
   return offset
 }
 

@@ -24,3 +24,24 @@ it('skips one record behind a transaction marker, unless the group has committed
   expect((await post('offsets', plan)).status).toBe(200)
   expect(await groups.committed('billing')).toMatchObject([{ partition: 1, offset: 3 }])
 })
+
+it('refuses to guess which record follows an aborted one, and does not count a marker as old lag', async () => {
+  const { url, kafka } = await openConsole([{ name: 'orders', partitions: 2 }])
+  const producer = kafka.producer({ transactionalId: 'shop' })
+  await producer.transact((transaction) => transaction.send('orders', { value: 'a', partition: 0 }))
+  const aborted = producer.transact(async (transaction) => {
+    await transaction.send('orders', { value: 'b', partition: 1 })
+    throw new Error('abort')
+  })
+  await expect(aborted).rejects.toThrow('abort')
+  const { groups, offsets } = kafka.admin()
+  await expect.poll(() => offsets.list('orders', 'end')).toMatchObject([{ offset: 2 }, { offset: 2 }])
+  await groups.commit(
+    'billing',
+    [1, 0].map((offset, partition) => ({ topic: 'orders', partition, offset })),
+  )
+  expect((await groups.lag('billing', { time: true }))[0]).toMatchObject({ lag: 1, lagMs: 0 })
+  const body = JSON.stringify({ topics: ['orders'], partition: 1, to: 'skip' })
+  const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body }
+  expect(await (await fetch(`${url}/api/groups/billing/plan`, request)).text()).toContain('ABORTED_RECORD')
+})
