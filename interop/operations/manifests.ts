@@ -27,7 +27,7 @@ export function helm(...args: readonly string[]): string {
 }
 
 /** The YAML of the release `kafka` in the namespace `shop`. */
-export function renderChart(values: object = {}, chart = CHART): string {
+export function renderChart(values: object = {}, chart: string = CHART): string {
   const set = Object.entries(values).flatMap(([key, value]) => ['--set-json', `${key}=${JSON.stringify(value)}`])
   return helm('template', 'kafka', chart, '--namespace', 'shop', ...set)
 }

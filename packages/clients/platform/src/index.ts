@@ -57,4 +57,4 @@ export {
   type TopicRights,
   unmaskRefusal,
 } from './topic-rights.ts'
-export { inferKeyPlacement, sampleTopic, type TopicSample } from './topic-sample.ts'
+export { hasBinaryKeys, inferKeyPlacement, isBinaryKey, sampleTopic, type TopicSample } from './topic-sample.ts'

@@ -1,6 +1,7 @@
-import { partitionOfKey } from '@ottla/client'
+import { Kafka, partitionOfKey } from '@ottla/client'
+import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
-import { inferKeyPlacement } from './topic-sample.ts'
+import { inferKeyPlacement, sampleTopic } from './topic-sample.ts'
 
 /** Published test vectors of each hash function. */
 const CRC32 = { a: 0xe8b7be43, abc: 0x352441c2, 123456789: 0xcbf43926, 'message digest': 0x20159d7f }
@@ -11,8 +12,8 @@ function placementOf(partitions: readonly (readonly [key: string, partition: num
   const records = partitions.map(([key, partition]) => {
     return { key: Buffer.from(key), partition, timestamp: 0, value: null, headers: {} }
   })
-  const place = inferKeyPlacement({ partitionCount: PARTITIONS, records })
-  return (key: string) => place(Buffer.from(key))
+  const placement = inferKeyPlacement({ partitionCount: PARTITIONS, records, oldest: [], failure: null })
+  return (key: string) => placement.tombstonePartitionOf(Buffer.from(key)) ?? 'default'
 }
 
 it.for<[string, Record<string, number>, (hash: number) => number]>([
@@ -33,4 +34,17 @@ it('keeps the default for an empty topic, and for one that follows it', () => {
 it('knows only the sampled keys of a topic with another partitioner', () => {
   const place = placementOf(['a', 'b', 'c', 'd'].map((key) => [key, 7]))
   expect([place('a'), place('z')]).toEqual([7, 'unknown'])
+})
+
+it('does not mistake a topic that it cannot read for an empty one', async () => {
+  const server = await startKafka({ topics: ['orders'] })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  expect([await sampleTopic(kafka, 'orders'), await sampleTopic(kafka, 'missing')]).toMatchObject([
+    { failure: null },
+    { failure: null },
+  ])
+  await server.stop()
+  const sample = await sampleTopic(kafka, 'orders')
+  expect(sample.failure).not.toBeNull()
+  expect(inferKeyPlacement(sample).tombstonePartitionOf(Buffer.from('a'))).toBe('unknown')
 })

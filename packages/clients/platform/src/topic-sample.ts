@@ -1,44 +1,96 @@
-/** The latest records of a topic, from which a tool learns how the topic's own producers write keys. */
+/** Some records of a topic, from which a tool learns how the topic's own producers write keys. */
+import { isUtf8 } from 'node:buffer'
 import { crc32 } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError, partitionOfKey, readRanges } from '@ottla/client'
 
-const TIMEOUT_MS = 2000
+const TIMEOUT_MS = 5000
 const MAX_PARTITIONS = 8
 const RECORDS_PER_PARTITION = 10
 /** Another partitioner than the default is chosen only if a match by chance is less likely than one in this many. */
 const MIN_ODDS = 1000
 
+type SampledRecord = Pick<ConsumerRecord, 'partition' | 'timestamp' | 'key' | 'value' | 'headers'>
+
 export interface TopicSample {
   readonly partitionCount: number
-  /** Newest first. Empty if the topic is missing, empty or slow, or if the user may only write. */
-  readonly records: readonly Pick<ConsumerRecord, 'partition' | 'timestamp' | 'key' | 'value' | 'headers'>[]
+  /** The latest records, newest first. Empty if the topic is missing or empty, or if the user may only write. */
+  readonly records: readonly SampledRecord[]
+  /** The first records of the same partitions, which may predate added partitions. */
+  readonly oldest: readonly SampledRecord[]
+  /** Why the topic could not be read. The sample then proves nothing. */
+  readonly failure: string | null
 }
 
+const EMPTY_SAMPLE: TopicSample = { partitionCount: 0, records: [], oldest: [], failure: null }
+
 export async function sampleTopic(kafka: Kafka, topic: string): Promise<TopicSample> {
-  const records: ConsumerRecord[] = []
-  let partitionCount = 0
   try {
-    const { offsets, topics } = kafka.admin()
-    const call = { totalTimeoutMs: TIMEOUT_MS }
-    // `describe` fails fast for a missing topic, whereas `list` would wait for its creation.
-    await topics.describe(topic, call)
-    const [starts, ends] = await Promise.all([offsets.list(topic, 'start', call), offsets.list(topic, 'end', call)])
-    partitionCount = ends.length
-    const ranges = ends
-      .map(({ partition, offset: to }, index) => {
-        return { topic, partition, from: Math.max(starts[index]!.offset, to - RECORDS_PER_PARTITION), to }
-      })
-      .filter(({ from, to }) => from < to)
+    return await readSample(kafka, topic)
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+    const isFinal = error.code === 'UNKNOWN_TOPIC_OR_PARTITION' || error.code === 'TOPIC_AUTHORIZATION_FAILED'
+    return isFinal ? EMPTY_SAMPLE : { ...EMPTY_SAMPLE, failure: error.message }
+  }
+}
+
+async function readSample(kafka: Kafka, topic: string): Promise<TopicSample> {
+  const { offsets, topics } = kafka.admin()
+  const call = { totalTimeoutMs: TIMEOUT_MS }
+  // `describe` fails fast for a missing topic, whereas `list` would wait for its creation.
+  const { partitions } = (await topics.describe(topic, call))[0]!
+  const online = partitions.flatMap(({ index, leader }) => (leader < 0 ? [] : { topic, partition: index }))
+  const [starts, ends] = await Promise.all([offsets.list(online, 'start', call), offsets.list(online, 'end', call)])
+  const ranges = online
+    .map((partition, index) => ({ ...partition, from: starts[index]!.offset, to: ends[index]!.offset }))
+    .filter(({ from, to }) => from < to)
+    .slice(0, MAX_PARTITIONS)
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const read = async (slices: typeof ranges): Promise<SampledRecord[]> => {
+    const records: SampledRecord[] = []
     const keep = async (batch: readonly ConsumerRecord[]): Promise<null> => {
       for (const record of batch) records.push(record)
       return null
     }
-    const options = { isolationLevel: 'read_uncommitted', signal: AbortSignal.timeout(TIMEOUT_MS) } as const
-    await readRanges(kafka, ranges.slice(0, MAX_PARTITIONS), keep, options)
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error
+    await readRanges(kafka, slices, keep, { isolationLevel: 'read_uncommitted', signal })
+    return records
   }
-  return { partitionCount, records: records.reverse().sort((a, b) => b.timestamp - a.timestamp) }
+  const tails = ranges.map((range) => ({ ...range, from: Math.max(range.from, range.to - RECORDS_PER_PARTITION) }))
+  const [newest, oldest] = await Promise.all([
+    read(tails),
+    Promise.all(ranges.map((range, index) => readFirst(kafka, { ...range, to: tails[index]!.from }, signal))),
+  ])
+  const failure = signal.aborted
+    ? `reading ${topic} timed out`
+    : newest.length === 0 && online.length < partitions.length
+      ? `some partitions of ${topic} have no leader`
+      : null
+  const records = newest.reverse().sort((a, b) => b.timestamp - a.timestamp)
+  return { partitionCount: partitions.length, records, oldest: oldest.flat(), failure }
+}
+
+/** Compaction leaves gaps, so the first records can be anywhere in the range. */
+async function readFirst(kafka: Kafka, range: Parameters<typeof readRanges>[1][number], signal: AbortSignal) {
+  let first: readonly SampledRecord[] = []
+  const keep = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord> => {
+    first = batch.slice(0, RECORDS_PER_PARTITION)
+    return batch[0]!
+  }
+  await readRanges(kafka, [range], keep, { isolationLevel: 'read_uncommitted', signal })
+  return first
+}
+
+/** Numbers, UUIDs and Protobuf messages contain control characters even where they are valid UTF-8. */
+export function isBinaryKey(key: Uint8Array): boolean {
+  return !isUtf8(key) || key.some((byte) => byte < 0x20 && byte !== 0x09)
+}
+
+export function hasBinaryKeys({ records }: TopicSample): boolean {
+  const keyed = withKeys(records)
+  return keyed.length > 0 && keyed.every(({ key }) => isBinaryKey(key))
+}
+
+function withKeys(records: readonly SampledRecord[]): { key: Buffer; partition: number }[] {
+  return records.flatMap(({ key, partition }) => (key === null || key.length === 0 ? [] : { key, partition }))
 }
 
 type Partitioner = (key: Uint8Array, partitionCount: number) => number
@@ -49,13 +101,11 @@ const OTHER_PARTITIONERS: readonly Partitioner[] = [
   (key, count) => Math.abs(key.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5 | 0) % count),
 ]
 
-/**
- * Returns a function that finds a key's partition. It returns `default` if the producer's own partitioner agrees with
- * the sample, and `unknown` if no common one does, for example after partitions were added.
- */
-export function inferKeyPlacement(sample: TopicSample): (key: Uint8Array) => number | 'default' | 'unknown' {
-  const { partitionCount, records } = sample
-  const keyed = records.flatMap(({ key, partition }) => (key === null || key.length === 0 ? [] : { key, partition }))
+/** `default`: the producer's own partitioner agrees with the sample. `unknown`: no common one does. */
+type Placement = (key: Uint8Array) => number | 'default' | 'unknown'
+
+function inferPlacement(records: readonly SampledRecord[], partitionCount: number): Placement {
+  const keyed = withKeys(records)
   const explains = (partitioner: Partitioner): boolean =>
     keyed.every(({ key, partition }) => partitioner(key, partitionCount) === partition)
   if (explains(partitionOfKey)) return () => 'default'
@@ -63,4 +113,26 @@ export function inferKeyPlacement(sample: TopicSample): (key: Uint8Array) => num
   const other = partitionCount ** distinctKeys >= MIN_ODDS ? OTHER_PARTITIONERS.find(explains) : undefined
   if (other !== undefined) return (key) => other(key, partitionCount)
   return (key) => keyed.find((record) => record.key.equals(key))?.partition ?? 'unknown'
+}
+
+export interface KeyPlacement {
+  /** The partition in which the topic's producers put this key today. undefined selects the default partitioner. */
+  readonly partitionOf: (key: Uint8Array) => number | undefined
+  /** Like `partitionOf`, but `unknown` unless old records agree too, which they do not after partitions were added. */
+  readonly tombstonePartitionOf: (key: Uint8Array) => number | undefined | 'unknown'
+}
+
+export function inferKeyPlacement({ partitionCount, records, oldest, failure }: TopicSample): KeyPlacement {
+  const today = inferPlacement(records, partitionCount)
+  const always = inferPlacement([...records, ...oldest], partitionCount)
+  return {
+    partitionOf(key) {
+      const found = today(key)
+      return typeof found === 'number' ? found : undefined
+    },
+    tombstonePartitionOf(key) {
+      const found = failure === null ? always(key) : 'unknown'
+      return found === 'default' ? undefined : found
+    },
+  }
 }

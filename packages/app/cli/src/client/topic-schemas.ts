@@ -3,7 +3,7 @@
 import { type Encoded, type Kafka, type Producer, type ProducerRecord } from '@ottla/client'
 import { defaultRegistryUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
-import { inferKeyPlacement, sampleTopic, type TopicSample } from '@ottla/platform'
+import { hasBinaryKeys, inferKeyPlacement, isBinaryKey, sampleTopic, type TopicSample } from '@ottla/platform'
 import {
   bytesToSend,
   encodeJsonText,
@@ -85,7 +85,7 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
     valueEncoder = valueId === null ? undefined : await createEncoder(target, 'value', valueId)
     if (valueEncoder !== undefined) encoders.set('value', valueEncoder.encode)
   }
-  const place = createPlacer({ topic, sample })
+  const place = createPlacer(topic, sample)
   const encodePart = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
     const given = record[part] ?? null
     const encode = encoders.get(part)
@@ -235,18 +235,23 @@ async function createKeyEncoder(target: Target, latestId: number | null): Promis
   return (text) => used.encode(text).catch(() => latest(text))
 }
 
-/** Returns a function that sends each keyed record to the partition in which the topic's own producers put its key. */
-function createPlacer({ topic, sample }: Pick<Target, 'topic' | 'sample'>): (record: ProducerRecord) => ProducerRecord {
-  const partitionOf = inferKeyPlacement(sample)
+/** Returns a function that checks each encoded key, and sends it to the partition that the topic's producers use. */
+function createPlacer(topic: string, sample: TopicSample): (record: ProducerRecord) => ProducerRecord {
+  const { partitionOf, tombstonePartitionOf } = inferKeyPlacement(sample)
+  const isBinary = hasBinaryKeys(sample)
+  const refuse = (problem: string, exitCode = 2): never => {
+    throw new CliError(`${problem}. To send the record as it is, with the default partitioner, add --raw`, { exitCode })
+  }
   return (record) => {
     const { key, value, partition } = record
-    if (key == null || partition !== undefined) return record
-    const found = partitionOf(typeof key === 'string' ? Buffer.from(key) : key)
-    if (typeof found === 'number') return { ...record, partition: found }
-    if (found === 'default' || value != null) return record
-    throw new CliError(
-      `the keys of ${topic} follow no known partitioner, so this tombstone could miss its key. Specify --partition, or add --raw to use the default partitioner`,
-      { exitCode: 2 },
+    if (key == null) return record
+    if (sample.failure !== null) refuse(`cannot inspect the keys of the topic: ${sample.failure}`, 1)
+    const bytes = typeof key === 'string' ? Buffer.from(key) : key
+    if (isBinary && typeof key === 'string' && !isBinaryKey(bytes)) refuse(`the keys of ${topic} are binary, not text`)
+    const found = partition ?? (value == null ? tombstonePartitionOf : partitionOf)(bytes)
+    if (found !== 'unknown') return found === undefined ? record : { ...record, partition: found }
+    return refuse(
+      `the keys of ${topic} follow no known partitioner, or partitions were added, so this tombstone could miss its key. Specify --partition`,
     )
   }
 }

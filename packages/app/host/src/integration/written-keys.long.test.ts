@@ -56,7 +56,7 @@ const writers = {
   },
 }
 
-describe.each(['console', 'cli'] as const)('a tombstone from the %s', { timeout: 60_000 }, (tool) => {
+describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_000 }, (tool) => {
   async function expectKey(topic: string, text: string, key: Buffer, partitionOf = partitionOfKey): Promise<void> {
     expect(await writers[tool](topic, text)).toMatch(/"records":1|sent 1 record/)
     expect(await tombstoneIn(topic)).toEqual({ key, partition: partitionOf(key, PARTITIONS) })
@@ -91,6 +91,50 @@ describe.each(['console', 'cli'] as const)('a tombstone from the %s', { timeout:
     const key = Buffer.from('user-700')
     expect(partitionOf(key, PARTITIONS)).not.toBe(partitionOfKey(key, PARTITIONS))
     await expectKey(`${tool}-crc`, 'user-700', key, partitionOf)
+  })
+
+  it('is refused after partitions were added, even if all recent records follow the new count', async () => {
+    const topic = `${tool}-grown`
+    const records = (from: number, length: number) =>
+      Array.from({ length }, (_, index) => ({ key: `user-${from + index}`, value: 'a' }))
+    await kafka.admin().topics.create({ name: topic, partitions: 3 })
+    await kafka.producer().sendBatch(topic, records(0, 90))
+    await kafka.admin().topics.addPartitions(topic, PARTITIONS)
+    const placed = records(90, 300).map((record) => ({
+      ...record,
+      partition: partitionOfKey(Buffer.from(record.key), PARTITIONS),
+    }))
+    await using later = new Kafka({ brokers: [addresses.kafka], logger: 'error' })
+    await later.producer().sendBatch(topic, placed)
+    expect(await writers[tool](topic, 'user-89')).toContain('partitions were added')
+  })
+
+  it('is refused as text for Protobuf keys without a registry', async () => {
+    await fill(`${tool}-bare`, (id) => Buffer.from(`\n\x04c-${id + 10}`))
+    expect(await writers[tool](`${tool}-bare`, 'c-11')).toContain('are binary, not text')
+  })
+
+  it("is redriven to its key's partition, by its header or else by the topic's partitioner", async () => {
+    const [topic, deadLetters] = [`${tool}-origin`, `${tool}-origin.dlq`]
+    const partitionOf = (key: Uint8Array, count: number): number => crc32(key) % count
+    await fill(topic, (id) => Buffer.from(`user-${id}`), partitionOf)
+    await kafka.admin().topics.create({ name: deadLetters, partitions: 1 })
+    const origin = { 'kafka_dlt-original-topic': topic }
+    await kafka.producer().sendBatch(deadLetters, [
+      { key: 'user-700', value: 'again', headers: origin },
+      {
+        key: 'user-700',
+        value: 'again',
+        headers: { ...origin, 'kafka_dlt-original-partition': Buffer.of(0, 0, 0, 5) },
+      },
+    ])
+    if (tool === 'console') await post(`${addresses.http}/api/topics/${deadLetters}/redrive`, { toOriginal: topic })
+    else await new Ottla(['dlq', 'redrive', deadLetters, '--to-original', topic, '--yes', '-b', addresses.kafka]).ended
+    const partitions: number[] = []
+    for await (const { value, partition } of kafka.consumer({ topics: [topic], autoOffsetReset: 'earliest' })) {
+      if (value?.toString() === 'again' && partitions.push(partition) === 2) break
+    }
+    expect(new Set(partitions)).toEqual(new Set([partitionOf(Buffer.from('user-700'), PARTITIONS), 5]))
   })
 
   it('is refused if no known partitioner explains the topic', async () => {

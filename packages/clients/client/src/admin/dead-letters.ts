@@ -124,6 +124,7 @@ export class DeadLetters {
       dryRun: option.knownAs(option.boolean, 'validateOnly'),
       onProgress: option.function,
       source: option.internal,
+      partitionOf: option.internal,
     })
     const { signal, totalTimeoutMs } = options
     const call = { ...(signal && { signal }), ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }) }

@@ -83,6 +83,17 @@ export function originOf(headers: readonly Header[]): string | null {
   return origin !== null && /^[\w.-]{1,249}$/.test(origin) ? origin : null
 }
 
+/** The partition in the original topic. Spring stores it as four bytes, and the others as text. */
+export function originalPartitionOf(headers: readonly Header[]): number | null {
+  const names = HEADER_CONVENTIONS.map(({ topic }) => topic.replace(/topic$/, 'partition'))
+  const value = headers.findLast(({ key }) => names.includes(key))?.value ?? null
+  if (value === null || value.length > 9) return null
+  const text = typeof value === 'string' ? value : decoder.decode(value)
+  if (/^\d+$/.test(text)) return Number(text)
+  if (typeof value === 'string' || value.length !== 4) return null
+  return value.reduce((partition, byte) => partition * 256 + byte, 0)
+}
+
 /** True for a header with the text of an error, which may contain values of the record. */
 export function quotesRecord({ key }: Header): boolean {
   if (key === '__rule.exception') return true

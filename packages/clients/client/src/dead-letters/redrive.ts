@@ -9,7 +9,7 @@ import type { Engine } from '../engine/engine.ts'
 import { fetchControlResources } from '../engine/security-context.ts'
 import { KafkaError } from '../errors.ts'
 import type { ProducerRecord } from '../producer/record.ts'
-import { HEADER, redriveTopicOf, withoutFailureHeaders } from './headers.ts'
+import { HEADER, originalPartitionOf, redriveTopicOf, withoutFailureHeaders } from './headers.ts'
 import type { Ledger, OffsetSpan } from './ledger.ts'
 import type { DeadLetter, DeadLetterSource } from './read.ts'
 import { type Move, RedriveWriter } from './writer.ts'
@@ -22,7 +22,7 @@ export interface RedriveOptions extends AdminCallOptions {
   /**
    * Writes the records to this original topic instead, without the headers about their failure. Then every group of
    * that topic gets them again: `groupsOf` names these. Records that came from another topic are skipped. A
-   * control topic is rejected.
+   * control topic is rejected. A record with a key returns to its original partition, if a header names it.
    */
   readonly toOriginal?: string
   /** The maximum number of records per second. Default: no limit. */
@@ -33,6 +33,12 @@ export interface RedriveOptions extends AdminCallOptions {
   readonly onProgress?: (result: RedriveResult) => unknown
   /** @internal */
   readonly source?: DeadLetterSource
+  /**
+   * Places a key in `toOriginal` if no header names its partition. undefined selects the default partitioner.
+   *
+   * @internal
+   */
+  readonly partitionOf?: (key: Uint8Array) => number | undefined
 }
 
 export interface RedriveResult {
@@ -64,7 +70,7 @@ export async function redrive(
     throw new KafkaError('INVALID_ARGUMENT', message, { topic: toOriginal })
   }
   const logRanges = await new Offsets(engine).ranges(topic, call)
-  const topics = new Set((await engine.allTopics(call)).map(({ name }) => name))
+  const topics = new Map((await engine.allTopics(call)).map(({ name, partitions }) => [name, partitions.length]))
   if (toOriginal !== undefined && (!topics.has(toOriginal) || toOriginal === topic)) {
     const code = toOriginal === topic ? 'INVALID_ARGUMENT' : 'UNKNOWN_TOPIC_OR_PARTITION'
     throw new KafkaError(code, `original topic "${toOriginal}" does not exist`, { topic: toOriginal })
@@ -88,7 +94,7 @@ export async function redrive(
     if (first === undefined) continue
     for await (const [letter, span] of withSpans({ ...range, from: first.from }, options.source)) {
       if (ledger.has(letter) || !isSelected(letter, options)) continue
-      const to = targetOf(letter, topic, toOriginal, topics)
+      const to = targetOf(letter, topic, options, topics)
       if (typeof to === 'string') {
         counts.skipped(to)
         continue
@@ -131,12 +137,12 @@ async function* withSpans(
   if (last !== null) yield [last, [from, range.to]]
 }
 
-/** Returns the reason if the record has no target. */
+/** Returns the reason if the record has no target. `topics` holds the partition count of each topic. */
 function targetOf(
   letter: DeadLetter,
   from: string,
-  toOriginal: string | undefined,
-  topics: ReadonlySet<string>,
+  { toOriginal, partitionOf }: RedriveOptions,
+  topics: ReadonlyMap<string, number>,
 ): NonNullable<Move['to']> | string {
   const { group, origin, headers, problem } = letter
   if (problem !== undefined) return problem
@@ -145,7 +151,12 @@ function targetOf(
     if (group !== null && letter.key === null && letter.value === null) {
       return 'They have no key and no value. A share group copies these only with errors.deadletterqueue.copy.record.enable=true'
     }
-    return { topic: toOriginal, record: recordOf(letter, withoutFailureHeaders(headers)) }
+    const record = recordOf(letter, withoutFailureHeaders(headers))
+    if (letter.key === null) return { topic: toOriginal, record }
+    // The topic's producers may use another partitioner, and a key in two partitions escapes ordering and compaction.
+    const original = origin === null ? null : originalPartitionOf(headers)
+    const partition = original !== null && original < topics.get(toOriginal)! ? original : partitionOf?.(letter.key)
+    return { topic: toOriginal, record: partition === undefined ? record : { ...record, partition } }
   }
   if (group === null) {
     return `They name no group, like the dead letters of Connect, Streams and Spring. ${TO_ORIGINAL_ADVICE}`

@@ -199,8 +199,9 @@ async function encodeWithSchema(
 
 async function withValidKeys(call: Call, body: Body, records: readonly ProducerRecord[]): Promise<ProducerRecord[]> {
   const topic = call.path['topic']!
-  const sample = await sampleTopic(call.kafka, topic)
   const isVerbatim = body.plainKey || body.base64.includes('key')
+  if (isVerbatim && body.partition !== null) return [...records]
+  const sample = await sampleTopic(call.kafka, topic)
   return placeByKey(topic, isVerbatim ? records : await encodeKeys(call, records, sample), sample)
 }
 

@@ -1,7 +1,6 @@
 /** Writes keys as the topic's own producers do. Other bytes, or another partition, would make a different key. */
-import { isUtf8 } from 'node:buffer'
 import type { ProducerRecord } from '@ottla/client'
-import { inferKeyPlacement, type TopicSample } from '@ottla/platform'
+import { hasBinaryKeys, inferKeyPlacement, type TopicSample } from '@ottla/platform'
 import { findFramedKey } from '@ottla/schema/frame'
 import { ApiError, type Call } from '../http/route.ts'
 import type { KeyFormat } from '../record-types.ts'
@@ -21,10 +20,11 @@ export interface KeySchemas {
  * Finds the schemas for a key that was entered as text. A key's bytes include the schema id, so the id of the latest
  * records precedes the latest version. Rejects with ApiError 400 if text cannot become a valid key.
  */
-export async function resolveKeySchemas(call: Call, topic: string, { records }: TopicSample): Promise<KeySchemas> {
+export async function resolveKeySchemas(call: Call, topic: string, sample: TopicSample): Promise<KeySchemas> {
+  requireSample(sample)
   const latest = await newestSchema(call.registry, topic, 'key')
   const latestIds = latest.id === null ? [] : [latest.id]
-  const framed = findFramedKey(records, latest.id !== null)
+  const framed = findFramedKey(sample.records, latest.id !== null)
   if (framed !== undefined) {
     const { schema } = framed.frame
     if (framed.isInHeader || !('id' in schema)) throw refusal(`The keys of ${topic} name their schema in a header`)
@@ -33,8 +33,7 @@ export async function resolveKeySchemas(call: Call, topic: string, { records }: 
     return { ids: [...new Set([schema.id, ...latestIds])], example: new Uint8Array(framed.bytes) }
   }
   if (latest.id !== null) return { ids: latestIds }
-  const keys = records.flatMap(({ key }) => (key === null || key.length === 0 ? [] : [key]))
-  if (keys.length > 0 && keys.every(isBinary)) throw refusal(`The keys of ${topic} are binary, not text`)
+  if (hasBinaryKeys(sample)) throw refusal(`The keys of ${topic} are binary, not text`)
   return { ids: [] }
 }
 
@@ -50,20 +49,22 @@ export async function describeKeyFormat(call: Call, topic: string, sample: Topic
 
 /** Sends keyed records without a partition to the one in which the topic's producers put their key. */
 export function placeByKey(topic: string, records: readonly ProducerRecord[], sample: TopicSample): ProducerRecord[] {
-  const partitionOf = inferKeyPlacement(sample)
+  const { partitionOf, tombstonePartitionOf } = inferKeyPlacement(sample)
   return records.map((record) => {
     const { key, value, partition } = record
     if (key == null || partition !== undefined) return record
-    const found = partitionOf(Buffer.from(key))
-    if (typeof found === 'number') return { ...record, partition: found }
-    if (found === 'default' || value != null) return record
-    const message = `The keys of ${topic} follow no known partitioner, so this tombstone could miss its key. Specify the partition, or open a record with this key and write its tombstone`
+    requireSample(sample)
+    const found = (value == null ? tombstonePartitionOf : partitionOf)(Buffer.from(key))
+    if (found !== 'unknown') return found === undefined ? record : { ...record, partition: found }
+    const message = `The keys of ${topic} follow no known partitioner, or partitions were added, so this tombstone could miss its key. Specify the partition, or open a record with this key and write its tombstone`
     throw new ApiError(400, 'UNKNOWN_PARTITIONER', message)
   })
 }
 
-function isBinary(key: Buffer): boolean {
-  return !isUtf8(key) || key.includes(0)
+/** Throws ApiError 503 if the topic could not be read. */
+export function requireSample({ failure }: TopicSample): void {
+  if (failure === null) return
+  throw new ApiError(503, 'UNAVAILABLE', `The console could not inspect the topic's keys: ${failure}. Try again`)
 }
 
 function refusal(problem: string): ApiError {
