@@ -33,6 +33,8 @@ export interface Screen {
   readonly show: ComponentType<{ readonly name: string }>
   /** The letter after `g` that opens the page. Only pages in the navigation have one. */
   readonly key?: string
+  /** The heading that the page is listed under. Headings appear in the order of their first page. */
+  readonly section?: 'Data' | 'Processing' | 'Monitoring' | 'Administration'
   /** The navigation entry to highlight. Default: derived from the path. */
   readonly within?: string
   /** True if the query string identifies the page's subject, so the command palette cannot open it. */
@@ -50,38 +52,71 @@ const groupPage = (name: keyof typeof GroupPages): Screen['show'] =>
 
 export const screens: readonly Screen[] = [
   { path: '/', title: 'Overview', show: Overview, key: 'o' },
-  { path: '/topics', title: 'Topics', show: Topics, key: 't' },
-  { path: '/groups', title: 'Consumers', show: Groups, key: 'c' },
-  { path: '/flow', title: 'Flow', show: lazy(async () => (await import('./flow/flow.tsx')).Flow), key: 'f' },
-  { path: '/sql', title: 'SQL', show: lazy(async () => (await import('./sql/sql.tsx')).Sql), key: 'q' },
-  { path: '/schemas', title: 'Schemas', show: schemaPage('Subjects'), key: 's' },
+  { path: '/topics', title: 'Topics', show: Topics, key: 't', section: 'Data' },
+  { path: '/groups', title: 'Consumers', show: Groups, key: 'c', section: 'Data' },
+  {
+    path: '/flow',
+    title: 'Flow',
+    show: lazy(async () => (await import('./flow/flow.tsx')).Flow),
+    key: 'f',
+    section: 'Data',
+  },
+  {
+    path: '/sql',
+    title: 'SQL',
+    show: lazy(async () => (await import('./sql/sql.tsx')).Sql),
+    key: 'q',
+    section: 'Processing',
+  },
+  { path: '/schemas', title: 'Schemas', show: schemaPage('Subjects'), key: 's', section: 'Data' },
   {
     path: '/connectors',
     title: 'Connect',
     show: lazy(async () => (await import('./connect/list.tsx')).Connectors),
     key: 'n',
+    section: 'Processing',
   },
-  { path: '/clients', title: 'Clients', show: Clients, key: 'l' },
+  { path: '/clients', title: 'Clients', show: Clients, key: 'l', section: 'Monitoring' },
   {
     path: '/transactions',
     title: 'Transactions',
     show: lazy(async () => (await import('./transactions/list.tsx')).Transactions),
     key: 'x',
+    section: 'Monitoring',
   },
-  { path: '/quotas', title: 'Quotas', show: lazy(async () => (await import('./quotas.tsx')).Quotas), key: 'i' },
-  { path: '/cluster', title: 'Cluster', show: Cluster, key: 'b' },
-  { path: '/mirrors', title: 'Mirrors', show: lazy(async () => (await import('./mirrors.tsx')).Mirrors), key: 'r' },
-  { path: '/charts', title: 'Charts', show: lazy(async () => (await import('./charts/charts.tsx')).Charts), key: 'm' },
-  { path: '/alerts', title: 'Alerts', show: Alerts, key: 'w' },
-  { path: '/access', title: 'Access', show: AclsPage, key: 'a' },
+  { path: '/cluster', title: 'Cluster', show: Cluster, key: 'b', section: 'Administration' },
+  {
+    path: '/quotas',
+    title: 'Quotas',
+    show: lazy(async () => (await import('./quotas.tsx')).Quotas),
+    key: 'i',
+    section: 'Administration',
+  },
+  {
+    path: '/mirrors',
+    title: 'Mirrors',
+    show: lazy(async () => (await import('./mirrors.tsx')).Mirrors),
+    key: 'r',
+    section: 'Processing',
+  },
+  {
+    path: '/charts',
+    title: 'Charts',
+    show: lazy(async () => (await import('./charts/charts.tsx')).Charts),
+    key: 'm',
+    section: 'Monitoring',
+  },
+  { path: '/alerts', title: 'Alerts', show: Alerts, key: 'w', section: 'Monitoring' },
+  { path: '/access', title: 'Access', show: AclsPage, key: 'a', section: 'Administration' },
   {
     path: '/audit',
     title: 'Audit',
     permission: 'read-sensitive',
     show: lazy(async () => (await import('./audit/audit.tsx')).Audit),
     key: 'u',
+    section: 'Administration',
   },
-  { path: '/settings', title: 'Settings', show: BrokerSettings, key: 'e' },
+  { path: '/settings', title: 'Settings', show: BrokerSettings, key: 'e', section: 'Administration' },
   { path: '/access/users', title: 'Users', show: Users },
   { path: '/access/check', title: 'Check access', show: CheckAccess },
   { path: '/access/add', title: 'Add a permission', permission: 'administer', show: AddAcls },

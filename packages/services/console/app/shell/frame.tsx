@@ -73,6 +73,11 @@ function skipToContent(event: Event): void {
   document.querySelector('main')!.focus()
 }
 
+const NAVIGATION = Map.groupBy(
+  screens.filter(({ key }) => key !== undefined),
+  ({ section }) => section,
+)
+
 function Sidebar(): VNode {
   const { data } = overview.value
   const { pathname } = currentUrl.value
@@ -99,18 +104,39 @@ function Sidebar(): VNode {
         Menu
       </button>
       <nav id="menu" aria-label="Main">
-        {screens
-          .filter(({ key }) => key !== undefined)
-          .map(({ path, title }) => {
-            const isHere = path === '/' ? here === '/' : `${here}/`.startsWith(`${path}/`)
-            return (
-              <a key={path} href={path} aria-current={isHere ? 'page' : undefined}>
-                {title} <NavBadge path={path} />
-              </a>
-            )
-          })}
+        {Array.from(NAVIGATION, ([section, pages]) => (
+          <NavSection key={section} section={section} pages={pages} here={here} />
+        ))}
       </nav>
     </aside>
+  )
+}
+
+interface NavSectionProps {
+  readonly section: Screen['section']
+  readonly pages: readonly Screen[]
+  /** The path of the current page. */
+  readonly here: string
+}
+
+function NavSection({ section, pages, here }: NavSectionProps): VNode {
+  const id = section && `menu-${section}`
+  return (
+    <>
+      {section !== undefined && <h2 id={id}>{section}</h2>}
+      <ul aria-labelledby={id}>
+        {pages.map(({ path, title }) => {
+          const isHere = path === '/' ? here === '/' : `${here}/`.startsWith(`${path}/`)
+          return (
+            <li key={path}>
+              <a href={path} aria-current={isHere ? 'page' : undefined}>
+                {title} <NavBadge path={path} />
+              </a>
+            </li>
+          )
+        })}
+      </ul>
+    </>
   )
 }
 
