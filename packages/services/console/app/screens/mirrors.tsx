@@ -1,8 +1,10 @@
 /** The mirrors that copy topics of other clusters into this one. */
+
 import type { VNode } from 'preact'
 import type { MirrorList, MirrorPartitionRow, MirrorRow } from '../../src/mirror-types.ts'
 import { CopyableCommand } from '../components/command.tsx'
 import { Duration, TimeAgo } from '../components/duration.tsx'
+import { Loading } from '../components/loading.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { capitalize, formatCount, plural } from '../format.ts'
@@ -55,6 +57,7 @@ export function Mirrors(): VNode {
       </div>
       <p class="facts">Read-only copies of topics from other clusters, with offsets preserved.</p>
       {error !== null && <FailureNotice text={error} />}
+      {data === null && <Loading error={error} />}
       {data?.mirrors === null && (
         <section class="empty">
           <h2>You are not authorized to view mirrors</h2>

@@ -5,6 +5,7 @@ import { encodeGroupSegment } from '../../src/http/group-path.ts'
 import { Count } from '../components/amount.tsx'
 import { Duration } from '../components/duration.tsx'
 import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
+import { Loading } from '../components/loading.tsx'
 import { NoVisibleTopics } from '../components/no-access.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
@@ -24,8 +25,7 @@ export function Overview(): VNode {
     <>
       {error !== null && <FailureNotice text={error} />}
       <HealthSummary data={data} />
-      {/* The data decide which sections exist. Placeholders would jump when the data arrive. */}
-      {data !== null && <Sections data={data} />}
+      {data === null ? <Loading error={error} /> : <Sections data={data} />}
     </>
   )
 }

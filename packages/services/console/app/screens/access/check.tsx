@@ -1,7 +1,9 @@
 /** Checks whether a user may perform an operation, and shows the deciding ACL. */
+
 import type { VNode } from 'preact'
 import type { AccessResponse } from '../../../src/api-types.ts'
 import { ActionLink } from '../../components/action.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { useLive } from '../../state/live.ts'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { AccessFailure, AccessHeader } from './head.tsx'
@@ -64,12 +66,12 @@ interface AccessRequest {
   readonly name: string
 }
 
-function AccessVerdict({ request }: { readonly request: AccessRequest }): VNode | null {
+function AccessVerdict({ request }: { readonly request: AccessRequest }): VNode {
   const { user, operation, resource, name } = request
   const question = new URLSearchParams({ principal: `User:${user}`, operation, resource, name })
   const { data, error, errorCode } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`).value
   if (error !== null) return <AccessFailure text={error} code={errorCode} />
-  if (data === null) return null
+  if (data === null) return <Loading />
   const rule = {
     principal: `User:${user}`,
     permission: data.isAllowed ? 'allow' : 'deny',

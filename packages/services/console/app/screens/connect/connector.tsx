@@ -1,8 +1,10 @@
 /** One connector: its tasks, failures and offsets. */
+
 import type { ComponentChildren, VNode } from 'preact'
 import type { ConnectorPage, ConnectorPosition, ConnectorTaskRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
 import { Duration } from '../../components/duration.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { ConnectorState } from '../../components/status.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Tabs } from '../../components/tabs.tsx'
@@ -140,7 +142,7 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
           <ConnectFailure text={error} code={errorCode} />
         </section>
       )}
-      {data !== null && children(data)}
+      {data === null ? <Loading error={error} /> : children(data)}
     </>
   )
 }

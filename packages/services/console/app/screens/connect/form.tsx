@@ -1,9 +1,11 @@
 /** The settings of a new connector. The worker checks them while the user types. */
+
 import { type Signal, useComputed, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { FormField, ConnectorForm as FormState } from '../../../src/api-types.ts'
 import { CopyableCommand, shellQuote } from '../../components/command.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { callApi, errorCodeOf } from '../../state/api.ts'
 import { overview } from '../../state/overview.ts'
@@ -119,6 +121,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
         <ConnectFailure text={error.value.message} code={errorCodeOf(error.value)} />
       )}
       {error.value !== null && fields.value !== null && <FailureNotice text={error.value.message} />}
+      {fields.value === null && <Loading error={error.value} />}
       {fields.value !== null && (
         <>
           <form class="form" noValidate onSubmit={(event) => void create(event)}>

@@ -5,6 +5,7 @@ import type { Flow as FlowData } from '../../../src/api-types.ts'
 import { hrefOf } from '../../../src/http/group-path.ts'
 import { ChoiceLinks } from '../../components/choice.tsx'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
@@ -64,6 +65,7 @@ function RecordFlowView(): VNode {
           {gap}
         </p>
       ))}
+      {data === null && <Loading error={error} />}
       {data?.topics.length === 0 && (
         <section class="empty">
           <h2>No topics yet</h2>

@@ -1,9 +1,11 @@
 /** The lineage of classified fields. */
+
 import type { VNode } from 'preact'
 import type { FlowGroup } from '../../../src/api-types.ts'
 import type { LineageNode, TagFlow } from '../../../src/flow-types.ts'
 import { hrefOf } from '../../../src/http/group-path.ts'
 import { ChoiceLinks } from '../../components/choice.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { queryParam } from '../../state/route.ts'
@@ -38,6 +40,7 @@ export function TaggedFields(): VNode {
           {gap}
         </p>
       ))}
+      {data === null && <Loading error={error} />}
       {data?.paths.length === 0 && (
         <section class="empty">
           <h2>No tagged fields</h2>

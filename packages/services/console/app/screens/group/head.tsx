@@ -4,6 +4,7 @@ import type { ComponentChildren, VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { Action } from '../../components/action.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { GroupState } from '../../components/status.tsx'
 import { Tabs } from '../../components/tabs.tsx'
@@ -57,7 +58,7 @@ export function GroupFrame({ id, children }: GroupFrameProps): VNode {
           </FailureNotice>
         </section>
       )}
-      {data !== null && children?.(data)}
+      {children !== undefined && (data === null ? <Loading error={error} /> : children(data))}
     </>
   )
 }

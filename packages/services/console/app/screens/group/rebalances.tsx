@@ -3,6 +3,7 @@
 import type { VNode } from 'preact'
 import type { Rebalance, RebalanceList } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, formatTimestamp, plural } from '../../format.ts'
@@ -31,10 +32,10 @@ const columns: readonly Column<Rebalance>[] = [
   },
 ]
 
-export function Rebalances({ id }: { readonly id: string }): VNode | null {
+export function Rebalances({ id }: { readonly id: string }): VNode {
   const { data, error } = useLive<RebalanceList>(`/api/groups/${encodeGroupSegment(id)}/rebalances`).value
   if (error !== null) return <FailureNotice text={error} />
-  if (data === null) return null
+  if (data === null) return <Loading />
   const { since, rebalances, time } = data
   if (since === null) {
     return (

@@ -7,6 +7,7 @@ import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-typ
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
 import { shellQuote } from '../../components/command.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, plural, UNKNOWN } from '../../format.ts'
@@ -85,11 +86,12 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
       </div>
       <p class="facts">The group will resume from the new offsets. Records are not changed.</p>
       {error !== null && <FailureNotice text={error} />}
-      {data !== null && <ResetForm data={data} />}
+      {data === null ? <Loading error={error} /> : <ResetForm data={data} />}
       {failure.value !== null && <FailureNotice text={failure.value} />}
       {staleCount.value > 0 && (
         <WarningNotice text="The group has committed since the preview, so nothing was reset. Check the new preview." />
       )}
+      {data !== null && isReady && plan.value === null && <Loading error={failure.value} />}
       {data !== null && isReady && plan.value !== null && (
         <Preview data={data} plan={plan.value} move={() => void move()} />
       )}

@@ -9,6 +9,7 @@ import { ActionLink } from '../../components/action.tsx'
 import { CloseButton } from '../../components/close.tsx'
 import { CopyButton } from '../../components/copy.tsx'
 import { restoreFocus } from '../../components/focus.ts'
+import { Loading } from '../../components/loading.tsx'
 import { unmaskParameter } from '../../components/masked.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { formatBytes, formatCount, formatTimestamp } from '../../format.ts'
@@ -81,6 +82,7 @@ export function RecordDetail({ topic, decoding, path, position, records }: Detai
           </FailureNotice>
         </div>
       )}
+      {record.value === null && <Loading error={error.value} />}
       {record.value !== null && (
         <Content topic={topic} record={record.value} loadAll={() => void load('?whole=1')} wholeValue={wholeValue} />
       )}

@@ -6,6 +6,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import type { Payload, WholeRecord, WrittenRecords } from '../../../src/record-types.ts'
 import { bytesOf, schemaIdOf, textOf } from '../../bytes.ts'
 import { ChoiceLinks } from '../../components/choice.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { MaskNotice, unmaskParameter } from '../../components/masked.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { ReadersWarning } from '../../components/readers.tsx'
@@ -94,6 +95,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
       )}
       <MaskNotice isMasked={isMasked.value} text="This record has masked fields. Unmask them to copy it." />
       {error.value !== null && <FailureNotice text={error.value} />}
+      {draft.value === null && !isMasked.value && <Loading error={error.value} />}
       {draft.value !== null && <WriteForm topic={name} initial={draft.value} isCopy={from !== ''} />}
     </>
   )

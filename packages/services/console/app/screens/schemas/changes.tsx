@@ -3,6 +3,7 @@
 import type { VNode } from 'preact'
 import type { SchemaChanges, SchemaLine, SchemaProblem, SubjectPage } from '../../../src/schema-types.ts'
 import { HighlightedCode } from '../../components/highlighted.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
@@ -37,6 +38,7 @@ function Changes({ page }: { readonly page: SubjectPage }): VNode {
         <VersionChoice label="To" name="version" value={to} versions={versions} />
       </div>
       {error !== null && <FailureNotice text={error} />}
+      {data === null && <Loading error={error} />}
       {error === null && data !== null && (
         <>
           <Compatibility direction="Backward" reader={data.to} writer={data.from} problems={data.backward} />

@@ -1,7 +1,9 @@
 /** The header shared by all pages of a subject. */
+
 import type { ComponentChildren, VNode } from 'preact'
 import type { SubjectPage } from '../../../src/schema-types.ts'
 import { Action } from '../../components/action.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { Tabs } from '../../components/tabs.tsx'
 import { plural } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
@@ -40,7 +42,7 @@ export function SubjectFrame({ name, children }: FrameProps): VNode {
           <RegistryFailure text={error} code={errorCode} />
         </section>
       )}
-      {data !== null && children(data)}
+      {data === null ? <Loading error={error} /> : children(data)}
     </>
   )
 }

@@ -12,6 +12,7 @@ import type {
 } from '../../../src/schema-types.ts'
 import { CodeEditor } from '../../components/editor/code-editor.tsx'
 import { useValidation } from '../../components/editor/validation.ts'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
@@ -75,9 +76,9 @@ export function NewVersion({ name }: { readonly name: string }): VNode {
   return <SubjectFrame name={name}>{(page) => <FromVersion page={page} />}</SubjectFrame>
 }
 
-function FromVersion({ page }: { readonly page: SubjectPage }): VNode | null {
+function FromVersion({ page }: { readonly page: SubjectPage }): VNode {
   const { data, error } = useLive<SchemaVersion>(versionPath(page)).value
-  if (data === null) return error === null ? null : <FailureNotice text={error} />
+  if (data === null) return error === null ? <Loading /> : <FailureNotice text={error} />
   const level = page.ownLevel ?? page.defaultLevel
   const { type, text, references } = data
   return (

@@ -4,6 +4,7 @@ import type { VNode } from 'preact'
 import type { SchemaVersion, TopicSubjects } from '../../../src/schema-types.ts'
 import { CopyButton } from '../../components/copy.tsx'
 import { HighlightedCode } from '../../components/highlighted.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { useLive } from '../../state/live.ts'
 import { TopicFrame } from '../topic/head.tsx'
 import { SCHEMA_TYPE_LABELS, subjectPath } from './labels.ts'
@@ -11,13 +12,17 @@ import { RegistryFailure } from './problems.tsx'
 import { References } from './version.tsx'
 
 export function TopicSchemas({ name }: { readonly name: string }): VNode {
-  return <TopicFrame name={name}>{({ data }) => data !== null && <Schemas topic={name} />}</TopicFrame>
+  return (
+    <TopicFrame name={name}>
+      {({ data, error }) => (data === null ? <Loading error={error} /> : <Schemas topic={name} />)}
+    </TopicFrame>
+  )
 }
 
-function Schemas({ topic }: { readonly topic: string }): VNode | null {
+function Schemas({ topic }: { readonly topic: string }): VNode {
   const { data, error, errorCode } = useLive<TopicSubjects>(`/api/topics/${encodeURIComponent(topic)}/subjects`).value
   if (error !== null) return <RegistryFailure text={error} code={errorCode} />
-  if (data === null) return null
+  if (data === null) return <Loading />
   if (data.key === null && data.value === null) {
     return (
       <section class="empty">

@@ -6,6 +6,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import type { TopicList } from '../../../src/api-types.ts'
 import type { SqlPage, SqlProgress, SqlResult } from '../../../src/sql-types.ts'
 import { Action } from '../../components/action.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type CallError, clusterChanges } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
@@ -117,7 +118,7 @@ export function Sql(): VNode {
       )}
       {result !== null && <Result result={result} isRunning={isRunning} />}
       {run === NO_RUN && error === null && <Examples runExample={runExample} />}
-      {data !== null && <Queries queries={data.queries} />}
+      {data === null ? <Loading error={error} /> : <Queries queries={data.queries} />}
       {data !== null && data.sources.length > 0 && <Sources sources={data.sources} runExample={runExample} />}
     </div>
   )

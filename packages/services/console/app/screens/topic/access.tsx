@@ -1,7 +1,9 @@
 /** Who may read, write and change a topic, and which rule decides. */
+
 import type { VNode } from 'preact'
 import type { TopicAccess as Access, AclRow, UserAccess, Verdict } from '../../../src/api-types.ts'
 import { ActionLink } from '../../components/action.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { useLive } from '../../state/live.ts'
 import { AccessFailure } from '../access/head.tsx'
@@ -18,13 +20,17 @@ const OPERATION_COLUMNS = [
 ] as const
 
 export function TopicAccess({ name }: { readonly name: string }): VNode {
-  return <TopicFrame name={name}>{({ data }) => data !== null && <Permissions topic={name} />}</TopicFrame>
+  return (
+    <TopicFrame name={name}>
+      {({ data, error }) => (data === null ? <Loading error={error} /> : <Permissions topic={name} />)}
+    </TopicFrame>
+  )
 }
 
-function Permissions({ topic }: { readonly topic: string }): VNode | null {
+function Permissions({ topic }: { readonly topic: string }): VNode {
   const { data, error, errorCode } = useLive<Access>(`/api/topics/${encodeURIComponent(topic)}/access`).value
   if (error !== null) return <AccessFailure text={error} code={errorCode} />
-  if (data === null) return null
+  if (data === null) return <Loading />
   const { rules, users, knowsSuperUsers } = data
   if (rules === null) return <NoAuthorizer />
   return (

@@ -1,7 +1,9 @@
 /** A topic's throughput, partition load, producers and consumers. */
+
 import type { VNode } from 'preact'
 import type { TopicPage } from '../../../src/api-types.ts'
 import { TimeAgo } from '../../components/duration.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { RecentCharts } from '../../components/recent-charts.tsx'
 import { formatBytes, plural, UNKNOWN } from '../../format.ts'
 import { VolumeChart } from '../records/volume.tsx'
@@ -12,7 +14,11 @@ import { Readers, Writers } from './users.tsx'
 const DAY_S = 86_400
 
 export function TopicOverview({ name }: { readonly name: string }): VNode {
-  return <TopicFrame name={name}>{({ data }) => data !== null && <Overview page={data} />}</TopicFrame>
+  return (
+    <TopicFrame name={name}>
+      {({ data, error }) => (data === null ? <Loading error={error} /> : <Overview page={data} />)}
+    </TopicFrame>
+  )
 }
 
 function Overview({ page }: { readonly page: TopicPage }): VNode {

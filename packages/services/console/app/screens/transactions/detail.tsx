@@ -4,6 +4,7 @@ import type { TransactionPage, TransactionPartition, TransactionRow } from '../.
 import { Count } from '../../components/amount.tsx'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
 import { shellQuote } from '../../components/command.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
@@ -61,6 +62,7 @@ function TransactionDetail({ id }: { readonly id: string }): VNode {
       </div>
       <p class="facts">{data !== null && <Summary of={data.transaction} />}</p>
       {error !== null && <FailureNotice text={error} />}
+      {data === null && <Loading error={error} />}
       {data !== null && (
         <>
           <BlockedPartitions page={data} />
