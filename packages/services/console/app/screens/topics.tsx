@@ -1,3 +1,4 @@
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
@@ -164,24 +165,34 @@ const topicKinds: readonly Kind[] = [
   { id: 'unhealthy', label: 'Under-replicated', matches: ({ health }) => health !== 'ok' },
 ]
 
+/**
+ * Unlike `isInternal`, this only keeps a topic out of the default list, because it is a guess from the name. A leading
+ * underscore is the convention for the topics of other vendors' tools.
+ */
+function seemsInternal({ name, isInternal }: TopicRow): boolean {
+  return isInternal || name.startsWith('_') || topicPolicy(name).owner !== null
+}
+
 export function Topics(): VNode {
   const { data, error } = useLive<TopicList>('/api/topics').value
   const catalog = useLive<Catalog>('/api/catalog').value.data
   const entries = useMemo(() => new Map(catalog?.entries.map((entry) => [entry.topic, entry])), [catalog])
   const isInternalShown = queryParam('internal') !== ''
   // Memoized, because every keystroke in the filter re-renders the page.
-  const topics = useMemo(
-    () => data?.topics.filter(({ isInternal }) => isInternalShown || !isInternal) ?? null,
-    [data, isInternalShown],
-  )
+  const { topics, hidden } = useMemo(() => {
+    const isListed = (topic: TopicRow): boolean => isInternalShown || isStarred(topic.name) || !seemsInternal(topic)
+    const parts = Map.groupBy(data?.topics ?? [], isListed)
+    return { topics: data === null ? null : (parts.get(true) ?? []), hidden: parts.get(false) ?? [] }
+  }, [data, isInternalShown])
   const summary = useMemo(() => <Summary topics={topics} />, [topics])
   const kinds = useMemo(() => <TopicKindFilter topics={topics} />, [topics])
   const choice = topicKinds.find(({ id }) => id === queryParam('show')) ?? topicKinds[0]!
   const isSelected = pageFilter()
-  const shown =
-    topics?.filter(
-      (topic) => choice.matches(topic) && isSelected(topic.name, ...searchableTexts(entries.get(topic.name))),
-    ) ?? null
+  const matches = (topic: TopicRow): boolean =>
+    choice.matches(topic) && isSelected(topic.name, ...searchableTexts(entries.get(topic.name)))
+  const shown = topics?.filter(matches) ?? null
+  const isFiltered = choice.id !== '' || queryParam('filter') !== ''
+  const hiddenMatches = isFiltered ? hidden.filter(matches).length : 0
   const selection = useSelection(shown ?? [], ({ name }) => name)
   return (
     <>
@@ -196,7 +207,7 @@ export function Topics(): VNode {
       <div class="bar tools">
         <FilterInput placeholder="Filter by name, owner, tag or text" />
         {kinds}
-        <a class="check end wide" href={withQuery({ internal: isInternalShown ? '' : '1' })}>
+        <a class="check end" href={withQuery({ internal: isInternalShown ? '' : '1' })}>
           {isInternalShown ? 'Hide internal topics' : 'Show internal topics'}
         </a>
       </div>
@@ -211,7 +222,11 @@ export function Topics(): VNode {
         keyOf={({ name }) => name}
         reusesRows
       />
-      {shown?.length === 0 && <EmptyState all={topics!.length} />}
+      {hiddenMatches > 0 ? (
+        <HiddenMatches count={hiddenMatches} />
+      ) : (
+        shown?.length === 0 && <EmptyState all={topics!.length} />
+      )}
       <SelectionBar selection={selection} noun="topic">
         <BulkTopicActions rows={selection.rows} />
       </SelectionBar>
@@ -243,6 +258,17 @@ function Summary({ topics }: { readonly topics: readonly TopicRow[] | null }): V
         <Size of={total((topic) => Number(topic.bytes ?? 0))} /> before replication
       </span>
       <span>{formatRate(total(({ written }) => written ?? 0))} records/s</span>
+    </p>
+  )
+}
+
+function HiddenMatches({ count }: { readonly count: number }): VNode {
+  return (
+    <p class="more" role="status">
+      {plural(count, 'internal topic')} {count === 1 ? 'matches, but is' : 'match, but are'} hidden.{' '}
+      <a class="link" href={withQuery({ internal: '1' })}>
+        Show {count === 1 ? 'it' : 'them'}
+      </a>
     </p>
   )
 }
