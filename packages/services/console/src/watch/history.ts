@@ -39,11 +39,11 @@ export class History {
    * sample, or null if that is missing.
    */
   levels(name: string, now: number, buckets: number = BUCKETS): TimeSeries {
-    const highest = Array.from({ length: buckets }, (): number | null => null)
-    for (const { time, value } of this.#samples(name)) {
+    const highest = new Array<number | null>(buckets).fill(null)
+    this.#forEachSample(name, (time, value) => {
       const at = buckets - 1 - Math.floor((now - time) / (HISTORY_SPAN_MS / buckets))
       if (at >= 0 && at < buckets) highest[at] = at === buckets - 1 ? value : Math.max(highest[at] ?? value, value)
-    }
+    })
     if (Number.isNaN(this.#series.get(name)?.[this.#sampleIndex % MAX_SAMPLES])) highest[buckets - 1] = null
     return highest
   }
@@ -51,23 +51,25 @@ export class History {
   /** A counter's rate per second in each bucket of the last ten minutes. */
   rates(name: string, now: number, spanMs: number = HISTORY_SPAN_MS, buckets: number = BUCKETS): TimeSeries {
     const width = spanMs / buckets
-    const grown = new Float64Array(buckets)
-    const known = new Float64Array(buckets)
-    let before: Sample | null = null
-    for (const sample of this.#samples(name)) {
-      if (before !== null && sample.time > before.time) {
-        const from = (before.time - (now - spanMs)) / width
-        const to = (sample.time - (now - spanMs)) / width
-        const growth = (sample.value - before.value) / (to - from)
+    const start = now - spanMs
+    const grown = new Array<number>(buckets).fill(0)
+    const known = new Array<number>(buckets).fill(0)
+    const before = { time: Number.NaN, value: Number.NaN }
+    this.#forEachSample(name, (time, value) => {
+      if (time > start && time > before.time) {
+        const from = (before.time - start) / width
+        const to = (time - start) / width
+        const growth = (value - before.value) / (to - from)
         for (let at = Math.max(0, Math.floor(from)); at < Math.min(buckets, to); at++) {
           const share = Math.min(to, at + 1) - Math.max(from, at)
           grown[at]! += growth * share
           known[at]! += share
         }
       }
-      before = sample
-    }
-    return Array.from(known, (share, index) => (share === 0 ? null : (grown[index]! / share / width) * 1000))
+      before.time = time
+      before.value = value
+    })
+    return known.map((share, index) => (share === 0 ? null : (grown[index]! / share / width) * 1000))
   }
 
   /** A counter's current rate per second. null before the second sample. */
@@ -77,30 +79,29 @@ export class History {
 
   /** How much a counter has grown in the last ten minutes. */
   growth(name: string): number {
-    const values = Array.from(this.#samples(name), ({ value }) => value)
+    const values: number[] = []
+    this.#forEachSample(name, (_, value) => values.push(value))
     return values.length === 0 ? 0 : values.at(-1)! - values[0]!
   }
 
   /** Since when the value has continuously been at least `limit`. null if it is lower now. */
   aboveSince(name: string, limit: number): number | null {
     let since: number | null = null
-    for (const { time, value } of this.#samples(name)) since = value < limit ? null : (since ?? time)
+    this.#forEachSample(name, (time, value) => {
+      since = value < limit ? null : (since ?? time)
+    })
     return since
   }
 
-  *#samples(name: string): Generator<Sample> {
+  /** A list of thousands of rows visits millions of samples, which is several times slower with a generator. */
+  #forEachSample(name: string, visit: (time: number, value: number) => void): void {
     const values = this.#series.get(name)
     if (values === undefined) return
     for (let snapshot = Math.max(0, this.#sampleIndex - MAX_SAMPLES + 1); snapshot <= this.#sampleIndex; snapshot++) {
       const value = values[snapshot % MAX_SAMPLES]!
-      if (!Number.isNaN(value)) yield { time: this.#times[snapshot % MAX_SAMPLES]!, value }
+      if (!Number.isNaN(value)) visit(this.#times[snapshot % MAX_SAMPLES]!, value)
     }
   }
 }
 
 const RATE_WINDOW_MS = 10_000
-
-interface Sample {
-  readonly time: number
-  readonly value: number
-}
