@@ -141,7 +141,8 @@ function Examples({ runExample }: { readonly runExample: (statement: string) => 
   const chosen = useRef<string | undefined>(undefined)
   if (topics === undefined) return null
   const usable = topics.filter(
-    ({ name, isDeadLetter, records }) => /^[a-z]/i.test(name) && !isDeadLetter && Number(records) > 0,
+    ({ name, isInternal, isDeadLetter, records }) =>
+      /^[a-z]/i.test(name) && !isInternal && !isDeadLetter && Number(records) > 0,
   )
   chosen.current ??= usable.toSorted((a, b) => (b.lastWrite ?? 0) - (a.lastWrite ?? 0))[0]?.name
   const examples =
