@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import type { BrokerRow, ClusterPage } from '../../../src/api-types.ts'
 import { Size } from '../../components/amount.tsx'
+import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { plural } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
@@ -33,7 +34,9 @@ export function BrokerSettings({ name }: { readonly name: string }): VNode {
       </div>
       <p class="facts">{broker !== undefined && <BrokerSummary of={broker} />}</p>
       {shown === undefined && error !== null && <FailureNotice text={error} />}
-      {shown !== undefined && (
+      {shown === undefined ? (
+        <Loading error={error} />
+      ) : (
         <SettingsTable path={`/api/brokers/${encodeURIComponent(shown)}/settings`} hasCategories />
       )}
     </>

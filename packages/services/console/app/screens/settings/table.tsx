@@ -1,5 +1,4 @@
 /** The settings of a topic, group or broker, with their origin. A click on a value changes it. */
-
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -7,7 +6,6 @@ import type { Permission, Setting, Settings } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
 import { ChoiceLinks } from '../../components/choice.tsx'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
-import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
@@ -90,7 +88,6 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
             : 'No setting matches the filter.'}
         </p>
       )}
-      {all === null && <Loading />}
     </>
   )
 }
