@@ -7,7 +7,10 @@ export interface Column<T> {
   readonly id: string
   readonly head: ComponentChildren
   readonly cell: (row: T) => ComponentChildren
-  /** Classes: `n` for numbers, `wide` for columns that a narrow screen leaves out. */
+  /**
+   * Classes: `n` for numbers, and `wide`, `wider` or `widest` for columns that narrower screens leave out. Text of any
+   * length needs `subject` (the main column) or `cut` in a `fitted` table. It ends in an ellipsis unless `wrapped`.
+   */
   readonly kind?: string
   /** The length of the longest cell, which fixed layouts read from the CSS variable `--chars`. */
   readonly chars?: number
@@ -38,7 +41,14 @@ export function Table<T>(props: TableProps<T>): VNode {
   const sorted = rows === null ? [] : sortRows(rows, columns, queryParam('sort'))
   const { from, to, isLong, slotOf } = useVisibleRange(table, sorted.length, rowPx)
   return (
-    <table ref={table} class={kind} aria-label={label} aria-rowcount={sorted.length + 1} aria-busy={rows === null}>
+    <table
+      ref={table}
+      class={kind}
+      aria-label={label}
+      aria-rowcount={sorted.length + 1}
+      aria-busy={rows === null}
+      onPointerOver={revealCutText}
+    >
       <thead>
         <tr>
           {columns.map((column) => (
@@ -46,7 +56,7 @@ export function Table<T>(props: TableProps<T>): VNode {
           ))}
         </tr>
       </thead>
-      <Spacer px={from * rowPx} columns={columns.length} />
+      <Spacer px={from * rowPx} />
       <tbody
         class={rows === null ? 'loading' : isLong ? '' : 'whole'}
         style={isLong ? stickyStyle(from, to, rowPx) : {}}
@@ -67,9 +77,17 @@ export function Table<T>(props: TableProps<T>): VNode {
           </tr>
         ))}
       </tbody>
-      <Spacer px={(sorted.length - to) * rowPx} columns={columns.length} />
+      <Spacer px={(sorted.length - to) * rowPx} />
     </table>
   )
+}
+
+/** Measuring every cell while rendering would slow scrolling, so a cell gets its tooltip when it is pointed at. */
+function revealCutText({ target }: PointerEvent): void {
+  const cell = (target as Element).closest<HTMLElement>('td:is(.subject, .cut)')
+  if (cell === null) return
+  const isCut = [cell, ...cell.children].some(({ scrollWidth, clientWidth }) => scrollWidth > clientWidth)
+  cell.title = isCut ? cell.innerText : ''
 }
 
 function HeaderCell<T>({ column: { id, head, kind = '', chars, sortKey } }: { readonly column: Column<T> }): VNode {
@@ -101,13 +119,13 @@ function LoadingRows<T>({ columns }: { readonly columns: readonly Column<T>[] })
   )
 }
 
-/** Stands in for the rows that are not rendered. */
-function Spacer({ px, columns }: { readonly px: number; readonly columns: number }): VNode | null {
+/** Stands in for the rows that are not rendered. A wider cell would reserve space for the columns that are hidden. */
+function Spacer({ px }: { readonly px: number }): VNode | null {
   if (px <= 0) return null
   return (
     <tbody aria-hidden="true">
       <tr class="space">
-        <td colSpan={columns} style={{ height: `${px}px` }} />
+        <td style={{ height: `${px}px` }} />
       </tr>
     </tbody>
   )

@@ -81,7 +81,7 @@ const ruleColumns: readonly Column<AlertRule>[] = [
     kind: 'rule wide',
     cell: ({ kind }) => <span class="name">{PROBLEM_KINDS[kind][0]}</span>,
   },
-  { id: 'condition', head: 'Condition', kind: 'text soft', cell: ({ condition }) => condition },
+  { id: 'condition', head: 'Condition', kind: 'text soft cut wrapped', cell: ({ condition }) => condition },
   {
     id: 'fired',
     head: 'Alerts',

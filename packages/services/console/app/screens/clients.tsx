@@ -1,10 +1,11 @@
-import type { VNode } from 'preact'
+import type { ComponentChildren, VNode } from 'preact'
 import { type ClientList, type ClientRow, type ClientTraffic } from '../../src/api-types.ts'
+import { Size } from '../components/amount.tsx'
 import { TimeAgo } from '../components/duration.tsx'
 import { FilterInput, pageFilter } from '../components/filter.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { formatBytes, formatRate, plural, UNKNOWN } from '../format.ts'
+import { formatRate, plural, UNKNOWN } from '../format.ts'
 import { UnresponsiveBrokers } from '../parts/unresponsive-brokers.tsx'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
@@ -18,17 +19,21 @@ function writeRate({ rates }: ClientRow, only?: string): number | null {
   return rates?.reduce((sum, { topic, perSecond }) => (topic === (only ?? topic) ? sum + perSecond : sum), 0) ?? null
 }
 
-function trafficColumn(id: keyof ClientTraffic, head: string, format: (rate: number) => string): Column<ClientRow> {
+function trafficColumn(
+  id: keyof ClientTraffic,
+  head: string,
+  format: (rate: number) => ComponentChildren,
+): Column<ClientRow> {
   return {
     id,
     head,
-    kind: 'n wide',
+    kind: 'n wider',
     sortKey: ({ traffic }) => traffic?.[id] ?? null,
     cell: ({ traffic }) => (traffic === null ? UNKNOWN : format(traffic[id])),
   }
 }
 
-const formatByteRate = (rate: number): string => formatBytes(Math.round(rate))
+const formatByteRate = (rate: number): VNode => <Size of={Math.round(rate)} />
 
 /** These cover all of a client's requests, so a topic's page omits them. */
 const TRAFFIC_COLUMNS = [
@@ -41,6 +46,7 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
   {
     id: 'name',
     head: 'Client id',
+    kind: 'subject',
     sortKey: ({ id }) => id,
     cell: ({ id, host, principal, isThrottled }) => (
       <>
@@ -50,15 +56,21 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
             Throttled
           </span>
         )}
-        <small class="origin">
+        <small class="origin cut">
           {principal.replace('User:', '')} at {host}
         </small>
       </>
     ),
   },
-  { id: 'software', head: 'Library', sortKey: ({ software }) => software, cell: ({ software }) => software || UNKNOWN },
-  { id: 'reads', head: 'Groups', kind: 'wide', cell: ({ groups }) => summarizeTopics(groups) || UNKNOWN },
-  { id: 'writes', head: 'Produces to', kind: 'wide', cell: ({ writes }) => summarizeTopics(writes) || UNKNOWN },
+  {
+    id: 'software',
+    head: 'Library',
+    kind: 'cut',
+    sortKey: ({ software }) => software,
+    cell: ({ software }) => software || UNKNOWN,
+  },
+  { id: 'reads', head: 'Groups', kind: 'wide cut', cell: ({ groups }) => summarizeTopics(groups) || UNKNOWN },
+  { id: 'writes', head: 'Produces to', kind: 'wide cut', cell: ({ writes }) => summarizeTopics(writes) || UNKNOWN },
   {
     id: 'rate',
     head: 'Records/s',
@@ -70,15 +82,15 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
   {
     id: 'connections',
     head: 'Connections',
-    kind: 'n wide',
+    kind: 'n widest',
     sortKey: ({ connections }) => connections,
     cell: ({ connections }) => connections,
   },
-  { id: 'brokers', head: 'Brokers', kind: 'n wide', cell: ({ brokers }) => brokers.join(', ') },
+  { id: 'brokers', head: 'Brokers', kind: 'n widest', cell: ({ brokers }) => brokers.join(', ') },
   {
     id: 'since',
     head: 'Connected',
-    kind: 'n soft wide',
+    kind: 'n soft wider',
     sortKey: ({ since }) => since,
     cell: ({ since }) => <TimeAgo time={since} now={now} />,
   },
@@ -120,7 +132,7 @@ export function Clients(): VNode {
           </div>
           <Table
             label="Clients"
-            kind="clients"
+            kind="clients fitted"
             rowPx={CLIENT_ROW_PX}
             columns={clientColumns(data?.time ?? 0)}
             rows={shown}

@@ -22,7 +22,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
   {
     id: 'name',
     head: 'Name',
-    kind: 'group-name',
+    kind: 'subject',
     sortKey: ({ id }) => id,
     cell: ({ id }) => (
       <a class="name" title={id} href={`/groups/${encodeGroupSegment(id)}`}>
@@ -33,7 +33,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
   {
     id: 'type',
     head: 'Type',
-    kind: 'soft wide',
+    kind: 'soft wider',
     sortKey: ({ type }) => type,
     cell: ({ type }) => type.toLowerCase() || UNKNOWN,
   },
@@ -43,11 +43,17 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     sortKey: ({ status }) => status,
     cell: ({ status }) => <GroupState status={status} />,
   },
-  { id: 'members', head: 'Members', kind: 'n wide', sortKey: ({ members }) => members, cell: ({ members }) => members },
+  {
+    id: 'members',
+    head: 'Members',
+    kind: 'n wider',
+    sortKey: ({ members }) => members,
+    cell: ({ members }) => members,
+  },
   {
     id: 'reads',
     head: 'Topics',
-    kind: 'soft wide cut',
+    kind: 'soft widest cut',
     cell: ({ topics }) => <span title={topics.join(', ')}>{summarizeTopics(topics)}</span>,
   },
   {
@@ -67,7 +73,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
   {
     id: 'trend',
     head: 'Lag, 10 min',
-    kind: 'soft wide trend',
+    kind: 'soft wider trend',
     sortKey: ({ trend }) => trend,
     cell: ({ trend, recent }) => (
       <>
@@ -79,7 +85,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
   {
     id: 'distance',
     head: <Axis marks={AXIS_TICKS_MS} />,
-    kind: 'dist wide',
+    kind: 'dist widest',
     cell: ({ lagMs, lateMs }) => <LagBar ms={lagMs} lateMs={lateMs} />,
   },
 ]
@@ -112,7 +118,7 @@ export function Groups(): VNode {
           </div>
           <Table
             label="Consumer groups"
-            kind="groups"
+            kind="groups fitted"
             columns={[selection.column, ...groupColumns]}
             rows={shown}
             keyOf={({ id }) => id}

@@ -23,6 +23,7 @@ const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
   {
     id: 'topic',
     head: 'Topic',
+    kind: 'subject',
     sortKey: ({ topic }) => topic,
     cell: ({ topic }) => (
       <a class="name" href={`/topics/${encodeURIComponent(topic)}`}>
@@ -115,7 +116,7 @@ function Mirror({ mirror, now }: { readonly mirror: MirrorRow; readonly now: num
       ) : (
         <Table
           label={`Partitions of ${name}`}
-          kind=""
+          kind="fitted"
           columns={columns(now)}
           rows={partitions.toSorted((a, b) => weight(b) - weight(a))}
           keyOf={({ topic, partition }) => `${topic}-${partition}`}
@@ -148,7 +149,7 @@ function Notes({ mirror: { problems, warnings, waitingFor, partitions } }: { rea
   return (
     <div class="gap">
       {notes.slice(0, MAX_NOTES).map((text) => (
-        <p key={text} class="warn-text mirror-note">
+        <p key={text} class="warn-text">
           {text}
         </p>
       ))}

@@ -37,7 +37,7 @@ const columns: readonly Column<QuotaRow>[] = [
   {
     id: 'entity',
     head: 'Applies to',
-    kind: 'subject',
+    kind: 'subject wrapped',
     sortKey: describeEntity,
     cell: (quota) => <span title={describeEntity(quota)}>{describeEntity(quota)}</span>,
   },

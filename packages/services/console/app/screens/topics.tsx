@@ -31,7 +31,7 @@ const searchableTexts = (entry: TopicEntry | undefined): string[] =>
 const ownerColumn = (entries: Entries): Column<TopicRow> => ({
   id: 'owner',
   head: 'Owner, tags',
-  kind: 'wide soft owner',
+  kind: 'wider soft cut owner',
   sortKey: ({ name }) => entries.get(name)?.owner || null,
   cell: ({ name }) => {
     const texts = searchableTexts(entries.get(name))
@@ -50,7 +50,7 @@ const THROUGHPUT_COLUMNS: readonly Column<TopicRow>[] = [
   {
     id: 'written',
     head: 'Written',
-    kind: 'n',
+    kind: 'n roomy',
     sortKey: ({ written }) => written,
     cell: ({ written }) => (
       <>
@@ -62,7 +62,7 @@ const THROUGHPUT_COLUMNS: readonly Column<TopicRow>[] = [
   {
     id: 'recent',
     head: 'Last 10 min',
-    kind: 'wide recent',
+    kind: 'widest recent',
     cell: ({ recent }) => <Sparkline values={downsample(recent, 10)} width={60} height={18} />,
   },
 ]
@@ -78,42 +78,42 @@ const STORAGE_COLUMNS: readonly Column<TopicRow>[] = [
   {
     id: 'size',
     head: 'Size',
-    kind: 'n wide',
+    kind: 'n wider',
     sortKey: ({ bytes: size }) => (size === null ? null : Number(size)),
     cell: ({ bytes: size }) => <Size of={size} />,
   },
   {
     id: 'partitions',
     head: 'Partitions',
-    kind: 'n wide',
+    kind: 'n wider',
     sortKey: ({ partitions }) => partitions,
     cell: ({ partitions }) => partitions,
   },
   {
     id: 'kept',
     head: 'Retention',
-    kind: 'wide soft kept',
+    kind: 'widest soft cut kept',
     cell: (topic) => <span title={describeRetention(topic, true)}>{describeRetention(topic)}</span>,
   },
 ]
 
 const columnsAt = (now: number, entries: Entries): readonly Column<TopicRow>[] => [
   { id: 'star', head: <span class="hidden">Star</span>, kind: 'mark', cell: ({ name }) => <StarButton name={name} /> },
-  { id: 'name', head: 'Name', sortKey: ({ name }) => name, cell: (topic) => <Name topic={topic} /> },
+  { id: 'name', head: 'Name', kind: 'subject', sortKey: ({ name }) => name, cell: (topic) => <Name topic={topic} /> },
   ...(entries.size === 0 ? [] : [ownerColumn(entries)]),
   ...THROUGHPUT_COLUMNS,
   ...STORAGE_COLUMNS,
   {
     id: 'last',
     head: 'Last write',
-    kind: 'n wide soft',
+    kind: 'n wider soft roomy',
     sortKey: ({ lastWrite }) => lastWrite,
     cell: ({ lastWrite }) => <TimeAgo time={lastWrite} now={now} />,
   },
   {
     id: 'groups',
     head: 'Groups',
-    kind: 'n wide',
+    kind: 'n wider',
     sortKey: ({ groups }) => groups,
     cell: ({ groups }) => (groups === 0 ? <span class="dim">none</span> : (groups ?? UNKNOWN)),
   },
@@ -135,7 +135,7 @@ const SUFFIX_LENGTH = 8
 function LongName({ name }: { readonly name: string }): VNode {
   return (
     <span class="long">
-      <span>{name.slice(0, -SUFFIX_LENGTH)}</span>
+      <span class="cut">{name.slice(0, -SUFFIX_LENGTH)}</span>
       {name.slice(-SUFFIX_LENGTH)}
     </span>
   )
@@ -184,7 +184,7 @@ export function Topics(): VNode {
     const parts = Map.groupBy(data?.topics ?? [], isListed)
     return { topics: data === null ? null : (parts.get(true) ?? []), hidden: parts.get(false) ?? [] }
   }, [data, isInternalShown])
-  const summary = useMemo(() => <Summary topics={topics} />, [topics])
+  const summary = useMemo(() => <Summary topics={topics} hidden={hidden} />, [topics])
   const kinds = useMemo(() => <TopicKindFilter topics={topics} />, [topics])
   const choice = topicKinds.find(({ id }) => id === queryParam('show')) ?? topicKinds[0]!
   const isSelected = pageFilter()
@@ -243,8 +243,15 @@ function TopicKindFilter({ topics }: { readonly topics: readonly TopicRow[] | nu
   return <ChoiceLinks label="Topics to show" name="show" options={options} />
 }
 
-function Summary({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
+interface SummaryProps {
+  readonly topics: readonly TopicRow[] | null
+  readonly hidden: readonly TopicRow[]
+}
+
+function Summary({ topics, hidden }: SummaryProps): VNode {
   if (topics === null) return <p class="facts" />
+  // The navigation and the overview count these topics, so the difference needs an explanation.
+  const helpers = hidden.filter(({ isInternal }) => !isInternal).length
   const total = (value: (topic: TopicRow) => number): number => topics.reduce((sum, topic) => sum + value(topic), 0)
   return (
     <p class="facts">
@@ -258,6 +265,7 @@ function Summary({ topics }: { readonly topics: readonly TopicRow[] | null }): V
         <Size of={total((topic) => Number(topic.bytes ?? 0))} /> before replication
       </span>
       <span>{formatRate(total(({ written }) => written ?? 0))} records/s</span>
+      {helpers > 0 && <span>{plural(helpers, 'helper topic')} hidden</span>}
     </p>
   )
 }

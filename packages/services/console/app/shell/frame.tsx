@@ -33,8 +33,8 @@ function Page(): VNode {
       <div>
         <header class="top">
           <button class="jump" type="button" onClick={openPalette}>
-            <span>
-              Go to<span class="wide"> topic, group, page</span>
+            <span class="cut">
+              Go to<span class="wider"> topic, group, page</span>
             </span>{' '}
             <kbd>{IS_MAC ? '⌘K' : 'Ctrl K'}</kbd>
           </button>

@@ -8,8 +8,8 @@ export function User(): VNode | null {
   const { user, displayName, access } = data
   return (
     <button class="button quiet user" type="button" title={`Log out ${user}`} onClick={() => void logOut()}>
-      <b class="wide">{displayName ?? user.replace(/^User:/, '')}</b>{' '}
-      {access.role !== null && <span class="soft wide">{access.role}</span>} Log out
+      <b class="cut">{displayName ?? user.replace(/^User:/, '')}</b>{' '}
+      {access.role !== null && <span class="soft">{access.role}</span>} Log out
     </button>
   )
 }

@@ -10,10 +10,16 @@ import { AccessFailure, AccessHeader } from './head.tsx'
 import { describeAcl, describePermission, describeResource, userLabel } from './labels.ts'
 
 const columns: readonly Column<AclRow>[] = [
-  { id: 'user', head: 'User', sortKey: userLabel, cell: (acl) => <span class="name">{userLabel(acl)}</span> },
+  {
+    id: 'user',
+    head: 'User',
+    kind: 'cut wrapped',
+    sortKey: userLabel,
+    cell: (acl) => <span class="name">{userLabel(acl)}</span>,
+  },
   { id: 'may', head: 'Permission', sortKey: describePermission, cell: (acl) => <Permission acl={acl} /> },
-  { id: 'what', head: 'Resource', sortKey: describeResource, cell: describeResource },
-  { id: 'host', head: 'Host', kind: 'soft wide', cell: ({ host }) => (host === '*' ? 'any host' : host) },
+  { id: 'what', head: 'Resource', kind: 'subject wrapped', sortKey: describeResource, cell: describeResource },
+  { id: 'host', head: 'Host', kind: 'soft wide cut', cell: ({ host }) => (host === '*' ? 'any host' : host) },
   { id: 'delete', head: <span class="hidden">Delete</span>, kind: 'n', cell: (acl) => <DeleteAclButton acl={acl} /> },
 ]
 
@@ -65,7 +71,7 @@ export function AclsPage(): VNode {
           <div class="bar tools">
             <FilterInput placeholder="Filter by user or resource" />
           </div>
-          <Table label="ACLs" kind="rules" columns={columns} rows={shown} keyOf={keyOf} />
+          <Table label="ACLs" kind="rules fitted" columns={columns} rows={shown} keyOf={keyOf} />
           {shown?.length === 0 && <EmptyState hasRules={acls!.length > 0} />}
         </>
       )}

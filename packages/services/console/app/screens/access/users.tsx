@@ -9,7 +9,13 @@ import { useLive } from '../../state/live.ts'
 import { AccessFailure, AccessHeader } from './head.tsx'
 
 const columns: readonly Column<UserRow>[] = [
-  { id: 'name', head: 'Name', sortKey: ({ name }) => name, cell: ({ name }) => <span class="name">{name}</span> },
+  {
+    id: 'name',
+    head: 'Name',
+    kind: 'subject wrapped',
+    sortKey: ({ name }) => name,
+    cell: ({ name }) => <span class="name">{name}</span>,
+  },
   { id: 'mechanisms', head: 'SASL mechanisms', kind: 'soft wide', cell: ({ mechanisms }) => mechanisms.join(', ') },
   {
     id: 'rules',
@@ -84,7 +90,7 @@ export function Users(): VNode {
           <div class="bar tools">
             <FilterInput placeholder="Filter by name" />
           </div>
-          <Table label="Users" kind="users" columns={columns} rows={users} keyOf={({ name }) => name} />
+          <Table label="Users" kind="fitted" columns={columns} rows={users} keyOf={({ name }) => name} />
         </>
       )}
       {data?.users.length === 0 && (

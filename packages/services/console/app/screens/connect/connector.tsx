@@ -8,6 +8,7 @@ import { Loading } from '../../components/loading.tsx'
 import { ConnectorState } from '../../components/status.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Tabs } from '../../components/tabs.tsx'
+import { Title } from '../../components/title.tsx'
 import { TopicLinks } from '../../components/topic-links.tsx'
 import { capitalize, formatBytes, formatCount, formatExact, formatRate } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
@@ -49,7 +50,7 @@ export function ConnectorTasks({ name }: { readonly name: string }): VNode {
               </div>
               <Table
                 label="Offsets"
-                kind="rules"
+                kind="rules fitted"
                 columns={positionColumns}
                 rows={positions}
                 keyOf={({ part }) => part}
@@ -83,11 +84,11 @@ const taskColumns: readonly Column<ConnectorTaskRow>[] = [
 ]
 
 const positionColumns: readonly Column<ConnectorPosition>[] = [
-  { id: 'part', head: 'Partition', kind: 'data', cell: ({ part }) => <span class="name">{part}</span> },
+  { id: 'part', head: 'Partition', kind: 'data subject', cell: ({ part }) => <span class="name">{part}</span> },
   {
     id: 'position',
     head: 'Offset',
-    kind: 'data offset',
+    kind: 'data subject wrapped',
     cell: ({ position }) => position,
   },
 ]
@@ -124,7 +125,7 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
   return (
     <>
       <div class="head">
-        <h1>{name}</h1>
+        <Title text={name} />
         {data !== null && <ConnectorState of={data.connector} />}
         <span class="end" />
         {data !== null && <Actions of={data} />}

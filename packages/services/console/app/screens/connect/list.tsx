@@ -16,6 +16,7 @@ const columns: readonly Column<ConnectorRow>[] = [
   {
     id: 'name',
     head: 'Name',
+    kind: 'subject',
     sortKey: ({ name }) => name,
     cell: ({ name }) => (
       <a class="name" href={`/connectors/${encodeURIComponent(name)}`}>
@@ -24,7 +25,7 @@ const columns: readonly Column<ConnectorRow>[] = [
     ),
   },
   { id: 'status', head: 'Status', sortKey: ({ status }) => status, cell: (row) => <ConnectorState of={row} /> },
-  { id: 'kind', head: 'Plugin', kind: 'wide', sortKey: ({ kind }) => kind, cell: ({ kind }) => kind },
+  { id: 'kind', head: 'Plugin', kind: 'wide cut', sortKey: ({ kind }) => kind, cell: ({ kind }) => kind },
   {
     id: 'topics',
     head: 'Topics',
@@ -87,7 +88,7 @@ export function Connectors(): VNode {
           <div class="bar tools">
             <FilterInput placeholder="Filter by name, plugin or topic" />
           </div>
-          <Table label="Connectors" kind="connectors" columns={columns} rows={shown} keyOf={({ name }) => name} />
+          <Table label="Connectors" kind="fitted" columns={columns} rows={shown} keyOf={({ name }) => name} />
           {shown?.length === 0 && <p class="more">No connector matches the filter.</p>}
         </>
       )}

@@ -5,7 +5,8 @@ import { computeLayout, type Point } from './layout.ts'
 
 /** Wide enough for typical status texts, so that nodes do not move when the text changes. */
 const MIN_NODE_WIDTH = 120
-const MAX_NODE_WIDTH = 560
+/** Three columns of the longest names fit a laptop's screen. */
+const MAX_NODE_WIDTH = 296
 /** The border and the padding of a node. */
 const PADDING = 22
 /** The width of the sidebar and the margins. */

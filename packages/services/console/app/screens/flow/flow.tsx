@@ -116,7 +116,7 @@ function FilteredGraph({ graph }: { readonly graph: Graph }): VNode {
 function FocusedNode({ node }: { readonly node: FlowNode | undefined }): VNode {
   return (
     <>
-      <span class="flow-focus">
+      <span>
         {node === undefined ? (
           `The ${queryParam('focus').replace(':', ' ')} is not currently part of the flow.`
         ) : (

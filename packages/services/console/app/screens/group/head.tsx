@@ -8,6 +8,7 @@ import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { GroupState } from '../../components/status.tsx'
 import { Tabs } from '../../components/tabs.tsx'
+import { Title } from '../../components/title.tsx'
 import { TopicLinks } from '../../components/topic-links.tsx'
 import { plural } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
@@ -26,7 +27,7 @@ export function GroupFrame({ id, children }: GroupFrameProps): VNode {
   return (
     <>
       <div class="head">
-        <h1>{id}</h1>
+        <Title text={id} />
         {data !== null && <GroupState status={data.group.status} />}
         <span class="end" />
         {data !== null && data.group.members === 0 && <DeleteGroupButton id={id} />}

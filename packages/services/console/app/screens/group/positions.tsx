@@ -45,16 +45,16 @@ function TopicOffsets({ topic, data }: TopicProps): VNode {
         <span class="soft">{summarizeLag(topicPartitions, members, lateMs)}</span>
         <NextRecords group={data.group.id} topic={topic} />
       </div>
-      <table class="parts">
+      <table class="parts fitted">
         <thead>
           <tr>
-            <th>Member</th>
+            <th class="subject">Member</th>
             <th class="n">Partition</th>
             <th class="n wide">Committed offset</th>
-            <th class="n wide">End offset</th>
+            <th class="n wider">End offset</th>
             <th class="n">Lag</th>
             <th class="n">Time lag</th>
-            <th class="axis wide">
+            <th class="axis wider">
               <Axis marks={AXIS_TICKS_MS} />
             </th>
             <th>
@@ -110,28 +110,40 @@ function MemberState({ parts, lateMs, isGrowing }: Omit<MemberRowsProps, 'group'
   )
 }
 
+function MemberName({ member: { id, clientId, instanceId, host } }: { readonly member: MemberRow }): VNode {
+  return (
+    <span class="long">
+      <span class="cut" title={clientId}>
+        {clientId}
+      </span>
+      <small class="cut" title={id}>
+        {instanceId ?? host}
+      </small>
+    </span>
+  )
+}
+
 function MemberRows({ group, member, parts, lateMs, isGrowing }: MemberRowsProps): VNode {
   return (
     <tbody>
       {parts.map(({ topic, partition, committed, end, unread, lagMs }, index) => (
         <tr key={partition}>
           {index === 0 && (
-            <th class="member" rowSpan={parts.length} scope="rowgroup">
-              {member === null ? <span class="dim">unassigned</span> : member.clientId}
-              {member !== null && <small title={member.id}>{member.instanceId ?? member.host}</small>}
+            <th class="member subject" rowSpan={parts.length} scope="rowgroup">
+              {member === null ? <span class="dim">unassigned</span> : <MemberName member={member} />}
               {member !== null && <MemberState parts={parts} lateMs={lateMs} isGrowing={isGrowing} />}
             </th>
           )}
           <td class="n">{partition}</td>
           <td class="n data wide">{committed ?? UNKNOWN}</td>
-          <td class="n data wide">{end}</td>
+          <td class="n data wider">{end}</td>
           <td class="n">
             <Count of={unread} />
           </td>
           <td class="n">
             <TimeLag ms={lagMs} lateMs={lateMs} />
           </td>
-          <td class="dist wide">
+          <td class="dist wider">
             <LagBar ms={lagMs} lateMs={lateMs} />
           </td>
           <td class="n row-actions">

@@ -10,6 +10,7 @@ import { shellQuote } from '../../components/command.tsx'
 import { Loading } from '../../components/loading.tsx'
 import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { Title } from '../../components/title.tsx'
 import { formatCount, plural, UNKNOWN } from '../../format.ts'
 import { callApi, errorCodeOf } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
@@ -21,7 +22,7 @@ const DEBOUNCE_MS = 200
 const MAX_LISTED_MEMBERS = 5
 
 const columns: readonly Column<PlannedPosition>[] = [
-  { id: 'topic', head: 'Topic', cell: ({ topic }) => <span class="name">{topic}</span> },
+  { id: 'topic', head: 'Topic', kind: 'subject', cell: ({ topic }) => <span class="name">{topic}</span> },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   { id: 'before', head: 'Current', kind: 'n data wide', cell: ({ before }) => before ?? UNKNOWN },
   { id: 'offset', head: 'New', kind: 'n data', cell: ({ offset }) => offset },
@@ -82,7 +83,7 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
   return (
     <>
       <div class="head">
-        <h1>Reset offsets of {id}</h1>
+        <Title text={`Reset offsets of ${id}`} />
       </div>
       <p class="facts">The group will resume from the new offsets. Records are not changed.</p>
       {error !== null && <FailureNotice text={error} />}
@@ -166,7 +167,7 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
       {option !== null && <CliEquivalent args={`group reset ${shellQuote(group.id)}${topic} --to ${option}`} />}
       <Table
         label="Preview"
-        kind="preview"
+        kind="preview fitted"
         columns={columns}
         rows={plan.offsets}
         keyOf={({ topic: name, partition }) => `${name} ${partition}`}

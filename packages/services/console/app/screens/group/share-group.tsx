@@ -10,6 +10,7 @@ const partitionColumns: readonly Column<GroupPartition>[] = [
   {
     id: 'topic',
     head: 'Topic',
+    kind: 'subject',
     sortKey: ({ topic }) => topic,
     cell: ({ topic }) => (
       <a class="name" href={`/topics/${encodeURIComponent(topic)}`}>
@@ -18,8 +19,8 @@ const partitionColumns: readonly Column<GroupPartition>[] = [
     ),
   },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
-  { id: 'start', head: 'Start offset', kind: 'n data wide', cell: ({ committed }) => committed ?? UNKNOWN },
-  { id: 'end', head: 'End offset', kind: 'n data wide', cell: ({ end }) => end },
+  { id: 'start', head: 'Start offset', kind: 'n data wider', cell: ({ committed }) => committed ?? UNKNOWN },
+  { id: 'end', head: 'End offset', kind: 'n data wider', cell: ({ end }) => end },
   {
     id: 'work',
     head: 'In flight',
@@ -97,7 +98,7 @@ export function ShareGroupProgress({ data }: { readonly data: GroupPage }): VNod
         ) : (
           <Table
             label="Progress"
-            kind="shared"
+            kind="fitted"
             columns={partitionColumns}
             rows={parts}
             keyOf={({ topic, partition }) => `${topic} ${partition}`}

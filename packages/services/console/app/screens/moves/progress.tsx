@@ -10,7 +10,13 @@ import { useLive } from '../../state/live.ts'
 import { Balancer } from './balancer.tsx'
 
 const columns: readonly Column<MovingPartition>[] = [
-  { id: 'topic', head: 'Topic', sortKey: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
+  {
+    id: 'topic',
+    head: 'Topic',
+    kind: 'subject',
+    sortKey: ({ topic }) => topic,
+    cell: ({ topic }) => <span class="name">{topic}</span>,
+  },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   { id: 'from', head: 'From brokers', kind: 'wide', cell: ({ from }) => from.join(', ') },
   { id: 'to', head: 'To brokers', cell: ({ to }) => to.join(', ') },
@@ -72,7 +78,7 @@ function Progress({ data }: { readonly data: MoveList }): VNode {
       {data.moves.length > 0 && (
         <Table
           label="Reassignments"
-          kind="moves"
+          kind="fitted"
           columns={columns}
           rows={data.moves}
           keyOf={({ topic, partition }) => `${topic} ${partition}`}

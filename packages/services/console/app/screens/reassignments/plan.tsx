@@ -44,7 +44,13 @@ const brokerColumns: readonly Column<PlannedBroker>[] = [
 ]
 
 const moveColumns: readonly Column<PlannedMove>[] = [
-  { id: 'topic', head: 'Topic', sortKey: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
+  {
+    id: 'topic',
+    head: 'Topic',
+    kind: 'subject',
+    sortKey: ({ topic }) => topic,
+    cell: ({ topic }) => <span class="name">{topic}</span>,
+  },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   {
     id: 'leader',
@@ -187,7 +193,7 @@ function Plan({ plan, drain, start }: PlanProps): VNode | null {
         </div>
         <Table
           label="Partitions"
-          kind="moves"
+          kind="fitted"
           columns={moveColumns}
           rows={plan.moves}
           keyOf={({ topic, partition }) => `${topic} ${partition}`}

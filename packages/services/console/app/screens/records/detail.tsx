@@ -172,7 +172,11 @@ function Content({ topic, record, loadAll, wholeValue }: ContentProps): VNode {
           <ul class="readby">
             {readers.map(({ group, before }) => (
               <li key={group}>
-                <span class={`is ${before === null ? 'ok' : 'idle'}`}>{group}</span>
+                <span class={`is ${before === null ? 'ok' : 'idle'}`}>
+                  <span class="cut" title={group}>
+                    {group}
+                  </span>
+                </span>
                 <span class="soft">
                   {before === null ? 'consumed' : before === '0' ? 'next to consume' : `≈ ${formatCount(before)} to go`}
                 </span>

@@ -33,7 +33,7 @@ export function KeyField({ topic, text, encoding }: KeyFieldProps): VNode {
   }, [topic])
   return (
     <div class="line">
-      <div class="key">
+      <div class="key-fields">
         <label class="line">
           Key
           <input

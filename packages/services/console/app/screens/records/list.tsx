@@ -32,7 +32,7 @@ const columns = (
   {
     id: 'place',
     head: 'Partition:offset',
-    kind: 'soft wide sized',
+    kind: 'soft wide sized place',
     chars: records.reduce((max, record) => Math.max(max, recordPosition(record).length), 0),
     cell: recordPosition,
   },

@@ -10,6 +10,7 @@ import { Loading } from '../../components/loading.tsx'
 import { MaskNotice, unmaskParameter } from '../../components/masked.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { ReadersWarning } from '../../components/readers.tsx'
+import { Title } from '../../components/title.tsx'
 import { formatCount, formatDuration } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { queryParam } from '../../state/route.ts'
@@ -84,7 +85,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
   return (
     <>
       <div class="head">
-        <h1>{from === '' ? `Write to ${name}` : isTombstone ? 'Write a tombstone' : 'Edit and resend'}</h1>
+        <Title text={from === '' ? `Write to ${name}` : isTombstone ? 'Write a tombstone' : 'Edit and resend'} />
       </div>
       {from !== '' && (
         <p class="facts">

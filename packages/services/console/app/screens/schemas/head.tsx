@@ -5,6 +5,7 @@ import type { SubjectPage } from '../../../src/schema-types.ts'
 import { Action } from '../../components/action.tsx'
 import { Loading } from '../../components/loading.tsx'
 import { Tabs } from '../../components/tabs.tsx'
+import { Title } from '../../components/title.tsx'
 import { plural } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
@@ -23,7 +24,7 @@ export function SubjectFrame({ name, children }: FrameProps): VNode {
   return (
     <>
       <div class="head subject">
-        <h1>{name}</h1>
+        <Title text={name} />
         <span class="end" />
         {data?.mayChange === true && <Actions of={data} />}
       </div>

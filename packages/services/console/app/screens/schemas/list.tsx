@@ -13,6 +13,7 @@ const columns: readonly Column<SubjectRow>[] = [
   {
     id: 'name',
     head: 'Subject',
+    kind: 'subject',
     sortKey: ({ name }) => name,
     cell: ({ name }) => (
       <a class="name" href={subjectPath(name)}>
@@ -24,7 +25,7 @@ const columns: readonly Column<SubjectRow>[] = [
   {
     id: 'topic',
     head: 'Topic',
-    kind: 'wide',
+    kind: 'wide subject',
     sortKey: ({ topic }) => topic,
     cell: ({ topic, isEnforced }) => (
       <>
@@ -84,7 +85,7 @@ export function Subjects(): VNode {
           <div class="bar tools">
             <FilterInput placeholder="Filter by subject or type" />
           </div>
-          <Table label="Subjects" kind="subjects" columns={columns} rows={shown} keyOf={({ name }) => name} />
+          <Table label="Subjects" kind="fitted" columns={columns} rows={shown} keyOf={({ name }) => name} />
           {shown?.length === 0 && <p class="more">No subjects match the filter.</p>}
         </>
       )}

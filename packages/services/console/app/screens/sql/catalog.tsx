@@ -72,6 +72,7 @@ const queryColumns: readonly Column<SqlQueryRow>[] = [
   {
     id: 'id',
     head: 'Query',
+    kind: 'subject',
     cell: ({ id, group, statement }) => (
       <a class="name" href={hrefOf('/groups/', group)} title={statement}>
         {id}
@@ -79,9 +80,9 @@ const queryColumns: readonly Column<SqlQueryRow>[] = [
     ),
   },
   { id: 'status', head: 'Status', cell: statusCell },
-  { id: 'reads', head: 'Source topics', kind: 'wide cut', cell: ({ reads }) => topicLinks(reads) },
-  { id: 'writes', head: 'Sink topic', kind: 'wide cut', cell: ({ writes }) => topicLinks(writes) },
-  { id: 'speed', head: 'Records/s', kind: 'n wide', cell: ({ perSecond }) => formatRate(perSecond) },
+  { id: 'reads', head: 'Source topics', kind: 'wider cut', cell: ({ reads }) => topicLinks(reads) },
+  { id: 'writes', head: 'Sink topic', kind: 'wider cut', cell: ({ writes }) => topicLinks(writes) },
+  { id: 'speed', head: 'Records/s', kind: 'n wider', cell: ({ perSecond }) => formatRate(perSecond) },
   { id: 'unread', head: 'Lag', kind: 'n', cell: ({ unread }) => formatCount(unread) },
   { id: 'behind', head: 'Time lag', kind: 'n wide', cell: ({ lagMs }) => <TimeLag ms={lagMs} /> },
   { id: 'problems', head: 'Problems', kind: 'n wide', cell: problemsCell },
@@ -98,13 +99,7 @@ export function Queries({ queries }: { readonly queries: readonly SqlQueryRow[] 
           keeps running after you close this page.
         </p>
       ) : (
-        <Table
-          label="Persistent queries"
-          kind="declared"
-          columns={queryColumns}
-          rows={queries}
-          keyOf={({ id }) => id}
-        />
+        <Table label="Persistent queries" kind="fitted" columns={queryColumns} rows={queries} keyOf={({ id }) => id} />
       )}
       {queries.map(({ id, failure, problem }) =>
         (failure ?? problem) === null ? null : (
@@ -124,7 +119,7 @@ interface SourcesProps {
 
 export function Sources({ sources, runExample }: SourcesProps): VNode {
   const columns: readonly Column<SqlSourceRow>[] = [
-    { id: 'name', head: 'Name', cell: ({ name }) => <span class="name">{name}</span> },
+    { id: 'name', head: 'Name', kind: 'subject', cell: ({ name }) => <span class="name">{name}</span> },
     { id: 'kind', head: 'Type', kind: 'wide', cell: ({ kind }) => kind },
     { id: 'topic', head: 'Topic', kind: 'wide cut', cell: ({ topic }) => topicLinks([topic]) },
     {
@@ -147,7 +142,7 @@ export function Sources({ sources, runExample }: SourcesProps): VNode {
   return (
     <section aria-labelledby="sources">
       <h2 id="sources">Streams and tables</h2>
-      <Table label="Streams and tables" kind="declared" columns={columns} rows={sources} keyOf={({ name }) => name} />
+      <Table label="Streams and tables" kind="fitted" columns={columns} rows={sources} keyOf={({ name }) => name} />
     </section>
   )
 }

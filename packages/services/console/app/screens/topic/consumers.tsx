@@ -15,7 +15,7 @@ export function TopicConsumers({ name }: { readonly name: string }): VNode {
         ) : (
           <Table
             label="Consumer groups"
-            kind="groups"
+            kind="groups fitted"
             columns={groupColumns.filter(({ id }) => id !== 'reads')}
             rows={data?.readers ?? null}
             keyOf={({ id }) => id}

@@ -88,7 +88,12 @@ function linkTo(kind: 'groups' | 'topics', name: string | null): VNode {
 
 function columnsOf(shared: Pick<RedriveProps, 'path' | 'done'>): readonly Column<FailureReason>[] {
   return [
-    { id: 'reason', head: 'Reason', kind: 'cut', cell: ({ reason }) => reason ?? <span class="dim">unknown</span> },
+    {
+      id: 'reason',
+      head: 'Reason',
+      kind: 'cut wrapped',
+      cell: ({ reason }) => reason ?? <span class="dim">unknown</span>,
+    },
     { id: 'group', head: 'Group', kind: 'wide cut', cell: ({ group }) => linkTo('groups', group) },
     { id: 'origin', head: 'Original topic', kind: 'wide cut', cell: ({ origin }) => linkTo('topics', origin) },
     {
@@ -98,11 +103,11 @@ function columnsOf(shared: Pick<RedriveProps, 'path' | 'done'>): readonly Column
       sortKey: ({ waiting }) => waiting,
       cell: ({ waiting }) => formatCount(waiting),
     },
-    { id: 'redriven', head: 'Redriven', kind: 'n wide soft', cell: ({ redriven }) => formatCount(redriven) },
+    { id: 'redriven', head: 'Redriven', kind: 'n wider soft', cell: ({ redriven }) => formatCount(redriven) },
     {
       id: 'newest',
       head: 'Newest',
-      kind: 'n wide soft',
+      kind: 'n wider soft roomy',
       cell: ({ newest }) => <TimeAgo time={newest} now={Date.now()} />,
     },
     {

@@ -1,8 +1,10 @@
 /** The header shared by all pages of a topic. */
+
 import type { ComponentChildren, VNode } from 'preact'
 import type { TopicPage, TopicRow } from '../../../src/api-types.ts'
 import { FailureNotice } from '../../components/notice.tsx'
 import { Tabs } from '../../components/tabs.tsx'
+import { Title } from '../../components/title.tsx'
 import { formatBytes, formatCount, formatExact, formatExactBytes, formatRate, plural } from '../../format.ts'
 import { type Live, useLive } from '../../state/live.ts'
 import { describeRetention } from '../retention.ts'
@@ -20,7 +22,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
   return (
     <>
       <div class="head">
-        <h1>{name}</h1>
+        <Title text={name} />
         {live.data !== null && <Health topic={live.data.topic} />}
         {live.data?.topic.mirror != null && (
           <a class="is idle" href="/mirrors">

@@ -30,7 +30,7 @@ function Producers({ topic }: { readonly topic: string }): VNode {
       ) : (
         <Table
           label="Producers"
-          kind="clients"
+          kind="clients fitted"
           rowPx={CLIENT_ROW_PX}
           columns={clientColumns(data?.time ?? 0, topic).filter(({ id }) => id !== 'writes')}
           rows={rows}

@@ -1,12 +1,14 @@
 /** Who has produced and consumed the records of a topic, from the audit topic. */
+
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { TopicUsage as Usage, UsageRow } from '../../../src/operation-types.ts'
 import { Size } from '../../components/amount.tsx'
+import { TimeAgo } from '../../components/duration.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { formatTimestamp, UNKNOWN } from '../../format.ts'
+import { UNKNOWN } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import type { Live } from '../../state/live.ts'
 import { TopicFrame } from './head.tsx'
@@ -21,20 +23,38 @@ function offsetsCell({ partitions }: UsageRow): VNode {
 }
 
 const columns: readonly Column<UsageRow>[] = [
-  { id: 'user', head: 'User', sortKey: (row) => row.principal, cell: (row) => row.principal.replace(/^User:/, '') },
+  {
+    id: 'user',
+    head: 'User',
+    kind: 'subject',
+    sortKey: (row) => row.principal,
+    cell: (row) => row.principal.replace(/^User:/, ''),
+  },
   { id: 'action', head: 'Action', sortKey: (row) => row.action, cell: (row) => row.action },
-  { id: 'client', head: 'Client', sortKey: (row) => row.clientId, cell: (row) => row.clientId || UNKNOWN },
-  { id: 'hosts', head: 'Address', kind: 'data wide', cell: (row) => row.hosts.join(', ') },
-  { id: 'offsets', head: 'Partition: offsets', kind: 'data wide', cell: offsetsCell },
+  {
+    id: 'client',
+    head: 'Client',
+    kind: 'wide cut',
+    sortKey: (row) => row.clientId,
+    cell: (row) => row.clientId || UNKNOWN,
+  },
+  { id: 'hosts', head: 'Address', kind: 'data wider cut', cell: (row) => row.hosts.join(', ') },
+  { id: 'offsets', head: 'Partition: offsets', kind: 'data wide cut', cell: offsetsCell },
   { id: 'bytes', head: 'Size', kind: 'n', sortKey: (row) => row.bytes, cell: (row) => <Size of={row.bytes} /> },
   {
     id: 'first',
     head: 'First seen',
-    kind: 'wide',
+    kind: 'n wider',
     sortKey: (row) => row.firstTime,
-    cell: (row) => formatTimestamp(row.firstTime),
+    cell: (row) => <TimeAgo time={row.firstTime} now={Date.now()} />,
   },
-  { id: 'last', head: 'Last seen', sortKey: (row) => row.lastTime, cell: (row) => formatTimestamp(row.lastTime) },
+  {
+    id: 'last',
+    head: 'Last seen',
+    kind: 'n',
+    sortKey: (row) => row.lastTime,
+    cell: (row) => <TimeAgo time={row.lastTime} now={Date.now()} />,
+  },
 ]
 
 export function TopicUsage({ name }: { readonly name: string }): VNode {
@@ -89,7 +109,7 @@ function UsageTable({ topic }: { readonly topic: string }): VNode {
       ) : (
         <Table
           label="Usage"
-          kind="usage"
+          kind="fitted"
           columns={columns}
           rows={data?.uses ?? null}
           keyOf={(row) => `${row.action} ${row.principal} ${row.clientId}`}

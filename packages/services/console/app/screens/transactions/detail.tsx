@@ -7,6 +7,7 @@ import { shellQuote } from '../../components/command.tsx'
 import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { Title } from '../../components/title.tsx'
 import { UNKNOWN } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { queryParam } from '../../state/route.ts'
@@ -23,7 +24,7 @@ const columns: readonly Column<TransactionPartition>[] = [
   {
     id: 'topic',
     head: 'Topic',
-    kind: 'subject',
+    kind: 'subject wrapped',
     cell: (row) => (
       <a class="name" href={recordsHref(row)}>
         {row.topic}
@@ -58,7 +59,7 @@ function TransactionDetail({ id }: { readonly id: string }): VNode {
   return (
     <>
       <div class="head">
-        <h1>Transaction {id}</h1>
+        <Title text={`Transaction ${id}`} />
       </div>
       <p class="facts">{data !== null && <Summary of={data.transaction} />}</p>
       {error !== null && <FailureNotice text={error} />}

@@ -13,7 +13,7 @@ const columns: readonly Column<TransactionRow>[] = [
   {
     id: 'id',
     head: 'Transactional id',
-    kind: 'subject',
+    kind: 'subject wrapped',
     sortKey: ({ id }) => id,
     cell: ({ id }) => (
       <a class="name" href={`/transaction?id=${encodeURIComponent(id)}`} title={id}>
