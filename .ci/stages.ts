@@ -325,6 +325,7 @@ export const stages: readonly Stage[] = [
     relatedTo: SQL,
   }),
   interop('console/editor', 30, { covers: ['packages/services/console/'], relatedTo: SQL }),
+  interop('console/layout', 90, { requiredBy: ['packages/services/console/app/'] }),
   interop('console/sql', 40, { requiredBy: [...SQL, 'packages/services/console/'] }),
   interop('gateway/brokers', 40, { requiredBy: GATEWAY }),
   interop('gateway/browser', 30, { requiredBy: [...GATEWAY, 'packages/clients/web/', 'examples/live-page/'] }),

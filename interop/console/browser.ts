@@ -21,7 +21,7 @@ export interface Locator {
   fill(text: string): Promise<void>
   press(key: string): Promise<void>
   locator(selector: string): Locator
-  waitFor(options?: { readonly state?: 'visible' | 'attached' | 'detached' }): Promise<void>
+  waitFor(options?: { readonly state?: 'visible' | 'attached' | 'detached'; readonly timeout?: number }): Promise<void>
   selectOption(value: string): Promise<unknown>
   setInputFiles(file: { readonly name: string; readonly mimeType: string; readonly buffer: Buffer }): Promise<void>
   inputValue(): Promise<string>
@@ -35,9 +35,9 @@ export interface Locator {
 interface Route {
   request(): { url(): string; headers(): Readonly<Record<string, string>> }
   continue(): Promise<void>
-  fetch(): Promise<unknown>
+  fetch(): Promise<{ text(): Promise<string> }>
   abort(): Promise<void>
-  fulfill(options: { readonly response: unknown }): Promise<void>
+  fulfill(options: { readonly response: unknown; readonly body?: string }): Promise<void>
 }
 
 export interface Page {
@@ -49,7 +49,7 @@ export interface Page {
   evaluate<T>(script: string): Promise<T>
   emulateMedia(media: { readonly colorScheme: 'light' | 'dark' }): Promise<void>
   setViewportSize(size: { readonly width: number; readonly height: number }): Promise<void>
-  screenshot(options: { readonly path: string }): Promise<unknown>
+  screenshot(options: { readonly path: string; readonly fullPage?: boolean }): Promise<unknown>
   context(): {
     cookies(url: string): Promise<readonly { readonly name: string; readonly value: string }[]>
     addCookies(cookies: readonly object[]): Promise<void>
@@ -57,6 +57,7 @@ export interface Page {
   close(): Promise<void>
   url(): string
   route(pattern: string, handle: (route: Route) => Promise<void>): Promise<void>
+  unrouteAll(): Promise<void>
   readonly keyboard: {
     press(key: string): Promise<void>
     type(text: string): Promise<void>

@@ -77,6 +77,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'console/single-sign-on': ['kafka', 'npm', 'npm-oidc', 'chromium'],
   'console/charts': ['npm', 'npm-datasets', 'chromium'],
   'console/editor': ['npm', 'chromium'],
+  'console/layout': ['npm', 'chromium'],
   'console/sql': ['npm', 'chromium'],
   'console/console': ['kafka', 'npm', 'chromium'],
   'gateway/browser': ['npm', 'chromium'],

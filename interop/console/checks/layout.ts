@@ -9,7 +9,7 @@ export async function overflowProblems(page: Page): Promise<string[]> {
     ...[...document.querySelectorAll('main :is(td, th):not(.dist, .axis)')]
       .filter((cell) => cell.scrollWidth > cell.clientWidth + 1 && getComputedStyle(cell).overflowX === 'visible'),
     ...[...document.querySelectorAll('.tabs a')].filter((tab) => tab.getBoundingClientRect().right > innerWidth),
-  ].map((element) => '"' + element.textContent + '" overflows')`)
+  ].map((element) => '"' + element.textContent.slice(0, 60) + '" overflows')`)
 }
 
 /** The first row is from today, so it does not reveal how wide the column must be. */
