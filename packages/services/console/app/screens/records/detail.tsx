@@ -166,39 +166,7 @@ function Content({ topic, record, loadAll, wholeValue }: ContentProps): VNode {
       ) : (
         <PayloadView key={part} payload={shown} isKey={part === 'key'} loadAll={loadAll} />
       )}
-      {readers.length > 0 && (
-        <>
-          <h3>Consumer group progress</h3>
-          <ul class="readby">
-            {readers.map(({ group, before }) => (
-              <li key={group}>
-                <span class={`is ${before === null ? 'ok' : 'idle'}`}>
-                  <span class="cut" title={group}>
-                    {group}
-                  </span>
-                </span>
-                <span class="soft">
-                  {before === null ? 'consumed' : before === '0' ? 'next to consume' : `≈ ${formatCount(before)} to go`}
-                </span>
-                {before !== null && (
-                  <a
-                    class="link"
-                    href={resetHref(group, {
-                      topic,
-                      partition: record.partition,
-                      to: 'offset',
-                      value: BigInt(record.offset) + 1n,
-                    })}
-                    aria-label={`Skip past this record for ${group}`}
-                  >
-                    Skip past
-                  </a>
-                )}
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
+      {readers.length > 0 && <GroupProgress topic={topic} record={record} />}
       <p class="bar">
         {value !== null && (
           <CopyButton
@@ -220,6 +188,42 @@ function Content({ topic, record, loadAll, wholeValue }: ContentProps): VNode {
           </ActionLink>
         )}
       </p>
+    </>
+  )
+}
+
+function GroupProgress({ topic, record }: Pick<ContentProps, 'topic' | 'record'>): VNode {
+  return (
+    <>
+      <h3>Consumer group progress</h3>
+      <ul class="readby">
+        {record.readers.map(({ group, before }) => (
+          <li key={group}>
+            <span class={`is ${before === null ? 'ok' : 'idle'}`}>
+              <span class="cut" title={group}>
+                {group}
+              </span>
+            </span>
+            <span class="soft">
+              {before === null ? 'consumed' : before === '0' ? 'next to consume' : `≈ ${formatCount(before)} to go`}
+            </span>
+            {before !== null && (
+              <a
+                class="link"
+                href={resetHref(group, {
+                  topic,
+                  partition: record.partition,
+                  to: 'offset',
+                  value: BigInt(record.offset) + 1n,
+                })}
+                aria-label={`Skip past this record for ${group}`}
+              >
+                Skip past
+              </a>
+            )}
+          </li>
+        ))}
+      </ul>
     </>
   )
 }
