@@ -18,7 +18,14 @@ import { logInAndOut, securedProperties } from './checks/login.ts'
 import { watchMembers } from './checks/members.ts'
 import { markTransactions, missPartition, readPacked } from './checks/messages.ts'
 import { readAlerts, readAudit, readCharts } from './checks/operation.ts'
-import { followLive, readWithKeys, redrive, scrollLongList, writeAndFind } from './checks/records.ts'
+import {
+  followLive,
+  readWithKeys,
+  redrive,
+  resendParkedRecord,
+  scrollLongList,
+  writeAndFind,
+} from './checks/records.ts'
 import { readTopicSchemas, schemaLife } from './checks/schemas.ts'
 import { readTopology } from './checks/streams.ts'
 import { openDotGroup, readOnPhone, shareFilter, usePalette, warnColleague } from './checks/team.ts'
@@ -287,6 +294,7 @@ describe.each(['Ottla', 'Apache Kafka'] as const)('%s', (name) => {
   test('every page shows its data and works on a phone', () => everyPage(one, name === 'Ottla'))
   test('a topic is created, changed and deleted', () => topicLife(one))
   test('records are written, found and written again', () => writeAndFind(one.page))
+  test('a resent dead letter returns to its topic with its null headers', () => resendParkedRecord(one.page))
   test('a new record gets the schema of the demo by default', () => writeWithSchema(one.page))
   test('generated records match the schema of the demo', () => writeMadeUp(one.page))
   test('the lines of a file are written, but only to a topic of the demo', () => writeLines(one.page))

@@ -1,4 +1,5 @@
 /** What a person does with records in the console. The demo must run. */
+import { expect } from 'vitest'
 import type { Page } from '../browser.ts'
 
 /** A value that would run code if the page took it for HTML. */
@@ -43,6 +44,23 @@ export async function writeAndFind(page: Page): Promise<void> {
   if ((await page.evaluate<string>('document.title')) === 'broken') {
     throw new Error('a value of a record was taken for HTML')
   }
+}
+
+/** Only its headers identify the record as a dead letter, and one of the other headers is null. */
+export async function resendParkedRecord(page: Page): Promise<void> {
+  const call = (method: string, path: string, body?: object): Promise<unknown> =>
+    page.evaluate(`fetch('/api/topics${path}', {
+      method: '${method}', headers: { 'content-type': 'application/json' }, body: ${JSON.stringify(JSON.stringify(body))},
+    }).then((response) => response.json())`)
+  await page.goto('/topics')
+  for (const name of ['invoices', 'parked']) await call('POST', '', { name, partitions: 1 })
+  const headers = [{ name: 'trace' }, { name: '__connect.errors.topic', value: 'invoices' }]
+  await call('POST', '/parked/records', { value: 'late', headers })
+  await page.goto('/topics/parked/write?from=0:0')
+  await page.getByRole('button', { name: 'Write', exact: true }).click()
+  await page.getByText('Written to').waitFor()
+  expect(await call('GET', '/invoices/records/0/0')).toMatchObject({ headers: [{ name: 'trace', value: null }] })
+  for (const name of ['invoices', 'parked', 'parked.redriven']) await call('DELETE', `/${name}`)
 }
 
 /** A start that needs a value asks for it, and shows no error meanwhile. */

@@ -94,7 +94,9 @@ export async function decodeAndDeleteKey({ page, url, kafka }: Incident): Promis
   await page.goto(`${url}/topics/customers`)
   await page.getByRole('button', { name: 'Use .proto files' }).click()
   const schema = 'syntax = "proto3"; message Customer { string tier = 1; } message Key { int32 id = 1; }'
-  await page.locator('[type=file]').setInputFiles({ name: 'a.proto', mimeType: 'text/plain', buffer: Buffer.from(schema) })
+  await page
+    .locator('[type=file]')
+    .setInputFiles({ name: 'a.proto', mimeType: 'text/plain', buffer: Buffer.from(schema) })
   await page.getByRole('dialog').locator('[name=key]').selectOption('Key')
   await page.getByRole('dialog').getByRole('button', { name: 'Use .proto files' }).click()
   await page.getByRole('table', { name: 'Records' }).getByText('tier').waitFor()

@@ -1,3 +1,4 @@
+import { isRedriveHelper } from '@ottla/base/system-topics'
 import { failureOf, isDeadLetterTopic, withoutFailureHeaders } from '@ottla/client/dead-letter-headers'
 import type { WholeRecord } from '../../../src/record-types.ts'
 import { displayText } from './payload.tsx'
@@ -10,17 +11,19 @@ export interface DeadLetterCopy {
   readonly position: Pick<WholeRecord, 'partition' | 'offset'> & { readonly topic: string }
 }
 
-/** Prepares a dead letter for resending. Returns null unless the topic is a dead letter topic. */
+/** Prepares a dead letter for resending. Returns null unless the topic's name or the headers identify it as one. */
 export function copyDeadLetter(topic: string, { headers, partition, offset }: WholeRecord): DeadLetterCopy | null {
-  if (!isDeadLetterTopic(topic)) return null
   const texts = headers.map((header) => ({
     key: header.name,
     value: header.value && displayText(header.value),
     header,
   }))
+  const { origin } = failureOf(texts)
+  // A record in a retry topic has the same headers, but its consumer has not given up on it yet.
+  if (!isDeadLetterTopic(topic) && (origin === null || origin === topic || isRedriveHelper(topic))) return null
   return {
     headers: withoutFailureHeaders(texts).map(({ header }) => header),
-    origin: failureOf(texts).origin ?? '',
+    origin: origin ?? '',
     position: { topic, partition, offset },
   }
 }

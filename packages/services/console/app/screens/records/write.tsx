@@ -21,7 +21,8 @@ import { OneValue, SampleValues, ValueLines, ValueText } from './values.tsx'
 
 interface Header {
   readonly name: string
-  readonly value: string
+  /** null only in a copy, until the user edits the value. */
+  readonly value: string | null
 }
 
 interface Draft {
@@ -127,11 +128,11 @@ function draftOf(record: WholeRecord, failed: DeadLetterCopy | null): Draft {
   const decoded = decodedValueOf(value)
   const parts = { value: decoded === null ? [value] : [], headers: all }
   const base64 = (['value', 'headers'] as const).filter((part) => isBytes(parts[part]))
-  const show = (part: keyof typeof parts, payload: Payload | null): string =>
-    payload === null ? '' : base64.includes(part) ? payload.base64 : textOf(bytesOf(payload))!
+  const show = (part: keyof typeof parts, payload: Payload | null): string | null =>
+    payload === null ? null : base64.includes(part) ? payload.base64 : textOf(bytesOf(payload))!
   return {
     ...keyDraftOf(record),
-    value: decoded === null ? show('value', value) : value!.decoded!.text,
+    value: decoded === null ? (show('value', value) ?? '') : value!.decoded!.text,
     hasValue: value !== null,
     headers: headers.map((header) => ({ name: header.name, value: show('headers', header.value) })),
     base64,
@@ -439,8 +440,8 @@ function Headers({ headers, isBytes, change }: HeadersProps): VNode {
           <input
             class="field data"
             aria-label={`Value of header ${index + 1}`}
-            placeholder="Value"
-            value={value}
+            placeholder={value === null ? 'null' : 'Value'}
+            value={value ?? ''}
             onInput={({ currentTarget }) => set(index, { value: currentTarget.value })}
           />
           <button
