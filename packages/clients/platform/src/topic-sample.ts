@@ -1,5 +1,4 @@
 /** Some records of a topic, from which a tool learns how the topic's own producers write keys. */
-import { isUtf8 } from 'node:buffer'
 import { crc32 } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError, partitionOfKey, readRanges } from '@ottla/client'
 
@@ -81,7 +80,7 @@ async function readFirst(kafka: Kafka, range: Parameters<typeof readRanges>[1][n
 
 /** Numbers, UUIDs and Protobuf messages contain control characters even where they are valid UTF-8. */
 export function isBinaryKey(key: Uint8Array): boolean {
-  return !isUtf8(key) || key.some((byte) => byte < 0x20 && byte !== 0x09)
+  return key.some((byte) => byte < 0x20 && byte !== 0x09) || new TextDecoder().decode(key).includes('\ufffd')
 }
 
 export function hasBinaryKeys({ records }: TopicSample): boolean {

@@ -53,8 +53,9 @@ export async function selectClusters(
   const sqlServers = urlsOf('sql', choice, names)
   const readOnlyNames = choice.readOnly === true ? names : (choice.readOnly ?? [])
   const unknown = readOnlyNames.find((name) => !names.includes(name))
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw usageError(`--read-only ${unknown} names none of these clusters: ${names.join(', ')}`)
+  }
   if (!isSingleCluster) validateMultiClusterOptions(names, choice)
   const serviceUrl = (url: string | undefined, variable: string, fallback: string): ServiceUrls['registry'] => {
     if (url !== undefined) return { url, isConfigured: true }

@@ -240,7 +240,9 @@ function createClusterConsole(cluster: ChosenCluster, client: KafkaOptions, path
       app: signOn.app,
       advice: `log in at ${oidc.publicUrl}${basePath}${path} through ${oidc.issuer}. ${credentials}`,
       notReady: async () => null,
-      close: () => signOn.close().finally(() => shared?.close()),
+      close: async () => {
+        await Promise.all([signOn.close(), shared?.close()])
+      },
     }
   }
   const access = passwordLogin(client, basePath + path || '/', site)

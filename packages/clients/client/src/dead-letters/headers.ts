@@ -122,7 +122,7 @@ export function normalizeReason({ reason }: Failure): string | null {
     for (let at = index; at < index + code.length; at++) inCodes.add(at)
   }
   return line
-    .replace(ID_OR_NUMBER, (number, at: number) => (inCodes.has(at) ? number : '…'))
+    .replace(ID_OR_NUMBER, (number, index: number) => (inCodes.has(index) ? number : '…'))
     .slice(0, MAX_REASON_LENGTH)
 }
 

@@ -15,8 +15,15 @@ const REQUIRED_NAMES = ['issuer', 'client.id', 'public.url']
 /** No key holds the secret itself, because configs are visible in process arguments and through DescribeConfigs. */
 const SETTING_NAMES = [
   ...REQUIRED_NAMES,
-  ...['client.secret.file', 'scope', 'offline.access', 'audience', 'resource'],
-  ...['groups.claim', 'role.viewer', 'role.editor', 'role.admin'],
+  'client.secret.file',
+  'scope',
+  'offline.access',
+  'audience',
+  'resource',
+  'groups.claim',
+  'role.viewer',
+  'role.editor',
+  'role.admin',
 ]
 
 export interface OidcSettings {

@@ -121,8 +121,9 @@ function Readiness({ data: { problems, silent, groups: all, hasUnknownLag } }: {
     )
   }
   if (groups === 0 && hasUnknownLag) return <>The lag of some consumer groups is unknown.</>
-  if (groups === 0 && all === 0)
+  if (groups === 0 && all === 0) {
     return <>{mayHideTopics() ? 'No visible consumer groups.' : 'No consumer groups yet.'}</>
+  }
   if (groups === 0) return <>No consumer is falling behind.</>
   return (
     <a class="warn-text" href="/groups">

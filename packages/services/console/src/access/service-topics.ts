@@ -1,4 +1,4 @@
-/** Recognizes the state of Connect workers and registries by its records, because operators choose the topics' names. */
+/** Recognizes the state of Connect workers and registries by its records, because operators name these topics. */
 import { type Clock, LruCache } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { sampleTopic } from '@ottla/platform'

@@ -115,7 +115,7 @@ export const groupRoutes: readonly Route[] = [
       try {
         await call.kafka.admin().groups.commit(
           group,
-          offsets.map(({ before: _, ...offset }) => offset),
+          offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset })),
         )
         return await completeChange(call, 'positions moved', { group, partitions: offsets.length })
       } finally {

@@ -28,8 +28,9 @@ export async function resolveKeySchemas(call: Call, topic: string, sample: Topic
   if (framed !== undefined) {
     const { schema } = framed.frame
     if (framed.isInHeader || !('id' in schema)) throw refusal(`The keys of ${topic} name their schema in a header`)
-    if (call.registry === null || latest.isUnknown)
+    if (call.registry === null || latest.isUnknown) {
       throw refusal(`The keys of ${topic} have a schema, but ${latest.problem!}`)
+    }
     return { ids: [...new Set([schema.id, ...latestIds])], example: new Uint8Array(framed.bytes) }
   }
   if (latest.id !== null) return { ids: latestIds }

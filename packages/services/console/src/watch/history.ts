@@ -39,7 +39,7 @@ export class History {
    * sample, or null if that is missing.
    */
   levels(name: string, now: number, buckets: number = BUCKETS): TimeSeries {
-    const highest = new Array<number | null>(buckets).fill(null)
+    const highest = filled<number | null>(buckets, null)
     this.#forEachSample(name, (time, value) => {
       const at = buckets - 1 - Math.floor((now - time) / (HISTORY_SPAN_MS / buckets))
       if (at >= 0 && at < buckets) highest[at] = at === buckets - 1 ? value : Math.max(highest[at] ?? value, value)
@@ -52,8 +52,8 @@ export class History {
   rates(name: string, now: number, spanMs: number = HISTORY_SPAN_MS, buckets: number = BUCKETS): TimeSeries {
     const width = spanMs / buckets
     const start = now - spanMs
-    const grown = new Array<number>(buckets).fill(0)
-    const known = new Array<number>(buckets).fill(0)
+    const grown = filled(buckets, 0)
+    const known = filled(buckets, 0)
     const before = { time: Number.NaN, value: Number.NaN }
     this.#forEachSample(name, (time, value) => {
       if (time > start && time > before.time) {
@@ -105,3 +105,8 @@ export class History {
 }
 
 const RATE_WINDOW_MS = 10_000
+
+function filled<T>(length: number, value: T): T[] {
+  // oxlint-disable-next-line unicorn/no-new-array -- a list calls this for each row, and `Array.from` is much slower
+  return new Array<T>(length).fill(value)
+}

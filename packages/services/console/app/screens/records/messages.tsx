@@ -53,26 +53,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
         <ProtoAction decoding={proto} />
       </SavedFilters>
       <ProtoNotice decoding={proto} />
-      {error?.code === 'INVALID_FILTER' && (
-        <p class="bad-text gap" role="alert">
-          {error.message}
-        </p>
-      )}
-      {error !== null && error.code !== 'INVALID_FILTER' && (
-        <div class="gap">
-          <FailureNotice text={error.message}>
-            <button
-              class="button small"
-              type="button"
-              onClick={() => {
-                again.value++
-              }}
-            >
-              Search again
-            </button>
-          </FailureNotice>
-        </div>
-      )}
+      {error !== null && <SearchFailure error={error} retry={() => again.value++} />}
       <MaskNotice isMasked={search.value.isMasked} text="Tagged fields are masked, including in filters and exports." />
       <SkippedPartitionsNotice leftOut={search.value.leftOut} />
       <UndecodedNotice reason={search.value.undecoded} />
@@ -107,6 +88,30 @@ export function Messages({ name }: { readonly name: string }): VNode {
         )}
       </div>
     </>
+  )
+}
+
+interface SearchFailureProps {
+  readonly error: { readonly code: string; readonly message: string }
+  readonly retry: () => void
+}
+
+function SearchFailure({ error, retry }: SearchFailureProps): VNode {
+  if (error.code === 'INVALID_FILTER') {
+    return (
+      <p class="bad-text gap" role="alert">
+        {error.message}
+      </p>
+    )
+  }
+  return (
+    <div class="gap">
+      <FailureNotice text={error.message}>
+        <button class="button small" type="button" onClick={retry}>
+          Search again
+        </button>
+      </FailureNotice>
+    </div>
   )
 }
 

@@ -10,13 +10,13 @@ import { denialReason } from '../../state/overview.ts'
 import { queryParam, withQuery } from '../../state/route.ts'
 import { ownFilters, setOwnFilters } from './own-filters.ts'
 
-export function SavedFilters({
-  topic,
-  children,
-}: {
+interface SavedFiltersProps {
   readonly topic: string
+  /** Further actions, shown before those of the filter. */
   readonly children: ComponentChildren
-}): VNode {
+}
+
+export function SavedFilters({ topic, children }: SavedFiltersProps): VNode {
   const path = `/api/topics/${encodeURIComponent(topic)}/filters`
   const shared = useSignal<SharedFilters | null>(null)
   useEffect(() => {
@@ -71,24 +71,33 @@ export function SavedFilters({
         {now !== '' && chosen?.isShared !== true && (
           <SaveFilterButton filter={now} name={chosen?.name ?? null} save={save} />
         )}
-        {chosen !== undefined && (
-          <Action
-            label="Delete filter"
-            permission={chosen.isShared ? 'write' : 'read'}
-            kind="quiet small"
-            title={`Delete the filter "${chosen.name}"`}
-            run={remove}
-          >
-            <p class="data">{now}</p>
-            <p>
-              {chosen.isShared
-                ? 'The filter will be deleted for all users of this cluster.'
-                : 'The filter will be deleted from this browser.'}
-            </p>
-          </Action>
-        )}
+        {chosen !== undefined && <DeleteFilterButton {...chosen} remove={remove} />}
       </span>
     </div>
+  )
+}
+
+interface DeleteProps extends NamedFilter {
+  readonly isShared: boolean
+  readonly remove: () => Promise<void>
+}
+
+function DeleteFilterButton({ name, filter, isShared, remove }: DeleteProps): VNode {
+  return (
+    <Action
+      label="Delete filter"
+      permission={isShared ? 'write' : 'read'}
+      kind="quiet small"
+      title={`Delete the filter "${name}"`}
+      run={remove}
+    >
+      <p class="data">{filter}</p>
+      <p>
+        {isShared
+          ? 'The filter will be deleted for all users of this cluster.'
+          : 'The filter will be deleted from this browser.'}
+      </p>
+    </Action>
   )
 }
 
