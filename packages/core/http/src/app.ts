@@ -14,8 +14,16 @@ export type Context<B = object, U = unknown> = HonoContext<Env<B, U>>
 export type Middleware<U> = MiddlewareHandler<Env<object, U>>
 
 interface AuditBindings {
-  /** Set by the `audit` middleware. A route calls it before it attempts a change. */
-  onChange?: (api: string, resourceType: string, resourceName: string | undefined) => void
+  /**
+   * Set by the `audit` middleware. A route calls it before it attempts a change. If the change can still fail after the
+   * status was sent, `outcome` must resolve to the error code, or to null.
+   */
+  onChange?: (
+    api: string,
+    resourceType: string,
+    resourceName: string | undefined,
+    outcome?: Promise<string | null>,
+  ) => void
 }
 
 /**

@@ -32,6 +32,26 @@ it('holds the user and its quota until the handler returns, even if the client d
   await expect.poll(() => [quota.violation(user), disposals]).toEqual([null, 1])
 })
 
+it('audits a change that fails after its status was sent', async () => {
+  const audited: (readonly string[])[] = []
+  const outcome = Promise.withResolvers<string | null>()
+  const app = createApp().all(
+    '*',
+    authenticate(() => ({ principal: 'User:alice' })),
+    audit(({ errors }) => void audited.push(errors)),
+    ({ env }) => {
+      env.onChange?.('SQL drop', 'SQL', 'orders', outcome.promise)
+      return new Response()
+    },
+  )
+  const server = createServer(toRequestListener(app))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  outcome.resolve('STATEMENT_FAILED')
+  await expect.poll(() => audited).toEqual([['STATEMENT_FAILED']])
+})
+
 it('audits the query string only for changes, and never a token', async () => {
   const paths: string[] = []
   const app = createApp().all(

@@ -62,7 +62,9 @@ export function audit<U extends User>(record: AuditSink | null): Middleware<U> {
   if (record === null) return (_, next) => next()
   return async (c, next) => {
     let change: Pick<RequestAuditEvent, 'api' | 'resource'> | undefined
-    c.env.onChange = (api, type, name) => {
+    let pending: Promise<string | null> | undefined
+    c.env.onChange = (api, type, name, outcome) => {
+      pending = outcome
       change = { api, resource: name === undefined ? null : { type, name } }
     }
     await next()
@@ -81,6 +83,7 @@ export function audit<U extends User>(record: AuditSink | null): Middleware<U> {
       errors: status < 400 ? [] : [`HTTP_${status}`],
       details: displayName === undefined ? { path } : { path, displayName },
     }
-    record(event, incoming)
+    if (pending === undefined || status >= 400) record(event, incoming)
+    else void pending.then((error) => record({ ...event, errors: error === null ? [] : [error] }, incoming))
   }
 }

@@ -144,11 +144,17 @@ async function describeColumns(call: Call): Promise<SqlFields> {
   if (!SOURCE_NAME.test(source)) {
     throw new ApiError(400, 'INVALID_REQUEST', '`source` must be the name of a stream, table or topic')
   }
-  await (await import('../sql/authorize.ts')).authorizeSource(call, source.replace(/^[`"]|[`"]$/g, ''))
+  const { authorizeSources } = await import('../sql/authorize.ts')
+  await authorizeSources(call, [source.replace(/^[`"]|[`"]$/g, '')], () => listSources(call))
   const client = await createSqlClient(call)
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)])
   const [entity] = await client.execute(`describe ${source}`, { signal })
   return { fields: entity?.['@type'] === 'sourceDescription' ? entity.sourceDescription.fields.map(fieldOf) : [] }
+}
+
+async function listSources(call: Call): ReturnType<SqlClient['sources']> {
+  const client = await createSqlClient(call)
+  return await client.sources(AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)]))
 }
 
 function fieldOf({ name, schema }: FieldInfo): SqlField {
@@ -163,7 +169,9 @@ async function* runScript(call: Call): AsyncGenerator<SqlProgress, void> {
   if (statements.slice(0, -1).some(({ type }) => type === 'select')) {
     throw new ApiError(400, 'INVALID_REQUEST', 'The page shows one result, so only the last statement can be a SELECT')
   }
-  await (await import('../sql/authorize.ts')).authorizeScript(call, statements, unmask)
+  const { authorizeScript, isChange } = await import('../sql/authorize.ts')
+  const outcome = Promise.withResolvers<string | null>()
+  await authorizeScript(call, { statements, unmask, outcome: outcome.promise }, () => listSources(call))
   const deleted = statements.flatMap((statement) =>
     statement.type === 'drop' && statement.deletesTopic ? statement.name.text : [],
   )
@@ -172,18 +180,23 @@ async function* runScript(call: Call): AsyncGenerator<SqlProgress, void> {
   }
   const properties: Record<string, string> = unmask ? { 'ottla.unmask': 'true' } : {}
   const writes = statements.some(({ type }) => type === 'create' || type.startsWith('insert'))
+  const lastChange = statements.findLast(isChange)
+  call.signal.addEventListener('abort', () => outcome.resolve('INTERRUPTED'), { once: true })
   for (const [index, statement] of statements.entries()) {
-    // A script can outlast a bearer token.
-    const client = await createSqlClient(call)
     try {
+      // A script can outlast a bearer token.
+      const client = await createSqlClient(call)
       if (statement.type === 'select' && writes) {
         const { sourceNamesOf } = await import('@ottla/sql')
         const sources = sourceNamesOf(statement.select).map(({ text }) => text)
         await client.caughtUp(call.signal, sources)
       }
-      if (statement.type === 'select') yield* select(call, statement.text, properties)
-      else yield* execute(call, client, statement, properties)
+      if (statement.type === 'select') return yield* select(call, statement.text, properties)
+      const progress = await execute(call, client, statement, properties)
+      if (statement === lastChange) outcome.resolve(null)
+      yield progress
     } catch (error) {
+      outcome.resolve('STATEMENT_FAILED')
       if (!(error instanceof SqlServerError) || error.offset === null) throw error
       throw new StatementError(error.message, offsetInScript(script, index, statement, error.offset))
     }
@@ -225,12 +238,12 @@ async function* select(
 }
 
 /** `set` and `unset` update `properties`. */
-async function* execute(
+async function execute(
   { signal, logger, watcher }: Call,
   client: SqlClient,
   statement: Statement,
   properties: Record<string, string>,
-): AsyncGenerator<SqlProgress, void> {
+): Promise<SqlProgress> {
   const [entity] = await client.execute(statement.text, { properties, signal })
   if (statement.type === 'set') {
     if (statement.value === null) delete properties[statement.name]
@@ -240,7 +253,7 @@ async function* execute(
     logger.log('info', 'console: SQL statement executed', { statement: statement.type })
     watcher.invalidate()
   }
-  yield progressOfEntity(entity)
+  return progressOfEntity(entity)
 }
 
 function progressOfEntity(entity: Entity | undefined): SqlProgress {

@@ -53,7 +53,12 @@ export interface Call {
   readonly displayName: string | null
   readonly access: Access
   /** Announces a change to the audit log, which adds the user and the outcome. */
-  readonly onChange: (api: string, resourceType: string, resourceName: string | undefined) => void
+  readonly onChange: (
+    api: string,
+    resourceType: string,
+    resourceName: string | undefined,
+    outcome?: Promise<string | null>,
+  ) => void
   /** True without a login, and if the sender of this request has the permission ALTER for the cluster. */
   readonly isAdministrator: boolean
   /** null if the console is not inside a broker. */
