@@ -28,7 +28,7 @@ const ResetBody = jsonObject({
 })
 const NewOffsets = jsonObject({
   offsets: v.array(
-    jsonObject({ topic: v.string(), partition: integerField, offset: integerField, before: optionalInteger }),
+    jsonObject({ topic: v.string(), partition: integerField, offset: integerField, before: v.nullish(integerField) }),
   ),
 })
 
@@ -167,11 +167,11 @@ async function checkPlanIsCurrent(
   group: string,
   offsets: v.InferOutput<typeof NewOffsets>['offsets'],
 ): Promise<void> {
-  if (offsets.every(({ before }) => before === null)) return
+  if (offsets.every(({ before }) => before === undefined)) return
   const committed = await kafka.admin().groups.committed(group, { signal })
   const current = new Map(committed.map(({ topic, partition, offset }) => [`${topic} ${partition}`, offset]))
   const stale = offsets.find(({ topic, partition, before }) => {
-    return before !== null && before !== current.get(`${topic} ${partition}`)
+    return before !== undefined && before !== (current.get(`${topic} ${partition}`) ?? null)
   })
   if (stale === undefined) return
   const message = `The offset of partition ${stale.partition} of ${stale.topic} has changed since the preview, so nothing was reset`

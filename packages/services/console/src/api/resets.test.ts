@@ -14,7 +14,9 @@ it('skips one record behind a transaction marker, unless the group has committed
     const headers = { 'content-type': 'application/json' }
     return fetch(`${url}/api/groups/billing/${path}`, { method: 'POST', headers, body: JSON.stringify(body) })
   }
+  const initial = (await (await post('plan', { topics: ['orders'], to: 'start' })).json()) as ResetPlan
   await commit(1)
+  expect((await post('offsets', initial)).status).toBe(409)
   expect((await post('plan', { topics: ['orders'], to: 'skip' })).status).toBe(400)
   const plan = (await (await post('plan', { topics: ['orders'], partition: 1, to: 'skip' })).json()) as ResetPlan
   expect(plan.offsets).toEqual([{ topic: 'orders', partition: 1, before: '1', offset: '3' }])

@@ -12,6 +12,7 @@ const pathOf = ({ name }: TopicRow): string => `/api/topics/${encodeURIComponent
 function planDeletion(topic: TopicRow, path: string): PlannedChange {
   const { isInternal, records, groups } = topic
   if (isInternal) return { effect: 'it is an internal topic' }
+  if (path === '/records' && topic.cleanup === 'compact') return { effect: 'a compacted topic cannot be purged' }
   const readers = groups === null || groups === 0 ? '' : `, read by ${plural(groups, 'group')}`
   return {
     effect: `deletes about ${formatCount(records)} records${readers}`,
