@@ -4,6 +4,7 @@ import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { jsonObject, validateInput } from '@ottla/http'
 import { fetchTopicRights } from '@ottla/platform'
 import * as v from 'valibot'
+import { authorize } from '../http/authorize.ts'
 import { integerField, optionalString } from '../http/fields.ts'
 import { denialOf } from '../http/permissions.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -81,8 +82,12 @@ export const schemaRoutes: readonly Route[] = [
     summary: 'Deletes all versions of a subject. Their ids remain valid, so consumers can still read old records',
     responseType: 'Done',
     run: withPermission('WRITE', async (subjects, call) => {
-      await subjects.delete(call.path['subject']!)
-      return await completeChange(call, 'subject deleted', { subject: call.path['subject']! })
+      const subject = call.path['subject']!
+      if (denialOf('administer', call.access) !== null && (await subjects.hasContract(subject))) {
+        authorize(call, 'administer', `Deleting ${subject} would remove its masks and rules`)
+      }
+      await subjects.delete(subject)
+      return await completeChange(call, 'subject deleted', { subject })
     }),
   },
   {
@@ -102,8 +107,12 @@ export const schemaRoutes: readonly Route[] = [
     responseType: 'Done',
     body: SchemaBody,
     run: withPermission('WRITE', async (subjects, call) => {
-      await subjects.register(call.path['subject']!, newSchema(call.body))
-      return await completeChange(call, 'schema registered', { subject: call.path['subject']! })
+      const subject = call.path['subject']!
+      if (denialOf('administer', call.access) !== null && (await subjects.isEncrypted(subject))) {
+        authorize(call, 'administer', `A new version of ${subject} decides which fields are encrypted`)
+      }
+      await subjects.register(subject, newSchema(call.body))
+      return await completeChange(call, 'schema registered', { subject })
     }),
   },
   {

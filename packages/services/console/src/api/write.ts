@@ -9,7 +9,13 @@ import type { KeyFormat, SampleValue, TopicSchema, WrittenRecords } from '../rec
 import { describeKeyFormat, placeByKey, resolveKeySchemas } from '../records/keys.ts'
 import { MASKED } from '../records/masked.ts'
 import { countPlaceholders, expandPlaceholders } from '../records/placeholders.ts'
-import { encodedValues, generateSample, newestSchema, type ValueRequest } from '../records/schema-writer.ts'
+import {
+  encodedValues,
+  generateSample,
+  newestSchema,
+  refuseTransformedCopy,
+  type ValueRequest,
+} from '../records/schema-writer.ts'
 import { checkSchemaRight } from './schemas.ts'
 
 const MAX_RECORDS = 10_000
@@ -28,6 +34,7 @@ const WriteBody = jsonObject({
   base64: stringsField,
   fillIn: flagField,
   schemaId: optionalInteger,
+  decodedWith: v.nullish(v.pipe(v.array(integerField), v.maxLength(2)), []),
   madeUp: flagField,
   eachLine: flagField,
   failed: v.nullish(jsonObject({ topic: v.string(), partition: integerField, offset: integerField }), null),
@@ -45,6 +52,7 @@ export const writeRoutes: readonly Route[] = [
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
       "A key follows the schema and the partitioner of the topic's latest records. With `plainKey`, it is written as text. " +
       'With `schemaId`, the value is JSON, and is serialized with that registry schema. ' +
+      '`decodedWith` lists the schema ids of a stored key or value whose JSON was edited. The write is rejected if one has a transform, such as encryption. ' +
       'With `madeUp` and `schemaId`, each copy gets a newly generated value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
       '`failed` contains the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
     responseType: 'WrittenRecords',
@@ -57,7 +65,7 @@ export const writeRoutes: readonly Route[] = [
     permission: 'read',
     summary: 'The newest schema of the subject TOPIC-value',
     responseType: 'TopicSchema',
-    run: async (call): Promise<TopicSchema> => await newestSchema(call.registry, await topicForSchema(call)),
+    run: findValueSchema,
   },
   {
     method: 'GET',
@@ -96,6 +104,17 @@ async function topicForSchema(call: Call): Promise<string> {
   return await requireExistingTopic(call)
 }
 
+/** A cluster may have no registry at all, so a failed lookup does not matter if the topic's records use no schema. */
+async function findValueSchema(call: Call): Promise<TopicSchema> {
+  const topic = await topicForSchema(call)
+  const schema = await newestSchema(call.registry, topic)
+  if (!schema.isUnknown) return schema
+  const { detectSchema } = await import('@ottla/schema')
+  const records = (await sampleTopic(call.kafka, topic)).records.filter(({ value }) => value !== null)
+  const isFramed = records.some(({ value, headers }) => detectSchema(value!, headers['__value_schema_id']) !== null)
+  return { ...schema, isUnknown: records.length === 0 || isFramed }
+}
+
 async function writeRecords(call: Call): Promise<WrittenRecords> {
   const { producer, clock, logger, signal } = call
   const body = validateInput(WriteBody, call.body)
@@ -104,6 +123,8 @@ async function writeRecords(call: Call): Promise<WrittenRecords> {
   }
   const values = valuesOf(body, JSON.stringify(call.body).length)
   const topic = await requireExistingTopic(call)
+  if (body.decodedWith.length > 0) await checkSchemaRight(call, 'READ')
+  for (const schemaId of body.decodedWith) await refuseTransformedCopy(call, schemaId)
   const begin = clock.monotonic()
   const plain = values.map(({ text }, index) => recordOf(body, text, index + 1, clock.now()))
   const withValues = body.schemaId !== null ? await encodeWithSchema(call, body, plain, values) : plain

@@ -33,6 +33,27 @@ export async function newestSchema(
   }
 }
 
+/**
+ * The console shows records as they are stored, so a copy already contains the result of its schema's transforms, such
+ * as a ciphertext. Encoding the copy would apply them a second time.
+ */
+export async function refuseTransformedCopy({ registry }: Call, schemaId: number): Promise<void> {
+  if (registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY_MESSAGE)
+  const { RegistryClient, enabledRules } = await import('@ottla/schema')
+  const client = new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS))
+  const { ruleSet } = await client.request('schema', 'GET', `/schemas/ids/${schemaId}`)
+  const transform = enabledRules(ruleSet, 'domainRules').find(
+    ({ kind, mode }) => kind !== 'CONDITION' && mode !== 'READ',
+  )
+  if (transform === undefined) return
+  throw new ApiError(
+    400,
+    'TRANSFORMED_COPY',
+    `The rule "${String(transform['name'])}" of schema ${schemaId} has transformed this record, and would transform an edited copy again. ` +
+      'Resend it unchanged, or write a new record with the original values',
+  )
+}
+
 /** Generates a sample for the topic's latest schema. Throws ApiError if that is impossible. */
 export async function generateSample({ registry, thread, clock }: Call, topic: string): Promise<SampleValue> {
   const { id: schemaId, problem: missing } = await newestSchema(registry, topic)

@@ -2,9 +2,12 @@
 import type { CpuQuota } from '@ottla/base'
 import type { RegistryResponses } from '@ottla/schema'
 import {
+  enabledRules,
   errorLocation,
   formats,
   generateTypeScript,
+  hasSecrets,
+  isSensitive,
   lineDiff,
   RegistryClient,
   readableSchema,
@@ -142,6 +145,19 @@ export class Subjects {
     // A registry can only delete all settings of a subject.
     await this.#registry.request('changedConfig', 'DELETE', path)
     if (Object.keys(others).length > 0) await this.#registry.request('changedConfig', 'PUT', path, others)
+  }
+
+  /** True if a version has tags or rules. Rejects if a version cannot be parsed. */
+  async hasContract(subject: string): Promise<boolean> {
+    for (const version of await this.#versions(subject)) {
+      const known = await this.#registry.byVersion(subject, version)
+      if (isSensitive(known) || enabledRules(known.ruleSet, 'domainRules', 'encodingRules').length > 0) return true
+    }
+    return false
+  }
+
+  async isEncrypted(subject: string): Promise<boolean> {
+    return hasSecrets((await this.#find('version', 'GET', `${pathOf(subject)}/versions/latest`))?.ruleSet)
   }
 
   async delete(subject: string): Promise<void> {

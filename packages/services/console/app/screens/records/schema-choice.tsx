@@ -65,6 +65,17 @@ function SchemaLookupResult({
   isUsed,
 }: Pick<ChosenSchema, 'found'> & { readonly isUsed: boolean }): VNode | null {
   if (found === null) return null
+  if (found.isUnknown && !isUsed) {
+    return (
+      <>
+        <p class="warn-text">Could not check whether the topic has a schema: {found.problem}</p>
+        <label class="check">
+          <input type="checkbox" required />
+          Write without a schema, although consumers may fail and no field is encrypted
+        </label>
+      </>
+    )
+  }
   if (found.id === null) return isUsed ? null : <p class="soft">Writing without a schema: {found.problem}</p>
   if (!isUsed) return <p class="warn-text">The topic has a schema. Consumers may fail on values written without it.</p>
   return (

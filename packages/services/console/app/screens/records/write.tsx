@@ -28,7 +28,7 @@ interface Header {
 interface Draft {
   readonly key: string
   /** The key of the copied record, which an unedited copy keeps exactly. null if it has none. */
-  readonly storedKey: { readonly base64: string; readonly partition: number } | null
+  readonly storedKey: { readonly base64: string; readonly partition: number; readonly schemaId: number | null } | null
   readonly keyEncoding: KeyEncoding
   readonly value: string
   readonly hasValue: boolean
@@ -115,7 +115,7 @@ function asTombstone(record: WholeRecord): WholeRecord {
 function keyDraftOf({ key, partition }: WholeRecord): Pick<Draft, 'key' | 'storedKey' | 'keyEncoding'> {
   if (key === null) return { key: '', storedKey: null, keyEncoding: 'topic' }
   const text = key.decoded?.text ?? textOf(bytesOf(key))
-  const storedKey = { base64: key.base64, partition }
+  const storedKey = { base64: key.base64, partition, schemaId: key.decoded && schemaIdOf(bytesOf(key)) }
   return { key: text ?? key.base64, storedKey, keyEncoding: text === null ? 'base64' : 'topic' }
 }
 
@@ -168,6 +168,8 @@ interface ValueInput {
 interface RequestFields {
   /** The fields that are in base64. */
   readonly base64?: readonly string[]
+  /** The schema of the stored field, if the request contains its decoded text. */
+  readonly decodedWith?: number | null | undefined
   readonly [field: string]: unknown
 }
 
@@ -175,12 +177,13 @@ interface RequestFields {
 function valueFields({ source, text, schemaId }: ValueInput, initial: Draft, shown: string): RequestFields {
   if (source === 'made-up') return { madeUp: true, schemaId }
   if (source === 'lines') return { eachLine: true, value: text, schemaId }
+  const decodedWith = text === null || schemaId === null ? null : initial.decoded?.id
   // A textarea normalizes line endings.
-  if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, schemaId }
+  if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, schemaId, decodedWith }
   // An unedited value keeps its exact bytes and whitespace.
   return initial.decoded?.id === schemaId
     ? { value: initial.decoded.base64, base64: ['value'] }
-    : { value: initial.value, schemaId }
+    : { value: initial.value, schemaId, decodedWith }
 }
 
 function keyFields(text: string, encoding: KeyEncoding, initial: Draft, isSameTopic: boolean): RequestFields {
@@ -190,7 +193,8 @@ function keyFields(text: string, encoding: KeyEncoding, initial: Draft, isSameTo
   }
   // An empty key would put all such records into one partition.
   if (text === '') return { key: null }
-  return encoding === 'base64' ? { key: text, base64: ['key'] } : { key: text, plainKey: encoding === 'text' }
+  if (encoding === 'base64') return { key: text, base64: ['key'] }
+  return encoding === 'text' ? { key: text, plainKey: true } : { key: text, decodedWith: storedKey?.schemaId }
 }
 
 interface FormState {
@@ -250,6 +254,7 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
           ...ofValue,
           headers: headers.value.filter(({ name }) => name !== ''),
           base64: [...initial.base64, ...(ofKey.base64 ?? []), ...(ofValue.base64 ?? [])],
+          decodedWith: [ofKey.decodedWith ?? [], ofValue.decodedWith ?? []].flat(),
           ...(text('partition') === '' ? {} : { partition: text('partition') }),
           copies: text('copies'),
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
