@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { TopicSchema } from '../../../src/record-types.ts'
 import { HighlightedCode } from '../../components/highlighted.tsx'
-import { callApi } from '../../state/api.ts'
+import { callApi, errorCodeOf } from '../../state/api.ts'
 
 interface ChosenSchema {
   /** The id of the schema for the value. null writes the text as it is. */
@@ -26,7 +26,11 @@ export function useSchema(topic: string, first: number | null | 'newest'): Chose
     }
     isLoading.value = true
     found.value = await callApi<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch(
-      ({ message }: Error) => ({ id: null, text: '', problem: message, isUnknown: true }),
+      (error: Error) => {
+        // A write to a missing topic fails anyway.
+        const isUnknown = errorCodeOf(error) !== 'UNKNOWN_TOPIC_OR_PARTITION'
+        return { id: null, text: '', problem: error.message, isUnknown }
+      },
     )
     id.value = found.value.id
     isLoading.value = false
