@@ -10,7 +10,7 @@ async function callApi(page: Page, method: string, path: string, body: object = 
 }
 
 async function withTopics(page: Page, names: readonly string[], check: () => Promise<void>): Promise<void> {
-  await page.goto('/topics')
+  await page.goto('/topics?internal=1')
   for (const name of names) await callApi(page, 'POST', 'topics', { name })
   for (const name of names) await page.getByRole('link', { name, exact: true }).waitFor()
   try {
