@@ -181,7 +181,9 @@ async function* runScript(call: Call): AsyncGenerator<SqlProgress, void> {
   const properties: Record<string, string> = unmask ? { 'ottla.unmask': 'true' } : {}
   const writes = statements.some(({ type }) => type === 'create' || type.startsWith('insert'))
   const lastChange = statements.findLast(isChange)
-  call.signal.addEventListener('abort', () => outcome.resolve('INTERRUPTED'), { once: true })
+  let hasChanged = false
+  const fail = (code: string): void => outcome.resolve(hasChanged ? 'PARTIALLY_APPLIED' : code)
+  call.signal.addEventListener('abort', () => fail('INTERRUPTED'), { once: true })
   for (const [index, statement] of statements.entries()) {
     try {
       // A script can outlast a bearer token.
@@ -193,10 +195,11 @@ async function* runScript(call: Call): AsyncGenerator<SqlProgress, void> {
       }
       if (statement.type === 'select') return yield* select(call, statement.text, properties)
       const progress = await execute(call, client, statement, properties)
+      hasChanged ||= isChange(statement)
       if (statement === lastChange) outcome.resolve(null)
       yield progress
     } catch (error) {
-      outcome.resolve('STATEMENT_FAILED')
+      fail('STATEMENT_FAILED')
       if (!(error instanceof SqlServerError) || error.offset === null) throw error
       throw new StatementError(error.message, offsetInScript(script, index, statement, error.offset))
     }

@@ -12,7 +12,7 @@ const schemaOf = (email: object = {}): string =>
   JSON.stringify({ type: 'record', name: 'Customer', fields: [{ name: 'email', type: 'string', ...email }] })
 
 async function startServices() {
-  const server = await startKafka({ topics: ['customers', 'connect-configs'] })
+  const server = await startKafka({ topics: ['customers', 'scratch', 'connect-configs'] })
   const cluster = { brokers: server.brokers, logger: 'error' } as const
   const address = { host: '127.0.0.1', port: 0 }
   const registry = await startRegistry({ ...address, connect: async () => new Kafka(cluster) })
@@ -57,7 +57,22 @@ it('audits the outcome of a statement that follows the first result', async () =
   const admin = await openAs('admin')
   await admin('POST', 'sql', { statements: 'show topics; drop stream missing' })
   await admin('POST', 'sql', { statements: 'drop stream if exists missing; describe missing' })
-  expect(await Promise.all(outcomes)).toEqual(['STATEMENT_FAILED', null])
+  await admin('POST', 'sql', { statements: 'drop stream if exists missing; drop stream missing' })
+  expect(await Promise.all(outcomes)).toEqual(['STATEMENT_FAILED', null, 'PARTIALLY_APPLIED'])
+})
+
+it('does not let a redrive copy masked records to a topic without their tags', async () => {
+  const { openAs, register } = await startServices()
+  await register('customers-value', { schema: schemaOf({ 'confluent:tags': ['PII'] }) })
+  const [admin, editor] = [await openAs('admin'), await openAs('editor')]
+  await admin('POST', 'topics/customers/records', { value: '{"email":"ada@example.com"}' })
+  expect(await editor('GET', 'topics/customers/export')).toContain('MASKED')
+  const copy = { toOriginal: 'scratch' }
+  const refusal = await editor('POST', 'topics/customers/redrive', copy)
+  expect(await editor('GET', 'topics/scratch/export')).not.toContain('ada@')
+  expect(refusal).toContain('requires unmasking')
+  expect(await editor('POST', 'topics/customers/redrive?unmask=1', copy)).toContain('ROLE_REQUIRED')
+  expect(await admin('POST', 'topics/customers/redrive?unmask=1', copy)).toContain('"redriven":1')
 })
 
 it('lets only admins remove a mask or change which fields are encrypted', async () => {

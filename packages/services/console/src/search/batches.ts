@@ -103,7 +103,7 @@ export function searchBatches(job: SearchJob, decoders: Decoders | null, masking
     const masked = masking?.of(raw) ?? null
     isMasked ||= masked !== null
     if (letters !== null) {
-      rowBytes += letters.add(raw, masked?.headers)
+      rowBytes += letters.add(raw, masked)
       return true
     }
     const split = withKeyWindow(raw, masked, job)

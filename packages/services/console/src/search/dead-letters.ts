@@ -2,6 +2,7 @@
 import type { DeadLetter } from '@ottla/client'
 import { failureOf } from '@ottla/client/dead-letter-headers'
 import { headerProblem, type ReadRecord } from './each-record.ts'
+import type { MaskedRecord } from './masking.ts'
 
 export interface DeadLetterJob {
   /** Includes the key, value and headers. */
@@ -10,6 +11,8 @@ export interface DeadLetterJob {
 
 /** The estimated overhead of a dead letter or header. */
 const OBJECT_OVERHEAD_BYTES = 300
+/** Such a record could be copied to any topic, including one whose tags do not mask it. */
+const MASKED_WITHOUT_ORIGIN = 'They have masked fields and name no original topic, so redriving them requires unmasking'
 
 export class DeadLetters {
   readonly #job: DeadLetterJob
@@ -19,11 +22,11 @@ export class DeadLetters {
     this.#job = job
   }
 
-  /** Returns the estimated memory added. The failure reason comes from `shown`. Copies are not masked. */
-  add(record: ReadRecord, shown: ReadRecord['headers'] = record.headers): number {
+  /** Returns the estimated memory added. The failure reason is masked, but copies are not. */
+  add(record: ReadRecord, masked: MaskedRecord | null): number {
     const { partition, offset, timestamp } = record
     const problem = headerProblem(record)
-    const failure = failureOf(shown)
+    const failure = failureOf(masked?.headers ?? record.headers)
     const bare = { partition, offset, timestamp, ...failure, key: null, value: null, headers: [] }
     let bytes = OBJECT_OVERHEAD_BYTES + Object.values(failure).join().length
     // Posting a view to another thread would copy its whole batch.
@@ -35,6 +38,8 @@ export class DeadLetters {
       this.found.push({ ...bare, reason: problem, problem })
     } else if (!this.#job.isCopying) {
       this.found.push(bare)
+    } else if (masked !== null && failure.origin === null) {
+      this.found.push({ ...bare, problem: MASKED_WITHOUT_ORIGIN })
     } else {
       const headers = record.headers.map(({ key, value }) => ({ key, value: copyOf(value, key) }))
       this.found.push({ ...bare, key: copyOf(record.key), value: copyOf(record.value), headers })
