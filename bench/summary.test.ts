@@ -89,6 +89,11 @@ describe('the generated pages', () => {
     expect(read('docs/performance.svg')).toContain('TLS † ‡ §')
   })
 
+  it('label the system whose rounds lost CPU time to a hypervisor', () => {
+    const read = publish(row('tls', [{ stealTime: 0.01 }], [{ stealTime: 0.08 }]))
+    expect(read('docs/performance.md')).toContain('| CPU steal (Kafka) |')
+  })
+
   it('change only the rows that were measured again', () => {
     const read = publish(row('tls', [{}]), row('partitions-1', [{ p99Ms: 30 }]), row('tls', [{ p99Ms: 40 }]))
     expect(read('docs/performance.md')).toMatch(/\| 1 partition \| 5,000 \| 30\.0 .*\n\| TLS \| 5,000 \| 40\.0 /)

@@ -37,6 +37,7 @@ const TAIL_LATENCY: Metric = { key: 'p999Ms', title: 'p99.9 latency', unit: 'ms'
 /** At peak on the cloud disk, this share of the disk's measured limit also meets the target. */
 const DISK_LIMIT_SHARE = 0.9
 const SATURATED_PERCENT = 90
+const STEAL_PERCENT = 3
 const CHART_ALT = "Ottla's latency, throughput, CPU and memory relative to Apache Kafka."
 
 interface Caveat {
@@ -50,6 +51,11 @@ const CAVEATS: readonly Caveat[] = [
     mark: '†',
     text: 'machine saturated',
     applies: ({ rounds }) => medianOf(rounds, 'machineUtilization') * 100 >= SATURATED_PERCENT,
+  },
+  {
+    mark: '¶',
+    text: 'CPU steal',
+    applies: ({ rounds }) => medianOf(rounds, 'stealTime') * 100 >= STEAL_PERCENT,
   },
   { mark: '‡', text: 'warm-up limit reached', applies: ({ warmUp }) => warmUp.capped },
   { mark: '§', text: 'fell behind or failed', applies: ({ rounds }, rate) => !keptUp(rounds, rate) },
@@ -336,6 +342,7 @@ ${unmeasured.length === 0 ? '' : `\nThese rows have no published results yet: ${
 - **Warm-up.** Each workload runs until CPU per record, p50 and p99 stop improving and the JVM's compiler is nearly idle. Where a time limit ended the warm-up first,
   the row says so, and that system may do better after a longer one.
 - **Saturation.** A row is labeled if the machine's CPUs were at least ${SATURATED_PERCENT} % busy. Its figures then include competition between clients and brokers.
+- **CPU steal.** A row is labeled if a hypervisor took at least ${STEAL_PERCENT} % of the CPU time from one system's rounds, which raises its tail latency and makes the comparison unfair. Only newer rows record it.
 - **The flush floor.** A bare 4 KiB append with \`fdatasync\` takes ${floor('p50Ms')} ms on this disk, and ${floor('p99Ms')} ms at p99. Ottla's latency includes at least one flush.
   One writer that flushes appends of 8 MiB reaches ${floor('megabytesPerSecond')} MB/s. In the peak rows, Ottla must wait for the disk, whereas Kafka can run ahead of it in the page cache.
   In rows with a fixed rate, for either system, a probe also flushes 4 KiB up to 20 times per second. The full results list its slowest flush: a stall of the disk delays Ottla's acknowledgements by as much.

@@ -30,9 +30,9 @@ export function compilerSeconds(pid: number): number {
 }
 
 /** The clock ticks of all cores since boot. Time stolen by a hypervisor counts as busy, and I/O wait as idle. */
-export function machineTicks(): { busy: number; total: number } {
+export function machineTicks(): { busy: number; stolen: number; total: number } {
   const ticks = readFileSync('/proc/stat', 'utf8').split(/\s+/, 9).slice(1).map(Number)
   const total = ticks.reduce((sum, value) => sum + value, 0)
-  const [idle, ioWait] = [ticks[3]!, ticks[4]!]
-  return { busy: total - idle - ioWait, total }
+  const [idle, ioWait, stolen] = [ticks[3]!, ticks[4]!, ticks[7]!]
+  return { busy: total - idle - ioWait, stolen, total }
 }

@@ -118,6 +118,7 @@ async function sampleDuring(
     rssMegabytes: cluster.sum(({ pid }) => memoryMegabytes(pid)),
     ...(flushes !== null && reportStalls(stallIntervals, await flushes)),
     machineUtilization: (after.busy - before.busy) / (after.total - before.total),
+    stealTime: (after.stolen - before.stolen) / (after.total - before.total),
   }
 }
 
@@ -137,6 +138,7 @@ function progressOf(sample: Sample): string {
     ...(sample.p50Ms === undefined ? [] : [`p50 ${digits(sample.p50Ms)} ms`, `p99 ${digits(sample.p99Ms!)} ms`]),
     `${digits(sample.cores)} cores${sample.compilerCores > 0 ? ` (JIT ${digits(sample.compilerCores)})` : ''}`,
     `machine ${Math.round(sample.machineUtilization * 100)} %`,
+    `steal ${digits(sample.stealTime! * 100)} %`,
     ...(sample.missing + sample.failures > 0 ? [`${sample.missing} missing, ${sample.failures} failed`] : []),
   ].join(', ')
 }

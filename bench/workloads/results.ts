@@ -31,6 +31,8 @@ export interface Sample extends ClientSample {
   readonly rssMegabytes: number
   /** The busy fraction of all the machine's cores. */
   readonly machineUtilization: number
+  /** The part of it that a hypervisor gave to other machines. */
+  readonly stealTime?: number
   /** The slowest flush of a separate process that used the same disk during the window. */
   readonly slowestFlushMs?: number
   /** The periods in which records took over 50 ms, beyond the linger and transaction times. */
