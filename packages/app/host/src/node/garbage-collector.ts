@@ -1,10 +1,15 @@
 import { setFlagsFromString } from 'node:v8'
 
+const LOAD_CHECK_INTERVAL_MS = 2000
+/** The share of time for which the event loop of a busy node is active. */
+const BUSY_UTILIZATION = 0.1
+
 export function tuneGarbageCollector(): void {
   disablePretenuring()
   if (!process.versions.v8.startsWith('13.')) return
   avoidNeedlessFullCollections()
   relaxExternalMemoryLimit()
+  shrinkHeapOnlyWhileIdle()
 }
 
 /**
@@ -34,4 +39,20 @@ function avoidNeedlessFullCollections(): void {
  */
 function relaxExternalMemoryLimit(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit')
+}
+
+/**
+ * After 100 s without a full collection, V8's memory reducer compacts and shrinks the heap even under load. The heap
+ * then needs several more full collections to grow back, and the cycle repeats. Each of them delays acknowledgements.
+ */
+function shrinkHeapOnlyWhileIdle(): void {
+  let previous = performance.eventLoopUtilization()
+  let wasBusy = false
+  setInterval(() => {
+    const current = performance.eventLoopUtilization()
+    const isBusy = performance.eventLoopUtilization(current, previous).utilization >= BUSY_UTILIZATION
+    if (isBusy !== wasBusy) setFlagsFromString(`--${isBusy ? 'no-' : ''}memory-reducer-favors-memory`)
+    previous = current
+    wasBusy = isBusy
+  }, LOAD_CHECK_INTERVAL_MS).unref()
 }
