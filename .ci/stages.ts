@@ -355,7 +355,7 @@ export const stages: readonly Stage[] = [
   }),
   interop('operations/kubernetes', 600, { covers: ['deploy/helm/', 'deploy/kubernetes/'], isNightly: true }),
   interop('operations/kubernetes-production', 300, { covers: ['deploy/helm/'], isNightly: true }),
-  interop('operations/kubernetes-services', 300, { covers: ['deploy/helm/'], isNightly: true }),
+  interop('operations/kubernetes-services', 300, { covers: ['deploy/helm/', 'deploy/helm-console/'], isNightly: true }),
   interop('operations/publishing', 200, { covers: ['tools/release/'], isNightly: true }),
   interop('operations/compose-services', 200, { covers: ['deploy/compose/'], isNightly: true }),
   interop('operations/metrics', 40, { covers: METRICS, relatedTo: [...BROKER, ...APP, 'deploy/'] }),

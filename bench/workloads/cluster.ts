@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSyn
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { rootDir } from '../../interop/harness/cache.ts'
+import { certificatesDir } from '../../interop/harness/cache.ts'
 import { until } from '../../interop/harness/process.ts'
 import { type LocalNode, localNodes, type Program } from '../../interop/harness/targets/local-nodes.ts'
 import { freePort } from '../../tools/free-port.mjs'
@@ -20,8 +20,7 @@ export const CLEANUP_SETTINGS: Readonly<Record<string, string>> = {
   'log.segment.delete.delay.ms': '500',
 }
 
-const CERTIFICATES = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
-export const CA_FILE: string = join(CERTIFICATES, 'ca.pem')
+export const CA_FILE: string = join(certificatesDir, 'ca.pem')
 
 export class Cluster {
   readonly dir: string
@@ -52,7 +51,7 @@ export class Cluster {
       'min.insync.replicas': String(Math.min(size, 2)),
       'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL',
       'ssl.keystore.type': 'PEM',
-      'ssl.keystore.location': join(CERTIFICATES, 'node.pem'),
+      'ssl.keystore.location': join(certificatesDir, 'node.pem'),
     }
     this.nodes.push(...(await localNodes(this.dir, { program, places, settings })))
     for (const { properties } of this.nodes) {

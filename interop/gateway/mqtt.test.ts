@@ -7,11 +7,10 @@ import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, test } from 'vitest'
 import { currentBundle } from '../../tools/command.mjs'
-import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { certificatesDir, nodeBinary } from '../harness/cache.ts'
 import { runCommand, startChild, stopChild, until } from '../harness/process.ts'
 
 const JAAS = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
-const TLS = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
 const VERSIONS = ['mqttv311', 'mqttv5']
 
 const cluster = await startKafka({
@@ -30,7 +29,7 @@ const login = `sasl.jaas.config=${JAAS} username="bob" password="secret";`
 writeFileSync(config, `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n${login}\n`)
 const routes = VERSIONS.map((one) => `--mqtt-route rooms/+/${one}=${one}`).join(' ')
 const flags = `gateway -b ${cluster.bootstrapServers} --port 0 --mqtt-port 0 ${routes}`.split(' ')
-const files = ['--config', config, '--certificate', join(TLS, 'node.pem')]
+const files = ['--config', config, '--certificate', join(certificatesDir, 'node.pem')]
 const gateway = startChild(nodeBinary, [join(await currentBundle(), 'command.js'), ...flags, ...files])
 const portOf = (): string | undefined => /devices: mqtts:.*:(\d+)/.exec(gateway.output())?.[1]
 const port = await until('the gateway', 60_000, portOf, () => gateway.output())
@@ -48,7 +47,7 @@ afterAll(async () => {
 })
 
 async function mosquitto(program: string, line: string, stdin = ''): Promise<string> {
-  const args = ['-h', 'localhost', '-p', port, '--cafile', join(TLS, 'ca.pem'), ...line.split(' ')]
+  const args = ['-h', 'localhost', '-p', port, '--cafile', join(certificatesDir, 'ca.pem'), ...line.split(' ')]
   const { code, stderr } = await runCommand(`mosquitto_${program}`, args, { stdin, timeoutMs: 30_000 })
   return `${code} ${stderr}`.trim()
 }

@@ -9,6 +9,8 @@ export const cacheDir: string = process.env['OTTLA_INTEROP_CACHE'] ?? join(cache
 
 export const interopDir: string = join(import.meta.dirname, '..')
 export const rootDir: string = join(interopDir, '..')
+/** The test certificates. `node.pem` is for `localhost`, includes its key, and is signed by `ca.pem`. */
+export const certificatesDir: string = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
 
 /** The class path for the jars in `name`. */
 export function jars(name: string): string {

@@ -1,11 +1,12 @@
 // The entry point of the container image on Podman: users, volumes and start scripts. Needs root.
-import { chmodSync, mkdtempSync } from 'node:fs'
+import { chmodSync, copyFileSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { rootDir } from '../harness/cache.ts'
 import { until } from '../harness/process.ts'
 import { expectRoundTrip, isUnsupported, kcat, LIMIT_MS, LOCAL, logsOf, run, useEngine } from './container-engine.ts'
+import { CERTIFICATE, CONSOLE_USERS, expectConsoleServes } from './hosted-console.ts'
 
 const QUICK_START = `cd /opt/kafka
   bin/kafka-storage.sh format --standalone --ignore-formatted -t q1Sh-9_ISia_zwGINzRvyQ -c config/server.properties
@@ -52,6 +53,18 @@ describe.skipIf(isUnsupported)('a single container', () => {
   ])('sizes the heap for %s', async (options, mebibytes) => {
     const trace = await runToEnd(`${options} ottla sh -c`, 'bash -x /usr/local/bin/ottla --version 2>&1')
     expect(/exec node --max-old-space-size=(\d+)/.exec(trace)?.[1]).toBe(mebibytes)
+  })
+
+  test('serves a console over HTTPS, and passes its health check', async () => {
+    const dir = hostDirectory()
+    copyFileSync(CERTIFICATE, join(dir, 'console.pem'))
+    writeFileSync(join(dir, 'users'), CONSOLE_USERS)
+    await startContainer('ottla')
+    await expectRoundTrip(LOCAL)
+    const command = 'ottla console --host 0.0.0.0 --certificate /config/console.pem --users /config/users'
+    await run(`run --detach --name=console --network=host --volume=${dir}:/config:ro ottla ${command}`)
+    await expectConsoleServes('127.0.0.1', 'orders')
+    await run('healthcheck run console')
   })
 
   test('refuses a used volume of another cluster', async () => {

@@ -1,8 +1,11 @@
 // The Helm chart with all services on a real Kubernetes. Each test builds on the ones before it. Needs root.
+import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { Kubernetes } from '../harness/kubernetes/cluster.ts'
 import { cannotMakeNetworks } from '../harness/own-network.ts'
 import { DeployedPlatform } from './deployed-platform.ts'
+import { CERTIFICATE, CONSOLE_USERS, expectConsoleServes } from './hosted-console.ts'
+import { CONSOLE_CHART } from './manifests.ts'
 import { Release } from './release.ts'
 
 describe.skipIf(cannotMakeNetworks() !== null)('the services of the chart', () => {
@@ -43,6 +46,33 @@ describe.skipIf(cannotMakeNetworks() !== null)('the services of the chart', () =
   test('apply the ACLs of their caller', async () => {
     await using kafka = await release.connect()
     await platform.expectPermissionsApply(kafka)
+  })
+
+  test("the console's own chart serves the cluster over TLS, with the passwords in a Secret", async () => {
+    const stringData = {
+      users: CONSOLE_USERS,
+      'console.pem': readFileSync(CERTIFICATE, 'utf8'),
+      'kafka-ca.pem': await release.ca('kafka-ca'),
+      'kafka-password': await release.adminPassword(),
+    }
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'console' }, stringData }
+    await cluster.kubectl('create --filename -', JSON.stringify(secret))
+    const prod = {
+      'bootstrap.servers': 'kafka:9092',
+      'security.protocol': 'SASL_SSL',
+      'ssl.truststore.type': 'PEM',
+      'ssl.truststore.location': '/etc/ottla/secrets/kafka-ca.pem',
+      'sasl.mechanism': 'PLAIN',
+      'sasl.username': 'admin',
+      'config.providers': 'secrets',
+      'config.providers.secrets.class': 'org.apache.kafka.common.config.provider.DirectoryConfigProvider',
+      // biome-ignore lint/suspicious/noTemplateCurlyInString: a reference to a config provider
+      'sasl.password': '${secrets:/etc/ottla/secrets:kafka-password}',
+    }
+    const values = { existingSecret: 'console', usersKey: 'users', certificateKey: 'console.pem', clusters: { prod } }
+    await cluster.helm(['install', 'console', CONSOLE_CHART, '--values=-', '--wait'], JSON.stringify(values))
+    await expectConsoleServes('console.default.svc', 'orders')
+    await cluster.helm(['uninstall', 'console', '--wait'])
   })
 
   test('keep three replicas of all their topics', async () => {

@@ -6,9 +6,10 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { afterAll, test } from 'vitest'
+import { certificatesDir } from '../harness/cache.ts'
 import { until } from '../harness/process.ts'
 import { type SecuredServer, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
-import { type Attempt, CERTIFICATES, LOGIN_CLIENTS, type Login, type LoginClient } from './authentication/clients.ts'
+import { type Attempt, LOGIN_CLIENTS, type Login, type LoginClient } from './authentication/clients.ts'
 import { startIssuer, strangerKey, tokenOf } from './issuer.ts'
 
 const MECHANISMS = ['client certificate', 'PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER', 'delegation token']
@@ -17,9 +18,9 @@ const issuer = await startIssuer()
 const settings = {
   ...issuer.settings,
   'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_SSL,TLS:SSL',
-  'ssl.keystore.location': join(CERTIFICATES, 'node.pem'),
+  'ssl.keystore.location': join(certificatesDir, 'node.pem'),
   'ssl.truststore.type': 'PEM',
-  'ssl.truststore.location': join(CERTIFICATES, 'ca.pem'),
+  'ssl.truststore.location': join(certificatesDir, 'ca.pem'),
   'ssl.client.auth': 'required',
   'ssl.principal.mapping.rules': 'RULE:^.*CN=([^,]*),.*$/$1/',
   'allow.everyone.if.no.acl.found': 'false',
@@ -50,7 +51,7 @@ async function prepare({ plain, sasl, tls }: SecuredServer): Promise<(readonly [
   }
   const bearer = { bootstrap: sasl, mechanism: 'OAUTHBEARER' }
   return [
-    [{ bootstrap: tls, certificate: join(CERTIFICATES, 'alice.pem') }, { bootstrap: tls }],
+    [{ bootstrap: tls, certificate: join(certificatesDir, 'alice.pem') }, { bootstrap: tls }],
     password('PLAIN'),
     password('SCRAM-SHA-256'),
     password('SCRAM-SHA-512'),

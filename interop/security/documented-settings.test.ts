@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { npmModules, pythonModules, rootDir } from '../harness/cache.ts'
+import { certificatesDir, npmModules, pythonModules, rootDir } from '../harness/cache.ts'
 import { type Child, runCommand, stopChild, until } from '../harness/process.ts'
 import { formatOttla, ottlaChild, runOttla, startOttla } from '../harness/targets/ottla.ts'
 import type { Target } from '../harness/targets/target.ts'
@@ -30,7 +30,7 @@ function keysOf(settings: string): Record<string, string> {
 
 const dir = mkdtempSync(join(tmpdir(), 'interop-docs-'))
 for (const name of ['node.pem', 'ca.pem']) {
-  copyFileSync(join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls', name), join(dir, name))
+  copyFileSync(join(certificatesDir, name), join(dir, name))
 }
 const [port, controllerPort] = [await freePort(), await freePort()]
 const here = (settings: string): string =>

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
-import { rootDir } from '../../harness/cache.ts'
+import { certificatesDir } from '../../harness/cache.ts'
 import { accessProblems, type Page } from '../browser.ts'
 import { problemsOf } from './schemas.ts'
 
@@ -13,7 +13,6 @@ import { problemsOf } from './schemas.ts'
 export async function securedProperties(): Promise<string> {
   const dir = mkdtempSync(join(tmpdir(), 'interop-login-'))
   process.on('exit', () => rmSync(dir, { recursive: true, force: true }))
-  const tls = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
   const [port, controllerPort, httpPort] = [await freePort(), await freePort(), await freePort()]
   const keys = {
     'process.roles': 'broker,controller',
@@ -28,9 +27,9 @@ export async function securedProperties(): Promise<string> {
     'inter.broker.listener.name': 'SASL_SSL',
     'listener.security.protocol.map': 'SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT',
     'ssl.keystore.type': 'PEM',
-    'ssl.keystore.location': join(tls, 'node.pem'),
+    'ssl.keystore.location': join(certificatesDir, 'node.pem'),
     'ssl.truststore.type': 'PEM',
-    'ssl.truststore.location': join(tls, 'ca.pem'),
+    'ssl.truststore.location': join(certificatesDir, 'ca.pem'),
     'sasl.enabled.mechanisms': 'PLAIN',
     'sasl.mechanism.inter.broker.protocol': 'PLAIN',
     'listener.name.sasl_ssl.plain.sasl.jaas.config':

@@ -4,14 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { currentBundle } from '../../../tools/command.mjs'
 import { freePort } from '../../../tools/free-port.mjs'
-import { nodeBinary, rootDir } from '../../harness/cache.ts'
+import { certificatesDir, nodeBinary, rootDir } from '../../harness/cache.ts'
 import { type Child, startChild, stopChild, until } from '../../harness/process.ts'
 import { freshKafka } from '../../harness/targets/kafka.ts'
+import { CERTIFICATE } from '../../operations/hosted-console.ts'
 import { CONSOLE_CHART, dataOf, parseManifests, renderChart } from '../../operations/manifests.ts'
 import { startIdentityProvider } from '../../security/managed/identity-provider.ts'
 
-const TLS_DIR = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
-const CERTIFICATE = join(TLS_DIR, 'node.pem')
 const CLUSTERS = ['ottla', 'kafka', 'prod'] as const
 const TOKEN_LIFETIME_SECONDS = 10
 
@@ -81,7 +80,7 @@ export async function hostConsole(stack: AsyncDisposableStack): Promise<HostedCo
   mkdirSync(join(dir, 'ottla'))
   writeFileSync(join(dir, 'ottla', 'profiles.json'), dataOf(manifests, 'ConfigMap', 'kafka')['profiles.json']!)
   const { args } = manifests.find(({ kind }) => kind === 'Deployment')!.spec!.template!.spec.containers[0]!
-  const env = { XDG_CONFIG_HOME: dir, NODE_EXTRA_CA_CERTS: join(TLS_DIR, 'ca.pem') }
+  const env = { XDG_CONFIG_HOME: dir, NODE_EXTRA_CA_CERTS: join(certificatesDir, 'ca.pem') }
   const child = start(nodeBinary, [command, 'console', ...args], env)
   writeFileSync(join(dir, 'nginx.conf'), nginxConfig(port, proxyPort, strippingPort))
   const nginx = start('nginx', ['-p', dir, '-c', 'nginx.conf', '-e', 'stderr'])

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream'
 import { createServer } from 'node:tls'
 import { currentBundle } from '../../../tools/command.mjs'
 import { freePort } from '../../../tools/free-port.mjs'
-import { nodeBinary, rootDir } from '../../harness/cache.ts'
+import { certificatesDir, nodeBinary } from '../../harness/cache.ts'
 import { type Child, startChild, stopChild, until } from '../../harness/process.ts'
 import { formatOttla } from '../../harness/targets/ottla.ts'
 import { combinedProperties, propertiesText } from '../../harness/targets/properties.ts'
@@ -16,9 +16,8 @@ import { CLIENT_SECRET, type LoginProvider, startLoginProvider } from './provide
 
 const SECURITY = 'org.apache.kafka.common.security'
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
-const TLS_DIR = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
-const CA_FILE = join(TLS_DIR, 'ca.pem')
-const pem = readFileSync(join(TLS_DIR, 'node.pem'))
+const CA_FILE = join(certificatesDir, 'ca.pem')
+const pem = readFileSync(join(certificatesDir, 'node.pem'))
 const tls = { key: pem, cert: pem }
 const dir = mkdtempSync(join(tmpdir(), 'interop-sso-'))
 const command = join(await currentBundle(), 'command.js')
@@ -56,7 +55,7 @@ export async function startBuiltInConsole(stack: AsyncDisposableStack): Promise<
       'advertised.listeners': listeners,
       'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_SSL',
       'ssl.keystore.type': 'PEM',
-      'ssl.keystore.location': join(TLS_DIR, 'node.pem'),
+      'ssl.keystore.location': join(certificatesDir, 'node.pem'),
       ...truststoreProperties(CA_FILE),
       // alice uses both her password and single sign-on.
       'ottla.oauthbearer.deny.local.users': 'false',

@@ -60,7 +60,7 @@ export class Kubernetes {
 
   /** Processes end with the namespaces, but the cgroups of containers would stay on the machine. */
   async removeContainers(): Promise<void> {
-    await this.kubectl('delete statefulsets,jobs --all')
+    await this.kubectl('delete statefulsets,deployments,jobs --all')
     await this.kubectl('delete pods --all --now --timeout=60s')
   }
 

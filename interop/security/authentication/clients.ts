@@ -2,11 +2,9 @@
 // writes "hello" to the topic and reads the first record. It prints one line for each attempt: `read VALUE`, or the
 // error.
 import { join } from 'node:path'
-import { cacheDir, classes, jars, nodeBinary, npmModules, pythonModules, rootDir } from '../../harness/cache.ts'
+import { cacheDir, certificatesDir, classes, jars, nodeBinary, npmModules, pythonModules } from '../../harness/cache.ts'
 import { runCommand } from '../../harness/process.ts'
 import { TOOL_JVM } from '../../harness/tools.ts'
-
-export const CERTIFICATES: string = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
 
 export interface Login {
   readonly bootstrap: string
@@ -49,7 +47,7 @@ function outcomeOf(line: string): string {
 
 function client(name: string, hasDelegationTokens: boolean, command: string, ...args: string[]): LoginClient {
   const run = async (attempts: readonly Attempt[]): Promise<string[]> => {
-    const stdin = `${JSON.stringify(attempts.map((one) => ({ ...one, ca: join(CERTIFICATES, 'ca.pem') })))}\n`
+    const stdin = `${JSON.stringify(attempts.map((one) => ({ ...one, ca: join(certificatesDir, 'ca.pem') })))}\n`
     const { code, stdout, stderr } = await runCommand(command, args, { stdin, timeoutMs: 300_000 })
     const lines = stdout.trim().split('\n')
     if (code !== 0 || lines.length !== attempts.length) throw new Error(`${name}: ${stdout}${stderr}`)
