@@ -150,7 +150,11 @@ async function planReset(call: Call): Promise<PlannedOffset[]> {
 }
 
 /** The committed offset may be a transaction marker or a gap left by compaction, so adding one could skip nothing. */
-async function offsetAfterNextRecord(call: Call, { topic, partition, offset }: PlannedOffset): Promise<number> {
+async function offsetAfterNextRecord(call: Call, { topic, partition, offset, before }: PlannedOffset): Promise<number> {
+  if (before !== null && before < offset) {
+    const message = `The group's next record, ${partition}:${before}, has already been deleted, so a skip would discard another one. Reset the partition to the earliest offset instead`
+    throw new ApiError(409, 'OFFSET_OUT_OF_RANGE', message)
+  }
   const query = new URLSearchParams({ start: 'offset', at: String(offset), partition: String(partition), limit: '1' })
   for await (const record of unmaskedRecords({ ...call, path: { topic }, query })) {
     if (record.transaction !== 'aborted') return Number(record.offset) + 1

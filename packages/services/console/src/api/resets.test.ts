@@ -25,6 +25,8 @@ it('skips one record behind a transaction marker, unless the group has committed
   await commit(1)
   expect((await post('offsets', plan)).status).toBe(200)
   expect(await groups.committed('billing')).toMatchObject([{ partition: 1, offset: 3 }])
+  await kafka.admin().topics.deleteRecords([{ topic: 'orders', partition: 1, offset: 4 }])
+  expect(await (await post('plan', { topics: ['orders'], partition: 1, to: 'skip' })).text()).toContain('been deleted')
 })
 
 it('refuses to guess which record follows an aborted one, and does not count a marker as old lag', async () => {
