@@ -59,6 +59,7 @@ export const recordRoutes: readonly Route[] = [
       format: '`csv` exports CSV. The default is newline-delimited JSON',
       without:
         'Partitions that may be omitted, for example `2,5`. The export fails if any other partition cannot be read',
+      undecoded: '`skip` omits the records that the filter cannot decode. By default, they make the export fail',
     },
     responseType: 'RecordRow',
     isStream: true,
@@ -126,7 +127,12 @@ export function unmaskedRecords(call: Call): AsyncGenerator<RecordRow> {
 
 async function* wholeRecords(call: Call, isInternalUse = false): AsyncGenerator<RecordRow> {
   const accepted = (call.query.get('without') ?? '').split(',')
-  for await (const { records, leftOut } of search(call, true, isInternalUse)) {
+  const mustDecode = Boolean(call.query.get('filter')) && call.query.get('undecoded') !== 'skip'
+  for await (const { records, leftOut, undecoded } of search(call, true, isInternalUse)) {
+    if (mustDecode && undecoded !== null) {
+      const message = `The filter could not decode some values, so matches may be missing. ${undecoded} To export the other records, set \`undecoded=skip\`.`
+      throw new ApiError(422, 'UNDECODED', message)
+    }
     if (leftOut.some(({ partition }) => !accepted.includes(String(partition)))) {
       const numbers = leftOut.map(({ partition }) => partition).join(',')
       throw new UnreadableError(leftOut, `To export only the other partitions, set \`without=${numbers}\`.`)

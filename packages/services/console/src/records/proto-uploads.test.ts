@@ -4,7 +4,7 @@ import type { ProtoUpload, RecordRow } from '../record-types.ts'
 
 const ORDER = {
   name: 'order.proto',
-  text: 'syntax = "proto3"; package shop;\nimport "common/money.proto";\nmessage Order { Money total = 1; map<string, string> tags = 2; }',
+  text: 'syntax = "proto3"; package shop; import "common/money.proto";\nmessage Order { Money total = 1; map<string, string> tags = 2; }',
 }
 const MONEY = { name: 'money.proto', text: 'syntax = "proto3"; package shop; message Money { int32 cents = 1; }' }
 
@@ -22,7 +22,9 @@ it('decodes and filters records with uploaded files, with or without the prefix 
   expect(messages).toEqual(['shop.Money', 'shop.Order'])
   const get = async (path: string): Promise<string> =>
     await (await fetch(`${url}/api/topics/orders/${path}&proto=${id}&valueMessage=shop.Order`)).text()
-  const lines = (await get('export?start=oldest&unmask=1&filter=total.cents > 10')).trim().split('\n')
+  const search = 'export?start=oldest&unmask=1&filter=total.cents > 10'
+  expect(await get(search)).toContain('UNDECODED')
+  const lines = (await get(`${search}&undecoded=skip`)).trim().split('\n')
   expect(lines.map((line) => (JSON.parse(line) as RecordRow).offset)).toEqual(['1', '2'])
   // The unreachable registry may have tags for this schema id, and a local file must not reveal such fields.
   expect(await get('records/0/2?')).not.toContain('cents')

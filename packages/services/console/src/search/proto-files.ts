@@ -23,7 +23,7 @@ interface NamedMessage {
   readonly message: ProtoMessage
 }
 
-const IMPORT = /^\s*import\s+(?:public\s+|weak\s+)?["']([^"'\n]+)["']/gm
+const IMPORT = /(?:^|;)[ \t]*import\s+(?:public\s+|weak\s+)?["']([^"'\n]+)["']/gm
 
 class ProtoFiles {
   readonly id: string

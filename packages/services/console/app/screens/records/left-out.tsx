@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import type { SkippedPartition } from '../../../src/record-types.ts'
+import type { FoundRecords, SkippedPartition } from '../../../src/record-types.ts'
 import { describeSkipped } from '../../../src/records/left-out.ts'
 
 /** Names the partitions whose records are missing in the list. */
@@ -12,7 +12,11 @@ export function SkippedPartitionsNotice({ leftOut }: { readonly leftOut: readonl
 
 export function UndecodedNotice({ reason }: { readonly reason: string | null }): VNode | null {
   if (reason === null) return null
-  return <IncompleteNotice text={`The filter could not decode some values, so matches may be missing. ${reason}`} />
+  return (
+    <IncompleteNotice
+      text={`The filter could not decode some values, so matches may be missing from the list and its export. ${reason}`}
+    />
+  )
 }
 
 function IncompleteNotice({ text }: { readonly text: string }): VNode {
@@ -26,7 +30,8 @@ function IncompleteNotice({ text }: { readonly text: string }): VNode {
   )
 }
 
-/** The query parameter that lets an export omit these partitions. */
-export function omitPartitionsParameter(leftOut: readonly SkippedPartition[]): string {
-  return leftOut.length === 0 ? '' : `&without=${leftOut.map(({ partition }) => partition).join(',')}`
+/** The query parameters that let an export omit the records that the notices above have reported as missing. */
+export function omissionParameters({ leftOut, undecoded }: Pick<FoundRecords, 'leftOut' | 'undecoded'>): string {
+  const without = leftOut.length === 0 ? '' : `&without=${leftOut.map(({ partition }) => partition).join(',')}`
+  return undecoded === null ? without : `${without}&undecoded=skip`
 }

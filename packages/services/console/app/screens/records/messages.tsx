@@ -7,7 +7,7 @@ import { MaskNotice } from '../../components/masked.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
-import { omitPartitionsParameter, SkippedPartitionsNotice, UndecodedNotice } from './left-out.tsx'
+import { omissionParameters, SkippedPartitionsNotice, UndecodedNotice } from './left-out.tsx'
 import { RecordList } from './list.tsx'
 import { ProtoAction, ProtoNotice, useProtoDecoding } from './proto-files.tsx'
 import { hasChart, QueryBar } from './query-bar.tsx'
@@ -66,7 +66,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
             control={control}
             isLive={isLive}
             selectedPosition={chosen}
-            file={`${path}/export?${parameters.toString()}${omitPartitionsParameter(search.value.leftOut)}`}
+            file={`${path}/export?${parameters.toString()}${omissionParameters(search.value)}`}
           />
         ) : (
           <div class="list">
