@@ -51,9 +51,11 @@ export {
   encodeReadableText,
   encodeValue,
   messageNamed,
+  messageNameOf,
   type PendingWrite,
 } from './serde/encode.ts'
 export { detectSchema, encodePrefix, headerName, namedSchema, readIndexes, type SchemaPayload } from './serde/frame.ts'
+export { formatJsonKey } from './serde/json-key.ts'
 export { type DecodeFailure, type DecodeOptions, type DecodeResult, RecordDecoder } from './serde/record-decoder.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'
 export type { RegistryResponses } from './serde/registry-responses.ts'

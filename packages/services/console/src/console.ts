@@ -42,6 +42,8 @@ export interface ConsoleOptions {
   readonly command: string
   /** The URL of the schema registry that has the schemas of the records. null: the cluster has none. */
   readonly registry: ServiceAddress | null
+  /** True if an operator has named the registry, so that no response means an outage. Default: false. */
+  readonly isRegistryConfigured?: boolean
   /** The URL of a worker of Kafka Connect. null if there is no default Connect cluster. */
   readonly worker: ServiceAddress | null
   /** Further Connect clusters, by name. */

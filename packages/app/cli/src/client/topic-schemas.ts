@@ -8,21 +8,23 @@ import {
   bytesToSend,
   encodeJsonText,
   encodeReadableText,
+  formatJsonKey,
   headerName,
   isAvro,
   isProtobuf,
   type KnownSchema,
   messageNamed,
+  messageNameOf,
   namedSchema,
   type PendingWrite,
   RegistryClient,
   type RuleContext,
   RuleError,
   SchemaError,
-  toFramedValue,
+  type SchemaPayload,
 } from '@ottla/schema'
 import type { Avro } from '@ottla/schema/avro'
-import { findFramedKey, hasPlausibleId } from '@ottla/schema/frame'
+import { findFramedKey, hasPlausibleId, sharesKeySchema } from '@ottla/schema/frame'
 import { columnsOf, isStringSchema } from '../produce/column-types.ts'
 import type { SchemaColumn } from '../produce/csv-rows.ts'
 import { resolveNamedRegistry } from './registry-address.ts'
@@ -102,13 +104,11 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
     valueSchemaType: valueEncoder?.known.schemaType,
     encode:
       encoders.size === 0
-        ? place
-        : async (record) =>
-            place({
-              ...record,
-              key: await encodePart(record, 'key'),
-              value: await encodePart(record, 'value'),
-            }),
+        ? (record) => place(record, false)
+        : async (record) => {
+            const [key, value] = [await encodePart(record, 'key'), await encodePart(record, 'value')]
+            return place({ ...record, key, value }, key !== record.key)
+          },
   }
 }
 
@@ -140,7 +140,9 @@ async function createEncoder(target: Target, part: KeyOrValue, id: number): Prom
   const subject = `${topic}-${part}`
   const known = await registry.byId(id)
   const { schema } = known
-  const message = isProtobuf(schema) ? (named ?? (await lastMessageType(sample, registry, part))) : undefined
+  const example = lastPayload(sample, part)
+  // A Protobuf file can define several messages, so the topic's last record decides.
+  const message = isProtobuf(schema) ? (named ?? (await messageNameOf(registry, example))) : undefined
   const root = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, message)?.message : null
   // The encoder reports an unknown message.
   const columns: Encoder['columns'] = root === undefined ? new Map() : columnsOf({ known, message: root })
@@ -152,7 +154,8 @@ async function createEncoder(target: Target, part: KeyOrValue, id: number): Prom
     }
     // A union, or a JSON Schema without `type`, would accept an invalid object as a string.
     const isJson = text.trimStart().startsWith('{') ? !isString : part === 'value' && options.hasJsonValues
-    return (isJson ? encodeJsonText : encodeReadableText)(text, id, known, message)
+    const formatted = part === 'key' ? formatJsonKey(text, known, example) : text
+    return (isJson ? encodeJsonText : encodeReadableText)(formatted, id, known, message)
   }
   // With --raw, a secret would be sent as plain text.
   const raw = known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${subject}`
@@ -185,22 +188,15 @@ async function createEncoder(target: Target, part: KeyOrValue, id: number): Prom
   return { encode, known, columns }
 }
 
-/** A Protobuf file can define several messages, so the topic's last record decides. */
-async function lastMessageType(
-  { records }: TopicSample,
-  registry: RegistryClient,
-  part: KeyOrValue,
-): Promise<string | undefined> {
+/** The newest key or value of the sample, if it names a schema. */
+function lastPayload({ records }: TopicSample, part: KeyOrValue): SchemaPayload | null {
   const last = records.find((record) => record[part] !== null)
-  const named = last?.[part] ? namedSchema(last[part], last.headers[headerName(part)]) : null
-  const known = named && (await registry.schema(named.frame.schema).catch(() => null))
-  return known === null ? undefined : toFramedValue(named!, known).message?.name
+  return last === undefined ? null : namedSchema(last[part]!, last.headers[headerName(part)])
 }
 
-function valuesHaveSchema({ records }: TopicSample): boolean {
-  const last = records.find(({ value }) => value !== null)
-  const named = last?.value ? namedSchema(last.value, last.headers[headerName('value')]) : null
-  return named !== null && hasPlausibleId(named)
+function valuesHaveSchema(sample: TopicSample): boolean {
+  const last = lastPayload(sample, 'value')
+  return last !== null && hasPlausibleId(last)
 }
 
 function throwMissingRegistry(topic: string): never {
@@ -236,18 +232,25 @@ async function createKeyEncoder(target: Target, latestId: number | null): Promis
 }
 
 /** Returns a function that checks each encoded key, and sends it to the partition that the topic's producers use. */
-function createPlacer(topic: string, sample: TopicSample): (record: ProducerRecord) => ProducerRecord {
+function createPlacer(
+  topic: string,
+  sample: TopicSample,
+): (record: ProducerRecord, isEncoded: boolean) => ProducerRecord {
   const { partitionOf, tombstonePartitionOf } = inferKeyPlacement(sample)
   const isBinary = hasBinaryKeys(sample)
+  const sampled = [...sample.records, ...sample.oldest]
   const refuse = (problem: string, exitCode = 2): never => {
     throw new CliError(`${problem}. To send the record as it is, with the default partitioner, add --raw`, { exitCode })
   }
-  return (record) => {
+  return (record, isEncoded) => {
     const { key, value, partition } = record
     if (key == null) return record
     if (sample.failure !== null) refuse(`cannot inspect the keys of the topic: ${sample.failure}`, 1)
     const bytes = typeof key === 'string' ? Buffer.from(key) : key
     if (isBinary && typeof key === 'string' && !isBinaryKey(bytes)) refuse(`the keys of ${topic} are binary, not text`)
+    if (value == null && (isEncoded || typeof key === 'string') && !sharesKeySchema(sampled, Buffer.from(bytes))) {
+      refuse(`some keys of ${topic} have another schema version or none, so this tombstone could miss its key`)
+    }
     const found = partition ?? (value == null ? tombstonePartitionOf : partitionOf)(bytes)
     if (found !== 'unknown') return found === undefined ? record : { ...record, partition: found }
     return refuse(

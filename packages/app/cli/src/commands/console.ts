@@ -215,6 +215,7 @@ function createClusterConsole(cluster: ChosenCluster, client: KafkaOptions, path
       basePath,
       isReadOnly,
       ...serviceAddresses(services, sasl),
+      isRegistryConfigured: services.registry?.isConfigured === true,
       ...(user === null ? {} : { user }),
     })
   const names = { name, title: `${path === '' ? bootstrap : name}${isReadOnly ? ' (read-only)' : ''}`, path }

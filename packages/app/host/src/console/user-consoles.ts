@@ -110,6 +110,7 @@ class ConsoleFactory {
       isReadOnly,
       searchLimit: this.#searchLimit,
       ...serviceAddresses(services, sasl),
+      isRegistryConfigured: services.registry?.isConfigured === true,
       ...(user === null ? {} : { user: user.principal }),
       ...(authorizer === undefined ? {} : { authorizer }),
       own: this.#ownBroker(sasl),

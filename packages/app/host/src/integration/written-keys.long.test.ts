@@ -70,6 +70,37 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
     await expectKey(`${tool}-avro`, '{"id":7}', keyOf(7))
   })
 
+  it('is refused for a tombstone if the oldest keys have another schema version', async () => {
+    const topic = `${tool}-evolved`
+    const first = await register(`${topic}-key`, 'AVRO', avroKey('Key'))
+    await fill(topic, (id) => Buffer.from([...first, 2 * id]))
+    const second = await register(`${topic}-key`, 'AVRO', avroKey('Key').replace('{', '{"owner":"shop",'))
+    const later = Array.from({ length: 200 }, (_, index) => Buffer.from([...second, 2 * (21 + (index % 40))]))
+    await kafka.producer().sendBatch(
+      topic,
+      later.map((key) => ({ key, value: 'a' })),
+    )
+    expect(await writers[tool](topic, '{"id":7}')).toContain('another schema version')
+  })
+
+  it('is refused for a tombstone if the stored keys ignore the key subject', async () => {
+    await register(`${tool}-text-key`, 'AVRO', '"string"')
+    await fill(`${tool}-text`, (id) => Buffer.from(`user-${id}`))
+    expect(await writers[tool](`${tool}-text`, 'user-7')).toContain('another schema version or none')
+  })
+
+  it.each([
+    ['compact', (id: number) => `{"tenant":"a, b","id":${id}}`],
+    ['spaced', (id: number) => `{"tenant": "a, b", "id": ${id}}`],
+  ])('has the field order and spacing of %s JSON keys', async (name, textOf) => {
+    const topic = `${tool}-${name}`
+    const prefix = await register(`${topic}-key`, 'JSON', '{"type":"object"}')
+    const keyOf = (id: number): Buffer => Buffer.concat([prefix, Buffer.from(textOf(id))])
+    await fill(topic, keyOf)
+    expect(await writers[tool](topic, '{"id":7,"tenant":"a, b"}')).toContain('same order')
+    await expectKey(topic, '{ "tenant" :"a, b","id":  7}', keyOf(7))
+  })
+
   it('finds a schema whose subject is not named after the topic', async () => {
     const prefix = await register('shop.CustomerKey', 'AVRO', avroKey('CustomerKey'))
     const keyOf = (id: number): Buffer => Buffer.from([...prefix, 2 * id])
@@ -155,6 +186,23 @@ it('the console encodes a key for an empty topic, and refuses text for binary ke
     '"records":1',
   )
 })
+
+it("the console encodes a value as the Protobuf message of its original, or of the topic's newest value", async () => {
+  const schema =
+    'syntax = "proto3"; message A { int32 id = 1; } message B { int32 id = 2; } message C { int32 id = 3; }'
+  const prefix = await register('messages-value', 'PROTOBUF', schema)
+  const [b, c] = [Buffer.from([...prefix, 2, 2, 16, 7]), Buffer.from([...prefix, 2, 4, 24, 7])]
+  await kafka.admin().topics.create({ name: 'messages', partitions: 1 })
+  await kafka.producer().send('messages', { value: b })
+  const body = { value: '{"id":7}', schemaId: prefix.readInt32BE(1) }
+  await post(`${addresses.http}/api/topics/messages/records`, body)
+  await post(`${addresses.http}/api/topics/messages/records`, { ...body, example: c.toString('base64') })
+  const values: unknown[] = []
+  for await (const { value } of kafka.consumer({ topics: ['messages'], autoOffsetReset: 'earliest' })) {
+    if (values.push(value) === 3) break
+  }
+  expect(values).toEqual([b, b, c])
+}, 60_000)
 
 it('`ottla produce` refuses a text key if only the keys have a schema, and no registry is known', async () => {
   await fill('unknown', (id) => Buffer.from([0, 0, 0, 0, 99, id]))

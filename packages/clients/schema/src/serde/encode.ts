@@ -10,8 +10,8 @@ import { isJson } from '../json/json.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
-import { type FramedValue, findMismatch } from './decode.ts'
-import { encodePrefix } from './frame.ts'
+import { type FramedValue, findMismatch, toFramedValue } from './decode.ts'
+import { encodePrefix, type SchemaPayload } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
 
 /** An encoded value and its schema prefix, before the write rules have run. */
@@ -53,6 +53,12 @@ export function encodeReadableText(text: string, id: number, known: KnownSchema,
     }
   }
   throw failure
+}
+
+/** The Protobuf message of a stored key or value. undefined if it has none, or if its schema is unknown. */
+export async function messageNameOf(client: RegistryClient, stored: SchemaPayload | null): Promise<string | undefined> {
+  const known = stored && (await client.schema(stored.frame.schema).catch(() => null))
+  return known === null ? undefined : toFramedValue(stored!, known).message?.name
 }
 
 /** Executes the rules, and returns the key or value for a record. Synchronous without rules. Fails with SchemaError. */

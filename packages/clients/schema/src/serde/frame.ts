@@ -102,14 +102,26 @@ export function isLikelySchema(payload: SchemaPayload): boolean {
   return hasPlausibleId(payload) && !mayBeLong(payload)
 }
 
+interface KeyedRecord {
+  readonly key: Buffer | null
+  readonly headers: Readonly<Record<string, unknown>>
+}
+
 /** The first key that names a schema. A key that may be a long counts only if the topic has a key subject. */
-export function findFramedKey(
-  records: readonly { readonly key: Buffer | null; readonly headers: Readonly<Record<string, unknown>> }[],
-  hasKeySubject: boolean,
-): SchemaPayload | undefined {
+export function findFramedKey(records: readonly KeyedRecord[], hasKeySubject: boolean): SchemaPayload | undefined {
   return records
     .flatMap(({ key, headers }) => (key && detectSchema(key, headers[headerName('key')])) ?? [])
     .find(hasKeySubject ? hasPlausibleId : isLikelySchema)
+}
+
+/** True if the keys of all records name the same schema as `key`, or if none of them names one. */
+export function sharesKeySchema(records: readonly KeyedRecord[], key: Buffer): boolean {
+  const schemaOf = (record: KeyedRecord): string | undefined => {
+    const framed = findFramedKey([record], true)
+    return framed && schemaKey(framed.frame.schema)
+  }
+  const expected = schemaOf({ key, headers: {} })
+  return records.every((record) => record.key === null || record.key.length === 0 || schemaOf(record) === expected)
 }
 
 /** The id or GUID as a string. */

@@ -6,7 +6,7 @@ import * as v from 'valibot'
 import { flagField, integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { KeyFormat, SampleValue, TopicSchema, WrittenRecords } from '../record-types.ts'
-import { describeKeyFormat, placeByKey, resolveKeySchemas } from '../records/keys.ts'
+import { checkTombstoneKeys, describeKeyFormat, placeByKey, resolveKeySchemas } from '../records/keys.ts'
 import { MASKED } from '../records/masked.ts'
 import { countPlaceholders, expandPlaceholders } from '../records/placeholders.ts'
 import {
@@ -24,6 +24,8 @@ const MAX_BYTES = 32 * 1024 * 1024
 /** The total number of headers and placeholders. Each blocks the event loop for about a microsecond. */
 const MAX_HEADERS_AND_PLACEHOLDERS = 200_000
 
+const EXAMPLE_BYTES = 48
+
 const WriteBody = jsonObject({
   key: optionalString,
   plainKey: flagField,
@@ -35,6 +37,7 @@ const WriteBody = jsonObject({
   fillIn: flagField,
   schemaId: optionalInteger,
   decodedWith: v.nullish(v.pipe(v.array(integerField), v.maxLength(2)), []),
+  example: optionalString,
   madeUp: flagField,
   eachLine: flagField,
   failed: v.nullish(jsonObject({ topic: v.string(), partition: integerField, offset: integerField }), null),
@@ -52,6 +55,7 @@ export const writeRoutes: readonly Route[] = [
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
       "A key follows the schema and the partitioner of the topic's latest records. With `plainKey`, it is written as text. " +
       'With `schemaId`, the value is JSON, and is serialized with that registry schema. ' +
+      "Its Protobuf message is that of `example`, the start of a stored value in base64, or else that of the topic's newest value. " +
       '`decodedWith` lists the schema ids of a stored key or value whose JSON was edited. The write is rejected if one has a transform, such as encryption. ' +
       'With `madeUp` and `schemaId`, each copy gets a newly generated value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
       '`failed` contains the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
@@ -204,11 +208,15 @@ async function encodeWithSchema(
   const requested = values.map(({ name }, index) => ({ name, text: records[index]!.value as string | null }))
   const encoded: ProducerRecord[] = []
   let size = 0
-  for await (const value of encodedValues(
-    call,
-    { topic: call.path['topic']!, part: 'value', schemaId: body.schemaId! },
-    requested,
-  )) {
+  const topic = call.path['topic']!
+  const example = body.example === null ? await newestValueStart(call, topic) : fromBase64('example', body.example)
+  const target = {
+    topic,
+    part: 'value',
+    schemaId: body.schemaId!,
+    example: example && new Uint8Array(example),
+  } as const
+  for await (const value of encodedValues(call, target, requested)) {
     size += value.length
     if (size > MAX_BYTES) {
       throw invalid(`The values exceed the size limit for one write. Write at most ${encoded.length} at a time`)
@@ -218,12 +226,21 @@ async function encodeWithSchema(
   return encoded
 }
 
+/** The first bytes name the schema and the Protobuf message. */
+async function newestValueStart({ kafka }: Call, topic: string): Promise<Buffer | undefined> {
+  const { records } = await sampleTopic(kafka, topic)
+  return records.find(({ value }) => value !== null)?.value!.subarray(0, EXAMPLE_BYTES)
+}
+
 async function withValidKeys(call: Call, body: Body, records: readonly ProducerRecord[]): Promise<ProducerRecord[]> {
   const topic = call.path['topic']!
   const isVerbatim = body.plainKey || body.base64.includes('key')
   if (isVerbatim && body.partition !== null) return [...records]
   const sample = await sampleTopic(call.kafka, topic)
-  return placeByKey(topic, isVerbatim ? records : await encodeKeys(call, records, sample), sample)
+  if (isVerbatim) return placeByKey(topic, records, sample)
+  const encoded = await encodeKeys(call, records, sample)
+  checkTombstoneKeys(topic, encoded, sample)
+  return placeByKey(topic, encoded, sample)
 }
 
 async function encodeKeys(
@@ -237,8 +254,8 @@ async function encodeKeys(
   await checkSchemaRight(call, 'READ')
   const requested = records.map(({ key }) => ({ name: 'The key', text: key as string }))
   let failure: unknown
-  for (const [index, schemaId] of ids.entries()) {
-    const target = { topic, part: 'key', schemaId, exampleKey: index === 0 ? example : undefined } as const
+  for (const schemaId of ids) {
+    const target = { topic, part: 'key', schemaId, example } as const
     try {
       const encoded: ProducerRecord[] = []
       let size = 0

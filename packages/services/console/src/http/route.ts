@@ -74,6 +74,7 @@ export interface Call {
   readonly command: string
   /** The URL of the schema registry. null if the cluster has none. */
   readonly registry: ServiceAddress | null
+  readonly isRegistryConfigured?: boolean
   /** The URL of a SQL server, with the login of the user. null if the cluster has none. */
   readonly sql: ServiceAddress | null
   /** The path parameters. */

@@ -113,3 +113,14 @@ it('assumes no schema while the registry is unreachable only if the records of t
   await editor('POST', 'topics/customers/records', { value: 'AAAAAAEC', base64: ['value'] })
   expect(await editor('GET', 'topics/customers/schema')).toContain('"isUnknown":true')
 })
+
+it('writes no text key while the registry is unreachable, unless the records of the topic have such keys', async () => {
+  const { openAs, register } = await startServices()
+  await register('customers-key', { schema: '"string"' })
+  const editor = await openAs('editor', 'http://127.0.0.1:1')
+  const write = (body: object): Promise<string> => editor('POST', 'topics/customers/records', { key: 'k', ...body })
+  expect(await editor('GET', 'topics/customers/key-format')).toContain('cannot check')
+  expect(await write({ value: 'v' })).toContain('cannot check')
+  expect(await write({ value: 'v', plainKey: true })).toContain('"records":1')
+  expect(await write({ value: 'v' })).toContain('"records":1')
+})

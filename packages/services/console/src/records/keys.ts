@@ -1,7 +1,8 @@
 /** Writes keys as the topic's own producers do. Other bytes, or another partition, would make a different key. */
+import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { ProducerRecord } from '@ottla/client'
 import { hasBinaryKeys, inferKeyPlacement, type TopicSample } from '@ottla/platform'
-import { findFramedKey } from '@ottla/schema/frame'
+import { findFramedKey, sharesKeySchema } from '@ottla/schema/frame'
 import { ApiError, type Call } from '../http/route.ts'
 import type { KeyFormat } from '../record-types.ts'
 import { newestSchema } from './schema-writer.ts'
@@ -12,7 +13,7 @@ const COPY_ADVICE =
 export interface KeySchemas {
   /** In order of preference. Empty if keys are plain text. */
   readonly ids: readonly number[]
-  /** A stored key with the first schema, which selects the Protobuf message. */
+  /** A stored key with the first schema. */
   readonly example?: Uint8Array
 }
 
@@ -35,7 +36,26 @@ export async function resolveKeySchemas(call: Call, topic: string, sample: Topic
   }
   if (latest.id !== null) return { ids: latestIds }
   if (hasBinaryKeys(sample)) throw refusal(`The keys of ${topic} are binary, not text`)
+  if (latest.isUnknown && sample.records.every(({ key }) => key === null) && (await hasRegistry(call))) {
+    throw new ApiError(
+      503,
+      'INVALID_KEY',
+      `The console cannot check whether the keys of ${topic} have a schema: ${latest.problem!.replace(/\.$/, '')}. Try again, or choose another encoding for the key`,
+    )
+  }
   return { ids: [] }
+}
+
+/** Without either sign, the console has only tried a registry's default address. */
+async function hasRegistry({ isRegistryConfigured, watcher }: Call): Promise<boolean> {
+  return isRegistryConfigured === true || (await watcher.latest()).topics.has(SCHEMAS_TOPIC)
+}
+
+/** Throws ApiError 400 if the key of a tombstone, which was entered as text, could be stored with other bytes. */
+export function checkTombstoneKeys(topic: string, records: readonly ProducerRecord[], sample: TopicSample): void {
+  const sampled = [...sample.records, ...sample.oldest]
+  if (records.every(({ key, value }) => value != null || sharesKeySchema(sampled, Buffer.from(key!)))) return
+  throw refusal(`Some keys of ${topic} have another schema version or none, so this tombstone could miss its key`)
 }
 
 /** Describes how `resolveKeySchemas` would treat a key. */

@@ -8,8 +8,8 @@ export interface ValuesJob {
   readonly topic: string
   readonly part: 'key' | 'value'
   readonly schemaId: number
-  /** A stored key with this schema, which selects the Protobuf message. */
-  readonly exampleKey?: Uint8Array | undefined
+  /** A stored key or value, which selects the Protobuf message and the format of a JSON key. */
+  readonly example?: Uint8Array | undefined
   /** The JSON of each value. null generates a sample. */
   readonly texts: readonly (string | null)[]
   /** True if the user will edit the sample. */
@@ -32,18 +32,18 @@ const MAX_JOB_BYTES = 4 * 1024 * 1024
 
 export async function schemaValues(job: ValuesJob, registry: ServiceAddress | null): Promise<ValuesResult> {
   if (registry === null) throw new Error(NO_REGISTRY_MESSAGE)
-  const { topic, part, schemaId, exampleKey, texts, isExample, now } = job
+  const { topic, part, schemaId, example, texts, isExample, now } = job
   const library = await import('@ottla/schema')
   const { RegistryClient, bytesToSend, encodeJsonText, schemaForWriter, sampleGenerator } = library
   const client = new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS))
   const known = await client.byId(schemaId)
   const generate = sampleGenerator(schemaId, known)
-  const stored = exampleKey && library.namedSchema(Buffer.from(exampleKey), null)
-  const messageName = stored ? library.toFramedValue(stored, known).message?.name : undefined
+  const stored = example === undefined ? null : library.namedSchema(Buffer.from(example), null)
+  const messageName = library.isProtobuf(known.schema) ? await library.messageNameOf(client, stored) : undefined
   const encode = (given: string): PendingWrite =>
     part === 'value'
-      ? encodeJsonText(given, schemaId, known)
-      : library.encodeReadableText(withoutWhitespace(given), schemaId, known, messageName)
+      ? encodeJsonText(given, schemaId, known, messageName)
+      : library.encodeReadableText(library.formatJsonKey(given, known, stored), schemaId, known, messageName)
   const end = performance.now() + MAX_JOB_DURATION_MS
   const values: Uint8Array[] = []
   let text = ''
@@ -67,9 +67,4 @@ export async function schemaValues(job: ValuesJob, registry: ServiceAddress | nu
     return { values, text, problem: (error as Error).message }
   }
   return { values, text, problem: null }
-}
-
-/** A JSON Schema key is stored as its text, and serializers write that without whitespace. */
-function withoutWhitespace(key: string): string {
-  return /^\s*\{\s*"/.test(key) ? key.replace(/("(?:[^"\\]|\\.)*")|\s+/g, '$1') : key
 }

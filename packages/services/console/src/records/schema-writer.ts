@@ -84,7 +84,7 @@ const VALUES_PER_JOB = 2000
 /** Throws an ApiError that names the invalid field. */
 export async function* encodedValues(
   { thread, clock, signal }: Call,
-  target: Pick<ValuesJob, 'topic' | 'part' | 'schemaId' | 'exampleKey'>,
+  target: Pick<ValuesJob, 'topic' | 'part' | 'schemaId' | 'example'>,
   requested: readonly ValueRequest[],
 ): AsyncGenerator<Buffer> {
   const { schemaId } = target

@@ -1,6 +1,12 @@
 import { isRedriveHelper } from '@ottla/base/system-topics'
-import { failureOf, isDeadLetterTopic, withoutFailureHeaders } from '@ottla/client/dead-letter-headers'
+import {
+  failureOf,
+  isDeadLetterTopic,
+  originalPartitionOf,
+  withoutFailureHeaders,
+} from '@ottla/client/dead-letter-headers'
 import type { WholeRecord } from '../../../src/record-types.ts'
+import { bytesOf } from '../../bytes.ts'
 import { displayText } from './payload.tsx'
 
 export interface DeadLetterCopy {
@@ -8,6 +14,7 @@ export interface DeadLetterCopy {
   readonly headers: WholeRecord['headers']
   /** The original topic. Empty if no header names it. */
   readonly origin: string
+  readonly originalPartition: number | null
   readonly position: Pick<WholeRecord, 'partition' | 'offset'> & { readonly topic: string }
 }
 
@@ -24,6 +31,9 @@ export function copyDeadLetter(topic: string, { headers, partition, offset }: Wh
   return {
     headers: withoutFailureHeaders(texts).map(({ header }) => header),
     origin: origin ?? '',
+    originalPartition: originalPartitionOf(
+      headers.map(({ name, value }) => ({ key: name, value: value && bytesOf(value) })),
+    ),
     position: { topic, partition, offset },
   }
 }

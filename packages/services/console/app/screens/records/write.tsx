@@ -173,23 +173,33 @@ interface RequestFields {
   readonly [field: string]: unknown
 }
 
+/** Enough base64 to name a stored value's schema and Protobuf message. */
+const EXAMPLE_LENGTH = 64
+
 /** The request fields for the value. `shown` is the form's initial text. */
 function valueFields({ source, text, schemaId }: ValueInput, initial: Draft, shown: string): RequestFields {
   if (source === 'made-up') return { madeUp: true, schemaId }
   if (source === 'lines') return { eachLine: true, value: text, schemaId }
-  const decodedWith = text === null || schemaId === null ? null : initial.decoded?.id
+  const original = text === null || schemaId === null ? null : initial.decoded
+  const encoding = { schemaId, decodedWith: original?.id, example: original?.base64.slice(0, EXAMPLE_LENGTH) }
   // A textarea normalizes line endings.
-  if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, schemaId, decodedWith }
+  if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, ...encoding }
   // An unedited value keeps its exact bytes and whitespace.
   return initial.decoded?.id === schemaId
     ? { value: initial.decoded.base64, base64: ['value'] }
-    : { value: initial.value, schemaId, decodedWith }
+    : { value: initial.value, ...encoding }
 }
 
-function keyFields(text: string, encoding: KeyEncoding, initial: Draft, isSameTopic: boolean): RequestFields {
+/** The partition of a copy's unedited key in the topic `to`. null if the record does not reveal it. */
+function knownPartition({ storedKey, failed }: Draft, from: string, to: string): number | null {
+  if (to === from) return storedKey?.partition ?? null
+  return to === failed?.origin ? failed.originalPartition : null
+}
+
+function keyFields(text: string, encoding: KeyEncoding, initial: Draft, partition: number | null): RequestFields {
   const { storedKey } = initial
   if (storedKey !== null && text === initial.key && encoding === initial.keyEncoding) {
-    return { key: storedKey.base64, base64: ['key'], ...(isSameTopic && { partition: storedKey.partition }) }
+    return { key: storedKey.base64, base64: ['key'], partition }
   }
   // An empty key would put all such records into one partition.
   if (text === '') return { key: null }
@@ -244,7 +254,7 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
     }
     isBusy.value = true
     const to = destination.value
-    const ofKey = keyFields(key.value, keyEncoding.value, initial, to === topic)
+    const ofKey = keyFields(key.value, keyEncoding.value, initial, knownPartition(initial, topic, to))
     const ofValue = valueFields(entered, initial, shown)
     try {
       result.value = await callApi<WrittenRecords>(recordsPath(to), {
