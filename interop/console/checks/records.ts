@@ -46,20 +46,28 @@ export async function writeAndFind(page: Page): Promise<void> {
   }
 }
 
-/** Only its headers identify the record as a dead letter, and one of the other headers is null. */
+/**
+ * Only its headers identify the record as a dead letter, and one of the other headers is null. The default partitioner
+ * would put its key into partition 0.
+ */
 export async function resendParkedRecord(page: Page): Promise<void> {
   const call = (method: string, path: string, body?: object): Promise<unknown> =>
     page.evaluate(`fetch('/api/topics${path}', {
       method: '${method}', headers: { 'content-type': 'application/json' }, body: ${JSON.stringify(JSON.stringify(body))},
     }).then((response) => response.json())`)
   await page.goto('/topics')
-  for (const name of ['invoices', 'parked']) await call('POST', '', { name, partitions: 1 })
-  const headers = [{ name: 'trace' }, { name: '__connect.errors.topic', value: 'invoices' }]
-  await call('POST', '/parked/records', { value: 'late', headers })
+  await call('POST', '', { name: 'invoices', partitions: 4 })
+  await call('POST', '', { name: 'parked', partitions: 1 })
+  const headers = [
+    { name: 'trace' },
+    { name: '__connect.errors.topic', value: 'invoices' },
+    { name: '__connect.errors.partition', value: '3' },
+  ]
+  await call('POST', '/parked/records', { key: 'a', value: 'late', headers })
   await page.goto('/topics/parked/write?from=0:0')
   await page.getByRole('button', { name: 'Write', exact: true }).click()
   await page.getByText('Written to').waitFor()
-  expect(await call('GET', '/invoices/records/0/0')).toMatchObject({ headers: [{ name: 'trace', value: null }] })
+  expect(await call('GET', '/invoices/records/3/0')).toMatchObject({ headers: [{ name: 'trace', value: null }] })
   for (const name of ['invoices', 'parked', 'parked.redriven']) await call('DELETE', `/${name}`)
 }
 
