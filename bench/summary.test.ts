@@ -89,9 +89,11 @@ describe('the generated pages', () => {
     expect(read('docs/performance.svg')).toContain('TLS † ‡ §')
   })
 
-  it('label the system whose rounds lost CPU time to a hypervisor', () => {
-    const read = publish(row('tls', [{ stealTime: 0.01 }], [{ stealTime: 0.08 }]))
-    expect(read('docs/performance.md')).toContain('| CPU steal (Kafka) |')
+  it('claim nothing from rounds that lost CPU time to a hypervisor', () => {
+    const stolen = row('tls', [{ p99Ms: 2, stealTime: 0.01 }], [{ stealTime: 0.08 }])
+    const read = publish(stolen, row('partitions-1', [{ p99Ms: 30 }]))
+    expect(read('docs/performance.md')).toMatch(/\| 2\.00 \/ 10\.0 .*\| CPU steal \(Kafka\) \|/)
+    expect(read('README.md')).toContain('3.0–3.0× the p99 latency')
   })
 
   it('change only the rows that were measured again', () => {

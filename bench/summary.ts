@@ -46,17 +46,21 @@ interface Caveat {
   applies(measurement: Measurement, rate: number): boolean
 }
 
+function hasCpuSteal({ rounds }: Measurement): boolean {
+  return medianOf(rounds, 'stealTime') * 100 >= STEAL_PERCENT
+}
+
+function isFair(row: WorkloadResult): boolean {
+  return !measurementsOf(row).some(hasCpuSteal)
+}
+
 const CAVEATS: readonly Caveat[] = [
   {
     mark: '†',
     text: 'machine saturated',
     applies: ({ rounds }) => medianOf(rounds, 'machineUtilization') * 100 >= SATURATED_PERCENT,
   },
-  {
-    mark: '¶',
-    text: 'CPU steal',
-    applies: ({ rounds }) => medianOf(rounds, 'stealTime') * 100 >= STEAL_PERCENT,
-  },
+  { mark: '¶', text: 'CPU steal', applies: hasCpuSteal },
   { mark: '‡', text: 'warm-up limit reached', applies: ({ warmUp }) => warmUp.capped },
   { mark: '§', text: 'fell behind or failed', applies: ({ rounds }, rate) => !keptUp(rounds, rate) },
 ]
@@ -97,7 +101,7 @@ function compare(row: WorkloadResult, { key, better }: Metric): (Bar & { kafka: 
     kafka: median(kafka),
     ottla: median(ottla),
     ratio,
-    verdict: overlaps ? 'unclear' : isBetter ? 'better' : 'worse',
+    verdict: overlaps || !isFair(row) ? 'unclear' : isBetter ? 'better' : 'worse',
   }
 }
 
@@ -131,7 +135,7 @@ function machinesOf(rows: readonly WorkloadResult[]): string {
 /** Two sentences with the range of each ratio, so that the worst workload is as visible as the best. */
 function summary(rows: readonly WorkloadResult[]): string {
   const ranges = METRICS.flatMap((metric) => {
-    const ratios = rows.flatMap((row) => compare(row, metric)?.ratio ?? [])
+    const ratios = rows.filter(isFair).flatMap((row) => compare(row, metric)?.ratio ?? [])
     if (ratios.length === 0) return []
     const name = metric.title.replace(/^[A-Z][a-z]/, (start) => start.toLowerCase())
     return `${Math.min(...ratios).toFixed(1)}–${Math.max(...ratios).toFixed(1)}× the ${name}`
@@ -168,7 +172,7 @@ function overview(rows: readonly WorkloadResult[]): string {
 
 The franz-go client sends keyed records of 1 KiB to Ottla and to Apache Kafka 4.4.0. Both keep their default durability: **Ottla flushes before it acknowledges, and Kafka does not.**
 Brokers and clients share one machine with ${machinesOf(rows)}. We have not measured larger machines, where a Kafka broker can use more cores than the single event loop of an Ottla broker.
-The better figure is bold, unless the rounds of the two systems overlap. Kafka's memory mostly reflects the 1 GiB heap of its start script.
+The better figure is bold, unless the rounds of the two systems overlap or suffered CPU steal. Kafka's memory mostly reflects the 1 GiB heap of its start script.
 
 ${table(header, lines)}`
 }
@@ -310,7 +314,7 @@ function targetTable(rows: readonly WorkloadResult[]): string {
     const lists = [missed, unclear].map((list) => list.join('; ') || 'none')
     return [title, `${better === 'higher' ? 'at least' : 'at most'} ${target}`, ...lists]
   })
-  return table(['Metric', 'Target ratio to Kafka', 'Missed', 'Met by the median, but the rounds overlap'], lines)
+  return table(['Metric', 'Target ratio to Kafka', 'Missed', 'Met by the median, but inconclusive'], lines)
 }
 
 function performancePage(rows: readonly WorkloadResult[]): string {
@@ -342,7 +346,8 @@ ${unmeasured.length === 0 ? '' : `\nThese rows have no published results yet: ${
 - **Warm-up.** Each workload runs until CPU per record, p50 and p99 stop improving and the JVM's compiler is nearly idle. Where a time limit ended the warm-up first,
   the row says so, and that system may do better after a longer one.
 - **Saturation.** A row is labeled if the machine's CPUs were at least ${SATURATED_PERCENT} % busy. Its figures then include competition between clients and brokers.
-- **CPU steal.** A row is labeled if a hypervisor took at least ${STEAL_PERCENT} % of the CPU time from one system's rounds, which raises its tail latency and makes the comparison unfair. Only newer rows record it.
+- **CPU steal.** A row is labeled if a hypervisor took at least ${STEAL_PERCENT} % of the CPU time from one system's rounds, which makes the comparison unfair. Such a row names no winner, and is not part of the README's ranges.
+  Not every row has recorded it yet.
 - **The flush floor.** A bare 4 KiB append with \`fdatasync\` takes ${floor('p50Ms')} ms on this disk, and ${floor('p99Ms')} ms at p99. Ottla's latency includes at least one flush.
   One writer that flushes appends of 8 MiB reaches ${floor('megabytesPerSecond')} MB/s. In the peak rows, Ottla must wait for the disk, whereas Kafka can run ahead of it in the page cache.
   In rows with a fixed rate, for either system, a probe also flushes 4 KiB up to 20 times per second. The full results list its slowest flush: a stall of the disk delays Ottla's acknowledgements by as much.
