@@ -26,6 +26,7 @@ export class Operator {
   readonly reports: LossReport[] = []
   /** The commands that were needed, such as `cluster accept-loss`. */
   readonly remedies: string[] = []
+  #unexpectedHangingTransaction: string | null = null
   readonly #build: Build
   readonly #nodes: readonly ClusterNode[]
   readonly #damagedNode: ClusterNode | null
@@ -75,6 +76,15 @@ export class Operator {
     }
   }
 
+  /**
+   * Only damage to a sole replica excuses a hanging transaction. Call this after the losses have been judged, because
+   * a lost write can be the cause, and the verdict should name the cause rather than its symptom.
+   */
+  requireNoHangingTransaction(): void {
+    if (this.#unexpectedHangingTransaction === null) return
+    throw new Violation('wrong data', `hanging transaction: ${this.#unexpectedHangingTransaction}`)
+  }
+
   async #resumeRetention(): Promise<void> {
     for (const args of this.#undoCommands.splice(0)) {
       const { code, stderr } = await this.#run(args)
@@ -100,9 +110,7 @@ export class Operator {
     }
     for (const { problem, details } of problems) {
       if (problem !== 'hanging transaction') continue
-      if (this.#damagedNode === null || this.#nodes.length > 1) {
-        throw new Violation('wrong data', `${problem}: ${details}`)
-      }
+      if (this.#damagedNode === null || this.#nodes.length > 1) this.#unexpectedHangingTransaction ??= details
       await this.#remedy([.../`ottla ([^`]+)`/.exec(details)![1]!.split(' '), '--yes'])
     }
     if (this.hasRecoveredQuorum) {

@@ -79,6 +79,7 @@ export class Scenario {
     if (operator.reports.length > 0) {
       throw new Violation('false alarm', `data loss was reported for ${operator.reports[0]!.partition}`)
     }
+    operator.requireNoHangingTransaction()
     await this.#workload.proveWritable()
   }
 
@@ -310,6 +311,7 @@ export class Scenario {
     })
     const losses = ledger.losses(contents)
     result.outcome = judge({ cluster, round, damages: result.damages, stoppedMs, losses, reports })
+    operator.requireNoHangingTransaction()
     if (losses.length > 0) result.details = describeLosses(losses, stoppedMs)
     const reported = new Set(reports.map(({ partition }) => partition))
     // A lost marker can change any earlier outcome. Lost coordinator state affects only the last transactions.
