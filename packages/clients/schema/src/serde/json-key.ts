@@ -1,12 +1,15 @@
-/** A JSON Schema key is stored as its text, so another field order or spacing makes it another key. */
+/** A JSON Schema key is stored as its text, so another field order, spacing or escaping makes it another key. */
 import { isJson } from '../json/json.ts'
 import type { SchemaPayload } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 
 const OBJECT_START = /^\s*\{\s*"/
-const STRING_OR_WHITESPACE = /("(?:[^"\\]|\\.)*")|\s+/g
-const STRING_OR_SEPARATOR = /"(?:[^"\\]|\\.)*"|([,:])/g
-const STRING_WITH_COLON = /("(?:[^"\\]|\\.)*")(:?)/g
+// The closing quote is optional, because otherwise each quote in an unterminated string would start another scan.
+const STRING_OR_WHITESPACE = /("(?:[^"\\]|\\.)*"?)|\s+/g
+const STRING_OR_SEPARATOR = /"(?:[^"\\]|\\.)*"?|([,:])/g
+const STRING_WITH_COLON = /("(?:[^"\\]|\\.)*"?)(:?)/g
+const NON_ASCII = /[\u007f-\uffff]/g
+const NON_ASCII_ESCAPE = /\\u(?!00[0-7])[\da-f]{4}/
 
 function compact(json: string): string {
   return json.replace(STRING_OR_WHITESPACE, '$1')
@@ -15,6 +18,10 @@ function compact(json: string): string {
 /** The default of Python's `json.dumps`. */
 function spaced(json: string): string {
   return compact(json).replace(STRING_OR_SEPARATOR, (token, separator?: string) => (separator ? `${token} ` : token))
+}
+
+function escapeNonAscii(json: string): string {
+  return json.replace(NON_ASCII, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
 function fieldsOf(json: string): Set<string> {
@@ -36,5 +43,7 @@ export function formatJsonKey(text: string, known: KnownSchema, example: SchemaP
   if ([...typedFields].filter((name) => storedFields.has(name)).join(', ') !== order) {
     throw new TypeError(`its fields must have the same order as in the topic's keys: ${order}`)
   }
-  return format(text)
+  // `json.dumps` also escapes by default, which a key that contains only ASCII does not reveal.
+  const isEscaped = stored.search(NON_ASCII) < 0 && (format === spaced || NON_ASCII_ESCAPE.test(stored))
+  return isEscaped ? escapeNonAscii(format(text)) : format(text)
 }
