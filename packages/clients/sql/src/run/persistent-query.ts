@@ -1,5 +1,6 @@
 import { sqlApplicationOf } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
+import { hasContract } from '@ottla/schema'
 import { KafkaStreams, type KafkaStreamsOptions, ProcessingError, StreamsError } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import type { Source } from '../catalog/source.ts'
@@ -153,12 +154,20 @@ export async function cleanUp(kafka: Kafka, applicationId: string): Promise<void
   if (internalTopics.length > 0) await topics.delete(internalTopics)
 }
 
-/** For `drop ... delete topic`. As in ksqlDB, it also soft-deletes the source's subjects. */
-export async function deleteTopic(source: Source, { kafka, registry }: Environment): Promise<void> {
+/**
+ * For `drop ... delete topic`. As in ksqlDB, it also soft-deletes the source's subjects. A subject with a data contract
+ * stays, because its tags still mask the topic's dead letters, and its rules must apply if the topic is recreated.
+ */
+export async function deleteTopic(source: Source, { kafka, registry, onProblem }: Environment): Promise<void> {
   await kafka.admin().topics.delete([source.topic])
   for (const part of ['key', 'value'] as const) {
     const subject = `${source.topic}-${part}`
-    if (SCHEMA_TYPES[source[part].format] !== undefined && (await registry.latestVersion(subject)) !== null) {
+    if (SCHEMA_TYPES[source[part].format] === undefined || (await registry.latestVersion(subject)) === null) continue
+    if (await hasContract(registry, subject)) {
+      onProblem?.(
+        `the subject ${subject} was not deleted, because it has tags or rules. To delete it, run: ottla schema delete ${subject}`,
+      )
+    } else {
       await registry.request('numbers', 'DELETE', `/subjects/${encodeURIComponent(subject)}`)
     }
   }

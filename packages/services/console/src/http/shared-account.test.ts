@@ -92,6 +92,57 @@ it('lets only admins remove a mask or change which fields are encrypted', async 
   expect(await admin('DELETE', 'schemas/customers-value')).toBe('{}')
 })
 
+it('does not let an editor remove a mask that a later version of a referenced subject adds', async () => {
+  const { openAs, register } = await startServices()
+  await register('customer', { schema: schemaOf() })
+  const order = { type: 'record', name: 'Order', fields: [{ name: 'customer', type: 'Customer' }] }
+  const references = [{ name: 'Customer', subject: 'customer', version: 1 }]
+  await register('customers-value', { schema: JSON.stringify(order), references })
+  await register('customer', { schema: schemaOf({ 'confluent:tags': ['PII'] }) })
+  const editor = await openAs('editor')
+  await editor('POST', 'topics/customers/records', { value: '{"customer":{"email":"ada@example.com"}}' })
+  expect(await editor('GET', 'topics/customers/export')).toContain('MASKED')
+  expect(await editor('DELETE', 'schemas/customers-value')).toContain('ROLE_REQUIRED')
+})
+
+it('keeps the masks of dead letters when SQL deletes their original topic', async () => {
+  const { openAs, register } = await startServices()
+  await register('customers-value', { schema: schemaOf({ 'confluent:tags': ['PII'] }) })
+  const editor = await openAs('editor')
+  const headers = [{ name: 'kafka_dlt-original-topic', value: 'customers' }]
+  await editor('POST', 'topics/scratch/records', { value: '{"email":"ada@example.com"}', headers })
+  const statements = `create stream people with (kafka_topic = 'customers', value_format = 'avro');
+    drop stream people delete topic`
+  const response = await editor('POST', 'sql', { statements, mayDelete: true })
+  expect(await editor('GET', 'topics/scratch/export')).toContain('MASKED')
+  expect(response).toContain('customers-value was not deleted')
+})
+
+const proto = (field: string): string => `syntax = "proto3"; import "confluent/meta.proto"; message C { ${field}; }`
+const jsonSchema = (properties: object): string => JSON.stringify({ type: 'object', properties })
+
+it.each([
+  ['AVRO', schemaOf({ 'confluent:tags': ['PII'] }), schemaOf({ name: 'mail', aliases: ['email'] })],
+  ['PROTOBUF', proto('string email = 1 [(confluent.field_meta).tags = "PII"]'), proto('string mail = 1')],
+  [
+    'JSON',
+    jsonSchema({ email: { type: 'string', 'confluent:tags': ['PII'] } }),
+    jsonSchema({ email: { type: 'string' } }),
+  ],
+])('keeps a field masked in %s after an editor has registered it without its tag', async (type, tagged, untagged) => {
+  const { openAs, register } = await startServices()
+  const { id: schemaId } = await register('customers-value', { schemaType: type, schema: tagged })
+  const editor = await openAs('editor')
+  await editor('POST', 'topics/customers/records', { value: '{"email":"ada@example.com"}', schemaId })
+  await editor('PATCH', 'schemas/customers-value', { level: 'NONE' })
+  expect(await editor('POST', 'schemas/customers-value/versions', { type, text: untagged })).toBe('{}')
+  const selected = await editor('POST', 'sql', { statements: 'select * from customers limit 1' })
+  for (const shown of [await editor('GET', 'topics/customers/export'), selected]) {
+    expect(shown).toContain('MASKED')
+    expect(shown).not.toContain('ada@')
+  }
+})
+
 it('does not apply a transform to an edited copy a second time', async () => {
   const { openAs, register } = await startServices()
   const mark = { name: 'mark', kind: 'TRANSFORM', mode: 'WRITE', type: 'CEL_FIELD', expr: "value + '!'" }

@@ -2,12 +2,11 @@
 import type { CpuQuota } from '@ottla/base'
 import type { RegistryResponses } from '@ottla/schema'
 import {
-  enabledRules,
   errorLocation,
   formats,
   generateTypeScript,
+  hasContract,
   hasSecrets,
-  isSensitive,
   lineDiff,
   RegistryClient,
   readableSchema,
@@ -147,13 +146,8 @@ export class Subjects {
     if (Object.keys(others).length > 0) await this.#registry.request('changedConfig', 'PUT', path, others)
   }
 
-  /** True if a version has tags or rules. Rejects if a version cannot be parsed. */
   async hasContract(subject: string): Promise<boolean> {
-    for (const version of await this.#versions(subject)) {
-      const known = await this.#registry.byVersion(subject, version)
-      if (isSensitive(known) || enabledRules(known.ruleSet, 'domainRules', 'encodingRules').length > 0) return true
-    }
-    return false
+    return await hasContract(this.#registry, subject)
   }
 
   async isEncrypted(subject: string): Promise<boolean> {

@@ -61,7 +61,7 @@ export async function executeChange(
     const offset = await log.append({ command, commandId, author, principal, version, ...authorization })
     if (offset === null) continue
     call.onChange(statement.type, commandId)
-    if (removes) await completeChange(command, catalog, call)
+    if (removes) await completeChange(command, catalog, { ...call, environment })
     if (!(await untilRestarted(limits.clientTimeoutMs))) {
       throw new ServerError(
         50_300,
