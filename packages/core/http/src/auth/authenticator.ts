@@ -184,9 +184,7 @@ export function tooManyLogins(): HttpError {
 }
 
 function unauthorized(credentials: Credentials | null): HttpError {
-  if (credentials === null) {
-    return new HttpError(401, 'Log in with a Kafka username and password', 'LOGIN_REQUIRED')
-  }
+  if (credentials === null) return new HttpError(401, 'Log in, or send credentials with the request', 'LOGIN_REQUIRED')
   if ('bearer' in credentials) return new HttpError(401, 'The bearer token was rejected', 'LOGIN_REQUIRED')
   return new HttpError(401, 'Invalid username or password', 'WRONG_PASSWORD')
 }

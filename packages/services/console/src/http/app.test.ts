@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { KafkaError } from '@ottla/client'
 import { toRequestListener } from '@ottla/http'
 import { expect, it, onTestFinished } from 'vitest'
 import { consoleApp } from './app.ts'
@@ -39,6 +40,16 @@ it('waits for a slow reader, and stops when the reader leaves', async () => {
   await reader.cancel()
   await expect.poll(() => wasAborted, { timeout: 30_000 }).toBe(true)
   expect(count).toBeLessThan(100)
+})
+
+it.each([
+  ['GROUP_AUTHORIZATION_FAILED', false, 403],
+  ['UNKNOWN_TOPIC_OR_PARTITION', true, 404],
+  ['INVALID_CONFIG', false, 400],
+  ['NOT_LEADER_OR_FOLLOWER', true, 502],
+])('maps the Kafka error %s to an HTTP status', async (code, retriable, status) => {
+  const url = await serve(() => Promise.reject(new KafkaError(code, 'failed', { retriable })))
+  expect((await fetch(url)).status).toBe(status)
 })
 
 it('gives an error its status before the first line, and sends it as the last line after that', async () => {

@@ -142,6 +142,12 @@ function failureOf(error: unknown): [number, ApiFailure] {
   }
   if (error instanceof HttpError) return [error.status, { error: { code: error.code, message } }]
   if (!(error instanceof KafkaError)) return [502, { error: { code: 'UNAVAILABLE', message } }]
+  return [statusOf(error), { error: { code: error.code, message } }]
+}
+
+function statusOf({ code, retriable }: KafkaError): number {
+  if (code.endsWith('AUTHORIZATION_FAILED')) return 403
+  if (code === 'UNKNOWN_TOPIC_OR_PARTITION') return 404
   // A non-retriable error is attributed to the request.
-  return [error.retriable ? 502 : 400, { error: { code: error.code, message } }]
+  return retriable ? 502 : 400
 }
