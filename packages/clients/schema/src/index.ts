@@ -51,6 +51,7 @@ export {
   encodeJsonText,
   encodeReadableText,
   encodeValue,
+  hasSeveralMessages,
   messageNamed,
   messageNameOf,
   type PendingWrite,

@@ -9,6 +9,7 @@ import {
   encodeJsonText,
   encodeReadableText,
   formatJsonKey,
+  hasSeveralMessages,
   headerName,
   isAvro,
   isProtobuf,
@@ -141,7 +142,16 @@ async function createEncoder(target: Target, part: KeyOrValue, id: number): Prom
   const known = await registry.byId(id)
   const { schema } = known
   const example = lastPayload(sample, part)
-  // A Protobuf file can define several messages, so the topic's last record decides.
+  // A Protobuf file can define several messages, so the topic's last record decides. Keys have their own check.
+  if (
+    part === 'value' &&
+    named === undefined &&
+    example === null &&
+    sample.failure !== null &&
+    hasSeveralMessages(known)
+  ) {
+    throw new CliError(`cannot determine the Protobuf message of ${topic}: ${sample.failure}. Add --message NAME`)
+  }
   const message = isProtobuf(schema) ? (named ?? (await messageNameOf(registry, example))) : undefined
   const root = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, message)?.message : null
   // The encoder reports an unknown message.

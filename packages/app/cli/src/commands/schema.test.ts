@@ -130,6 +130,21 @@ describe('ottla produce', () => {
     expect(JSON.parse(await output('consume', 'second', '-e'))).toEqual(order)
   })
 
+  it('does not guess the Protobuf message of a topic that cannot be read', async () => {
+    await using cluster = await startKafka({ brokers: 3 })
+    await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
+    await kafka.admin().topics.create({ name: 'offline', partitions: 3, replicationFactor: 1 })
+    const body = JSON.stringify({ schemaType: 'PROTOBUF', schema: proto })
+    const headers = { 'content-type': 'application/json' }
+    await fetch(`${registry}/subjects/offline-value/versions`, { method: 'POST', body, headers })
+    await cluster.broker(3).stop()
+    const leaders = async () =>
+      (await kafka.admin().topics.describe('offline'))[0]!.partitions.map(({ leader }) => leader)
+    await expect.poll(leaders).toContain(-1)
+    const { err } = await runWith('{}', 'produce', 'offline', '-b', cluster.bootstrapServers)
+    expect(err).toContain('cannot determine the Protobuf message')
+  })
+
   it('does not write strings into a topic with a schema whose registry is unknown', async () => {
     await using kafka = new Kafka({ brokers, registry })
     await kafka.producer().send(topic('guarded', { value: avro('"int"') }), { value: 1 })

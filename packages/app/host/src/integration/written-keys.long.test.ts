@@ -101,6 +101,16 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
     await expectKey(topic, '{ "tenant" :"a, b","id":  7}', keyOf(7))
   })
 
+  it.each([
+    ['python', '{"name": "Jos', '\\u00e9 \\ud83d\\ude00"}'],
+    ['java', '{"name":"Jos', 'é 😀"}'],
+  ])('spells characters outside ASCII as a %s producer does', async (name, start, end) => {
+    const topic = `${tool}-${name}`
+    const prefix = await register(`${topic}-key`, 'JSON', '{"type":"object"}')
+    await fill(topic, (id) => Buffer.concat([prefix, Buffer.from(`${start}${id}"}`)]))
+    await expectKey(topic, '{"name":"José 😀"}', Buffer.concat([prefix, Buffer.from(start + end)]))
+  })
+
   it('finds a schema whose subject is not named after the topic', async () => {
     const prefix = await register('shop.CustomerKey', 'AVRO', avroKey('CustomerKey'))
     const keyOf = (id: number): Buffer => Buffer.from([...prefix, 2 * id])
@@ -197,11 +207,13 @@ it("the console encodes a value as the Protobuf message of its original, or of t
   const body = { value: '{"id":7}', schemaId: prefix.readInt32BE(1) }
   await post(`${addresses.http}/api/topics/messages/records`, body)
   await post(`${addresses.http}/api/topics/messages/records`, { ...body, example: c.toString('base64') })
-  const values: unknown[] = []
+  await post(`${addresses.http}/api/topics/messages/records`, { schemaId: body.schemaId, madeUp: true })
+  const values: Buffer[] = []
   for await (const { value } of kafka.consumer({ topics: ['messages'], autoOffsetReset: 'earliest' })) {
-    if (values.push(value) === 3) break
+    if (values.push(value!) === 4) break
   }
-  expect(values).toEqual([b, b, c])
+  const generatedPrefix = values.pop()!.subarray(0, 7)
+  expect([...values, generatedPrefix]).toEqual([b, b, c, c.subarray(0, 7)])
 }, 60_000)
 
 it('`ottla produce` refuses a text key if only the keys have a schema, and no registry is known', async () => {

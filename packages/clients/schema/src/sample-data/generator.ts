@@ -21,20 +21,24 @@ export interface SampleValue {
 
 /**
  * The returned function generates a new value on each call. It throws SampleDataError, which names the field that it
- * cannot fill.
+ * cannot fill. `messageName` selects a Protobuf message other than the first.
  */
-export function sampleGenerator(id: number, known: KnownSchema): (options: SampleOptions) => SampleValue {
+export function sampleGenerator(
+  id: number,
+  known: KnownSchema,
+  messageName?: string,
+): (options: SampleOptions) => SampleValue {
   const { schema } = known
   const make = isAvro(schema)
     ? avroGenerator(schema.type)
     : isProtobuf(schema)
-      ? protobufGenerator(schema.parsed)
+      ? protobufGenerator(schema.parsed, messageName)
       : jsonGenerator((schema as JsonSchema).view)
   return (options) => {
     for (let tries = 1; ; tries++) {
       try {
         const text = JSON.stringify(make(new Sampler(options)), null, options.isComplete ? 2 : 0)
-        return { text, unsent: encodeJsonText(text, id, known) }
+        return { text, unsent: encodeJsonText(text, id, known, messageName) }
       } catch (error) {
         if (tries < MAX_ATTEMPTS) continue
         throw error instanceof SampleDataError

@@ -12,6 +12,7 @@ import {
   TYPE_NAMES,
 } from '../protobuf/descriptor.ts'
 import type { ParsedProto } from '../protobuf/parse.ts'
+import { messageNamed } from '../serde/encode.ts'
 import { plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
 import {
   bytesInJson,
@@ -42,12 +43,17 @@ const WELL_KNOWN_GENERATORS: Readonly<
   },
 }
 
-/** Generates the file's first message, which `encodeJsonText` encodes by default. */
-export function protobufGenerator(parsed: ParsedProto): (sampler: Sampler) => unknown {
+/** Like `encodeJsonText`, uses the file's first message unless one is named. */
+export function protobufGenerator(parsed: ParsedProto, messageName?: string): (sampler: Sampler) => unknown {
+  const found = messageNamed(parsed.file.messageType, messageName)
   return (sampler) => {
-    const [first] = parsed.file.messageType
-    if (first === undefined) throw new SampleDataError(ROOT, 'needs a message, but the schema has none')
-    return sampleMessage(sampler, parsed, first, ROOT)
+    if (found === undefined) {
+      throw new SampleDataError(
+        ROOT,
+        `needs a message, but the schema has none${messageName ? ` named ${messageName}` : ''}`,
+      )
+    }
+    return sampleMessage(sampler, parsed, found.message, ROOT)
   }
 }
 

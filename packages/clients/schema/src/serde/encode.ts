@@ -1,6 +1,6 @@
 /** Writes a value that a person has typed as JSON, with a schema from a registry. */
 
-import { type Awaitable, after, parseJson, stringifyJson } from '@ottla/base'
+import { type Awaitable, after, parseJson, readFailureCause, stringifyJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { encodeAvroRecord } from '../avro/encode.ts'
 import type { RuleContext } from '../contract/actions.ts'
@@ -55,10 +55,22 @@ export function encodeReadableText(text: string, id: number, known: KnownSchema,
   throw failure
 }
 
-/** The Protobuf message of a stored key or value. undefined if it has none, or if its schema is unknown. */
+/**
+ * The Protobuf message of a stored key or value. undefined if it has none, or if its schema is unknown. Rejects with
+ * SchemaError during an outage of the registry, because the default message could then be the wrong one.
+ */
 export async function messageNameOf(client: RegistryClient, stored: SchemaPayload | null): Promise<string | undefined> {
-  const known = stored && (await client.schema(stored.frame.schema).catch(() => null))
-  return known === null ? undefined : toFramedValue(stored!, known).message?.name
+  if (stored === null) return undefined
+  const known = await client.schema(stored.frame.schema).catch((error: unknown) => {
+    if (readFailureCause(error) === 'outage') throw error
+    return null
+  })
+  return known === null ? undefined : toFramedValue(stored, known).message?.name
+}
+
+/** True if a writer must choose among several top-level Protobuf messages. */
+export function hasSeveralMessages({ schema }: KnownSchema): boolean {
+  return isProtobuf(schema) && schema.parsed.file.messageType.length > 1
 }
 
 /** Executes the rules, and returns the key or value for a record. Synchronous without rules. Fails with SchemaError. */

@@ -13,6 +13,7 @@ import {
   encodedValues,
   generateSample,
   newestSchema,
+  newestValueExample,
   refuseTransformedCopy,
   type ValueRequest,
 } from '../records/schema-writer.ts'
@@ -23,8 +24,6 @@ const MAX_RECORDS = 10_000
 const MAX_BYTES = 32 * 1024 * 1024
 /** The total number of headers and placeholders. Each blocks the event loop for about a microsecond. */
 const MAX_HEADERS_AND_PLACEHOLDERS = 200_000
-
-const EXAMPLE_BYTES = 48
 
 const WriteBody = jsonObject({
   key: optionalString,
@@ -209,13 +208,11 @@ async function encodeWithSchema(
   const encoded: ProducerRecord[] = []
   let size = 0
   const topic = call.path['topic']!
-  const example = body.example === null ? await newestValueStart(call, topic) : fromBase64('example', body.example)
-  const target = {
-    topic,
-    part: 'value',
-    schemaId: body.schemaId!,
-    example: example && new Uint8Array(example),
-  } as const
+  const example =
+    body.example === null
+      ? await newestValueExample(call, topic)
+      : { example: new Uint8Array(fromBase64('example', body.example)) }
+  const target = { topic, part: 'value', schemaId: body.schemaId!, ...example } as const
   for await (const value of encodedValues(call, target, requested)) {
     size += value.length
     if (size > MAX_BYTES) {
@@ -224,12 +221,6 @@ async function encodeWithSchema(
     encoded.push({ ...records[encoded.length]!, value })
   }
   return encoded
-}
-
-/** The first bytes name the schema and the Protobuf message. */
-async function newestValueStart({ kafka }: Call, topic: string): Promise<Buffer | undefined> {
-  const { records } = await sampleTopic(kafka, topic)
-  return records.find(({ value }) => value !== null)?.value!.subarray(0, EXAMPLE_BYTES)
 }
 
 async function withValidKeys(call: Call, body: Body, records: readonly ProducerRecord[]): Promise<ProducerRecord[]> {

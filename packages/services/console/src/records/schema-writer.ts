@@ -1,4 +1,5 @@
 /** Turns JSON into bytes with a schema of the registry. */
+import { sampleTopic } from '@ottla/platform'
 import { ApiError, type Call } from '../http/route.ts'
 import type { SampleValue, TopicSchema } from '../record-types.ts'
 import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
@@ -54,8 +55,21 @@ export async function refuseTransformedCopy({ registry }: Call, schemaId: number
   )
 }
 
+/** The first bytes of a value name its schema and its Protobuf message. */
+const EXAMPLE_BYTES = 48
+
+type Example = Pick<ValuesJob, 'example' | 'sampleFailure'>
+
+export async function newestValueExample({ kafka }: Call, topic: string): Promise<Example> {
+  const { records, failure } = await sampleTopic(kafka, topic)
+  const newest = records.find(({ value }) => value !== null)
+  if (newest === undefined) return { sampleFailure: failure }
+  return { example: new Uint8Array(newest.value!.subarray(0, EXAMPLE_BYTES)) }
+}
+
 /** Generates a sample for the topic's latest schema. Throws ApiError if that is impossible. */
-export async function generateSample({ registry, thread, clock }: Call, topic: string): Promise<SampleValue> {
+export async function generateSample(call: Call, topic: string): Promise<SampleValue> {
+  const { registry, thread, clock } = call
   const { id: schemaId, problem: missing } = await newestSchema(registry, topic)
   if (schemaId === null) {
     throw new ApiError(404, 'NO_SCHEMA', `Generating sample values requires a schema, but ${missing!}`)
@@ -64,6 +78,7 @@ export async function generateSample({ registry, thread, clock }: Call, topic: s
     topic,
     part: 'value',
     schemaId,
+    ...(await newestValueExample(call, topic)),
     texts: [null],
     isExample: true,
     now: clock.now(),
@@ -84,7 +99,7 @@ const VALUES_PER_JOB = 2000
 /** Throws an ApiError that names the invalid field. */
 export async function* encodedValues(
   { thread, clock, signal }: Call,
-  target: Pick<ValuesJob, 'topic' | 'part' | 'schemaId' | 'example'>,
+  target: Pick<ValuesJob, 'topic' | 'part' | 'schemaId'> & Example,
   requested: readonly ValueRequest[],
 ): AsyncGenerator<Buffer> {
   const { schemaId } = target
