@@ -102,7 +102,9 @@ describe.skipIf(cannotMakeNetworks() !== null)('a release', () => {
 
   test('the dry run writes checksummed assets and publishes nothing', async () => {
     const checked = await run('env', '--chdir', assets, 'sha256sum', '--check', 'SHA256SUMS')
-    expect(checked.match(/: OK/g)).toHaveLength(7)
+    const files = readdirSync(assets).filter((name) => name !== 'SHA256SUMS')
+    expect(checked.trim().split('\n').toSorted()).toEqual(files.map((name) => `${name}: OK`).toSorted())
+    expect(files).toEqual(expect.arrayContaining([`ottla-${VERSION}.tgz`, `ottla-console-chart-${VERSION}.tgz`]))
     expect(readdirSync(dir)).not.toContain('oci')
     await expect(run('npm', 'view', 'ottla')).rejects.toThrow('E404')
   })
@@ -133,15 +135,18 @@ describe.skipIf(cannotMakeNetworks() !== null)('a release', () => {
     await expect(audit([], ['lz4_flex'])).rejects.toThrow(/TEST-crates.*lz4_flex/)
   })
 
-  test('users can fetch the published packages, images and chart', async () => {
+  test('users can fetch the published packages, images and charts', async () => {
     await release('--publish')
     for (const name of ['ottla', '@ottla/client']) {
       expect(await run('npm', 'view', `${name}@${VERSION}`, 'version')).toBe(`${VERSION}\n`)
     }
     expect(await run('npm', 'view', '@ottla/kafkajs', 'versions')).toMatch(/\b2\.\d+\.\d+/)
     const image = `${registry}/ottla:${VERSION}`
-    const rendered = await run('helm', 'template', 'kafka', `oci://${registry}/charts/ottla`, '--version', VERSION)
-    expect(rendered).toContain(`image: "${image}"`)
+    const render = (chart: string, ...options: string[]): Promise<string> =>
+      run('helm', 'template', 'kafka', `oci://${registry}/charts/${chart}`, '--version', VERSION, ...options)
+    expect(await render('ottla')).toContain(`image: "${image}"`)
+    const consoleValues = join(rootDir, 'deploy', 'helm-console', 'ci', 'lint-values.yaml')
+    expect(await render('ottla-console', '--values', consoleValues)).toContain(`image: "${image}"`)
     expect(await run('podman', 'run', '--rm', '--network=none', image, 'ottla', '--version')).toBe(`${VERSION}\n`)
     expect(await run('podman', 'run', '--rm', '--network=none', `${image}-bitnami`, 'id', '-u')).toBe('1001\n')
     expect(await run('podman', 'image', 'inspect', '--format={{.HealthCheck}}', image)).toContain('readyz')
