@@ -13,6 +13,7 @@ export const INVARIANT_EXEMPTIONS = {
   'flipped-bit': 'a replica may lack records until its broker can detect the corruption',
   'lost-writes': 'a replica that has lost its last writes stays eligible until it is compared with another one',
   'compacted-offset': 'a follower does not know the epoch of an offset that was compacted before it copied the log',
+  'torn-sector': 'a broker may fence its transactional producers if a power cut tore a write within a sector',
 } as const
 
 export type Exemption = keyof typeof INVARIANT_EXEMPTIONS

@@ -88,7 +88,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const balancing: BalancerChecks | null = balancer ? new BalancerChecks(world, cluster, quorum, swarm) : null
   const nemesis = new Nemesis(world, cluster, { quorum, replicas }, history, swarm)
   const violations: Violation[] = []
-  const coordination = new CoordinationChecks(history)
+  const coordination = new CoordinationChecks(history, swarm.tearBytes)
   const unpatch = restoreAll(plant.patch?.(), replicas.watch(), coordination.watch(), ageTransactionalIds(world.random))
   try {
     const prepared = (): void => {

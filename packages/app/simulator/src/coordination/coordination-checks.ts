@@ -3,7 +3,7 @@
  * rules. It changes nothing.
  */
 import { GROUP_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
-import { GroupShard, groupRecordCodec } from '@ottla/coordinator'
+import { GroupShard, groupRecordCodec, STATE_LOSS_RECORD } from '@ottla/coordinator'
 import { ShardHosts, TransactionShard } from '@ottla/coordinator/simulation'
 import { PartitionLog } from '@ottla/log'
 import { Runtime } from '@ottla/state-machine'
@@ -14,11 +14,13 @@ import { restoreAll, wrapMethod } from '../replace-method.ts'
 import { type Batch, CommittedBatches, nameOf } from './committed-batches.ts'
 import { COORDINATION_RULES } from './coordination-rules.ts'
 import { GroupRules } from './group-rules.ts'
-import { differenceOfGroups, differenceOfTransactions, transactionCodec } from './loaded-state.ts'
+import { differenceOfGroups, differenceOfTransactions, replayTransactions, transactionCodec } from './loaded-state.ts'
 import { TransactionRules } from './transaction-rules.ts'
 
 /** These topics have no transactions and no groups. The workloads also delete them, and use their names again. */
 const IGNORED_TOPICS = /^(topic-|__cluster_metadata|__share_group_state)/
+
+const SECTOR_BYTES = 512
 
 /** A shard that is being loaded. */
 interface LoadingShard {
@@ -34,8 +36,13 @@ export class CoordinationChecks {
   /** The committed batches of the internal topics, by partition. */
   readonly #logs = new Map<string, Batch[]>()
   readonly #loading = new WeakMap<object, LoadingShard>()
+  readonly #history: History
+  readonly #tearsSectors: boolean
 
-  constructor(history: History) {
+  /** `tearBytes` is the granularity at which a power cut tears writes. */
+  constructor(history: History, tearBytes: number) {
+    this.#history = history
+    this.#tearsSectors = tearBytes < SECTOR_BYTES
     this.#groups = new GroupRules(this.#rules, (id) => history.of('create-topic').find(({ topicId }) => topicId === id))
   }
 
@@ -149,13 +156,21 @@ export class CoordinationChecks {
     } else if (log.topic === TRANSACTION_TOPIC) {
       for (const { key, value } of batch.records) {
         const record = transactionCodec.decode(key, value)!
-        this.#transactions.onStateCommitted(record.transactionalId, record.value)
+        if (record.transactionalId === STATE_LOSS_RECORD.transactionalId) this.#onStateLost(name)
+        else this.#transactions.onStateCommitted(record.transactionalId, record.value)
       }
     } else {
       return
     }
     if (!this.#logs.has(name)) this.#logs.set(name, [])
     this.#logs.get(name)!.push(batch)
+  }
+
+  /** A write that was torn within a sector looks like damage, so the broker must then assume a loss. */
+  #onStateLost(name: string): void {
+    if (this.#tearsSectors) this.#history.exemptions.use('torn-sector')
+    else this.#rules.must('T12', false, () => `${name} declares a loss, although every sector was written atomically`)
+    this.#transactions.onStateLost(replayTransactions(this.#logs.get(name) ?? []).keys())
   }
 
   #compareWithLog(shard: GroupShard | TransactionShard): void {

@@ -2,11 +2,11 @@
  * Compares the state of a shard that has just been loaded with a replay of all its committed batches. The cleaner has
  * removed none of those.
  */
-import { type GroupShard, groupRecordCodec, transactionRecordCodec } from '@ottla/coordinator'
+import { type GroupShard, groupRecordCodec, STATE_LOSS_RECORD, transactionRecordCodec } from '@ottla/coordinator'
 import type { TransactionShard } from '@ottla/coordinator/simulation'
 import type { Batch } from './committed-batches.ts'
 import { partitionsOf, ReplayedGroups, setOrDelete } from './replayed-groups.ts'
-import { formatState, type TransactionState } from './transaction-rules.ts'
+import { formatState, stateAfterLoss, type TransactionState } from './transaction-rules.ts'
 
 export const transactionCodec: ReturnType<typeof transactionRecordCodec> = transactionRecordCodec(() => 2)
 
@@ -52,14 +52,22 @@ export function differenceOfTransactions(
   { transactions }: { readonly transactions: Pick<TransactionShard['transactions'], 'entries'> },
   batches: readonly Batch[],
 ): string | null {
-  const log = new Map<string, TransactionState>()
-  for (const { key, value } of batches.flatMap(({ records }) => records)) {
-    const record = transactionCodec.decode(key, value)!
-    setOrDelete(log, record.transactionalId, record.value)
-  }
   const description = (steps: Iterable<[string, TransactionState]>): string[] =>
     Array.from(steps, ([id, step]) => `${id} ${formatState(step)}`)
-  return differenceOf(description(transactions.entries()), description(log))
+  return differenceOf(description(transactions.entries()), description(replayTransactions(batches)))
+}
+
+/** By transactional id. */
+export function replayTransactions(batches: readonly Batch[]): Map<string, TransactionState> {
+  const states = new Map<string, TransactionState>()
+  for (const { key, value } of batches.flatMap(({ records }) => records)) {
+    const record = transactionCodec.decode(key, value)!
+    if (record.transactionalId === STATE_LOSS_RECORD.transactionalId) {
+      for (const [id, state] of states) states.set(id, stateAfterLoss(state))
+    }
+    setOrDelete(states, record.transactionalId, record.value)
+  }
+  return states
 }
 
 type Generation = { readonly generation: number; readonly members: readonly { readonly memberId: string }[] }

@@ -9,12 +9,17 @@ import { TransactionRules, type TransactionState } from './transaction-rules.ts'
  * `1/0`.
  *
  *   STATUS P [PARTITION ...]    records P PARTITION    commit|abort P PARTITION [COORDINATOR-EPOCH]    stable OFFSET
+ *   loss
  */
 function brokenBy(events: string): string[] {
   const broken = new RuleViolations(COORDINATION_RULES)
   const rules = new TransactionRules(broken)
   let end = 0
   for (const event of events.split(', ')) {
+    if (event === 'loss') {
+      rules.onStateLost(['id'])
+      continue
+    }
     const [what, producer, ...rest] = event.split(' ') as [string, string, ...string[]]
     const [producerId, producerEpoch] = producer.split('/').map(Number) as [number, number]
     if (what === 'stable') {
@@ -41,8 +46,13 @@ const DECIDED = `${OPEN}, PrepareCommit 1/1 0`
 const MARKED = `${DECIDED}, commit 1/1 0 5`
 const DONE = `${MARKED}, CompleteCommit 1/1`
 const NEXT = `${DONE}, Ongoing 1/1 0, records 1/1 0`
+const ABORTED_BY_LOSS = `${OPEN}, loss, abort 1/32767 0`
 
 it.each([
+  ['T3', 'a loss commits an open transaction', ABORTED_BY_LOSS, `${OPEN}, loss, commit 1/32767 0`],
+  ['T6', 'a loss leaves a transaction open', `${ABORTED_BY_LOSS}, Empty 1/32767`, `${OPEN}, loss, Empty 1/32767`],
+  ['T8', 'a producer survives a loss', `${MARKED}, loss, Empty 1/32767`, `${MARKED}, loss, CompleteCommit 1/1`],
+  ['T8', 'an id is retired without a loss', `${DONE}, loss, Empty 1/32767, Empty 2/0`, `${DONE}, Empty 1/32767`],
   ['T1', 'readers pass an open transaction', `${OPEN}, stable 0`, `${OPEN}, stable 1`],
   ['T1', 'readers wait for a finished transaction', `${MARKED}, stable 2`, `${MARKED}, stable 0`],
   ['T3', 'a decision changes', DONE, `${MARKED}, CompleteAbort 1/1`],

@@ -10,6 +10,7 @@ import type { CoordinationRules } from './coordination-rules.ts'
 
 /** The last epoch that a producer can get. */
 export const LAST_EPOCH = 32_766
+const RETIRED_EPOCH = LAST_EPOCH + 1
 
 export type TransactionState = Pick<Transaction, 'status' | 'producerId' | 'producerEpoch' | 'partitions'>
 type LogOffsets = Pick<PartitionLog, 'lastStableOffset' | 'highWatermark' | 'endOffset'>
@@ -41,6 +42,10 @@ export class TransactionRules {
   /** By producer id and epoch of the markers. */
   readonly #decisions = new Map<string, Decision>()
   readonly #partitions = new Map<string, Partition>()
+  /** The transactional ids whose last record precedes a declared loss of state. */
+  readonly #stale = new Set<string>()
+  /** The epoch of each transaction that such a loss has aborted, by producer id. */
+  readonly #abortedEpochs = new Map<number, number>()
 
   constructor(rules: CoordinationRules) {
     this.#rules = rules
@@ -56,12 +61,32 @@ export class TransactionRules {
     this.#rules.must('T1', isRight, () => `${name} has ${lastStableOffset} instead of ${expected}`)
   }
 
+  /** A leader has declared that the log of these transactional ids may lack records. */
+  onStateLost(ids: Iterable<string>): void {
+    for (const id of ids) {
+      const before = this.#states.get(id)!
+      const next = stateAfterLoss(before)
+      this.#stale.add(id)
+      this.#states.set(id, next)
+      if (before.status !== 'Ongoing') continue
+      this.#abortedEpochs.set(before.producerId, before.producerEpoch)
+      this.#decisions.set(identityOf(next), { step: next, partitionsWithMarker: new Set() })
+    }
+  }
+
   onStateCommitted(id: string, next: TransactionState | null): void {
     const before = this.#states.get(id)
     const text = (): string => `${id} goes from ${formatState(before)} to ${formatState(next)}`
-    if (before !== undefined) this.#checkStatus(before, next, text)
+    const isStale = this.#stale.delete(id)
+    const isRetired = next?.status === 'Empty' && next.producerEpoch === RETIRED_EPOCH
+    if (isStale && isPrepared(before!)) {
+      this.#checkMarkers(before!, text)
+      this.#rules.must('T8', isRetired, text)
+    } else if (!(isStale && isRetired)) {
+      if (before !== undefined) this.#checkStatus(before, next, text)
+      if (next !== null) this.#checkEpoch(before, next, text)
+    }
     if (next === null) return void this.#states.delete(id)
-    this.#checkEpoch(before, next, text)
     this.#states.set(id, next)
     this.#owners.set(next.producerId, id)
     if (isPrepared(next)) this.#decisions.set(identityOf(next), { step: next, partitionsWithMarker: new Set() })
@@ -83,7 +108,7 @@ export class TransactionRules {
       if (first === undefined) partition.open.set(producerId, batch)
       return
     }
-    const isOwn = first === undefined || first.producerEpoch === producerEpoch - 1
+    const isOwn = first === undefined || first.producerEpoch === this.#epochEndedBy(batch)
     this.#rules.must('T5', isOwn, () => `${text()}, which ends a transaction of ${identityOf(first!)}`)
     partition.open.delete(producerId)
     const isCurrent = marker.coordinatorEpoch >= writer.coordinatorEpoch
@@ -101,9 +126,7 @@ export class TransactionRules {
     if (isPrepared(before)) {
       rules.must('T7', next?.status !== 'Ongoing', text)
       rules.must('T3', next?.status === before.status.replace('Prepare', 'Complete'), text)
-      const { partitionsWithMarker } = this.#decisions.get(identityOf(before))!
-      const missing = partitionNames(before).filter((name) => !partitionsWithMarker.has(name))
-      rules.must('T6', missing.length === 0, () => `${text()} without a marker in ${missing.join()}`)
+      this.#checkMarkers(before, text)
       return
     }
     rules.must('T3', next?.status.startsWith('Complete') !== true, text)
@@ -119,10 +142,22 @@ export class TransactionRules {
     }
   }
 
+  #checkMarkers(prepared: TransactionState, text: () => string): void {
+    const { partitionsWithMarker } = this.#decisions.get(identityOf(prepared))!
+    const missing = partitionNames(prepared).filter((name) => !partitionsWithMarker.has(name))
+    this.#rules.must('T6', missing.length === 0, () => `${text()} without a marker in ${missing.join()}`)
+  }
+
+  /** The epoch of the records that a decision or a marker applies to. */
+  #epochEndedBy({ producerId, producerEpoch }: Pick<TransactionState, 'producerId' | 'producerEpoch'>): number {
+    const aborted = producerEpoch === RETIRED_EPOCH ? this.#abortedEpochs.get(producerId) : undefined
+    return aborted ?? producerEpoch - 1
+  }
+
   #checkEpoch(before: TransactionState | undefined, next: TransactionState, text: () => string): void {
     const rules = this.#rules
     const mayWrite = next.status === 'Empty' || next.status === 'Ongoing'
-    rules.must('T8', next.producerEpoch >= 0 && next.producerEpoch <= (mayWrite ? LAST_EPOCH : LAST_EPOCH + 1), text)
+    rules.must('T8', next.producerEpoch >= 0 && next.producerEpoch <= (mayWrite ? LAST_EPOCH : RETIRED_EPOCH), text)
     if (before?.producerId !== next.producerId) {
       const isDue = before === undefined || (before.producerEpoch >= LAST_EPOCH && next.producerEpoch === 0)
       rules.must('T8', isDue && !this.#owners.has(next.producerId), text)
@@ -140,7 +175,7 @@ export class TransactionRules {
     const step = this.#states.get(this.#owners.get(producerId) ?? '')
     const message = (): string => `${text()}, but the coordinator has ${formatState(step)}`
     if (step === undefined) return this.#rules.must('T4', false, message)
-    const openEpoch = isPrepared(step) ? step.producerEpoch - 1 : step.producerEpoch
+    const openEpoch = isPrepared(step) ? this.#epochEndedBy(step) : step.producerEpoch
     if (step.producerId !== producerId || producerEpoch < openEpoch) this.#rules.must('T5', false, message)
     else if (producerEpoch > openEpoch && isPrepared(step)) this.#rules.must('T7', false, message)
     else this.#rules.must('T4', producerEpoch === openEpoch && partitionNames(step).includes(name), message)
@@ -163,6 +198,12 @@ export class TransactionRules {
 
 function isPrepared({ status }: TransactionState): boolean {
   return status === 'PrepareCommit' || status === 'PrepareAbort'
+}
+
+/** A declared loss fences every epoch, and aborts an open transaction. A stored decision is completed first. */
+export function stateAfterLoss(state: TransactionState): TransactionState {
+  if (isPrepared(state)) return state
+  return { ...state, status: state.status === 'Ongoing' ? 'PrepareAbort' : 'Empty', producerEpoch: RETIRED_EPOCH }
 }
 
 function identityOf({ producerId, producerEpoch }: Pick<TransactionState, 'producerId' | 'producerEpoch'>): string {
