@@ -52,3 +52,31 @@ it.each([
   await eventually(() => offsets.at(-1)).toBe('2')
   expect(offsets).toEqual(expected)
 })
+
+it('does not commit at disconnect what was resolved after a handler that made no progress', async () => {
+  await using server = await startKafka({ topics: [{ name: topic, partitions: 1 }] })
+  const kafka = new Kafka({ brokers: server.brokers, logLevel: logLevel.NOTHING })
+  const producer = kafka.producer()
+  await producer.connect()
+  await producer.send({ topic, messages: [{ value: 'a' }] })
+  await producer.disconnect()
+  const consumer = kafka.consumer(GROUP)
+  const commits: unknown[] = []
+  consumer.on(consumer.events.COMMIT_OFFSETS, ({ payload }) => commits.push(payload))
+  const batchEnded = new Promise((resolve) => consumer.on(consumer.events.END_BATCH_PROCESS, resolve))
+  let resolveLater = (_offset: string): void => {}
+  await consumer.subscribe({ topic, fromBeginning: true })
+  await consumer.run({
+    eachBatchAutoResolve: false,
+    eachBatch: async (payload) => {
+      payload.resolveOffset('-1')
+      payload.pause()
+      resolveLater = (offset) => payload.resolveOffset(offset)
+    },
+  })
+  await batchEnded
+  await new Promise((resolve) => consumer.on(consumer.events.FETCH_START, resolve))
+  resolveLater('0')
+  await consumer.disconnect()
+  expect(commits).toEqual([])
+})

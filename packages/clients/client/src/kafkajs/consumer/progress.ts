@@ -73,7 +73,8 @@ export class Progress {
     const isLost = track.assigned.removedAtVersion === track.version && track.pendingSeek === null
     if (isCurrent(track) || isLost) track.assigned.processed = track.next
     if (isCurrent(track)) this.#changed.add(track)
-    track.awaitsCommit ||= track.assigned.hasActiveBatch
+    // Without progress there will be no commit to clear the flag.
+    track.awaitsCommit = track.next !== track.committed && (track.awaitsCommit || track.assigned.hasActiveBatch)
   }
 
   /**
