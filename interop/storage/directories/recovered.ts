@@ -13,7 +13,7 @@ const MAX_BATCH_BYTES = 4000
 
 function commit(estate: Estate, prefix: string): Promise<void> {
   const transaction = { id: 'writer', topic: 'orders', group: 'readers', count: 4, offsets: { 'orders-0': 1 } }
-  return estate.do('transaction', { ...transaction, prefix, end: 'commit' })
+  return estate.do('transaction', { ...transaction, partition: 0, prefix, end: 'commit' })
 }
 
 /** Every record repeats the group id, so these commits succeed only if they are compressed. */
