@@ -65,6 +65,12 @@ for (const [name, check] of Object.entries(commandChecks(server.plain, ottla.pla
 
 describe('Apache Kafka', () => {
   for (const [name, check] of Object.entries(staged)) test(name, () => check(onKafka))
+  test("Ottla's extensions report that they are unavailable", async () => {
+    const { cluster } = onKafka.admin
+    expect(await cluster.securityContext()).toBeNull()
+    expect(await cluster.controlResources()).toEqual({ topics: new Set(), groups: new Set() })
+    await expect(cluster.acceptDataLoss(1, 'any')).rejects.toMatchObject({ code: 'UNSUPPORTED_VERSION' })
+  })
   test('every function was called', () => {
     expect(uncalled()).toEqual([])
   })

@@ -28,6 +28,10 @@ export const clusterChecks: StagedChecks = {
     await refused(cluster.removeVoter(stranger), isDynamic ? 'VOTER_NOT_FOUND' : 'UNSUPPORTED_VERSION')
   },
 
+  'a broker that is not registered cannot be unregistered': async ({ admin: { cluster } }) => {
+    await refused(cluster.unregisterBroker(9), 'BROKER_ID_NOT_REGISTERED')
+  },
+
   'log directories': async ({ admin: { cluster, replicas, topics }, logDirs }) => {
     await topics.create('stored')
     const at = async (): Promise<string | undefined> =>

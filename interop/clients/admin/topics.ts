@@ -26,6 +26,17 @@ export const topicChecks: StagedChecks = {
     await refused(topics.delete('a'), 'UNKNOWN_TOPIC_OR_PARTITION')
   },
 
+  'readable ranges and truncated positions are found': async ({ kafka, admin: { offsets, topics } }) => {
+    await topics.create({ name: 'ranged', partitions: 2 })
+    await fill(kafka, 'ranged', 5)
+    expectPartial(await offsets.ranges('ranged'), [
+      { partition: 0, from: 0, to: 5 },
+      { partition: 1, from: 0, to: 0 },
+    ])
+    expectPartial(await offsets.findTruncation('ranged', { partition: 0, offset: 5, leaderEpoch: 0 }), null)
+    expectPartial(await offsets.findTruncation('ranged', { partition: 0, offset: 9, leaderEpoch: 0 }), 5)
+  },
+
   'configs of topics, brokers and groups are read and changed': async ({ admin: { configs, topics } }) => {
     await topics.create('configured')
     const topic = { type: 'topic', name: 'configured' } as const
