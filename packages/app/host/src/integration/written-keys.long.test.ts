@@ -1,5 +1,6 @@
 /** Keys that the console and `ottla produce` write must equal those of the topic's own producer, byte for byte. */
 
+import { execFileSync } from 'node:child_process'
 import { crc32 } from 'node:zlib'
 import { Ottla } from '@ottla/cli/test-support'
 import { Kafka, partitionOfKey } from '@ottla/client'
@@ -30,6 +31,12 @@ async function register(subject: string, schemaType: string, schema: string): Pr
 
 const avroKey = (name: string, ...fields: object[]): string =>
   JSON.stringify({ type: 'record', name, fields: [{ name: 'id', type: 'int' }, ...fields] })
+
+function dumpsInPython(values: readonly object[]): string[] {
+  const program = 'import json, sys; print(json.dumps([json.dumps(value) for value in json.load(sys.stdin.buffer)]))'
+  const output = execFileSync('python3', ['-c', program], { input: JSON.stringify(values), encoding: 'utf8' })
+  return JSON.parse(output) as string[]
+}
 
 /** Writes the keys 1 to 20 with the given partitioner. */
 async function fill(topic: string, keyOf: (id: number) => Buffer, partitionOf = partitionOfKey): Promise<void> {
@@ -102,13 +109,16 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
   })
 
   it.each([
-    ['python', '{"name": "Jos', '\\u00e9 \\ud83d\\ude00"}'],
-    ['java', '{"name":"Jos', 'é 😀"}'],
-  ])('spells characters outside ASCII as a %s producer does', async (name, start, end) => {
+    ['Python', dumpsInPython],
+    ['JavaScript', (values: readonly object[]) => values.map((value) => JSON.stringify(value))],
+  ])('spells characters outside ASCII as a %s producer does', async (name, serialize) => {
     const topic = `${tool}-${name}`
     const prefix = await register(`${topic}-key`, 'JSON', '{"type":"object"}')
-    await fill(topic, (id) => Buffer.concat([prefix, Buffer.from(`${start}${id}"}`)]))
-    await expectKey(topic, '{"name":"José 😀"}', Buffer.concat([prefix, Buffer.from(start + end)]))
+    const typed = { name: 'José 😀 \u007f\u2028\t"/' }
+    const stored = Array.from({ length: 20 }, (_, index) => ({ name: `Jos${index}` }))
+    const keys = serialize([typed, ...stored]).map((text) => Buffer.concat([prefix, Buffer.from(text)]))
+    await fill(topic, (id) => keys[id]!)
+    await expectKey(topic, JSON.stringify(typed), keys[0]!)
   })
 
   it('finds a schema whose subject is not named after the topic', async () => {
