@@ -69,6 +69,8 @@ describe('Apache Kafka', () => {
     const { cluster } = onKafka.admin
     expect(await cluster.securityContext()).toBeNull()
     expect(await cluster.controlResources()).toEqual({ topics: new Set(), groups: new Set() })
+    expect(await cluster.balancerStatusAt(1, {})).toBeNull()
+    expect(await cluster.hidesTopics(1, {})).toBeNull()
     await expect(cluster.acceptDataLoss(1, 'any')).rejects.toMatchObject({ code: 'UNSUPPORTED_VERSION' })
   })
   test('every function was called', () => {

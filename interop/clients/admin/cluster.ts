@@ -1,5 +1,6 @@
 // The cluster, its directories and its replicas. `interop/clients/broker-faults.test.ts` moves replicas between
 // brokers.
+import { DescribeLogDirsRequestType } from '@ottla/protocol'
 import { until } from '../../harness/process.ts'
 import { expectPartial, refused, type StagedChecks } from './stage.ts'
 
@@ -44,6 +45,8 @@ export const clusterChecks: StagedChecks = {
       if (error !== null || !(totalBytes! > usableBytes! && usableBytes! > 0)) throw new Error(JSON.stringify(found))
     }
     const from = await at()
+    const { results } = await cluster.describeLogDirs(1, () => DescribeLogDirsRequestType.create({ topics: null }), {})
+    expectPartial(results.map(({ logDir }) => logDir).sort(), logDirs)
     const other = logDirs.find((path) => path !== from)!
     expectPartial(await replicas.moveToDirectory(1, other, { topic: 'stored', partition: 0 }), [{ topic: 'stored' }])
     await until('the replica has moved', 30_000, async () => ((await at()) === other ? true : undefined))

@@ -75,6 +75,20 @@ export const groupChecks: StagedChecks = {
     await refused(groups.describe('billing'), 'GROUP_ID_NOT_FOUND')
   },
 
+  'the lag of several groups is measured together': async ({ admin: { groups, offsets, topics }, kafka }) => {
+    await topics.create('monitored')
+    await fill(kafka, 'monitored', 10)
+    expectPartial(await offsets.listEnds('monitored'), [{ partition: 0, offset: 10, leaderEpoch: 0 }])
+    await groups.commit('behind', { topic: 'monitored', partition: 0, offset: 3 })
+    await groups.commit('current', { topic: 'monitored', partition: 0, offset: 10 })
+    const described = await groups.describe(['behind', 'current'])
+    const partitions = await Promise.all(described.map((group) => groups.partitionsOf(group, {})))
+    expectPartial(await groups.lagOf(partitions.flat(), {}), [
+      { committed: 3, end: 10, lag: 7 },
+      { committed: 10, end: 10, lag: 0, lagMs: 0 },
+    ])
+  },
+
   'members of a classic group': async (stage) =>
     await staticMember(stage, 'classic-members', { partitionAssignors: ['range'] }, 'range'),
 

@@ -3,9 +3,6 @@ import { Admin, type Kafka } from '@ottla/client'
 
 /** Apache Kafka cannot be the target of a mirror. The stage cluster/mirror tests mirrors. */
 const OTTLA_ONLY = /^(mirrors\.|configs\.defaultAt$)/
-/** These are not published. The console and the CLI use them, and have their own tests against Apache Kafka. */
-const INTERNAL =
-  /^(offsets\.listEnds|groups\.(partitionsOf|lagOf)|cluster\.(describeLogDirs|balancerStatusAt|hidesTopics))$/
 const called = new Set<string>()
 const PARTS = Object.keys(new Admin(null as never)) as (keyof Admin)[]
 
@@ -31,5 +28,5 @@ export function uncalled(): string[] {
     Object.getOwnPropertyNames(Object.getPrototypeOf(admin[name]))
       .filter((key) => key !== 'constructor')
       .map((key) => `${name}.${key}`),
-  ).filter((name) => !called.has(name) && !OTTLA_ONLY.test(name) && !INTERNAL.test(name))
+  ).filter((name) => !called.has(name) && !OTTLA_ONLY.test(name))
 }
