@@ -24,8 +24,13 @@ function testedPaths({ name, requiredBy = [], covers = [] }: Stage): string[] {
 
 describe('the stages', () => {
   test('each test file in interop has a stage and a list of needs', () => {
-    expect(names(stages.filter(({ command }) => command === undefined))).toEqual(testFiles())
+    const files = stages.filter(({ command }) => command === undefined).map(({ name, testFile = name }) => testFile)
+    expect([...new Set(files)].sort()).toEqual(testFiles())
     expect(Object.keys(NEEDS).sort()).toEqual(testFiles())
+  })
+
+  test('no shell command runs a test file in interop, whose output lacks the line with the counts', () => {
+    expect(names(stages.filter(({ command = '' }) => /interop\/main|run interop/.test(command)))).toEqual([])
   })
 
   test('every trigger names a path that exists and can match', () => {

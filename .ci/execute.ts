@@ -27,14 +27,15 @@ export function killStages(): void {
 }
 
 /** The output of the stage is also in a file in `logs`. */
-export async function execute({ name, cost, command }: Stage, logs: string): Promise<Outcome> {
+export async function execute(stage: Stage, logs: string): Promise<Outcome> {
+  const { name, cost, command, testFile = name } = stage
   const base = join(logs, name.replace('/', '-'))
   const reportFile = `${base}.json`
   rmSync(reportFile, { force: true })
-  const line = command ?? `node interop/main.ts ${name} --reporter=verbose --reporter="$PWD/.ci/reporter.ts"`
+  const line = command ?? `node interop/main.ts ${testFile} --reporter=verbose --reporter="$PWD/.ci/reporter.ts"`
   const log = openSync(`${base}.log`, 'w')
   const begin = performance.now()
-  const env = { ...process.env, CI_REPORT: reportFile }
+  const env = { ...process.env, ...stage.env, CI_REPORT: reportFile }
   const child = spawn('bash', ['-c', line], { stdio: ['ignore', log, log], detached: true, env })
   groups.add(child.pid!)
   // A hang guard, several times what the stage takes.

@@ -56,7 +56,9 @@ function selectStages(): Selection {
 /** Installs before the lanes begin, because two stages must not install the same program at the same time. */
 function installFor(selected: readonly Stage[]): void {
   for (const need of new Set(
-    selected.flatMap(({ name }) => (name === 'workflows' ? (['actionlint'] as const) : (NEEDS[name] ?? []))),
+    selected.flatMap(({ name, testFile = name }) =>
+      name === 'workflows' ? (['actionlint'] as const) : (NEEDS[testFile] ?? []),
+    ),
   )) {
     try {
       install([need])

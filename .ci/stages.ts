@@ -20,8 +20,12 @@ export interface Stage extends Triggers {
   readonly cost: number
   /** No other stage runs at the same time. */
   readonly isAlone?: true
-  /** A shell command whose last line is `N passed, N failed`. Without it, the name is a test file in `interop/`. */
+  /** A shell command whose last line is `N passed, N failed`. Without it, a test file in `interop/` runs. */
   readonly command?: string
+  /** The test file in `interop/`. Default: the name of the stage. */
+  readonly testFile?: string
+  /** Additional environment variables. */
+  readonly env?: Readonly<Record<string, string>>
 }
 
 /** In seconds, summed over both lanes. Required stages ignore both limits. */
@@ -163,10 +167,11 @@ export const stages: readonly Stage[] = [
   interop('clients/kafkajs-programs', 50, { covers: KAFKAJS, relatedTo: CLIENT, reads: ['docs/client/kafkajs.md'] }),
   {
     name: 'new-kafkajs-programs',
-    cost: 400,
+    cost: 900,
     covers: KAFKAJS,
     isNightly: true,
-    command: 'KAFKAJS_SEED=$(date +%s) KAFKAJS_PROGRAMS=2000 node interop/main.ts clients/kafkajs-programs',
+    testFile: 'clients/kafkajs-programs',
+    env: { KAFKAJS_SEED: String(Math.floor(Date.now() / 1000)), KAFKAJS_PROGRAMS: '2000' },
   },
   interop('clients/kafkajs-suite', 200, { covers: KAFKAJS, isNightly: true }),
   interop('clients/kafkajs-types', 10, { requiredBy: [...CLIENT, 'packages/app/kafkajs/'] }),
