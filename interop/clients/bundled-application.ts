@@ -7,8 +7,8 @@ const values = ['None', 'GZIP', 'Snappy', 'LZ4', 'ZSTD']
 export const ROUND_TRIP: object = {
   'ottla/client': { values, error: 'KafkaError' },
   '@ottla/client': { values, error: 'KafkaError' },
-  'ottla/kafkajs': { values, error: 'KafkaJSProtocolError' },
-  kafkajs: { values, error: 'KafkaJSProtocolError' },
+  'ottla/kafkajs': { values, error: 'KafkaJSNonRetriableError' },
+  kafkajs: { values, error: 'KafkaJSNonRetriableError' },
 }
 
 /** Starts a broker with a SASL_SSL listener, and returns the environment of the application. */
