@@ -60,6 +60,8 @@ export class LogTruncator {
   /** See `PartitionLog.truncateFullyAndStartAt`. */
   async startAt(offset: number, history?: RemoteHistory): Promise<void> {
     const log = this.#log
+    // Recovery would restore a segment whose marker outlives it.
+    await log.journaled?.detach()
     await log.options.withdrawSegments?.(0, Infinity)
     await this.#lowerCheckpoints(Math.min(offset, log.segments.first.baseOffset), 0)
     await this.#replaceSegments(offset, history).catch(this.#failHalfway)

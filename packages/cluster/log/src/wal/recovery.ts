@@ -41,6 +41,8 @@ interface MarkedSegment {
   readonly baseOffset: number
   /** null if the segment was deleted. Ends with `.corrupt` once it is set aside. */
   path: string | null
+  /** Retention creates the next segment before it deletes one, so a missing last segment was lost. */
+  readonly isLast: boolean
   /** According to the WAL, this many bytes of the segment must be valid. */
   expectedSize: number
 }
@@ -122,7 +124,9 @@ async function findMarkedSegments(
       const logName = segmentFileName(marker.baseOffset, LOG_SUFFIX)
       const name = [logName, logName + CORRUPT_SUFFIX].find((candidate) => names.includes(candidate))
       const path = name === undefined ? null : `${dir}/${name}`
-      segments.set(marker.id, { partition, dir, markerName, baseOffset: marker.baseOffset, path, expectedSize: 0 })
+      const { baseOffset } = marker
+      const isLast = names.every((other) => (offsetOfFileName(other, LOG_SUFFIX) ?? -1) <= baseOffset)
+      segments.set(marker.id, { partition, dir, markerName, baseOffset, path, isLast, expectedSize: 0 })
     }
   })
   return segments
@@ -236,8 +240,19 @@ class WalRecovery {
     }
     const bySegment = groupBy(entries, ({ markerId }) => this.#segments.get(markerId))
     await forEachConcurrently(bySegment, CONCURRENCY, async ([segment, ownEntries]) => {
+      if (segment?.path === null && segment.isLast) await this.#recreate(segment)
       if (segment?.path != null) await this.#write(segment, coalesce(ownEntries))
     })
+  }
+
+  /** The WAL may hold all of the segment's batches, but cannot show that no direct write followed its last entry. */
+  async #recreate(segment: MarkedSegment): Promise<void> {
+    const { disk } = this.#world
+    const path = `${segment.dir}/${segmentFileName(segment.baseOffset, LOG_SUFFIX)}`
+    await this.#report(`${path} was deleted; its records in the write-ahead log are restored`, [segment])
+    await (await disk.open(path, 'create')).close()
+    await disk.syncDir(segment.dir)
+    segment.path = path
   }
 
   /**

@@ -5,6 +5,7 @@ import { CLEAN_SHUTDOWN_FILE, writeMarker } from '../directory/meta-properties.t
 import type { LogManager } from '../manager/log-manager.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import { findLogs } from '../recovery/find-logs.ts'
+import { segmentFileName } from '../segment/format.ts'
 import {
   batch,
   CLIENT,
@@ -416,11 +417,38 @@ describe('markers after a kill', () => {
     })
   })
 
-  it.each(['intact', 'damaged'])('do not bring a deleted segment back if the WAL is %s', async (state) => {
+  it.for(['first', 'second'])('restore a deleted active segment, the %s of its log', async (which) => {
+    const t = await setUp(2)
+    await t.produce('a')
+    if (which === 'second') t.log.roll()
+    await t.produce('b')
+    t.sim.kill()
+    const baseOffset = which === 'first' ? 0 : 1
+    for (const suffix of ['.log', '.index', '.timeindex']) {
+      t.sim.deleteAtRest(`${t.log.dir}/${segmentFileName(baseOffset, suffix)}`)
+    }
+    await replay(t)
+    const manager = await t.restartAfterPowerLoss()
+    expect(await valuesOf(manager)).toEqual(['a', 'b'])
+    // A large batch that followed would have bypassed the WAL.
+    expect(manager.losses.all()).toMatchObject([{ partition: 't-0', ranges: [{ from: 2, to: null }] }])
+  })
+
+  it('keep the journaled part of a deleted active segment for a salvage', async () => {
+    const t = await setUp(1)
+    await t.produce('x'.repeat(200_000), 'a')
+    t.sim.kill()
+    t.sim.deleteAtRest(segmentOf(t.log))
+    expect((await startLogManager(t)).get('t', 0)!.state).toBe('corrupt')
+    expect(t.sim.peek(`${segmentOf(t.log)}.corrupt`)!.includes('k-a')).toBe(true)
+  })
+
+  it.each(['intact', 'damaged'])('do not bring back a segment that has expired if the WAL is %s', async (state) => {
     const t = await setUp(2)
     await t.produce('a', 'b')
     t.sim.kill()
-    t.sim.deleteAtRest(segmentOf(t.log))
+    // On a full disk, retention begins the next segment and then deletes one that is still journaled.
+    await t.sim.rename(segmentOf(t.log), `${t.log.dir}/${segmentFileName(2, '.log')}`)
     const path = t.walFiles()[0]!
     if (state === 'damaged') t.sim.flipBit(path, 8 * t.sim.peek(path)!.indexOf('k-a'))
     expect(await replay(t)).toMatchObject({
@@ -430,6 +458,17 @@ describe('markers after a kill', () => {
     expect(t.sim.paths()).not.toContain(segmentOf(t.log))
     expect(markersOf(t)).toEqual([])
     expect(await valuesOf(await t.restartAfterPowerLoss(), 1)).toEqual(['a', 'b'])
+  })
+
+  it('do not outlive a segment that a restart of the log has deleted', async () => {
+    const t = await setUp(1)
+    await t.produce('a')
+    t.sim.faults.add({ operation: 'remove', path: /0{20}\.snapshot$/, delayMs: Infinity })
+    void t.log.truncateFullyAndStartAt(100)
+    await t.clock.settle()
+    t.sim.kill()
+    expect(t.sim.paths()).not.toContain(segmentOf(t.log))
+    expect((await replay(t))?.problems).toEqual([])
   })
 })
 
