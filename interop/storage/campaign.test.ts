@@ -6,6 +6,7 @@ import { PLANTED_BUGS } from './campaign/cluster.ts'
 import { cannotMountVolumes } from './campaign/volume.ts'
 
 const PLANTED_SEED = 790
+const YOUNG_LOG_SEED = 910_433
 
 const reason = cannotMountVolumes()
 let campaign: Campaign
@@ -29,6 +30,18 @@ test.concurrent.for([
   expect(hasPassed, report).toBe(true)
   expect(report).toMatch(expected)
 })
+
+test.concurrent.for([
+  ['segment', String.raw`^TOPIC-N/N\.log$`, /delete \S+\.log .* => reported/],
+  ['directory', '^TOPIC-N/$', /delete \S+-\d .* => reported loss/],
+] as const)(
+  'a sole replica reports a %s that is lost in a power cut in its first second',
+  async ([, files, expected]) => {
+    const { hasPassed, report } = await campaign.run(YOUNG_LOG_SEED, 1, { files })
+    expect(hasPassed, report).toBe(true)
+    expect(report).toMatch(expected)
+  },
+)
 
 test.concurrent.for(PLANTED_BUGS)('the planted bug %s is caught', async (plant) => {
   const { report } = await campaign.run(PLANTED_SEED, 1, { plant })

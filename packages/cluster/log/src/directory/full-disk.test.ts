@@ -203,7 +203,7 @@ async function startAgain(world: TestWorld, settings: Partial<LogConfig> = {}): 
 }
 
 describe('new partitions', () => {
-  it('creating many partitions at once needs only one flush of their directory', async () => {
+  it('creating many partitions at once flushes their directory once for them and once for the checkpoint', async () => {
     const { clock, random } = makeWorld()
     const trace = new Trace({ keepLines: 100_000 })
     const sim = new SimDisk({ clock, random, trace, latency: () => 1 })
@@ -218,6 +218,17 @@ describe('new partitions', () => {
       .lines()
       .slice(before)
       .filter((line) => line.trim().endsWith('syncDir /logs'))
-    expect([logs.length, syncs.length]).toEqual([100, 1])
+    expect([logs.length, syncs.length]).toEqual([100, 2])
+  })
+
+  it('a partition that has no files yet is not checkpointed, so a crash cannot make it look lost', async () => {
+    const world = await formatted()
+    const manager = await start(world)
+    world.sim.capacityBytes = world.sim.usedBytes
+    const waiting = await create(world, manager)
+    world.sim.capacityBytes = Infinity
+    await create(world, manager, 1)
+    expect(waiting.state).toBe('full')
+    expect(String(world.sim.peek('/logs/recovery-point-offset-checkpoint'))).toBe('0\n1\nt 1 0\n')
   })
 })

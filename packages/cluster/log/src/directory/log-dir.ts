@@ -44,6 +44,8 @@ export class LogDir {
   #isCaseInsensitive = false
   /** Running writes. A second write of the same file waits for the first. */
   readonly #writing = new Map<CheckpointName, Promise<void>>()
+  /** The content of the writes that have not begun yet. */
+  readonly #waiting = new Map<CheckpointName, () => readonly CheckpointEntry[]>()
   /** The known content of checkpoints that are rewritten only when it changes. */
   readonly #contents = new Map<CheckpointName, string>()
 
@@ -150,13 +152,19 @@ export class LogDir {
 
   /**
    * Writes a checkpoint. `entries` is called when the write begins, so the file gets the newest offsets even after
-   * waiting.
+   * waiting. All calls that wait for the same file share one write, with the entries of the last call.
    */
   async writeCheckpoint(name: CheckpointName, entries: () => readonly CheckpointEntry[]): Promise<void> {
-    const previousWrite = this.#writing.get(name) ?? Promise.resolve()
-    const write = previousWrite.catch(() => {}).then(() => this.#replace(name, entries()))
-    this.#writing.set(name, write)
-    await write
+    if (!this.#waiting.has(name)) this.#writing.set(name, this.#writeAfter(this.#writing.get(name), name))
+    this.#waiting.set(name, entries)
+    await this.#writing.get(name)
+  }
+
+  async #writeAfter(previousWrite: Promise<void> | undefined, name: CheckpointName): Promise<void> {
+    await previousWrite?.catch(() => {})
+    const entries = this.#waiting.get(name)!
+    this.#waiting.delete(name)
+    await this.#replace(name, entries())
   }
 
   async #replace(name: CheckpointName, entries: readonly CheckpointEntry[]): Promise<void> {

@@ -54,7 +54,7 @@ export class OffsetCheckpoints {
     await dir.writeCheckpoint(name, () => entries).catch(() => {})
   }
 
-  /** For frequent periodic writes. The logs report a full disk themselves. */
+  /** For writes that may be omitted. The logs report a full disk themselves. */
   async writeIfSpace(dir: LogDir, name: CheckpointName): Promise<void> {
     await this.write(dir, name).catch((error: unknown) => {
       if (!isNoSpace(error)) throw error
@@ -148,7 +148,10 @@ export function checkpointedOffsets(current: CurrentLog): LoadedOffsets {
 function offsetOf({ log, loaded }: CurrentLog, name: CheckpointName): number | undefined {
   // Keep the old offsets of a damaged log, so that the next startup still notices missing records.
   if (log.state === 'corrupt') return loaded[name]
-  if (name === 'recovery-point-offset-checkpoint') return log.recoveryPoint
+  if (name === 'recovery-point-offset-checkpoint') {
+    // A log that was created on a full disk has no files yet, and recovery would report them as lost.
+    return log.state === 'full' && log.endOffset === 0 ? undefined : log.recoveryPoint
+  }
   if (name === 'replication-offset-checkpoint') return Math.min(log.highWatermark, log.storedOffset)
   if (name === 'cleaner-offset-checkpoint') return log.cleanedOffset ?? undefined
   if (log.isTiered) return log.logStartOffset

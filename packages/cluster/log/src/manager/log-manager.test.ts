@@ -371,6 +371,33 @@ describe('log manager', () => {
     expect(await syncsOf(20)).toBe(await syncsOf(1))
   })
 
+  it('lists new partitions in the checkpoint before they are used', async () => {
+    const world = makeWorld()
+    await formatLogDirs(world)
+    const manager = await startLogManager(world)
+    const topicId = randomUuid(world.random)
+    await world.clock.drive(Promise.all([0, 1, 2].map((partition) => manager.create('t', partition, topicId))))
+    world.sim.powerCut({ writes: 'none', names: 'none' })
+    expect(text(world, 'recovery-point-offset-checkpoint')).toBe('0\n3\nt 0 0\nt 1 0\nt 2 0\n')
+  })
+
+  it('shares one checkpoint write among all callers that wait for it', async () => {
+    const world = makeWorld()
+    await formatLogDirs(world)
+    const dir = (await startLogManager(world)).dirs[0]!
+    const listed: number[] = []
+    const write = (offset: number) =>
+      dir.writeCheckpoint('recovery-point-offset-checkpoint', () => {
+        listed.push(offset)
+        return [{ topic: 't', partition: 0, offset }]
+      })
+    world.sim.latency = () => 10
+    const first = write(1)
+    await world.clock.runFor(1)
+    await world.clock.drive(Promise.all([first, write(2), write(3), write(4)]))
+    expect([listed, text(world, 'recovery-point-offset-checkpoint')]).toEqual([[1, 4], '0\n1\nt 0 4\n'])
+  })
+
   it('a deletion closes its logs concurrently, and then writes the checkpoints concurrently', async () => {
     const world = makeWorld()
     await formatLogDirs(world)

@@ -294,8 +294,8 @@ export class LogManager {
 
   /**
    * Creates a log in the online directory with the fewest logs, avoiding cordoned and nearly full ones. Resolves when
-   * the new directory is flushed. On a full disk it resolves to a log in state `full`, which creates its files as soon
-   * as there is space. Throws DiskError, also for a name collision (see `caseCollisionOf`).
+   * the new directory is flushed and checkpointed. On a full disk it resolves to a log in state `full`, which creates
+   * its files as soon as there is space. Throws DiskError, also for a name collision (see `caseCollisionOf`).
    */
   async create(topic: string, partition: number, topicId: Uuid): Promise<PartitionLog> {
     const existing = this.get(topic, partition)
@@ -310,17 +310,20 @@ export class LogManager {
     // The name stays reserved after a failure, which may leave its directory behind.
     this.#logs.names.add(name)
     this.#logs.count(dir, 1)
+    let log: PartitionLog
     try {
       const options = { ...this.#openOptions(dir, { topic, partition }), topicId, cleanShutdown: true }
       const admitted = this.flushMarkers.admit(options.config)
       if (admitted !== null) await admitted
-      const log = await this.#creator.make(dir, () => this.#createLog(dir, options))
+      log = await this.#creator.make(dir, () => this.#createLog(dir, options))
       this.#logs.add({ log, dir, loaded: {} })
-      return log
     } catch (error) {
       this.#logs.count(dir, -1)
       throw error
     }
+    // After a crash, only this entry distinguishes a log that was lost from one that was never created.
+    await this.#checkpoints.writeIfSpace(dir, 'recovery-point-offset-checkpoint')
+    return log
   }
 
   /**
@@ -635,12 +638,18 @@ export class LogManager {
   }
 
   #suspectMissing(dir: LogDir, found: FoundPartition): void {
-    const range = { from: found.offsets['log-start-offset-checkpoint'] ?? 0, to: knownEndOffset(found.offsets) }
-    if (range.from >= range.to || this.#options.assignmentOf?.(found) == null) return
+    const assignment = this.#options.assignmentOf?.(found)
+    if (assignment == null) return
+    const from = found.offsets['log-start-offset-checkpoint'] ?? 0
+    const to = knownEndOffset(found.offsets)
+    // The first records of a log may be newer than the last checkpoint before a crash.
+    const isEndUnknown =
+      dir.hasCrashed && assignment.isSoleReplica && 'recovery-point-offset-checkpoint' in found.offsets
+    if (from >= to && !isEndUnknown) return
     dir.losses.add({
       partition: found.name,
       status: 'suspected',
-      ranges: [range],
+      ranges: [{ from, to: isEndUnknown ? null : to }],
       reason: `${dir.path}/${found.name} is missing`,
     })
   }

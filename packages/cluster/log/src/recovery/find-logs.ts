@@ -52,8 +52,7 @@ export async function findLogs(
     onFailure(dir, new DiskError(`replay the records of ${name} from`, origin.path, 'EIO'))
   }
   const present = new Set(located.map(({ name }) => name))
-  const isLost = ({ name, offsets }: FoundPartition): boolean =>
-    scans.size === dirs.length && !present.has(name) && knownEndOffset(offsets) > 0
+  const isLost = ({ name }: FoundPartition): boolean => scans.size === dirs.length && !present.has(name)
   return [...scans]
     .filter(([dir]) => dir.online)
     .map(([dir, scan]) => ({

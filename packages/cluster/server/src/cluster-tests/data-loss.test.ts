@@ -133,6 +133,30 @@ describe('a sole replica', () => {
     expect(await t.reports()).toMatchObject([{ ranges: [{ from: 0, to: null }] }])
   })
 
+  it.for([
+    ['directory', /orders-0/],
+    ['only segment and its WAL marker', /orders-0\/.*\.(log|wal-marker)$/],
+  ] as const)('reports the loss of its %s after a crash in its first second', async ([, pattern]) => {
+    const t = await start([1])
+    t.cluster.kill(1)
+    expect(String(t.cluster.disk(1).peek('/kafka/recovery-point-offset-checkpoint'))).not.toContain('orders 0 5')
+    t.deleteAll(1, pattern)
+    await t.restart(1)
+    expect(await t.reports()).toMatchObject([{ ranges: [{ from: 0, to: null }] }])
+    await t.acceptAll()
+    expect(await t.health()).toEqual([])
+  })
+
+  it('reports nothing if an empty log is deleted after a clean stop', async () => {
+    const t = await start([1])
+    const { topics } = t.cluster.client().admin()
+    await t.clock.drive(topics.create({ name: 'empty', assignments: [[1]] }))
+    await t.cluster.stop(1)
+    t.deleteAll(1, /empty-0/)
+    await t.restart(1)
+    expect(await t.health()).toEqual([])
+  })
+
   it('of the offsets topic serves the intact commits again', async () => {
     const t = await start([1])
     const { groups } = t.cluster.client().admin()
