@@ -85,6 +85,9 @@ export class BatchWindows {
         throw this.#corruptionError(this.#positionOf(at), 'offsets are not increasing')
       }
       this.#lastOffset = batchLastOffset(buffer, at)
+      if (this.#lastOffset >= this.#segment.nextOffset) {
+        throw this.#corruptionError(this.#positionOf(at), 'the offset is beyond the end of the segment')
+      }
       at += size
     }
     return at

@@ -6,7 +6,7 @@ import { LogDir } from '../directory/log-dir.ts'
 import { writeMetaProperties } from '../directory/meta-properties.ts'
 import { LogManager } from '../manager/log-manager.ts'
 import type { PartitionLog } from '../partition-log.ts'
-import { config, makeWorld, readValues, type TestWorld } from '../testkit.test-support.ts'
+import { config, makeWorld, readBatches, readValues, type TestWorld } from '../testkit.test-support.ts'
 import type { LogConfig } from '../types.ts'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS } from './log-cleaner.ts'
 
@@ -78,6 +78,20 @@ describe('the log cleaner', () => {
     await here.world.clock.runFor(60_000)
     expect(await readValues(log)).toHaveLength(11)
     await here.world.clock.drive(here.manager.shutdown(1))
+  })
+
+  it('does not let a batch with an inflated offset supersede the newer records of its key', async () => {
+    const here = await stage()
+    const log = await filled(here, 'damaged')
+    const path = '/logs/damaged-0/00000000000000000000.log'
+    const [, next] = log.localSegments()
+    const lastBatch = (await readBatches(log))[next!.baseOffset - 1]!
+    const position = here.world.sim.peek(path)!.length - lastBatch.length
+    here.world.sim.corrupt(path, (bytes) => bytes.fill(4, position + 6, position + 7))
+    here.manager.start()
+    await here.world.clock.runFor(60_000)
+    expect(log.damage).toMatch(/beyond the end of the segment/)
+    expect(log.localSegments()[1]).toMatchObject({ baseOffset: next!.baseOffset, size: next!.size })
   })
 
   it('reports a damaged log for repair, marks it as uncleanable and compacts the others', async () => {

@@ -7,15 +7,7 @@ import { validBatches } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import { isUnreadableSector } from '../segment/unreadable-sectors.ts'
 import type { ReadResult } from '../types.ts'
-import { DamagedBatchError, type FoundBatches } from './log-reader.ts'
-
-/** See `PartitionLog.read`. */
-interface FileRead {
-  readonly offset: number
-  readonly maxBytes: number
-  readonly limitOffset: number
-  readonly minOneBatch: boolean
-}
+import { DamagedBatchError, type FileRead, type FoundBatches } from './log-reader.ts'
 
 export class FileReads {
   readonly #log: LogCore
@@ -41,7 +33,7 @@ export class FileReads {
 
   async read(request: FileRead): Promise<ReadResult> {
     const log = this.#log
-    const { offset, maxBytes, limitOffset, minOneBatch } = request
+    const { offset, limitOffset } = request
     while (log.lease.holder === 'compaction') await log.lease.whenReleased()
     // A swap that failed leaves replaced segments in the list, so retrying would never end.
     if (!log.readable) return emptyReadResult(offset, ErrorCode.KAFKA_STORAGE_ERROR)
@@ -59,7 +51,7 @@ export class FileReads {
       if (segment.writtenSize === 0) continue
       let batches: FoundBatches | null
       try {
-        batches = await log.reader.read(segment, offset, maxBytes, limitOffset, minOneBatch)
+        batches = await log.reader.read(segment, request)
       } catch (error) {
         // During the read, a compaction replaced the file, or the log moved to another directory.
         if (segment.replaced || log.dir !== dir) return await this.read(request)

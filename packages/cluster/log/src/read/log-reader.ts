@@ -32,6 +32,14 @@ const EMPTY: Buffer = Buffer.alloc(0)
 /** Covers the default distance between two index entries. */
 const HEADER_WINDOW_BYTES = 8192
 
+/** See `PartitionLog.read`. */
+export interface FileRead {
+  readonly offset: number
+  readonly maxBytes: number
+  readonly limitOffset: number
+  readonly minOneBatch: boolean
+}
+
 export interface FoundBatches {
   /** Complete batches. Empty if there is none within the limits. */
   readonly bytes: Buffer
@@ -61,6 +69,107 @@ async function verifyBatch(file: ReadableFile, position: number, size: number): 
   const isWhole = (await file.read(batch, position)) === size
   if (isWhole && (batchMagic(batch, 0) < 2 || isCrcValid(batch, 0, size))) return
   throw new DamagedBatchError(`checksum mismatch in the batch at position ${position}`)
+}
+
+/**
+ * The offset below which the batch before `position` must end. null if `buffer` lacks the header at `position`. A
+ * header that is damaged itself proves nothing.
+ */
+function offsetBoundAt(buffer: Buffer, position: number, remainingBytes: number, segment: Segment): number | null {
+  if (remainingBytes <= 0) return segment.nextOffset
+  if (!isHeaderComplete(buffer, position)) return null
+  if (!isSizePlausible(buffer, position, remainingBytes)) return segment.nextOffset
+  return Math.min(batchBaseOffset(buffer, position), segment.nextOffset)
+}
+
+/**
+ * The CRC does not cover the base offset. A batch that follows a gap is the result of a compaction if it ends before
+ * the next one begins. Otherwise its offset was raised, and a consumer would skip the records that it overlaps.
+ */
+async function verifyLastOffset(file: ReadableFile, segment: Segment, batch: Buffer, position: number): Promise<void> {
+  const size = batchSizeInBytes(batch, 0)
+  const remainingBytes = segment.writtenSize - position - size
+  let bound = offsetBoundAt(batch, size, remainingBytes, segment)
+  if (bound === null) {
+    const header = Buffer.allocUnsafe(Math.min(BATCH_HEADER_SIZE, remainingBytes))
+    const read = await file.read(header, position + size)
+    bound = offsetBoundAt(header.subarray(0, read), 0, remainingBytes, segment) ?? segment.nextOffset
+  }
+  if (lastOffsetOf(batch, 0) >= bound) throw overlapError(segment, position)
+}
+
+function overlapError({ baseOffset }: Segment, position: number): DamagedBatchError {
+  return new DamagedBatchError(`${baseOffset}.log: the offsets of the batch at position ${position} are out of order`)
+}
+
+/** Skips the batches before the requested offset, and tells a gap from compaction apart from a damaged header. */
+class BatchSeek {
+  readonly #file: ReadableFile
+  readonly #segment: Segment
+  readonly #request: FileRead
+  readonly #wholeBatchPermits: Semaphore
+  /** The size of the last skipped batch, or 0. */
+  #skippedSize = 0
+  /** The highest offset of the skipped batches. */
+  #previousOffset: number
+  /** Where a skipped batch overlaps its predecessor, so that it may really contain the requested offset. */
+  #overlapPosition: number | null = null
+
+  constructor(file: ReadableFile, segment: Segment, request: FileRead, wholeBatchPermits: Semaphore) {
+    this.#file = file
+    this.#segment = segment
+    this.#request = request
+    this.#wholeBatchPermits = wholeBatchPermits
+    this.#previousOffset = segment.baseOffset - 1
+  }
+
+  /** True if nothing has been skipped yet, and `buffer` begins with a batch that ends before the requested offset. */
+  wouldSkipFirst(buffer: Buffer): boolean {
+    return this.#skippedSize === 0 && isHeaderComplete(buffer, 0) && lastOffsetOf(buffer, 0) < this.#request.offset
+  }
+
+  /** Returns the number of bytes skipped in `buffer`, which was read at `position`. It may exceed the buffer. */
+  skip(buffer: Buffer, position: number, segmentSize: number): number {
+    let at = 0
+    while (
+      isHeaderComplete(buffer, at) &&
+      isSizePlausible(buffer, at, segmentSize - position - at) &&
+      lastOffsetOf(buffer, at) < this.#request.offset
+    ) {
+      if (batchBaseOffset(buffer, at) <= this.#previousOffset) this.#overlapPosition = position + at
+      this.#previousOffset = Math.max(this.#previousOffset, lastOffsetOf(buffer, at))
+      this.#skippedSize = batchSizeInBytes(buffer, at)
+      at += this.#skippedSize
+    }
+    return at
+  }
+
+  /** Throws DamagedBatchError if a batch that was skipped up to `position` may contain the requested offset. */
+  async verifyGap(position: number): Promise<void> {
+    if (this.#overlapPosition !== null) throw overlapError(this.#segment, this.#overlapPosition)
+    if (this.#skippedSize > 0) await this.#verifyBatch(position - this.#skippedSize, this.#skippedSize)
+  }
+
+  /** Throws DamagedBatchError if the first batch that was not skipped, at `position`, must not be served. */
+  async verifyFound(batch: Buffer, position: number, segmentSize: number, beganAtIndexEntry: boolean): Promise<void> {
+    const { offset, limitOffset } = this.#request
+    if (!isSizePlausible(batch, 0, segmentSize - position)) {
+      throw new DamagedBatchError(`${this.#segment.baseOffset}.log: invalid batch size at position ${position}`)
+    }
+    const baseOffset = batchBaseOffset(batch, 0)
+    if (baseOffset <= this.#previousOffset) throw overlapError(this.#segment, position)
+    if (baseOffset > offset) await this.verifyGap(position)
+    const isIndexed = beganAtIndexEntry && this.#skippedSize === 0
+    if (baseOffset > (isIndexed ? offset : this.#previousOffset + 1)) {
+      await verifyLastOffset(this.#file, this.#segment, batch, position)
+    }
+    const isAcrossLimit = baseOffset < limitOffset && lastOffsetOf(batch, 0) >= limitOffset
+    if (isAcrossLimit) await this.#verifyBatch(position, batchSizeInBytes(batch, 0))
+  }
+
+  #verifyBatch(position: number, size: number): Promise<void> {
+    return this.#wholeBatchPermits.runExclusive(() => verifyBatch(this.#file, position, size))
+  }
 }
 
 function withDeferredBytes(file: DiskFile, segment: Segment, tail: Tail): ReadableFile {
@@ -115,30 +224,20 @@ export class LogReader {
    * compaction. Reads at most `maxBytes`, and only below `limitOffset`. Returns null if the segment has no batch at or
    * after `offset`.
    */
-  async read(
-    segment: Segment,
-    offset: number,
-    maxBytes: number,
-    limitOffset: number,
-    minOneBatch: boolean,
-  ): Promise<FoundBatches | null> {
+  async read(segment: Segment, request: FileRead): Promise<FoundBatches | null> {
+    const { offset, maxBytes, limitOffset } = request
     const file = await this.fileOf(segment)
     const size = segment.writtenSize
     let { offsets } = await this.#indexes.load(segment, file)
     let slot = offsets.slotOf(offset)
     let position = offsets.positionAt(slot)
     let isEntryUnverified = offsets.fromFile && slot >= 0
-    /** The size of the skipped batch that ends at `position`, or 0. */
-    let skippedSize = 0
-    const endOfSegment = async (): Promise<null> => {
-      if (skippedSize > 0) await this.#verifyBatch(file, position - skippedSize, skippedSize)
-      return null
-    }
+    const seek = new BatchSeek(file, segment, request, this.#wholeBatchPermits)
     for (;;) {
       // The index does not contain every batch, so the read may begin up to one index interval too early.
       const readSize = Math.max(maxBytes + this.#indexIntervalBytes(), BATCH_HEADER_SIZE)
       const length = Math.min(readSize, size - position)
-      if (length < HEADER_SIZE_UP_TO_MAGIC && !isEntryUnverified) return await endOfSegment()
+      if (length < HEADER_SIZE_UP_TO_MAGIC && !isEntryUnverified) break
       const memory = this.#buffers.take(length)
       const buffer = memory.bytes.subarray(0, await file.read(memory.bytes.subarray(0, length), position))
       if (isEntryUnverified && !isBatchOfEntry(buffer, offsets, slot, size - position)) {
@@ -149,44 +248,32 @@ export class LogReader {
         isEntryUnverified = false
         continue
       }
-      isEntryUnverified = false
-      let at = 0
-      let remainingBytes = size - position
-      while (
-        isHeaderComplete(buffer, at) &&
-        isSizePlausible(buffer, at, remainingBytes) &&
-        lastOffsetOf(buffer, at) < offset
-      ) {
-        skippedSize = batchSizeInBytes(buffer, at)
-        at += skippedSize
-        remainingBytes -= skippedSize
+      // The indexed batch should contain `offset`. Only its predecessor can show whether its offset was lowered.
+      if (seek.wouldSkipFirst(buffer) && offsets.offsetAt(slot) === offset) {
+        memory.release()
+        position = offsets.positionAt(--slot)
+        isEntryUnverified = offsets.fromFile && slot >= 0
+        continue
       }
+      isEntryUnverified = false
+      const at = seek.skip(buffer, position, size)
       position += at
       if (isHeaderComplete(buffer, at)) {
-        if (!isSizePlausible(buffer, at, remainingBytes)) {
-          memory.release()
-          throw new DamagedBatchError(`${segment.baseOffset}.log: invalid batch size at position ${position}`)
-        }
-        const baseOffset = batchBaseOffset(buffer, at)
+        const batches = buffer.subarray(at)
         try {
-          if (skippedSize > 0 && baseOffset > offset) await this.#verifyBatch(file, position - skippedSize, skippedSize)
-          const isAcrossLimit = baseOffset < limitOffset && lastOffsetOf(buffer, at) >= limitOffset
-          if (isAcrossLimit) await this.#verifyBatch(file, position, batchSizeInBytes(buffer, at))
+          await seek.verifyFound(batches, position, size, slot >= 0)
         } catch (error) {
           memory.release()
           throw error
         }
-        const lease = new ReadLease(memory)
-        const cut = await this.#slice(file, buffer, lease, at, position, offset, maxBytes, limitOffset, minOneBatch)
+        const cut = await this.#slice(file, segment, batches, new ReadLease(memory), position, request)
         return { ...cut, reachedMaxBytes: cut.nextOffset < limitOffset && position + cut.bytes.length < size }
       }
       memory.release()
-      if (position >= size || at === 0) return await endOfSegment()
+      if (position >= size || at === 0) break
     }
-  }
-
-  #verifyBatch(file: ReadableFile, position: number, size: number): Promise<void> {
-    return this.#wholeBatchPermits.runExclusive(() => verifyBatch(file, position, size))
+    await seek.verifyGap(position)
+    return null
   }
 
   /** A position at or before the batch that contains `offset`. */
@@ -206,12 +293,11 @@ export class LogReader {
     const { times } = await this.indexes(segment)
     const slot = times.slotBelow(timestamp)
     if (slot < 0 || !times.fromFile) return times.offsetAt(slot)
-    const found = await this.read(segment, times.offsetAt(slot), 1, Number.POSITIVE_INFINITY, true).catch(
-      (error: Error) => {
-        if (error instanceof DamagedBatchError) return null
-        throw error
-      },
-    )
+    const request = { offset: times.offsetAt(slot), maxBytes: 1, limitOffset: Infinity, minOneBatch: true }
+    const found = await this.read(segment, request).catch((error: Error) => {
+      if (error instanceof DamagedBatchError) return null
+      throw error
+    })
     const isConsistent = found !== null && maxTimestampOf(found.bytes, 0) === times.timestampAt(slot)
     found?.lease.drop()
     if (isConsistent) return times.offsetAt(slot)
@@ -219,24 +305,22 @@ export class LogReader {
     return repaired.offsetAt(repaired.slotBelow(timestamp))
   }
 
+  /** `buffer` begins with the first batch to return, which is at `position` in the file. */
   async #slice(
     file: ReadableFile,
+    segment: Segment,
     buffer: Buffer,
     lease: ReadLease,
-    bufferPosition: number,
     position: number,
-    offset: number,
-    maxBytes: number,
-    limitOffset: number,
-    minOneBatch: boolean,
+    { offset, maxBytes, limitOffset, minOneBatch }: FileRead,
   ): Promise<Omit<FoundBatches, 'reachedMaxBytes'>> {
-    const firstSize = batchSizeInBytes(buffer, bufferPosition)
-    const baseOffset = batchBaseOffset(buffer, bufferPosition)
-    if (lastOffsetOf(buffer, bufferPosition) >= limitOffset || (firstSize > maxBytes && !minOneBatch)) {
+    const firstSize = batchSizeInBytes(buffer, 0)
+    const baseOffset = batchBaseOffset(buffer, 0)
+    if (lastOffsetOf(buffer, 0) >= limitOffset || (firstSize > maxBytes && !minOneBatch)) {
       lease.drop()
       return { bytes: EMPTY, baseOffset: offset, nextOffset: offset, lease }
     }
-    if (firstSize > buffer.length - bufferPosition) {
+    if (firstSize > buffer.length) {
       lease.drop()
       return await this.#wholeBatchPermits.runExclusive(async () => {
         const memory = this.#buffers.take(firstSize)
@@ -253,17 +337,22 @@ export class LogReader {
         }
       })
     }
-    const limit = Math.min(buffer.length, bufferPosition + Math.max(maxBytes, firstSize))
-    let end = bufferPosition
+    const limit = Math.min(buffer.length, Math.max(maxBytes, firstSize))
+    let end = 0
     let nextOffset = offset
     while (isHeaderComplete(buffer, end, limit) && isSizePlausible(buffer, end, limit - end)) {
       const next = end + batchSizeInBytes(buffer, end)
       const lastOffset = lastOffsetOf(buffer, end)
       if (next > limit || lastOffset >= limitOffset) break
+      if (end > 0 && batchBaseOffset(buffer, end) > nextOffset) {
+        // An unconfirmed batch is left to the next read. See `verifyLastOffset`.
+        const bound = offsetBoundAt(buffer, next, segment.writtenSize - position - next, segment)
+        if (bound === null || lastOffset >= bound) break
+      }
       nextOffset = lastOffset + 1
       end = next
     }
-    return { bytes: buffer.subarray(bufferPosition, end), baseOffset, nextOffset, lease }
+    return { bytes: buffer.subarray(0, end), baseOffset, nextOffset, lease }
   }
 
   /** The largest timestamp of the segment. It is read once and kept. */

@@ -146,6 +146,18 @@ it.for([
   expect(await t.read(6)).toEqual(written.slice(6))
 })
 
+it('does not skip an indexed batch whose offset was lowered', async () => {
+  const t = await TieredCluster.start({ configs: { 'index.interval.bytes': '150' } })
+  await t.write(2, 50)
+  await t.allRemote()
+  const key = t.keys('.log')[0]!
+  const object = Buffer.from(t.bucket.objects.get(key)!)
+  // The third batch has the only index entry.
+  object.writeBigInt64BE(1n, (object.length / 3) * 2)
+  t.bucket.objects.set(key, object)
+  await expect(t.run(fetchBatches(t.kafka.engine, AT, 2, 1 << 20))).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
+})
+
 it('honours the upload and download quotas', async () => {
   const properties = {
     'remote.log.manager.copy.max.bytes.per.second': '20000',

@@ -62,7 +62,8 @@ export class SegmentReader {
     const { size } = this.#segment
     const limitBytes = Math.min(maxBytes, CHUNK_BYTES)
     const index = yield* this.offsetIndex()
-    const slot = index.slotOf(offset)
+    // Begin before the batch with `offset`, because only its predecessor can show that its offset was lowered.
+    const slot = index.slotOf(offset - 1)
     let position = index.positionAt(slot)
     let expectedOffset: number | null = slot < 0 ? this.#segment.startOffset : null
     while (position < size) {
