@@ -494,12 +494,14 @@ export class PartitionLog {
     const log = this.#log
     return {
       segments: log.segments.all,
+      dir: log.dir,
       reader: log.reader,
       budget: LoopBudget.of(log.world.clock),
       get logStartOffset() {
         return log.offsets.logStartOffset
       },
       endOffset: log.offsets.writtenOffset,
+      maxTimestamp: (segment) => this.#files.maxTimestamp(segment),
       read: (offset, maxBytes, limitOffset) =>
         log.readable
           ? this.#readFrom(offset, maxBytes, Math.min(limitOffset, log.offsets.writtenOffset), true)

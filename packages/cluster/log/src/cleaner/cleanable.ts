@@ -48,7 +48,7 @@ async function dirtySegments(log: LogCore, firstDirtyOffset: number): Promise<Se
   for (const segment of log.segments.all) {
     if (!segment.finished || segment.nextOffset > log.lastStableOffset) break
     if (segment.nextOffset <= firstDirtyOffset) continue
-    if (lagMs > 0 && (await log.reader.maxTimestamp(segment)) > log.world.clock.now() - lagMs) break
+    if (lagMs > 0 && ((await log.reader.maxTimestamp(segment)) ?? -1) > log.world.clock.now() - lagMs) break
     dirty.push(segment)
   }
   return dirty

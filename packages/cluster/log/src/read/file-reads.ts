@@ -93,6 +93,18 @@ export class FileReads {
     return null
   }
 
+  /** The largest timestamp of a segment, for a search by time. Throws DiskError if damage may conceal a larger one. */
+  async maxTimestamp(segment: Segment): Promise<number> {
+    const log = this.#log
+    const { generation } = log.lease
+    const timestamp = await log.reader.maxTimestamp(segment)
+    if (timestamp !== null && !this.#gapEnds.has(segment.nextOffset)) return timestamp
+    if (log.lease.isValid(generation) && log.segments.has(segment)) {
+      log.reportDamage(`segment ${segment.baseOffset} has an invalid batch`)
+    }
+    throw new DiskError('search', log.dir, 'EIO')
+  }
+
   #validate(batches: FoundBatches, segment: Segment, offset: number, areFilesStable: boolean): ReadResult {
     const { bytes, baseOffset, nextOffset, reachedMaxBytes, lease } = batches
     if (bytes.length === 0) return emptyReadResult(offset, ErrorCode.NONE)

@@ -16,7 +16,7 @@ import type { Tail } from '../append/tail.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
 import { applyBatch } from '../producer/replay.ts'
 import { LOG_SUFFIX } from '../segment/format.ts'
-import { type ReadableFile, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
+import { damageOf, type ReadableFile, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import {
   type Indexes,
@@ -67,7 +67,7 @@ function isSizePlausible(buffer: Buffer, position: number, remainingBytes: numbe
 async function verifyBatch(file: ReadableFile, position: number, size: number): Promise<void> {
   const batch = Buffer.allocUnsafe(size)
   const isWhole = (await file.read(batch, position)) === size
-  if (isWhole && (batchMagic(batch, 0) < 2 || isCrcValid(batch, 0, size))) return
+  if (isWhole && isCrcValid(batch, 0, size)) return
   throw new DamagedBatchError(`checksum mismatch in the batch at position ${position}`)
 }
 
@@ -272,6 +272,9 @@ export class LogReader {
       memory.release()
       if (position >= size || at === 0) break
     }
+    if (position < size) {
+      throw new DamagedBatchError(`${segment.baseOffset}.log: the batch at position ${position} is incomplete`)
+    }
     await seek.verifyGap(position)
     return null
   }
@@ -355,8 +358,8 @@ export class LogReader {
     return { bytes: buffer.subarray(0, end), baseOffset, nextOffset, lease }
   }
 
-  /** The largest timestamp of the segment. It is read once and kept. */
-  async maxTimestamp(segment: Segment): Promise<number> {
+  /** The largest timestamp of the segment, which is read once and kept. null if a damaged batch conceals it. */
+  async maxTimestamp(segment: Segment): Promise<number | null> {
     if (segment.maxTimestamp !== null) return segment.maxTimestamp
     const file = await this.fileOf(segment)
     let { times } = await this.#indexes.load(segment, file)
@@ -365,6 +368,7 @@ export class LogReader {
       ;({ times } = await this.#indexes.repair(segment, file))
       latest = await this.#scanMaxTimestamp(segment, file, times)
     }
+    if (damageOf(latest.end, segment) !== null) return null
     segment.maxTimestamp = latest.timestamp
     segment.maxTimestampOffset = latest.offset
     return latest.timestamp
@@ -372,7 +376,7 @@ export class LogReader {
 
   async #scanMaxTimestamp(segment: Segment, file: ReadableFile, times: TimeIndex): Promise<MaxTimestamp> {
     const from = times.entries === 0 ? 0 : await this.#scanStartPosition(segment, file, times.lastOffset)
-    return await scanMaxTimestamp(file, times, scanOptionsFrom(segment, from))
+    return await scanMaxTimestamp(file, times, { ...scanOptionsFrom(segment, from), verifyCrc: true })
   }
 
   /** The time of the last write to the file. Records without a timestamp use it. */
@@ -423,12 +427,16 @@ export class LogReader {
     return found
   }
 
-  /** Updates the producer state with the written batches from `fromOffset` on. */
-  async replay(segment: Segment, fromOffset: number, producers: ProducerState): Promise<void> {
+  /**
+   * Updates the producer state with the written batches from `fromOffset` on. Stops at a damaged batch and resolves to
+   * its description, or else to null.
+   */
+  async replay(segment: Segment, fromOffset: number, producers: ProducerState): Promise<string | null> {
     const file = await this.fileOf(segment)
-    await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, position) => {
+    const end = await scanBatches(file, { ...scanOptionsFrom(segment, 0), verifyCrc: true }, (buffer, position) => {
       if (batchBaseOffset(buffer, position) >= fromOffset) applyBatch(producers, buffer, position)
     })
+    return damageOf(end, segment)
   }
 
   /** Both indexes. Damaged ones are rebuilt from the batches. */

@@ -3,7 +3,7 @@ import type { DiskFile, Meter, Scheduler } from '@ottla/base'
 import { Throttler } from '../cleaner/throttler.ts'
 import type { LogCore } from '../log-core.ts'
 import { LOG_SUFFIX } from '../segment/format.ts'
-import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
+import { damageOf, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import { isUnreadableSector } from '../segment/unreadable-sectors.ts'
 import type { LogWorld } from '../types.ts'
@@ -94,9 +94,7 @@ async function findCorruption(log: LogCore, segment: Segment, mayRead: ReadThrot
   try {
     const read: DiskFile['read'] = async (target, position) =>
       (await mayRead(target.length)) ? await file.read(target, position) : 0
-    const { end, fault, lastOffset } = await scanBatches({ read }, options, () => {})
-    if (fault === null && lastOffset < segment.nextOffset) return null
-    return `segment ${segment.baseOffset}, at position ${end} (${fault ?? 'offset'})`
+    return damageOf(await scanBatches({ read }, options, () => {}), segment)
   } finally {
     await file.close()
   }

@@ -1,5 +1,5 @@
 /** Finds records by their time, for ListOffsets. */
-import { type LoopBudget, Mutex } from '@ottla/base'
+import { DiskError, type LoopBudget, Mutex } from '@ottla/base'
 import {
   batchBaseOffset,
   batchMagic,
@@ -27,16 +27,19 @@ const SEARCH_READ_BYTES: number = 1024 * 1024
 /** The parts of a log that a search needs. */
 export interface TimeSearchView {
   readonly segments: readonly Segment[]
+  readonly dir: string
   readonly reader: LogReader
   readonly budget: LoopBudget
   /** The current value. It may change while the search waits. */
   readonly logStartOffset: number
   readonly endOffset: number
+  /** See `FileReads.maxTimestamp`. */
+  maxTimestamp(segment: Segment): Promise<number>
   /** Also reads below the log start, if the segment still exists. */
   read(offset: number, maxBytes: number, limitOffset: number): ReadResult | Promise<ReadResult>
 }
 
-type BatchSource = Pick<TimeSearchView, 'budget' | 'logStartOffset' | 'read'>
+type BatchSource = Pick<TimeSearchView, 'dir' | 'budget' | 'logStartOffset' | 'read'>
 
 /**
  * The first record with a timestamp of at least `timestamp`, or null. Like Kafka, this searches only the first segment
@@ -45,7 +48,7 @@ type BatchSource = Pick<TimeSearchView, 'budget' | 'logStartOffset' | 'read'>
  */
 export async function findByTimestamp(log: TimeSearchView, timestamp: number): Promise<TimestampOffset | null> {
   for (const [index, segment] of log.segments.entries()) {
-    const latest = await log.reader.maxTimestamp(segment)
+    const latest = await log.maxTimestamp(segment)
     if ((latest >= 0 ? latest : await log.reader.modifiedMs(segment)) < timestamp) continue
     const from = Math.max(await log.reader.offsetBefore(segment, timestamp), segment.baseOffset, log.logStartOffset)
     return await findBetween(log, timestamp, from, log.segments[index + 1]?.baseOffset ?? log.endOffset)
@@ -59,8 +62,8 @@ export async function findRemoteByTimestamp(
   remote: RemoteLog,
   timestamp: number,
 ): Promise<TimestampOffset | null> {
-  const { budget, logStartOffset } = local
-  const log: BatchSource = { budget, logStartOffset, read: (offset, maxBytes) => remote.read(offset, maxBytes) }
+  const { dir, budget, logStartOffset } = local
+  const log: BatchSource = { dir, budget, logStartOffset, read: (offset, maxBytes) => remote.read(offset, maxBytes) }
   let range = await remote.rangeOfTime(timestamp, logStartOffset)
   for (; range !== null; range = await remote.rangeOfTime(timestamp, range.to)) {
     const found = await findBetween(log, timestamp, range.from, range.to)
@@ -84,7 +87,7 @@ export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOf
   let latest = Number.NEGATIVE_INFINITY
   let latestIndex = 0
   for (const [index, segment] of log.segments.entries()) {
-    const timestamp = await log.reader.maxTimestamp(segment)
+    const timestamp = await log.maxTimestamp(segment)
     if (timestamp <= latest) continue
     latest = timestamp
     latestIndex = index
@@ -126,10 +129,11 @@ async function search(log: BatchSource, from: number, to: number, visit: Visit):
 }
 
 async function visitBatches(log: BatchSource, offset: number, result: ReadResult, visit: Visit): Promise<Step> {
-  if (result.sizeInBytes === 0) {
-    // DeleteRecords moved the log start during the search. Continue there.
-    return result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && log.logStartOffset > offset ? log.logStartOffset : null
-  }
+  // DeleteRecords moved the log start during the search. Continue there.
+  if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return log.logStartOffset > offset ? log.logStartOffset : null
+  // A client that is told that no record matches continues at the end of the log.
+  if (result.errorCode !== ErrorCode.NONE) throw new DiskError('search', log.dir, 'EIO')
+  if (result.sizeInBytes === 0) return null
   // The search may have to wait for the budget, so it needs a copy.
   for (const chunk of result.chunks.map((bytes) => Buffer.from(bytes))) {
     for (let at = 0; at < chunk.length; at += batchSizeInBytes(chunk, at)) {

@@ -1,17 +1,18 @@
 /**
- * Flips every bit of every small file in a log directory, and truncates each file at every byte. Then it compares the
- * broker's responses with those before the damage. `recovery/crash-campaign.test-support.ts` does the same for
- * segments.
+ * Flips every bit of the files in a log directory, and truncates each file at every byte. Then it compares the broker's
+ * responses with those before the damage. `recovery/crash-campaign.test-support.ts` does the same for the segments that
+ * recovery scans.
  */
 import { DiskError, MetricRegistry, silentLogger } from '@ottla/base'
 import { MemoryDisk, SimClock, SimRandom } from '@ottla/io-sim'
-import { batchBaseOffset } from '@ottla/protocol'
+import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
 import { LogDir } from '../directory/log-dir.ts'
 import { CLEAN_SHUTDOWN_FILE, writeMetaProperties } from '../directory/meta-properties.ts'
 import { LogManager } from '../manager/log-manager.ts'
 import type { PartitionLog } from '../partition-log.ts'
-import { batch, config, readBatches, turn } from '../testkit.test-support.ts'
-import type { LogWorld } from '../types.ts'
+import { LOG_SUFFIX } from '../segment/format.ts'
+import { batch, config, turn } from '../testkit.test-support.ts'
+import type { LogWorld, TimestampOffset } from '../types.ts'
 
 const DIR = '/logs'
 const TOPIC_ID = 'ZuH1bTDpQdGRAxe4S5-sdw'
@@ -23,6 +24,9 @@ const SMALL = config({ segmentBytes: 1200, indexIntervalBytes: 150, retentionMs:
 const ABORTING = 101
 const COMMITTING = 102
 const OPEN = 103
+
+/** Stands for a response with an error. */
+const FAILED = 'failed'
 
 export type Files = ReadonlyMap<string, Buffer>
 
@@ -125,6 +129,7 @@ export async function observe(files: Files): Promise<Observed | null> {
   const { log } = opened
   if (log === null) throw new Error('the partition is not there')
   if (log.state === 'corrupt') return null
+  log.reportAnomalies(SMALL)
   // A leader without followers commits everything that is on the disk.
   log.updateHighWatermark(log.endOffset)
   const seen: Record<string, string> = {
@@ -140,17 +145,39 @@ export async function observe(files: Files): Promise<Observed | null> {
     seen[`end of epoch ${epoch}`] = JSON.stringify(log.endOffsetForEpoch(epoch))
   }
   for (let time = TIME - 150; time < TIME + 3300; time += 250) {
-    seen[`time ${time}`] = JSON.stringify(await log.offsetForTimestamp(time))
+    seen[`time ${time}`] = await searchResult(log.offsetForTimestamp(time))
   }
-  seen['max timestamp'] = JSON.stringify(await log.offsetOfMaxTimestamp())
-  seen['records'] = Buffer.concat(await readBatches(log)).toString('latin1')
+  seen['max timestamp'] = await searchResult(log.offsetOfMaxTimestamp())
+  seen['records'] = await consume(log)
   for (let offset = log.logStartOffset; offset < log.endOffset; offset += 3) {
     const { chunks, nextOffset, errorCode } = await log.read(offset, 1)
     const first = chunks.length === 0 ? -1 : batchBaseOffset(chunks[0]!, 0)
-    seen[`read ${offset}`] = `${errorCode} ${first} ${nextOffset}`
+    seen[`read ${offset}`] = errorCode === ErrorCode.NONE ? `${first} ${nextOffset}` : FAILED
   }
+  const isDamaged = log.damage !== null
   await log.abandon()
+  if (Object.values(seen).includes(FAILED) && !isDamaged) throw new Error('a request failed without a damage report')
   return seen
+}
+
+function searchResult(search: Promise<TimestampOffset | null>): Promise<string> {
+  return search.then(JSON.stringify, (error: unknown) => {
+    if (error instanceof DiskError) return FAILED
+    throw error
+  })
+}
+
+/** All bytes that a consumer receives before it reaches the end or has to wait. */
+async function consume(log: PartitionLog): Promise<string> {
+  let received = ''
+  for (let offset = log.logStartOffset; offset < log.endOffset; ) {
+    const { chunks, nextOffset, errorCode } = await log.read(offset, 1 << 20)
+    if (errorCode !== ErrorCode.NONE) return FAILED
+    if (chunks.length === 0) break
+    received += Buffer.concat(chunks).toString('latin1')
+    offset = nextOffset
+  }
+  return received
 }
 
 /** The files after an unclean shutdown: only the marker is missing. */
@@ -174,7 +201,7 @@ export interface Allowed {
 
 /**
  * Flips every `step`th bit of the file and truncates it at every byte. Throws at the first wrong response that
- * `allowed` does not list, and on unexpected errors.
+ * `allowed` does not list, and on unexpected errors. Only damage to a segment may make a request fail.
  */
 export async function damageFile(
   files: Files,
@@ -199,6 +226,7 @@ export async function damageFile(
     else tally.other++
     for (const question of other) {
       if (questions.some((pattern) => pattern.test(question))) continue
+      if (seen[question] === FAILED && path.endsWith(LOG_SUFFIX)) continue
       throw new Error(`${path}, ${name}: ${question}: ${seen[question]} instead of ${before[question]}`)
     }
   }

@@ -1,7 +1,8 @@
 /**
- * Damages every bit of the files beside the segments, and cuts each at every byte. The log must find the damage, or
- * README.md must name it.
+ * Damages every bit of the finished segments and the files beside them, and cuts each at every byte. The log must find
+ * the damage, or README.md must name it.
  */
+import { batchSizeInBytes } from '@ottla/protocol'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { parseEpochCheckpoint, parseOffsetCheckpoint } from '../directory/checkpoint-file.ts'
 import {
@@ -34,6 +35,14 @@ function lowersLogStart(bytes: Buffer): boolean {
   return (parseEpochCheckpoint(bytes.toString())?.[0]?.startOffset ?? START) < START
 }
 
+/** True if the leader epoch of a batch differs, which neither the checksum nor a read can reveal. */
+function changesEpoch(segment: Buffer, damaged: Buffer): boolean {
+  for (let at = 0; at + 16 <= damaged.length; at += batchSizeInBytes(segment, at)) {
+    if (damaged.readInt32BE(at + 12) !== segment.readInt32BE(at + 12)) return true
+  }
+  return false
+}
+
 /** Damages all files whose names match `ending`, and adds up the results. */
 async function damage(files: Files, ending: RegExp, stepOf: (path: string) => number) {
   const sum = { cases: 0, same: 0, refused: 0, other: 0 }
@@ -56,6 +65,16 @@ describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
     const tally = await damage(files(), /\.(index|timeindex)$/, () => step)
     expect(tally.cases).toBeGreaterThan(600)
     expect(tally).toMatchObject({ same: tally.cases })
+  })
+
+  it('a damaged finished segment makes requests fail, but changes no result', { timeout: GUARD_MS }, async () => {
+    const finished = [...files()].filter(([path]) => path.endsWith('.log')).sort(([a], [b]) => (a < b ? -1 : 1))
+    finished.pop()
+    expect(finished.length).toBeGreaterThan(1)
+    for (const [path, bytes] of finished) {
+      const tally = await damageFile(files(), path, step, [], (damaged) => !changesEpoch(bytes, damaged))
+      expect(tally.other).toBeGreaterThan(tally.cases / 4)
+    }
   })
 
   it('damaged producer snapshots change no response', { timeout: GUARD_MS }, async () => {

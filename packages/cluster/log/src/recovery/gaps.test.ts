@@ -107,6 +107,42 @@ it.for(['.index', '.timeindex'])('either index proves a gap in a compacted log: 
   expect((await start(world, true)).get('t', 0)!.damage).toContain('7 to 8')
 })
 
+it.for([1, 20, 60, BATCH - 1])('startup reports a segment that ends %i bytes into a batch', async (bytes) => {
+  const world = await stopped('clean')
+  world.sim.truncateAtRest(file(4), 3 * BATCH + bytes)
+  const log = (await start(world, true)).get('t', 0)!
+  expect(log.damage).toContain('segment 4 ends with an invalid batch')
+  expect((await world.clock.drive(Promise.resolve(log.read(7, BATCH)))).errorCode).toBe(ErrorCode.CORRUPT_MESSAGE)
+})
+
+it('a read does not pass the end of a segment that was truncated while the broker ran', async () => {
+  const world = await stopped('clean')
+  const log = (await start(world)).get('t', 0)!
+  world.sim.truncateAtRest(file(4), 3 * BATCH)
+  const { errorCode } = await world.clock.drive(Promise.resolve(log.read(7, BATCH)))
+  expect([errorCode, log.damage]).toEqual([ErrorCode.CORRUPT_MESSAGE, expect.stringContaining('incomplete')])
+})
+
+it('a lowered timestamp in a damaged batch does not expire its segment', async () => {
+  const world = await stopped('clean')
+  world.sim.corrupt(file(0), (bytes) => {
+    const damaged = Buffer.from(bytes)
+    for (let at = 0; at < damaged.length; at += BATCH) damaged.writeBigInt64BE(1n, at + 35)
+    return damaged
+  })
+  const log = (await start(world)).get('t', 0)!
+  await world.clock.drive(log.deleteOldSegments())
+  expect(log.logStartOffset).toBe(0)
+})
+
+it('a truncation reports a damaged batch from which it rebuilds the producer state', async () => {
+  const world = await stopped('clean')
+  world.sim.flipBit(file(4), 8 * 50)
+  const log = (await start(world)).get('t', 0)!
+  await world.clock.drive(log.truncateTo(7))
+  expect(log.damage).toBe('segment 4, at position 0 (crc)')
+})
+
 it('the empty segment in the place of a lost one does not delay retention', async () => {
   const world = await stopped('clean')
   world.sim.deleteAtRest(file(0))

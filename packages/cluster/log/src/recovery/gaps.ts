@@ -14,7 +14,7 @@ import {
   TIME_INDEX_ENTRY_SIZE,
   TIME_INDEX_SUFFIX,
 } from '../segment/format.ts'
-import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
+import { type ScanEnd, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
 import type { OpenLogOptions } from '../types.ts'
 import type { PartitionFiles } from './partition-files.ts'
@@ -96,7 +96,8 @@ async function covers(files: PartitionFiles, baseOffset: number, offset: number)
   const segment = new Segment(baseOffset, 0)
   segment.size = (await files.disk.stat(segment.path(files.dir, LOG_SUFFIX)))?.size ?? 0
   segment.writtenSize = segment.size
-  return ((await readEndOffset(files, segment)) ?? Infinity) > offset
+  const { fault, lastOffset } = await scanLastBatches(files, segment)
+  return fault !== null || lastOffset >= offset
 }
 
 /**
@@ -106,7 +107,7 @@ async function covers(files: PartitionFiles, baseOffset: number, offset: number)
 export async function findGaps(
   files: PartitionFiles,
   segments: readonly Segment[],
-  { logStartOffset = 0, cleanedOffset = 0, inventory = [] }: OpenLogOptions,
+  { logStartOffset = 0, cleanedOffset = 0, recoveryPoint = 0, inventory = [] }: OpenLogOptions,
 ): Promise<Anomaly[]> {
   const requiredSizes = new Map(
     inventory.map(({ baseOffset, size, isRequired }) => [baseOffset, isRequired ? size : 0]),
@@ -114,8 +115,14 @@ export async function findGaps(
   const gaps: Anomaly[] = []
   for (const segment of segments.slice(0, -1)) {
     const { baseOffset, nextOffset } = segment
-    const end = nextOffset <= logStartOffset ? null : await readEndOffset(files, segment)
-    if (end === null || end >= nextOffset) continue
+    if (nextOffset <= logStartOffset) continue
+    const { fault, lastOffset } = await scanLastBatches(files, segment)
+    // Recovery scans the segments above the recovery point, and judges their faults itself.
+    if (fault !== null && nextOffset <= recoveryPoint) {
+      gaps.push({ problem: `segment ${baseOffset} ends with an invalid batch (${fault})`, mayBeCompaction: false })
+    }
+    const end = lastOffset + 1
+    if (fault !== null || end >= nextOffset) continue
     const problem = `the records from offset ${end} to ${nextOffset} are missing after segment ${baseOffset}`
     if (await isGapIndexed(files, baseOffset, end, nextOffset)) {
       gaps.push({ problem, mayBeCompaction: false, gapEnd: nextOffset, witness: segment })
@@ -142,17 +149,17 @@ export async function isGapIndexed(
   return false
 }
 
-/** The offset after the last batch. null if a batch is invalid, which recovery or the scrubber will report. */
-async function readEndOffset(files: PartitionFiles, segment: Segment): Promise<number | null> {
+/** Scans from the last index entry. The entry may be wrong, so a fault is confirmed by a scan of the whole segment. */
+async function scanLastBatches(files: PartitionFiles, segment: Segment): Promise<ScanEnd> {
   const entry = await lastEntry(files, segment.baseOffset, INDEX_SUFFIX, OFFSET_INDEX_ENTRY_SIZE)
   const position = entry?.readInt32BE(4) ?? 0
   const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'read')
   try {
-    for (const from of position > 0 && position < segment.size ? [position, 0] : [0]) {
-      const { fault, lastOffset } = await scanBatches(file, scanOptionsFrom(segment, from), () => {})
-      if (fault === null) return lastOffset + 1
+    if (position > 0 && position < segment.size) {
+      const end = await scanBatches(file, scanOptionsFrom(segment, position), () => {})
+      if (end.fault === null) return end
     }
-    return null
+    return await scanBatches(file, scanOptionsFrom(segment, 0), () => {})
   } finally {
     await file.close()
   }

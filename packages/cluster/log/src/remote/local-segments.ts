@@ -50,7 +50,7 @@ export function localSegments(log: LogCore): LocalSegment[] {
       size: segment.size,
       isFinished: segment.finished && segment !== log.segments.active,
       newestMs: async () => {
-        const latest = await log.reader.maxTimestamp(segment)
+        const latest = (await log.reader.maxTimestamp(segment)) ?? -1
         return latest >= 0 ? latest : await log.reader.modifiedMs(segment)
       },
       withFiles: (use) => withFiles(log, segment, nextOffset, use),
@@ -121,7 +121,9 @@ async function snapshotAt(log: LogCore, offset: number): Promise<Buffer> {
     break
   }
   for (const segment of segments) {
-    if (segment.baseOffset >= from && segment.baseOffset < offset) await log.reader.replay(segment, from, producers)
+    if (segment.baseOffset < from || segment.baseOffset >= offset) continue
+    const damage = await log.reader.replay(segment, from, producers)
+    if (damage !== null) throw new Error(`the local log is damaged: ${damage}`)
   }
   return encodeProducerSnapshot(producers.snapshot())
 }

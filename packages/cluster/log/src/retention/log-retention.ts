@@ -89,7 +89,7 @@ export class LogRetention {
       endOffset,
       sizeInBytes: log.segments.sizeInBytes,
       maxTimestamp: async (segment) => {
-        const timestamp = await log.reader.maxTimestamp(segment)
+        const timestamp = (await log.reader.maxTimestamp(segment)) ?? -1
         // Local retention loses no records, so a timestamp in the future yields to the time of the last write.
         return isTiered && timestamp > log.world.clock.now() ? -1 : timestamp
       },

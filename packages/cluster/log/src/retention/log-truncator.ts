@@ -173,7 +173,8 @@ export class LogTruncator {
       from = log.lastSnapshotOffset
     }
     for (const segment of log.segments.all) {
-      if (segment.nextOffset > from) await log.reader.replay(segment, from, producers)
+      const damage = segment.nextOffset > from ? await log.reader.replay(segment, from, producers) : null
+      if (damage !== null) log.reportDamage(damage)
     }
     log.replaceProducers(producers)
   }

@@ -108,6 +108,12 @@ export async function scanBatches(
   return { end: position, fault: null, lastOffset, lastEpoch }
 }
 
+/** Describes the damage that ended a scan of `segment`. null if all batches were valid and within its offsets. */
+export function damageOf({ end, fault, lastOffset }: ScanEnd, { baseOffset, nextOffset }: Segment): string | null {
+  if (fault === null && lastOffset < nextOffset) return null
+  return `segment ${baseOffset}, at position ${end} (${fault ?? 'offset'})`
+}
+
 /** The reason why the bytes at `position` cannot be the next batch. null if they can. */
 function faultAt(
   buffer: Buffer,

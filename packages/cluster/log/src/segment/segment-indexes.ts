@@ -15,7 +15,7 @@ import {
 } from '@ottla/protocol'
 import { INDEX_SUFFIX, TIME_INDEX_SUFFIX } from './format.ts'
 import { OffsetIndex } from './offset-index.ts'
-import { type ReadableFile, type ScanEnd, type ScanOptions, scanBatches, scanOptionsFrom } from './scan.ts'
+import { damageOf, type ReadableFile, type ScanEnd, type ScanOptions, scanBatches, scanOptionsFrom } from './scan.ts'
 import { Segment } from './segment.ts'
 import { TimeIndex } from './time-index.ts'
 
@@ -56,15 +56,20 @@ export class SegmentIndexes {
 
   /**
    * Rebuilds both indexes from the written batches. Index entries of appends during this time are lost, so the index
-   * has fewer entries there.
+   * has fewer entries there. In a damaged segment, the indexes end before the damage, so that lookups encounter it.
    */
   async repair(segment: Segment, file: ReadableFile): Promise<Indexes> {
     const rebuilt = new Segment(segment.baseOffset, 0)
-    await scanBatches(file, scanOptionsFrom(segment, 0), (buffer, position) => {
+    const end = await scanBatches(file, { ...scanOptionsFrom(segment, 0), verifyCrc: true }, (buffer, position) => {
       const [size, lastOffset] = [batchSizeInBytes(buffer, position), lastOffsetOf(buffer, position)]
       rebuilt.addBatch(size, lastOffset, maxTimestampOf(buffer, position), this.#intervalBytes())
     })
     if (segment.sealed) rebuilt.addLastTimeEntry()
+    if (damageOf(end, segment) !== null) {
+      // The last accepted batch may be the damaged one, because a raised base offset shows only in its successor.
+      rebuilt.offsetIndex!.truncateTo(end.lastOffset)
+      rebuilt.timeIndex!.truncateTo(end.lastOffset)
+    }
     this.#loaded.delete(segment)
     segment.offsetIndex = rebuilt.offsetIndex
     segment.timeIndex = rebuilt.timeIndex
