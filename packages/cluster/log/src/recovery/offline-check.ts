@@ -31,8 +31,11 @@ export async function checkForLosses(world: LogWorld, { dir, partitions, missing
   }
   for (const { name, offsets } of missing) {
     if (losses.of(name).some(({ status }) => status === 'accepted')) continue
+    // After a crash, records may be newer than the last checkpoint.
+    const to = dir.hasCrashed ? null : knownEndOffset(offsets)
+    if (to === 0) continue
     const salvage = { ...expectedByCheckpoints(offsets), segments: [] }
-    const ranges = [{ from: salvage.logStartOffset, to: knownEndOffset(offsets) }]
+    const ranges = [{ from: salvage.logStartOffset, to }]
     losses.add({ partition: name, status: 'suspected', ranges, reason: `${dir.path}/${name} is missing`, salvage })
   }
   await losses.save()

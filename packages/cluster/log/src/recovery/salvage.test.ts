@@ -29,12 +29,12 @@ async function start(world: TestWorld, cleanupCompact = false): Promise<LogManag
   return manager
 }
 
-async function stoppedLog(): Promise<TestWorld> {
+async function stoppedLog(values: readonly string[] = VALUES): Promise<TestWorld> {
   const world = makeWorld()
   await formatLogDirs(world)
   const manager = await start(world)
   const log = await world.clock.drive(manager.create('t', 0, TOPIC_ID))
-  for (const [offset, value] of VALUES.entries()) {
+  for (const [offset, value] of values.entries()) {
     const leaderEpoch = Math.floor(offset / 3)
     log.assignLeaderEpoch(leaderEpoch)
     log.append(batch([value]), { origin: 'client', leaderEpoch })
@@ -193,9 +193,10 @@ it.for([
 
 describe('the check of a stopped node', () => {
   const removeDirectory: Harm = (sim) => sim.removeDir('/logs/t-0')
+  const crash: Harm = (sim) => sim.deleteAtRest('/logs/.kafka_cleanshutdown')
 
-  async function checked(...harms: Harm[]) {
-    const world = await stoppedLog()
+  async function checked(harms: readonly Harm[], values: readonly string[] = VALUES) {
+    const world = await stoppedLog(values)
     for (const harm of harms) await harm(world.sim)
     const dir = await LogDir.open({ path: '/logs', world })
     const [found] = await findLogs(world, [dir], (_dir, error) => expect.unreachable(error.message))
@@ -208,7 +209,7 @@ describe('the check of a stopped node', () => {
     ['a damaged end', zero(8, 2, 4), { from: 10, to: 12 }],
     ['a missing log', removeDirectory, { from: 0, to: 12 }],
   ] as const)('records %s, and does not undo its acceptance', async ([, harm, range]) => {
-    const { losses, check } = await checked(harm)
+    const { losses, check } = await checked([harm])
     expect(losses.all()).toMatchObject([{ status: 'suspected', ranges: [range] }])
     losses.update({ ...losses.all()[0]!, status: 'accepted' })
     await check()
@@ -216,15 +217,28 @@ describe('the check of a stopped node', () => {
   })
 
   it('warns that more records may have followed after a crash', async () => {
-    const { losses } = await checked(zero(8, 2, 4), (sim) => sim.deleteAtRest('/logs/.kafka_cleanshutdown'))
+    const { losses } = await checked([zero(8, 2, 4), crash])
     expect(losses.all()[0]!.ranges.at(-1)).toEqual({ from: 12, to: null })
+  })
+
+  it.for([
+    ['with records', VALUES],
+    ['that was empty at its last checkpoint', []],
+  ] as const)('does not know the end of a missing log %s after a crash', async ([, values]) => {
+    const { losses } = await checked([removeDirectory, crash], values)
+    expect(losses.all()).toMatchObject([{ ranges: [{ from: 0, to: null }] }])
+  })
+
+  it('finds no loss in a missing log that was empty at a clean shutdown', async () => {
+    const { losses } = await checked([removeDirectory], [])
+    expect(losses.all()).toEqual([])
   })
 
   it.for([
     ['a damaged end', zero(8, 2, 4)],
     ['a missing log', removeDirectory],
   ] as const)('records %s in addition to an earlier loss', async ([, harm]) => {
-    const { losses, check } = await checked(harm)
+    const { losses, check } = await checked([harm])
     losses.remove('t-0', () => true)
     losses.add({ partition: 't-0', status: 'reported', ranges: [{ from: 1, to: 2 }], reason: 'an unclean election' })
     await check()
@@ -232,7 +246,7 @@ describe('the check of a stopped node', () => {
   })
 
   it('withdraws its entry once the file is restored', async () => {
-    const { sim, losses, check } = await checked(flip(8, 3, 68))
+    const { sim, losses, check } = await checked([flip(8, 3, 68)])
     expect(losses.all()).toHaveLength(1)
     flip(8, 3, 68)(sim)
     await check()
