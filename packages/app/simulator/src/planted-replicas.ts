@@ -37,7 +37,8 @@ export function plantTruncatesToWatermarkBug(): () => void {
       function (this: Partition, registration) {
         const isNewEpoch = registration.leaderEpoch > this.leaderEpoch
         become.call(this, registration)
-        if (isNewEpoch) void this.followerRole?.truncateTo(this.highWatermark)
+        const role = this.followerRole
+        if (isNewEpoch && role?.isTruncating === false) void role.truncateTo(this.highWatermark)
       },
   )
 }
