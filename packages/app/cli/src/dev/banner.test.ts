@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { devCommand, errorText, ottlaCommand, VERSION } from '@ottla/host/process'
+import { CliError, devCommand, errorText, ottlaCommand, VERSION } from '@ottla/host/process'
 import { describe, expect, it, vi } from 'vitest'
 import { parseKeyValues } from '../input/key-values.ts'
 import { createUnservedRequestLogger } from '../node/not-served.ts'
@@ -147,6 +147,10 @@ describe('errors', () => {
     expect(errorText(disk('EROFS'))).toBe('/d/.lock: the file system is read-only')
     expect(errorText(Object.assign(new Error('two\nlines'), { name: 'ConfigError' }))).toBe('two lines')
     expect(errorText(new Error('a bug'))).toContain('    at ')
+  })
+
+  it('keep the lines of a list that a command has composed', () => {
+    expect(errorText(new CliError('not ready:\n  a\n  b'))).toBe('not ready:\n         a\n         b')
   })
 
   it('show commands as the user can type them', () => {

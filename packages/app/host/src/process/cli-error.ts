@@ -1,4 +1,4 @@
-/** Errors that a user can fix are printed as one line, and all others with their stack trace. */
+/** Errors that a user can fix are printed as their message, and all others with their stack trace. */
 import { withInvokedCommand } from './own-command.ts'
 
 /** The command prints the message to standard error and exits with `exitCode` (default 1). */
@@ -18,7 +18,6 @@ export class CliError extends Error {
  */
 const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
   'AuthenticationError',
-  'CliError',
   'ConfigError',
   'ConfigProviderError',
   'CorruptLogError',
@@ -46,8 +45,10 @@ const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
 /** Returns the text to print for an error. It shows commands in backquotes as the user can type them. */
 export function errorText(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  // A ProjectError lists one problem per line.
-  if (error.name === 'ProjectError') return withInvokedCommand(error.message.replaceAll('\n', '\n       '))
+  // These may list one problem per line.
+  if (error.name === 'CliError' || error.name === 'ProjectError') {
+    return withInvokedCommand(error.message.replaceAll('\n', '\n       '))
+  }
   if (USER_FACING_ERRORS.has(error.name)) return withInvokedCommand(error.message.replaceAll('\n', ' '))
   return diskErrorText(error) ?? error.stack ?? error.message
 }
