@@ -1,6 +1,6 @@
 // Runs seeds against one build, and keeps the logs and files of those that fail.
 import { once } from 'node:events'
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { nodeBinary, rootDir } from '../../harness/cache.ts'
@@ -44,9 +44,9 @@ export class Campaign {
   }
 
   async run(seed: number, rounds: number, { plant, files }: Overrides = {}): Promise<SeedResult> {
-    const dir = join(this.outputDir, `${plant ?? 'seed'}-${seed}`)
+    // One seed may run several times at once, with different overrides.
+    const dir = mkdtempSync(join(this.outputDir, `${plant ?? 'seed'}-${seed}-`))
     const resultsFile = join(dir, 'results.jsonl')
-    mkdirSync(dir)
     writeFileSync(resultsFile, '')
     const job: SeedJob = { seed, rounds, plant, files, outputDir: this.outputDir, dir }
     const child = startChild('unshare', [
