@@ -16,8 +16,10 @@ import { topicChecks } from './admin/topics.ts'
 
 const QUICK = { callTimeoutMs: 20_000, missingTopicTimeoutMs: 500, logger: 'error' } as const
 
-const server = await securedKafka(version)
-const ottla = await securedOttla()
+// The records have fixed timestamps from 1970, so a retention check would delete them.
+const settings = { 'log.retention.ms': '-1' }
+const server = await securedKafka(version, { settings })
+const ottla = await securedOttla({ settings })
 const clients = [server, ottla].flatMap(({ plain, sasl }) => [
   new Kafka({ ...QUICK, brokers: [plain] }),
   new Kafka({ ...QUICK, brokers: [sasl], sasl: { mechanism: 'plain', ...USER } }),

@@ -47,7 +47,7 @@ afterAll(async () => {
 
 const BYTES = 'org.apache.kafka.connect.converters.ByteArrayConverter'
 const OWN = { ce_specversion: '1.0', ce_id: 'e-7', ce_source: '/shop', ce_type: 'order.paid' }
-await kafka.admin().topics.create({ name: 'shop.orders', partitions: 1 })
+await kafka.admin().topics.create({ name: 'shop.orders', partitions: 1, configs: { 'retention.ms': '-1' } })
 await kafka.producer().sendBatch('shop.orders', [
   { key: 'a', value: '{"city":"Zürich"}', timestamp: 1000 },
   { value: '{"total":2}', timestamp: 2000, headers: OWN },

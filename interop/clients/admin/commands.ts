@@ -17,7 +17,7 @@ const RECORDS = [
 const scripts: Readonly<Record<string, readonly Line[]>> = {
   topics: [
     'topic ls',
-    'topic create orders payments -p 2 -c retention.ms=86400000',
+    'topic create orders payments -p 2 -c retention.ms=-1',
     'topic create orders',
     'topic create orders --if-not-exists',
     'topic create planned -p 3 --dry-run',

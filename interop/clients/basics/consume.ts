@@ -24,7 +24,7 @@ async function everyCodec(server: Server): Promise<void> {
 
 async function positions(server: Server): Promise<void> {
   const { kafka } = server
-  await kafka.admin().topics.create({ name: 'timed', partitions: 1 })
+  await kafka.admin().topics.create({ name: 'timed', partitions: 1, configs: { 'retention.ms': '-1' } })
   const producer = kafka.producer()
   await producer.sendBatch(
     'timed',

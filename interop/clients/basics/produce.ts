@@ -5,7 +5,7 @@ import { kcat, read, type Server, type ServerCheck } from './server.ts'
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 
 async function unchanged(server: Server): Promise<void> {
-  await server.kafka.admin().topics.create({ name: 'unchanged', partitions: 1 })
+  await server.kafka.admin().topics.create({ name: 'unchanged', partitions: 1, configs: { 'retention.ms': '-1' } })
   const producer = server.kafka.producer()
   for (const [i, compression] of CODECS.entries()) {
     const records = [
