@@ -40,13 +40,15 @@ export const securityChecks: StagedChecks = {
       made,
       { permission: 'deny' },
     ])
+    await expectSoon(async () => (await acls.list({ name: 'secret' })).length, 2)
     expectPartial(await acls.list({ operation: 'read' }), [made])
     expectPartial(await acls.list({ principal: 'User:nobody' }), [])
     await users.setPassword('carol', { password: 'carol-secret' })
+    await expectSoon(() => canLogIn(stage, 'carol', 'carol-secret'), undefined)
     await using carol = stage.login('carol', 'carol-secret', false)
     await refused(carol.producer().send('secret', { value: 'x' }), 'TOPIC_AUTHORIZATION_FAILED')
     expectPartial((await acls.delete({ name: 'secret' })).length, 2)
-    expectPartial(await acls.list(), [])
+    await expectSoon(() => acls.list(), [])
     await carol.producer().send('secret', { value: 'x' })
   },
 
