@@ -12,6 +12,7 @@ export class RecordCollector {
   readonly #onStored: (results: readonly RecordMetadata[]) => void
   readonly #records = new Map<string, OutputRecord[]>()
   readonly #sending = new Set<Promise<void>>()
+  #earlierSends: Promise<void> = Promise.resolve()
   #unconfirmed = 0
   #error: unknown = null
 
@@ -60,11 +61,13 @@ export class RecordCollector {
 
   #send(transaction: Transaction | null, topic: string, group: readonly OutputRecord[]): void {
     this.#unconfirmed += group.length
-    const sent = (transaction ?? this.#producer)
-      .sendBatch(topic, group as readonly ProducerRecord[])
-      .then(this.#onStored, (error: unknown) =>
-        this.#handleSendError(error, transaction === null ? group[0]!.refused : undefined),
-      )
+    const earlierSends = this.#earlierSends
+    const sent = (transaction ?? this.#producer).sendBatch(topic, group as readonly ProducerRecord[]).then(
+      // A send waits for all its partitions, so a later one can finish first. Offsets must not be reported backwards.
+      (results) => earlierSends.then(() => this.#onStored(results)),
+      (error: unknown) => this.#handleSendError(error, transaction === null ? group[0]!.refused : undefined),
+    )
+    this.#earlierSends = earlierSends.then(() => sent)
     this.#sending.add(sent)
     void sent.then(() => {
       this.#sending.delete(sent)
