@@ -186,3 +186,12 @@ it("recognizes the topics of Connect by their records, whatever the topics' name
     ])
   }
 })
+
+it('checks the upper-case topic to which a query with an unquoted name writes', async () => {
+  const { denial, brokers } = await openAs('editor')
+  await using kafka = new Kafka({ brokers, logger: 'error' })
+  await kafka.admin().topics.create({ name: 'CDC_CONFIGS', configs: { 'cleanup.policy': 'compact' } })
+  await kafka.producer().send('CDC_CONFIGS', { key: 'connector-shop', value: '{"properties":{}}' })
+  const statements = 'create table cdc_configs as select id, count(*) from orders group by id'
+  expect(await denial('POST /api/sql', { statements })).toBe('ROLE_REQUIRED')
+})

@@ -46,11 +46,15 @@ export async function authorizeScript(call: Call, script: Script, listSources: L
   if (isUnmasked) call.logger.log('info', 'console: SQL unmasking requested', { sources: summarize(sources) })
 }
 
-/** A name can denote a topic, or a stream or table over any topic. An unquoted name matches in any case. */
+/**
+ * A name can denote a topic, or a stream or table over any topic. An unquoted name matches in any case, and a query
+ * writes to its upper-case form by default.
+ */
 export async function authorizeSources(call: Call, names: readonly string[], listSources: ListSources): Promise<void> {
   if (names.length === 0 || denialOf('read-sensitive', call.access) === null) return
   const folded = new Set(names.map((name) => name.toLowerCase()))
-  for (const topic of new Set([...names, ...folded])) await authorizeTopic(call, topic, 'read')
+  const spellings = new Set([...names, ...folded, ...names.map((name) => name.toUpperCase())])
+  for (const topic of spellings) await authorizeTopic(call, topic, 'read')
   for (const { name, topic } of await listSources()) {
     if (folded.has(name.toLowerCase())) await authorizeTopic(call, topic, 'read')
   }
