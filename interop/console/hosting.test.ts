@@ -4,7 +4,7 @@ import { Kafka } from '@ottla/client'
 import { afterAll, describe, expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { launchBrowser, type Page } from './browser.ts'
 import { hostConsole } from './hosting/deployment.ts'
-import { changeSeveral, decodeAndDeleteKey, skipBadRecord } from './hosting/incidents.ts'
+import { changeSeveral, decodeAndDeleteKey, resendTransformedRecord, skipBadRecord } from './hosting/incidents.ts'
 
 const WAIT = { timeout: 60_000, interval: 250 }
 const stack = new AsyncDisposableStack()
@@ -151,6 +151,11 @@ describe('behind nginx, below a base path', { timeout: 180_000 }, () => {
     ] as const) {
       expect(await call(page, api + path, 'POST', body)).toMatch(/^403.*READ_ONLY/)
     }
+  })
+
+  test('an editor can resend a transformed record only unchanged', async () => {
+    const incident = { page: await signOn('ed', 'ottla'), url: urlOf('ottla'), kafka: clients.ottla }
+    await resendTransformedRecord(incident, hosted.registry)
   })
 
   describe.each(['ottla', 'kafka'] as const)('an editor in the cluster %s', (cluster) => {

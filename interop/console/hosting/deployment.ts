@@ -21,6 +21,8 @@ export interface HostedConsole {
   readonly strippedUrl: string
   /** `prod` is Ottla's cluster again, in read-only mode. */
   readonly brokers: Readonly<Record<'ottla' | 'kafka', string>>
+  /** The URL of the schema registry of Ottla's cluster. */
+  readonly registry: string
   /** The groups of each account. The provider reports them only at its UserInfo endpoint. */
   readonly groups: Map<string, readonly string[]>
   readonly refreshCount: () => number
@@ -89,6 +91,7 @@ export async function hostConsole(stack: AsyncDisposableStack): Promise<HostedCo
     url,
     strippedUrl: url.replace(String(proxyPort), String(strippingPort)),
     brokers: { ottla: ottla.kafka, kafka: kafka.bootstrap },
+    registry: ottla.registry,
     groups,
     refreshCount: () => refreshCount,
     output: () => child.output(),

@@ -1,5 +1,6 @@
 // The tasks of an incident, performed by clicking. A client then checks their effect in the cluster.
 import type { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
 import { expect } from 'vitest'
 import { accessProblems, type Page } from '../browser.ts'
 
@@ -107,5 +108,31 @@ export async function decodeAndDeleteKey({ page, url, kafka }: Incident): Promis
   await page.getByRole('link', { name: '2:1' }).waitFor()
   for await (const record of kafka.consumer({ topics: ['customers'], autoOffsetReset: 'earliest' })) {
     if (record.offset === 1) return expect(record).toMatchObject({ key, value: null, partition: 2 })
+  }
+}
+
+/** The schema's rule appends a mark on every write, so a second application would be as visible as double encryption. */
+export async function resendTransformedRecord({ page, url, kafka }: Incident, registry: string): Promise<void> {
+  await createTopics(kafka, ['cards'])
+  const schema = JSON.stringify({ type: 'record', name: 'Card', fields: [{ name: 'holder', type: 'string' }] })
+  const rule = { name: 'mark', kind: 'TRANSFORM', mode: 'WRITE', type: 'CEL_FIELD', expr: "value + '!'" }
+  const version = { schema, ruleSet: { domainRules: [rule] } }
+  await new RegistryClient(registry).request('registered', 'POST', '/subjects/cards-value/versions', version)
+  const value = page.getByRole('textbox', { name: /^Value/ })
+  const write = (): Promise<void> => page.getByRole('button', { name: 'Write', exact: true }).click()
+  await page.goto(`${url}/topics/cards/write`)
+  await value.fill('{"holder":"Ada"}')
+  await write()
+  await page.getByRole('link', { name: '0:0' }).waitFor()
+  await page.goto(`${url}/topics/cards/write?from=0:0`)
+  await write()
+  await page.getByRole('link', { name: '0:1' }).waitFor()
+  await value.fill('{"holder":"Eve!"}')
+  await write()
+  await page.getByText('would transform an edited copy again').waitFor()
+  expect(await kafka.admin().offsets.list('cards', 'end')).toMatchObject([{ offset: 2 }])
+  for await (const record of kafka.consumer({ topics: ['cards'], autoOffsetReset: 'earliest' })) {
+    expect(record.value!.toString()).toMatch(/Ada!$/)
+    if (record.offset === 1) return
   }
 }
