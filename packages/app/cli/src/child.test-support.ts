@@ -66,6 +66,7 @@ export class Ottla {
     kafka: string
     http: string
     registry: string
+    gateway: string
     connect: string
     sql: string
     data: string | null

@@ -1,4 +1,4 @@
-/** Keys that the console and `ottla produce` write must equal those of the topic's own producer, byte for byte. */
+/** Keys that the console, `ottla produce` and the gateway write must equal those of the topic's own producer, byte for byte. */
 
 import { execFileSync } from 'node:child_process'
 import { crc32 } from 'node:zlib'
@@ -224,6 +224,17 @@ it("the console encodes a value as the Protobuf message of its original, or of t
   }
   const generatedPrefix = values.pop()!.subarray(0, 7)
   expect([...values, generatedPrefix]).toEqual([b, b, c, c.subarray(0, 7)])
+}, 60_000)
+
+it("the gateway encodes a tombstone's key with the key schema, and refuses a key that does not fit", async () => {
+  const prefix = await register('accounts-key', 'AVRO', avroKey('Account'))
+  await kafka.admin().topics.create({ name: 'accounts', partitions: PARTITIONS })
+  const remove = (key: unknown): Promise<string> =>
+    post(`${addresses.gateway}/topics/accounts/records`, { records: [{ key, value: null }] })
+  expect(await remove('7')).toContain('The key does not match schema')
+  await remove({ id: 7 })
+  const key = Buffer.from([...prefix, 14])
+  expect(await tombstoneIn('accounts')).toEqual({ key, partition: partitionOfKey(key, PARTITIONS) })
 }, 60_000)
 
 it('`ottla produce` refuses a text key if only the keys have a schema, and no registry is known', async () => {
