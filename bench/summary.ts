@@ -347,7 +347,6 @@ ${unmeasured.length === 0 ? '' : `\nThese rows have no published results yet: ${
   the row says so, and that system may do better after a longer one.
 - **Saturation.** A row is labeled if the machine's CPUs were at least ${SATURATED_PERCENT} % busy. Its figures then include competition between clients and brokers.
 - **CPU steal.** A row is labeled if a hypervisor took at least ${STEAL_PERCENT} % of the CPU time from one system's rounds, which makes the comparison unfair. Such a row names no winner, and is not part of the README's ranges.
-  Not every row has recorded it yet.
 - **The flush floor.** A bare 4 KiB append with \`fdatasync\` takes ${floor('p50Ms')} ms on this disk, and ${floor('p99Ms')} ms at p99. Ottla's latency includes at least one flush.
   One writer that flushes appends of 8 MiB reaches ${floor('megabytesPerSecond')} MB/s. In the peak rows, Ottla must wait for the disk, whereas Kafka can run ahead of it in the page cache.
   In rows with a fixed rate, for either system, a probe also flushes 4 KiB up to 20 times per second. The full results list its slowest flush: a stall of the disk delays Ottla's acknowledgements by as much.
