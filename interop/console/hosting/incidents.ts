@@ -111,7 +111,7 @@ export async function decodeAndDeleteKey({ page, url, kafka }: Incident): Promis
   }
 }
 
-/** The schema's rule appends a mark on every write, so a second application would be as visible as double encryption. */
+/** The schema's rule stands in for encryption. It appends a mark on every write, so a second application shows. */
 export async function resendTransformedRecord({ page, url, kafka }: Incident, registry: string): Promise<void> {
   await createTopics(kafka, ['cards'])
   const schema = JSON.stringify({ type: 'record', name: 'Card', fields: [{ name: 'holder', type: 'string' }] })

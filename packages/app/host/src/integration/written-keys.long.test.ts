@@ -1,4 +1,4 @@
-/** Keys that the console, `ottla produce` and the gateway write must equal those of the topic's own producer, byte for byte. */
+/** Keys from the console, `ottla produce` and the gateway must equal those of the topic's own producer. */
 
 import { execFileSync } from 'node:child_process'
 import { crc32 } from 'node:zlib'
