@@ -1,10 +1,11 @@
-// The gateway relies on how a broker treats producer ids and share sessions. So these run with Apache Kafka, too.
+// The gateway relies on how a broker treats producer ids, permissions and share sessions, so these also run with Kafka.
 
 import { Kafka } from '@ottla/client'
 import { Gateway } from 'ottla/web'
 import { expect, onTestFinished } from 'vitest'
 import { startGateway } from '../../packages/app/host/src/services/gateway-service.ts'
 import { testBothServers } from '../harness/both-servers.ts'
+import { runCommand } from '../harness/process.ts'
 import type { Target } from '../harness/targets/target.ts'
 
 /** A client whose requests go to two gateways in turn. */
@@ -38,6 +39,24 @@ testBothServers(
       }
       expect(values.sort((a, b) => a - b)).toEqual([0, 1, 2, 3, 3, 3, 3, 3, 3, 4])
       expect((await topic.read({ partition: 0, offset: 'latest' })).next).toBe(8)
+    },
+    'a tombstone is refused unless it reaches the partition in which kcat stored its key': async (target) => {
+      const topic = (await balanced(target, 'accounts')).topic('accounts')
+      const keys = Array.from({ length: 20 }, (_, index) => `user-${index}`)
+      const stdin = keys.map((key) => `${key}:a\n`).join('')
+      const kcat = await runCommand('kcat', ['-P', '-b', target.bootstrap, '-t', 'accounts', '-K:'], { stdin })
+      expect(kcat).toMatchObject({ code: 0 })
+      const stored = await Promise.all([0, 1].map((partition) => topic.read({ partition })))
+      const outcomes = new Set<string>()
+      for (const { key, partition } of stored.flatMap(({ records }) => records)) {
+        const outcome = await topic.send({ key, value: null }).then(
+          (sent) => `written to partition ${sent.partition}`,
+          (error: Error) => /belongs in partition \d/.exec(error.message)?.[0] ?? error.message,
+        )
+        expect(outcome).toMatch(new RegExp(`partition ${partition}$`))
+        outcomes.add(outcome)
+      }
+      expect(outcomes.size).toBe(4)
     },
     'one gateway receives, and the other acknowledges': async (target) => {
       const topic = (await balanced(target, 'jobs')).topic<string, number>('jobs')

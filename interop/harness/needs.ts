@@ -81,7 +81,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'console/sql': ['npm', 'chromium'],
   'console/console': ['kafka', 'npm', 'chromium'],
   'gateway/browser': ['npm', 'chromium'],
-  'gateway/brokers': ['kafka'],
+  'gateway/brokers': ['kafka', 'kcat'],
   'gateway/karapace-rest': [],
   'gateway/mcp': ['npm-mcp'],
   'docs/site': ['npm', 'chromium'],

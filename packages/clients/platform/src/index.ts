@@ -57,4 +57,13 @@ export {
   type TopicRights,
   unmaskRefusal,
 } from './topic-rights.ts'
-export { hasBinaryKeys, inferKeyPlacement, isBinaryKey, sampleTopic, type TopicSample } from './topic-sample.ts'
+export {
+  hasBinaryKeys,
+  inferKeyPlacement,
+  inferPartitioner,
+  isBinaryKey,
+  type Partitioner,
+  rangesToSample,
+  sampleTopic,
+  type TopicSample,
+} from './topic-sample.ts'

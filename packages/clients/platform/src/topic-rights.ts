@@ -15,13 +15,14 @@ const FIRST_VERSION_WITH_PERMISSIONS = 8
 const SCHEMAS_PROBE_TIMEOUT_MS = 1000
 /** The last version of Metadata that contains the permissions for the cluster. */
 const LAST_VERSION_WITH_CLUSTER_PERMISSIONS = 10
-const { READ, WRITE, ALTER, ALTER_CONFIGS } = AclOperation
+const { READ, WRITE, ALTER, ALTER_CONFIGS, DESCRIBE_CONFIGS } = AclOperation
 
 /** ACLs apply to names, so the topic need not exist. */
 export interface TopicRights {
   readonly mayRead: boolean
   readonly mayWrite: boolean
   readonly mayAlterConfigs: boolean
+  readonly mayDescribeConfigs: boolean
   /** True if the topic does not exist and the user is authorized to know that. */
   readonly isMissing: boolean
 }
@@ -49,7 +50,13 @@ export async function rightsOfTopics(kafka: Kafka, names: readonly string[]): Pr
     const has = (operation: number): boolean =>
       (Math.max(0, found?.topicAuthorizedOperations ?? 0) & (1 << operation)) !== 0
     const isMissing = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    return { mayRead: has(READ), mayWrite: has(WRITE), mayAlterConfigs: has(ALTER_CONFIGS), isMissing }
+    return {
+      mayRead: has(READ),
+      mayWrite: has(WRITE),
+      mayAlterConfigs: has(ALTER_CONFIGS),
+      mayDescribeConfigs: has(DESCRIBE_CONFIGS),
+      isMissing,
+    }
   })
 }
 

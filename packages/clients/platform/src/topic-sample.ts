@@ -1,6 +1,13 @@
 /** Some records of a topic, from which a tool learns how the topic's own producers write keys. */
 import { crc32 } from '@ottla/base'
-import { type ConsumerRecord, type Kafka, KafkaError, partitionOfKey, readRanges } from '@ottla/client'
+import {
+  type ConsumerRecord,
+  type Kafka,
+  KafkaError,
+  type OffsetRange,
+  partitionOfKey,
+  readRanges,
+} from '@ottla/client'
 
 const TIMEOUT_MS = 5000
 const MAX_PARTITIONS = 8
@@ -32,19 +39,41 @@ export async function sampleTopic(kafka: Kafka, topic: string): Promise<TopicSam
   }
 }
 
-async function readSample(kafka: Kafka, topic: string): Promise<TopicSample> {
+interface SampleRanges {
+  readonly partitionCount: number
+  readonly hasOfflinePartitions: boolean
+  /** The last offsets of some partitions that have records. */
+  readonly newest: readonly OffsetRange[]
+  /** The offsets before those, of which a sample takes only the first records. */
+  readonly oldest: readonly OffsetRange[]
+}
+
+/** Chooses what to sample, for callers that do their own reading. Rejects with KafkaError. */
+export async function rangesToSample(
+  kafka: Kafka,
+  topic: string,
+  call: { readonly totalTimeoutMs: number; readonly isolation?: 'committed' },
+): Promise<SampleRanges> {
   const { offsets, topics } = kafka.admin()
-  const call = { totalTimeoutMs: TIMEOUT_MS }
   // `describe` fails fast for a missing topic, whereas `list` would wait for its creation.
-  const { partitions } = (await topics.describe(topic, call))[0]!
+  const { partitions } = (await topics.describe(topic, { totalTimeoutMs: call.totalTimeoutMs }))[0]!
   const online = partitions.flatMap(({ index, leader }) => (leader < 0 ? [] : { topic, partition: index }))
   const [starts, ends] = await Promise.all([offsets.list(online, 'start', call), offsets.list(online, 'end', call)])
   const ranges = online
     .map((partition, index) => ({ ...partition, from: starts[index]!.offset, to: ends[index]!.offset }))
     .filter(({ from, to }) => from < to)
     .slice(0, MAX_PARTITIONS)
+  const newest = ranges.map((range) => ({ ...range, from: Math.max(range.from, range.to - RECORDS_PER_PARTITION) }))
+  const oldest = ranges
+    .map((range, index) => ({ ...range, to: newest[index]!.from }))
+    .filter(({ from, to }) => from < to)
+  return { partitionCount: partitions.length, hasOfflinePartitions: online.length < partitions.length, newest, oldest }
+}
+
+async function readSample(kafka: Kafka, topic: string): Promise<TopicSample> {
+  const ranges = await rangesToSample(kafka, topic, { totalTimeoutMs: TIMEOUT_MS })
   const signal = AbortSignal.timeout(TIMEOUT_MS)
-  const read = async (slices: typeof ranges): Promise<SampledRecord[]> => {
+  const read = async (slices: readonly OffsetRange[]): Promise<SampledRecord[]> => {
     const records: SampledRecord[] = []
     const keep = async (batch: readonly ConsumerRecord[]): Promise<null> => {
       for (const record of batch) records.push(record)
@@ -53,22 +82,21 @@ async function readSample(kafka: Kafka, topic: string): Promise<TopicSample> {
     await readRanges(kafka, slices, keep, { isolationLevel: 'read_uncommitted', signal })
     return records
   }
-  const tails = ranges.map((range) => ({ ...range, from: Math.max(range.from, range.to - RECORDS_PER_PARTITION) }))
   const [newest, oldest] = await Promise.all([
-    read(tails),
-    Promise.all(ranges.map((range, index) => readFirst(kafka, { ...range, to: tails[index]!.from }, signal))),
+    read(ranges.newest),
+    Promise.all(ranges.oldest.map((range) => readFirst(kafka, range, signal))),
   ])
   const failure = signal.aborted
     ? `reading ${topic} timed out`
-    : newest.length === 0 && online.length < partitions.length
+    : newest.length === 0 && ranges.hasOfflinePartitions
       ? `some partitions of ${topic} have no leader`
       : null
   const records = newest.reverse().sort((a, b) => b.timestamp - a.timestamp)
-  return { partitionCount: partitions.length, records, oldest: oldest.flat(), failure }
+  return { partitionCount: ranges.partitionCount, records, oldest: oldest.flat(), failure }
 }
 
 /** Compaction leaves gaps, so the first records can be anywhere in the range. */
-async function readFirst(kafka: Kafka, range: Parameters<typeof readRanges>[1][number], signal: AbortSignal) {
+async function readFirst(kafka: Kafka, range: OffsetRange, signal: AbortSignal) {
   let first: readonly SampledRecord[] = []
   const keep = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord> => {
     first = batch.slice(0, RECORDS_PER_PARTITION)
@@ -88,11 +116,16 @@ export function hasBinaryKeys({ records }: TopicSample): boolean {
   return keyed.length > 0 && keyed.every(({ key }) => isBinaryKey(key))
 }
 
-function withKeys(records: readonly SampledRecord[]): { key: Buffer; partition: number }[] {
+interface PlacedKey {
+  readonly key: Buffer
+  readonly partition: number
+}
+
+function withKeys(records: readonly SampledRecord[]): PlacedKey[] {
   return records.flatMap(({ key, partition }) => (key === null || key.length === 0 ? [] : { key, partition }))
 }
 
-type Partitioner = (key: Uint8Array, partitionCount: number) => number
+export type Partitioner = (key: Uint8Array, partitionCount: number) => number
 
 /** The defaults of librdkafka, and of Sarama and kafka-go. */
 const OTHER_PARTITIONERS: readonly Partitioner[] = [
@@ -100,17 +133,23 @@ const OTHER_PARTITIONERS: readonly Partitioner[] = [
   (key, count) => Math.abs(key.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5 | 0) % count),
 ]
 
+/** The common partitioner that explains all keys, preferably `partitionOfKey`. null if there is none. */
+export function inferPartitioner(keys: readonly PlacedKey[], partitionCount: number): Partitioner | null {
+  const explains = (partitioner: Partitioner): boolean =>
+    keys.every(({ key, partition }) => partitioner(key, partitionCount) === partition)
+  if (explains(partitionOfKey)) return partitionOfKey
+  const distinctKeys = new Set(keys.map(({ key }) => key.toString('latin1'))).size
+  return partitionCount ** distinctKeys >= MIN_ODDS ? (OTHER_PARTITIONERS.find(explains) ?? null) : null
+}
+
 /** `default`: the producer's own partitioner agrees with the sample. `unknown`: no common one does. */
 type Placement = (key: Uint8Array) => number | 'default' | 'unknown'
 
 function inferPlacement(records: readonly SampledRecord[], partitionCount: number): Placement {
   const keyed = withKeys(records)
-  const explains = (partitioner: Partitioner): boolean =>
-    keyed.every(({ key, partition }) => partitioner(key, partitionCount) === partition)
-  if (explains(partitionOfKey)) return () => 'default'
-  const distinctKeys = new Set(keyed.map(({ key }) => key.toString('latin1'))).size
-  const other = partitionCount ** distinctKeys >= MIN_ODDS ? OTHER_PARTITIONERS.find(explains) : undefined
-  if (other !== undefined) return (key) => other(key, partitionCount)
+  const partitioner = inferPartitioner(keyed, partitionCount)
+  if (partitioner === partitionOfKey) return () => 'default'
+  if (partitioner !== null) return (key) => partitioner(key, partitionCount)
   return (key) => keyed.find((record) => record.key.equals(key))?.partition ?? 'unknown'
 }
 

@@ -52,6 +52,8 @@ export interface NewRecord<K, V> {
 export interface SendOptions {
   /** Deduplicates repeated sends of the same records, which lets the client retry failed calls. */
   readonly idempotencyKey?: string
+  /** If false, the gateway also writes records that conflict with those that the topic stores. Default true. */
+  readonly checkConflicts?: boolean
   readonly signal?: AbortSignal
 }
 
@@ -115,10 +117,11 @@ export class WebTopic<K, V> {
 
   /** If only some records fail, the error has `results`. */
   async sendBatch(records: readonly NewRecord<K, V>[], options: SendOptions = {}): Promise<Sent[]> {
-    checkOptions('`send`', options, { idempotencyKey: ['string'], signal: ['object'] })
-    const { idempotencyKey, signal } = options
+    checkOptions('`send`', options, { idempotencyKey: ['string'], checkConflicts: ['boolean'], signal: ['object'] })
+    const { idempotencyKey, checkConflicts, signal } = options
     const headers = idempotencyKey === undefined ? {} : { 'idempotency-key': idempotencyKey }
-    const call = { query: this.#formats, body: { records }, headers, signal }
+    const query = [...this.#formats, ['checkConflicts', checkConflicts?.toString()] as const]
+    const call = { query, body: { records }, headers, signal }
     for (let attempt = 1; ; attempt++) {
       try {
         const response = await this.#connection.json<{ results: (Sent | ErrorBody)[] }>(`${this.#path}/records`, call)

@@ -54,6 +54,15 @@ it('repeats a send whose response is lost only with an idempotency key', async (
   expect((await topic.read({ partition: 0 })).next).toBe(2)
 })
 
+it('writes a conflicting key only without the conflict check', async () => {
+  await using cluster = await startKafka({ gateway: true, topics: ['a'] })
+  const gateway = new Gateway({ url: cluster.gatewayUrl })
+  await gateway.topic<Uint8Array>('a', { keyFormat: 'binary' }).send({ key: Uint8Array.of(0, 0, 0, 7), value: 1 })
+  const tombstone = { key: '7', value: null }
+  await expect(gateway.topic('a').send(tombstone)).rejects.toMatchObject({ status: 422, retriable: false })
+  expect(await gateway.topic('a').send(tombstone, { checkConflicts: false })).toEqual({ partition: 0, offset: 1 })
+})
+
 it('keeps a table up to date, and gets a new token when one expires', async () => {
   await using cluster = await startKafka({ gateway: true, topics: ['a'] })
   const server = new Gateway({ url: cluster.gatewayUrl })

@@ -114,14 +114,16 @@ export function findFramedKey(records: readonly KeyedRecord[], hasKeySubject: bo
     .find(hasKeySubject ? hasPlausibleId : isLikelySchema)
 }
 
+/** The `schemaKey` of the schema that the record's key names. undefined if it names none. */
+export function keySchemaOf(record: KeyedRecord): string | undefined {
+  const framed = findFramedKey([record], true)
+  return framed && schemaKey(framed.frame.schema)
+}
+
 /** True if the keys of all records name the same schema as `key`, or if none of them names one. */
 export function sharesKeySchema(records: readonly KeyedRecord[], key: Buffer): boolean {
-  const schemaOf = (record: KeyedRecord): string | undefined => {
-    const framed = findFramedKey([record], true)
-    return framed && schemaKey(framed.frame.schema)
-  }
-  const expected = schemaOf({ key, headers: {} })
-  return records.every((record) => record.key === null || record.key.length === 0 || schemaOf(record) === expected)
+  const expected = keySchemaOf({ key, headers: {} })
+  return records.every((record) => record.key === null || record.key.length === 0 || keySchemaOf(record) === expected)
 }
 
 /** The id or GUID as a string. */

@@ -17,6 +17,7 @@ import type { ImpersonationOptions } from '@ottla/service-kit'
 import { requireUserGroup } from '../control-resources.ts'
 import { GatewayError, gatewayError } from '../errors.ts'
 import type { Meters } from '../meters.ts'
+import { ConflictCheck } from '../records/conflict-check.ts'
 import { TokenProducers, type Tokens } from '../tokens.ts'
 import { EventMemory } from './event-memory.ts'
 import { Exchange } from './exchange.ts'
@@ -57,7 +58,13 @@ export function gatewayApp(routes: readonly Route[], options: AppOptions): App<o
   const memoryQuota = new Quota(MEMORY_QUOTA)
   const readQuota = new Quota(READ_QUOTA)
   const eventMemory = new EventMemory(memoryQuota, MEMORY_QUOTA.perToken)
-  const shared = { meters, clock, eventMemory, tokenProducers: new TokenProducers() }
+  const shared = {
+    meters,
+    clock,
+    eventMemory,
+    tokenProducers: new TokenProducers(),
+    conflictCheck: new ConflictCheck(clock),
+  }
   const middleware = [
     authenticate((request) => identifySender(request, tokens, options)),
     audit<Sender>(options.audit),

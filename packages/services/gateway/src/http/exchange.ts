@@ -6,6 +6,7 @@ import type { Caller } from '@ottla/service-kit'
 import type * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import type { Meters } from '../meters.ts'
+import type { ConflictCheck } from '../records/conflict-check.ts'
 import type { Grant, TokenProducers } from '../tokens.ts'
 import type { EventMemory } from './event-memory.ts'
 import { parsePartitionIndex, parseTopicName, queryOf } from './parameters.ts'
@@ -24,6 +25,7 @@ interface SharedState {
   readonly meters: Meters
   readonly eventMemory: EventMemory
   readonly tokenProducers: TokenProducers
+  readonly conflictCheck: ConflictCheck
 }
 
 /**

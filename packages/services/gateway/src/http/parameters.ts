@@ -36,6 +36,13 @@ export function integerParameter(
   throw new GatewayError(400, `\`${name}\` must be an integer from ${min} to ${max}`)
 }
 
+export function booleanParameter(query: URLSearchParams, name: string, fallback: boolean): boolean {
+  const text = query.get(name)
+  if (text === null) return fallback
+  if (text === 'true' || text === 'false') return text === 'true'
+  throw new GatewayError(400, `\`${name}\` must be true or false`)
+}
+
 export function parsePartitionIndex(text: string): number {
   if (/^\d{1,9}$/.test(text)) return Number(text)
   throw new GatewayError(404, 'The partition must be a number')

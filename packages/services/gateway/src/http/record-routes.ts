@@ -4,14 +4,15 @@ import { sizeOfRecords, sleep, stringifyJson } from '@ottla/base'
 import { anyObject } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
-import { encodeWith, plainBytes, writerOfTopic } from '../records/from-json.ts'
+import type { Encoding } from '../records/conflict-check.ts'
+import { encodeWith, isBase64Object, plainBytes, writerOfTopic } from '../records/from-json.ts'
 import { readAt, requirePartition } from '../records/read.ts'
 import { type KeyOrValue, keyJson, MAX_RECORD_BYTES, mayDecrypt, recordJson } from '../records/to-json.ts'
 import type { OutgoingRecord } from '../records/write.ts'
 import { checkGrant, grantedKeys, tokenExpiredError } from '../tokens.ts'
 import type { Exchange } from './exchange.ts'
 import { FORMAT_QUERY, keysOf, parseFormats, READ_FORMAT_QUERY, RECORD_EXAMPLE } from './formats.ts'
-import { integerParameter } from './parameters.ts'
+import { booleanParameter, integerParameter } from './parameters.ts'
 import { produceRecords } from './produce.ts'
 import {
   IDEMPOTENCY_HEADERS,
@@ -49,7 +50,10 @@ export const recordRoutes: readonly Route[] = [
     path: '/topics/:topic/records',
     summary:
       "Writes records, using the topic's latest schemas if any exist. Status 207 indicates that some records failed",
-    query: FORMAT_QUERY,
+    query: {
+      ...FORMAT_QUERY,
+      checkConflicts: 'true (default) refuses records whose encoding or partition conflicts with the stored records.',
+    },
     headers: IDEMPOTENCY_HEADERS,
     body: NewRecords,
     example: { results: [{ partition: 0, offset: 7 }] },
@@ -78,6 +82,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
   checkGrant(grant, 'write', topic)
   const formats = parseFormats(exchange)
   if (formats.keyWindow !== undefined) throw new GatewayError(400, '`keyWindow` applies only to reading')
+  const checksConflicts = booleanParameter(exchange.query, 'checkConflicts', true)
   const { records } = await exchange.json(NewRecords)
   if (grant?.keys != null) {
     // Another format would encode the same JSON key as different bytes.
@@ -106,6 +111,16 @@ async function produce(exchange: Exchange): Promise<Reply> {
       ...(timestamp !== undefined && { timestamp }),
     })
     exchange.memory.reserveRecord(outgoing[index]!)
+  }
+  if (checksConflicts) {
+    const encodingOf = (part: KeyOrValue, index: number): Encoding =>
+      writers[part] ?? (formats[part] !== 'json' && isBase64Object(records[index]![part]) ? 'exact' : 'text')
+    const writes = outgoing.map((record, index) => ({
+      record,
+      keyEncoding: encodingOf('key', index),
+      valueEncoding: encodingOf('value', index),
+    }))
+    await exchange.shared.conflictCheck.check(caller, topic, writes, exchange.memory)
   }
   const results = await produceRecords(exchange, outgoing)
   const failed = results.filter((result) => result instanceof GatewayError)

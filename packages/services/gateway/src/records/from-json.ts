@@ -111,7 +111,7 @@ export async function encodeWith(
 /** The inverse of `partJson` for a key or value without a schema. `name` appears in errors. Throws GatewayError. */
 export function plainBytes(value: unknown, format: Format, name: string): Buffer {
   if (format === 'json') return jsonBytes(value)
-  if (isObject(value) && Object.keys(value).length === 1 && 'base64' in value) return base64Bytes(value['base64'], name)
+  if (isBase64Object(value)) return base64Bytes(value.base64, name)
   if (typeof value === 'string' && format !== 'binary') {
     // A lone surrogate would be encoded as U+FFFD, so distinct keys could collide.
     if (!value.isWellFormed()) throw new GatewayError(42_203, `${name} contains an unpaired surrogate`)
@@ -122,6 +122,10 @@ export function plainBytes(value: unknown, format: Format, name: string): Buffer
     42_203,
     `${name} must be ${format === 'string' ? 'a string or ' : ''}an object such as {"base64":"AP8="}`,
   )
+}
+
+export function isBase64Object(value: unknown): value is { readonly base64: unknown } {
+  return isObject(value) && Object.keys(value).length === 1 && 'base64' in value
 }
 
 export function jsonBytes(value: unknown): Buffer {

@@ -22,6 +22,8 @@ export interface ReadOptions {
   readonly reserve?: (bytes: number) => void
   /** If true once the read gets its CPU time, nothing is decoded, and the result is empty. */
   readonly isCancelled?: () => boolean
+  /** The time limit of each call to a broker. Default: that of the caller's client. */
+  readonly totalTimeoutMs?: number
 }
 
 /**
@@ -33,16 +35,16 @@ export async function readAt(
   location: TopicPartition,
   offset: number,
   maxBytes: number,
-  { reserve = () => {}, isCancelled }: ReadOptions = {},
+  { reserve = () => {}, isCancelled, ...timeout }: ReadOptions = {},
 ): Promise<ReadResult> {
   const { topic, partition } = location
-  const options = { isCommitted: true, responseBudget }
+  const options = { isCommitted: true, responseBudget, ...timeout }
   const fetched = await fetchBatches(kafka.engine, location, offset, maxBytes, options).catch((error: unknown) => {
     if (error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE') return null
     throw error
   })
   if (fetched === null) {
-    const [start] = await kafka.admin().offsets.list({ topic, partition }, 'start')
+    const [start] = await kafka.admin().offsets.list({ topic, partition }, 'start', timeout)
     if (offset < start!.offset) return { records: [], next: start!.offset, gap: 'the records were deleted' }
     throw new GatewayError(416, `Offset ${offset} is past the end of partition ${partition} of ${topic}`)
   }
