@@ -12,6 +12,7 @@ const LIMIT_MS = 120_000
 export interface ConsoleNode extends AsyncDisposable {
   /** The URL of the console. */
   readonly address: string
+  readonly bootstrap: string
   readonly kafka: Kafka
 }
 
@@ -29,7 +30,18 @@ export async function startConsoleNode(): Promise<ConsoleNode> {
     await kafka.close()
     await stopChild(node)
   }
-  return { address: ready[2]!, kafka, [Symbol.asyncDispose]: stop }
+  return { address: ready[2]!, bootstrap: ready[1]!, kafka, [Symbol.asyncDispose]: stop }
+}
+
+/** Runs `ottla console` for the node's cluster while `use` runs. */
+export async function withSeparateConsole<T>(node: ConsoleNode, use: (url: string) => Promise<T>): Promise<T> {
+  const args = ['console', '-b', node.bootstrap, '--port', '0']
+  const child = startChild(nodeBinary, [join(await currentBundle(), 'command.js'), ...args])
+  try {
+    return await use(await until('ottla console', LIMIT_MS, () => /http:\/\/[\w.]+:\d+/.exec(child.output())?.[0]))
+  } finally {
+    await stopChild(child)
+  }
 }
 
 async function writeRecords(kafka: Kafka): Promise<void> {

@@ -2,10 +2,11 @@
 import { gzipSync } from 'node:zlib'
 import type { Kafka } from '@ottla/client'
 import type { Page } from '../interop/console/browser.ts'
-import { RECORDS } from './console-node.ts'
+import { type ConsoleNode, RECORDS, withSeparateConsole } from './console-node.ts'
 import { median } from './report.ts'
 
 export const TOPICS = 10_000
+export const LISTED = { topics: 5000, groups: 2000 } as const
 export const ATTEMPTS = 5
 /** About one step of a mouse wheel. */
 export const WHEEL_PX = 120
@@ -59,6 +60,41 @@ export async function scrollRecords(page: Page): Promise<{ wheel: number; drag: 
     return { wheel, drag, rows }
   })()`)
   return { wheel: median(wheel), drag: median(drag), rows }
+}
+
+/** Returns the ms from opening a page to its first row. `cold` is the first page of a console that has just started. */
+export async function openLists(page: Page, node: ConsoleNode): Promise<Record<'cold' | 'topics' | 'groups', number>> {
+  await createLaggingGroups(node.kafka)
+  const open = async (url: string, firstRow: RegExp): Promise<number> => {
+    const begin = performance.now()
+    await page.goto(url)
+    await page.locator('tbody .name').getByText(firstRow).first().waitFor()
+    return performance.now() - begin
+  }
+  const attempts: Record<'cold' | 'topics' | 'groups', number>[] = []
+  while (attempts.length < ATTEMPTS) {
+    const measure = async (url: string) => ({
+      cold: await open(`${url}/topics`, /^listed-/),
+      topics: await open(`${url}/topics`, /^listed-/),
+      groups: await open(`${url}/groups`, /^reader-/),
+    })
+    attempts.push(await withSeparateConsole(node, measure))
+  }
+  const medianOf = (name: keyof (typeof attempts)[number]): number => median(attempts.map((times) => times[name]))
+  return { cold: medianOf('cold'), topics: medianOf('topics'), groups: medianOf('groups') }
+}
+
+async function createLaggingGroups(kafka: Kafka): Promise<void> {
+  const { topics, groups } = kafka.admin()
+  const producer = kafka.producer()
+  for (let first = 0; first < LISTED.topics; first += 500) {
+    const names = Array.from({ length: 500 }, (_, index) => `listed-${first + index}`)
+    await topics.create(names.map((name) => ({ name, partitions: 1 })))
+    await Promise.all(names.map((name) => producer.send(name, { value: 'a' })))
+  }
+  for (let index = 0; index < LISTED.groups; index++) {
+    await groups.commit(`reader-${index}`, { topic: `listed-${index}`, partition: 0, offset: 0 })
+  }
 }
 
 /** Returns the longest time in ms from a key to the next frame. */

@@ -8,7 +8,16 @@ import { parseArgs } from 'node:util'
 import { launchBrowser } from '../interop/console/browser.ts'
 import { install } from '../interop/harness/install.ts'
 import { type ConsoleNode, RECORDS, startConsoleNode } from './console-node.ts'
-import { ATTEMPTS, filterTopics, scrollRecords, sizeOfFirstPage, TOPICS, WHEEL_PX } from './console-pages.ts'
+import {
+  ATTEMPTS,
+  filterTopics,
+  LISTED,
+  openLists,
+  scrollRecords,
+  sizeOfFirstPage,
+  TOPICS,
+  WHEEL_PX,
+} from './console-pages.ts'
 import { median, writeSection } from './report.ts'
 
 const LIMIT_MS = 120_000
@@ -29,6 +38,7 @@ writeSection(values.out, '## Console', [
   '| | Result | Goal |',
   '| --- | --- | --- |',
   ...(await pageRows()),
+  ...(await listRows()),
 ])
 
 async function pageRows(): Promise<string[]> {
@@ -50,6 +60,28 @@ async function pageRows(): Promise<string[]> {
       `| rows in the page meanwhile | ${rows} | at most 60: ${verdict(rows <= 60)} |`,
       `| records per second that a search with an expression reads in \`ottla dev\`, which has no limit | ${thousands(alone)} | - |`,
       `| the same while a producer writes a record each millisecond | ${thousands(busy)} | - |`,
+    ]
+  } finally {
+    await browser.close()
+  }
+}
+
+async function listRows(): Promise<string[]> {
+  await using node = await startConsoleNode()
+  const browser = await launchBrowser()
+  try {
+    const page = await browser.newPage({ viewport: { width: 1440, height: 1000 } })
+    page.setDefaultTimeout(LIMIT_MS)
+    const { cold, topics, groups } = await openLists(page, node)
+    const row = (what: string, ms: number): string =>
+      `| ${what}, ms | ${ms.toFixed(0)} | at most 1,000: ${verdict(ms <= 1000)} |`
+    return [
+      row(
+        `${thousands(LISTED.topics)} topics and ${thousands(LISTED.groups)} lagging groups: from opening the topic list to its first row`,
+        topics,
+      ),
+      row('the same for the group list', groups),
+      row('the same for the topic list, immediately after `ottla console` has started', cold),
     ]
   } finally {
     await browser.close()
