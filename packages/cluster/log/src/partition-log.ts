@@ -23,7 +23,8 @@ import { scrub } from './read/scrub.ts'
 import { findByTimestamp, findMaxTimestamp, findRemoteByTimestamp, type TimeSearchView } from './read/time-search.ts'
 import type { Anomaly } from './recovery/gaps.ts'
 import { emptyLog, type LoadedLog, loadLog } from './recovery/loader.ts'
-import { CorruptLogError } from './recovery/partition-files.ts'
+import { CorruptLogError, PartitionFiles } from './recovery/partition-files.ts'
+import { readTopicId } from './recovery/topic-id.ts'
 import { type LocalSegment, localSegments } from './remote/local-segments.ts'
 import { type RemoteHistory, type RemoteLog, RemoteLogError } from './remote/remote-log.ts'
 import { emptyReadResult } from './results.ts'
@@ -111,7 +112,7 @@ export class PartitionLog {
         partition: options.partition,
         problem: error.message,
       })
-      return PartitionLog.#corrupt(options, error)
+      return await PartitionLog.#corrupt(options, error)
     }
   }
 
@@ -138,9 +139,11 @@ export class PartitionLog {
     return log
   }
 
-  static #corrupt(options: OpenLogOptions, problem: CorruptLogError): PartitionLog {
-    const start = options.logStartOffset ?? 0
-    const log = new PartitionLog(options, emptyLog(start, options.topicId ?? null))
+  static async #corrupt(options: OpenLogOptions, problem: CorruptLogError): Promise<PartitionLog> {
+    const { world, dir, currentTopicId = null } = options
+    // Without its topic id, the log would be adopted by a new topic with the same name.
+    const topicId = options.topicId ?? (await readTopicId(await PartitionFiles.in(world.disk, dir), currentTopicId))
+    const log = new PartitionLog(options, emptyLog(options.logStartOffset ?? 0, topicId))
     log.#log.becomeCorrupt(problem)
     return log
   }

@@ -15,9 +15,10 @@ const ALL_CHECKPOINTS: readonly CheckpointName[] = [
 export class OffsetCheckpoints {
   readonly #logs: CurrentLogs
   readonly #onFailure: (dir: LogDir, error: Error) => void
-  /** Directories whose checkpoints may still contain deleted partitions. */
-  readonly #outdated = new Set<LogDir>()
+  /** Directories whose checkpoints may still contain removed partitions, with the number of their latest removal. */
+  readonly #outdated = new Map<LogDir, number>()
   readonly #pinned = new Set<UnopenedLog>()
+  #removalCount = 0
 
   constructor(logs: CurrentLogs, onFailure: (dir: LogDir, error: Error) => void) {
     this.#logs = logs
@@ -75,21 +76,33 @@ export class OffsetCheckpoints {
    * offsets. On a full disk the files are updated later, by `prepareNew`. Throws DiskError for other errors.
    */
   async forgetRemoved(dir: LogDir): Promise<void> {
-    this.#outdated.add(dir)
+    this.#outdated.set(dir, ++this.#removalCount)
+    await this.tryUpdate(dir)
+  }
+
+  /**
+   * Resolves to true when the files no longer list a partition that was removed before this call, and to false if the
+   * directory is full or offline. Throws DiskError for other errors.
+   */
+  async tryUpdate(dir: LogDir): Promise<boolean> {
     try {
       await this.prepareNew(dir)
+      return dir.online
     } catch (error) {
       if (!isNoSpace(error)) throw error
+      return false
     }
   }
 
   /** Call this and wait for it before a log is created in `dir`. Throws DiskError. */
   async prepareNew(dir: LogDir): Promise<void> {
-    if (!this.#outdated.has(dir)) return
+    const removal = this.#outdated.get(dir)
+    if (removal === undefined) return
     await this.writeInventory(dir)
     // The broker applies no metadata meanwhile, so the flushes must not add up.
     await awaitAll(ALL_CHECKPOINTS.map((name) => this.write(dir, name)))
-    this.#outdated.delete(dir)
+    // These writes may have begun before a later removal.
+    if (this.#outdated.get(dir) === removal) this.#outdated.delete(dir)
   }
 
   /**
@@ -100,7 +113,7 @@ export class OffsetCheckpoints {
     this.#pinned.add(copy)
     return () => {
       this.#pinned.delete(copy)
-      this.#outdated.add(copy.dir)
+      this.#outdated.set(copy.dir, ++this.#removalCount)
     }
   }
 

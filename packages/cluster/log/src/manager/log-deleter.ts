@@ -21,8 +21,17 @@ export interface LogDeleterOptions {
 const MAX_CONCURRENT_CLOSES = 12
 /** Nobody waits for a removal, but a produce request would wait behind thousands of them for an I/O thread. */
 const MAX_CONCURRENT_REMOVALS = 2
+const FULL_DISK_RETRY_MS = 5000
 
-type OnRenamed = (dir: LogDir, path: string, log: PartitionLog) => void
+export interface RenameOptions {
+  readonly suffix: string
+  /**
+   * Removes the logs from the checkpoints before the rename. Otherwise, a crash right after it makes the next startup
+   * report them as lost, unless their suffix marks them as deleted. Default: false.
+   */
+  readonly forgetsFirst?: boolean
+  readonly onRenamed: (dir: LogDir, path: string, log: PartitionLog) => void
+}
 
 export class LogDeleter {
   readonly #options: LogDeleterOptions
@@ -37,7 +46,7 @@ export class LogDeleter {
    * Closes the logs and renames their directories. For many partitions, each log directory is flushed once and its
    * checkpoints are written once. If some fail, the others are still processed before DiskError is thrown.
    */
-  async closeAndRename(partitions: readonly PartitionName[], suffix: string, onRenamed: OnRenamed): Promise<void> {
+  async closeAndRename(partitions: readonly PartitionName[], options: RenameOptions): Promise<void> {
     const logsByDir = new Map<LogDir, PartitionLog[]>()
     for (const partition of partitions) {
       const current = this.#options.logs.remove(partition)
@@ -46,10 +55,7 @@ export class LogDeleter {
       if (logs === undefined) logsByDir.set(current.dir, [current.log])
       else logs.push(current.log)
     }
-    const work = Array.from(
-      logsByDir,
-      async ([dir, logs]) => await this.#closeAndRenameIn(dir, logs, suffix, onRenamed),
-    )
+    const work = Array.from(logsByDir, async ([dir, logs]) => await this.#closeAndRenameIn(dir, logs, options))
     await awaitAll(work)
   }
 
@@ -59,30 +65,33 @@ export class LogDeleter {
     scheduler.after('log removal', delayMs, (signal) =>
       this.#removals.runExclusive(async () => {
         // After a shutdown, the next startup removes the directory.
-        if (!signal.aborted) await this.#remove(path).catch((error: Error) => onFailure(dir, error))
+        if (!signal.aborted) await this.#remove(dir, path, signal).catch((error: Error) => onFailure(dir, error))
       }),
     )
   }
 
   /** Removes the files first, as Kafka does: if `path` is a symbolic link, `removeDir` would leave them behind. */
-  async #remove(path: string): Promise<void> {
+  async #remove(dir: LogDir, path: string, signal: AbortSignal): Promise<void> {
     const { disk } = this.#options.world
     if ((await disk.stat(path)) !== null) {
       for (const { name, isDirectory } of await disk.list(path)) {
         if (!isDirectory) await disk.remove(`${path}/${name}`)
       }
     }
-    await disk.removeDir(path)
+    if (signal.aborted) return
+    // While a checkpoint lists the partition, only this directory shows that its log was deleted rather than lost.
+    if (await this.#options.checkpoints.tryUpdate(dir)) await disk.removeDir(path)
+    else if (dir.online) this.removeLater(dir, path, FULL_DISK_RETRY_MS)
   }
 
   async #closeAndRenameIn(
     dir: LogDir,
     logs: readonly PartitionLog[],
-    suffix: string,
-    onRenamed: OnRenamed,
+    { suffix, forgetsFirst = false, onRenamed }: RenameOptions,
   ): Promise<void> {
     const { disk, random } = this.#options.world
     await awaitAll(logs.map((log) => this.#permits.runExclusive(() => closeForRename(log))))
+    if (forgetsFirst) await this.#options.checkpoints.forgetRemoved(dir)
     const renamed = new Map<string, PartitionLog>()
     let failure: DiskError | null = null
     for (const log of logs) {
@@ -105,7 +114,7 @@ export class LogDeleter {
       throw error
     })
     for (const [path, log] of renamed) onRenamed(dir, path, log)
-    await this.#options.checkpoints.forgetRemoved(dir)
+    if (!forgetsFirst) await this.#options.checkpoints.forgetRemoved(dir)
     await awaitAll(Array.from(renamed, ([path, log]) => this.#permits.runExclusive(() => log.onRenamed(path))))
     if (failure !== null) throw failure
   }

@@ -356,9 +356,10 @@ export class LogManager {
     for (const { topic, partition } of partitions) this.losses.remove(`${topic}-${partition}`)
     const moving = this.#mover.cancel(partitions)
     if (moving !== null) await moving
-    await this.#deleter.closeAndRename(partitions, DELETE_DIR_SUFFIX, (dir, path, { config }) =>
-      this.#deleter.removeLater(dir, path, config.fileDeleteDelayMs),
-    )
+    await this.#deleter.closeAndRename(partitions, {
+      suffix: DELETE_DIR_SUFFIX,
+      onRenamed: (dir, path, { config }) => this.#deleter.removeLater(dir, path, config.fileDeleteDelayMs),
+    })
   }
 
   /**
@@ -371,9 +372,12 @@ export class LogManager {
     const { logger } = this.#options.world
     const strays = [...this.logs()].filter((log) => !isAssigned(log))
     for (const { topic, partition } of strays) this.losses.remove(`${topic}-${partition}`)
-    await this.#deleter.closeAndRename(strays, STRAY_DIR_SUFFIX, (_dir, path) =>
-      logger.log('warn', 'a log is not in the cluster metadata; setting its directory aside', { dir: path }),
-    )
+    await this.#deleter.closeAndRename(strays, {
+      suffix: STRAY_DIR_SUFFIX,
+      forgetsFirst: true,
+      onRenamed: (_dir, path) =>
+        logger.log('warn', 'a log is not in the cluster metadata; setting its directory aside', { dir: path }),
+    })
     return strays.map(({ topic, partition }) => `${topic}-${partition}`)
   }
 
@@ -382,7 +386,10 @@ export class LogManager {
     const moving = this.#mover.cancel([log])
     if (moving !== null) await moving
     let strayPath = log.dir
-    await this.#deleter.closeAndRename([log], STRAY_DIR_SUFFIX, (_dir, path) => (strayPath = path))
+    await this.#deleter.closeAndRename([log], {
+      suffix: STRAY_DIR_SUFFIX,
+      onRenamed: (_dir, path) => (strayPath = path),
+    })
     const replacement = await this.create(log.topic, log.partition, topicId)
     this.#quarantined.set(replacement, new QuarantinedLog(this.#options.world.disk, strayPath, topicId))
     return strayPath
@@ -576,7 +583,6 @@ export class LogManager {
     dir.inventory.validate((dir.hasCrashed ? this.#options.registeredEpoch : dir.cleanShutdown?.brokerEpoch) ?? -1)
     for (const found of future) this.#interruptedMoves.push({ ...found, dir })
     const withheld = this.#moveMarkers.withheldIn(dir)
-    for (const path of deleted) this.#deleter.removeLater(dir, path, 0)
     await forEachConcurrently(partitions, CONCURRENT_LOADS, async (found) => {
       this.#logs.names.add(found.name)
       if (withheld.includes(found.name)) {
@@ -598,6 +604,8 @@ export class LogManager {
     }
     await dir.losses.save()
     await this.#checkpoints.forgetRemoved(dir)
+    // Only now is it known whether the checkpoints still list these partitions.
+    for (const path of deleted) this.#deleter.removeLater(dir, path, 0)
   }
 
   async #openLater(name: string): Promise<void> {

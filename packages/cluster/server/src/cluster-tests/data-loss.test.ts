@@ -125,6 +125,21 @@ describe('a sole replica', () => {
     expect(await t.health()).toEqual([])
   })
 
+  it('does not pass its damaged log to a topic that was recreated while the broker was down', async () => {
+    const t = await start([1])
+    await t.cluster.add(2, 'broker')
+    await t.restart(2)
+    t.cluster.kill(1)
+    t.deleteAll(1, /orders-0\/.*\.(log|wal-marker)$/)
+    const { topics } = t.cluster.client().admin()
+    await t.clock.drive(topics.delete('orders'))
+    await t.clock.drive(topics.create({ name: 'orders', assignments: [[1]] }))
+    await t.clock.runFor(10_000)
+    await t.restart(1)
+    expect(await t.reports()).toEqual([])
+    expect(await t.readAll()).toEqual([0])
+  })
+
   it('reports a missing log even if the checkpoints are gone too', async () => {
     const t = await start([1])
     await t.cluster.stop(1)
