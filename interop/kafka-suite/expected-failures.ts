@@ -219,6 +219,12 @@ export const EXPECTED_FAILURES: readonly ExpectedFailure[] = [
     tests: { 'clients/PlaintextConsumerTest': ['testClassicConsumerCloseOnBrokerShutdown'] },
   },
   {
+    category: 'timing',
+    reason: "If the broker is back before the client's reconnect backoff ends, the client fails the request unsent",
+    error: /ShareSessionNotFoundException> but was: <[\w.]+\.DisconnectException>/,
+    tests: { 'clients/ShareConsumerTest': ['testLeaderRestartWithoutLeadershipChangeImplicitAcknowledgement'] },
+  },
+  {
     category: 'version',
     reason: 'They expect the unreleased metadata version that their annotation defaults to',
     error: /version_level:34|default MetadataVersion/,
