@@ -9,21 +9,31 @@ import { TransactionRules, type TransactionState } from './transaction-rules.ts'
  * `1/0`.
  *
  *   STATUS P [PARTITION ...]    records P PARTITION    commit|abort P PARTITION [COORDINATOR-EPOCH]    stable OFFSET
- *   loss
+ *   loss                        compacted
  */
 function brokenBy(events: string): string[] {
   const broken = new RuleViolations(COORDINATION_RULES)
   const rules = new TransactionRules(broken)
   let end = 0
+  const config = { cleanupCompact: false }
   for (const event of events.split(', ')) {
     if (event === 'loss') {
       rules.onStateLost(['id'])
       continue
     }
+    if (event === 'compacted') {
+      config.cleanupCompact = true
+      continue
+    }
     const [what, producer, ...rest] = event.split(' ') as [string, string, ...string[]]
     const [producerId, producerEpoch] = producer.split('/').map(Number) as [number, number]
     if (what === 'stable') {
-      rules.checkLastStableOffset('t-0', { lastStableOffset: Number(producer), highWatermark: end, endOffset: end })
+      rules.checkLastStableOffset('t-0', {
+        lastStableOffset: Number(producer),
+        highWatermark: end,
+        endOffset: end,
+        config,
+      })
     } else if (['records', 'commit', 'abort'].includes(what)) {
       const marker =
         what === 'records' ? null : { committed: what === 'commit', coordinatorEpoch: Number(rest[1] ?? 0) }
@@ -54,6 +64,8 @@ it.each([
   ['T8', 'a producer survives a loss', `${MARKED}, loss, Empty 1/32767`, `${MARKED}, loss, CompleteCommit 1/1`],
   ['T8', 'an id is retired without a loss', `${DONE}, loss, Empty 1/32767, Empty 2/0`, `${DONE}, Empty 1/32767`],
   ['T1', 'readers pass an open transaction', `${OPEN}, stable 0`, `${OPEN}, stable 1`],
+  ['T1', 'readers pass a transaction without a marker', `compacted, ${DECIDED}, stable 1`, `${DECIDED}, stable 1`],
+  ['T1', 'readers pass an undecided transaction', `compacted, ${OPEN}, stable 0`, `compacted, ${OPEN}, stable 1`],
   ['T1', 'readers wait for a finished transaction', `${MARKED}, stable 2`, `${MARKED}, stable 0`],
   ['T3', 'a decision changes', DONE, `${MARKED}, CompleteAbort 1/1`],
   ['T3', 'a marker has another decision', MARKED, `${DECIDED}, abort 1/1 0`],

@@ -4,7 +4,7 @@
  * next one (KIP-890).
  */
 import type { Transaction } from '@ottla/coordinator/simulation'
-import type { PartitionLog } from '@ottla/log'
+import type { LogConfig, PartitionLog } from '@ottla/log'
 import type { Batch, Marker } from './committed-batches.ts'
 import type { CoordinationRules } from './coordination-rules.ts'
 
@@ -13,7 +13,9 @@ export const LAST_EPOCH = 32_766
 const RETIRED_EPOCH = LAST_EPOCH + 1
 
 export type TransactionState = Pick<Transaction, 'status' | 'producerId' | 'producerEpoch' | 'partitions'>
-type LogOffsets = Pick<PartitionLog, 'lastStableOffset' | 'highWatermark' | 'endOffset'>
+type LogOffsets = Pick<PartitionLog, 'lastStableOffset' | 'highWatermark' | 'endOffset'> & {
+  readonly config: Pick<LogConfig, 'cleanupCompact'>
+}
 type ProducerBatch = Pick<Batch, 'baseOffset' | 'producerId' | 'producerEpoch' | 'marker'>
 
 interface Decision {
@@ -52,11 +54,13 @@ export class TransactionRules {
   }
 
   /** Checks the last stable offset of a replica whose high watermark covers every committed batch seen so far. */
-  checkLastStableOffset(name: string, { lastStableOffset, highWatermark, endOffset }: LogOffsets): void {
-    const expected = this.#partitions.get(name)?.open.values().next().value?.baseOffset ?? highWatermark
+  checkLastStableOffset(name: string, { lastStableOffset, highWatermark, endOffset, config }: LogOffsets): void {
+    const open = [...(this.#partitions.get(name)?.open.values() ?? [])]
+    const expected = open[0]?.baseOffset ?? highWatermark
     // After a restart, a marker above the high watermark counts at once, as in Kafka. Its decision is stored, so this
-    // does no harm.
-    const highest = highWatermark < endOffset ? highWatermark : expected
+    // does no harm. That replica may then compact the transaction's records away before a follower has copied them.
+    const oldestKept = config.cleanupCompact ? open.find((batch) => !this.#isDecided(batch)) : open[0]
+    const highest = highWatermark < endOffset ? highWatermark : (oldestKept?.baseOffset ?? highWatermark)
     const isRight = lastStableOffset >= expected && lastStableOffset <= highest
     this.#rules.must('T1', isRight, () => `${name} has ${lastStableOffset} instead of ${expected}`)
   }
@@ -146,6 +150,11 @@ export class TransactionRules {
     const { partitionsWithMarker } = this.#decisions.get(identityOf(prepared))!
     const missing = partitionNames(prepared).filter((name) => !partitionsWithMarker.has(name))
     this.#rules.must('T6', missing.length === 0, () => `${text()} without a marker in ${missing.join()}`)
+  }
+
+  #isDecided({ producerId, producerEpoch }: ProducerBatch): boolean {
+    const step = this.#states.get(this.#owners.get(producerId) ?? '')
+    return step?.producerId === producerId && isPrepared(step) && this.#epochEndedBy(step) === producerEpoch
   }
 
   /** The epoch of the records that a decision or a marker applies to. */
