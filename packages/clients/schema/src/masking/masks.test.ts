@@ -57,10 +57,29 @@ it.each([
   expect(await show()).toEqual(REDACTED)
 })
 
-it('does not share a cached mask between writer schemas', async () => {
-  const { show } = setUp()
-  expect(await show({ schema: { id: PLAIN_ID } })).toEqual(VISIBLE)
-  expect(await show({ schema: { id: TAGGED_ID } })).toEqual(REDACTED)
+it.each<[string, Partial<MaskSource>, Partial<MaskSource>]>([
+  ['writer schemas', { schema: { id: PLAIN_ID } }, { schema: { id: TAGGED_ID } }],
+  ['records with and without a schema', {}, { schema: { id: TAGGED_ID } }],
+  ['topics', {}, { topics: ['people'] }],
+  ['a record and a dead letter', {}, { topics: ['users', 'people'] }],
+])('does not share a cached mask between %s', async (_name, untagged, tagged) => {
+  const { register, show } = setUp()
+  register('people-value', [TAGGED_ID])
+  // Only a source that was found in the cache is remembered as the last one.
+  expect([await show(untagged), await show(untagged)]).toEqual([VISIBLE, VISIBLE])
+  expect(await show(tagged)).toEqual(REDACTED)
+})
+
+it('keeps the last mask after a failed request, but not after an unusable response', async () => {
+  const { time, responses, register, show } = setUp()
+  register('users-value', [TAGGED_ID])
+  expect(await show()).toEqual(REDACTED)
+  responses.set(VERSIONS, failure(500))
+  time.nowMs += 2000
+  expect(await show()).toEqual(REDACTED)
+  responses.set(VERSIONS, new SchemaError('TOO_COMPLEX', 'too complex'))
+  time.nowMs += 2000
+  expect(await show()).toBe(MASKED)
 })
 
 it('applies the tags of other subjects that contain the writer schema', async () => {
@@ -68,6 +87,17 @@ it('applies the tags of other subjects that contain the writer schema', async ()
   register('people', [PLAIN_ID, TAGGED_ID])
   responses.set(`/schemas/ids/${PLAIN_ID}/subjects?deleted=true`, ['people'])
   expect(await show({ schema: { id: PLAIN_ID } })).toEqual(REDACTED)
+})
+
+it('ignores the tags of other topics with the writer schema, unless only one has it', async () => {
+  const { time, responses, register, show } = setUp()
+  const subjects = `/schemas/ids/${PLAIN_ID}/subjects?deleted=true`
+  register('people-value', [PLAIN_ID, TAGGED_ID])
+  responses.set(subjects, ['people-value'])
+  expect(await show({ schema: { id: PLAIN_ID } })).toEqual(REDACTED)
+  responses.set(subjects, ['people-value', 'users-value'])
+  time.nowMs += 2000
+  expect(await show({ schema: { id: PLAIN_ID } })).toEqual(VISIBLE)
 })
 
 it('ignores hasNoSchemas for a record with a schema, and once the registry has responded', async () => {
