@@ -257,3 +257,19 @@ describe('control resources', () => {
     expect(rules.authorize(ALICE, 'WRITE', 'TOPIC', ['_schemas']).has('_schemas')).toBe(expected)
   })
 })
+
+it('knows control topics only if they are protected', () => {
+  const names = ['_schemas', 'audit', 'orders']
+  const controlTopicsOf = (rules: StandardAuthorizer): string[] => names.filter((name) => rules.isControlTopic(name))
+  expect(controlTopicsOf(authorizer([]))).toEqual(['_schemas', 'audit'])
+  expect(controlTopicsOf(authorizer([], { controlResources: null }))).toEqual([])
+})
+
+it('reports only the denials that Apache Kafka would have allowed', () => {
+  const ignored: string[] = []
+  const onPatternIgnored = (_principal: string, _operation: Operation, _kind: string, name: string) =>
+    ignored.push(name)
+  const rules = authorizer([acl('WRITE', prefix('a'))], { onPatternIgnored })
+  expect(rules.authorize(ALICE, 'WRITE', 'TOPIC', ['accounts', 'audit', 'orders'])).toEqual(new Set(['accounts']))
+  expect(ignored).toEqual(['audit'])
+})

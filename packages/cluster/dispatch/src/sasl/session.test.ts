@@ -1,7 +1,8 @@
 import { LoginThrottle } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'
-import { ApiKey } from '@ottla/protocol'
+import { ApiKey, createSaslAuthenticateResponse, ErrorCode } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
+import { headerlessResponse } from './headerless.ts'
 import { SaslError, type SaslExchange, type SaslMechanism } from './mechanism.ts'
 import { SaslSession } from './session.ts'
 
@@ -96,4 +97,21 @@ it('throttles password guesses by the claimed user', async () => {
   const attempt = vi.spyOn(throttle, 'attempt')
   await logIn('mallory')
   expect(attempt.mock.calls[0]?.slice(0, 2)).toEqual(['mallory', '10.0.0.1'])
+})
+
+it.each([true, false])('expects frames without a header only during a login after handshake v0 (%s)', async (isV0) => {
+  const { clock, session } = setUp()
+  const state = () => [session.isAuthenticating, session.expectsHeaderless]
+  session.isHeaderless = isV0
+  session.begin('A')
+  expect(state()).toEqual([true, isV0])
+  await clock.drive(session.evaluate(Buffer.from('alice')))
+  expect(state()).toEqual([false, false])
+})
+
+it('sends no frame for a failed login without headers, which the client would take for a success', () => {
+  const framesFor = (errorCode: number) =>
+    headerlessResponse(createSaslAuthenticateResponse({ errorCode, authBytes: Buffer.from('ok') }))
+  expect(Buffer.concat(framesFor(ErrorCode.NONE)!)).toEqual(Buffer.from('\0\0\0\x02ok'))
+  expect(framesFor(ErrorCode.SASL_AUTHENTICATION_FAILED)).toBeNull()
 })

@@ -91,3 +91,24 @@ it('does not mistake a batch for a duplicate from a transaction that has ended',
   expect(state.findDuplicate(transactional(0))).toBeNull()
   expect(state.check(transactional(0), 'client', 't-0')?.errorCode).toBe(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
 })
+
+it('fences only the earlier epochs of a known producer', () => {
+  const state = stateAfter(batchAt(0))
+  expect([4, 5, 6].map((epoch) => state.isFenced(1, epoch))).toEqual([true, false, false])
+  expect(state.isFenced(2, 0)).toBe(false)
+})
+
+it('reports the oldest open transaction until its marker is written', () => {
+  const state = stateAfter(transactional(0, 2), transactional(1))
+  expect(state.oldestOpenTransaction).toEqual({ producerId: 2, firstOffset: 0 })
+  state.endTransaction(2, 5, 0, 2, 0, false)
+  expect(state.oldestOpenTransaction).toEqual({ producerId: 1, firstOffset: 1 })
+  state.endTransaction(1, 5, 0, 3, 0, true)
+  expect(state.oldestOpenTransaction).toBeNull()
+})
+
+it('accepts a marker and a new transactional batch that it has no earlier record of', () => {
+  const state = stateAfter(transactional(0))
+  expect(state.checkMarker(2, 0, 0, 2, 't-0')).toBeNull()
+  expect(state.findDuplicate(transactional(1))).toBeNull()
+})

@@ -37,6 +37,16 @@ async function setUp(config: Partial<LogConfig> = {}) {
 }
 
 describe('a truncation', () => {
+  it('can first copy exactly the records that it will remove, from all their segments', async () => {
+    const t = await setUp()
+    t.log.roll()
+    for (const value of ['d', 'e']) t.log.append(batch([value]), CLIENT)
+    t.log.roll()
+    await t.clock.drive(t.log.flush())
+    const dir = await t.clock.drive(t.log.preserveFrom(1))
+    expect(await readValues(await openLog(t, { dir }))).toEqual(['b', 'c', 'd', 'e'])
+  })
+
   it('keeps the unwritten records below its target, even if they span several segments', async () => {
     const t = await setUp({ segmentBytes: batch(['a']).length })
     for (const value of ['d', 'e', 'f', 'g']) t.log.append(batch([value]), CLIENT)
