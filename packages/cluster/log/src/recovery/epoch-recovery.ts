@@ -46,6 +46,15 @@ export class EpochRecovery {
     if (offset >= this.logStartOffset && this.epochs.epochForOffset(offset) !== epoch) this.#hasMismatch = true
   }
 
+  /**
+   * True if the segment may have records from before the first epoch. A deletion of records trims the epochs before it
+   * checkpoints the log start, and a crash can separate the two.
+   */
+  mayLackEpochsOf({ baseOffset, nextOffset }: Segment): boolean {
+    const firstEpochStart = this.epochs.entries[0]?.startOffset ?? 0
+    return Math.max(baseOffset, this.logStartOffset) < Math.min(nextOffset, firstEpochStart)
+  }
+
   /** False if the checkpoint could be read, and has another epoch for this batch. */
   agreesWith(buffer: Buffer, position: number): boolean {
     const offset = batchBaseOffset(buffer, position)

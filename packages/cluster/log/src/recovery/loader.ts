@@ -177,6 +177,8 @@ async function readSegments(
     last.observe(buffer, position)
     return producers.observe(buffer, position)
   }
+  const needsEpochs = (segment: Segment): boolean =>
+    !epochs.isCheckpointReadable || (options.cleanShutdown !== true && epochs.mayLackEpochsOf(segment))
   let previousEpoch = -1
   for (const segment of segments) {
     if (scanned.has(segment)) {
@@ -188,7 +190,7 @@ async function readSegments(
         previousEpoch,
         observe,
       })
-    } else if (segment.nextOffset > producers.replayFrom || !epochs.isCheckpointReadable) {
+    } else if (segment.nextOffset > producers.replayFrom || needsEpochs(segment)) {
       await replaySegment(files, segment, observe)
     }
   }

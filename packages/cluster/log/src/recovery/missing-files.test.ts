@@ -272,3 +272,14 @@ it.for([
   expect((await t.salvage(manager))[0]).toEqual({ from: base, to: base + 1 })
   expect(await readValues(manager.get('t', 0)!)).toEqual(expect.arrayContaining(['b', 'd']))
 })
+
+it('restores the leader epochs of records that outlive an interrupted DeleteRecords', async () => {
+  const t = await stoppedLog('unclean', async (log) => {
+    log.updateHighWatermark(log.endOffset)
+    await log.deleteRecordsTo(4)
+  })
+  // The epochs are written first.
+  t.sim.corrupt('/logs/log-start-offset-checkpoint', () => Buffer.from('0\n0\n'))
+  const log = (await t.start()).get('t', 0)!
+  expect([log.logStartOffset, log.epochForOffset(0), log.damage]).toEqual([0, 0, null])
+})
