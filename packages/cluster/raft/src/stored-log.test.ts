@@ -1,9 +1,10 @@
 /** Elections, formatting, snapshots and failures of the metadata log on a simulated machine. */
 
+import { type Logger, silentLogger } from '@ottla/base'
 import { readMetaProperties } from '@ottla/log'
 import { BATCH_HEADER_SIZE, createTopicRecord, type MetadataRecord, metadataRecord } from '@ottla/protocol'
 import type { LogSnapshot } from '@ottla/state-machine'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { readBootstrapRecords, writeBootstrapCheckpoint } from './bootstrap-checkpoint.ts'
 import { DamagedMetadataError, NotFormattedError, NotVoterError } from './errors.ts'
 import { type FormatOptions, type FormattedDir, formatStorage } from './format.ts'
@@ -277,6 +278,18 @@ describe('snapshots', () => {
     following.stop()
     await write(machine, again, 1001, 1)
     expect(follower.numbers.at(-1)).toBe(1000)
+  })
+
+  it('a restart reports no damage if the log starts in the middle of a segment', async () => {
+    const { machine, node, reopen } = await opened({ config: { retentionBytes: 0 } })
+    await write(machine, node, 0, 20)
+    await machine.clock.drive(node.log.snapshots.write(stateAt(node, 20)))
+    await write(machine, node, 20, 1)
+    await machine.clock.drive(node.close())
+    const log = vi.fn<Logger['log']>()
+    const again = await reopen({ world: { ...remounted(machine).world, logger: { ...silentLogger, log } } })
+    expect(again.log.startOffset).toBe(23)
+    expect(log.mock.calls.filter(([level]) => level === 'warn')).toEqual([])
   })
 
   it('a slow follower gets the snapshot if its next records were deleted', async () => {

@@ -19,6 +19,11 @@ export class EpochRecovery {
    */
   readonly logStartOffset: number
   #hasMismatch = false
+  /**
+   * Batches before the first epoch are no sign of damage. The metadata log has them at every start, because it does not
+   * checkpoint its start offset.
+   */
+  #hasEarlierBatches = false
 
   private constructor(epochs: LeaderEpochs | null, logStartOffset: number) {
     this.epochs = epochs ?? new LeaderEpochs([])
@@ -43,7 +48,10 @@ export class EpochRecovery {
     if (batchMagic(buffer, position) < 2) return
     const [epoch, offset] = [batchLeaderEpoch(buffer, position), batchBaseOffset(buffer, position)]
     this.epochs.assign(epoch, offset)
-    if (offset >= this.logStartOffset && this.epochs.epochForOffset(offset) !== epoch) this.#hasMismatch = true
+    const knownEpoch = this.epochs.epochForOffset(offset)
+    if (offset < this.logStartOffset || knownEpoch === epoch) return
+    if (knownEpoch === -1) this.#hasEarlierBatches = true
+    else this.#hasMismatch = true
   }
 
   /**
@@ -62,9 +70,12 @@ export class EpochRecovery {
     return this.epochs.epochForOffset(offset) === batchLeaderEpoch(buffer, position)
   }
 
-  /** Rebuilds the epochs from all batches if a batch contradicted the checkpoint. Returns true if it did. */
+  /**
+   * Rebuilds the epochs from all batches if a batch contradicted or preceded the checkpoint. Resolves to true only for
+   * a contradiction.
+   */
   async repair({ disk, dir }: PartitionFiles, segments: readonly Segment[], isTiered: boolean): Promise<boolean> {
-    if (!this.#hasMismatch) return false
+    if (!this.#hasMismatch && !this.#hasEarlierBatches) return false
     // No batch can correct the epochs of records that are only in an object store.
     const first = segments[0]?.baseOffset ?? 0
     const isRemote = ({ startOffset }: EpochEntry): boolean => isTiered && startOffset < first
@@ -82,7 +93,7 @@ export class EpochRecovery {
       }
     }
     this.epochs.markDirty()
-    return true
+    return this.#hasMismatch
   }
 
   /**

@@ -1,3 +1,4 @@
+import { type Logger, silentLogger } from '@ottla/base'
 import { expect, it, vi } from 'vitest'
 import { segmentFileName } from '../segment/format.ts'
 import { batch, CLIENT, config, makeWorld, openLog } from '../testkit.test-support.ts'
@@ -18,9 +19,12 @@ async function closedLog() {
     await world.clock.drive(log.flush())
   }
   await world.clock.drive(log.close())
+  const logger = { ...silentLogger, log: vi.fn<Logger['log']>() }
   const load = (options: Partial<OpenLogOptions>) =>
-    world.clock.drive(loadLog({ dir, topic: 't', partition: 0, config: config(), world, ...options }))
-  return { sim: world.sim, load }
+    world.clock.drive(
+      loadLog({ dir, topic: 't', partition: 0, config: config(), world: { ...world, logger }, ...options }),
+    )
+  return { sim: world.sim, load, logger }
 }
 
 it('refuses a log that ends before its recovery point, or has no segments', async () => {
@@ -51,4 +55,22 @@ it('does not rebuild the producer state from a damaged segment', async () => {
   for (const path of sim.paths().filter((name) => name.endsWith('.snapshot'))) sim.deleteAtRest(path)
   sim.corrupt(segment(0), (bytes) => bytes.fill(0xff))
   await expect(load({ recoveryPoint: 2 })).rejects.toThrow(CorruptLogError)
+})
+
+it.for([true, false])(
+  'reads no flushed segment of an intact log, and logs nothing (clean: %s)',
+  async (cleanShutdown) => {
+    const { sim, load, logger } = await closedLog()
+    sim.faults.add({ operation: 'read', path: /0{20}\.log$/, code: 'EIO' })
+    expect(await load({ recoveryPoint: 2, cleanShutdown })).toMatchObject({ endOffset: 2, anomalies: [] })
+    expect(logger.log).not.toHaveBeenCalled()
+  },
+)
+
+it('warns about an epoch checkpoint that contradicts the batches, and rebuilds it', async () => {
+  const { sim, load, logger } = await closedLog()
+  sim.corrupt(`${dir}/leader-epoch-checkpoint`, () => Buffer.from('0\n1\n5 0\n'))
+  const { epochs } = await load({ recoveryPoint: 2, cleanShutdown: true })
+  expect(epochs.entries).toEqual([{ epoch: 0, startOffset: 0 }])
+  expect(logger.log).toHaveBeenCalledWith('warn', expect.stringContaining('leader-epoch-checkpoint'), { dir })
 })
