@@ -4,7 +4,7 @@
  */
 import { afterAll, vi } from 'vitest'
 
-const WAIT_TIMEOUT_MS = 60_000
+const WAIT_TIMEOUT_MS = Number(process.env['OTTLA_TEST_WAIT_MS'] ?? 60_000)
 
 type Options = Parameters<typeof vi.waitFor>[1]
 

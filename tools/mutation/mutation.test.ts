@@ -78,6 +78,7 @@ it('tests changed production code with its smallest area, or else with its packa
     'packages/core/base/src/new.ts',
     'packages/core/base/src/new.test.ts',
     'packages/cluster/coordinator/src/test-support/script.ts',
+    'packages/cluster/state-machine/src/conformance.ts',
     'packages/core/protocol/src/generated/new.ts',
     'tools/gen.ts',
   ]

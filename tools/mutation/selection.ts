@@ -15,8 +15,12 @@ export interface Run {
   readonly scores: readonly { label: string; modules: readonly string[]; minScore: number | null }[]
 }
 
+/** The modules behind `@ottla/state-machine/testing`, with which other packages test their logs. */
+const LOG_TEST_KIT = /\/state-machine\/src\/(conformance|memory-log)/
+
 function isProductionModule(path: string): boolean {
-  return /^packages\/[^/]+\/[^/]+\/src\/.*\.ts$/.test(path) && !/\.(test|d)\.ts$|test-support|\/generated\//.test(path)
+  const isSource = /^packages\/[^/]+\/[^/]+\/src\/.*\.ts$/.test(path)
+  return isSource && !/\.(test|d)\.ts$|test-support|\/generated\//.test(path) && !LOG_TEST_KIT.test(path)
 }
 
 function findFiles(root: string, workspace: string, patterns: readonly string[]): string[] {

@@ -14,6 +14,9 @@ class FailFastSequencer extends BaseSequencer {
   }
 }
 
+/** Vitest's default of one second fails correct tests. The wait must also end before Stryker's own timeout. */
+const WAIT_TIMEOUT_MS = 10_000
+
 const run = JSON.parse(process.env['OTTLA_MUTATION_RUN'] ?? '{}') as Partial<Run>
 
 const config: ViteUserConfig = defineConfig({
@@ -29,7 +32,9 @@ const config: ViteUserConfig = defineConfig({
   test: {
     root: process.cwd(),
     include: [...(run.tests ?? [])],
-    setupFiles: ['tools/test-logs.ts'],
+    setupFiles: ['tools/test-logs.ts', 'tools/test-waits.ts'],
+    env: { OTTLA_TEST_WAIT_MS: String(WAIT_TIMEOUT_MS) },
+    expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
     tags: [{ name: 'long', skip: true }],
     testTimeout: 180_000,
     sequence: { sequencer: FailFastSequencer },
