@@ -18,6 +18,7 @@ const run = (number: number, attempt: string, previous: string | null): Run => (
   warnings: [],
   problems: [],
 })
+const FIRST = 'runs/0000000001.json'
 const SECOND = 'runs/0000000002.json'
 
 /** An archive with two runs. */
@@ -95,3 +96,37 @@ it('holds back writes above the bandwidth limit', async () => {
   expect(put).toHaveBeenCalledTimes(2)
   await clock.drive(writing)
 })
+
+it('numbers a new run after the last one, unless the oldest run has an unsupported format', async () => {
+  const { clock, archive } = await setUp()
+  expect(await clock.drive(new Archive(new SimBucket().connect(clock), clock).nextNumber())).toBe(1)
+  const first = String(serializeObject(run(1, 'a', null)))
+  await clock.drive(archive.put(FIRST, Buffer.from(first.replace('east', 'west'))))
+  expect(await clock.drive(archive.nextNumber())).toBe(3)
+  await clock.drive(archive.put(FIRST, Buffer.from(first.replace(/\d+/, '2'))))
+  await expect(clock.drive(archive.nextNumber())).rejects.toThrow('unsupported format version 2')
+})
+
+it('begins with the checkpoint of a prune that overtakes the reader', async () => {
+  const { clock, archive } = await setUp()
+  await clock.drive(archive.writeCheckpoint({ ...run(2, 'b', 'a'), warnings: ['consolidated'] }))
+  await clock.drive(archive.delete(FIRST))
+  vi.spyOn(archive, 'firstNumber').mockResolvedValueOnce(1)
+  expect(await clock.drive(archive.runs())).toMatchObject([{ number: 2, warnings: ['consolidated'] }])
+})
+
+it('does not commit a run whose number is free only because it was pruned', async () => {
+  const { clock, archive } = await setUp()
+  await clock.drive(archive.writeCheckpoint(run(2, 'b', 'a')))
+  await clock.drive(archive.delete(FIRST))
+  await expect(clock.drive(archive.commit(run(1, 'late', null)))).rejects.toThrow('already pruned')
+})
+
+it.each([run(2, 'c', 'a'), run(3, 'b', 'a')])(
+  'rejects the checkpoint of run $number, attempt $attempt',
+  async (other) => {
+    const { clock, archive } = await setUp()
+    await clock.drive(archive.put('checkpoints/0000000002.json', serializeObject(other)))
+    await expect(clock.drive(archive.runs())).rejects.toThrow('another backup')
+  },
+)

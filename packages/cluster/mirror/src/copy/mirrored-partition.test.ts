@@ -158,3 +158,16 @@ it('is not ready for writes while its switch record is pending', async () => {
   mirrored.switchRecord = 'pending'
   expect(mirrored.report().state).toBe('stopped')
 })
+
+it('does not truncate a tiered topic that already ends at the switchover', async () => {
+  const { mirrored, advance } = await withRecords({ truncateTo: [3] }, { remoteStorage: true })
+  mirrored.partition.leaderRole!.followerFetched(2, 3)
+  expect(await advance()).toBe('truncated')
+})
+
+it('does not repeat a switch record that an earlier leader has appended', async () => {
+  const { mirrored, log, advance } = await withRecords({ stoppedAt: [2] })
+  mirrored.switchRecord = { key: 'switch', value: '' }
+  await advance()
+  expect([log.endOffset, mirrored.report().openTransactions]).toEqual([4, 0])
+})

@@ -1,7 +1,8 @@
 import { batch, makeDisk } from '@ottla/broker/test-support'
 import type { Kafka } from '@ottla/client'
+import { emptyReadResult } from '@ottla/log'
 import { createFetchResponsePartitionData, ErrorCode, type FetchResponsePartitionData } from '@ottla/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { mirroredPartition } from './mirrored-partition.test-support.ts'
 import { DivergenceError } from './mirrored-partition.ts'
 import { PartitionCopy } from './partition-copy.ts'
@@ -95,4 +96,11 @@ it('verifies its last batch again after an error', async () => {
   const { copy } = await setUp()
   copy.failed(new Error('timeout'))
   expect(copy.fetchOffset(1)).toBe(0)
+})
+
+it('appends nothing while it cannot read its own last batch for the comparison', async () => {
+  const { log, respond } = await setUp()
+  vi.spyOn(log, 'read').mockReturnValue(emptyReadResult(0, ErrorCode.KAFKA_STORAGE_ERROR))
+  await expect(respond({ records: Buffer.concat([at(0, 'x'), at(1, 'b')]) }, 2)).rejects.toThrow('last batch')
+  expect(log.endOffset).toBe(1)
 })

@@ -179,3 +179,24 @@ it.each(['operation', 'permission'])('never deletes with a filter that lacks the
   await run(new AclSync([JSON.stringify({ ...unknown, name: [unknown.name] })]), [])
   expect(deletion).not.toHaveBeenCalled()
 })
+
+it('does not treat a local group as mirrored because a mirrored topic has its name', async () => {
+  const { run } = target(['payroll'], [], { payroll: ['Stable'] })
+  const sync = new AclSync([])
+  await run(sync, [acl('payroll')])
+  expect(await run(sync, [acl('payroll'), acl('*', GROUP)], ['payroll'])).toEqual([acl('payroll')])
+})
+
+it('replaces a copied grant with a narrower one in a single pass', async () => {
+  const { run } = target(['orders'])
+  const sync = new AclSync([])
+  await run(sync, [acl('orders', { operation: 'all' })])
+  expect(await run(sync, [acl('orders')])).toEqual([acl('orders')])
+})
+
+it('reports that patterns do not extend to future topics, and does not warn about unrelated local groups', async () => {
+  const { run, pass } = target(['orders'], [], { payroll: ['Stable'] })
+  await run(new AclSync([]), [acl('*'), acl('orders', PREFIXED), acl('billing', GROUP)], ['billing'])
+  expect(pass.leftBehind.acls).toEqual(Array(2).fill(expect.stringContaining('not for future ones')))
+  expect(pass.warnings).toEqual([])
+})

@@ -58,8 +58,11 @@ it.each([
   [{ end: 11, stable: 11, local: 11 }, 'Stop its producers'],
   [{ stable: 4 }, 'open transaction'],
   [{ local: 4 }, 'the last records'],
+  [{ report: { end: 9 } }, 'the last records'],
+  [{ report: { gap: 'offsets 1 to 5 are missing' } }, '--accept-gaps'],
+  [{ report: { gap: 'offsets 1 to 5 are missing' }, link: { acceptsGaps: true } }, null],
 ])('a promotion with %o waits for: %s', async (change, reason) => {
-  const now = { nowMs: 0, state: 'mirroring', end: 10, stable: 10, local: 10 }
+  const now = { nowMs: 0, state: 'mirroring', end: 10, stable: 10, local: 10, report: {}, link: {} }
   const offsets = async (offset: number) => [{ topic: 'orders', partition: 0, offset }]
   const list = (_partitions: unknown, _at: unknown, options?: { isolation?: string }) =>
     offsets(options?.isolation === 'committed' ? now.stable : now.end)
@@ -68,8 +71,15 @@ it.each([
     world: { broker: { clock: { monotonic: () => now.nowMs } } },
   })
   const promotion = new Promotion()
-  const check = () =>
-    promotion.blockedReason(pass, { offsets: { list } } as unknown as Admin, reports('mirroring', now.state))
+  const check = () => {
+    const current = reports('mirroring', now.state)
+    Object.assign(current.get(reportedName('id', 0))!, now.report)
+    return promotion.blockedReason(
+      Object.assign(pass, { link: now.link }),
+      { offsets: { list } } as unknown as Admin,
+      current,
+    )
+  }
   await check()
   Object.assign(now, { nowMs: 3000 }, change)
   expect(await check()).toEqual(reason === null ? null : expect.stringContaining(reason))

@@ -1,7 +1,10 @@
+import type { Kafka } from '@ottla/client'
 import { SimBucket } from '@ottla/io-sim'
+import { setLeaderEpoch } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { Archive } from '../archive.ts'
 import { startSource } from '../source.test-support.ts'
+import { LogTruncatedError } from '../source.ts'
 import { PartitionBackup } from './partition-backup.ts'
 
 const AT = { topic: 'orders', partition: 0 }
@@ -76,4 +79,32 @@ it('records the transaction markers of a chunk, from which a restore decides ope
   const copy = begin()
   await copy.copyTo(6, () => {})
   expect(copy.saved(0, 6).chunks).toMatchObject([{ open: [], markers: [{ isCommit: true }] }])
+})
+
+/** The source gives this response to every check of its leader epochs. */
+function reportTruncation(kafka: Kafka, isTruncated: boolean): void {
+  const admin = kafka.admin()
+  vi.spyOn(kafka, 'admin').mockReturnValue(admin)
+  vi.spyOn(admin.offsets, 'findTruncation').mockResolvedValue(isTruncated ? 1 : null)
+}
+
+it('copies a log again if its leader epochs reveal a truncation since the previous run', async () => {
+  const { kafka, begin, previous } = await setUp()
+  reportTruncation(kafka, true)
+  const copy = begin()
+  await copy.continueAfter(previous, 4)
+  expect(copy.saved(0, 0)).toMatchObject({ base: 'new', end: 0 })
+})
+
+it.each([true, false])('checks for a truncation when the leader changes during the run: %s', async (isTruncated) => {
+  const { kafka, begin, previous } = await setUp()
+  const lastBatch = Buffer.from(previous.lastBatch!, 'base64')
+  setLeaderEpoch(lastBatch, 0, 7)
+  reportTruncation(kafka, false)
+  const copy = begin()
+  await copy.continueAfter({ ...previous, lastBatch: lastBatch.toString('base64') }, 4)
+  reportTruncation(kafka, isTruncated)
+  const copying = copy.copyTo(4, () => {})
+  await (isTruncated ? expect(copying).rejects.toThrow(LogTruncatedError) : copying)
+  expect(copy.end).toBe(isTruncated ? 2 : 4)
 })

@@ -1,9 +1,11 @@
 import type { Kafka, TopicPartition } from '@ottla/client'
 import { SimBucket } from '@ottla/io-sim'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { Archive } from '../archive.ts'
 import { type Run } from '../format.ts'
 import { startSource } from '../source.test-support.ts'
+import { LogTruncatedError } from '../source.ts'
+import { PartitionBackup } from './partition-backup.ts'
 import { RecordsBackup } from './records.ts'
 
 /** Backs up all topics. `beforeCut` runs after the topics are listed and before their end offsets are read. */
@@ -96,4 +98,31 @@ it('continues the copy of an uncleaned compacted topic', async () => {
   await kafka.producer().send('table', { key: 'k', value: 'a' })
   const { topics } = await backUp(kafka, undefined, previous)
   expect(topics.map(({ partitions }) => partitions[0]!.base)).toEqual(['continued', 'continued'])
+})
+
+it('carries the previous copy forward while a partition keeps losing records, and then continues it', async () => {
+  const kafka = await startSource(['orders'])
+  await kafka.producer().send('orders', { value: 'a' })
+  const previous = (await backUp(kafka)) as Run
+  await kafka.producer().send('orders', { value: 'b' })
+  const copyTo = vi.spyOn(PartitionBackup.prototype, 'copyTo').mockRejectedValue(new LogTruncatedError('truncated'))
+  onTestFinished(() => copyTo.mockRestore())
+  const unavailable = 'truncated during the run'
+  expect((await backUp(kafka)).topics).toMatchObject([{ partitions: [{ base: 'new', end: 0, unavailable }] }])
+  const failed = (await backUp(kafka, undefined, previous)) as Run
+  expect(failed.topics).toMatchObject([{ partitions: [{ base: 'continued', cut: 1, chunks: [], unavailable }] }])
+
+  copyTo.mockRestore()
+  const { topics } = await backUp(kafka, undefined, failed)
+  expect(topics).toMatchObject([{ partitions: [{ base: 'continued', chunks: [{ from: 1, to: 2 }] }] }])
+})
+
+it('discards the chunks of a partition that is truncated during the run', async () => {
+  const kafka = await startSource(['orders'])
+  await kafka.producer().send('orders', { value: 'a' })
+  const copyTo = vi.spyOn(PartitionBackup.prototype, 'copyTo').mockRejectedValueOnce(new LogTruncatedError('truncated'))
+  onTestFinished(() => copyTo.mockRestore())
+  expect((await backUp(kafka)).topics).toMatchObject([{ partitions: [{ chunks: [{ from: 0, to: 1 }] }] }])
+  const [truncated, retried] = copyTo.mock.contexts
+  expect(retried).not.toBe(truncated)
 })
