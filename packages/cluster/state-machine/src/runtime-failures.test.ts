@@ -340,6 +340,16 @@ describe('a log that rejects records', () => {
     expect(runs).toEqual([1, 501, 1501, 3501])
   })
 
+  it('gets no part of an oversized decision that must be atomic', async () => {
+    const { clock, log, runtime } = await active()
+    vi.spyOn(log, 'append').mockImplementationOnce(() => {
+      throw new AppendError(MESSAGE_TOO_LARGE, 'too large')
+    })
+    const writing = clock.drive(runtime.write(() => ({ records: ['a=1', 'b=2'], reply: null })))
+    await expect(writing).rejects.toThrow('too large')
+    expect([log.endOffset, runtime.shard.values.size]).toEqual([0, 0])
+  })
+
   it('leaves the shard with the appended prefix of a divisible decision', async () => {
     const { clock, log, runtime } = await active()
     const append = log.append.bind(log)

@@ -48,6 +48,23 @@ it.for([true, false])('truncates and resumes as the leader only if it leads: %s'
   expect([partition.isLeader, partition.log!.endOffset]).toEqual([isLeader, isLeader ? 0 : 1])
 })
 
+it.for<[string, number]>([
+  ['has not registered', -1],
+  ['has not replayed its registration', 1_000_000],
+])('resumes the leadership only of unreplicated partitions while the process %s', async ([, brokerEpoch]) => {
+  const node = await TestNode.start()
+  await makeTopic(node, 'orders')
+  const { topicId } = partitionOf(node, 'orders')
+  node.broker.brokerEpoch = brokerEpoch
+  for (const [index, replicas] of [[1], [1, 2]].entries()) {
+    const directories = replicas.map(() => node.broker.replicas.logs.dirs[0]!.directoryId!)
+    const assignment = { replicas, isr: replicas, leader: 1, directories }
+    const record = createPartitionRecord({ ...assignment, topicId, partitionId: index + 1 })
+    await node.replay({ type: 'PartitionRecord', version: 1, record })
+  }
+  expect([1, 2].map((index) => partitionOf(node, 'orders', index).isLeader)).toEqual([true, false])
+})
+
 it('opens a log at startup if an election or a coordinator depends on it', () => {
   expect(mayOpenLater('orders', registration(), 1)).toBe(true)
   expect(mayOpenLater('orders', registration({ replicas: [1, 2], isr: [2] }), 1)).toBe(true)

@@ -32,6 +32,7 @@ async function brokerWithRecords() {
   return {
     ...world,
     manager,
+    newId,
     start,
     /** Restarts after a crash, with `orders` recreated, and describes what the new topic has inherited. */
     async restart() {
@@ -89,6 +90,19 @@ describe('a recreated topic reports no loss', () => {
     t.sim.truncateAtRest(SEGMENT, 0)
     expect(await t.restart()).toEqual(NO_TRACE)
   })
+})
+
+it('a recreated topic accepts records once the loss of a manually removed predecessor is accepted', async () => {
+  const t = await brokerWithRecords()
+  t.sim.kill()
+  await t.clock.drive(t.sim.removeDir('/logs/orders-0'))
+  const restarted = await t.start()
+  // The checkpoints cannot show that the missing log belonged to the deleted topic.
+  const missing = restarted.get('orders', 0)!
+  const damage = await t.clock.drive(restarted.losses.assess(missing, true))
+  await t.clock.drive(restarted.salvage(missing, damage!.salvage!, t.newId))
+  const log = restarted.get('orders', 0)!
+  expect([log.topicId, log.append(batch(['order']), CLIENT).errorCode]).toEqual([t.newId, 0])
 })
 
 it('a full disk delays only the removal of the emptied directory', async () => {

@@ -6,8 +6,10 @@ import {
   createRemoveRaftVoterRequest,
   createUpdateRaftVoterRequest,
   ErrorCode,
+  encodeOffsetTag,
   type FetchResponsePartitionData,
   type FetchSnapshotResponsePartitionSnapshot,
+  LOG_END_OFFSET_TAG,
 } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { Cluster, directoryOf, voterAt } from './cluster.test-support.ts'
@@ -161,6 +163,55 @@ describe('a follower', () => {
     node.respond(fetchResponse(LEADER, 17, snapshot(4, 20)))
     const chunk = { ...snapshot(4, 20), size: 8, unalignedRecords: Buffer.alloc(4), ...data }
     expect(effects(node.respond(fetchSnapshotResponse(LEADER, 1, chunk)))).toEqual(expected)
+  })
+})
+
+describe('a voter', () => {
+  const isGranted = (work: QuorumWork[]): boolean =>
+    JSON.stringify(work.filter(({ type }) => type === 'respond')).includes('"voteGranted":true')
+
+  it.for<[string, typeof LOG, boolean]>([
+    ['an equal log', LOG, true],
+    ['a shorter log of a later epoch', { endOffset: 7, lastEpoch: 4 }, true],
+    ['a shorter log of the same epoch', { endOffset: 9, lastEpoch: 3 }, false],
+    ['a longer log of an earlier epoch', { endOffset: 99, lastEpoch: 2 }, false],
+  ])('decides whether a candidate with %s is up to date', ([, log, expected]) => {
+    for (const isPreVote of [true, false]) {
+      expect(isGranted(follower().request(voteRequest(sender(3, 6), voter(1), log, isPreVote)))).toBe(expected)
+    }
+  })
+
+  it.for([0, 600_000])('grants no vote in an epoch whose leader it knows, after %i ms of silence', (silenceMs) => {
+    const node = follower()
+    node.step({ type: 'tick' }, silenceMs)
+    expect(isGranted(node.request(voteRequest(sender(3, 5), voter(1), LOG, false)))).toBe(false)
+  })
+
+  it('grants no pre-vote while its leader responds', () => {
+    const node = follower()
+    node.respond(fetchResponse(LEADER, 17, {}))
+    expect(isGranted(node.request(voteRequest(sender(3, 5), voter(1), LOG, true)))).toBe(false)
+  })
+
+  it.for([
+    { endOffset: -1, lastEpoch: 4 },
+    { endOffset: 10, lastEpoch: -1 },
+    { endOffset: 10, lastEpoch: 7 },
+  ])('rejects a candidate whose log cannot exist: %o', (log) => {
+    const work = follower().request(voteRequest(sender(3, 6), voter(1), log, true))
+    expect(errorOf(work)).toBe(ErrorCode.INVALID_REQUEST)
+  })
+
+  it.for([
+    [6, 'Candidate'],
+    [5, 'Prospective'],
+  ] as const)('that gets the pre-vote of a log with %i of 6 fully replicated records is a %s', ([endOffset, role]) => {
+    const node = follower({ fullyReplicatedOffset: 6 })
+    node.step({ type: 'tick' }, 600_000)
+    const response = voteResponse({ ...LEADER, leaderId: -1 }, 2, 0, true)
+    response.body.unknownTags = [encodeOffsetTag(LOG_END_OFFSET_TAG, endOffset)]
+    node.respond(response, 3)
+    expect(node.machine.describe().role).toBe(role)
   })
 })
 
