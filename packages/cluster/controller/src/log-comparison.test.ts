@@ -36,6 +36,11 @@ describe('with eligible replicas', () => {
     )
   })
 
+  it('a stale replica does not replace a damaged eligible one, although the last leader has lost its log', () => {
+    const partition = leaderless({ elr: [2], directories: [DIRECTORY_INCOMPLETE, DIRECTORY_LOST, 'c'] })
+    expect(compareLogs(partition, overdue(log(2, 12), log(3, 10)), false)).toBeNull()
+  })
+
   it('a forced election takes the best reported log', () => {
     expect(compareLogs(leaderless({ elr: [1, 2] }), [log(1, 10)], true)).toEqual({ leader: 1, isClean: true })
     expect(compareLogs(leaderless({ elr: [1] }), [log(2, 1), log(3, 2)], true)).toEqual({ leader: 3, isClean: false })

@@ -137,6 +137,7 @@ it('S30: other tokens are rejected', async () => {
     await token({}).sign(stranger.privateKey),
     await token({ aud: 'a shop' }).sign(privateKey),
     await token({ name: 7 }).sign(privateKey),
+    await token({ name: ' ' }).sign(privateKey),
     'no-token',
   ]) {
     await expect(lists(refused)).rejects.toThrow('invalid_token')
