@@ -19,10 +19,10 @@ export interface Area {
 const ALL_TESTS = ['**/*.test.ts']
 
 export const AREAS: Readonly<Record<string, Area>> = {
-  raft: { workspace: 'cluster/raft', reusesProcess: true },
-  'state-machine': { workspace: 'cluster/state-machine', reusesProcess: true },
-  coordinators: { workspace: 'cluster/coordinator', reusesProcess: true },
-  controller: { workspace: 'cluster/controller', reusesProcess: true },
+  raft: { workspace: 'cluster/raft', minScores: { total: 61 }, reusesProcess: true },
+  'state-machine': { workspace: 'cluster/state-machine', minScores: { total: 57 }, reusesProcess: true },
+  coordinators: { workspace: 'cluster/coordinator', minScores: { total: 72 }, reusesProcess: true },
+  controller: { workspace: 'cluster/controller', minScores: { total: 59 }, reusesProcess: true },
   acls: {
     workspace: 'cluster/controller',
     folders: ['acls'],
@@ -64,16 +64,20 @@ export const AREAS: Readonly<Record<string, Area>> = {
   tiering: {
     workspace: 'cluster/tiering',
     minScores: {
+      total: 55,
       '{write/{deleted-topics,deletions,retention,uploads},metadata/lineage,read/remote-replica-log}.ts': 75,
     },
   },
   mirror: {
     workspace: 'cluster/mirror',
-    minScores: { '{copy/{mirrored-partition,partition-copy},sync/{acls,promotion,switchover}}.ts': 91 },
+    minScores: { total: 42, '{copy/{mirrored-partition,partition-copy},sync/{acls,promotion,switchover}}.ts': 91 },
   },
   backup: {
     workspace: 'services/backup',
-    minScores: { '{create/{partition-backup,records},restore/{partition-restore,target},archive,transactions}.ts': 85 },
+    minScores: {
+      total: 29,
+      '{create/{partition-backup,records},restore/{partition-restore,target},archive,transactions}.ts': 85,
+    },
   },
   sasl: {
     workspace: 'cluster/dispatch',
@@ -81,7 +85,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
     minScores: { total: 93 },
     reusesProcess: true,
   },
-  'broker-security': { workspace: 'cluster/server', folders: ['security'] },
+  'broker-security': { workspace: 'cluster/server', folders: ['security'], minScores: { total: 66 } },
   http: {
     workspace: 'core/http',
     tests: [...ALL_TESTS, '../../../clients/service-kit/src/peer-authenticator.test.ts'],
@@ -96,7 +100,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
     minScores: { total: 48 },
     reusesProcess: true,
   },
-  watermarks: { workspace: 'clients/streams', folders: ['watermarks'] },
+  watermarks: { workspace: 'clients/streams', folders: ['watermarks'], minScores: { total: 52 } },
   // The gateway's other tests start a broker, which is too slow for each mutant of the whole package.
   tokens: { workspace: 'services/gateway', folders: [], tests: ['tokens.test.ts'], minScores: { 'tokens.ts': 94 } },
   'sql-statements': {
