@@ -1,5 +1,5 @@
 import { type Roles, SimCluster } from '@ottla/server/test-support'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { findingsOf } from './alerts.ts'
 import { timeLagOf } from './group-status.ts'
 import { Watcher } from './watcher.ts'
@@ -32,7 +32,7 @@ async function watchStoppedGroups() {
     await clock.drive(watcher.refresh())
     return cluster.metrics(1).sample(id)!.value - before
   }
-  return { clock, admin, watcher, fill, readGroup, requestsPerPoll }
+  return { cluster, clock, admin, watcher, fill, readGroup, requestsPerPoll }
 }
 
 it('groups share their offset lookups, and unread records are fetched once', async () => {
@@ -58,4 +58,25 @@ it('reports groups that stopped before the first poll, also without readers', as
   clock.jumpWall(3_600_000)
   await clock.drive(watcher.refresh())
   expect(stopped()).toHaveLength(GROUP_COUNT)
+})
+
+it('serves the concurrent requests of the first page with one poll', async () => {
+  const { cluster, clock } = await watchStoppedGroups()
+  const onPoll = vi.fn()
+  const watcher = new Watcher(cluster.client(), clock, onPoll)
+  onTestFinished(() => watcher.close())
+  const first = watcher.latest()
+  await clock.runFor(1)
+  expect(onPoll).not.toHaveBeenCalled()
+  await clock.drive(Promise.all([first, watcher.latest()]))
+  expect(onPoll).toHaveBeenCalledOnce()
+})
+
+it('gives a fresh snapshot to every concurrent request after an idle period', async () => {
+  const { clock, admin, watcher } = await watchStoppedGroups()
+  await clock.runFor(45_000)
+  await clock.drive(admin.topics.create({ name: 'returns', assignments: [[1]] }))
+  expect(watcher.snapshot!.topics.has('returns')).toBe(false)
+  const snapshots = await clock.drive(Promise.all([watcher.latest(), watcher.latest()]))
+  expect(snapshots.map(({ topics }) => topics.has('returns'))).toEqual([true, true])
 })

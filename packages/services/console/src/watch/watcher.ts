@@ -61,6 +61,8 @@ export class Watcher {
   readonly #onPoll: () => void
   #latest: ClusterSnapshot | null = null
   #currentPoll: Promise<void> | null = null
+  /** The poll that replaces a missing or old snapshot. A page sends several requests at once, and all wait for it. */
+  #catchUp: Promise<void> | null = null
   #timer: Timer | null = null
   #lastReadAtMs = 0
   #lastWorkMs = Infinity
@@ -90,7 +92,13 @@ export class Watcher {
   async latest(): Promise<ClusterSnapshot> {
     const wasIdle = this.#clock.now() - this.#lastReadAtMs > IDLE_AFTER_MS
     this.#lastReadAtMs = this.#clock.now()
-    if (this.#latest === null || wasIdle || this.#invalidations.seen < this.#invalidations.calls) await this.refresh()
+    if (this.#latest === null || wasIdle) {
+      this.#catchUp ??= this.refresh().finally(() => {
+        this.#catchUp = null
+      })
+    }
+    await this.#catchUp
+    if (this.#invalidations.seen < this.#invalidations.calls) await this.refresh()
     if (this.#latest === null) throw new Error(this.outage?.message ?? 'no broker has responded yet')
     return this.#latest
   }
