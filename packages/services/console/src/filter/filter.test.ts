@@ -43,6 +43,9 @@ it.each([
   '_size > 100',
   'status:"failed"',
   'status:failed',
+  'status=failed',
+  'total=1849.5',
+  'total=1849.5 AND status=failed',
   '"status":"failed"',
   '{ "total": 1849.5, "status": "failed" }',
   'total:1849.5 customer:{country:"DE"}',
@@ -74,6 +77,8 @@ it.each([
   'something else',
   'status:"fail"',
   'total:1849',
+  'total=1849',
+  'total=1849.5 and status=paid',
   'status:"failed" country:"FR"',
   '"paid" and total > 1000',
   '"total > 1000"',
@@ -88,6 +93,10 @@ it.each([
 ])('finds the key %s', (text, key) => {
   expect([key, order.key].map((one) => compileFilter(`_key = ${text}`)({ ...order, key: one }))).toEqual([true, false])
   expect(compileFilter(`_key <> ${text}`)({ ...order, key })).toBe(false)
+})
+
+it('an unspaced comparison also finds that text in a value that is not JSON', () => {
+  expect(compileFilter('qty=5')({ ...order, value: Buffer.from('GET /cart?qty=5') })).toBe(true)
 })
 
 it('a value that is not JSON is a string', () => {

@@ -35,13 +35,13 @@ function unescapeUnicode(bytes: Buffer): string {
   return chunks.join('')
 }
 
-/** A name, a colon and a value. An object or a list as the value has its own pairs. */
+/** A name, a colon or an equals sign, and a value. An object or a list as the value has its own pairs. */
 const FIELD_PAIR_PATTERN =
-  /[\s,{}[\]]*(?:"([^"]*)"|([\p{L}\p{N}_$-]+))\s*:\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"{}[\]]+)|(?=[{[]))/guy
+  /(?:\s+and\s)?[\s,{}[\]]*(?:"([^"]*)"|([\p{L}\p{N}_$-]+))\s*[:=]\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"{}[\]]+)|(?=[{[]))/guy
 
 /**
- * Users paste `id:7 currency:"EUR"` from the list, or `"currency": "EUR"` from JSON. Returns a whitespace-tolerant
- * pattern for each pair, or none if the text contains anything else.
+ * Users paste `id:7 currency:"EUR"` from the list or `"currency": "EUR"` from JSON, or type `id=7 and currency=EUR`.
+ * Returns a whitespace-tolerant pattern for each pair, or none if the text contains anything else.
  */
 function compilePairPatterns(text: string): RegExp[] {
   if (!/^[\s,{}[\]]*$/.test(text.replace(FIELD_PAIR_PATTERN, ''))) return []

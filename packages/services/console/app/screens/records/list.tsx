@@ -279,7 +279,7 @@ function EmptyState({
       </p>
       {searched > 0 && splitFilter(queryParam('filter')).text.includes('=') && (
         <p>
-          The filter was treated as plain text. To compare a field, write <code>currency = 'EUR'</code>.
+          The filter was treated as a search string. For a condition, write <code>customer.id = 5</code>, with spaces.
         </p>
       )}
       {(!isWhole || queryParam('filter') !== '') && (
