@@ -25,6 +25,8 @@ export const deadLetterChecks: StagedChecks = {
     expect(await deadLetters.groupsOf('bills')).toEqual(['billing'])
     expect(await deadLetters.summarize('bills.dead')).toMatchObject([{ group: 'billing', origin: 'bills' }])
     await deadLetters.markRedriven('bills.dead', { partition: 0, offset: 0 })
+    const isRedriven = (offset: number) => deadLetters.isRedriven('bills.dead', { partition: 0, offset })
+    expect([await isRedriven(0), await isRedriven(1)]).toEqual([true, false])
     expect(await deadLetters.redrive('bills.dead')).toMatchObject({ redriven: 1 })
     await expect.poll(() => processed, POLL).toEqual(['redriven'])
   },

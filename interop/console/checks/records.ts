@@ -68,6 +68,11 @@ export async function resendParkedRecord(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Write', exact: true }).click()
   await page.getByText('Written to').waitFor()
   expect(await call('GET', '/invoices/records/3/0')).toMatchObject({ headers: [{ name: 'trace', value: null }] })
+  await page.getByRole('button', { name: 'Write', exact: true }).click()
+  await page.getByText('has already been redriven or resent').waitFor()
+  await page.getByLabel('Allow a duplicate').click()
+  await page.getByRole('button', { name: 'Write', exact: true }).click()
+  await page.getByRole('link', { name: '3:1' }).waitFor()
   for (const name of ['invoices', 'parked', 'parked.redriven']) await call('DELETE', `/${name}`)
 }
 

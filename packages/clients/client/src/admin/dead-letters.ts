@@ -132,6 +132,19 @@ export class DeadLetters {
     return await redrive(this.#engine, topic, await this.#ledgerOf(topic, call), { ...options, source, call })
   }
 
+  /**
+   * Resolves to true if the record has been redriven, or marked as such. Rejects with a KafkaError, for example
+   * UNKNOWN_TOPIC_OR_PARTITION or TOPIC_AUTHORIZATION_FAILED.
+   */
+  async isRedriven(
+    topic: string,
+    position: { readonly partition: number; readonly offset: number },
+    options: AdminCallOptions = {},
+  ): Promise<boolean> {
+    checkOptions('`deadLetters.isRedriven`', options, CALL_OPTIONS)
+    return (await this.#ledgerOf(topic, options)).has(position)
+  }
+
   /** Counts one record as redriven without writing it, for example after you have sent a corrected copy. */
   async markRedriven(
     topic: string,

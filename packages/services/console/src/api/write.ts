@@ -40,6 +40,7 @@ const WriteBody = jsonObject({
   madeUp: flagField,
   eachLine: flagField,
   failed: v.nullish(jsonObject({ topic: v.string(), partition: integerField, offset: integerField }), null),
+  allowDuplicate: flagField,
 })
 type Body = v.InferOutput<typeof WriteBody>
 
@@ -57,7 +58,8 @@ export const writeRoutes: readonly Route[] = [
       "Its Protobuf message is that of `example`, the start of a stored value in base64, or else that of the topic's newest value. " +
       '`decodedWith` lists the schema ids of a stored key or value whose JSON was edited. The write is rejected if one has a transform, such as encryption. ' +
       'With `madeUp` and `schemaId`, each copy gets a newly generated value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
-      '`failed` contains the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
+      '`failed` contains the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write. ' +
+      'If it has already been redriven, or if that cannot be checked, the write fails with ALREADY_REDRIVEN, unless `allowDuplicate` is set',
     responseType: 'WrittenRecords',
     body: WriteBody,
     run: writeRecords,
@@ -126,6 +128,7 @@ async function writeRecords(call: Call): Promise<WrittenRecords> {
   }
   const values = valuesOf(body, JSON.stringify(call.body).length)
   const topic = await requireExistingTopic(call)
+  if (body.failed !== null && !body.allowDuplicate) await refuseDuplicate(call, body.failed)
   if (body.decodedWith.length > 0) await checkSchemaRight(call, 'READ')
   for (const schemaId of body.decodedWith) await refuseTransformedCopy(call, schemaId)
   const begin = clock.monotonic()
@@ -139,6 +142,21 @@ async function writeRecords(call: Call): Promise<WrittenRecords> {
   logger.log('info', 'console: records written', { topic, records: records.length })
   const ms = clock.monotonic() - begin
   return { partition, offset: offset === null ? null : String(offset), records: records.length, ms, ...notStored }
+}
+
+/** During an incident, a colleague may redrive the topic while one of its records is being corrected. */
+async function refuseDuplicate({ kafka, signal }: Call, failed: NonNullable<Body['failed']>): Promise<void> {
+  const { topic, partition, offset } = failed
+  const problem = await kafka
+    .admin()
+    .deadLetters.isRedriven(topic, failed, { signal })
+    .then(
+      (isRedriven) => (isRedriven ? 'has already been redriven or resent' : null),
+      (error: Error) => `may already have been redriven (${error.message})`,
+    )
+  if (problem === null) return
+  const message = `Record ${partition}:${offset} of ${topic} ${problem}. Allow a duplicate to send it anyway`
+  throw new ApiError(409, 'ALREADY_REDRIVEN', message)
 }
 
 /** Does not reject, because the records are written already. */

@@ -17,6 +17,10 @@ async function setUp() {
     failures: async () => (await lines('orders.dlq/failures'))[0] as Failures,
     redrive: async (body: object) =>
       (await lines('orders.dlq/redrive', { method: 'POST', headers, body: JSON.stringify(body) })).at(-1),
+    resend: async (body: object) => {
+      const failed = { topic: 'orders.dlq', partition: 0, offset: 0 }
+      return (await lines('orders/records', { method: 'POST', headers, body: JSON.stringify({ failed, ...body }) }))[0]
+    },
     valuesOf: async (topic: string) =>
       ((await lines(`${topic}/export?start=oldest`)) as RecordRow[]).map(({ value }) => value),
   }
@@ -28,6 +32,15 @@ it('keeps the records if `delete` is false', async () => {
   expect(await redrive({ delete: 'no' })).toMatchObject({ error: { message: '`delete` must be true or false' } })
   expect(await redrive({ delete: false, toOriginal: 'orders' })).toMatchObject({ redriven: 1, deleted: false })
   expect(await valuesOf('orders.dlq')).toEqual(['a'])
+})
+
+it('resends a dead letter that has already been redriven only on request', async () => {
+  const { kafka, redrive, resend, valuesOf } = await setUp()
+  await kafka.producer().send('orders.dlq', { partition: 0, value: 'a', headers: FROM_ORDERS })
+  await redrive({ toOriginal: 'orders' })
+  expect(await resend({ value: 'by accident' })).toMatchObject({ error: { code: 'ALREADY_REDRIVEN' } })
+  expect(await resend({ value: 'on purpose', allowDuplicate: true })).toMatchObject({ records: 1 })
+  expect(new Set(await valuesOf('orders'))).toEqual(new Set(['a', 'on purpose']))
 })
 
 it('creates no topic for a wrong target or an origin that is gone, and keeps these records', async () => {

@@ -12,7 +12,7 @@ import { FailureNotice } from '../../components/notice.tsx'
 import { ReadersWarning } from '../../components/readers.tsx'
 import { Title } from '../../components/title.tsx'
 import { formatCount, formatDuration } from '../../format.ts'
-import { callApi } from '../../state/api.ts'
+import { callApi, errorCodeOf } from '../../state/api.ts'
 import { queryParam } from '../../state/route.ts'
 import { copyDeadLetter, type DeadLetterCopy } from './failed-copy.ts'
 import { type KeyEncoding, KeyField } from './key-field.tsx'
@@ -223,6 +223,8 @@ interface FormState {
   /** The topic of the last written record. */
   readonly target: Signal<string>
   readonly isBusy: Signal<boolean>
+  /** True once the server has refused to deliver a dead letter a second time. */
+  readonly isDuplicate: Signal<boolean>
   /** A string is an error message. */
   readonly result: Signal<WrittenRecords | string | null>
   readonly submit: (event: SubmitEvent) => Promise<void>
@@ -242,6 +244,7 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
   const sampleId = useSignal<number | null>(null)
   const target = useSignal(topic)
   const isBusy = useSignal(false)
+  const isDuplicate = useSignal(false)
   const result = useSignal<WrittenRecords | string | null>(null)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
@@ -269,16 +272,19 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
           copies: text('copies'),
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
           failed: to === topic ? null : initial.failed?.position,
+          allowDuplicate: fields.has('allowDuplicate'),
         },
       })
       target.value = to
+      isDuplicate.value = false
     } catch (failure) {
+      if (errorCodeOf(failure) === 'ALREADY_REDRIVEN') isDuplicate.value = true
       result.value = (failure as Error).message
     }
     isBusy.value = false
   }
   const fields = { source, key, keyEncoding, headers, hasValue, value, lines, destination, schema, sampleId }
-  return { ...fields, target, isBusy, result, submit }
+  return { ...fields, target, isBusy, isDuplicate, result, submit }
 }
 
 function WriteForm(props: FormProps): VNode {
@@ -313,6 +319,12 @@ function WriteForm(props: FormProps): VNode {
           <code>{'{{random}}'}</code> in each record
         </span>
       </label>
+      {form.isDuplicate.value && (
+        <label class="check">
+          <input type="checkbox" name="allowDuplicate" />
+          Allow a duplicate
+        </label>
+      )}
       <div class="bar">
         <button
           class="button main"
