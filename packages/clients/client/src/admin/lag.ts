@@ -40,8 +40,8 @@ export interface PartitionLag extends TopicPartition {
   readonly lag: number
   /**
    * The age of the oldest unread record, in ms. 0 if the group has read all records. null if the call did not request
-   * it, or if the record has no timestamp. In a compressed batch that grows beyond 1 MiB, the first record of the batch
-   * counts.
+   * it, if the user may not read the topic, or if the record's timestamp is missing or more than 15 s in the future.
+   * In a compressed batch that grows beyond 1 MiB, the first record of the batch counts.
    */
   readonly lagMs: number | null
   /** The member that currently reads the partition. null for share groups, because several members can read it. */
@@ -63,8 +63,20 @@ const MARKER = -1
 /** Each costs a fetch, so the age behind a longer run of markers stays unknown. */
 const MAX_MARKERS = 16
 
+/** A timestamp further in the future reveals nothing about the age of its record. */
+const MAX_CLOCK_SKEW_MS = 15_000
+/** Three times the default commit interval. */
+const MIN_OBSERVED_AGE_MS = 15_000
+
+interface ObservedTimestamp {
+  /** In ms, or `MARKER`. Infinity if the record has no timestamp. */
+  readonly timestamp: number
+  /** When this client first read the record. */
+  readonly observedAtMs: number
+}
+
 /** Record timestamps by topic id, partition, leader epoch and offset. */
-export type TimestampCache = LruCache<string, number>
+export type TimestampCache = LruCache<string, ObservedTimestamp>
 
 /** Returns all partitions for which the group has an offset, and those that a member reads. Throws PartialError. */
 export async function fetchGroupLag(
@@ -135,13 +147,13 @@ export async function fetchLags(
       if (lag.lag === 0) return { ...lag, lagMs: 0 }
       try {
         let offset = lag.end - lag.lag
-        let timestamp = await cachedTimestampAt(engine, row, offset, options, cache)
+        let next = await cachedTimestampAt(engine, row, offset, options, cache)
         // A consumer that commits after its last record leaves the transaction's marker unread, but is not behind.
-        for (let markers = 1; timestamp === MARKER; markers++) {
+        for (let markers = 1; next?.timestamp === MARKER; markers++) {
           if (++offset >= lag.end) return { ...lag, lagMs: 0 }
-          timestamp = markers === MAX_MARKERS ? null : await cachedTimestampAt(engine, row, offset, options, cache)
+          next = markers === MAX_MARKERS ? null : await cachedTimestampAt(engine, row, offset, options, cache)
         }
-        return timestamp === null ? lag : { ...lag, lagMs: Math.max(0, engine.world.clock.now() - timestamp) }
+        return next === null ? lag : { ...lag, lagMs: ageOf(next, engine.world.clock.now()) }
       } catch (failure) {
         if (!(failure instanceof KafkaError) || options.signal?.aborted === true) throw failure
         // The number of records needs only DESCRIBE, whereas their age needs READ.
@@ -165,22 +177,35 @@ function lagOf({ topic, partition, committed, member }: GroupPartition, start: n
   return { topic, partition, committed: committed?.offset ?? null, start, end, lag, lagMs: null, member }
 }
 
+/**
+ * A consumer is often stuck at a malformed record. Without a usable timestamp, the age counts from the first
+ * observation, but only once the record has stayed unread for longer than a consumer that progresses would leave it.
+ */
+function ageOf({ timestamp, observedAtMs }: ObservedTimestamp, nowMs: number): number | null {
+  if (timestamp <= observedAtMs + MAX_CLOCK_SKEW_MS) return Math.max(0, nowMs - timestamp)
+  return nowMs - observedAtMs >= MIN_OBSERVED_AGE_MS ? nowMs - observedAtMs : null
+}
+
 async function cachedTimestampAt(
   engine: Engine,
   { topic, partition }: TopicPartition,
   offset: number,
   options: AdminCallOptions,
   cache: TimestampCache | undefined,
-): Promise<number | null> {
+): Promise<ObservedTimestamp | null> {
   // A recreated topic or an unclean election can put another record at this offset.
   const { id = ZERO_UUID, partitions = [] } = engine.metadata.topic(topic) ?? {}
   const key = `${id} ${partition} ${partitions[partition]?.leaderEpoch} ${offset}`
-  const timestamp = cache?.get(key) ?? (await timestampAt(engine, { topic, partition }, offset, options))
-  if (timestamp !== null && id !== ZERO_UUID) cache?.set(key, timestamp)
-  return timestamp
+  const cached = cache?.get(key)
+  if (cached !== undefined) return cached
+  const timestamp = await timestampAt(engine, { topic, partition }, offset, options)
+  if (timestamp === null) return null
+  const observed = { timestamp, observedAtMs: engine.world.clock.now() }
+  if (id !== ZERO_UUID) cache?.set(key, observed)
+  return observed
 }
 
-/** Returns the timestamp of the first record from `offset` on, in ms, or `MARKER`. null if it has none. */
+/** Returns the timestamp of the first record from `offset` on. null if the broker sent no record. */
 async function timestampAt(
   engine: Engine,
   topicPartition: TopicPartition,
@@ -196,7 +221,7 @@ async function timestampAt(
     if (lastOffsetOf(bytes, at) < offset) continue
     if (batchMagic(bytes, at) >= 2 && isControlBatch(bytes, at)) return MARKER
     const timestamp = findTimestamp(bytes, at, offset) ?? maxTimestampOf(bytes, at)
-    return timestamp < 0 ? null : timestamp
+    return timestamp < 0 ? Infinity : timestamp
   }
   return null
 }

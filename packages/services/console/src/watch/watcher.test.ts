@@ -6,7 +6,7 @@ import { Watcher } from './watcher.ts'
 
 const GROUP_COUNT = 20
 
-async function watchStoppedGroups() {
+async function watchStoppedGroups(firstAgeMs = 3_600_000) {
   const roles = new Map<number, Roles>([[1, 'broker,controller']])
   const settings = { 'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' }
   const cluster = await SimCluster.format(1, roles, settings)
@@ -21,7 +21,7 @@ async function watchStoppedGroups() {
       await admin.groups.commit(`group-${index}`, [{ topic: 'orders', partition: 0, offset: 0 }])
     }
   }
-  await clock.drive(fill(3_600_000))
+  await clock.drive(fill(firstAgeMs))
   const watcher = new Watcher(cluster.client(), clock)
   onTestFinished(() => watcher.close())
   const readGroup = async () => (await clock.drive(watcher.latest())).groups.get('group-0')!
@@ -58,6 +58,14 @@ it('reports groups that stopped before the first poll, also without readers', as
   clock.jumpWall(3_600_000)
   await clock.drive(watcher.refresh())
   expect(stopped()).toHaveLength(GROUP_COUNT)
+})
+
+it('reports a group whose next record has a timestamp in the future', async () => {
+  const { clock, watcher, readGroup } = await watchStoppedGroups(-1_800_000)
+  expect(timeLagOf(await readGroup())).toBeNull()
+  await clock.runFor(20_000)
+  expect(findingsOf(watcher, clock.now()).filter(({ kind }) => kind === 'stopped')).toHaveLength(GROUP_COUNT)
+  expect(Math.round(timeLagOf(await readGroup())! / 10_000)).toBe(2)
 })
 
 it('serves the concurrent requests of the first page with one poll', async () => {
