@@ -1,6 +1,6 @@
 import { Kafka } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
 
 describe('ottla group', () => {
@@ -94,5 +94,29 @@ orders          1    0    0       0
 group workers continues at these offsets
 `)
     expect(await describeGroup()).toContain('orders 0 0 10 10')
+  })
+})
+
+describe('ottla group lag --max-time-lag', () => {
+  async function startLaggingGroup(timestamp: number) {
+    const server = await startKafka({ topics: [{ name: 'orders', partitions: 2 }] })
+    onTestFinished(() => server.stop())
+    await using kafka = new Kafka({ brokers: server.brokers })
+    await kafka.producer().send('orders', { value: 'a', partition: 0, timestamp })
+    const offsets = [0, 1].map((partition) => ({ topic: 'orders', partition, offset: 0 }))
+    await kafka.admin().groups.commit('billing', offsets)
+    return { server, check: () => run('group', 'lag', '-b', server.bootstrapServers, '--max-time-lag', '1h') }
+  }
+
+  it('fails if the age of an unread record is unknown', async () => {
+    const { check } = await startLaggingGroup(Date.now() + 1_800_000)
+    expect(await check()).toMatchObject({ code: 1, err: expect.stringContaining('orders-0 is unknown') as string })
+  })
+
+  it('fails if a partition cannot be checked', async () => {
+    const { server, check } = await startLaggingGroup(Date.now())
+    expect(await check()).toMatchObject({ code: 0, err: '' })
+    server.faults.fail('ListOffsets', 'UNKNOWN_SERVER_ERROR', { times: 2 })
+    expect(await check()).toMatchObject({ code: 1, err: expect.stringContaining('UNKNOWN_SERVER_ERROR') as string })
   })
 })

@@ -153,7 +153,7 @@ export function addLagCommand(command: Command): void {
     .action(async (groupIds: string[], options: LagOptions) => {
       const maxLagMs = options.maxTimeLag === undefined ? null : parseDurationMs(options.maxTimeLag)
       await withKafka(options, async (kafka) => {
-        const rows = await lagOfGroups(kafka, groupIds)
+        const { rows, failures, unknownAges } = await lagOfGroups(kafka, groupIds)
         printRows(rows, options.output, {
           GROUP: (row) => row.group,
           STATE: (row) => row.state,
@@ -161,25 +161,48 @@ export function addLagCommand(command: Command): void {
           LAG: (row) => row.lag,
           TIME_LAG: (row) => formatDuration(row.lagMs),
         })
-        const laggingGroups = rows.filter(({ lagMs }) => maxLagMs !== null && lagMs !== null && lagMs > maxLagMs)
-        if (laggingGroups.length === 0) return
-        const names = laggingGroups.map((row) => row.group).join(', ')
-        throw new CliError(`time lag exceeds ${options.maxTimeLag}: ${names}`, { exitCode: UNHEALTHY_EXIT_CODE })
+        for (const failure of failures) printNote(failure)
+        if (maxLagMs === null) return
+        const names = rows.filter(({ lagMs }) => lagMs !== null && lagMs > maxLagMs).map((row) => row.group)
+        if (names.length > 0) {
+          const message = `time lag exceeds ${options.maxTimeLag}: ${names.join(', ')}`
+          throw new CliError(message, { exitCode: UNHEALTHY_EXIT_CODE })
+        }
+        if (failures.length > 0) throw new CliError('cannot check the time lag, because some partitions failed')
+        if (unknownAges.length > 0) {
+          throw new CliError(
+            `the time lag of ${unknownAges[0]!} is unknown. It requires READ on the topic, and a record timestamp that is not in the future`,
+          )
+        }
       })
     })
 }
 
-async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<GroupLag[]> {
+interface LagReport {
+  readonly rows: readonly GroupLag[]
+  /** A message for each partition that is missing from its group's totals. */
+  readonly failures: readonly string[]
+  /** The groups and partitions with unread records of unknown age. */
+  readonly unknownAges: readonly string[]
+}
+
+async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<LagReport> {
   const { groups } = kafka.admin()
   const listed =
     requested.length > 0 ? requested : (await groups.list()).filter(isConsumerGroup).map(({ groupId }) => groupId)
-  return await Promise.all(
+  const failures: string[] = []
+  const unknownAges: string[] = []
+  const rows = await Promise.all(
     listed.map(async (groupId) =>
       withGroupSuggestions(kafka, groupId, async () => {
-        const [[description], { succeeded: partitions }] = await Promise.all([
+        const [[description], { succeeded: partitions, failed }] = await Promise.all([
           groups.describe(groupId),
           partial(groups.lag(groupId, { time: true })),
         ])
+        for (const [name, { message }] of failed) failures.push(`The lag of ${groupId} omits ${name}: ${message}`)
+        for (const { topic, partition, lagMs } of partitions) {
+          if (lagMs === null) unknownAges.push(`${groupId} in ${topic}-${partition}`)
+        }
         const times = partitions.flatMap(({ lagMs }) => (lagMs === null ? [] : [lagMs]))
         return {
           group: groupId,
@@ -191,6 +214,7 @@ async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<
       }),
     ),
   )
+  return { rows, failures, unknownAges }
 }
 
 /** Groups that only store offsets have no protocol type. Workers of Kafka Connect commit no offsets. */
