@@ -1,4 +1,5 @@
 import type { Overview, Problem } from '../api-types.ts'
+import { mayBeStalled } from '../watch/group-status.ts'
 import { describeUnchecked, detectProblems } from '../watch/problems.ts'
 import { CLUSTER_DENIED_TEXT, type ClusterSnapshot, hasUnknownLag } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
@@ -25,7 +26,7 @@ export function buildOverview(
     partitions: topics.reduce((total, { partitions }) => total + partitions.length, 0),
     groups: groups.size,
     hasAllGroups: snapshot.hasAllGroups,
-    hasUnknownLag: hasUnknownLag(snapshot),
+    hasUnknownLag: hasUnknownLag(snapshot) || [...groups.values()].some((group) => mayBeStalled(group, history)),
     hasHiddenTopics: watcher.visibility.hasHiddenTopics,
     isClusterDenied: [...snapshot.storage.failures.values()].includes(CLUSTER_DENIED_TEXT),
     problems: [...connectors, ...detectProblems(snapshot, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),

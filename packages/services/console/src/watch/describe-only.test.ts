@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import type { GroupList } from '../api-types.ts'
+import type { GroupList, Overview } from '../api-types.ts'
 import { openGuardedConsole } from '../team/team.test-support.ts'
 
-it('counts the lag of a topic that the user may describe but not read', async () => {
+it('counts the lag of a topic that the user may describe but not read, and does not vouch for its group', async () => {
   const { url, kafka, allowOnly } = await openGuardedConsole([])
   await kafka.admin().topics.create({ name: 'orders', partitions: 2 })
   await kafka.producer().send('orders', { value: 'a', partition: 0 })
@@ -11,4 +11,8 @@ it('counts the lag of a topic that the user may describe but not read', async ()
   await allowOnly('orders', 'describe')
   const { groups } = (await (await fetch(`${url}/api/groups`)).json()) as GroupList
   expect(groups).toMatchObject([{ unread: '1', lagMs: null }])
+  expect((await (await fetch(`${url}/api/overview`)).json()) as Overview).toMatchObject({
+    hasUnknownLag: true,
+    unchecked: expect.arrayContaining([expect.stringContaining('whether 1 group with unread records')]) as string[],
+  })
 })

@@ -29,6 +29,11 @@ export function timeLagOf({ lag }: GroupState): number | null {
   return lagging.length > 0 && ages.length === 0 ? null : Math.max(0, maxOf(ages))
 }
 
+/** True if the group has unread records of unknown age, and has not been seen to progress. */
+export function mayBeStalled({ groupId, lag }: GroupState, history: History): boolean {
+  return lag !== null && lag.some(({ lagMs }) => lagMs === null) && history.growth(`read ${groupId}`) === 0
+}
+
 export function isRebalancing({ state }: Pick<GroupState, 'state'>): boolean {
   return /Rebalance|Assigning|Reconciling/.test(state)
 }

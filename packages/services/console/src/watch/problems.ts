@@ -7,6 +7,7 @@ import {
   groupTrend,
   lagThresholdMs,
   MIN_LAG_THRESHOLD_MS,
+  mayBeStalled,
   statusOf,
   timeLagOf,
   totalLag,
@@ -91,7 +92,8 @@ export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): Clu
 }
 
 /** Describes the checks that could not run, each with its reason. */
-export function describeUnchecked({ storage, groups }: ClusterSnapshot, { quorum, visibility }: Watcher): string[] {
+export function describeUnchecked({ storage, groups }: ClusterSnapshot, watcher: Watcher): string[] {
+  const { quorum, visibility } = watcher
   const unchecked = quorum.failure === null ? [] : [`the controller quorum (${quorum.failure})`]
   for (const [reason, ids] of Map.groupBy(storage.brokers, (id) => storage.failures.get(id))) {
     if (reason === undefined) continue
@@ -100,6 +102,11 @@ export function describeUnchecked({ storage, groups }: ClusterSnapshot, { quorum
   }
   const unknown = [...groups.values()].filter(({ lag, topics }) => lag === null && topics.length > 0).length
   if (unknown > 0) unchecked.push(`the lag of ${unknown} ${unknown === 1 ? 'group' : 'groups'} (no response)`)
+  const undecided = [...groups.values()].filter((group) => mayBeStalled(group, watcher.history)).length
+  if (undecided > 0) {
+    const subject = undecided === 1 ? '1 group with unread records is' : `${undecided} groups with unread records are`
+    unchecked.push(`whether ${subject} stalled (needs READ on the topics, and valid record timestamps)`)
+  }
   if (visibility.failure !== null) unchecked.push(`whether ACLs hide any topics (${visibility.failure})`)
   else if (visibility.hasHiddenTopics) unchecked.push('the topics that ACLs hide (needs DESCRIBE on all topics)')
   return unchecked
