@@ -21,8 +21,11 @@ it('the overview reports missing remote segments, once per topic', async () => {
   await server.clock.advance('2h')
   for (const name of readdirSync(store)) rmSync(join(store, name), { recursive: true })
   for (const partition of [0, 1]) {
-    const fetching = fetchBatches(kafka.engine, { topic: 'history', partition }, 0, 1000, { totalTimeoutMs: 30_000 })
-    await expect(world.clock.drive(fetching)).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
+    const read = () => fetchBatches(kafka.engine, { topic: 'history', partition }, 0, 1000, { totalTimeoutMs: 30_000 })
+    // The error is retriable, so the call times out instead if its deadline passes during an attempt.
+    await expect
+      .poll(() => world.clock.drive(read()).catch((error: unknown) => error))
+      .toMatchObject({ code: 'CORRUPT_MESSAGE' })
   }
   const url = await serveConsole(server.bootstrapServers)
   const { problems } = (await (await fetch(`${url}/api/overview`)).json()) as Overview
