@@ -136,8 +136,10 @@ export interface TopicSchema {
   readonly text: string
   /** Why no schema is available. */
   readonly problem: string | null
-  /** True if the registry could not say whether the topic has one. */
+  /** True if the topic may have a schema that could not be found. */
   readonly isUnknown: boolean
+  /** Set if no schema was found although some of the topic's latest values name one. */
+  readonly hasFramedValues?: boolean
 }
 
 export interface ProtoFile {

@@ -173,6 +173,17 @@ it('writes only if that is allowed, and then with the schema of the topic', asyn
   await expect(blind.call('produce_record', { topic: 'made', value: '{}' })).rejects.toThrow('withoutSchema')
 })
 
+it('writes no plain value to a topic whose records have the schema of another subject', async () => {
+  const { call } = await agent('--allow-writes')
+  await call('create_topic', { topic: 'renamed', partitions: 1, replicationFactor: 3 })
+  await kafka.producer().send('renamed', { value: Buffer.from([0, 0, 0, 0, 1, 2]) })
+  for (const withoutSchema of [false, true]) {
+    await expect(call('produce_record', { topic: 'renamed', value: '{}', withoutSchema })).rejects.toThrow(
+      'records have a schema',
+    )
+  }
+})
+
 it('starts while the cluster is down, and gives the reason', { tags: 'long' }, async () => {
   const { call } = await agent('-b', '127.0.0.1:1', '--timeout', '1s')
   await expect(call('cluster_health')).rejects.toThrow(/127\.0\.0\.1:1|after 1000 ms/)

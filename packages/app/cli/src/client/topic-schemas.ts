@@ -76,6 +76,7 @@ export interface TopicSchemas {
 export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOptions): Promise<TopicSchemas> {
   const [registry, sample] = await Promise.all([registryFor(kafka, options), sampleTopic(kafka, topic)])
   const encoders = new Map<KeyOrValue, Encode>()
+  const subjects: string[] = []
   let valueEncoder: Encoder | undefined
   if (registry === null) {
     if (findFramedKey(sample.records, false) !== undefined) encoders.set('key', () => throwMissingRegistry(topic))
@@ -87,6 +88,8 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
     const valueId = await latestIdOf(target, 'value')
     valueEncoder = valueId === null ? undefined : await createEncoder(target, 'value', valueId)
     if (valueEncoder !== undefined) encoders.set('value', valueEncoder.encode)
+    for (const part of encoders.keys()) subjects.push(`${topic}-${part}`)
+    if (valueId === null && valuesHaveSchema(sample)) encoders.set('value', () => throwMissingSubject(topic))
   }
   const place = createPlacer(topic, sample)
   const encodePart = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
@@ -99,7 +102,7 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
     return encode(typeof given === 'string' ? given : JSON.stringify({ base64: bytes.toString('base64') }))
   }
   return {
-    subjects: registry === null ? [] : Array.from(encoders.keys(), (part) => `${topic}-${part}`),
+    subjects,
     columns: valueEncoder?.columns ?? new Map(),
     avroType: valueEncoder && isAvro(valueEncoder.known.schema) ? valueEncoder.known.schema.type : undefined,
     valueSchemaType: valueEncoder?.known.schemaType,
@@ -216,6 +219,12 @@ function throwMissingRegistry(topic: string): never {
       exitCode: 2,
     },
   )
+}
+
+/** The topic's producers may use another subject naming strategy, or the topic may be a copy of another one. */
+function throwMissingSubject(topic: string): never {
+  const problem = `the records of ${topic} appear to have a schema, but the registry has no subject ${topic}-value`
+  throw new CliError(`${problem}. Register their schema under that subject. ${RAW_FLAG_HINT}`, { exitCode: 2 })
 }
 
 /**

@@ -241,3 +241,12 @@ it('`ottla produce` refuses a text key if only the keys have a schema, and no re
   await fill('unknown', (id) => Buffer.from([0, 0, 0, 0, 99, id]))
   expect(await writers.cli('unknown', '{"id":7}', [])).toContain('appear to have a schema')
 }, 60_000)
+
+it('`ottla produce` and the console notice values whose schema belongs to another subject', async () => {
+  const prefix = await register('com.example.Event', 'AVRO', avroKey('Event'))
+  await kafka.producer().send('events', { value: Buffer.from([...prefix, 2]) })
+  const producing = new Ottla(['produce', 'events', '-b', addresses.kafka, '--registry', addresses.registry])
+  producing.child.stdin!.end('{"id":7}\n')
+  expect.soft((await producing.ended).err).toContain('the registry has no subject events-value')
+  expect(await (await fetch(`${addresses.http}/api/topics/events/schema`)).json()).toMatchObject({ isUnknown: true })
+}, 60_000)

@@ -102,6 +102,17 @@ export function isLikelySchema(payload: SchemaPayload): boolean {
   return hasPlausibleId(payload) && !mayBeLong(payload)
 }
 
+interface ValuedRecord {
+  readonly value: Buffer | null
+  readonly headers: Readonly<Record<string, unknown>>
+}
+
+/** True if the record's value probably has a schema. No registry is asked. */
+export function hasValueSchema({ value, headers }: ValuedRecord): boolean {
+  const payload = value && detectSchema(value, headers[headerName('value')])
+  return payload !== null && isLikelySchema(payload)
+}
+
 interface KeyedRecord {
   readonly key: Buffer | null
   readonly headers: Readonly<Record<string, unknown>>

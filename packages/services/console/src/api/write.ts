@@ -2,6 +2,7 @@ import { isBase64 } from '@ottla/base'
 import { type ProducerRecord, partial } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
 import { sampleTopic, type TopicSample } from '@ottla/platform'
+import { hasValueSchema } from '@ottla/schema/frame'
 import * as v from 'valibot'
 import { flagField, integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -68,6 +69,7 @@ export const writeRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/schema',
     permission: 'read',
+    operationId: 'getTopicSchema',
     summary: 'The newest schema of the subject TOPIC-value',
     responseType: 'TopicSchema',
     run: findValueSchema,
@@ -109,15 +111,19 @@ async function topicForSchema(call: Call): Promise<string> {
   return await requireExistingTopic(call)
 }
 
-/** A cluster may have no registry at all, so a failed lookup does not matter if the topic's records use no schema. */
+/**
+ * Without a subject, the topic's records decide. They can have a schema although the subject is missing, as with
+ * another naming strategy or a mirrored topic. If they have none, a failed lookup does not matter, because a cluster
+ * may have no registry at all.
+ */
 async function findValueSchema(call: Call): Promise<TopicSchema> {
   const topic = await topicForSchema(call)
   const schema = await newestSchema(call.registry, topic)
-  if (!schema.isUnknown) return schema
-  const { detectSchema } = await import('@ottla/schema')
+  if (schema.id !== null) return schema
   const records = (await sampleTopic(call.kafka, topic)).records.filter(({ value }) => value !== null)
-  const isFramed = records.some(({ value, headers }) => detectSchema(value!, headers['__value_schema_id']) !== null)
-  return { ...schema, isUnknown: records.length === 0 || isFramed }
+  if (!records.some(hasValueSchema)) return { ...schema, isUnknown: schema.isUnknown && records.length === 0 }
+  const problem = `its records have a schema, but ${schema.problem!}`
+  return { ...schema, problem, isUnknown: true, hasFramedValues: true }
 }
 
 async function writeRecords(call: Call): Promise<WrittenRecords> {

@@ -3837,7 +3837,11 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "isUnknown": {
         "type": "boolean",
-        "description": "True if the registry could not say whether the topic has one."
+        "description": "True if the topic may have a schema that could not be found."
+      },
+      "hasFramedValues": {
+        "type": "boolean",
+        "description": "Set if no schema was found although some of the topic's latest values name one."
       }
     },
     "required": [

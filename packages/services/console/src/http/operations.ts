@@ -9,7 +9,7 @@ import type {
   TopicList,
   TopicPage,
 } from '../api-types.ts'
-import type { FoundRecords, WholeRecord, WrittenRecords } from '../record-types.ts'
+import type { FoundRecords, TopicSchema, WholeRecord, WrittenRecords } from '../record-types.ts'
 import type { SchemaVersion, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
 import type { Catalog } from '../team-types.ts'
 
@@ -29,6 +29,7 @@ export interface Operations {
   listTopics: Operation<Promise<TopicList>>
   createTopic: Operation<Promise<object>>
   getTopic: Operation<Promise<TopicPage>, 'topic'>
+  getTopicSchema: Operation<Promise<TopicSchema>, 'topic'>
   getTopicSubjects: Operation<Promise<TopicSubjects>, 'topic'>
   getTopicSettings: Operation<Promise<Settings>, 'topic'>
   searchRecords: Operation<AsyncIterable<FoundRecords>, 'topic'>

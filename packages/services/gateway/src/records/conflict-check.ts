@@ -6,11 +6,11 @@ import { type Clock, LruCache } from '@ottla/base'
 import { partitionOfKey } from '@ottla/client'
 import { isBinaryKey } from '@ottla/platform'
 import { formatJsonKey, type SchemaPayload } from '@ottla/schema'
-import { keySchemaOf, schemaKey } from '@ottla/schema/frame'
+import { hasValueSchema, keySchemaOf, schemaKey } from '@ottla/schema/frame'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError, gatewayError } from '../errors.ts'
 import type { Writer } from './from-json.ts'
-import { hasValueSchema, loadTopicProfile, type ReadMemory, type TopicProfile } from './topic-profile.ts'
+import { loadTopicProfile, type ReadMemory, type TopicProfile } from './topic-profile.ts'
 import type { OutgoingRecord } from './write.ts'
 
 const RECENT = { maxProfiles: 10_000, ttlMs: 30_000, timeoutMs: 1000 }

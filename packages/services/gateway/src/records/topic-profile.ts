@@ -1,14 +1,7 @@
 /** Summarizes how the stored records of a topic are encoded and partitioned. */
 import { type ConsumerRecord, type Kafka, KafkaError, type OffsetRange } from '@ottla/client'
 import { fetchTopicRights, inferPartitioner, isBinaryKey, type Partitioner, rangesToSample } from '@ottla/platform'
-import {
-  detectSchema,
-  findFramedKey,
-  headerName,
-  isLikelySchema,
-  keySchemaOf,
-  type SchemaPayload,
-} from '@ottla/schema/frame'
+import { findFramedKey, hasValueSchema, keySchemaOf, type SchemaPayload } from '@ottla/schema/frame'
 import type { Caller } from '@ottla/service-kit'
 import { GatewayError } from '../errors.ts'
 import { readAt } from './read.ts'
@@ -119,11 +112,6 @@ function toSampledRecord(record: ConsumerRecord): SampledRecord {
     valueHasSchema: value && hasValueSchema({ value, headers }),
     partition,
   }
-}
-
-export function hasValueSchema({ value, headers }: { value: Buffer; headers: Record<string, unknown> }): boolean {
-  const payload = detectSchema(value, headers[headerName('value')])
-  return payload !== null && isLikelySchema(payload)
 }
 
 function summarize(records: readonly SampledRecord[], partitionCount: number): Omit<TopicProfile, 'isCompacted'> {

@@ -72,7 +72,7 @@ function SchemaLookupResult({
   if (found.isUnknown && !isUsed) {
     return (
       <>
-        <p class="warn-text">Could not check whether the topic has a schema: {found.problem}</p>
+        <p class="warn-text">Could not determine the topic's schema: {found.problem}</p>
         <label class="check">
           <input type="checkbox" required />
           Write without a schema, although consumers may fail and no field is encrypted
