@@ -138,8 +138,8 @@ export interface TopicSchema {
   readonly problem: string | null
   /** True if the topic may have a schema that could not be found. */
   readonly isUnknown: boolean
-  /** Set if no schema was found although some of the topic's latest values name one. */
-  readonly hasFramedValues?: boolean
+  /** Set if no schema was found although the topic's latest values name one, or are all binary. */
+  readonly hasEncodedValues?: boolean
 }
 
 export interface ProtoFile {

@@ -184,6 +184,15 @@ it('writes no plain value to a topic whose records have the schema of another su
   }
 })
 
+it('writes no text to a topic whose values are binary', async () => {
+  const { call } = await agent('--allow-writes')
+  await call('create_topic', { topic: 'packed', partitions: 1, replicationFactor: 3 })
+  await kafka.producer().send('packed', { value: Buffer.from([0x08, 0x07]) })
+  await expect(call('produce_record', { topic: 'packed', value: '{"id":7}' })).rejects.toThrow('values are binary')
+  await kafka.producer().send('packed', { value: '{\r\n\t"id": 7\r\n}' })
+  expect(await call('produce_record', { topic: 'packed', value: '{"id":7}' })).toContain('"offset":"2"')
+})
+
 it('starts while the cluster is down, and gives the reason', { tags: 'long' }, async () => {
   const { call } = await agent('-b', '127.0.0.1:1', '--timeout', '1s')
   await expect(call('cluster_health')).rejects.toThrow(/127\.0\.0\.1:1|after 1000 ms/)

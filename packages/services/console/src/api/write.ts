@@ -25,6 +25,7 @@ const MAX_RECORDS = 10_000
 const MAX_BYTES = 32 * 1024 * 1024
 /** The total number of headers and placeholders. Each blocks the event loop for about a microsecond. */
 const MAX_HEADERS_AND_PLACEHOLDERS = 200_000
+const INSPECTED_VALUE_BYTES = 1024
 
 const WriteBody = jsonObject({
   key: optionalString,
@@ -121,9 +122,20 @@ async function findValueSchema(call: Call): Promise<TopicSchema> {
   const schema = await newestSchema(call.registry, topic)
   if (schema.id !== null) return schema
   const records = (await sampleTopic(call.kafka, topic)).records.filter(({ value }) => value !== null)
-  if (!records.some(hasValueSchema)) return { ...schema, isUnknown: schema.isUnknown && records.length === 0 }
-  const problem = `its records have a schema, but ${schema.problem!}`
-  return { ...schema, problem, isUnknown: true, hasFramedValues: true }
+  const encoded = (problem: string): TopicSchema => ({ ...schema, problem, isUnknown: true, hasEncodedValues: true })
+  if (records.some(hasValueSchema)) return encoded(`its records have a schema, but ${schema.problem!}`)
+  if (records.length === 0) return schema
+  if (records.every(({ value }) => isBinaryValue(value!))) {
+    return encoded(`its values are binary, and ${schema.problem!}`)
+  }
+  return { ...schema, isUnknown: false }
+}
+
+/** Text has no control characters other than whitespace, whereas Protobuf, Avro and numbers almost always do. */
+function isBinaryValue(value: Buffer): boolean {
+  return value
+    .subarray(0, INSPECTED_VALUE_BYTES)
+    .some((byte) => byte < 0x20 && !'\t\n\r'.includes(String.fromCharCode(byte)))
 }
 
 async function writeRecords(call: Call): Promise<WrittenRecords> {

@@ -3839,9 +3839,9 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "boolean",
         "description": "True if the topic may have a schema that could not be found."
       },
-      "hasFramedValues": {
+      "hasEncodedValues": {
         "type": "boolean",
-        "description": "Set if no schema was found although some of the topic's latest values name one."
+        "description": "Set if no schema was found although the topic's latest values name one, or are all binary."
       }
     },
     "required": [

@@ -44,7 +44,7 @@ export const writeTools: readonly Tool[] = [
       })
       const schemaId = subjects?.value?.id ?? null
       const stored = schemaId === null ? await get('getTopicSchema', { topic }) : null
-      if (stored?.hasFramedValues === true) throw new Error(`Cannot encode a value for ${topic}: ${stored.problem!}`)
+      if (stored?.hasEncodedValues === true) throw new Error(`Cannot encode a value for ${topic}: ${stored.problem!}`)
       const body = {
         key,
         value,
