@@ -1,6 +1,7 @@
 /** The alerts that `ottla watch` would have sent since monitoring began, for several values of `--after`. */
 import type { AlertKind, AlertList, AlertRow } from '../operation-types.ts'
 import { AlertDebouncer, type Finding, findingsOf } from './alerts.ts'
+import { isInconclusive, type ProblemId } from './inconclusive.ts'
 import { PROBLEM_CONDITIONS } from './problems.ts'
 import type { Watcher } from './watcher.ts'
 
@@ -15,7 +16,8 @@ export class AlertLog {
   update(watcher: Watcher, now: number): void {
     this.#since ??= now
     const findings = findingsOf(watcher, now)
-    for (const log of this.#logs.values()) log.update(findings, now)
+    const mayPersist = (problem: ProblemId): boolean => isInconclusive(problem, findings, watcher)
+    for (const log of this.#logs.values()) log.update(findings, now, mayPersist)
   }
 
   /** `afterMs` is one of `ALERT_DELAYS_MS`. */
@@ -35,8 +37,8 @@ export class SettledAlerts {
     this.#changes = new AlertDebouncer(afterMs)
   }
 
-  update(findings: readonly Finding[], now: number): void {
-    for (const { isOver, ...alert } of this.#changes.after(findings, now)) {
+  update(findings: readonly Finding[], now: number, mayPersist: (problem: ProblemId) => boolean): void {
+    for (const { isOver, ...alert } of this.#changes.after(findings, now, mayPersist)) {
       if (isOver) {
         this.#resolved.unshift({ ...alert, until: this.#active.get(keyOf(alert))!.lastSeen })
         this.#active.delete(keyOf(alert))

@@ -2,6 +2,7 @@
 import type { Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { AlertKind } from '../operation-types.ts'
+import { isInconclusive, type ProblemId } from './inconclusive.ts'
 import { type ClusterProblem, describeUnchecked, detectProblems } from './problems.ts'
 import { Watcher } from './watcher.ts'
 
@@ -64,7 +65,8 @@ export class Alerts {
   async poll(): Promise<Alert[]> {
     await this.#watcher.refresh()
     const now = this.#clock.now()
-    return this.#changes.after(findingsOf(this.#watcher, now), now)
+    const findings = findingsOf(this.#watcher, now)
+    return this.#changes.after(findings, now, (problem) => isInconclusive(problem, findings, this.#watcher))
   }
 
   /** The checks that could not run in the last poll. They raise no alerts. */
@@ -101,10 +103,10 @@ export class AlertDebouncer {
     this.#settleMs = settleMs
   }
 
-  /** Returns the alerts that these findings fire or resolve. */
-  after(findings: readonly Finding[], now: number): Alert[] {
+  /** Returns the alerts that these findings fire or resolve. An absent problem remains while it `mayPersist`. */
+  after(findings: readonly Finding[], now: number, mayPersist: (problem: ProblemId) => boolean): Alert[] {
     for (const found of findings) this.#observe(found, now)
-    return [...this.#changes(now, findings[0]?.kind === 'outage')]
+    return [...this.#changes(now, mayPersist)]
   }
 
   #observe(found: Finding, now: number): void {
@@ -113,15 +115,14 @@ export class AlertDebouncer {
     this.#trackedProblems.set(key, { ...found, since, isReported, lastSeen: now })
   }
 
-  *#changes(now: number, isOutage: boolean): Generator<Alert> {
+  *#changes(now: number, mayPersist: (problem: ProblemId) => boolean): Generator<Alert> {
     for (const [key, known] of this.#trackedProblems) {
       const { lastSeen, isReported, ...alert } = known
       if (lastSeen === now) {
         if (isReported || now - known.since < this.#settleMs) continue
         known.isReported = true
         yield { ...alert, isOver: false }
-      } else if (isOutage) {
-        // During an outage, it is unknown whether the problem persists.
+      } else if (mayPersist(alert)) {
         known.lastSeen = Math.max(lastSeen, now - 1)
       } else if (now - lastSeen >= this.#settleMs || !isReported) {
         this.#trackedProblems.delete(key)

@@ -14,7 +14,7 @@ import {
 } from './group-status.ts'
 import { HOT_PARTITION_FACTOR, HOT_PARTITION_MIN_RATE, hotPartitionProblem } from './hot-partition.ts'
 import { MAX_MIRROR_LAG_MS, MIRROR_CONTACT_TIMEOUT_MS } from './mirror-watch.ts'
-import type { ClusterSnapshot, GroupState, TopicState } from './snapshot.ts'
+import { type ClusterSnapshot, deadBrokers, type GroupState, type TopicState } from './snapshot.ts'
 import { STALLED_UPLOAD_MS } from './tier-watch.ts'
 import { maxDiskUsage, type Watcher } from './watcher.ts'
 
@@ -55,7 +55,7 @@ export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>
 export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): ClusterProblem[] {
   const found = [
     ...dataLossProblems(snapshot),
-    ...snapshot.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBrokerProblem(id)),
+    ...deadBrokers(snapshot).map(deadBrokerProblem),
     ...Array.from(snapshot.unresponsiveBrokers, ([id, { since }]) => silentBrokerProblem(id, since)),
     ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
     ...directoryProblems(snapshot.storage.directories).map((problem) => nodeProblem('directory', problem)),

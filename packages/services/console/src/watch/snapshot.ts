@@ -138,6 +138,20 @@ export function unfencedBrokers({ brokers }: ClusterDescription): number[] {
   return brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
 }
 
+/** The ids of the fenced brokers. Kafka 3 does not list them, but their replicas remain, out of sync or offline. */
+export function deadBrokers({ cluster, topics }: ClusterSnapshot): number[] {
+  const running = new Set(unfencedBrokers(cluster))
+  const dead = new Set(cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id))
+  for (const { info } of topics.values()) {
+    for (const { leader, replicas, isr } of info.partitions) {
+      for (const id of replicas) {
+        if (!running.has(id) && (leader < 0 || !isr.includes(id))) dead.add(id)
+      }
+    }
+  }
+  return [...dead].sort((a, b) => a - b)
+}
+
 /** Queries only `brokers`. */
 async function fetchState(
   kafka: Kafka,
