@@ -73,6 +73,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   ],
   'connect/sinks': ['minio', 'python-files', 'redis', 'mosquitto'],
   'connect/transforms': ['kafka-connect', 'debezium'],
+  'console/alerts': ['kafka', 'kafka-3.9.2'],
   'console/hosting': ['kafka', 'npm', 'npm-oidc', 'chromium', 'nginx', 'helm', 'python-kubernetes'],
   'console/single-sign-on': ['kafka', 'npm', 'npm-oidc', 'chromium'],
   'console/charts': ['npm', 'npm-datasets', 'chromium'],
