@@ -73,7 +73,7 @@ export async function logInAndOut(page: Page): Promise<void> {
   await page.goto('/schemas')
   await page.getByText('You are not authorized to view schemas').waitFor()
   await page.goto('/topics/orders/write')
-  await page.getByText('whether the topic has a schema: This operation requires READ').waitFor()
+  await page.getByText("determine the topic's schema: This operation requires READ").waitFor()
   const canSubmit = (): Promise<boolean> => page.evaluate('document.querySelector("form.write").checkValidity()')
   if (await canSubmit()) throw new Error('the form would write without a schema, although nobody has chosen that')
   await page.getByLabel('Write without a schema').click()
