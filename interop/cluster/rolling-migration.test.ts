@@ -123,5 +123,6 @@ test.for(CLUSTERS)('a cluster at $release moves to Ottla and back without a fail
   const copying = until('the logs are equal', LIMIT_MS, () => (differences(nodes).length === 0 ? true : undefined))
   await copying.catch(() => {})
   expect.soft(differences(nodes), 'the logs of all nodes are equal byte for byte').toHaveLength(0)
-  await Promise.all(nodes.map((node) => node.stop()))
+  // Apache Kafka's controlled shutdown needs a controller, so the last node can hang once the others have stopped.
+  await Promise.all(nodes.map((node) => node.kill()))
 })
