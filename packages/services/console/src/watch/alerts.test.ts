@@ -84,6 +84,23 @@ describe('an alert stays active while its problem cannot be checked', () => {
     expect(await changesOf('failed-records')).toEqual([])
   })
 
+  it('for a long transaction in an offline partition', async () => {
+    const { cluster, clock, changesOf } = await watchThreeBrokers()
+    const producer = cluster.client().producer({ transactionalId: 'billing', transactionTimeoutMs: 900_000 })
+    const written = Promise.withResolvers<void>()
+    void producer.transact(async (transaction) => {
+      await transaction.send('orders', { value: 'uncommitted', partition: 0 })
+      written.resolve()
+      await new Promise(() => {})
+    })
+    await clock.drive(written.promise)
+    expect([...(await changesOf('long-transaction')), ...(await changesOf('long-transaction'))]).toEqual([
+      'orders fired',
+    ])
+    await cluster.stop(3)
+    expect(await changesOf('long-transaction')).toEqual([])
+  })
+
   it('for an under-replicated topic that goes offline', async () => {
     const { cluster, clock, admin, changesOf } = await watchThreeBrokers()
     await clock.drive(admin.topics.create({ name: 'payments', assignments: [[2, 3]] }))
