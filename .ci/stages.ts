@@ -301,7 +301,7 @@ export const stages: readonly Stage[] = [
     covers: ['packages/services/connect/src/worker/table-copy.ts', 'packages/app/cli/src/client/table-copies.ts'],
     relatedTo: CONNECT,
   }),
-  interop('console/alerts', 60, { covers: ['packages/services/console/src/watch/'] }),
+  interop('console/alerts', 90, { covers: ['packages/services/console/src/watch/'] }),
   interop('console/console', 690, {
     covers: ['packages/services/console/'],
     relatedTo: [...CLIENT, ...APP, 'packages/services/console/'],

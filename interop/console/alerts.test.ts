@@ -1,4 +1,4 @@
-// Runs `ottla watch` against two brokers of Apache Kafka, and kills one of them while a consumer group is stopped.
+// Runs `ottla watch` and `ottla console` against two brokers of Apache Kafka, and kills one of the brokers.
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -62,4 +62,31 @@ test.each(['3.9.2', '4.4.0'] as const)('a broker failure resolves no alert on Ka
   expect(watch.output()).not.toMatch(/Resolved after .*: Group billing/)
   await commit(1)
   await expect.poll(() => watch.output(), POLL).toMatch(/Resolved after .*: Group billing/)
+})
+
+test.each(['3.9.2', '4.4.0'] as const)('the console names a dead broker of Kafka %s', async (version) => {
+  const controllerPort = await freePort()
+  const first = await startNode(version, 1, controllerPort)
+  const second = await startNode(version, 2, controllerPort)
+  await using kafka = new Kafka({ brokers: [first.bootstrap], logger: 'error' })
+  const { cluster, topics } = kafka.admin()
+  await topics.create({ name: '__transaction_state', assignments: [[2]] })
+  await second.kill()
+  await expect
+    .poll(async () => (await cluster.describe()).brokers.filter(({ isFenced }) => !isFenced), POLL)
+    .toHaveLength(1)
+
+  const port = await freePort()
+  const server = startChild(OTTLA.command, [OTTLA.start[0]!, 'console', '-b', first.bootstrap, '--port', String(port)])
+  onTestFinished(() => killChild(server))
+  await expect.poll(() => server.output(), POLL).toContain('http://')
+  const get = async (path: string): Promise<unknown> => (await fetch(`http://127.0.0.1:${port}/api/${path}`)).json()
+  expect.soft(await get('transactions')).toMatchObject({ failures: [{ broker: 2, reason: 'down' }] })
+  expect.soft(await get('overview')).toMatchObject({ brokers: 2 })
+  expect.soft(await get('cluster')).toMatchObject({
+    brokers: [
+      { id: 1, isAlive: true },
+      { id: 2, isAlive: false, replicas: 1 },
+    ],
+  })
 })

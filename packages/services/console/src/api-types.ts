@@ -397,7 +397,8 @@ export interface ClusterPage {
 
 export interface BrokerRow {
   readonly id: number
-  readonly address: string
+  /** null for a dead broker of Kafka 3, which does not list fenced brokers. */
+  readonly address: string | null
   readonly rack: string | null
   /** False if the controller has fenced it. */
   readonly isAlive: boolean

@@ -39,7 +39,7 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
         <span class="is ok">Running</span>
       ),
   },
-  { id: 'address', head: 'Address', kind: 'data wide', cell: ({ address }) => address },
+  { id: 'address', head: 'Address', kind: 'data wide', cell: ({ address }) => address ?? UNKNOWN },
   { id: 'rack', head: 'Rack', kind: 'soft wide', cell: ({ rack }) => rack ?? UNKNOWN },
   {
     id: 'leads',

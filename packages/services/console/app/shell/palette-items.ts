@@ -54,8 +54,9 @@ export function resourceItem(kind: string, list: string, name: string): PaletteI
   return { name, kind, href: hrefOf(`${list}/`, name), keywords: ` ${kind}` }
 }
 
-export function brokerItem({ id, address }: { readonly id: number; readonly address: string }): PaletteItem {
-  return { name: `Broker ${id}`, kind: address, href: `/cluster/${id}`, keywords: ` node ${address.toLowerCase()}` }
+export function brokerItem({ id, address }: { readonly id: number; readonly address: string | null }): PaletteItem {
+  const kind = address ?? 'down'
+  return { name: `Broker ${id}`, kind, href: `/cluster/${id}`, keywords: ` node ${kind.toLowerCase()}` }
 }
 
 function actionItem(of: PaletteItem, title: string, page: string, words: string): PaletteItem {

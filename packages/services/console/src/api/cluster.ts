@@ -4,7 +4,7 @@ import { isUnavailableApi, KafkaError, type LogDirectory, type Quorum } from '@o
 import { isCaughtUp } from '@ottla/platform'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumState } from '../api-types.ts'
 import type { Call, Route } from '../http/route.ts'
-import type { ClusterSnapshot } from '../watch/snapshot.ts'
+import { type ClusterSnapshot, knownBrokers } from '../watch/snapshot.ts'
 import { sum } from '../watch/watcher.ts'
 
 /** After this timeout, the page is served without the controllers' data. */
@@ -84,18 +84,20 @@ function directoryRow(directory: LogDirectory): DirectoryRow {
   }
 }
 
-function brokerRows({ cluster, unresponsiveBrokers, topics, storage }: ClusterSnapshot): BrokerRow[] {
+function brokerRows(snapshot: ClusterSnapshot): BrokerRow[] {
+  const { cluster, unresponsiveBrokers, topics, storage } = snapshot
   const measured = new Set(storage.directories.map(({ brokerId }) => brokerId))
   const average = bytesOf(storage.directories) / measured.size
   const partitions = Array.from(topics.values(), ({ info }) => info.partitions).flat()
-  return cluster.brokers.map(({ id, host, port, rack, isFenced }) => {
+  return knownBrokers(snapshot).map((id) => {
+    const listed = cluster.brokers.find((broker) => broker.id === id)
     const directories = storage.directories.filter(({ brokerId }) => brokerId === id)
     const shares = directories.map(diskUsageOf).filter((share) => share !== null)
     return {
       id,
-      address: formatAddress({ host, port }),
-      rack,
-      isAlive: !isFenced,
+      address: listed === undefined ? null : formatAddress(listed),
+      rack: listed?.rack ?? null,
+      isAlive: listed?.isFenced === false,
       isSilent: unresponsiveBrokers.has(id),
       leads: partitions.filter(({ leader }) => leader === id).length,
       replicas: partitions.filter(({ replicas }) => replicas.includes(id)).length,

@@ -1,7 +1,7 @@
 import type { Overview, Problem } from '../api-types.ts'
 import { mayBeStalled } from '../watch/group-status.ts'
 import { describeUnchecked, detectProblems } from '../watch/problems.ts'
-import { CLUSTER_DENIED_TEXT, type ClusterSnapshot, hasUnknownLag } from '../watch/snapshot.ts'
+import { CLUSTER_DENIED_TEXT, type ClusterSnapshot, hasUnknownLag, knownBrokers } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { groupRows } from './rows.ts'
 
@@ -21,7 +21,7 @@ export function buildOverview(
     time,
     clusterId: cluster.clusterId,
     ...more,
-    brokers: cluster.brokers.length,
+    brokers: knownBrokers(snapshot).length,
     topics: topics.length,
     partitions: topics.reduce((total, { partitions }) => total + partitions.length, 0),
     groups: groups.size,

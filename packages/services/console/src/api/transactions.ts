@@ -4,7 +4,7 @@ import { KafkaError, partial, type TopicPartition, type TransactionDescription }
 import { isOpenTransaction, partitionName } from '@ottla/client/internal'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { TransactionList, TransactionPage, TransactionPartition, TransactionRow } from '../transaction-types.ts'
-import { type ClusterSnapshot, POLL_OPTIONS, unfencedBrokers } from '../watch/snapshot.ts'
+import { type ClusterSnapshot, deadBrokers, POLL_OPTIONS, unfencedBrokers } from '../watch/snapshot.ts'
 
 const MAX_LISTED_TRANSACTIONS = 5000
 /** A slow coordinator must not block the shared connection. */
@@ -36,9 +36,7 @@ async function listTransactions({ kafka, watcher, clock, signal }: Call): Promis
   const failures = Array.from(snapshot.unresponsiveBrokers.keys(), (broker) => ({ broker, reason: 'not responding' }))
   // Other brokers normally take over from a fenced coordinator, but not without an in-sync replica of its log.
   if (!hasAllCoordinators(snapshot)) {
-    for (const { id, isFenced } of snapshot.cluster.brokers) {
-      if (isFenced) failures.push({ broker: id, reason: 'down' })
-    }
+    for (const broker of deadBrokers(snapshot)) failures.push({ broker, reason: 'down' })
   }
   // While a coordinator moves, two brokers can report the same id.
   const rows = new Map<string, TransactionRow>()

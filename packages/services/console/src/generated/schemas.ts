@@ -1565,7 +1565,15 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "number"
       },
       "address": {
-        "type": "string"
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null for a dead broker of Kafka 3, which does not list fenced brokers."
       },
       "rack": {
         "anyOf": [

@@ -2,7 +2,7 @@
 import { GROUP_TOPIC } from '@ottla/base/system-topics'
 import type { AlertKind } from '../operation-types.ts'
 import { mayBeStalled } from './group-status.ts'
-import { type ClusterSnapshot, deadBrokers } from './snapshot.ts'
+import { type ClusterSnapshot, knownBrokers } from './snapshot.ts'
 import type { Watcher } from './watcher.ts'
 
 export interface ProblemId {
@@ -45,7 +45,7 @@ export function isInconclusive(
       )
     case 'disk':
     case 'directory':
-      return lacksStorage([...snapshot.cluster.brokers.map(({ id }) => id), ...deadBrokers(snapshot)], snapshot)
+      return lacksStorage(knownBrokers(snapshot), snapshot)
     case 'controller':
       return watcher.quorum.failure !== null
     case 'outage':

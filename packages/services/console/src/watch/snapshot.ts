@@ -152,6 +152,11 @@ export function deadBrokers({ cluster, topics }: ClusterSnapshot): number[] {
   return [...dead].sort((a, b) => a - b)
 }
 
+/** The ids of the running and the dead brokers, in ascending order. */
+export function knownBrokers(snapshot: ClusterSnapshot): number[] {
+  return [...unfencedBrokers(snapshot.cluster), ...deadBrokers(snapshot)].sort((a, b) => a - b)
+}
+
 /** Queries only `brokers`. */
 async function fetchState(
   kafka: Kafka,

@@ -46,7 +46,7 @@ export function BrokerSettings({ name }: { readonly name: string }): VNode {
 function BrokerSummary({ of: { id, address, rack, leads, replicas, bytes } }: { readonly of: BrokerRow }): VNode {
   return (
     <>
-      <b>{address}</b>
+      {address !== null && <b>{address}</b>}
       {rack !== null && <span>rack {rack}</span>}
       <span>{plural(replicas, 'replica')}</span>
       <span>{plural(leads, 'leader')}</span>
