@@ -65,7 +65,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base'),
     tests: below('net'),
-    entryPoints: ['/config-providers', '/config-resolver', '/disk', '/key-stores', '/test-support'],
+    entryPoints: ['/config-providers', '/config-resolver', '/disk', '/key-stores', '/test-support', '/text-files'],
   },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
   'streams-state': { level: 3, pure: false, imports: below('base', 'io-node') },

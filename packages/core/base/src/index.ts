@@ -126,6 +126,7 @@ export type {
   ScramOptions,
 } from './sasl-options.ts'
 export { type ScheduledTask, Scheduler } from './scheduler.ts'
+export { decodeSchemaless, type Schemaless, type SchemalessFormat } from './schemaless.ts'
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
 export type { SecurityContext } from './security-context.ts'
 export { setField } from './set-field.ts'

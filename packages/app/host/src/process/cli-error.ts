@@ -25,6 +25,7 @@ const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
   'DivergedMetadataError',
   'DebugLogError',
   'DuplicateLogError',
+  'EncodingError',
   'FileLockUnavailableError',
   'KafkaError',
   'ListenError',
