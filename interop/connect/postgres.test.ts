@@ -9,7 +9,7 @@ import { freshStart, runOttla } from '../harness/targets/ottla.ts'
 import { incrementalSnapshots } from './checks/incremental-snapshots.ts'
 import { postgresComparison } from './checks/postgres-comparison.ts'
 import { sameValues } from './checks/same-values.ts'
-import { startPostgres } from './servers/postgres.ts'
+import { PASSWORD, startPostgres, USER } from './servers/postgres.ts'
 import { create, LIMIT_MS, untilShown, valuesOf, whileStopped } from './stage.ts'
 import { SHORT_GROUP_SESSIONS, startWorker } from './workers.ts'
 
@@ -48,6 +48,23 @@ test('a restored cluster does not skip the changes that its slot has passed', as
   await runOttla(['backup', 'restore', join(dir, 'backup'), '-b', restored.bootstrap])
   worker = await startWorker('ottla', 'connect', restored.bootstrap, dir)
   await worker.ask('PUT', '/connectors/visits/resume')
+  await untilShown(worker, 'visits/status', 'belongs to Kafka cluster')
+  const address = `postgres://${USER}:${encodeURIComponent(PASSWORD)}@127.0.0.1:${postgres.port}/postgres`
+  const command = [
+    'connect',
+    'create',
+    address,
+    '--tables',
+    'visits',
+    '--changes',
+    '--name',
+    'visits',
+    '-u',
+    worker.url,
+  ]
+  await expect(runOttla([...command, 'topic.prefix=shop'])).rejects.toThrow('belongs to Kafka cluster')
+  await postgres.sql('COMMENT ON PUBLICATION visits IS NULL')
+  await worker.ask('POST', '/connectors/visits/tasks/0/restart')
   await untilShown(worker, 'visits/status', 'has moved past it')
   await worker.ask('PATCH', '/connectors/visits/config', { 'snapshot.mode': 'when_needed' })
   await using kafka = new Kafka({ brokers: [restored.bootstrap], logger: 'error' })

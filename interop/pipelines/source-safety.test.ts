@@ -143,6 +143,42 @@ test('a stopped connector reports its retained WAL, and deleting it prints state
   expect([await slots(), await published(database)]).toEqual([[], []])
 })
 
+test("a second cluster cannot take a stopped connector's slot, or change its publication", async () => {
+  await using database = await postgres.createDatabase('owned')
+  await using laptop = await Platform.start(1)
+  await database.execute('CREATE TABLE orders (id int PRIMARY KEY); CREATE TABLE notes (id int PRIMARY KEY)')
+  await database.execute('INSERT INTO orders VALUES (1)')
+  await capture(database, 'orders', '--name', 'owned')
+  await expect.poll(() => countLiveKeys(platform.kafka, 'owned.public.orders'), POLL).toBe(1)
+  await platform.cli('connect', 'stop', 'owned')
+
+  // Both clusters have the same id, as containers do, so the task may fail before or after the command returns.
+  await laptop
+    .cli('connect', 'create', database.url, '--tables', 'notes', '--changes', '--name', 'owned')
+    .catch(() => {})
+  await expect.poll(() => laptop.failures(), POLL).toEqual([expect.stringContaining('belongs to Kafka cluster')])
+  expect(await published(database)).toEqual(['orders'])
+
+  await database.execute('INSERT INTO orders VALUES (2)')
+  await platform.cli('connect', 'resume', 'owned')
+  await expect.poll(() => countLiveKeys(platform.kafka, 'owned.public.orders'), POLL).toBe(2)
+})
+
+test('repeating the command keeps the slot and the format of a capture without table mode', async () => {
+  await using database = await postgres.createDatabase('repeated')
+  await database.execute('CREATE TABLE orders (id int PRIMARY KEY); CREATE TABLE notes (id int PRIMARY KEY)')
+  await database.execute('INSERT INTO orders VALUES (1)')
+  const topic = 'repeated.public.orders'
+  await createDebeziumConnector(database, 'publication.autocreate.mode=filtered')
+  await expect.poll(() => countLiveKeys(platform.kafka, topic), POLL).toBe(1)
+  await capture(database, 'orders', '--name', 'repeated')
+  await database.execute('INSERT INTO orders VALUES (2)')
+  await expect.poll(() => platform.cli('consume', topic, '-e'), POLL).toMatch(/"after":\{"id":1\}.*"after":\{"id":2\}/s)
+  const slots = await database.query("SELECT slot_name FROM pg_replication_slots WHERE database = 'repeated'")
+  expect(slots).toEqual([['repeated']])
+  await expect(capture(database, 'orders,notes', '--name', 'repeated')).rejects.toThrow('existing rows')
+})
+
 test('a connector that starts during a migration holds no lock that the migration needs', async () => {
   await using database = await postgres.createDatabase('deadlock')
   await database.execute('CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int PRIMARY KEY)')

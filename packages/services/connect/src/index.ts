@@ -8,6 +8,7 @@ export {
 export { converterOf } from './converters/types.ts'
 export { decimalSchema, type Schema, struct } from './data/schema.ts'
 export { plansFor } from './discover/discover.ts'
+export { capturedTables, finalPlan } from './discover/final-plan.ts'
 export type { Plan, TopicFormat } from './discover/plan.ts'
 export type { QueryResult } from './discover/query-format.ts'
 export { detectFormat } from './discover/topic-format.ts'

@@ -40,6 +40,25 @@ it.each(['AES256_GCM', 'AES128_GCM', 'AES256_SIV'])('%s', async (algorithm) => {
   expect(key).toEqual(algorithm === 'AES256_SIV' ? one : expect.stringContaining('equal record keys'))
 })
 
+it('refuses to write a renamed field until it has its tag again, but lets a field be dropped', async () => {
+  const columns = (...names: string[]): AnySerde => record(...names.map((name) => ({ name, type: 'string' })))
+  const tags = { '**.email': ['PII'], '**.phone': ['PII'] }
+  for (const name of ['renamed', 'dropped']) {
+    await client.call('PUT', `/config/${name}-value`, { compatibility: 'NONE' })
+    await declare(name, columns('email', 'phone'), { ...rules(encryption()), metadata: { tags } })
+  }
+  const writeRenamed = (): Promise<Buffer> =>
+    write(connect(), 'renamed', columns('address', 'phone'), { address: SECRET, phone: '1' })
+  // The second attempt finds the version that the first has registered.
+  for (let attempt = 0; attempt < 2; attempt++) await expect(writeRenamed()).rejects.toThrow('Person.address')
+  await declare('renamed', columns('address', 'phone'), { metadata: { tags: { ...tags, '**.address': ['PII'] } } })
+  expect((await writeRenamed()).includes(SECRET)).toBe(false)
+
+  await write(connect(), 'dropped', columns('phone'), { phone: '1' })
+  const extended = await write(connect(), 'dropped', columns('phone', 'note'), { phone: SECRET, note: 'plain' })
+  expect([extended.includes(SECRET), extended.includes('plain')]).toEqual([false, true])
+})
+
 it('finds tags in unions, lists, maps and nested records', async () => {
   const inner = { type: 'record', name: 'Inner', fields: [{ name: 'raw', type: 'bytes' }] }
   const serde = record(tagged({ type: 'map', values: { type: 'array', items: ['null', 'string'] } }), {

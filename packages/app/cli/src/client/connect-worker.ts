@@ -53,6 +53,14 @@ export async function callWorker<Kind extends keyof ConnectResponses>(
   return await connectRequest(await workerUrl(options), { expected, method, path, body }, cliErrorOf)
 }
 
+/** The settings of each connector by its name, with secrets redacted. */
+export type ConnectorConfigs = ReadonlyMap<string, Readonly<Record<string, string>>>
+
+export async function fetchConfigs(options: WorkerOptions): Promise<ConnectorConfigs> {
+  const all = await callWorker(options, 'configs', 'GET', '/connectors?expand=info')
+  return new Map(Object.entries(all).map(([name, { info }]) => [name, info.config]))
+}
+
 function cliErrorOf({ code, reason, url, status }: ConnectFailure): CliError {
   if (code === 'INVALID_URL') return new CliError(reason, { exitCode: 2 })
   if (code === 'UNREACHABLE') {

@@ -1,4 +1,4 @@
-import { withUrlCredentials } from '@ottla/base'
+import { HIDDEN, withUrlCredentials } from '@ottla/base'
 import type { Plan } from '@ottla/connect'
 import { CliError } from '@ottla/host/process'
 import { RegistryClient, SchemaError } from '@ottla/schema'
@@ -24,12 +24,14 @@ export async function checkConverterLogins(plans: readonly Pick<Plan, 'config'>[
   }
 }
 
+const isUnresolved = (text = ''): boolean => text.includes('${') || text.includes(HIDDEN)
+
 /** Includes the credentials. null without a registry, or if only the worker can resolve the settings. */
 function registryUrlOf(config: Plan['config'], part: string): string | null {
   const setting = (name: string): string | undefined => config[`${part}.converter.${name}`]
   const url = setting('schema.registry.url')
   const login = setting('basic.auth.user.info') ?? setting('schema.registry.basic.auth.user.info')
-  if (url === undefined || !URL.canParse(url.split(',')[0]!) || [url, login].some((text) => text?.includes('${'))) {
+  if (url === undefined || !URL.canParse(url.split(',')[0]!) || [url, login].some(isUnresolved)) {
     return null
   }
   if (login === undefined) return url

@@ -4,7 +4,7 @@ import { Kafka } from '@ottla/client'
 import type { Plan } from '@ottla/connect'
 import { CliError } from '@ottla/host/process'
 import { type ClusterOptions, resolveCluster } from './cluster.ts'
-import { callWorker, connectCommandLine, type WorkerOptions } from './connect-worker.ts'
+import { type ConnectorConfigs, callWorker, connectCommandLine, type WorkerOptions } from './connect-worker.ts'
 
 type Config = Plan['config']
 
@@ -17,11 +17,10 @@ export const isTableCopy = ({ config }: Plan): boolean => config['ottla.table.co
 /** Throws a CliError if a copy would replace another connector, share its target, or keep rows of unknown origin. */
 export async function checkTableCopies(
   plans: readonly Plan[],
+  connectors: ConnectorConfigs,
   options: WorkerOptions & { readonly merge?: boolean },
 ): Promise<void> {
-  if (!plans.some(isTableCopy)) return
-  const all = await callWorker(options, 'configs', 'GET', '/connectors?expand=info')
-  const configs = new Map(Object.entries(all).map(([name, { info }]) => [name, info.config]))
+  const configs = new Map(connectors)
   for (const plan of plans.filter(isTableCopy)) {
     const { name, config } = plan
     const previous = configs.get(name)
@@ -61,10 +60,9 @@ async function refuseExistingRows({ config, targetHasRows }: Plan): Promise<void
 }
 
 /** Throws a CliError if a generated name belongs to a sink that writes something that the plan does not. */
-export async function refuseReplacedSink({ name, config }: Plan, options: WorkerOptions): Promise<void> {
-  const all = await callWorker(options, 'configs', 'GET', '/connectors?expand=info')
-  if (!Object.hasOwn(all, name)) return
-  const previous = all[name]!.info.config
+export function refuseReplacedSink({ name, config }: Plan, connectors: ConnectorConfigs, options: WorkerOptions): void {
+  const previous = connectors.get(name)
+  if (previous === undefined) return
   const planned = config['topics']?.split(',') ?? []
   const keepsTopics = previous['topics']?.split(',').every((topic) => planned.includes(topic)) === true
   if (!keepsTopics || targetOf(previous) !== targetOf(config)) throw nameInUse(name, options)

@@ -53,6 +53,23 @@ it('a database URL is enough to stream its rows into a topic', async () => {
   expect(await output('connect', 'delete', 'shop-orders', '--yes')).toBe('deleted shop-orders\n')
 })
 
+it('repeating the command keeps the format of a source, unless it names another converter', async () => {
+  const { dir, service } = await start()
+  const file = join(dir, 'shop.db')
+  using database = new DatabaseSync(file)
+  database.exec('CREATE TABLE orders (id INTEGER PRIMARY KEY, day DATE)')
+  const converters = async (): Promise<unknown> => {
+    const config = (await (await fetch(`${service.url}/connectors/shop-orders/config`)).json()) as object
+    return Object.fromEntries(Object.entries(config).filter(([name]) => name.includes('.converter')))
+  }
+  await output('connect', 'create', file, 'value.converter=JsonConverter', 'key.converter=JsonConverter')
+  const first = await converters()
+  await output('connect', 'create', file)
+  expect(await converters()).toEqual(first)
+  await output('connect', 'create', file, 'value.converter=StringConverter')
+  expect(await converters()).toEqual({ 'key.converter': 'JsonConverter', 'value.converter': 'StringConverter' })
+})
+
 it('a copy of a table also deletes rows, if the keys of the records are its primary key', async () => {
   const { dir, kafka } = await start()
   const file = join(dir, 'copy.db')

@@ -11,10 +11,15 @@ import { CliError, helpWithInvokedCommand, withInvokedCommand } from '@ottla/hos
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions } from '../client/cluster.ts'
 import { fetchDiagnostics, printWarnings, slotAdvice } from '../client/connect-diagnostics.ts'
-import { addWorkerOptions, callWorker, connectCommandLine, type WorkerOptions } from '../client/connect-worker.ts'
+import {
+  addWorkerOptions,
+  callWorker,
+  connectCommandLine,
+  fetchConfigs,
+  type WorkerOptions,
+} from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
-import { checkOtherCaptures, refuseReplacedSource } from '../client/replaced-source.ts'
 import { checkTableCopies, isTableCopy, refuseReplacedSink, startTableCopy } from '../client/table-copies.ts'
 
 interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
@@ -108,35 +113,40 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
 }
 
 async function createFromAddress(address: string, settings: Settings, options: CreateOptions): Promise<void> {
-  const { plansFor } = await import('@ottla/connect')
+  const { finalPlan, plansFor } = await import('@ottla/connect')
+  const { checkOtherCaptures, checkSlot, refuseReplacedSource } = await import('../client/replaced-source.ts')
   const { formatsOf } = await import('../client/topic-formats.ts')
   const formats = options.topics.length === 0 ? new Map() : await formatsOf(options.topics, options, settings)
   const { findRegistryUrl } = await import('../client/registry-address.ts')
   const changes = options.changes === true
   const registryUrl = options.topics.length === 0 ? await findRegistryUrl(options) : undefined
   const found = await plansFor(address, { ...options, changes, formats, settings, registryUrl })
-  // Overriding a converter also discards its derived settings.
-  const isKept = ([name]: [string, string]): boolean => settings[/^\w+\.converter/.exec(name)?.[0] ?? ''] === undefined
-  const plans = found.map((plan, index) => ({
-    ...plan,
-    name: options.name === undefined ? plan.name : options.name + (index === 0 ? '' : `-${index + 1}`),
-    config: { ...Object.fromEntries(Object.entries(plan.config).filter(isKept)), ...settings },
-  }))
+  const connectors = await fetchConfigs(options).catch((error: unknown) => {
+    if (options.dryRun !== true) throw error
+    return new Map<string, Settings>()
+  })
+  const plans = found.map((plan, index) => {
+    const name = options.name === undefined ? plan.name : options.name + (index === 0 ? '' : `-${index + 1}`)
+    return finalPlan({ ...plan, name }, connectors.get(name), settings)
+  })
   if (options.dryRun === true) {
     print(formatJson(plans))
     return
   }
   const before = await Promise.all(plans.map(({ name }) => fetchStatuses(name, options)))
   for (const [index, plan] of options.name === undefined ? plans.entries() : []) {
-    if (options.topics.length === 0) await refuseReplacedSource(plan, options)
+    if (options.topics.length === 0) refuseReplacedSource(plan, connectors, options)
     // Repeating the command is how a user corrects the address of a failed sink.
-    else if (!before[index]!.some(hasFailed)) await refuseReplacedSink(plan, options)
+    else if (!before[index]!.some(hasFailed)) refuseReplacedSink(plan, connectors, options)
   }
-  for (const plan of plans) await checkOtherCaptures(plan, options)
-  await checkTableCopies(plans, options)
+  for (const plan of plans) {
+    checkOtherCaptures(plan, connectors, options)
+    await checkSlot(plan, connectors, options)
+  }
+  await checkTableCopies(plans, connectors, options)
   await (await import('../client/converter-login.ts')).checkConverterLogins(plans)
   for (const plan of plans) print(describePlan(plan))
-  for (const { config, topics } of plans as readonly Plan[]) {
+  for (const { config, topics } of plans) {
     if (
       config['ottla.table.mode'] !== 'true' ||
       registryUrl === undefined ||

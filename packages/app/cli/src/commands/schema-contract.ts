@@ -93,7 +93,7 @@ async function updateContract(registry: RegistryClient, subject: string, contrac
   const latest = await fetchVersion(registry, subject)
   const known = await registry.byId(latest.id, subject)
   const { tags = latest.metadata?.tags ?? {}, ruleSet = latest.ruleSet } = contract
-  await checkContract({ ...known, metadata: { tags }, ruleSet })
+  await checkContract({ ...known, metadata: { tags }, ruleSet }, latest.metadata?.tags)
   await registerContract(registry, subject, latest, contract)
   print(
     `${subject} has version ${(await fetchVersion(registry, subject)).version}. Restart running producers to apply it\n`,

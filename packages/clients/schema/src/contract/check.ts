@@ -3,7 +3,16 @@ import { SchemaError } from '../format.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { type Field, fieldsOf } from './fields.ts'
-import { allRules, appliesTo, enabledRules, isEncryption, type Rule, RuleError, rulesFor } from './rule-set.ts'
+import {
+  allRules,
+  appliesTo,
+  enabledRules,
+  isEncryption,
+  type Metadata,
+  type Rule,
+  RuleError,
+  rulesFor,
+} from './rule-set.ts'
 
 export const encryptsFields = (rule: Rule): boolean => isEncryption(rule) && rule.type !== 'ENCRYPT_PAYLOAD'
 
@@ -98,12 +107,18 @@ export function findUncoveredField(
   return undefined
 }
 
-/** Statically validates a schema's rules, without records or keys. Rejects with SchemaError. */
-export async function checkContract(known: KnownSchema): Promise<void> {
+/** The fields that a pattern of `metadata.tags` matches. */
+export function fieldsMatching(known: KnownSchema, pattern: string): Field[] {
+  return allFields({ ...known, metadata: { tags: { [pattern]: ['\0'] } } }).filter(({ tags }) => tags.includes('\0'))
+}
+
+/**
+ * Statically validates a schema's rules, without records or keys. Rejects with SchemaError. The patterns of
+ * `inheritedTags` may have outlived their fields.
+ */
+export async function checkContract(known: KnownSchema, inheritedTags: Metadata['tags'] = {}): Promise<void> {
   for (const [pattern, tags] of Object.entries(known.metadata?.tags ?? {})) {
-    if (
-      !allFields({ ...known, metadata: { tags: { [pattern]: ['\0'] } } }).some((field) => field.tags.includes('\0'))
-    ) {
+    if (!Object.hasOwn(inheritedTags, pattern) && fieldsMatching(known, pattern).length === 0) {
       const example = allFields(known)[0]?.fullName ?? '**.email'
       throw new SchemaError(
         'INVALID_RULE',

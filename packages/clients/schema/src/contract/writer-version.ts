@@ -7,6 +7,7 @@ import { SchemaError } from '../format.ts'
 import type { RegisteredIds } from '../serde/frame.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { findRuleBypass, writeRuleNames } from './check.ts'
+import { rejectRenamedFields } from './renamed-fields.ts'
 
 export interface WriterVersion extends RegisteredIds {
   /** With the tags and rules that the registry has for the id. */
@@ -26,6 +27,7 @@ function rejectRuleBypass(subject: string, writerSchema: KnownSchema, latest: Kn
 export async function schemaForWriter(client: RegistryClient, subject: string, id: number): Promise<KnownSchema> {
   const known = await client.byId(id, subject)
   rejectRuleBypass(subject, known, await client.latestContract(subject))
+  await rejectRenamedFields(client, subject, known, 'encrypted')
   if (writeRuleNames(known).length === 0 || (await client.isVersionOf(subject, known))) return known
   throw new SchemaError(
     'FOREIGN_SCHEMA',
@@ -35,6 +37,17 @@ export async function schemaForWriter(client: RegistryClient, subject: string, i
 
 /** Without `autoRegister`, the schema must already be registered under the subject. Rejects with SchemaError. */
 export async function writerVersion(
+  client: RegistryClient,
+  subject: string,
+  writerSchema: KnownSchema,
+  autoRegister: boolean,
+): Promise<WriterVersion> {
+  const version = await findOrRegister(client, subject, writerSchema, autoRegister)
+  await rejectRenamedFields(client, subject, version.known, 'encrypted')
+  return version
+}
+
+async function findOrRegister(
   client: RegistryClient,
   subject: string,
   writerSchema: KnownSchema,

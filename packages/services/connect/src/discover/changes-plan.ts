@@ -3,6 +3,7 @@ import { crc32 } from 'node:zlib'
 import type { Props } from '../config/read.ts'
 import { topicName } from '../connectors/debezium/names.ts'
 import { checkDistinctTopics } from '../connectors/debezium/table-mode/validate.ts'
+import { mySqlTlsMode, POSTGRES_TLS_FILES, postgresTlsMode } from '../connectors/jdbc/url-parameters.ts'
 import type { CapturableTable } from './changes-checks.ts'
 import type { DatabaseAddress } from './database-address.ts'
 import { type Plan, type PlanOptions, safeName } from './plan.ts'
@@ -35,7 +36,7 @@ export function planForChanges(
         `table ${table.name} → topic ${topics[index]}   all rows, and then every change. The topic is compacted, and a tombstone deletes a row`,
     ),
     config: {
-      ...(isPostgres ? postgresProps(name, database, searchParams.get('sslmode')) : mySqlProps(name)),
+      ...(isPostgres ? postgresProps(name, database, searchParams) : mySqlProps(name, searchParams)),
       'database.hostname': hostname,
       'database.port': port || (isPostgres ? '5432' : '3306'),
       'database.user': connection['connection.user']!,
@@ -57,7 +58,9 @@ export function planForChanges(
   }
 }
 
-function postgresProps(connector: string, database: string, sslmode: string | null): Props {
+function postgresProps(connector: string, database: string, parameters: URLSearchParams): Props {
+  const sslmode = postgresTlsMode(parameters)
+  const tlsFiles = POSTGRES_TLS_FILES.filter((file) => parameters.has(file))
   // The checksum separates names that differ only in case, in punctuation or after the length limit.
   const suffix = `_${crc32(connector).toString(36)}`
   const slot =
@@ -70,6 +73,7 @@ function postgresProps(connector: string, database: string, sslmode: string | nu
     'plugin.name': 'pgoutput',
     'database.dbname': database,
     ...(sslmode === null ? {} : { 'database.sslmode': sslmode }),
+    ...Object.fromEntries(tlsFiles.map((file) => [`database.${file}`, parameters.get(file)!])),
     'slot.name': slot,
     'publication.name': slot,
     'publication.autocreate.mode': 'filtered',
@@ -78,9 +82,11 @@ function postgresProps(connector: string, database: string, sslmode: string | nu
   }
 }
 
-function mySqlProps(connector: string): Props {
+function mySqlProps(connector: string, parameters: URLSearchParams): Props {
+  const tlsMode = mySqlTlsMode(parameters)
   return {
     'connector.class': 'io.debezium.connector.mysql.MySqlConnector',
+    ...(tlsMode === 'preferred' ? {} : { 'database.ssl.mode': tlsMode }),
     // Each replication client needs a unique server id. Real servers usually have small ones.
     'database.server.id': String(1_000_000 + (crc32(connector) % 1_000_000_000)),
     'include.schema.changes': 'false',

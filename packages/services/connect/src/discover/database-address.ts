@@ -5,7 +5,7 @@ import { userInfo } from 'node:os'
 import { basename, resolve } from 'node:path'
 import type { Props } from '../config/read.ts'
 import { type Database, openDatabase, parseServerUrl } from '../connectors/jdbc/database.ts'
-import { validateUrlParameters } from '../connectors/jdbc/url-parameters.ts'
+import { POSTGRES_TLS_FILES, validateUrlParameters } from '../connectors/jdbc/url-parameters.ts'
 import { ConfigError } from '../errors.ts'
 import { explainFailure } from './failures.ts'
 
@@ -66,6 +66,7 @@ function parseServerAddress(address: string): DatabaseAddress {
   const user = decodeURIComponent(url.username) || (process.env[variables[0]] ?? userInfo().username)
   const password = decodeURIComponent(url.password) || process.env[variables[1]]
   const name = decodeURIComponent(url.pathname.slice(1)) || user
+  if (kind === 'postgres') completeTlsParameters(url.searchParams)
   url.username = ''
   url.password = ''
   url.pathname = `/${encodeURIComponent(name)}`
@@ -75,4 +76,12 @@ function parseServerAddress(address: string): DatabaseAddress {
     ...(password === undefined ? {} : { 'connection.password': password }),
   }
   return { kind, name, connection }
+}
+
+/** The worker has neither the user's environment nor their working directory. */
+function completeTlsParameters(parameters: URLSearchParams): void {
+  for (const name of ['sslmode', ...POSTGRES_TLS_FILES]) {
+    const value = parameters.get(name) ?? process.env[`PG${name.toUpperCase()}`]
+    if (value) parameters.set(name, name === 'sslmode' ? value : resolve(value))
+  }
 }

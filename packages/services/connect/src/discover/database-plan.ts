@@ -1,4 +1,5 @@
 /** Inspects a database's tables, and plans connectors for them. */
+import { checkSlotOwner } from '../connectors/debezium/postgres/slot-owner.ts'
 import type { Database } from '../connectors/jdbc/database.ts'
 import { inspectTable } from '../connectors/jdbc/table-state.ts'
 import { ConfigError } from '../errors.ts'
@@ -21,7 +22,9 @@ export async function planForDatabase(address: string, options: PlanOptions): Pr
     const all = await listTables(database, location.kind)
     if (options.topics.length > 0) return await planForTopics(database, location, all, options)
     if (!options.changes) return planForRows(location, selectTables(all, options.tables, location.name), options)
-    return [planForChanges(location, await capturableTables(database, location, all, options), options)]
+    const plan = planForChanges(location, await capturableTables(database, location, all, options), options)
+    if (location.kind !== 'postgres') return [plan]
+    return [{ ...plan, checkSlot: (claim) => withDatabase(location, (again) => checkSlotOwner(again, claim)) }]
   })
 }
 

@@ -1,5 +1,6 @@
 /** A proposed connector. `ottla connect create --dry-run` prints these fields as JSON. */
 import type { Props } from '../config/read.ts'
+import type { SlotClaim } from '../connectors/debezium/postgres/slot-owner.ts'
 import { ConfigError } from '../errors.ts'
 
 export interface Plan {
@@ -13,6 +14,8 @@ export interface Plan {
   readonly cleanupAdvice?: string
   /** Set if a sink can copy a table. `config` includes the user's settings. Rejects if the target is unreadable. */
   readonly targetHasRows?: (config: Props) => Promise<boolean>
+  /** Set if the connector reads a replication slot. Rejects with a ConfigError if another cluster owns it. */
+  readonly checkSlot?: (claim: SlotClaim) => Promise<void>
 }
 
 export interface PlanOptions {

@@ -35,6 +35,8 @@ export interface WorkerClient {
 
 export interface ReadContext extends WorkerClient {
   readonly compactedTopics: CompactedTopics
+  /** Identifies the store of the worker's source offsets. Rejects with a RetriableError. */
+  readonly offsetsTopicId: () => Promise<string>
   /** Resolves when all records so far are acknowledged, or after the graceful shutdown timeout. */
   readonly whenSent: () => Promise<void>
 }

@@ -7,6 +7,7 @@ import type { SourceConnector, SourceContext, SourceProgress, SourceRecord } fro
 import { bytesConverter } from '../converters/simple.ts'
 import type { Data, Schema } from '../data/schema.ts'
 import type { Fields } from '../data/values.ts'
+import { RetriableError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { CaptureClock } from './capture-clock.ts'
@@ -151,6 +152,7 @@ class WorkerSourceTask {
       offsetOf: (source: Fields) => this.#host.offsets.offset(name, source),
       onStored: (listener: (source: Fields, offset: Fields) => void) => this.#committer.listeners.push(listener),
       compactedTopics: this.#compactedTopics(),
+      offsetsTopicId: () => this.#offsetsTopicId(),
       whenSent: () =>
         settledWithin(
           this.#host.clock,
@@ -179,6 +181,15 @@ class WorkerSourceTask {
     await settledWithin(clock, limit, this.#committer.close())
     await this.#producer.close({ timeoutMs: limit })
     this.#committer.throwError()
+  }
+
+  async #offsetsTopicId(): Promise<string> {
+    const { kafka, worker } = this.#host
+    try {
+      return (await kafka.admin().topics.describe([worker['offset.storage.topic']]))[0]!.id
+    } catch (error) {
+      throw new RetriableError((error as Error).message, { cause: error })
+    }
   }
 
   #compactedTopics(): CompactedTopics {

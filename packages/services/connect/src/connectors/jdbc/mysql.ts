@@ -17,6 +17,7 @@ import {
   type Statement,
 } from './database.ts'
 import { columnOf } from './mysql-columns.ts'
+import { mySqlTlsMode } from './url-parameters.ts'
 import { widerType } from './widening.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
@@ -270,7 +271,7 @@ export class MySql implements Database {
   /** Returns the driver's connection, opening it if necessary. */
   async connected(): Promise<Connection> {
     if (this.#connection !== null) return this.#connection
-    const mode = tlsModeOf(this.#url.searchParams)
+    const mode = mySqlTlsMode(this.#url.searchParams)
     try {
       return await this.#open(mode)
     } catch (error) {
@@ -320,27 +321,6 @@ export class MySql implements Database {
 }
 
 const KEEPALIVE_DELAY_MS = 30_000
-
-/** The mode names of MariaDB's driver, and the legacy values of MySQL's. */
-const TLS_MODES: Readonly<Record<string, string>> = {
-  disable: 'disabled',
-  false: 'disabled',
-  trust: 'required',
-  true: 'required',
-  'verify-ca': 'verify_ca',
-  'verify-full': 'verify_identity',
-}
-
-function tlsModeOf(parameters: URLSearchParams): string {
-  const isSet = (name: string, value: string): boolean => parameters.get(name)?.toLowerCase() === value
-  const legacyMode = isSet('verifyServerCertificate', 'true')
-    ? 'verify_ca'
-    : isSet('requireSSL', 'true')
-      ? 'required'
-      : 'preferred'
-  const mode = parameters.get('sslMode')?.toLowerCase() ?? (isSet('useSSL', 'false') ? 'disabled' : legacyMode)
-  return TLS_MODES[mode] ?? mode
-}
 
 /** Contains no backslash, whose meaning depends on NO_BACKSLASH_ESCAPES. The driver's escaping ignores that mode. */
 function literalOf(value: unknown): string {

@@ -30,3 +30,35 @@ export function validateUrlParameters({ protocol, searchParams }: URL): string |
   }
   return null
 }
+
+/** The mode names of MariaDB's driver, and the legacy values of MySQL's. */
+const MYSQL_TLS_MODES: Readonly<Record<string, string>> = {
+  disable: 'disabled',
+  false: 'disabled',
+  trust: 'required',
+  true: 'required',
+  'verify-ca': 'verify_ca',
+  'verify-full': 'verify_identity',
+}
+
+export function mySqlTlsMode(parameters: URLSearchParams): string {
+  const isSet = (name: string, value: string): boolean => parameters.get(name)?.toLowerCase() === value
+  const legacyMode = isSet('verifyServerCertificate', 'true')
+    ? 'verify_ca'
+    : isSet('requireSSL', 'true')
+      ? 'required'
+      : 'preferred'
+  const mode = parameters.get('sslMode')?.toLowerCase() ?? (isSet('useSSL', 'false') ? 'disabled' : legacyMode)
+  return MYSQL_TLS_MODES[mode] ?? mode
+}
+
+export const POSTGRES_TLS_FILES = ['sslrootcert', 'sslcert', 'sslkey'] as const
+
+/** The mode that the driver applies to a URL, or null if the URL does not mention TLS. */
+export function postgresTlsMode(parameters: URLSearchParams): string | null {
+  const mode = parameters.get('sslmode')
+  if (mode !== null) return mode === 'require' && parameters.has('sslrootcert') ? 'verify-ca' : mode
+  const ssl = parameters.get('ssl') ?? 'false'
+  const usesTls = !['false', '0'].includes(ssl) || POSTGRES_TLS_FILES.some((name) => parameters.has(name))
+  return usesTls ? 'verify-full' : null
+}

@@ -18,6 +18,7 @@ import {
   RuleError,
   recordNameOf,
   redactError,
+  rejectRenamedFields,
   SchemaError,
   schemaForWriter,
   throttleRules,
@@ -150,6 +151,7 @@ export class RegistryConverter implements Converter {
     const subject = subjectOf(this.#config, this.#part, topic, schema)
     const id = await this.#idOf(client, subject, schema)
     const known = await schemaForWriter(client, subject, id)
+    await rejectRenamedFields(client, subject, known, 'all')
     this.#checkType(known)
     this.hasSecrets ||= isSensitive(known)
     const { indexes, encode } = this.#format.writer(schema, known)

@@ -28,6 +28,7 @@ import {
   querySlotState,
   walEndsBefore,
 } from './slot.ts'
+import { checkSlotOwner, recordSlotOwner } from './slot-owner.ts'
 import { readSnapshot, snapshotDatabase } from './snapshot.ts'
 import { CONNECTOR_VERSION } from './source-info.ts'
 import { checkedTables, PostgresTableSource } from './table-source.ts'
@@ -65,6 +66,7 @@ class CaptureTask {
   /** The current connection has passed on all transactions that committed before this LSN. */
   #streamedLsn = 0n
   readonly #clusterId: string | null
+  #offsetsTopicId: string | undefined
   /** True until an offset that was committed in another Kafka cluster has been checked against the slot. */
   #isForeignOffset: boolean
 
@@ -117,7 +119,7 @@ class CaptureTask {
       return
     }
     if (config['ottla.table.mode']) await checkedTables(connection, config, tables)
-    await preparePublication(connection, config, tables)
+    await this.#claimSlot(connection, tables)
     const state = await querySlotState(connection, config)
     const gap = await this.#findGap(connection, state === 'ready')
     const isLost = gap !== null
@@ -146,6 +148,31 @@ class CaptureTask {
     const changes = this.#changes(tables, connection, replication, this.#position)
     const start = offsetOf(this.#position, BigInt(Date.now()) * 1000n)
     yield* this.#stream.follow(changes, start, snapshotDatabase(connection, tables), tableSource)
+  }
+
+  /** The owner is checked first, because another cluster's connector must not change the publication either. */
+  async #claimSlot(connection: PostgresConnection, tables: PostgresTables): Promise<void> {
+    const config = this.#config
+    this.#offsetsTopicId ??= await this.#context.offsetsTopicId?.()
+    const claim = {
+      slot: config['slot.name'],
+      clusterId: this.#clusterId ?? '',
+      offsetsTopicId: this.#offsetsTopicId,
+      isNew: this.#position === null,
+    }
+    await checkSlotOwner(connection, claim)
+    await preparePublication(connection, config, tables)
+    await recordSlotOwner(connection, config['publication.name'], claim).catch((error: Error) => {
+      if (classifyError(error) === 'transient') throw error
+      this.#context.logger.log(
+        'warn',
+        'cannot record the owner of the replication slot, so another cluster could read it',
+        {
+          slot: claim.slot,
+          error: error.message,
+        },
+      )
+    })
   }
 
   /** Explains why the slot cannot continue at the current position. Returns null if it can. */
