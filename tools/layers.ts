@@ -86,7 +86,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/connect-rest', '/dead-letter-headers', '/internal', '/kafkajs', '/moves', '/test-support'],
   },
   dispatch: { level: 3, pure: true, imports: below('base', 'protocol', 'net'), tests: below('io-node') },
-  platform: { level: 4, pure: true, imports: below('base', 'protocol', 'client'), tests: below('testing') },
+  platform: { level: 4, pure: true, imports: below('base', 'protocol', 'client', 'schema'), tests: below('testing') },
   'service-kit': {
     level: 4,
     pure: false,

@@ -49,21 +49,20 @@ export { cappedReplicationFactor } from './store/replication-factor.ts'
 export { TopicLog } from './store/topic-log.ts'
 export { TopicStore } from './store/topic-store.ts'
 export {
+  type CheckedWrite,
+  checkedWrite,
+  findWriteConflict,
+  inspectStoredRecords,
+  type StoredRecords,
+  type WriteConflict,
+} from './stored-records.ts'
+export {
   fetchTopicRights,
   hasNoSchemas,
   isAllowedOnCluster,
   mayAlterCluster,
   rightsOfTopics,
+  sampleIfReadable,
   type TopicRights,
   unmaskRefusal,
 } from './topic-rights.ts'
-export {
-  hasBinaryKeys,
-  inferKeyPlacement,
-  inferPartitioner,
-  isBinaryKey,
-  type Partitioner,
-  rangesToSample,
-  sampleTopic,
-  type TopicSample,
-} from './topic-sample.ts'

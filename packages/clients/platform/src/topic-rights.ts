@@ -1,7 +1,7 @@
 import { settledWithin } from '@ottla/base'
 import { SCHEMAS_TOPIC, UNMASK_PREFIX } from '@ottla/base/system-topics'
-import type { Kafka } from '@ottla/client'
-import { anyBroker } from '@ottla/client/internal'
+import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
+import { anyBroker, sampleTopic } from '@ottla/client/internal'
 import {
   AclOperation,
   createMetadataRequestTopic,
@@ -12,6 +12,7 @@ import {
 
 /** The first version of Metadata that contains permissions. */
 const FIRST_VERSION_WITH_PERMISSIONS = 8
+const DESCRIBE_TIMEOUT_MS = 5000
 const SCHEMAS_PROBE_TIMEOUT_MS = 1000
 /** The last version of Metadata that contains the permissions for the cluster. */
 const LAST_VERSION_WITH_CLUSTER_PERMISSIONS = 10
@@ -58,6 +59,38 @@ export async function rightsOfTopics(kafka: Kafka, names: readonly string[]): Pr
       isMissing,
     }
   })
+}
+
+interface ReadableSample {
+  readonly partitionCount: number
+  readonly mayDescribeConfigs: boolean
+  /** The oldest and newest records of the partitions that have a leader. Throws KafkaError. */
+  readonly records: AsyncIterable<ConsumerRecord>
+}
+
+/**
+ * Resolves to null if the topic is missing, or if the user may not read it. Attempting the read instead would put a
+ * denial into the broker's audit log for every user who may only write. Rejects with a KafkaError.
+ */
+export async function sampleIfReadable(kafka: Kafka, topic: string): Promise<ReadableSample | null> {
+  const { isMissing, mayRead, mayDescribeConfigs } = await fetchTopicRights(kafka, topic).catch((error: unknown) => {
+    if (!(error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION')) throw error
+    return { isMissing: false, mayRead: true, mayDescribeConfigs: false }
+  })
+  if (isMissing || !mayRead) return null
+  const { partitions } = (await kafka.admin().topics.describe(topic, { totalTimeoutMs: DESCRIBE_TIMEOUT_MS }))[0]!
+  const online = partitions.flatMap(({ index, leader }) => (leader < 0 ? [] : { topic, partition: index }))
+  async function* records(): AsyncGenerator<ConsumerRecord> {
+    let isEmpty = true
+    for await (const record of sampleTopic(kafka.engine, online)) {
+      isEmpty = false
+      yield record
+    }
+    if (isEmpty && online.length < partitions.length) {
+      throw new KafkaError('LEADER_NOT_AVAILABLE', `some partitions of ${topic} have no leader`, { topic })
+    }
+  }
+  return { partitionCount: partitions.length, mayDescribeConfigs, records: records() }
 }
 
 /** Whether the user has ALTER for the cluster (KIP-430). null if the broker is too old to report it. */

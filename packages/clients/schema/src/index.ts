@@ -52,7 +52,6 @@ export {
   encodeJsonText,
   encodeReadableText,
   encodeValue,
-  hasSeveralMessages,
   messageNamed,
   messageNameOf,
   type PendingWrite,

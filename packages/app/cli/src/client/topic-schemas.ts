@@ -1,31 +1,27 @@
 /** How `ottla produce` encodes keys and values: with the newest schemas of the topic's subjects. */
 
-import { type Encoded, type Kafka, type Producer, type ProducerRecord } from '@ottla/client'
+import { type Encoded, type Kafka, KafkaError, type Producer, type ProducerRecord } from '@ottla/client'
 import { defaultRegistryUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
-import { hasBinaryKeys, inferKeyPlacement, isBinaryKey, sampleTopic, type TopicSample } from '@ottla/platform'
+import { checkedWrite, findWriteConflict, inspectStoredRecords, type WriteConflict } from '@ottla/platform'
 import {
   bytesToSend,
   encodeJsonText,
   encodeReadableText,
   formatJsonKey,
-  hasSeveralMessages,
   headerName,
   isAvro,
   isProtobuf,
   type KnownSchema,
   messageNamed,
-  messageNameOf,
   namedSchema,
   type PendingWrite,
   RegistryClient,
   type RuleContext,
   RuleError,
   SchemaError,
-  type SchemaPayload,
 } from '@ottla/schema'
 import type { Avro } from '@ottla/schema/avro'
-import { findFramedKey, hasPlausibleId, sharesKeySchema } from '@ottla/schema/frame'
 import { columnsOf, isStringSchema } from '../produce/column-types.ts'
 import type { SchemaColumn } from '../produce/csv-rows.ts'
 import { resolveNamedRegistry } from './registry-address.ts'
@@ -51,7 +47,6 @@ interface Target {
   readonly kafka: Kafka
   readonly registry: RegistryClient
   readonly topic: string
-  readonly sample: TopicSample
   readonly options: EncodingOptions
 }
 
@@ -74,46 +69,73 @@ export interface TopicSchemas {
 
 /** With `json`, input bytes that already carry a schema id are passed through. */
 export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOptions): Promise<TopicSchemas> {
-  const [registry, sample] = await Promise.all([registryFor(kafka, options), sampleTopic(kafka, topic)])
-  const encoders = new Map<KeyOrValue, Encode>()
-  const subjects: string[] = []
-  let valueEncoder: Encoder | undefined
-  if (registry === null) {
-    if (findFramedKey(sample.records, false) !== undefined) encoders.set('key', () => throwMissingRegistry(topic))
-    if (valuesHaveSchema(sample)) encoders.set('value', () => throwMissingRegistry(topic))
-  } else {
-    const target = { kafka, registry, topic, sample, options }
-    const encodeKey = await createKeyEncoder(target, await latestIdOf(target, 'key'))
-    if (encodeKey !== null) encoders.set('key', encodeKey)
-    const valueId = await latestIdOf(target, 'value')
-    valueEncoder = valueId === null ? undefined : await createEncoder(target, 'value', valueId)
-    if (valueEncoder !== undefined) encoders.set('value', valueEncoder.encode)
-    for (const part of encoders.keys()) subjects.push(`${topic}-${part}`)
-    if (valueId === null && valuesHaveSchema(sample)) encoders.set('value', () => throwMissingSubject(topic))
+  const [registry, stored] = await Promise.all([
+    registryFor(kafka, options),
+    inspectStoredRecords(kafka, topic).catch((error: unknown) => {
+      if (error instanceof KafkaError) return error
+      throw error
+    }),
+  ])
+  const encoders = new Map<KeyOrValue, Encoder>()
+  if (registry !== null) {
+    const target = { kafka, registry, topic, options }
+    for (const part of ['key', 'value'] as const) {
+      const id = await latestIdOf(target, part)
+      if (id !== null) encoders.set(part, await createEncoder(target, part, id))
+    }
   }
-  const place = createPlacer(topic, sample)
+  const valueEncoder = encoders.get('value')
   const encodePart = (record: ProducerRecord, part: KeyOrValue): Encoded | null | Promise<Encoded> => {
     const given = record[part] ?? null
-    const encode = encoders.get(part)
+    const encode = encoders.get(part)?.encode
     if (given === null || encode === undefined) return given
     const bytes = Buffer.from(given)
     const hasId = record.headers?.[headerName(part)] !== undefined || namedSchema(bytes, null) !== null
     if (options.json === true && hasId) return given
     return encode(typeof given === 'string' ? given : JSON.stringify({ base64: bytes.toString('base64') }))
   }
+  const check = (given: ProducerRecord, record: ProducerRecord): ProducerRecord => {
+    const encodingOf = (part: KeyOrValue): string => {
+      if (record[part] === given[part]) return typeof given[part] === 'string' ? 'text' : 'exact'
+      return part === 'value' && options.message !== undefined ? 'exact' : encoders.get(part)!.known.schemaType
+    }
+    if (stored instanceof KafkaError) {
+      if (record.value != null && encodingOf('value') === 'PROTOBUF' && hasSeveralMessages(valueEncoder!.known)) {
+        throw new CliError(`cannot determine the Protobuf message of ${topic}: ${stored.message}. Add --message NAME`)
+      }
+      if (record.value != null || record.key == null) return record
+      throw new CliError(`cannot check that this tombstone would find its key: ${stored.message}. ${RAW_FLAG_HINT}`)
+    }
+    const conflict = stored && findWriteConflict(stored, checkedWrite(record, encodingOf('key'), encodingOf('value')))
+    if (conflict === null) return record
+    const remedy = remedyOf(conflict, topic, registry !== null)
+    throw new CliError(`in ${topic}, ${conflict.problem}. ${remedy}. ${RAW_FLAG_HINT}`, { exitCode: 2 })
+  }
   return {
-    subjects,
+    subjects: Array.from(encoders.keys(), (part) => `${topic}-${part}`),
     columns: valueEncoder?.columns ?? new Map(),
     avroType: valueEncoder && isAvro(valueEncoder.known.schema) ? valueEncoder.known.schema.type : undefined,
     valueSchemaType: valueEncoder?.known.schemaType,
     encode:
       encoders.size === 0
-        ? (record) => place(record, false)
+        ? (record) => check(record, record)
         : async (record) => {
             const [key, value] = [await encodePart(record, 'key'), await encodePart(record, 'value')]
-            return place({ ...record, key, value }, key !== record.key)
+            return check(record, { ...record, key, value })
           },
   }
+}
+
+function hasSeveralMessages({ schema }: KnownSchema): boolean {
+  return isProtobuf(schema) && schema.parsed.file.messageType.length > 1
+}
+
+function remedyOf({ kind }: WriteConflict, topic: string, hasRegistry: boolean): string {
+  if (kind === 'message') return 'Specify the message type with --message NAME'
+  if (kind !== 'text') return 'To delete the key of a stored record, use --tombstone-of PARTITION:OFFSET'
+  return hasRegistry
+    ? `Register their schema under the subject ${topic}-key or ${topic}-value`
+    : 'Specify their registry with --registry URL'
 }
 
 /** The default registry must belong to this cluster, because foreign ids would make records unreadable. */
@@ -138,24 +160,12 @@ async function latestIdOf({ registry, topic }: Target, part: KeyOrValue): Promis
 }
 
 async function createEncoder(target: Target, part: KeyOrValue, id: number): Promise<Encoder> {
-  const { kafka, registry, topic, sample, options } = target
-  const named = part === 'value' ? options.message : undefined
+  const { kafka, registry, topic, options } = target
+  const message = part === 'value' ? options.message : undefined
   const dlqTopics = options.dlqTopic === undefined ? [] : [options.dlqTopic]
   const subject = `${topic}-${part}`
   const known = await registry.byId(id)
   const { schema } = known
-  const example = lastPayload(sample, part)
-  // A Protobuf file can define several messages, so the topic's last record decides. Keys have their own check.
-  if (
-    part === 'value' &&
-    named === undefined &&
-    example === null &&
-    sample.failure !== null &&
-    hasSeveralMessages(known)
-  ) {
-    throw new CliError(`cannot determine the Protobuf message of ${topic}: ${sample.failure}. Add --message NAME`)
-  }
-  const message = isProtobuf(schema) ? (named ?? (await messageNameOf(registry, example))) : undefined
   const root = isProtobuf(schema) ? messageNamed(schema.parsed.file.messageType, message)?.message : null
   // The encoder reports an unknown message.
   const columns: Encoder['columns'] = root === undefined ? new Map() : columnsOf({ known, message: root })
@@ -167,7 +177,7 @@ async function createEncoder(target: Target, part: KeyOrValue, id: number): Prom
     }
     // A union, or a JSON Schema without `type`, would accept an invalid object as a string.
     const isJson = text.trimStart().startsWith('{') ? !isString : part === 'value' && options.hasJsonValues
-    const formatted = part === 'key' ? formatJsonKey(text, known, example) : text
+    const formatted = part === 'key' ? formatJsonKey(text, known) : text
     return (isJson ? encodeJsonText : encodeReadableText)(formatted, id, known, message)
   }
   // With --raw, a secret would be sent as plain text.
@@ -199,81 +209,4 @@ async function createEncoder(target: Target, part: KeyOrValue, id: number): Prom
     }
   }
   return { encode, known, columns }
-}
-
-/** The newest key or value of the sample, if it names a schema. */
-function lastPayload({ records }: TopicSample, part: KeyOrValue): SchemaPayload | null {
-  const last = records.find((record) => record[part] !== null)
-  return last === undefined ? null : namedSchema(last[part]!, last.headers[headerName(part)])
-}
-
-function valuesHaveSchema(sample: TopicSample): boolean {
-  const last = lastPayload(sample, 'value')
-  return last !== null && hasPlausibleId(last)
-}
-
-function throwMissingRegistry(topic: string): never {
-  throw new CliError(
-    `the records of ${topic} appear to have a schema. Specify its registry with --registry URL. ${RAW_FLAG_HINT}`,
-    {
-      exitCode: 2,
-    },
-  )
-}
-
-/** The topic's producers may use another subject naming strategy, or the topic may be a copy of another one. */
-function throwMissingSubject(topic: string): never {
-  const problem = `the records of ${topic} appear to have a schema, but the registry has no subject ${topic}-value`
-  throw new CliError(`${problem}. Register their schema under that subject. ${RAW_FLAG_HINT}`, { exitCode: 2 })
-}
-
-/**
- * A key's bytes include its schema id, so a key must keep the id that the topic's producers use, or it would be another
- * key. Only a key that does not fit that schema gets the latest one.
- */
-async function createKeyEncoder(target: Target, latestId: number | null): Promise<Encode | null> {
-  const latest = latestId === null ? null : (await createEncoder(target, 'key', latestId)).encode
-  const framed = findFramedKey(target.sample.records, latest !== null)
-  if (framed === undefined) return latest
-  const { schema } = framed.frame
-  if (framed.isInHeader || !('id' in schema)) {
-    const problem = `the keys of ${target.topic} name their schema in a header, which this command cannot write`
-    return () => Promise.reject(new CliError(`${problem}. ${RAW_FLAG_HINT}`, { exitCode: 2 }))
-  }
-  if (schema.id === latestId) return latest
-  const used = await createEncoder(target, 'key', schema.id).catch((error: unknown) => {
-    // Binary keys can resemble a schema id.
-    if (error instanceof SchemaError && error.status === 404) return null
-    throw error
-  })
-  if (used === null || latest === null) return used?.encode ?? latest
-  return (text) => used.encode(text).catch(() => latest(text))
-}
-
-/** Returns a function that checks each encoded key, and sends it to the partition that the topic's producers use. */
-function createPlacer(
-  topic: string,
-  sample: TopicSample,
-): (record: ProducerRecord, isEncoded: boolean) => ProducerRecord {
-  const { partitionOf, tombstonePartitionOf } = inferKeyPlacement(sample)
-  const isBinary = hasBinaryKeys(sample)
-  const sampled = [...sample.records, ...sample.oldest]
-  const refuse = (problem: string, exitCode = 2): never => {
-    throw new CliError(`${problem}. To send the record as it is, with the default partitioner, add --raw`, { exitCode })
-  }
-  return (record, isEncoded) => {
-    const { key, value, partition } = record
-    if (key == null) return record
-    if (sample.failure !== null) refuse(`cannot inspect the keys of the topic: ${sample.failure}`, 1)
-    const bytes = typeof key === 'string' ? Buffer.from(key) : key
-    if (isBinary && typeof key === 'string' && !isBinaryKey(bytes)) refuse(`the keys of ${topic} are binary, not text`)
-    if (value == null && (isEncoded || typeof key === 'string') && !sharesKeySchema(sampled, Buffer.from(bytes))) {
-      refuse(`some keys of ${topic} have another schema version or none, so this tombstone could miss its key`)
-    }
-    const found = partition ?? (value == null ? tombstonePartitionOf : partitionOf)(bytes)
-    if (found !== 'unknown') return found === undefined ? record : { ...record, partition: found }
-    return refuse(
-      `the keys of ${topic} follow no known partitioner, or partitions were added, so this tombstone could miss its key. Specify --partition`,
-    )
-  }
 }

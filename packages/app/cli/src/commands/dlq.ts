@@ -3,7 +3,6 @@
 import { maxOf } from '@ottla/base/arrays'
 import type { DeadLetter, Kafka, KafkaError, RedriveOptions, RedriveResult } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
-import { inferKeyPlacement, sampleTopic } from '@ottla/platform'
 import { type Command, InvalidArgumentError } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
@@ -185,10 +184,7 @@ async function redrive(kafka: Kafka, topic: string, options: RedriveCommandOptio
   const { group, toOriginal, perSecond } = options
   const choice: RedriveOptions = {
     ...(group === undefined ? {} : { group }),
-    ...(toOriginal !== undefined && {
-      toOriginal,
-      partitionOf: inferKeyPlacement(await sampleTopic(kafka, toOriginal)).partitionOf,
-    }),
+    ...(toOriginal === undefined ? {} : { toOriginal }),
     ...(perSecond === undefined ? {} : { perSecond }),
   }
   let result = await deadLetters.redrive(topic, { ...choice, dryRun: true })

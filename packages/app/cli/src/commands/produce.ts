@@ -29,6 +29,7 @@ interface ProduceOptions extends ClusterOptions, InputOptions, FieldOptions {
   readonly partition?: number
   readonly json?: boolean
   readonly tombstone?: boolean
+  readonly tombstoneOf?: readonly [partition: number, offset: number]
   readonly compression: CompressionName
   readonly raw?: boolean
   readonly message?: string
@@ -56,21 +57,24 @@ export function produce(command: Command): void {
     )
     .option('-J, --json', 'read records in the format of `ottla consume --json`')
     .option('-Z, --tombstone', 'send empty values as tombstones')
+    .addOption(
+      new Option('--tombstone-of <partition:offset>', 'delete the key of this stored record, instead of reading input')
+        .argParser(parseRecordPosition)
+        .conflicts(['key', 'keyDelimiter', 'keyField', 'header', 'partition', 'json', 'format', 'dryRun']),
+    )
     .addOption(new Option('-z, --compression <type>', 'compression codec').choices(compressions).default('none'))
     .option(
       '-r, --registry <url>',
       'Schema Registry URL (default: schema.registry.url, $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
     )
-    .option(
-      '--message <name>',
-      "Protobuf message type of the values (default: the last record's type, or the first in the schema)",
-    )
+    .option('--message <name>', 'Protobuf message type of the values (default: the first in the schema)')
     .option('--dlq-topic <topic>', 'allow rules with the DLQ action to write rejected records to this topic')
-    .option('--raw', 'send the input unchanged and with the default partitioner, even if the topic uses a schema')
+    .option('--raw', 'send the input unchanged, even if the topic uses a schema or its records conflict with it')
     .option('-q, --quiet', 'print no progress or summary')
   withFileOptions(command)
     .addHelpText('after', HELP)
     .action(async (topic: string, file: string | undefined, options: ProduceOptions) => {
+      if (options.tombstoneOf !== undefined) return await deleteKey(topic, file, options)
       const format = chooseFormat(file, options)
       const toRecord = createRecordParser(options)
       const configs = Object.fromEntries(resolveUnits(parseKeyValues('-c', options.topicConfig)))
@@ -87,7 +91,7 @@ export function produce(command: Command): void {
 
 const HELP = `
 Each CSV, Parquet or Avro row becomes a JSON object. If the registry contains the subject TOPIC-value or TOPIC-key, the JSON is encoded with its latest schema.
-Keys follow the schema version and the partitioner of the topic's latest records.
+Keys are placed by Java's default partitioner, unless you specify --partition.
 
 Examples:
   echo a:hello | ottla produce orders -K :
@@ -130,6 +134,20 @@ function withFileOptions(command: Command): Command {
     .option('--array <field>', 'the array to read, if the JSON document is an object (default: features)')
     .option('--skip <rows>', 'skip this many rows, to resume after a bad one', parseRowCount)
     .option('--dry-run', 'parse the whole input and print its first records, without connecting')
+}
+
+function parseRecordPosition(text: string): [number, number] {
+  const [, partition, offset] = /^(\d+):(\d+)$/.exec(text) ?? []
+  if (offset === undefined) throw new InvalidArgumentError('Specify a partition and an offset, such as 2:41.')
+  return [Number(partition), Number(offset)]
+}
+
+async function deleteKey(topic: string, file: string | undefined, options: ProduceOptions): Promise<void> {
+  if (file !== undefined) throw inputError('--tombstone-of reads no file')
+  const { sendTombstone } = await import('../produce/tombstone.ts')
+  const [partition, offset] = options.tombstoneOf!
+  await withKafka(options, (kafka) => withTopicSuggestions(kafka, () => sendTombstone(kafka, topic, partition, offset)))
+  if (options.quiet !== true) printNote(`sent 1 tombstone to partition ${partition} of ${topic}`)
 }
 
 function parseRowCount(text: string): number {

@@ -102,10 +102,11 @@ describe('ottla produce', () => {
     const typed = topic(name, { key: avro('"string"'), value })
     await kafka.producer().send(typed, { key: '12', value: order })
     const first = (...args: string[]): Promise<string> => output('consume', name, '-c', '1', ...args)
-    const { err } = await runWith(await first(), 'produce', name, '-k', '12')
+    const message = name === 'in-protobuf' ? ['--message', 'Order'] : []
+    const { err } = await runWith(await first(), 'produce', name, '-k', '12', ...message)
     expect(err).toBe(`sent 1 record to ${name}, with the schema of ${name}-key and ${name}-value\n`)
-    await runWith(await first('-J'), 'produce', name, '-J')
-    await runWith(await first('-J', '--registry', registry), 'produce', name, '-J')
+    await runWith(await first('-J'), 'produce', name, '-J', ...message)
+    await runWith(await first('-J', '--registry', registry), 'produce', name, '-J', ...message)
     for (const line of ['hello', '{"id":1,"host":"a"}']) {
       expect(await runWith(line, 'produce', name)).toMatchObject({
         code: 2,
@@ -152,7 +153,7 @@ describe('ottla produce', () => {
     vi.stubEnv('OTTLA_REGISTRY', undefined)
     const { err } = await runWith('1', 'produce', 'guarded')
     vi.stubEnv('OTTLA_REGISTRY', registry)
-    expect(err).toContain('Specify its registry with --registry URL')
+    expect(err).toContain('Specify their registry with --registry URL')
   })
 
   it('can ask a registry for its cluster', async () => {

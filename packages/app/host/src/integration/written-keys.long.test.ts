@@ -1,12 +1,12 @@
-/** Keys from the console, `ottla produce` and the gateway must equal those of the topic's own producer. */
+/** The console, `ottla produce` and the gateway write keys as Java does, and refuse tombstones that could miss. */
 
-import { execFileSync } from 'node:child_process'
 import { crc32 } from 'node:zlib'
 import { Ottla } from '@ottla/cli/test-support'
 import { Kafka, partitionOfKey } from '@ottla/client'
 import { afterAll, describe, expect, it } from 'vitest'
 
 const PARTITIONS = 6
+const TWO_MESSAGES = 'syntax = "proto3"; message Other { int32 id = 1; } message Key { int32 id = 1; }'
 const dev = new Ottla(['dev', '--json', '--memory', '--kafka-port', '0', '--http-port', '0'])
 const addresses = await dev.json()
 const kafka = new Kafka({ brokers: [addresses.kafka], logger: 'error' })
@@ -32,12 +32,6 @@ async function register(subject: string, schemaType: string, schema: string): Pr
 const avroKey = (name: string, ...fields: object[]): string =>
   JSON.stringify({ type: 'record', name, fields: [{ name: 'id', type: 'int' }, ...fields] })
 
-function dumpsInPython(values: readonly object[]): string[] {
-  const program = 'import json, sys; print(json.dumps([json.dumps(value) for value in json.load(sys.stdin.buffer)]))'
-  const output = execFileSync('python3', ['-c', program], { input: JSON.stringify(values), encoding: 'utf8' })
-  return JSON.parse(output) as string[]
-}
-
 /** Writes the keys 1 to 20 with the given partitioner. */
 async function fill(topic: string, keyOf: (id: number) => Buffer, partitionOf = partitionOfKey): Promise<void> {
   await kafka.admin().topics.create({ name: topic, partitions: PARTITIONS })
@@ -53,28 +47,41 @@ async function tombstoneIn(topic: string): Promise<{ key: Buffer | null; partiti
   throw new Error('the consumer has stopped')
 }
 
-/** Each resolves to what the tool reports. */
+async function produce(topic: string, args: readonly string[], input: string): Promise<string> {
+  const producing = new Ottla(['produce', topic, '-b', addresses.kafka, ...args])
+  producing.child.stdin!.end(input)
+  return (await producing.ended).err
+}
+
+/** Each writes a tombstone, unless it gets a value, and resolves to what the tool reports. */
 const writers = {
-  console: (topic: string, key: string) => post(`${addresses.http}/api/topics/${topic}/records`, { key }),
-  async cli(topic: string, key: string, registry = ['--registry', addresses.registry]): Promise<string> {
-    const producing = new Ottla(['produce', topic, '-b', addresses.kafka, '-k', key, '-Z', ...registry])
-    producing.child.stdin!.end('\n')
-    return (await producing.ended).err
-  },
+  console: (topic: string, key: string, value?: string) =>
+    post(`${addresses.http}/api/topics/${topic}/records`, { key, value }),
+  cli: (topic: string, key: string, value = '') =>
+    produce(topic, ['-k', key, '-Z', '--registry', addresses.registry], `${value}\n`),
 }
 
 describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_000 }, (tool) => {
-  async function expectKey(topic: string, text: string, key: Buffer, partitionOf = partitionOfKey): Promise<void> {
-    expect(await writers[tool](topic, text)).toMatch(/"records":1|sent 1 record/)
-    expect(await tombstoneIn(topic)).toEqual({ key, partition: partitionOf(key, PARTITIONS) })
-  }
+  it('is encoded with the latest schema, and without whitespace', async () => {
+    const topic = `${tool}-compact`
+    const prefix = await register(`${topic}-key`, 'JSON', '{"type":"object"}')
+    const keyOf = (id: number): Buffer => Buffer.concat([prefix, Buffer.from(`{"tenant":"a, b","id":${id}}`)])
+    await fill(topic, keyOf)
+    expect(await writers[tool](topic, '{"id":7,"tenant":"a, b"}')).toContain('another order')
+    expect(await writers[tool](topic, '{ "tenant" :"a, b","id":  7}')).toMatch(/"records":1|sent 1 record/)
+    expect(await tombstoneIn(topic)).toEqual({ key: keyOf(7), partition: partitionOfKey(keyOf(7), PARTITIONS) })
+  })
 
-  it('keeps the schema version of the stored keys', async () => {
-    const prefix = await register(`${tool}-avro-key`, 'AVRO', avroKey('Key'))
-    const keyOf = (id: number): Buffer => Buffer.from([...prefix, 2 * id])
-    await fill(`${tool}-avro`, keyOf)
-    await register(`${tool}-avro-key`, 'AVRO', avroKey('Key', { name: 'region', type: 'string', default: '' }))
-    await expectKey(`${tool}-avro`, '{"id":7}', keyOf(7))
+  it("goes to the partition of Java's partitioner, although an earlier record has it elsewhere", async () => {
+    const topic = `${tool}-moved`
+    const partition = partitionOfKey(Buffer.from('user-7'), PARTITIONS)
+    await fill(
+      topic,
+      (id) => Buffer.from(`user-${id}`),
+      () => (partition + 1) % PARTITIONS,
+    )
+    await writers[tool](topic, 'user-7', 'b')
+    expect(await kafka.admin().offsets.list({ topic, partition }, 'end')).toMatchObject([{ offset: 1 }])
   })
 
   it('is refused for a tombstone if the oldest keys have another schema version', async () => {
@@ -87,61 +94,23 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
       topic,
       later.map((key) => ({ key, value: 'a' })),
     )
-    expect(await writers[tool](topic, '{"id":7}')).toContain('another schema version')
+    expect(await writers[tool](topic, '{"id":7}')).toMatch(/the key has schema \d+, but stored keys have schema \d+/)
   })
 
   it('is refused for a tombstone if the stored keys ignore the key subject', async () => {
     await register(`${tool}-text-key`, 'AVRO', '"string"')
     await fill(`${tool}-text`, (id) => Buffer.from(`user-${id}`))
-    expect(await writers[tool](`${tool}-text`, 'user-7')).toContain('another schema version or none')
+    expect(await writers[tool](`${tool}-text`, 'user-7')).toContain('stored keys have no schema')
   })
 
   it.each([
-    ['compact', (id: number) => `{"tenant":"a, b","id":${id}}`],
-    ['spaced', (id: number) => `{"tenant": "a, b", "id": ${id}}`],
-  ])('has the field order and spacing of %s JSON keys', async (name, textOf) => {
+    ['spaced', 'JSON', '{"type":"object"}', (id: number) => `{"id": ${id}}`],
+    ['second', 'PROTOBUF', TWO_MESSAGES, (id: number) => String.fromCharCode(2, 2, 8, id)],
+  ])('is refused for a tombstone among %s %s keys', async (name, type, schema, payloadOf) => {
     const topic = `${tool}-${name}`
-    const prefix = await register(`${topic}-key`, 'JSON', '{"type":"object"}')
-    const keyOf = (id: number): Buffer => Buffer.concat([prefix, Buffer.from(textOf(id))])
-    await fill(topic, keyOf)
-    expect(await writers[tool](topic, '{"id":7,"tenant":"a, b"}')).toContain('same order')
-    await expectKey(topic, '{ "tenant" :"a, b","id":  7}', keyOf(7))
-  })
-
-  it.each([
-    ['Python', dumpsInPython],
-    ['JavaScript', (values: readonly object[]) => values.map((value) => JSON.stringify(value))],
-  ])('spells characters outside ASCII as a %s producer does', async (name, serialize) => {
-    const topic = `${tool}-${name}`
-    const prefix = await register(`${topic}-key`, 'JSON', '{"type":"object"}')
-    const typed = { name: 'José 😀 \u007f\u2028\t"/' }
-    const stored = Array.from({ length: 20 }, (_, index) => ({ name: `Jos${index}` }))
-    const keys = serialize([typed, ...stored]).map((text) => Buffer.concat([prefix, Buffer.from(text)]))
-    await fill(topic, (id) => keys[id]!)
-    await expectKey(topic, JSON.stringify(typed), keys[0]!)
-  })
-
-  it('finds a schema whose subject is not named after the topic', async () => {
-    const prefix = await register('shop.CustomerKey', 'AVRO', avroKey('CustomerKey'))
-    const keyOf = (id: number): Buffer => Buffer.from([...prefix, 2 * id])
-    await fill(`${tool}-named`, keyOf)
-    await expectKey(`${tool}-named`, '{"id":7}', keyOf(7))
-  })
-
-  it('uses the Protobuf message of the stored keys', async () => {
-    const schema = 'syntax = "proto3"; message Other { string name = 1; } message Key { int32 id = 1; }'
-    const prefix = await register(`${tool}-proto-key`, 'PROTOBUF', schema)
-    const keyOf = (id: number): Buffer => Buffer.from([...prefix, 2, 2, 8, id])
-    await fill(`${tool}-proto`, keyOf)
-    await expectKey(`${tool}-proto`, '{"id":7}', keyOf(7))
-  })
-
-  it("reaches the partition that librdkafka's partitioner chose", async () => {
-    const partitionOf = (key: Uint8Array, count: number): number => crc32(key) % count
-    await fill(`${tool}-crc`, (id) => Buffer.from(`user-${id}`), partitionOf)
-    const key = Buffer.from('user-700')
-    expect(partitionOf(key, PARTITIONS)).not.toBe(partitionOfKey(key, PARTITIONS))
-    await expectKey(`${tool}-crc`, 'user-700', key, partitionOf)
+    const prefix = await register(`${topic}-key`, type, schema)
+    await fill(topic, (id) => Buffer.concat([prefix, Buffer.from(payloadOf(id))]))
+    expect(await writers[tool](topic, '{"id":7}')).toContain('could miss its key')
   })
 
   it('is refused after partitions were added, even if all recent records follow the new count', async () => {
@@ -162,10 +131,10 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
 
   it('is refused as text for Protobuf keys without a registry', async () => {
     await fill(`${tool}-bare`, (id) => Buffer.from(`\n\x04c-${id + 10}`))
-    expect(await writers[tool](`${tool}-bare`, 'c-11')).toContain('are binary, not text')
+    expect(await writers[tool](`${tool}-bare`, 'c-11')).toContain('stored keys are binary')
   })
 
-  it("is redriven to its key's partition, by its header or else by the topic's partitioner", async () => {
+  it("is redriven to its key's partition, by its header or else by Java's partitioner", async () => {
     const [topic, deadLetters] = [`${tool}-origin`, `${tool}-origin.dlq`]
     const partitionOf = (key: Uint8Array, count: number): number => crc32(key) % count
     await fill(topic, (id) => Buffer.from(`user-${id}`), partitionOf)
@@ -185,13 +154,13 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
     for await (const { value, partition } of kafka.consumer({ topics: [topic], autoOffsetReset: 'earliest' })) {
       if (value?.toString() === 'again' && partitions.push(partition) === 2) break
     }
-    expect(new Set(partitions)).toEqual(new Set([partitionOf(Buffer.from('user-700'), PARTITIONS), 5]))
+    expect(new Set(partitions)).toEqual(new Set([partitionOfKey(Buffer.from('user-700'), PARTITIONS), 5]))
   })
 
-  it('is refused if no known partitioner explains the topic', async () => {
+  it('is refused for a tombstone among the keys of another partitioner', async () => {
     const firstPartition = (): number => 0
     await fill(`${tool}-custom`, (id) => Buffer.from(`user-${id}`), firstPartition)
-    expect(await writers[tool](`${tool}-custom`, 'user-700')).toContain('follow no known partitioner')
+    expect(await writers[tool](`${tool}-custom`, 'user-700')).toContain("do not follow Java's partitioner")
   })
 })
 
@@ -201,13 +170,13 @@ it('the console encodes a key for an empty topic, and refuses text for binary ke
   await writers.console('empty', '{ "id": "a b" }')
   expect((await tombstoneIn('empty')).key).toEqual(Buffer.concat([prefix, Buffer.from('{"id":"a b"}')]))
   await fill('longs', (id) => Buffer.from([0, 0, 0, 0, 0, 0, 0, id]))
-  expect(await writers.console('longs', '7')).toContain('are binary, not text')
+  expect(await writers.console('longs', '7')).toContain('stored keys are binary')
   expect(await post(`${addresses.http}/api/topics/longs/records`, { key: '7', plainKey: true })).toContain(
     '"records":1',
   )
 })
 
-it("the console encodes a value as the Protobuf message of its original, or of the topic's newest value", async () => {
+it('the console encodes a value as the Protobuf message of its original, or the one that is named', async () => {
   const schema =
     'syntax = "proto3"; message A { int32 id = 1; } message B { int32 id = 2; } message C { int32 id = 3; }'
   const prefix = await register('messages-value', 'PROTOBUF', schema)
@@ -215,9 +184,11 @@ it("the console encodes a value as the Protobuf message of its original, or of t
   await kafka.admin().topics.create({ name: 'messages', partitions: 1 })
   await kafka.producer().send('messages', { value: b })
   const body = { value: '{"id":7}', schemaId: prefix.readInt32BE(1) }
-  await post(`${addresses.http}/api/topics/messages/records`, body)
+  expect(await post(`${addresses.http}/api/topics/messages/records`, body)).toContain('Specify the Protobuf message')
+  expect(await produce('messages', ['-r', addresses.registry], '{"id":7}')).toContain('--message NAME')
+  await post(`${addresses.http}/api/topics/messages/records`, { ...body, message: 'B' })
   await post(`${addresses.http}/api/topics/messages/records`, { ...body, example: c.toString('base64') })
-  await post(`${addresses.http}/api/topics/messages/records`, { schemaId: body.schemaId, madeUp: true })
+  await post(`${addresses.http}/api/topics/messages/records`, { schemaId: body.schemaId, madeUp: true, message: 'C' })
   const values: Buffer[] = []
   for await (const { value } of kafka.consumer({ topics: ['messages'], autoOffsetReset: 'earliest' })) {
     if (values.push(value!) === 4) break
@@ -237,9 +208,17 @@ it("the gateway encodes a tombstone's key with the key schema, and refuses a key
   expect(await tombstoneIn('accounts')).toEqual({ key, partition: partitionOfKey(key, PARTITIONS) })
 }, 60_000)
 
+it('`ottla produce --tombstone-of` copies the key bytes and the partition of a record', async () => {
+  const keyOf = (id: number): Buffer => Buffer.from([0, 0, 0, 0, 99, id])
+  await fill('copied', keyOf, () => 4)
+  expect(await produce('copied', ['--tombstone-of', '4:20'], '')).toContain('copied has no record at 4:20')
+  await produce('copied', ['--tombstone-of', '4:6'], '')
+  expect(await tombstoneIn('copied')).toEqual({ key: keyOf(7), partition: 4 })
+}, 60_000)
+
 it('`ottla produce` refuses a text key if only the keys have a schema, and no registry is known', async () => {
   await fill('unknown', (id) => Buffer.from([0, 0, 0, 0, 99, id]))
-  expect(await writers.cli('unknown', '{"id":7}', [])).toContain('appear to have a schema')
+  expect(await produce('unknown', ['-k', '{"id":7}'], 'b\n')).toContain('--registry URL')
 }, 60_000)
 
 it('`ottla produce` and the console notice values whose schema belongs to another subject', async () => {
@@ -247,6 +226,6 @@ it('`ottla produce` and the console notice values whose schema belongs to anothe
   await kafka.producer().send('events', { value: Buffer.from([...prefix, 2]) })
   const producing = new Ottla(['produce', 'events', '-b', addresses.kafka, '--registry', addresses.registry])
   producing.child.stdin!.end('{"id":7}\n')
-  expect.soft((await producing.ended).err).toContain('the registry has no subject events-value')
+  expect.soft((await producing.ended).err).toContain('under the subject events-key or events-value')
   expect(await (await fetch(`${addresses.http}/api/topics/events/schema`)).json()).toMatchObject({ isUnknown: true })
 }, 60_000)

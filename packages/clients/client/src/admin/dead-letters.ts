@@ -124,7 +124,6 @@ export class DeadLetters {
       dryRun: option.knownAs(option.boolean, 'validateOnly'),
       onProgress: option.function,
       source: option.internal,
-      partitionOf: option.internal,
     })
     const { signal, totalTimeoutMs } = options
     const call = { ...(signal && { signal }), ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }) }

@@ -33,12 +33,6 @@ export interface RedriveOptions extends AdminCallOptions {
   readonly onProgress?: (result: RedriveResult) => unknown
   /** @internal */
   readonly source?: DeadLetterSource
-  /**
-   * Places a key in `toOriginal` if no header names its partition. undefined selects the default partitioner.
-   *
-   * @internal
-   */
-  readonly partitionOf?: (key: Uint8Array) => number | undefined
 }
 
 export interface RedriveResult {
@@ -141,7 +135,7 @@ async function* withSpans(
 function targetOf(
   letter: DeadLetter,
   from: string,
-  { toOriginal, partitionOf }: RedriveOptions,
+  { toOriginal }: RedriveOptions,
   topics: ReadonlyMap<string, number>,
 ): NonNullable<Move['to']> | string {
   const { group, origin, headers, problem } = letter
@@ -155,7 +149,7 @@ function targetOf(
     if (letter.key === null) return { topic: toOriginal, record }
     // The topic's producers may use another partitioner, and a key in two partitions escapes ordering and compaction.
     const original = origin === null ? null : originalPartitionOf(headers)
-    const partition = original !== null && original < topics.get(toOriginal)! ? original : partitionOf?.(letter.key)
+    const partition = original !== null && original < topics.get(toOriginal)! ? original : undefined
     return { topic: toOriginal, record: partition === undefined ? record : { ...record, partition } }
   }
   if (group === null) {

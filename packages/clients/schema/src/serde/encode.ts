@@ -68,11 +68,6 @@ export async function messageNameOf(client: RegistryClient, stored: SchemaPayloa
   return known === null ? undefined : toFramedValue(stored, known).message?.name
 }
 
-/** True if a writer must choose among several top-level Protobuf messages. */
-export function hasSeveralMessages({ schema }: KnownSchema): boolean {
-  return isProtobuf(schema) && schema.parsed.file.messageType.length > 1
-}
-
 /** Executes the rules, and returns the key or value for a record. Synchronous without rules. Fails with SchemaError. */
 export function bytesToSend(client: RegistryClient, unsent: PendingWrite, context: RuleContext): Awaitable<Buffer> {
   const write = (): Awaitable<Buffer> => client.contracts.write(unsent, context)

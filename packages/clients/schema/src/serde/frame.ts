@@ -118,23 +118,10 @@ interface KeyedRecord {
   readonly headers: Readonly<Record<string, unknown>>
 }
 
-/** The first key that names a schema. A key that may be a long counts only if the topic has a key subject. */
-export function findFramedKey(records: readonly KeyedRecord[], hasKeySubject: boolean): SchemaPayload | undefined {
-  return records
-    .flatMap(({ key, headers }) => (key && detectSchema(key, headers[headerName('key')])) ?? [])
-    .find(hasKeySubject ? hasPlausibleId : isLikelySchema)
-}
-
 /** The `schemaKey` of the schema that the record's key names. undefined if it names none. */
-export function keySchemaOf(record: KeyedRecord): string | undefined {
-  const framed = findFramedKey([record], true)
-  return framed && schemaKey(framed.frame.schema)
-}
-
-/** True if the keys of all records name the same schema as `key`, or if none of them names one. */
-export function sharesKeySchema(records: readonly KeyedRecord[], key: Buffer): boolean {
-  const expected = keySchemaOf({ key, headers: {} })
-  return records.every((record) => record.key === null || record.key.length === 0 || keySchemaOf(record) === expected)
+export function keySchemaOf({ key, headers }: KeyedRecord): string | undefined {
+  const payload = key && detectSchema(key, headers[headerName('key')])
+  return payload !== null && hasPlausibleId(payload) ? schemaKey(payload.frame.schema) : undefined
 }
 
 /** The id or GUID as a string. */

@@ -8,5 +8,5 @@ const known = { schemaType: 'JSON', schema: formats['JSON']!.parse('{"type":"obj
 // A search that started again at each escaped quote would take hours.
 it('scans an unterminated string only once', () => {
   const text = `{"${'\\"'.repeat(1_000_000)}`
-  expect(formatJsonKey(text, known, null)).toHaveLength(text.length)
+  expect(formatJsonKey(text, known)).toHaveLength(text.length)
 })

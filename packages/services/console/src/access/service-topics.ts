@@ -1,8 +1,8 @@
 /** Recognizes the state of Connect workers and registries by its records, because operators name these topics. */
 import { type Clock, LruCache } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { sampleTopic } from '@ottla/platform'
-import { requireSample } from '../records/keys.ts'
+import { sampleIfReadable } from '@ottla/platform'
+import { throwUnreadable } from '../records/keys.ts'
 import type { ClusterSnapshot } from '../watch/snapshot.ts'
 
 const CACHE_TTL_MS = 60_000
@@ -39,13 +39,19 @@ export class ServiceTopics {
     if (storage.configs.get(topic)?.cleanup === 'delete') return false
     const cached = this.#results.get(topic)
     if (cached !== undefined && this.#clock.monotonic() - cached.atMs < CACHE_TTL_MS) return cached.isService
-    const sample = await sampleTopic(this.#kafka, topic)
-    requireSample(sample)
-    const isService = [...sample.records, ...sample.oldest].some(({ key, value }) => {
+    const isService = await this.#inspect(topic).catch(throwUnreadable)
+    if (isService !== null) this.#results.set(topic, { isService, atMs: this.#clock.monotonic() })
+    return isService === true
+  }
+
+  /** Resolves to null if there are no records to recognize. */
+  async #inspect(topic: string): Promise<boolean | null> {
+    let isService: boolean | null = null
+    for await (const { key, value } of (await sampleIfReadable(this.#kafka, topic))?.records ?? []) {
       const text = [key, value].map((bytes) => bytes?.toString('latin1', 0, PREFIX_BYTES) ?? '').join('\0')
-      return SERVICE_RECORDS.some((pattern) => pattern.test(text))
-    })
-    if (sample.records.length > 0) this.#results.set(topic, { isService, atMs: this.#clock.monotonic() })
+      isService = SERVICE_RECORDS.some((pattern) => pattern.test(text))
+      if (isService) break
+    }
     return isService
   }
 }

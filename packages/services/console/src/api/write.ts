@@ -1,20 +1,19 @@
 import { isBase64 } from '@ottla/base'
 import { type ProducerRecord, partial } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
-import { sampleTopic, type TopicSample } from '@ottla/platform'
-import { hasValueSchema } from '@ottla/schema/frame'
+import { checkedWrite, inspectStoredRecords } from '@ottla/platform'
 import * as v from 'valibot'
 import { flagField, integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { KeyFormat, SampleValue, TopicSchema, WrittenRecords } from '../record-types.ts'
-import { checkTombstoneKeys, describeKeyFormat, placeByKey, resolveKeySchemas } from '../records/keys.ts'
+import { describeKeyFormat, fetchKeySchema, refuseConflicts } from '../records/keys.ts'
 import { MASKED } from '../records/masked.ts'
 import { countPlaceholders, expandPlaceholders } from '../records/placeholders.ts'
 import {
   encodedValues,
+  fetchSchemaType,
   generateSample,
   newestSchema,
-  newestValueExample,
   refuseTransformedCopy,
   type ValueRequest,
 } from '../records/schema-writer.ts'
@@ -25,7 +24,6 @@ const MAX_RECORDS = 10_000
 const MAX_BYTES = 32 * 1024 * 1024
 /** The total number of headers and placeholders. Each blocks the event loop for about a microsecond. */
 const MAX_HEADERS_AND_PLACEHOLDERS = 200_000
-const INSPECTED_VALUE_BYTES = 1024
 
 const WriteBody = jsonObject({
   key: optionalString,
@@ -38,6 +36,7 @@ const WriteBody = jsonObject({
   fillIn: flagField,
   schemaId: optionalInteger,
   decodedWith: v.nullish(v.pipe(v.array(integerField), v.maxLength(2)), []),
+  message: optionalString,
   example: optionalString,
   madeUp: flagField,
   eachLine: flagField,
@@ -55,9 +54,9 @@ export const writeRoutes: readonly Route[] = [
     summary:
       'Writes a record with `key`, `value`, `headers` (a list of `name` and `value`) and `partition`, or several with `copies`. ' +
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
-      "A key follows the schema and the partitioner of the topic's latest records. With `plainKey`, it is written as text. " +
+      "A key is encoded with the newest schema of the subject TOPIC-key, and placed by Java's partitioner. With `plainKey`, it is written as text. " +
       'With `schemaId`, the value is JSON, and is serialized with that registry schema. ' +
-      "Its Protobuf message is that of `example`, the start of a stored value in base64, or else that of the topic's newest value. " +
+      'Its Protobuf message is `message`, or that of `example`, the start of a stored value in base64, or else the first of the schema. ' +
       '`decodedWith` lists the schema ids of a stored key or value whose JSON was edited. The write is rejected if one has a transform, such as encryption. ' +
       'With `madeUp` and `schemaId`, each copy gets a newly generated value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
       '`failed` contains the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write. ' +
@@ -81,18 +80,17 @@ export const writeRoutes: readonly Route[] = [
     permission: 'read',
     summary: 'How a key that is entered as text would be written',
     responseType: 'KeyFormat',
-    run: async (call): Promise<KeyFormat> => {
-      const topic = await requireExistingTopic(call)
-      return await describeKeyFormat(call, topic, await sampleTopic(call.kafka, topic))
-    },
+    run: async (call): Promise<KeyFormat> => await describeKeyFormat(call, await requireExistingTopic(call)),
   },
   {
     method: 'GET',
     path: '/api/topics/{topic}/made-up-value',
     permission: 'read',
-    summary: 'Generates a sample value for the newest schema of the subject TOPIC-value. Nothing is written',
+    summary:
+      'Generates a sample value for the newest schema of the subject TOPIC-value. The parameter `message` selects a Protobuf message. Nothing is written',
     responseType: 'SampleValue',
-    run: async (call): Promise<SampleValue> => await generateSample(call, await topicForSchema(call)),
+    run: async (call): Promise<SampleValue> =>
+      await generateSample(call, await topicForSchema(call), call.query.get('message') ?? undefined),
   },
 ]
 
@@ -113,29 +111,20 @@ async function topicForSchema(call: Call): Promise<string> {
 }
 
 /**
- * Without a subject, the topic's records decide. They can have a schema although the subject is missing, as with
- * another naming strategy or a mirrored topic. If they have none, a failed lookup does not matter, because a cluster
+ * The topic's records can have a schema although the subject is missing, as with another naming strategy or a mirrored
+ * topic. If they have none, a failed lookup does not matter, because a cluster
  * may have no registry at all.
  */
 async function findValueSchema(call: Call): Promise<TopicSchema> {
   const topic = await topicForSchema(call)
   const schema = await newestSchema(call.registry, topic)
   if (schema.id !== null) return schema
-  const records = (await sampleTopic(call.kafka, topic)).records.filter(({ value }) => value !== null)
+  const stored = await inspectStoredRecords(call.kafka, topic).catch(() => null)
   const encoded = (problem: string): TopicSchema => ({ ...schema, problem, isUnknown: true, hasEncodedValues: true })
-  if (records.some(hasValueSchema)) return encoded(`its records have a schema, but ${schema.problem!}`)
-  if (records.length === 0) return schema
-  if (records.every(({ value }) => isBinaryValue(value!))) {
-    return encoded(`its values are binary, and ${schema.problem!}`)
-  }
+  if (stored === null || stored.valueCount === 0) return schema
+  if (stored.valuesWithSchema > 0) return encoded(`its records have a schema, but ${schema.problem!}`)
+  if (stored.hasBinaryValues) return encoded(`its values are binary, and ${schema.problem!}`)
   return { ...schema, isUnknown: false }
-}
-
-/** Text has no control characters other than whitespace, whereas Protobuf, Avro and numbers almost always do. */
-function isBinaryValue(value: Buffer): boolean {
-  return value
-    .subarray(0, INSPECTED_VALUE_BYTES)
-    .some((byte) => byte < 0x20 && !'\t\n\r'.includes(String.fromCharCode(byte)))
 }
 
 async function writeRecords(call: Call): Promise<WrittenRecords> {
@@ -151,8 +140,7 @@ async function writeRecords(call: Call): Promise<WrittenRecords> {
   for (const schemaId of body.decodedWith) await refuseTransformedCopy(call, schemaId)
   const begin = clock.monotonic()
   const plain = values.map(({ text }, index) => recordOf(body, text, index + 1, clock.now()))
-  const withValues = body.schemaId !== null ? await encodeWithSchema(call, body, plain, values) : plain
-  const records = body.key === null ? withValues : await withValidKeys(call, body, withValues)
+  const records = await encodeRecords(call, body, plain, values)
   const written = await producer.sendBatch(topic, records, { signal })
   const notStored = await markRedriven(call, body.failed)
   call.watcher.invalidate()
@@ -229,76 +217,63 @@ function linesOf(text: string): ValueRequest[] {
   return values
 }
 
-/** Encodes all values before producing any, so that one invalid line fails the whole request. */
-async function encodeWithSchema(
+/** Encodes and checks all records before any is produced, so that one invalid line fails the whole request. */
+async function encodeRecords(
   call: Call,
   body: Body,
-  records: readonly ProducerRecord[],
+  plain: readonly ProducerRecord[],
   values: readonly ValueRequest[],
 ): Promise<readonly ProducerRecord[]> {
+  const topic = call.path['topic']!
+  let records = plain
+  // The request states the format of the value, except for a default Protobuf message.
+  let [keyEncoding, valueEncoding] = ['exact', 'exact']
   // Bytes and missing values need no schema.
-  if (!body.madeUp && typeof records[0]!.value !== 'string') return records
-  // Sample values and errors reveal the schema's fields.
-  await checkSchemaRight(call, 'READ')
-  const requested = values.map(({ name }, index) => ({ name, text: records[index]!.value as string | null }))
-  const encoded: ProducerRecord[] = []
-  let size = 0
-  const topic = call.path['topic']!
-  const example =
-    body.example === null
-      ? await newestValueExample(call, topic)
-      : { example: new Uint8Array(fromBase64('example', body.example)) }
-  const target = { topic, part: 'value', schemaId: body.schemaId!, ...example } as const
-  for await (const value of encodedValues(call, target, requested)) {
-    size += value.length
-    if (size > MAX_BYTES) {
-      throw invalid(`The values exceed the size limit for one write. Write at most ${encoded.length} at a time`)
-    }
-    encoded.push({ ...records[encoded.length]!, value })
+  if (body.schemaId !== null && (body.madeUp || typeof plain[0]!.value === 'string')) {
+    const { schemaId } = body
+    const message = body.message ?? undefined
+    const example = body.example === null ? undefined : new Uint8Array(fromBase64('example', body.example))
+    const requested = values.map(({ name }, index) => ({ name, text: plain[index]!.value as string | null }))
+    records = await encodePart(call, records, { topic, part: 'value', schemaId, message, example }, requested)
+    if (message === undefined && example === undefined) valueEncoding = await fetchSchemaType(call, schemaId)
   }
-  return encoded
+  if (body.key !== null && !body.plainKey && !body.base64.includes('key')) {
+    const { id: schemaId } = await fetchKeySchema(call, topic)
+    keyEncoding = 'text'
+    if (schemaId !== null) {
+      const requested = plain.map(({ key }) => ({ name: 'The key', text: key as string }))
+      records = await encodePart(call, records, { topic, part: 'key', schemaId }, requested)
+      keyEncoding = await fetchSchemaType(call, schemaId)
+    }
+  }
+  await refuseConflicts(
+    call,
+    topic,
+    records.map((record) => checkedWrite(record, keyEncoding, valueEncoding)),
+  )
+  return records
 }
 
-async function withValidKeys(call: Call, body: Body, records: readonly ProducerRecord[]): Promise<ProducerRecord[]> {
-  const topic = call.path['topic']!
-  const isVerbatim = body.plainKey || body.base64.includes('key')
-  if (isVerbatim && body.partition !== null) return [...records]
-  const sample = await sampleTopic(call.kafka, topic)
-  if (isVerbatim) return placeByKey(topic, records, sample)
-  const encoded = await encodeKeys(call, records, sample)
-  checkTombstoneKeys(topic, encoded, sample)
-  return placeByKey(topic, encoded, sample)
-}
-
-async function encodeKeys(
+async function encodePart(
   call: Call,
   records: readonly ProducerRecord[],
-  sample: TopicSample,
-): Promise<readonly ProducerRecord[]> {
-  const topic = call.path['topic']!
-  const { ids, example } = await resolveKeySchemas(call, topic, sample)
-  if (ids.length === 0) return records
+  target: Parameters<typeof encodedValues>[1],
+  requested: readonly ValueRequest[],
+): Promise<ProducerRecord[]> {
+  // Sample values and errors reveal the schema's fields.
   await checkSchemaRight(call, 'READ')
-  const requested = records.map(({ key }) => ({ name: 'The key', text: key as string }))
-  let failure: unknown
-  for (const schemaId of ids) {
-    const target = { topic, part: 'key', schemaId, example } as const
-    try {
-      const encoded: ProducerRecord[] = []
-      let size = 0
-      for await (const key of encodedValues(call, target, requested)) {
-        size += key.length
-        if (size > MAX_BYTES) throw invalid('The keys exceed the size limit for one write')
-        encoded.push({ ...records[encoded.length]!, key })
-      }
-      return encoded
-    } catch (error) {
-      // Only a key that does not fit the schema of the stored keys can be a new one.
-      if (!(error instanceof ApiError && error.code === 'INVALID_RECORD')) throw error
-      failure ??= error
+  const encoded: ProducerRecord[] = []
+  let size = 0
+  for await (const bytes of encodedValues(call, target, requested)) {
+    size += bytes.length
+    if (size > MAX_BYTES) {
+      throw invalid(
+        `The ${target.part}s exceed the size limit for one write. Write at most ${encoded.length} at a time`,
+      )
     }
+    encoded.push({ ...records[encoded.length]!, [target.part]: bytes })
   }
-  throw failure
+  return encoded
 }
 
 function invalid(message: string): ApiError {

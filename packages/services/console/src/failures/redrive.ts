@@ -2,7 +2,6 @@
 import { settledWithin } from '@ottla/base'
 import type { DeadLetter, RedriveResult } from '@ottla/client'
 import { normalizeReason } from '@ottla/client/dead-letter-headers'
-import { inferKeyPlacement, sampleTopic } from '@ottla/platform'
 import type { Call } from '../http/route.ts'
 import type { FailureReason, RedriveProgress } from '../record-types.ts'
 import { openDeadLetterSource } from './read.ts'
@@ -27,17 +26,13 @@ export async function* redrive(call: Call, topic: string, choice: RedriveRequest
   const source = await openDeadLetterSource(call, { isCopying: true })
   // Records that arrive after this moment may be missed by the redrive, so they are not deleted.
   const present = await kafka.admin().offsets.ranges(topic, { signal })
-  const target =
-    toOriginal === null
-      ? {}
-      : { toOriginal, partitionOf: inferKeyPlacement(await sampleTopic(kafka, toOriginal)).partitionOf }
   let result: RedriveResult = { redriven: 0, targets: [], skipped: [] }
   let isRunning = true
   const work = kafka
     .admin()
     .deadLetters.redrive(topic, {
       filter: isChosen,
-      ...target,
+      ...(toOriginal === null ? {} : { toOriginal }),
       ...(perSecond === null ? {} : { perSecond: Math.max(1, perSecond) }),
       source,
       onProgress: (now) => {

@@ -165,7 +165,7 @@ it('assumes no schema while the registry is unreachable only if the records of t
   expect(await editor('GET', 'topics/customers/schema')).toContain('"isUnknown":true')
 })
 
-it('writes no text key while the registry is unreachable, unless the records of the topic have such keys', async () => {
+it('writes no text key while the registry is unreachable, unless the user chooses plain text', async () => {
   const { openAs, register } = await startServices()
   await register('customers-key', { schema: '"string"' })
   const editor = await openAs('editor', 'http://127.0.0.1:1')
@@ -173,5 +173,5 @@ it('writes no text key while the registry is unreachable, unless the records of 
   expect(await editor('GET', 'topics/customers/key-format')).toContain('cannot check')
   expect(await write({ value: 'v' })).toContain('cannot check')
   expect(await write({ value: 'v', plainKey: true })).toContain('"records":1')
-  expect(await write({ value: 'v' })).toContain('"records":1')
+  expect(await write({ value: 'v' })).toContain('cannot check')
 })

@@ -31,7 +31,7 @@ it('does not guess among Protobuf messages while the topic cannot be read', asyn
   const body = JSON.stringify({ value: '{}', schemaId: id, partition })
   const headers = { 'content-type': 'application/json' }
   const response = await fetch(`${url}/api/topics/orders/records`, { method: 'POST', headers, body })
-  expect(await response.text()).toContain("could not determine the topic's Protobuf message")
+  expect(await response.text()).toContain("could not inspect the topic's records")
 })
 
 it("does not fall back to the first message if the registry fails to return the example's schema", async () => {

@@ -8,10 +8,10 @@ export interface ValuesJob {
   readonly topic: string
   readonly part: 'key' | 'value'
   readonly schemaId: number
-  /** A stored key or value, which selects the Protobuf message and the format of a JSON key. */
+  /** The Protobuf message. Default: that of `example`, or else the first of the schema. */
+  readonly message?: string | undefined
+  /** The start of the stored value that the user has edited. */
   readonly example?: Uint8Array | undefined
-  /** Why the topic could not be read for an `example`. */
-  readonly sampleFailure?: string | null
   /** The JSON of each value. null generates a sample. */
   readonly texts: readonly (string | null)[]
   /** True if the user will edit the sample. */
@@ -34,26 +34,25 @@ const MAX_JOB_BYTES = 4 * 1024 * 1024
 
 export async function schemaValues(job: ValuesJob, registry: ServiceAddress | null): Promise<ValuesResult> {
   if (registry === null) throw new Error(NO_REGISTRY_MESSAGE)
-  const { topic, part, schemaId, example, sampleFailure, texts, isExample, now } = job
+  const { topic, part, schemaId, message, example, texts, isExample, now } = job
   const library = await import('@ottla/schema')
   const { RegistryClient, bytesToSend, encodeJsonText, schemaForWriter, sampleGenerator } = library
   const client = new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS))
   const known = await client.byId(schemaId)
-  if (sampleFailure != null && library.hasSeveralMessages(known)) {
-    throw new Error(`The console could not determine the topic's Protobuf message: ${sampleFailure}. Try again`)
-  }
   const stored = example === undefined ? null : library.namedSchema(Buffer.from(example), null)
-  const messageName = library.isProtobuf(known.schema) ? await library.messageNameOf(client, stored) : undefined
-  const generate = sampleGenerator(schemaId, known, messageName)
+  const messageName = library.isProtobuf(known.schema)
+    ? (message ?? (await library.messageNameOf(client, stored)))
+    : undefined
   const encode = (given: string): PendingWrite =>
     part === 'value'
       ? encodeJsonText(given, schemaId, known, messageName)
-      : library.encodeReadableText(library.formatJsonKey(given, known, stored), schemaId, known, messageName)
+      : library.encodeReadableText(library.formatJsonKey(given, known), schemaId, known, messageName)
   const end = performance.now() + MAX_JOB_DURATION_MS
   const values: Uint8Array[] = []
   let text = ''
   let size = 0
   try {
+    const generate = sampleGenerator(schemaId, known, messageName)
     await schemaForWriter(client, `${topic}-${part}`, schemaId)
     for (const given of texts) {
       const value =

@@ -1,5 +1,4 @@
 /** Turns JSON into bytes with a schema of the registry. */
-import { sampleTopic } from '@ottla/platform'
 import { ApiError, type Call } from '../http/route.ts'
 import type { SampleValue, TopicSchema } from '../record-types.ts'
 import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
@@ -39,10 +38,8 @@ export async function newestSchema(
  * as a ciphertext. Encoding the copy would apply them a second time.
  */
 export async function refuseTransformedCopy({ registry }: Call, schemaId: number): Promise<void> {
-  if (registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY_MESSAGE)
-  const { RegistryClient, enabledRules } = await import('@ottla/schema')
-  const client = new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS))
-  const { ruleSet } = await client.request('schema', 'GET', `/schemas/ids/${schemaId}`)
+  const { ruleSet } = await fetchSchema(registry, schemaId)
+  const { enabledRules } = await import('@ottla/schema')
   const transform = enabledRules(ruleSet, 'domainRules').find(
     ({ kind, mode }) => kind !== 'CONDITION' && mode !== 'READ',
   )
@@ -55,20 +52,19 @@ export async function refuseTransformedCopy({ registry }: Call, schemaId: number
   )
 }
 
-/** The first bytes of a value name its schema and its Protobuf message. */
-const EXAMPLE_BYTES = 48
+export async function fetchSchemaType({ registry }: Call, schemaId: number): Promise<string> {
+  return (await fetchSchema(registry, schemaId)).schemaType ?? 'AVRO'
+}
 
-type Example = Pick<ValuesJob, 'example' | 'sampleFailure'>
-
-export async function newestValueExample({ kafka }: Call, topic: string): Promise<Example> {
-  const { records, failure } = await sampleTopic(kafka, topic)
-  const newest = records.find(({ value }) => value !== null)
-  if (newest === undefined) return { sampleFailure: failure }
-  return { example: new Uint8Array(newest.value!.subarray(0, EXAMPLE_BYTES)) }
+async function fetchSchema(registry: ServiceAddress | null, schemaId: number) {
+  if (registry === null) throw new ApiError(404, 'NO_REGISTRY', NO_REGISTRY_MESSAGE)
+  const { RegistryClient } = await import('@ottla/schema')
+  const client = new RegistryClient(registryConnection(registry, REGISTRY_TIMEOUT_MS))
+  return await client.request('schema', 'GET', `/schemas/ids/${schemaId}`)
 }
 
 /** Generates a sample for the topic's latest schema. Throws ApiError if that is impossible. */
-export async function generateSample(call: Call, topic: string): Promise<SampleValue> {
+export async function generateSample(call: Call, topic: string, message?: string): Promise<SampleValue> {
   const { registry, thread, clock } = call
   const { id: schemaId, problem: missing } = await newestSchema(registry, topic)
   if (schemaId === null) {
@@ -78,7 +74,7 @@ export async function generateSample(call: Call, topic: string): Promise<SampleV
     topic,
     part: 'value',
     schemaId,
-    ...(await newestValueExample(call, topic)),
+    message,
     texts: [null],
     isExample: true,
     now: clock.now(),
@@ -99,7 +95,7 @@ const VALUES_PER_JOB = 2000
 /** Throws an ApiError that names the invalid field. */
 export async function* encodedValues(
   { thread, clock, signal }: Call,
-  target: Pick<ValuesJob, 'topic' | 'part' | 'schemaId'> & Example,
+  target: Pick<ValuesJob, 'topic' | 'part' | 'schemaId' | 'message' | 'example'>,
   requested: readonly ValueRequest[],
 ): AsyncGenerator<Buffer> {
   const { schemaId } = target

@@ -4,8 +4,7 @@ import { sizeOfRecords, sleep, stringifyJson } from '@ottla/base'
 import { anyObject } from '@ottla/http'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
-import type { Encoding } from '../records/conflict-check.ts'
-import { encodeWith, isBase64Object, plainBytes, writerOfTopic } from '../records/from-json.ts'
+import { encodeWith, isBase64Object, plainBytes, type Writer, writerOfTopic } from '../records/from-json.ts'
 import { readAt, requirePartition } from '../records/read.ts'
 import { type KeyOrValue, keyJson, MAX_RECORD_BYTES, mayDecrypt, recordJson } from '../records/to-json.ts'
 import type { OutgoingRecord } from '../records/write.ts'
@@ -95,9 +94,13 @@ async function produce(exchange: Exchange): Promise<Reply> {
     )
   }
   const writers = { key: await writerOfTopic(caller, topic, 'key'), value: await writerOfTopic(caller, topic, 'value') }
+  // A key is deleted by copying its stored bytes, whichever schema they have.
+  const copiesKeys = formats.key === 'binary' && grant?.keys == null
+  const writerOf = (part: KeyOrValue, index: number): Writer | null =>
+    part === 'key' && copiesKeys && records[index]!.value == null ? null : writers[part]
   const bytesOf = (value: unknown, part: KeyOrValue, index: number): Buffer | null | Promise<Buffer> => {
     if (value === undefined || value === null) return null
-    const writer = writers[part]
+    const writer = writerOf(part, index)
     if (writer !== null) return encodeWith(caller, writer, value, { topic, part })
     return plainBytes(value, formats[part], `\`records.${index}.${part}\``)
   }
@@ -113,14 +116,15 @@ async function produce(exchange: Exchange): Promise<Reply> {
     exchange.memory.reserveRecord(outgoing[index]!)
   }
   if (checksConflicts) {
-    const encodingOf = (part: KeyOrValue, index: number): Encoding =>
-      writers[part] ?? (formats[part] !== 'json' && isBase64Object(records[index]![part]) ? 'exact' : 'text')
+    const encodingOf = (part: KeyOrValue, index: number): string =>
+      writerOf(part, index)?.known.schemaType ??
+      (formats[part] !== 'json' && isBase64Object(records[index]![part]) ? 'exact' : 'text')
     const writes = outgoing.map((record, index) => ({
-      record,
+      ...record,
       keyEncoding: encodingOf('key', index),
       valueEncoding: encodingOf('value', index),
     }))
-    await exchange.shared.conflictCheck.check(caller, topic, writes, exchange.memory)
+    await exchange.shared.conflictCheck.check(caller, topic, writes)
   }
   const results = await produceRecords(exchange, outgoing)
   const failed = results.filter((result) => result instanceof GatewayError)

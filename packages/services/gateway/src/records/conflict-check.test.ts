@@ -4,10 +4,8 @@ import { startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
 import { openForTest } from '@ottla/host/test-support'
 import { encodePrefix, RegistryClient } from '@ottla/schema'
-import { Caller } from '@ottla/service-kit'
 import { describe, expect, it } from 'vitest'
 import { ask, basic, SECURED, setUp } from '../gateways.test-support.ts'
-import { loadTopicProfile } from './topic-profile.ts'
 
 const PARTITIONS = 6
 const WAIT = { timeout: 30_000 }
@@ -99,6 +97,8 @@ describe('the conflict check', { timeout: 60_000 }, () => {
       await register(`${topic}-key`, 'AVRO', avroRecord(ID_FIELD, { name: 'region', type: 'string', default: '' }))
       expect(await write(topic, { key: { id: 7 }, value: null })).toMatch(/^422.*schema 2, but .* schema 1.*could miss/)
       expect(await write(topic, { key: { id: 7 }, value: 'b' })).toMatch(update)
+      const key = { base64: Buffer.from([...prefix, 14]).toString('base64') }
+      expect(await write(topic, { key, value: null }, { query: '?keyFormat=binary' })).toMatch(/^200/)
     }
   })
 
@@ -130,21 +130,16 @@ describe('the conflict check', { timeout: 60_000 }, () => {
     expect(await write('table', { key, value: null })).toMatch(expected)
   })
 
-  it("names the partition that librdkafka's partitioner chooses", async () => {
+  it("uses Java's partitioner among librdkafka's keys, and requires the partition of a tombstone", async () => {
     const { create, fill, write } = await start()
     const [key, partition] = ['user-700', librdkafka(textKey(700))]
-    expect(partitionOfKey(textKey(700), PARTITIONS)).not.toBe(partition)
-    const refusal = new RegExp(`^422.*belongs in partition ${partition},`)
-    for (const [topic, configs, update] of [
-      ['table', COMPACTED, refusal],
-      ['events', {}, /^200/],
-    ] as const) {
-      await create(topic, configs)
-      await fill(topic, textKey, librdkafka)
-      expect(await write(topic, { key, value: null })).toMatch(refusal)
-      expect(await write(topic, { key, value: null, partition })).toMatch(/^200/)
-      expect(await write(topic, { key, value: 'b' })).toMatch(update)
-    }
+    await create('table', COMPACTED)
+    await fill('table', textKey, librdkafka)
+    expect(await write('table', { key, value: null })).toMatch(/^422.*Specify the `partition`/)
+    expect(await write('table', { key, value: null, partition })).toContain(`"partition":${partition}`)
+    expect(await write('table', { key, value: 'b' })).toContain(
+      `"partition":${partitionOfKey(textKey(700), PARTITIONS)}`,
+    )
   })
 
   it('refuses only the tombstone after partitions were added', async () => {
@@ -188,22 +183,4 @@ describe('the conflict check', { timeout: 60_000 }, () => {
     expect(await write('table', { key: 'a', value: null, partition })).toMatch(/^503.*Cannot inspect the records/)
     expect(await write('table', { key: 'a', value: 'b', partition })).toMatch(/^200/)
   })
-})
-
-it('charges a sample to its caller one batch at a time, and ignores huge keys', { timeout: 60_000 }, async () => {
-  const { kafka } = await setUp({ topics: [{ name: 'a', partitions: 4 }] })
-  const MIB = 1024 * 1024
-  const producer = kafka.producer({ compression: 'zstd', batchBytes: 15 * MIB })
-  for (const partition of [0, 1, 2, 3]) {
-    const key = partition === 0 ? Buffer.of(0, 0, 0, 0, 1, 2) : Buffer.alloc(MIB, 'x')
-    await producer.send('a', { key, value: Buffer.alloc(8 * MIB), partition })
-  }
-  let [reserved, peak] = [0, 0]
-  const memory = {
-    reserveRead: (bytes: number) => void (peak = Math.max(peak, (reserved += bytes))),
-    releaseReads: () => void (reserved = 0),
-  }
-  const profile = await loadTopicProfile(new Caller(null, kafka), 'a', memory, { timeoutMs: 30_000 })
-  expect([reserved, Math.floor(peak / MIB), profile!.hasBinaryKeys]).toEqual([0, 9, true])
-  expect(profile!.exampleKeys.map(({ bytes }) => bytes.buffer.byteLength)).toEqual([6])
 })

@@ -30,10 +30,14 @@ export const writeTools: readonly Tool[] = [
       topic: TOPIC_ARGUMENT,
       key: v.optional(textArgument('The key as a string. If the topic uses a key schema, JSON that conforms to it')),
       value: textArgument('The value as a string'),
+      message: v.optional(textArgument('The Protobuf message of the value. Default: the first of its schema')),
       headers: v.optional(v.record(v.string(), v.string())),
       withoutSchema: v.optional(v.pipe(v.boolean(), v.description('Set this if the cluster has no schema registry'))),
     },
-    async ({ topic, key, value, headers = {}, withoutSchema = false }, { console, get, signal, controlResources }) => {
+    async (
+      { topic, key, value, message, headers = {}, withoutSchema = false },
+      { console, get, signal, controlResources },
+    ) => {
       checkTopic(topic, await controlResources())
       // While the registry is down, a plain value would skip the contract and the encryption of the topic.
       const subjects = await get('getTopicSubjects', { topic }).catch((error: unknown) => {
@@ -49,6 +53,7 @@ export const writeTools: readonly Tool[] = [
         key,
         value,
         schemaId,
+        message,
         headers: Object.entries(headers).map(([name, headerValue]) => ({ name, value: headerValue })),
       }
       const request = { path: { topic }, body, signal }

@@ -6,7 +6,7 @@ import type { KeyFormat } from '../../../src/record-types.ts'
 import { callApi } from '../../state/api.ts'
 
 const KEY_ENCODINGS = [
-  ['topic', "As in the topic's records"],
+  ['topic', "The topic's key schema, if any"],
   ['text', 'Plain text'],
   ['base64', 'Bytes in base64'],
 ] as const

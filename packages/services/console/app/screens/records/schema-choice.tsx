@@ -8,6 +8,8 @@ import { callApi, errorCodeOf } from '../../state/api.ts'
 interface ChosenSchema {
   /** The id of the schema for the value. null writes the text as it is. */
   readonly id: Signal<number | null>
+  /** The Protobuf message that the user has chosen, or an empty string. */
+  readonly message: Signal<string>
   /** The last response about the schema of the topic. */
   readonly found: TopicSchema | null
   readonly isLoading: boolean
@@ -17,6 +19,7 @@ interface ChosenSchema {
 /** `first` is the initial selection. New records use `newest`, because consumers may require a schema. */
 export function useSchema(topic: string, first: number | null | 'newest'): ChosenSchema {
   const id = useSignal(first === 'newest' ? null : first)
+  const message = useSignal('')
   const found = useSignal<TopicSchema | null>(null)
   const isLoading = useSignal(first === 'newest')
   const choose = async (isSelected: boolean): Promise<void> => {
@@ -38,7 +41,7 @@ export function useSchema(topic: string, first: number | null | 'newest'): Chose
   useEffect(() => {
     if (first === 'newest') void choose(true)
   }, [])
-  return { id, found: found.value, isLoading: isLoading.value, choose }
+  return { id, message, found: found.value, isLoading: isLoading.value, choose }
 }
 
 export function SchemaChoice({ id, found, isLoading, choose }: ChosenSchema): VNode {
@@ -60,6 +63,25 @@ export function SchemaChoice({ id, found, isLoading, choose }: ChosenSchema): VN
           <SchemaLookupResult found={found} isUsed={id.value !== null} />
         )}
       </div>
+    </div>
+  )
+}
+
+/** Appears only for a Protobuf schema that defines several messages. */
+export function MessageChoice({ id, message, found }: ChosenSchema): VNode | null {
+  const names = Array.from(found?.text.matchAll(/\bmessage\s+(\w+)\s*\{/g) ?? [], ([, name]) => name!)
+  if (id.value === null || names.length < 2) return null
+  return (
+    <div class="bar fields">
+      <label class="line">
+        Protobuf message
+        <select value={message.value} onChange={({ currentTarget }) => (message.value = currentTarget.value)}>
+          <option value="">First in the schema</option>
+          {[...new Set(names)].map((name) => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </label>
     </div>
   )
 }

@@ -16,6 +16,8 @@ interface ValueProps {
   readonly text: Signal<string>
   /** The id of the schema for the value. */
   readonly schemaId: Signal<number | null>
+  /** The Protobuf message. Empty for the first of the schema. */
+  readonly message: string
 }
 
 interface Example {
@@ -23,11 +25,12 @@ interface Example {
   readonly problem: string | null
 }
 
-function useExample({ topic, text, schemaId }: ValueProps): Example {
+function useExample({ topic, text, schemaId, message }: ValueProps): Example {
   const problem = useSignal<string | null>(null)
   const generate = async (): Promise<void> => {
     try {
-      const value = await callApi<SampleValue>(`/api/topics/${encodeURIComponent(topic)}/made-up-value`)
+      const query = message === '' ? '' : `?message=${encodeURIComponent(message)}`
+      const value = await callApi<SampleValue>(`/api/topics/${encodeURIComponent(topic)}/made-up-value${query}`)
       text.value = value.text
       schemaId.value = value.schemaId
       problem.value = null
@@ -80,10 +83,10 @@ export function OneValue(props: ValueProps & { readonly isDisabled: boolean }): 
   )
 }
 
-export function SampleValues({ topic, schemaId }: Omit<ValueProps, 'text'>): VNode {
+export function SampleValues({ topic, schemaId, message }: Omit<ValueProps, 'text'>): VNode {
   const text = useSignal('')
-  const { generate, problem } = useExample({ topic, text, schemaId })
-  useEffect(() => void generate(), [])
+  const { generate, problem } = useExample({ topic, text, schemaId, message })
+  useEffect(() => void generate(), [message])
   return (
     <div class="line">
       {problem === null ? (

@@ -16,7 +16,7 @@ import { callApi, errorCodeOf } from '../../state/api.ts'
 import { queryParam } from '../../state/route.ts'
 import { copyDeadLetter, type DeadLetterCopy } from './failed-copy.ts'
 import { type KeyEncoding, KeyField } from './key-field.tsx'
-import { SchemaChoice, useSchema } from './schema-choice.tsx'
+import { MessageChoice, SchemaChoice, useSchema } from './schema-choice.tsx'
 import { OneValue, SampleValues, ValueLines, ValueText } from './values.tsx'
 
 interface Header {
@@ -265,6 +265,7 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
         body: {
           ...ofKey,
           ...ofValue,
+          message: schema.message.value || null,
           headers: headers.value.filter(({ name }) => name !== ''),
           base64: [...initial.base64, ...(ofKey.base64 ?? []), ...(ofValue.base64 ?? [])],
           decodedWith: [ofKey.decodedWith ?? [], ofValue.decodedWith ?? []].flat(),
@@ -384,11 +385,18 @@ function ValueEditor({ topic, form, isBytes }: ValueEditorProps): VNode {
     <>
       {isBytes && <ValueText label="Value in base64" text={value} isDisabled={!hasValue.value} />}
       {source === '' && !isBytes && (
-        <OneValue topic={destination.value} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
+        <OneValue
+          topic={destination.value}
+          text={value}
+          schemaId={schema.id}
+          message={schema.message.value}
+          isDisabled={!hasValue.value}
+        />
       )}
       {source === 'lines' && <ValueLines text={lines} />}
-      {source === 'made-up' && <SampleValues topic={topic} schemaId={sampleId} />}
+      {source === 'made-up' && <SampleValues topic={topic} schemaId={sampleId} message={schema.message.value} />}
       {source !== 'made-up' && !isBytes && <SchemaChoice {...schema} />}
+      <MessageChoice {...schema} />
       {source === '' && (
         <label class="check">
           <input
