@@ -1,6 +1,6 @@
 /**
  * `.snapshot`: the producer state up to the offset in the file name. Format: int16 version 1, uint32 CRC-32C of the
- * rest, then the entries.
+ * rest, then the entries. A producer can have several, of which the last is the newest.
  */
 import { crc32c } from '@ottla/base'
 import { readInt64 } from '@ottla/protocol'

@@ -11,6 +11,7 @@ import { MAX_SEQUENCE, type ProducerBatch, RecentBatches } from './recent-batche
 
 /** A transaction in this epoch ends without a bump (KAFKA-20090). */
 const MAX_PRODUCER_EPOCH = 0x7fff
+const NO_BATCH = { lastSequence: NO_SEQUENCE, lastOffset: -1, offsetDelta: 0 }
 
 /** A transaction whose marker was appended. */
 export interface CompletedTransaction {
@@ -266,20 +267,23 @@ export class ProducerState {
     this.#ongoingTransactions = new Map(open.sort((a, b) => a[0] - b[0]))
   }
 
-  /** The last batch of each producer. Kafka's snapshot contains no more than that. */
+  /**
+   * An entry for each recent batch, oldest first. Pipelined batches are all appended before the first is acknowledged,
+   * so a producer may retry any of them after a restart. Apache Kafka keeps the last entry of each producer.
+   */
   snapshot(): ProducerSnapshotEntry[] {
-    return [...this.#producers].map(([producerId, producer]) => {
-      const { last } = producer.batches
-      return {
+    return [...this.#producers].flatMap(([producerId, producer]) => {
+      const { epoch, lastTimestamp: timestamp, coordinatorEpoch, currentTxnFirstOffset, batches } = producer
+      return (batches.last === null ? [NO_BATCH] : batches.all()).map(({ lastSequence, lastOffset, offsetDelta }) => ({
         producerId,
-        epoch: producer.epoch,
-        lastSequence: last?.lastSequence ?? NO_SEQUENCE,
-        lastOffset: last?.lastOffset ?? -1,
-        offsetDelta: last?.offsetDelta ?? 0,
-        timestamp: producer.lastTimestamp,
-        coordinatorEpoch: producer.coordinatorEpoch,
-        currentTxnFirstOffset: producer.currentTxnFirstOffset,
-      }
+        epoch,
+        lastSequence,
+        lastOffset,
+        offsetDelta,
+        timestamp,
+        coordinatorEpoch,
+        currentTxnFirstOffset,
+      }))
     })
   }
 

@@ -29,6 +29,11 @@ export class RecentBatches {
     return this.#fields.at(-FIELDS_PER_BATCH) ?? NO_SEQUENCE
   }
 
+  /** Oldest first. */
+  all(): ProducerBatch[] {
+    return Array.from({ length: this.#fields.length / FIELDS_PER_BATCH }, (_, i) => this.#batchAt(i * FIELDS_PER_BATCH))
+  }
+
   add({ lastSequence, lastOffset, offsetDelta, timestamp }: ProducerBatch): void {
     const fields = this.#fields
     let at = fields.length

@@ -304,6 +304,16 @@ it('a producer snapshot beyond the end is removed, so that it cannot turn a retr
   expect(names(world)).not.toContain(snapshot)
 })
 
+it('recognizes the retries of all five pipelined batches after a clean restart', async () => {
+  const { world, values } = await closedLog()
+  const log = await openLog(world, { ...SMALL, cleanShutdown: true, recoveryPoint: values.length })
+  for (let i = values.length - 5; i < values.length; i++) {
+    const retry = batch([values[i]!], { producerId: 1, producerEpoch: 0, baseSequence: i }, TIME + i)
+    expect(log.append(retry, CLIENT)).toMatchObject({ errorCode: 0, baseOffset: i, duplicate: true })
+  }
+  expect(log.endOffset).toBe(values.length)
+})
+
 it('the log of a deleted topic keeps its own topic id', async () => {
   const world = makeWorld()
   const [topicId, currentTopicId] = [randomUuid(world.random), randomUuid(world.random)]
