@@ -26,7 +26,7 @@ import { reportLostTransactions, withDefaultJoinMode } from '../run/upstream.ts'
 import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
 import { checkKey, declareSink, declareSource } from './declare.ts'
-import { checkDialect, DIALECT_VERSION } from './dialect.ts'
+import { commandInDialect, DIALECT_VERSION, identifyingTexts, RELEASED_DIALECTS } from './migration.ts'
 import { checkProperties, integerProperty } from './properties.ts'
 import { checkUpgrade, upgradedSources } from './query-changes.ts'
 import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
@@ -68,22 +68,17 @@ async function draftForExistingState(
   environment: Environment,
 ): Promise<Command | null> {
   const command = await draftCommand(statement, catalog, environment)
-  const query = command !== null && 'query' in command ? command.query : null
+  if (command === null || !('query' in command)) return command
+  const { query } = command
   if (query === null || catalog.queries.has(query.id)) return command
   const { groups } = (environment.runner ?? environment.kafka).admin()
   const hasState = async (applicationId: string): Promise<boolean> => (await groups.committed(applicationId)).length > 0
-  if (await hasState(query.applicationId)) {
-    await refuseChangedJoinMode(query, environment)
-    return command
-  }
-  // Starting over under a new application id would silently repeat the query's output.
-  for (let dialect = 1; dialect < DIALECT_VERSION; dialect++) {
-    const applicationId = deriveApplicationId({ ...query, dialect })
-    if (await hasState(applicationId)) {
-      throw new SqlError(
-        `cannot resume this query: its state uses unsupported SQL dialect ${dialect}. To start over, delete group ${applicationId} and its internal topics`,
-      )
-    }
+  // Starting over under a new application id would repeat the query's output.
+  for (const dialect of [DIALECT_VERSION, ...RELEASED_DIALECTS]) {
+    const applicationId = deriveApplicationId(query, dialect)
+    if (!(await hasState(applicationId))) continue
+    await refuseChangedJoinMode({ ...query, applicationId }, environment)
+    return dialect === DIALECT_VERSION ? command : commandInDialect({ ...command, query }, { dialect, applicationId })
   }
   return command
 }
@@ -171,7 +166,6 @@ async function planUpgrade(
   environment: Environment,
 ): Promise<PersistentQuery> {
   const { text } = statement
-  checkDialect(previous)
   const { sources, plan } = await planPersistent(text, select, catalog, environment, previous)
   const sink = { ...declareSink(statement, text, plan, sources[0]!), name: previous.sink.name }
   const query = { ...previous, ...settingsOf(environment), statement: text, sources, sink }
@@ -348,14 +342,8 @@ async function buildQuery(
   return resolved
 }
 
-/** Covers the dialect, because without a server nothing else records it. */
-function deriveApplicationId({ statement, sources, sink, ownsSink, dialect = 1 }: QueryParts): string {
-  const declarations = [...sources, ...(ownsSink ? [] : [sink])].map(
-    // Whether a table is captured decides the encoding of result keys, and an empty topic does not reveal it.
-    (source) => (source.isCaptured === true ? `${source.statement} captured` : source.statement),
-  )
-  const version = dialect === 1 ? [] : [`dialect ${dialect}`]
-  return applicationIdOf(sink.topic, checksum([statement, ...declarations, ...version].join('\n')))
+function deriveApplicationId(query: QueryParts, dialect: number = DIALECT_VERSION): string {
+  return applicationIdOf(query.sink.topic, checksum(identifyingTexts(query, dialect).join('\n')))
 }
 
 function settingsOf({

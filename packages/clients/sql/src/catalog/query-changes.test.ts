@@ -8,7 +8,7 @@ import { buildTopology } from '../run/topology.ts'
 import { Script } from '../script.test-support.ts'
 import { Catalog } from './catalog.ts'
 import { type Change, checksum, draftCommand } from './commands.ts'
-import { DIALECT_VERSION } from './dialect.ts'
+import { DIALECT_VERSION } from './migration.ts'
 
 const server = await startKafka({ topics: ['s', 'r', 't', 'u', 'raw', 'people'], registry: true })
 const kafka = new Kafka({ brokers: server.brokers })
@@ -152,8 +152,8 @@ it('does not start a second copy of an insert after its source was replaced', as
   await expect(catalogAfter(insert, catalog)).rejects.toThrow('is already running as INSERTQUERY_4')
 })
 
-it.each([1, DIALECT_VERSION - 1, DIALECT_VERSION + 1])(
-  'can drop a query of dialect %i, but not run or replace it',
+it.each([9, DIALECT_VERSION + 1])(
+  'can drop a query of the unknown dialect %i, but not run or replace it',
   async (dialect) => {
     const query = { ...(await catalogAfter(SOURCES + FILTER)).ownerOf('O')!, dialect }
     const catalog = (await catalogAfter(SOURCES)).with({ type: 'create', source: query.sink, query, replaces: false })
@@ -171,7 +171,7 @@ it('keeps the sampled types of an undeclared topic', async () => {
   expect(after.ownerOf('o')!.sources[0]!.columns[0]).toEqual(before.ownerOf('o')!.sources[0]!.columns[0])
 })
 
-it('without a server, refuses the state of another dialect, and a replacement', async () => {
+it('without a server, continues the state of an earlier release, and refuses a replacement', async () => {
   const run = async (statement: string) => {
     await using script = new Script(environment)
     await script.run(S + statement)
@@ -179,8 +179,7 @@ it('without a server, refuses the state of another dialect, and a replacement', 
   }
   const applicationId = `sql-O-${checksum(FILTER + S)}`
   await kafka.admin().groups.commit(applicationId, [{ topic: 's', partition: 0, offset: 0 }])
-  await expect(run(FILTER)).rejects.toThrow(`dialect 1. To start over, delete group ${applicationId}`)
-  expect(await kafka.admin().groups.committed(applicationId)).toHaveLength(1)
+  expect(await run(FILTER)).toMatchObject({ dialect: 1, applicationId })
   const fresh = FILTER.replace('o as', 'fresh as')
   expect([(await run(fresh)).dialect, (await run(fresh)).dialect]).toEqual([DIALECT_VERSION, DIALECT_VERSION])
   await expect(run(fresh.replace('0', '1'))).rejects.toThrow('only a SQL server can replace')

@@ -2,15 +2,7 @@
 import { type ProblemListener, SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
 import { withStepLimit } from '../functions/work.ts'
-import { parse } from '../language/statements.ts'
-import {
-  type Expression,
-  type InsertSelect,
-  isStar,
-  mentionsColumn,
-  type Select,
-  type SelectItem,
-} from '../language/syntax.ts'
+import { type Expression, isStar, mentionsColumn, type Select, type SelectItem } from '../language/syntax.ts'
 import { expressionIdentity } from '../plan/context.ts'
 import { exchangesOf, hasGroups, scansOf } from '../plan/logical.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
@@ -19,6 +11,7 @@ import { Scope } from '../plan/scope.ts'
 import { localRows } from '../run/local-topology.ts'
 import { findByName, typeText } from '../types/type.ts'
 import type { PersistentQuery } from './catalog.ts'
+import { storedPlanOf } from './migration.ts'
 import { isTyped, nonKeyColumns, type Source } from './source.ts'
 import { describeChange, incompatibleSinkChange, type Trait } from './source-changes.ts'
 
@@ -117,14 +110,11 @@ interface Version {
 }
 
 function versionOf(query: PersistentQuery): Version {
-  const { statement, sources, disabledRules, hasSinglePartition } = query
-  const { select } = parse(statement) as InsertSelect
-  const scope = new Scope(select, sources)
+  const { select, ...options } = storedPlanOf(query)
+  const scope = new Scope(select, query.sources)
   const aggregates = new Map<string, Expression>()
   const plan = planQuery(select, {
-    disabledRules,
-    hasSinglePartition,
-    sources,
+    ...options,
     read: localRows,
     now: () => 0,
     onProblem: () => {},

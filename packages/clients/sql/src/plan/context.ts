@@ -11,6 +11,7 @@ import type { CompiledExpression } from './fields.ts'
 import type { Row, Rows } from './row.ts'
 import type { SourceSerdes } from './row-serdes.ts'
 import type { Scope } from './scope.ts'
+import type { StateLayout } from './state-layout.ts'
 
 /** The store of a table's rows. Its keys are those of `keyOf`. */
 export const RESULTS_STORE = 'results'
@@ -28,6 +29,7 @@ export interface Context {
   readonly tracksMovedKeys: boolean
   /** The serdes for the rows of the source at index `sourceIndex`. */
   readonly serdesOf: (sourceIndex: number) => SourceSerdes
+  readonly layout: StateLayout
   readonly builder: StreamsBuilder
   readonly scope: Scope
   readonly resolver: Resolver<Rows>

@@ -18,7 +18,7 @@ export interface GroupState {
   /** The values of `group by`. */
   readonly values: readonly Value[]
   readonly states: readonly Value[]
-  /** Only for a table: the number of rows in the group. */
+  /** The number of a table's rows in the group. A group without it is never known to be empty. */
   readonly rowCount?: number | undefined
   /** True if the group has ever passed `having`. Otherwise it needs no tombstone. */
   readonly wasShown?: boolean | undefined
@@ -89,7 +89,8 @@ export class Grouping {
   }
 
   initial(): GroupState {
-    return { values: [], states: this.#aggregates.map(({ aggregate }) => aggregate.initial()) }
+    const states = this.#aggregates.map(({ aggregate }) => aggregate.initial())
+    return { values: [], states, rowCount: this.#inputKind === 'table' ? 0 : undefined }
   }
 
   change(
@@ -103,7 +104,7 @@ export class Grouping {
       const stores = aggregate.needsStore ? { sets, multiset: store && new Multiset(store, key, index) } : undefined
       return aggregate[operation]!(old.states[index]!, args[index]!, stores)
     })
-    const rowCount = this.#inputKind === 'table' ? (old.rowCount ?? 0) + (operation === 'add' ? 1 : -1) : undefined
+    const rowCount = old.rowCount === undefined ? undefined : old.rowCount + (operation === 'add' ? 1 : -1)
     return { values, states, rowCount, wasShown: old.wasShown }
   }
 

@@ -1,3 +1,4 @@
+import type { Serde } from '@ottla/client'
 import {
   type KGroupedStream,
   type KStream,
@@ -24,9 +25,8 @@ import type { LogicalPlan, OutputClauses } from './logical.ts'
 import { type KeyPartitioner, partitionerFor, repartition } from './partitioning.ts'
 import { type Projection, planProjection } from './projection.ts'
 import type { Result, Rows, Window } from './row.ts'
-import { contributionSerde, groupStateSerde } from './row-serdes.ts'
 
-const STORE_OPTIONS = { store: RESULTS_STORE, value: groupStateSerde, miniBatch: { sizeOf } }
+const STORE_OPTIONS = { store: RESULTS_STORE, miniBatch: { sizeOf } }
 const CENTURY_MS = 100 * 365 * 86_400_000
 
 export interface PlanOutput extends Omit<Projection<never>, 'row'> {
@@ -84,6 +84,7 @@ export function planAggregation(
     return shouldEmit ? [[window === undefined ? key : windowKey(key, types, window), result]] : []
   }
   const initial = (): GroupState => grouping.initial()
+  const value = context.layout.groupStateSerde(initial().states)
   const contribution = (rows: Rows): Contribution =>
     withRowBudget(context, () => grouping.contribution(rows), { values: [], args: [], isSkipped: true })
   const partitioner = partitionerFor(exchange, context.scope.sources[0]!)
@@ -92,14 +93,14 @@ export function planAggregation(
     return { ...columns, results, stored, partitioner }
   }
   if ('table' in relation) {
-    const groups = groupTable(relation.table, contribution)
-    return table(groups.aggregate(initial, change('add'), change('remove'), tableOptions(grouping, keys)))
+    const groups = groupTable(relation.table, contribution, context)
+    return table(groups.aggregate(initial, change('add'), change('remove'), { ...tableOptions(grouping, keys), value }))
   }
-  const groups = groupStream(relation.stream, contribution, partitioner)
+  const groups = groupStream(relation.stream, contribution, partitioner, context)
   const auxiliary = grouping.needsStore ? distinctStore(window) : undefined
-  if (window === null) return table(groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, auxiliary }))
+  if (window === null) return table(groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, value, auxiliary }))
   const graceMs = graceOf(window, emit)
-  const states = aggregateWindows(groups, window, graceMs, { initial, add: change('add'), grouping, auxiliary })
+  const states = aggregateWindows(groups, window, graceMs, { initial, add: change('add'), grouping, value, auxiliary })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
@@ -120,13 +121,13 @@ function windowOf({ window, emit }: OutputClauses, relation: Relation, { scope }
   return scope.sources[0]!.isDeduplicated === true ? { ...window, graceMs: CENTURY_MS } : window
 }
 
-function groupTable(tuples: KTable<string, Rows>, contributionOf: (rows: Rows) => Contribution) {
+function groupTable(tuples: KTable<string, Rows>, contributionOf: (rows: Rows) => Contribution, { layout }: Context) {
   return tuples
     .mapValues(contributionOf, { name: 'group' })
     .filter(hasGroup, { name: 'has-group' })
     .groupBy((_key, contribution) => [keyOf(contribution.values), contribution], {
       name: 'groups',
-      value: contributionSerde,
+      value: layout.contributionSerde,
     })
 }
 
@@ -134,12 +135,13 @@ function groupStream(
   tuples: KStream<string, Rows>,
   contributionOf: (rows: Rows) => Contribution,
   partitioner: KeyPartitioner | undefined,
+  { layout }: Context,
 ): KGroupedStream<string, Contribution> {
   const byGroup = (key: string, rows: Rows): [string, Contribution][] => {
     const contribution = contributionOf(rows)
     return hasGroup(key, contribution) ? [[keyOf(contribution.values), contribution]] : []
   }
-  const keyed = tuples.flatMap(byGroup, { name: 'group', value: contributionSerde })
+  const keyed = tuples.flatMap(byGroup, { name: 'group', value: layout.contributionSerde })
   return (partitioner ? repartition(keyed, 'groups', partitioner) : keyed).groupByKey({ name: 'groups' })
 }
 
@@ -157,7 +159,6 @@ function tableOptions(grouping: Grouping, keys: readonly KeyPart[]): StoreOption
   }
   return {
     store: RESULTS_STORE,
-    value: groupStateSerde,
     auxiliary: grouping.needsStore ? multisets : undefined,
     // Without `group by`, even an empty table has a result.
     isEmpty: ({ rowCount }: GroupState) => rowCount === 0 && keys.length > 0,
@@ -198,6 +199,7 @@ function distinctStore(window: WindowClause | null): Aggregators['auxiliary'] {
 }
 
 interface Aggregators {
+  readonly value: Serde<GroupState>
   readonly auxiliary: StoreOptions<GroupState>['auxiliary']
   readonly initial: () => GroupState
   readonly add: (key: string, contribution: Contribution, state: GroupState) => GroupState
@@ -213,10 +215,10 @@ function aggregateWindows(
   groups: KGroupedStream<string, Contribution>,
   window: WindowClause,
   graceMs: number,
-  { initial, add, grouping, auxiliary }: Aggregators,
+  { initial, add, grouping, value, auxiliary }: Aggregators,
 ): KTable<Windowed<string>, GroupState> {
   const { type, sizeMs, advanceMs, retentionMs } = window
-  const options = { ...STORE_OPTIONS, auxiliary, retentionMs: retentionMs ?? sizeMs + window.graceMs }
+  const options = { ...STORE_OPTIONS, value, auxiliary, retentionMs: retentionMs ?? sizeMs + window.graceMs }
   const merge = (_key: string, left: GroupState, right: GroupState): GroupState => grouping.merge(left, right)
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)

@@ -140,8 +140,10 @@ function indexedRows(
     key + separator + JSON.stringify(row?.id === null ? null : id)
   const toVersion: Processor<string, Change, string, Row> =
     (context) =>
-    ({ key, timestamp, value: [, row, captureTime = timestamp] }) =>
+    ({ key, timestamp, value: change }) => {
+      const [, row = null, captureTime = timestamp] = (change as Change | null) ?? []
       context.forward({ key, value: row as Row, timestamp: usesCaptureTime ? captureTime : timestamp })
+    }
   const partitioner = (key: string, _change: Change, count: number): number =>
     partitionOfKey(Buffer.from(key.slice(0, key.lastIndexOf(separator))), count)
   return changes

@@ -31,8 +31,9 @@ import { type KeyPartitioner, partitionerFor, repartition } from './partitioning
 import { allColumns, implicitName, planProjection } from './projection.ts'
 import { planRelation, predicateOf } from './relation.ts'
 import type { Result, Row, Rows } from './row.ts'
-import { type SourceSerdes, sourceSerdes } from './row-serdes.ts'
+import type { SourceSerdes } from './row-serdes.ts'
 import { columnIdentity, Scope } from './scope.ts'
+import { CURRENT_LAYOUT, type StateLayout } from './state-layout.ts'
 
 /** Describes the rows of a query. */
 export type ResultMetadata = Pick<QueryPlan, 'kind' | 'columns' | 'timeKinds'>
@@ -74,6 +75,8 @@ export interface PlanOptions {
   readonly disabledRules?: readonly RuleName[] | undefined
   /** See `RuleContext`. */
   readonly hasSinglePartition?: boolean | undefined
+  /** Default: the current one. */
+  readonly layout?: StateLayout
   /** A query that `ends` may use `order by` on a stream. A `persistent` query materializes its table. */
   readonly lifetime: 'ends' | 'continuous' | 'persistent'
 }
@@ -99,7 +102,7 @@ function rowResolver(scope: Scope, { now, onProblem }: PlanOptions): Resolver<Ro
 }
 
 function contextFor(logical: LogicalPlan, scope: Scope, options: PlanOptions): Context {
-  const { sources, read, onProblem, onSteps, lifetime, firstVersionTime } = options
+  const { sources, read, onProblem, onSteps, lifetime, firstVersionTime, layout = CURRENT_LAYOUT } = options
   const builder = new StreamsBuilder({ value: typedJson })
   if (lifetime !== 'persistent') builder.assumeSingleTask()
   const resolver = rowResolver(scope, options)
@@ -107,8 +110,9 @@ function contextFor(logical: LogicalPlan, scope: Scope, options: PlanOptions): C
   let serdes: SourceSerdes[] | undefined
   return {
     isPersistent: lifetime === 'persistent',
-    tracksMovedKeys: lifetime === 'persistent',
-    serdesOf: (sourceIndex) => (serdes ??= sourceSerdes(scansOf(logical), scope.sources))[sourceIndex]!,
+    tracksMovedKeys: lifetime === 'persistent' && layout.tracksMovedKeys,
+    layout,
+    serdesOf: (sourceIndex) => (serdes ??= layout.sourceSerdes(scansOf(logical), scope.sources))[sourceIndex]!,
     builder,
     scope,
     resolver,

@@ -12,13 +12,12 @@ import {
 } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { refuseControlTopic } from '../catalog/commands.ts'
-import { checkDialect } from '../catalog/dialect.ts'
+import { storedPlanOf } from '../catalog/migration.ts'
 import { isTyped, type Source, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
 import { readRow, rowTime } from '../formats/reader.ts'
 import { createWriter, type EncodedRecord, type Writer, windowSuffixBytes } from '../formats/writer.ts'
-import { parse } from '../language/statements.ts'
-import type { InsertSelect, Select } from '../language/syntax.ts'
+import type { Select } from '../language/syntax.ts'
 import { RESULTS_STORE } from '../plan/context.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { Result, Row } from '../plan/row.ts'
@@ -50,10 +49,9 @@ const keyBytesSerde: Serde<string> = {
  * when the query was created.
  */
 export async function buildTopology(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
-  checkDialect(query)
-  const { statement, sources, sink, unmask, disabledRules, hasSinglePartition } = query
+  const { statement, sources, sink, unmask } = query
   await refuseControlTopic(sink.topic, environment)
-  const { select } = (await withQuota(environment.cpu, () => parse(statement))) as InsertSelect
+  const { select, ...options } = await withQuota(environment.cpu, () => storedPlanOf(query))
   const reader = await copyReader(select, [], { ...environment, unmask }, false)
   const { onProblem, cpu } = environment
   const steps = new RecordSteps(cpu)
@@ -74,7 +72,8 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
           steps.reset()
           if (row === null) return
           const time = timeOf(row)
-          if (time !== null) context.forward({ key, value: row, timestamp: time })
+          const identified = options.layout.identifiesRowsByBytes ? { ...row, id: key } : row
+          if (time !== null) context.forward({ key, value: identified, timestamp: time })
         })
       }
     return topics.get(source.topic)!.processValues(decode, {
@@ -92,9 +91,7 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   } = await withQuota(cpu, () =>
     withSourceLocation(statement, () =>
       planQuery(select, {
-        sources,
-        disabledRules,
-        hasSinglePartition,
+        ...options,
         read,
         now,
         onProblem,

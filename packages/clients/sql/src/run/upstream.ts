@@ -3,10 +3,8 @@
 import { type Kafka, KafkaError } from '@ottla/client'
 import type { KStream, StreamsBuilder, Upstream, UpstreamApplication } from '@ottla/streams'
 import { Catalog, type PersistentQuery } from '../catalog/catalog.ts'
-import { checkDialect } from '../catalog/dialect.ts'
+import { storedPlanOf } from '../catalog/migration.ts'
 import { isDatedByCapture, type Source } from '../catalog/source.ts'
-import { parse } from '../language/statements.ts'
-import type { InsertSelect } from '../language/syntax.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { Row } from '../plan/row.ts'
 import type { Environment } from './environment.ts'
@@ -213,23 +211,20 @@ function applicationOf(query: PersistentQuery): UpstreamApplication {
 }
 
 function planOf(query: PersistentQuery): QueryPlan {
-  checkDialect(query)
   if (!plans.has(query)) plans.set(query, buildPlan(query))
   return plans.get(query)!
 }
 
-function buildPlan({ sources, statement, disabledRules, hasSinglePartition }: PersistentQuery): QueryPlan {
+function buildPlan(query: PersistentQuery): QueryPlan {
   const streams = new Map<string, KStream<string, Row>>()
   const read = (builder: StreamsBuilder, sourceIndex: number): KStream<string, Row> => {
-    const { topic } = sources[sourceIndex]!
+    const { topic } = query.sources[sourceIndex]!
     if (!streams.has(topic)) streams.set(topic, builder.stream(topic) as KStream<string, Row>)
     return streams.get(topic)!
   }
-  const { select } = parse(statement) as InsertSelect
+  const { select, ...options } = storedPlanOf(query)
   return planQuery(select, {
-    sources,
-    disabledRules,
-    hasSinglePartition,
+    ...options,
     read,
     now: () => 0,
     onProblem: () => {},

@@ -5,7 +5,7 @@ import { SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { fetchTopicRights, TopicLog } from '@ottla/platform'
 import { type Caller, PeerAuthenticator } from '@ottla/service-kit'
-import { Catalog, type Command } from '@ottla/sql'
+import { Catalog, type Command, migrateCommand } from '@ottla/sql'
 import type { CommandStatus } from '@ottla/sql/client'
 import type { Grant } from '../queries/grants.ts'
 
@@ -160,7 +160,8 @@ export class CommandLog {
     else if (this.#applyCommand(value as Entry) && this.#inFlight.has(key)) this.#inFlight.set(key, offset)
   }
 
-  #applyCommand(entry: Entry): boolean {
+  #applyCommand(stored: Entry): boolean {
+    const entry = { ...stored, command: migrateCommand(stored.command) }
     const { command, commandId, version } = entry
     const before = this.catalog
     if ((version ?? before.version) !== before.version || before.validate(command) !== null) return false
