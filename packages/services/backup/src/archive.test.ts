@@ -43,7 +43,6 @@ const second = String(serializeObject(run(2, 'b', 'a')))
 it.each([
   ['a changed byte', second.replace('"b"', '"c"'), 'checksum'],
   ['no header', '{}\n', 'checksum'],
-  ['an earlier format', second.replace(/\d+/, '2'), 'unsupported format version 2'],
   ['a later format', second.replace('"ottlaBackup":', '"ottlaBackup":9'), 'newer version'],
   ['a later format with another header', '{"ottlaBackup":99,"sha256":"00"}\n', 'newer version'],
   ['another number', String(serializeObject(run(3, 'b', 'a'))), 'run 3'],
@@ -95,16 +94,6 @@ it('holds back writes above the bandwidth limit', async () => {
   await clock.runFor(1500)
   expect(put).toHaveBeenCalledTimes(2)
   await clock.drive(writing)
-})
-
-it('numbers a new run after the last one, unless the oldest run has an unsupported format', async () => {
-  const { clock, archive } = await setUp()
-  expect(await clock.drive(new Archive(new SimBucket().connect(clock), clock).nextNumber())).toBe(1)
-  const first = String(serializeObject(run(1, 'a', null)))
-  await clock.drive(archive.put(FIRST, Buffer.from(first.replace('east', 'west'))))
-  expect(await clock.drive(archive.nextNumber())).toBe(3)
-  await clock.drive(archive.put(FIRST, Buffer.from(first.replace(/\d+/, '2'))))
-  await expect(clock.drive(archive.nextNumber())).rejects.toThrow('unsupported format version 2')
 })
 
 it('begins with the checkpoint of a prune that overtakes the reader', async () => {

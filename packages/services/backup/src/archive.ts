@@ -3,6 +3,7 @@ import { backoffMs, type Clock, crc32c, type ObjectStore, ObjectStoreError, slee
 import { batchMagic, batchNextOffset, nextBatch } from '@ottla/protocol'
 import * as v from 'valibot'
 import { BackupError, type Chunk, FORMAT_VERSION, type Run, zeroPad } from './format.ts'
+import { migrateObject } from './migration.ts'
 import { headSchema, runSchema } from './schemas.ts'
 import { batchesOf } from './work.ts'
 
@@ -11,8 +12,6 @@ const HEAD_KEY = 'backup.json'
 const NEWLINE = 0x0a
 const runKey = (number: number): string => `runs/${zeroPad(number)}.json`
 const checkpointKey = (number: number): string => `checkpoints/${zeroPad(number)}.json`
-
-class OutdatedFormatError extends BackupError {}
 
 /** Serializes an object: a line with the format version and checksum, a line with `value`, then `rest`. */
 export function serializeObject(value: object, rest: readonly Buffer[] = []): Buffer {
@@ -87,21 +86,24 @@ export class Archive {
     if (version > FORMAT_VERSION) {
       throw new BackupError(`${this.url}/${key} uses format version ${version}. Use a newer version of Ottla`)
     }
-    if (version < FORMAT_VERSION) {
-      throw new OutdatedFormatError(
-        `${this.url}/${key} uses unsupported format version ${version}. Restore it with the build that wrote it, and use another prefix for new backups`,
-      )
-    }
     const header = /^\{"ottlaBackup":\d+,"crc32c":(\d+)\}\n$/.exec(firstLine)
     if (header === null || Number(header[1]) !== crc32c(body)) throw this.damaged(key, 'checksum mismatch')
     const end = body.indexOf(NEWLINE)
-    return { value: this.parse(key, schema, body.toString('utf8', 0, end)), rest: body.subarray(end + 1) }
+    return this.#checked(key, () => {
+      const stored = { value: JSON.parse(body.toString('utf8', 0, end)) as unknown, rest: body.subarray(end + 1) }
+      const { value, rest } = migrateObject(key, version, stored)
+      return { value: v.parse(schema, value), rest }
+    })
   }
 
   /** Parses a line of the object `key`. */
   parse<T>(key: string, schema: v.GenericSchema<unknown, T>, json: string): T {
+    return this.#checked(key, () => v.parse(schema, JSON.parse(json)))
+  }
+
+  #checked<T>(key: string, parse: () => T): T {
     try {
-      return v.parse(schema, JSON.parse(json))
+      return parse()
     } catch (error) {
       throw this.damaged(key, (error as Error).message)
     }
@@ -139,17 +141,6 @@ export class Archive {
   /** The number of the oldest run that has not been pruned. */
   async firstNumber(): Promise<number> {
     return (await this.numbers('checkpoints')).at(-1) ?? 1
-  }
-
-  /** The number for a new run. Rejects if the oldest run has an unsupported format, as a restore reads them all. */
-  async nextNumber(): Promise<number> {
-    const last = await this.lastNumber()
-    if (last === 0) return 1
-    await this.run(await this.firstNumber()).catch((error: unknown) => {
-      // A concurrent prune may have deleted the run, and damage is for `verify` to report.
-      if (error instanceof OutdatedFormatError) throw error
-    })
-    return last + 1
   }
 
   /** Reads the retained runs. The first includes the chunks that it inherits. Rejects if there are none. */

@@ -15,7 +15,7 @@ export class BackupError extends Error {
   override readonly name = 'BackupError'
 }
 
-/** Objects of any other version are refused. */
+/** migration.ts converts the objects of earlier versions. */
 export const FORMAT_VERSION = 3
 
 export interface OpenTransaction {
@@ -67,6 +67,8 @@ export interface SavedPartition {
   readonly chunks: readonly Chunk[]
   /** Why the run could not read the partition. It then has the state of the previous run, or is empty. */
   readonly unavailable?: string | undefined
+  /** If the partition is compacted, the next run copies it again. */
+  readonly mayLackTombstones?: boolean | undefined
 }
 
 export interface TopicSettings {

@@ -38,6 +38,7 @@ const partitionSchema = v.strictObject({
   open: v.array(openTransactionSchema),
   chunks: v.array(chunkSchema),
   unavailable: v.optional(v.string()),
+  mayLackTombstones: v.optional(v.boolean()),
 })
 
 const topicFields = {

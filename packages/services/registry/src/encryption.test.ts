@@ -421,7 +421,7 @@ describe('per-person keys', () => {
     await expect(read(connect(), 'replaced', person, bytes)).rejects.toThrow('recover the original from a backup')
   })
 
-  it('are refused if the DEK wraps them directly', async () => {
+  it('of the first release, which the DEK wraps directly, stay usable', async () => {
     const key = Buffer.alloc(32, 7)
     const raw = record(tagged('bytes'))
     await declare('legacy', raw, rules(encryption()))
@@ -441,8 +441,7 @@ describe('per-person keys', () => {
     const nonce = Buffer.alloc(12)
     const cipher = createCipheriv('aes-256-gcm', key, nonce)
     const bytes = Buffer.concat([head, nonce, cipher.update(value.email), cipher.final(), cipher.getAuthTag()])
-    await expect(read(connect(), 'legacy', serde, bytes)).rejects.toThrow('unsupported format')
-    await expect(write(connect(), 'legacy', serde, value)).rejects.toThrow('unsupported format')
+    expect(await read(connect(), 'legacy', serde, bytes)).toEqual(value)
   })
 
   it('leave their topic after an erasure, also if nothing else is written', async () => {

@@ -55,13 +55,11 @@ export function toAclReport(acls: readonly Acl[]): string[] {
   return Array.from(groups.values(), (group) => JSON.stringify({ ...group[0], name: group.map(({ name }) => name) }))
 }
 
-/** Throws for an entry that `toAclReport` did not write. */
+/** The first release wrote one entry per name. */
 export function parseAclReportEntry(json: string): Acl[] {
-  const entry = JSON.parse(json) as Omit<Acl, 'name'> & { readonly name: string[] }
-  if (!Array.isArray(entry.name)) {
-    throw new Error("the mirror's record of copied ACLs uses an unsupported format. Recreate the mirror")
-  }
-  return entry.name.map((name) => ({ ...entry, name })).filter(isKnownAcl)
+  const entry = JSON.parse(json) as Omit<Acl, 'name'> & { readonly name: string | string[] }
+  const names = [entry.name].flat()
+  return names.map((name) => ({ ...entry, name })).filter(isKnownAcl)
 }
 
 export function aclsByKey(acls: readonly Acl[]): Map<string, Acl> {

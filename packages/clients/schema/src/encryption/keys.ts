@@ -259,12 +259,9 @@ function unwrapPersonKey({ keyId, encryptedKeyMaterial }: StoredPersonKey, dek: 
   const wrapped = Buffer.from(encryptedKeyMaterial, 'base64')
   const seed = decrypt(wrappingKeyOf(dek), wrapped)
   if (seed !== null) return { id, key: deriveKey(seed, id, 'ottla person key') }
-  if (decrypt(dek.key, wrapped)?.length === PERSON_KEY_BYTES) {
-    throw new SchemaError(
-      'NO_KEY',
-      `person key ${keyId} has an unsupported format. Read its records with the build that wrote them, and rewrite them to a new topic`,
-    )
-  }
+  // The first release wrapped the key itself. The registry no longer accepts such material.
+  const unboundKey = decrypt(dek.key, wrapped)
+  if (unboundKey?.length === PERSON_KEY_BYTES) return { id, key: unboundKey }
   // Any producer can register material, and the registry cannot check it. Refusing it would block the person's writes.
   // This key is as secret as the DEK, and is erased with the material.
   return {

@@ -74,8 +74,9 @@ it('revokes only what it has copied, also after a restart', async () => {
   expect(await run(new AclSync(sync.report), [acl('b')])).toEqual([acl('a'), acl('b')])
 })
 
-it('refuses a report in an unsupported format', () => {
-  expect(() => new AclSync([JSON.stringify(acl('*'))])).toThrow('unsupported format')
+it('replaces a wildcard that the first release has copied', async () => {
+  const { run } = target(['orders'], [acl('*')])
+  expect(await run(new AclSync([JSON.stringify(acl('*'))]), [acl('*')])).toEqual([acl('orders')])
 })
 
 it('grants nothing if the denials fail, and remembers that they may exist', async () => {

@@ -46,7 +46,7 @@ export async function createBackup(
   const archive = new Archive(store, clock, options.bytesPerSecond)
   const excluded = new Pattern(options.exclude ?? '')
   const { clusterId } = await kafka.admin().cluster.describe()
-  const number = await archive.nextNumber()
+  const number = (await archive.lastNumber()) + 1
   const previous = number === 1 ? null : await archive.run(number - 1)
   if (previous !== null && previous.clusterId !== clusterId) {
     const clusters = `a backup of cluster ${previous.clusterId}, but this is cluster ${clusterId}`

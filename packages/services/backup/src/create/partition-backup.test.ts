@@ -17,12 +17,12 @@ async function setUp() {
   for (const value of 'abcd') await producer.send(AT.topic, { value })
   const warn = vi.fn()
   const archive = new Archive(new SimBucket().connect(clock), clock)
-  const begin = (start = 0, chunkBytes = 1000) =>
+  const begin = (start = 0, chunkBytes = 1000, isCompacted = false) =>
     new PartitionBackup(
       { kafka, clock: kafka.engine.world.clock, archive, prefix: '', chunkBytes, warn },
       AT,
       start,
-      false,
+      isCompacted,
     )
   const first = begin()
   await first.copyTo(2, () => {})
@@ -46,6 +46,16 @@ it('continues the previous run only if the log still matches it', async () => {
     expect(copy.saved(0, 0)).toMatchObject({ base, start: 0, end: base === 'continued' ? 2 : 0 })
   }
   expect(warn).toHaveBeenCalledTimes(2)
+})
+
+it.each([
+  [true, 'recopied'],
+  [false, 'continued'],
+])('after a run that may have missed tombstones, a partition with compaction %s is %s', async (isCompacted, base) => {
+  const { begin, previous } = await setUp()
+  const copy = begin(0, 1000, isCompacted)
+  await copy.continueAfter({ ...previous, mayLackTombstones: true }, 4)
+  expect(copy.saved(0, 0).base).toBe(base)
 })
 
 it.each([

@@ -60,6 +60,8 @@ export class PartitionBackup {
       this.#attempt.warn(
         `partition ${partitionName(this.topicPartition)} has lost records since the previous run, and will be copied again`,
       )
+    } else if (this.#mayHaveHoles && before.mayLackTombstones === true) {
+      this.#base = 'recopied'
     } else {
       const { start } = this
       this.#base = 'continued'

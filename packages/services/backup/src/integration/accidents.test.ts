@@ -224,12 +224,3 @@ it('hands over a dead letter ledger, but not a topic that is only named like one
   expect(await site.read(kafka, 'orders.redriven')).toEqual(['0:a'])
   expect((await site.read(kafka, 'dead.redriven'))[1]).toContain('"ends":[1]')
 })
-
-it('does not extend a backup whose oldest run has an unsupported format', async () => {
-  const site = await Site.start()
-  await site.backUp()
-  await site.backUp()
-  await site.run(site.store.put('runs/0000000001.json', Buffer.from('{"ottlaBackup":2,"crc32c":0}\n')))
-  await expect(site.backUp()).rejects.toThrow('unsupported format version 2')
-  expect(site.keys('runs/')).toHaveLength(2)
-})

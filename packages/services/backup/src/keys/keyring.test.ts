@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
-import type { Cryptography } from '@ottla/base'
+import { type Cryptography, crc32c } from '@ottla/base'
 import { SimBucket, SimClock, SimRandom } from '@ottla/io-sim'
+import { BatchBuilder } from '@ottla/protocol'
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { Archive } from '../archive.ts'
@@ -156,13 +157,22 @@ describe('a run', () => {
     await expect(readKeyring(archive, { clusterId: 'spare', keys: 0 })).rejects.toThrow('Use another prefix')
   })
 
-  it('refuses a keyring of an unsupported format, and leaves it in place', async () => {
+  it('takes over the keys of format 1', async () => {
+    const builder = new BatchBuilder({ baseOffset: 0 })
+    builder.append(0, Buffer.from('a'), Buffer.from('old'))
+    builder.append(0, Buffer.from('b'), null)
+    const batch = builder.build()
+    const header = { clusterId: 'production', topics: [{ ...TOPIC, partitions: [{ end: 2, size: batch.length }] }] }
+    const body = Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), batch])
     const fixture = new Fixture()
-    await fixture.store.put('keys/0000000007', Buffer.from('{"ottlaBackup":1,"crc32c":0}\n'))
-    await expect(fixture.run()).rejects.toThrow('unsupported format version 1')
-    const keys: string[] = []
-    for await (const { key } of fixture.store.list('keys/')) keys.push(key)
-    expect(keys).toEqual(['keys/0000000007'])
+    await fixture.store.put(
+      'keys/0000000007',
+      Buffer.concat([Buffer.from(`{"ottlaBackup":1,"crc32c":${crc32c(body)}}\n`), body]),
+    )
+    fixture.recreate()
+    fixture.write('a', 'new')
+    await fixture.run()
+    expect([await fixture.selected(3), await fixture.selected(8)]).toEqual([['old'], ['new']])
   })
 })
 

@@ -50,7 +50,9 @@ async function readPartition(
   return { start, end, records: [...latest.values()] }
 }
 
-function toKeyRecords(records: readonly Pick<BatchRecord, 'offset' | 'key' | 'value'>[]): KeyPartition['records'] {
+export function toKeyRecords(
+  records: readonly Pick<BatchRecord, 'offset' | 'key' | 'value'>[],
+): KeyPartition['records'] {
   return records.flatMap(({ offset, key, value }) =>
     key === null ? [] : { offset, key: key.toString('latin1'), value: value?.toString('latin1') ?? null },
   )

@@ -3,7 +3,6 @@ import { expect, it, vi } from 'vitest'
 import type { SinkRecord } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
 import { Lake, numbers, recordOf, recordsOf } from './lake.test-support.ts'
-import { logKey } from './positions.ts'
 import type { IcebergTask } from './sink.ts'
 
 const PROPERTY = 'iceberg.tables.auto-create-props.'
@@ -176,13 +175,10 @@ it('keeps a position for each log', async () => {
   expect(await lake.numbers()).toEqual([0, 1, 2, 100, 101, 102])
 })
 
-it('refuses a position without a log until it is renamed, and continues after a restore with newer records', async () => {
+it('continues at a position of the first release, which names no log, and after a restore with newer records', async () => {
   const lake = await Lake.start()
   await storeWithNewTask(lake, recordsOf(0, 3))
   lake.orders.properties = { 'ottla.offsets.lake': '{"orders-0":{"offset":3,"timestamp":1002}}' }
-  const key = logKey(inLog('a', 1, 5)[0]!)
-  await expect(storeWithNewTask(lake, inLog('a', 1, 5))).rejects.toThrow(`rename it to ${key}`)
-  lake.orders.properties = { 'ottla.offsets.lake': `{"${key}":{"offset":3,"timestamp":1002}}` }
   await storeWithNewTask(lake, inLog('a', 1, 5))
   await storeWithNewTask(
     lake,

@@ -52,6 +52,18 @@ export function readPositions(table: Table, property: string): Positions {
   return new Map(Object.entries(output))
 }
 
+/** The first release keyed positions by partition alone. Each becomes the position of the first log that is read. */
+export function migratePositions(positions: Positions, logKeys: Iterable<string>): Positions {
+  const migrated = new Map(positions)
+  for (const key of logKeys) {
+    const position = migrated.get(partitionKeyOfLog(key))
+    if (position === undefined || migrated.has(key)) continue
+    migrated.delete(partitionKeyOfLog(key))
+    migrated.set(key, position)
+  }
+  return migrated
+}
+
 /** Whether a record of the same log precedes the position. One with a higher epoch has replaced a truncated record. */
 export function covers(position: Position | undefined, record: Pick<Position, 'offset' | 'leaderEpoch'>): boolean {
   return (

@@ -1,6 +1,5 @@
 /** After a restore or a failover, a table may already have the first records of a log under another log's identity. */
 import type { SinkContext, SinkRecord } from '../../connector.ts'
-import { ConfigError } from '../../errors.ts'
 import { logKey, type Positions, partitionKey, partitionKeyOfLog } from './positions.ts'
 
 export interface SharedHistory {
@@ -22,11 +21,6 @@ export async function findSharedHistory(
   const { originalTopic: topic = record.topic, partition } = record
   const read = async (offset: number): Promise<string | null> =>
     (offset === record.offset ? record.fingerprint : await fingerprintAt?.({ topic, partition, offset })) ?? null
-  if (record.log !== undefined && positions.has(partitionKey(record))) {
-    throw new ConfigError(
-      `the table's position for ${partitionKey(record)} has no cluster and topic id. If it refers to this topic, rename it to ${logKey(record)} in the connector's ottla.offsets table property`,
-    )
-  }
   let endOffset = 0
   let uncertain: SharedHistory['uncertain'] = null
   for (const [log, { offset, timestamp, fingerprint, first }] of positions) {

@@ -25,6 +25,7 @@ import {
   furthestPosition,
   logKey,
   mergePositions,
+  migratePositions,
   type Positions,
   partitionKeyOfLog,
   positionsProperty,
@@ -135,6 +136,7 @@ export class TableWriter {
     const { config, fingerprintAt, logger, name } = this.#context
     // A connector in another cluster may have committed since the table was loaded.
     await this.load()
+    this.#committedPositions = migratePositions(this.#committedPositions, [logKey(record)])
     const { endOffset, uncertain } = await findSharedHistory(record, this.#committedPositions, fingerprintAt)
     if (uncertain === null) return endOffset
     const problem = `table ${this.#name} already contains the records of ${uncertain.log} before offset ${uncertain.endOffset}, and ${logKey(record)} may repeat some of them from offset ${record.offset} on`
@@ -331,7 +333,7 @@ export class TableWriter {
       this.#rowIds = null
     }
     this.#table = table
-    const positions = readPositions(table, this.#positionsProperty)
+    const positions = migratePositions(readPositions(table, this.#positionsProperty), this.#sharedOffsets.keys())
     this.#checkNoCommitLost(positions)
     this.#committedPositions = positions
     this.#buffer.retain((row) => !covers(this.#committedPositions.get(row.source), row))
