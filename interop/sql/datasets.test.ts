@@ -93,6 +93,8 @@ test('`ottla produce` loads the files with their keys and timestamps', { timeout
       key,
       '--timestamp-field',
       timestamp,
+      '-c',
+      'retention.ms=-1',
       '-b',
       broker.bootstrap,
     ])

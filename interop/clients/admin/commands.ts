@@ -43,7 +43,7 @@ const scripts: Readonly<Record<string, readonly Line[]>> = {
     'topic delete payments --yes',
   ],
   records: [
-    ['produce orders -p 0 -J', RECORDS],
+    ['produce orders -p 0 -J --allow-expired', RECORDS],
     ['produce orders -K : -H from=test -z lz4', 'carol:one\ndave:two\ncarol:three\n'],
     ['produce order -K :', 'a:b'],
     'topic delete order --yes',

@@ -58,7 +58,7 @@ it.each<[string, (port: number) => unknown]>([
   for (const command of ['topic ls', 'topic describe orders', 'group describe billing', 'asyncapi --no-schemas']) {
     expect(await output(...command.split(' '))).toContain('orders')
   }
-  for (const command of ['topic catalog', 'group ls', 'group lag', 'dlq ls', 'copy orders copied']) {
+  for (const command of ['topic catalog', 'group ls', 'group lag', 'dlq ls', 'copy orders copied -c retention.ms=-1']) {
     await output(...command.split(' '))
   }
   expect(await output('sql', 'select item from orders limit 1')).toContain('tea')

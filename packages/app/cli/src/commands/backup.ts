@@ -90,6 +90,7 @@ export function backup(command: Command): void {
     .option(...THROTTLE_OPTION)
     .option('--no-acls', 'skip ACLs')
     .option(...NO_SETTINGS_OPTION)
+    .option('--allow-hidden-topics', 'count the run as complete even if ACLs hide topics from this user')
     .option('--no-note', 'do not record the backup time in the _ottla_backups topic')
     .action(create)
 
@@ -105,6 +106,7 @@ export function backup(command: Command): void {
     .option('--no-acls', 'skip ACLs')
     .option(...NO_SETTINGS_OPTION)
     .option('--no-retention', 'set unlimited retention on all topics, so that old records are kept')
+    .option('--allow-expired', "restore records even if they are older than their topic's retention")
     .action(restore)
 
   withUrl('verify', 'reads every object and verifies its checksum')
@@ -185,10 +187,9 @@ async function restore(url: string, options: RestoreOptions): Promise<void> {
   }
   const what = `${pluralize(result.topics, 'topic')} as of ${formatIsoTime(result.atMs)}`
   failIfIncomplete(`the restore of ${what} has finished, but is incomplete`, result.problems)
+  failIfIncomplete(`the restore of ${what} has finished, but may not be exact`, result.uncertainties)
   if (result.wasComplete) {
     printNote(`Nothing was changed: an earlier run already restored ${what}.`)
-  } else if (result.uncertainties.length > 0) {
-    printNote(`The restore of ${what} has finished, but may not be exact. See the warnings above.`)
   } else {
     printNote(`Restored ${what}.`)
   }

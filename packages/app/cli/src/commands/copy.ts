@@ -1,11 +1,28 @@
 /** `ottla copy`: records from one topic to another, also between clusters. */
-import { type Kafka, readRanges } from '@ottla/client'
+import { type ConsumerRecord, type Kafka, KafkaError, type PartitionRange, readRanges } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
-import { pluralize, print } from '../client/print.ts'
+import { pluralize, print, printNote } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
+import { exitCodeOf } from '../exit-codes.ts'
+import { collect } from '../input/collect.ts'
+import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
+import { ensureTopic } from '../produce/ensure-topic.ts'
+import { ALLOW_EXPIRED_OPTION, TimestampCheck } from '../produce/timestamp-check.ts'
+
+/** These decide which records a topic keeps. The target's cluster may have other defaults. */
+const RETENTION_CONFIGS = ['cleanup.policy', 'retention.ms', 'retention.bytes']
+/** Inherited only if the source topic sets them, because managed clusters restrict them. */
+const OVERRIDDEN_CONFIGS = [
+  'delete.retention.ms',
+  'min.compaction.lag.ms',
+  'max.compaction.lag.ms',
+  'max.message.bytes',
+]
+const HEAD_OFFSETS = 100
 
 interface CopyOptions extends ClusterOptions {
   readonly offset: string
@@ -13,17 +30,26 @@ interface CopyOptions extends ClusterOptions {
   readonly toConfig?: string
   readonly toProfile?: string
   readonly samePartitions?: boolean
+  readonly topicConfig: readonly string[]
+  readonly allowExpired?: boolean
 }
 
 export function copy(command: Command): void {
   addClusterOptions(command.description('copies records between topics, preserving keys, headers and timestamps'))
     .argument('<topic>')
-    .argument('<to>', 'the target topic, created if it does not exist')
+    .argument('<to>', "the target topic; a new one gets the source's retention and compaction")
     .option('-o, --offset <range>', RANGE_HELP, ':end')
     .option('--to-brokers <host:port,...>', 'bootstrap brokers of the target cluster')
     .option('--to-config <file>', 'client properties file for the target cluster')
     .option('--to-profile <name>', 'profile of the target cluster')
     .option('--same-partitions', "preserve each record's partition (default: partition by key)")
+    .option(
+      '-c, --topic-config <key=value>',
+      'create the target with this config, or verify it if the target exists; may be repeated',
+      collect,
+      [],
+    )
+    .option(...ALLOW_EXPIRED_OPTION)
     .addHelpText(
       'after',
       `
@@ -53,8 +79,15 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
   const range = parseRange(options.offset, Date.now())
   const ranges = await withTopicSuggestions(source, async () => resolveRange(source.admin(), [from], range))
   const { topics } = target.admin()
-  if (!(await topics.list({ internal: true })).some(({ name }) => name === to)) {
-    await topics.create({ name: to, partitions: ranges.length })
+  const given = Object.fromEntries(resolveUnits(parseKeyValues('-c', options.topicConfig)))
+  const exists = (await topics.list({ internal: true })).some(({ name }) => name === to)
+  const configs = exists ? given : { ...(await inheritedConfigs(source, from, given)), ...given }
+  const timestamps = new TimestampCheck(target, to, { configs, allowExpired: options.allowExpired })
+  await checkFirstRecords(source, ranges, timestamps)
+  if (exists) {
+    if (options.topicConfig.length > 0) await ensureTopic(target, to, given)
+  } else {
+    await topics.create({ name: to, partitions: ranges.length, configs })
     print(`created ${to} with ${pluralize(ranges.length, 'partition')}\n`)
   }
   const total = ranges.reduce(
@@ -68,6 +101,7 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
       source,
       ranges,
       async (records) => {
+        await timestamps.check(oldestOf(records))
         await producer.sendBatch(
           to,
           records.map(({ key, value, headers, timestamp, partition }) => ({
@@ -83,8 +117,56 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
       },
       { includesNewPartitions: true, isolationLevel: 'read_committed' },
     )
+  } catch (error) {
+    if (progress.done > 0) printNote(`copied ${pluralize(progress.done, 'record')} before the error`)
+    throw error
   } finally {
     progress.end()
   }
   print(`copied ${pluralize(progress.done, 'record')} from ${from} to ${to}\n`)
+}
+
+async function inheritedConfigs(
+  source: Kafka,
+  name: string,
+  given: Readonly<Record<string, string>>,
+): Promise<Record<string, string>> {
+  try {
+    const keys = [...RETENTION_CONFIGS, ...OVERRIDDEN_CONFIGS]
+    const [described] = await source.admin().configs.describe({ type: 'topic', name }, { keys })
+    const inherited = described!.entries.filter(
+      (entry) => entry.value !== null && (RETENTION_CONFIGS.includes(entry.name) || entry.source === 'topic'),
+    )
+    return Object.fromEntries(inherited.map((entry) => [entry.name, entry.value!]))
+  } catch (error) {
+    if (!(error instanceof KafkaError) || error.retriable) throw error
+    if (Object.keys(given).length > 0) return {}
+    throw new CliError(
+      `cannot give the copy the retention of ${name}, because its configs cannot be read (${error.code}). Create the target first, or choose its configs with -c`,
+      { exitCode: exitCodeOf(error) },
+    )
+  }
+}
+
+/** The oldest records usually come first, so most refusals happen before anything is written. */
+async function checkFirstRecords(
+  source: Kafka,
+  ranges: readonly PartitionRange[],
+  timestamps: TimestampCheck,
+): Promise<void> {
+  const heads = ranges.flatMap((range) =>
+    range.to === null || range.endsInFuture === true
+      ? []
+      : { ...range, to: Math.min(range.to, range.from + HEAD_OFFSETS) },
+  )
+  const check = async (records: readonly ConsumerRecord[]): Promise<null> => {
+    await timestamps.check(oldestOf(records))
+    return null
+  }
+  await readRanges(source, heads, check, { isolationLevel: 'read_committed' })
+}
+
+/** Records of the oldest format have the timestamp -1. */
+function oldestOf(records: readonly ConsumerRecord[]): number {
+  return records.reduce((oldest, { timestamp }) => (timestamp < 0 ? oldest : Math.min(oldest, timestamp)), Date.now())
 }

@@ -125,7 +125,7 @@ it('no file contains the key or its values after the reported deadline', { timeo
   })
   expect(await run('erase', 'ada', ...at(source))).toMatchObject({ code: 2 })
   expect(await streetsIn(source, 2)).toEqual(['ada street', 'ben street'])
-  const rows = await erase(source, '--yes', '--backup', backup)
+  const rows = await erase(source, '--yes', '--topics', 'profiles|visits', '--backup', backup)
   const until = expect.any(String) as string
   expect(rows).toMatchObject([
     { kind: 'keys', action: 'destroy 1 key: orders-value', state: 'done', until },
@@ -217,7 +217,40 @@ it('erases from a user topic whose name begins with an underscore, but not from 
   await using cluster = await startKafka({ registry: true, topics: names.map((name) => ({ name, configs: COMPACT })) })
   await using kafka = connect(cluster)
   for (const name of names) await kafka.producer().send(name, { key: 'ada', value: 'ada profile' })
-  const report = JSON.stringify(await erase(cluster, '--yes'))
+  const report = JSON.stringify(await erase(cluster, '--yes', '--topics', '_.*'))
   expect(report).toContain('_profiles')
   expect(await kafka.admin().offsets.list(names, 'end')).toMatchObject([{ offset: 2 }, { offset: 1 }])
+})
+
+it('deletes only from named topics, in any encoding of the key, and fails if it cannot read a key', async () => {
+  const names = ['avro', 'composite', 'json', 'orders', 'unknown']
+  await using cluster = await startKafka({ registry: true, topics: names.map((name) => ({ name, configs: COMPACT })) })
+  await using kafka = connect(cluster)
+  const producer = kafka.producer()
+  const key = avro(JSON.stringify({ type: 'record', name: 'Key', fields: [{ name: 'id', type: 'int' }] }))
+  for (const id of [42, 43]) await producer.send(topic('avro', { key, value: string() }), { key: { id }, value: 'v' })
+  await producer.send('composite', { key: '{"shop":1,"id":42}', value: 'v' })
+  await producer.send('json', { key: '{"schema":{},"payload":{"id":42}}', value: 'v' })
+  await producer.send('orders', { key: '42', value: 'v' })
+  await producer.send('unknown', { key: Buffer.from([0, 0, 0, 0, 99, 84]), value: 'v' })
+  const eraseFrom = async (...args: string[]): Promise<unknown[]> => {
+    const { code } = await run('erase', '42', '--yes', ...args, ...at(cluster))
+    return [code, ...(await kafka.admin().offsets.list(names, 'end')).map(({ offset }) => offset)]
+  }
+  expect(await eraseFrom()).toEqual([10, 2, 1, 1, 1, 1])
+  expect(await eraseFrom('--topics', 'avro|json')).toEqual([0, 3, 1, 2, 1, 1])
+  const keys = await output(
+    'consume',
+    'avro',
+    '-e',
+    '-f',
+    '%k;',
+    '-b',
+    cluster.bootstrapServers,
+    '--registry',
+    cluster.registryUrl,
+  )
+  expect(keys).toBe('{"id":42};{"id":43};{"id":42};')
+  for (const name of ['composite', 'unknown']) expect(await eraseFrom('--topics', name)).toEqual([10, 3, 1, 2, 1, 1])
+  expect(await eraseFrom('--topics', 'typo')).toEqual([2, 3, 1, 2, 1, 1])
 })

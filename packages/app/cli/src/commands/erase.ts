@@ -14,11 +14,12 @@ import {
   printRows,
 } from '../client/print.ts'
 import { addRegistryOptions, type RegistryOption, registryOf } from '../client/registry-options.ts'
-import { planErasure, type Step } from '../erase/plan.ts'
+import { type Erasure, planErasure, type Step } from '../erase/plan.ts'
+import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
 
 interface Options extends ClusterOptions, RegistryOption, OutputOptions, ConfirmOptions {
-  readonly topics: string
+  readonly topics?: string
   readonly keysOnly?: boolean
   readonly backup: readonly string[]
 }
@@ -43,7 +44,7 @@ export function erase(command: Command): void {
   addOutputOptions(addRegistryOptions(addClusterOptions(command)))
     .description("erases a person's data and reports remaining copies")
     .argument('<id>', "the person's id, as it appears in the ENCRYPT_PERSON field and in record keys")
-    .option('--topics <regex>', 'search only topics whose full name matches', '.*')
+    .option('--topics <regex>', 'delete the id from the topics whose full name matches (default: only report matches)')
     .addOption(
       new Option('--keys-only', 'destroy the encryption keys without searching topics or writing tombstones').conflicts(
         'topics',
@@ -55,8 +56,9 @@ export function erase(command: Command): void {
     .addHelpText(
       'after',
       `
-Destroys the person's encryption keys and writes a tombstone to every compacted topic that contains the id as a key.
-Use --topics to exclude topics in which the same id identifies something else.
+Destroys the person's encryption keys, and writes tombstones to the compacted topics that --topics names.
+The same id may identify something else in other topics, so without --topics the command only reports where it is a key.
+Exit code 10 means that the keys are destroyed, but records may remain.
 
 Examples:
   ottla erase ada --dry-run
@@ -67,11 +69,9 @@ Examples:
 
 async function run(id: string, options: Options): Promise<void> {
   if (id === '') throw new CliError('the person id must not be empty', { exitCode: 2 })
-  const erasure = {
-    id,
-    topics: options.keysOnly === true ? null : parsePattern(options.topics),
-    backups: options.backup,
-  }
+  const unnamed = options.keysOnly === true ? 'none' : 'report'
+  const topics = options.topics === undefined ? unnamed : parsePattern(options.topics)
+  const erasure: Erasure = { id, topics, backups: options.backup }
   await withKafka(options, async (kafka) => {
     const { clock } = kafka.engine.world
     const steps = await planErasure(kafka, await registryOf(options), erasure)
@@ -95,6 +95,12 @@ async function run(id: string, options: Options): Promise<void> {
     if (failed > 0) throw new CliError(`${pluralize(failed, 'step')} failed. Fix the cause and rerun the command`)
     printNote("A backup retains the person's keys until you specify it with --backup.")
     printNote('Plain values in records with other keys, and copies outside Kafka, were not searched.')
+    const open = new Set(steps.filter(({ isOpen }) => isOpen).map(({ place }) => place))
+    if (open.size === 0) return
+    throw new CliError(
+      `the erasure is incomplete: records may remain in ${[...open].join(', ')}. Name the topics whose key is this person's id with --topics, or add --keys-only if there are none`,
+      { exitCode: UNHEALTHY_EXIT_CODE },
+    )
   })
 }
 

@@ -2,7 +2,8 @@ import { Kafka, type NewAcl } from '@ottla/client'
 import { hasHiddenTopics } from '@ottla/client/moves'
 import { serveConsole } from '@ottla/console/test-support'
 import { startKafka } from '@ottla/testing'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { removeScratch, scratchDir } from '../child.test-support.ts'
 import { run } from '../commands.test-support.ts'
 
 const config = {
@@ -37,6 +38,21 @@ it('reports no success while an ACL hides a topic whose only broker is down', as
   await acls.delete({ name: 'orders' })
   await topics.delete('orders')
   await expect.poll(async () => (await command('remove-node', '3', '--yes')).err).toContain('Node 3 is removed')
+})
+
+it('a backup is incomplete if an ACL hides a topic, unless that is allowed', async () => {
+  await using server = await startKafka({ config, topics: ['orders', 'payments'] })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  await kafka.admin().acls.create({ ...DENY, name: 'payments' })
+  await expect.poll(() => hasHiddenTopics(kafka.admin())).toBe(true)
+  const url = scratchDir()
+  onTestFinished(removeScratch)
+  const codes = async (...args: string[]): Promise<number[]> => [
+    (await run('backup', 'create', url, '-b', server.bootstrapServers, ...args)).code,
+    (await run('backup', 'verify', url)).code,
+  ]
+  expect(await codes()).toEqual([10, 10])
+  expect(await codes('--allow-hidden-topics')).toEqual([0, 0])
 })
 
 it('falls back on the ACLs if the broker does not report hidden topics', async () => {

@@ -19,7 +19,8 @@ it('mirrors, verifies, fails over and fails back', { timeout: 60_000 }, async ()
     ['-b', next.bootstrapServers],
   ] as const
   await runWith('1\n2\n', 'produce', 'orders', ...a)
-  expect(await output('mirror', 'create', 'dr', '--from', a[1], '--topics', 'ord.*', ...b)).toContain('1 topic from')
+  const selection = ['--topics', 'ord.*', '--groups', 'none']
+  expect(await output('mirror', 'create', 'dr', '--from', a[1], ...selection, ...b)).toContain('1 topic from')
   await vi.waitFor(
     async () => expect(await output('mirror', 'status', 'dr', ...b)).toMatch(/orders +0 +mirroring +2 +2 +0/),
     LONG_TIMEOUT,
@@ -121,7 +122,7 @@ it('a failover and its dry run name the groups that were running', { timeout: 60
   await using kafka = new Kafka({ brokers: old.brokers })
   void kafka.consumer({ groupId: 'totals', topics: ['orders'] }).run(() => {})
   const mirror = (...args: string[]) => output('mirror', ...args, '-b', next.bootstrapServers)
-  await mirror('create', 'dr', '--from', old.bootstrapServers, '--topics', 'orders', '--groups', '.*')
+  await mirror('create', 'dr', '--from', old.bootstrapServers, '--topics', 'orders')
   await expect
     .poll(() => mirror('failover', 'dr', '--dry-run'), LONG_TIMEOUT)
     .toMatch(/repeat or miss.*\n +group totals/)

@@ -13,7 +13,7 @@ export function mirror(command: Command): void {
 -b selects the target, which must be an Ottla cluster. The source can be any Kafka cluster, version 2.1 or later.
 
 Examples:
-  ottla mirror create move --from old-kafka:9092 --topics '.*' --groups '.*' -b ottla-1:9092
+  ottla mirror create move --from old-kafka:9092 --topics '.*' -b ottla-1:9092
   ottla mirror status move -b ottla-1:9092
   ottla mirror promote move -b ottla-1:9092`,
   )

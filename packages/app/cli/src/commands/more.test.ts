@@ -50,12 +50,27 @@ describe('ottla cluster, copy, perf, profile and completion', () => {
   })
 
   it('copies records as they are', async () => {
-    expect(await output('copy', 'orders', 'copy', '--same-partitions')).toBe(
+    expect((await run('copy', 'orders', 'copy')).err).toContain('copy retains records for 7')
+    expect(await output('copy', 'orders', 'copy', '--same-partitions', '-c', 'retention.ms=-1')).toBe(
       'created copy with 2 partitions\ncopied 100 records from orders to copy\n',
     )
     const sorted = async (topic: string): Promise<string[]> =>
       (await output('consume', topic, '-e', '-f', '%p %o %d %k %v %h\\n')).split('\n').sort()
     expect(await sorted('copy')).toEqual(await sorted('orders'))
+  })
+
+  it("gives a copy its source's retention and compaction, and refuses a target that would expire the records", async () => {
+    await using kafka = new Kafka({ brokers: server.brokers })
+    const configs = { 'cleanup.policy': 'compact', 'retention.ms': '1000', 'min.compaction.lag.ms': '5' }
+    await kafka.admin().topics.create([{ name: 'table', configs }, { name: 'expiring' }])
+    await kafka.producer().send('table', { key: 'a', value: 'b', timestamp: 1 })
+    await output('copy', 'table', 'table-copy')
+    const [copy] = await kafka.admin().configs.describe({ type: 'topic', name: 'table-copy' })
+    expect(Object.fromEntries(copy!.entries.map(({ name, value }) => [name, value]))).toMatchObject(configs)
+
+    expect(await run('copy', 'table', 'expiring')).toMatchObject({ code: 1 })
+    expect(await kafka.admin().offsets.list('expiring', 'end')).toMatchObject([{ offset: 0 }])
+    expect(await output('copy', 'table', 'expiring', '--allow-expired')).toContain('copied 1 record')
   })
 
   it('measures throughput', async () => {

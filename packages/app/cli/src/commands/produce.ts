@@ -15,13 +15,14 @@ import { type FieldOptions, fieldReader } from '../produce/fields.ts'
 import { formatOfFile, INPUT_FORMATS, type InputFormat, type InputOptions, readRows } from '../produce/input.ts'
 import { inputError, type Row, withPosition } from '../produce/row.ts'
 import { sendAll } from '../produce/send-all.ts'
-import { TimestampCheck } from '../produce/timestamp-check.ts'
+import { ALLOW_EXPIRED_OPTION, TimestampCheck } from '../produce/timestamp-check.ts'
 
 type RecordParser = (text: string) => ProducerRecord
 
 interface ProduceOptions extends ClusterOptions, InputOptions, FieldOptions {
   readonly format?: InputFormat
   readonly dryRun?: boolean
+  readonly allowExpired?: boolean
   readonly key?: string
   readonly keyDelimiter?: string
   readonly header: readonly string[]
@@ -123,6 +124,7 @@ function withFileOptions(command: Command): Command {
       '--timestamp-format <format>',
       "s, ms, us, ns, or a Java date pattern such as 'MMM d yyyy' (default: detected)",
     )
+    .option(...ALLOW_EXPIRED_OPTION)
     .option('--delimiter <text>', 'CSV column separator (default: a comma)')
     .option(
       '--string-column <name>',
@@ -205,29 +207,22 @@ async function send(
     options.json === true ? options : { ...options, schemaColumns: schemas.columns, avroType: schemas.avroType },
   )
   const skipped = options.skip ?? (file === '-' ? undefined : 0)
-  const timestamps = new TimestampCheck(kafka, topic)
+  const timestamps = new TimestampCheck(kafka, topic, { configs, allowExpired: options.allowExpired })
   const prepareTopic = async (): Promise<void> => {
     if (options.topicConfig.length > 0) {
       await (await import('../produce/ensure-topic.ts')).ensureTopic(kafka, topic, configs)
     }
-  }
-  const onStored = ({ timestamp }: ProducerRecord): void => {
-    if (typeof timestamp === 'number' && timestamp >= 0) timestamps.observe(timestamp)
   }
   const encode = ({ text, value }: Row): ProducerRecord | Promise<ProducerRecord> => {
     const record = toRecord(text)
     return schemas.encode(value === undefined ? record : { ...record, value })
   }
   const producer = kafka.producer({ compression: options.compression })
-  try {
-    const sent = await withTopicSuggestions(kafka, () =>
-      sendAll(producer, topic, rows, encode, { skipped, prepareTopic, onStored }),
-    )
-    const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
-    if (options.quiet !== true) printNote(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)
-  } finally {
-    await timestamps.finish()
-  }
+  const sent = await withTopicSuggestions(kafka, () =>
+    sendAll(producer, topic, rows, encode, { skipped, prepareTopic, timestamps }),
+  )
+  const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
+  if (options.quiet !== true) printNote(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)
 }
 
 async function preview(rows: AsyncIterable<Row>, toRecord: RecordParser): Promise<void> {

@@ -5,12 +5,14 @@ import { maxOf, pushAll } from '@ottla/base/arrays'
 import type { Pattern } from '@ottla/base/pattern'
 import { BACKUPS_TOPIC, PERSON_KEY_TOPIC, topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
+import { hasHiddenTopics } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
 import { Mirrors, readBackups, rightsOfTopics } from '@ottla/platform'
 import { hashPersonId, PERSON_KEY_TTL_MS, type RegistryClient } from '@ottla/schema'
 import { pluralize } from '../client/print.ts'
 import { withStore } from '../commands/backup.ts'
 import { type Configs, compactionDeadline, hasPolicy, isTiered, retentionDeadline } from './deadlines.ts'
+import { KeyMatcher } from './keys.ts'
 import { type KeyMatches, search } from './search.ts'
 
 export interface Step {
@@ -20,14 +22,16 @@ export interface Step {
   readonly action?: string
   readonly run?: () => Promise<unknown>
   readonly remains: string
+  /** True if the person's data may remain because it was not checked, or awaits the user's decision. */
+  readonly isOpen?: boolean
   /** When the remaining data is deleted if the step finishes at `nowMs`. null or missing means unbounded. */
   readonly until?: (nowMs: number) => number | null
 }
 
 export interface Erasure {
   readonly id: string
-  /** null disables the topic search. */
-  readonly topics: Pattern | null
+  /** The topics to search and to delete from. `report` searches all topics, and deletes from none. */
+  readonly topics: Pattern | 'report' | 'none'
   readonly backups: readonly string[]
 }
 
@@ -57,7 +61,7 @@ export async function planErasure(kafka: Kafka, registry: RegistryClient, erasur
     place: 'mirrors of this cluster',
     remains: 'the same as here, plus the replication lag. After a switchover, erase there too',
   }
-  return [...keys, ...(await topicSteps(cluster, erasure)), mirrors, ...backups]
+  return [...keys, ...(await topicSteps(cluster, registry, erasure)), mirrors, ...backups]
 }
 
 async function fetchConfigs(kafka: Kafka, type: 'topic' | 'broker', name: string): Promise<Configs> {
@@ -123,25 +127,36 @@ async function keySteps(
   ]
 }
 
-async function topicSteps(cluster: Cluster, { id, topics }: Erasure): Promise<Step[]> {
+async function topicSteps(cluster: Cluster, registry: RegistryClient, { id, topics }: Erasure): Promise<Step[]> {
+  if (topics === 'none') return []
   const { kafka } = cluster
+  const isNamed = topics !== 'report'
   const names = (await kafka.admin().topics.list()).map(({ name }) => name).sort()
-  const chosen = names.filter((name) => topicPolicy(name).erase !== 'skip' && topics?.matches(name) === true)
+  const chosen = names.filter((name) => topicPolicy(name).erase !== 'skip' && (!isNamed || topics.matches(name)))
+  if (isNamed && chosen.length === 0) throw new CliError('--topics matches no topic that you may see', { exitCode: 2 })
   const rights = chosen.length === 0 ? [] : await rightsOfTopics(kafka, chosen)
   const readable = chosen.filter((_, index) => rights[index]!.mayRead)
-  const found = await search(kafka, readable, id)
+  const found = await search(kafka, readable, new KeyMatcher(id, registry))
   const steps: Step[] = []
+  const leaveOpen = (place: string, remains: string): void =>
+    void steps.push({ kind: 'topic', place, remains, isOpen: true })
   for (const [index, place] of chosen.entries()) {
-    if (!rights[index]!.mayRead) {
-      steps.push({ kind: 'topic', place, remains: 'unknown, because you are not authorized to read it' })
-    } else if (found.has(place)) {
-      pushAll(steps, stepsOfTopic(cluster, place, await fetchConfigs(kafka, 'topic', place), found.get(place)!, id))
-    }
+    if (!rights[index]!.mayRead) leaveOpen(place, 'unknown, because you are not authorized to read it')
+    const matches = found.get(place)
+    if (matches === undefined) continue
+    const { unreadable, partial, newestMs } = matches
+    if (unreadable > 0) leaveOpen(place, `unknown, because ${pluralize(unreadable, 'key')} cannot be decoded`)
+    if (partial > 0) leaveOpen(place, `${pluralize(partial, 'record')} with this id in one of several key columns`)
+    if (newestMs < 0) continue
+    pushAll(steps, stepsOfTopic(cluster, place, await fetchConfigs(kafka, 'topic', place), matches, isNamed))
+  }
+  if (!isNamed && (await hasHiddenTopics(kafka.admin()).catch(() => true))) {
+    leaveOpen('other topics', 'unknown, because ACLs may hide them from you')
   }
   return steps
 }
 
-function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: KeyMatches, id: string): Step[] {
+function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: KeyMatches, isNamed: boolean): Step[] {
   const { kafka, brokers, sources } = cluster
   const step = { kind: 'topic', place } as const
   const records = `${pluralize(found.records, 'record')} with this key`
@@ -156,12 +171,15 @@ function stepsOfTopic(cluster: Cluster, place: string, topic: Configs, found: Ke
   if (topicPolicy(place).erase === 'report') {
     return [{ ...step, remains: `${records}. Its Streams application must delete them` }]
   }
+  if (!isNamed) {
+    return [{ ...step, remains: `${records}. If they are this person's, name the topic in --topics`, isOpen: true }]
+  }
   const run = async (): Promise<void> => {
     await using producer = kafka.producer()
-    for (const partition of found.partitions) await producer.send(place, { key: id, value: null, partition })
+    for (const record of found.keys.values()) await producer.send(place, { ...record, value: null })
   }
   const hint = compactionDeadline(topic, brokers, 0) === null ? '. For a bound, set max.compaction.lag.ms' : ''
-  const action = `write ${pluralize(found.partitions.size, 'tombstone')}`
+  const action = `write ${pluralize(found.keys.size, 'tombstone')}`
   return [
     { ...step, action, run, remains: `${records}${hint}`, until: (nowMs) => compactionDeadline(topic, brokers, nowMs) },
     tombstone,

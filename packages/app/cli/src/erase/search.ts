@@ -1,18 +1,28 @@
 /** Finds the records whose key is the id of a person. */
-import { type Kafka, type PartitionRange, readRanges } from '@ottla/client'
+import { type ConsumerRecord, type Kafka, type PartitionRange, readRanges } from '@ottla/client'
+import { headerName } from '@ottla/schema'
 import { Progress } from '../client/progress.ts'
+import type { KeyMatcher } from './keys.ts'
 
 export interface KeyMatches {
   /** Excludes tombstones. */
   records: number
-  /** The partitions of these records. */
-  readonly partitions: Set<number>
-  /** The largest timestamp, including tombstones. */
+  /** One of these records for each partition and encoding of the key. */
+  readonly keys: Map<string, Pick<ConsumerRecord, 'key' | 'partition' | 'headers'>>
+  /** The records that have the id in one of several key columns. */
+  partial: number
+  /** The records whose key has a schema, but cannot be decoded. */
+  unreadable: number
+  /** The largest timestamp, including tombstones. -1 if no key equals the id. */
   newestMs: number
 }
 
 /** Scans all partitions, because partitioners vary. Includes aborted records, which are also on disk. */
-export async function search(kafka: Kafka, topics: readonly string[], id: string): Promise<Map<string, KeyMatches>> {
+export async function search(
+  kafka: Kafka,
+  topics: readonly string[],
+  matcher: KeyMatcher,
+): Promise<Map<string, KeyMatches>> {
   const { offsets } = kafka.admin()
   const ranges: PartitionRange[] = []
   for (const topic of topics) {
@@ -20,24 +30,36 @@ export async function search(kafka: Kafka, topics: readonly string[], id: string
     const startOf = new Map(starts.map(({ partition, offset }) => [partition, offset]))
     for (const { partition, offset: to } of ends) ranges.push({ topic, partition, from: startOf.get(partition)!, to })
   }
-  const idBytes = Buffer.from(id)
   const found = new Map<string, KeyMatches>()
   const progress = new Progress(
     'searching',
     ranges.reduce((sum, { from, to }) => sum + to! - from, 0),
   )
-  const take: Parameters<typeof readRanges>[2] = (records) => {
+  const take: Parameters<typeof readRanges>[2] = async (records) => {
     progress.done += records.length
-    for (const { topic, partition, key, value, timestamp } of records) {
-      if (key === null || !idBytes.equals(key)) continue
-      const entry = found.get(topic) ?? { records: 0, partitions: new Set(), newestMs: 0 }
+    for (const record of records) {
+      const result = matcher.match(record)
+      const match = typeof result === 'string' ? result : await result
+      const { topic, partition, key, value, timestamp, headers } = record
+      if (match === 'different' || (match !== 'equal' && value === null)) continue
+      const entry = found.get(topic) ?? { records: 0, keys: new Map(), partial: 0, unreadable: 0, newestMs: -1 }
       found.set(topic, entry)
+      if (match !== 'equal') {
+        entry[match]++
+        continue
+      }
       entry.newestMs = Math.max(entry.newestMs, timestamp < 0 ? kafka.engine.world.clock.now() : timestamp)
       if (value === null) continue
       entry.records++
-      entry.partitions.add(partition)
+      // The other headers may contain personal data.
+      const schemaHeader = Object.entries(headers).filter(([name]) => name === headerName('key'))
+      entry.keys.set(`${partition} ${key!.toString('hex')}`, {
+        key,
+        partition,
+        headers: Object.fromEntries(schemaHeader),
+      })
     }
-    return Promise.resolve(null)
+    return null
   }
   await readRanges(kafka, ranges, take, { isolationLevel: 'read_uncommitted' }).finally(() => progress.end())
   return found

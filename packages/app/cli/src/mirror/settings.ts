@@ -33,12 +33,13 @@ const POLL_MS = 200
 const NONE = 'none'
 
 export function addSettingsCommands(command: Command): void {
-  const example = " --from kafka-1:9092 --topics 'orders|payments' --groups '.*'"
+  const example = " --from kafka-1:9092 --topics 'orders|payments'"
   addSettingsOptions(mirrorSubcommand(command, 'create', 'mirrors the topics of another cluster', example)).action(
     async (name: string, options: SettingsOptions) => {
       const missing = (['from', 'topics'] as const).find((option) => options[option] === undefined)
       if (missing !== undefined) throw new CliError(`--${missing} is required, for example:${example}`, { exitCode: 2 })
       const settings = Object.entries(changesOf(options)).filter(([, value]) => value !== null)
+      if (options.groups === NONE) settings.push(['groups', ''])
       await withKafka(options, (kafka) =>
         create(kafka, name, Object.fromEntries(settings) as unknown as MirrorSettings),
       )
@@ -70,7 +71,7 @@ function addSettingsOptions(command: Command): Command {
   return addConnectionOptions(command, 'source bootstrap brokers, as reachable from the target brokers')
     .option('--topics <regex>', 'mirror topics whose full name matches')
     .option('--exclude <regex>', `topics to exclude (default: ${DEFAULT_MIRROR_EXCLUDE})`)
-    .option('--groups <regex>', `the groups whose offsets are copied (default: ${NONE})`)
+    .option('--groups <regex>', `the groups whose offsets are copied, or ${NONE} (default: all)`)
     .option('--schemas', "also mirror the Schema Registry's topic (the default)")
     .option('--no-schemas', "do not mirror the Schema Registry's topic")
     .option('--acls', 'also copy the ACLs of the topics and groups')
@@ -147,6 +148,5 @@ async function create(kafka: Kafka, name: string, settings: MirrorSettings): Pro
   const topics = new Set(status.partitions.map(({ topic }) => topic)).size
   print(`created the mirror ${name}: ${pluralize(topics, 'topic')} from ${settings.from}\n`)
   noteProblems(status)
-  if (settings.groups === undefined) printNote("Group offsets are not copied. To copy them, add --groups '.*'.")
   printNote(`\`ottla mirror status ${name}\` shows the lag.`)
 }

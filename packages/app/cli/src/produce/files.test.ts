@@ -84,6 +84,7 @@ it.each([
     'user.id',
     '--timestamp-field',
     'created.at',
+    '--allow-expired',
     ...format,
   )
   expect(await stored('%k %d')).toBe('9007199254740993 1771056000000;')
@@ -93,7 +94,7 @@ it.each<[message: string, name: string, content: string | Buffer, args?: string]
   ['line 4: invalid CSV', 'a.csv', 'a,b\n"1\n",2\n3\n'],
   ['line 3: invalid CSV: Quote Not Closed', 'a.csv', 'a,b\n\n1,"2\n3,4\n5,6\n'],
   ['line 4: invalid CSV', 'a.csv', 'a,b\r\n"1\r\n",2\r\n3\r\n'],
-  ['line 4: "bad"', 'a.csv', 'a,b\r\n"1\r\n",2020-01-01\r\n2,bad\r\n', '--timestamp-field b'],
+  ['line 4: "bad"', 'a.csv', 'a,b\r\n"1\r\n",2020-01-01\r\n2,bad\r\n', '--timestamp-field b --allow-expired'],
   ['--delimiter must not be empty', 'a.csv', 'a\n1', '--delimiter='],
   ['add --literal-quotes', 'a.tsv', 'a\tb\n5" disk\t1'],
   ['line 2: the input is not valid UTF-8', 'a.txt', Buffer.from('a\nMüller\nb', 'latin1')],
@@ -105,7 +106,7 @@ it.each<[message: string, name: string, content: string | Buffer, args?: string]
   ['not valid UTF-8', 'a.csv', Buffer.from('a\nMüller', 'latin1')],
   ['cannot read', 'a.csv.gz', gzipSync('a\n1\n').subarray(0, 18)],
   ['column "b" does not exist', 'a.csv', 'a\n1', '--string-column b'],
-  ['line 3: "2026-02-30"', 'a.csv', 'a\n2026-02-28\n2026-02-30', '--timestamp-field a'],
+  ['line 3: "2026-02-30"', 'a.csv', 'a\n2026-02-28\n2026-02-30', '--timestamp-field a --allow-expired'],
   ['not a recognized time', 'a.csv', 'a\n202602140800', '--timestamp-field a'],
   ['begin in 1970', 'a.csv', 'a\n1969-07-20', '--timestamp-field a'],
   ['line 3, element 2: invalid JSON', 'a.json', '[\n{"a":1},\n{"a":}\n]'],
@@ -290,43 +291,24 @@ it('names a row that the broker rejects', async () => {
 })
 
 it.each([
-  [null, 1],
-  [{ 'retention.ms': '3600000' }, 1],
-  [{ 'message.timestamp.type': 'LogAppendTime', 'retention.ms': '-1' }, 1],
-  [{ 'retention.ms': '-1' }, 0],
-  [{ 'cleanup.policy': 'compact' }, 0],
-])('with the topic configs %j, old timestamps cause %i warnings', async (configs, count) => {
+  [null, [], /sent 1 record .*line 3: \w+ retains records for 7/s],
+  [null, ['-c', 'retention.ms=-1'], /^sent 3 records/],
+  [null, ['--allow-expired'], /^sent 3 records/],
+  [{ 'retention.ms': '3600000' }, [], /sent 1 record .*line 3: \w+ retains records for (1|60)/s],
+  [{ 'message.timestamp.type': 'LogAppendTime' }, [], /replaces the timestamps.*sent 3 records/s],
+  [{ 'retention.ms': '-1' }, [], /^sent 3 records/],
+  [{ 'cleanup.policy': 'compact' }, [], /^sent 3 records/],
+])('with the topic configs %j and the options %j, old timestamps give %s', async (configs, args, expected) => {
   if (configs !== null) await server.createTopics({ name: topic, partitions: 1, configs })
-  const { err } = await load(
-    'a.csv',
-    `at\n${new Date().toISOString()}\n2002-01-01\n2001-01-01`,
-    '--timestamp-field',
-    'at',
-    '-k',
-    'a',
-  )
-  expect(err).toContain('sent 3 records')
-  expect(err.match(/warning:/g) ?? []).toHaveLength(count)
+  const content = `at\n${new Date().toISOString()}\n2002-01-01\n2001-01-01`
+  expect((await load('a.csv', content, '--timestamp-field', 'at', '-k', 'a', ...args)).err).toMatch(expected)
 })
 
-it('warns about the retention of an auto-created topic while the input is still open', async () => {
-  const input = new PassThrough()
-  using _stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(input as never)
-  input.write('{"at":"2001-01-01"}\n')
-  const running = run('produce', topic, '--timestamp-field', 'at', ...brokers)
-  try {
-    const stderr = vi.spyOn(process.stderr, 'write')
-    await expect.poll(() => stderr.mock.calls.join(), { timeout: 20_000 }).toContain('retains records')
-  } finally {
-    input.end()
-    await running
-  }
-})
-
-it('does not warn about retention if no record was stored', async () => {
-  await output('topic', 'create', topic, ...brokers)
-  const { err } = await load('a.csv', 'at\n2001-01-01', '--timestamp-field', 'at', '-c', 'retention.ms=-1')
-  expect(err).toMatch(/^ottla: \w+ already exists/)
+it('creates no topic for records that would expire at once', async () => {
+  expect(await load('a.csv', 'at\n2001-01-01', '--timestamp-field', 'at')).toMatchObject({ code: 1 })
+  expect(await load('a.csv', 'at\n2001-01-01', '--timestamp-field', 'at', '-c', 'retention.ms=-1')).toMatchObject({
+    code: 0,
+  })
 })
 
 it('creates the topic with --topic-config, but never alters an existing one', async () => {

@@ -2,6 +2,7 @@ import { untilAborted } from '@ottla/base'
 import type { Producer, ProducerRecord } from '@ottla/client'
 import { pluralize, printNote } from '../client/print.ts'
 import { formatPosition, type Row, withPosition } from './row.ts'
+import type { TimestampCheck } from './timestamp-check.ts'
 
 /** Reading pauses at either limit until the records are acknowledged. */
 const MAX_IN_FLIGHT_RECORDS = 10_000
@@ -13,7 +14,7 @@ interface SendOptions {
   readonly skipped?: number | undefined
   /** Runs once the first row has proved valid, or the input empty, so that unusable input has no side effects. */
   readonly prepareTopic?: () => Promise<void>
-  readonly onStored?: (record: ProducerRecord) => void
+  readonly timestamps?: TimestampCheck
 }
 
 /** Sends one record per row, and resolves to their number. Stops at the first failure, and reports what was stored. */
@@ -22,7 +23,7 @@ export async function sendAll(
   topic: string,
   rows: AsyncIterable<Row>,
   toRecord: (row: Row) => ProducerRecord | Promise<ProducerRecord>,
-  { maxInFlight = MAX_IN_FLIGHT_RECORDS, skipped, prepareTopic, onStored }: SendOptions,
+  { maxInFlight = MAX_IN_FLIGHT_RECORDS, skipped, prepareTopic, timestamps }: SendOptions,
 ): Promise<number> {
   const failures: { readonly row: Row; readonly error: unknown }[] = []
   const inFlight: Promise<unknown>[] = []
@@ -36,6 +37,7 @@ export async function sendAll(
       let record: ProducerRecord
       try {
         record = await toRecord(row)
+        if (record.timestamp !== undefined) await timestamps?.check(record.timestamp)
       } catch (error) {
         throw withPosition(error, row)
       }
@@ -46,7 +48,6 @@ export async function sendAll(
         producer.send(topic, record).then(
           () => {
             acknowledged++
-            onStored?.(record)
           },
           (error: unknown) => {
             failures.push({ row, error })

@@ -47,7 +47,11 @@ it('an erasure says when the keys have left the disks, also to a user who cannot
   }
   await acls.create({ resource: 'cluster', name: 'kafka-cluster', principal, operation: 'describe-configs' })
   const keys = async (flag: string): Promise<unknown> =>
-    (JSON.parse(await output('erase', 'ada', flag, '-o', 'json', '-r', urlOf('alice'), ...alice)) as unknown[])[0]
+    (
+      JSON.parse(
+        await output('erase', 'ada', flag, '--keys-only', '-o', 'json', '-r', urlOf('alice'), ...alice),
+      ) as unknown[]
+    )[0]
   expect(await keys('--dry-run')).toMatchObject({ until: null })
   await acls.create({ resource: 'topic', name: '_ottla_person_keys', principal, operation: 'describe-configs' })
   expect(await keys('--yes')).toMatchObject({

@@ -62,7 +62,8 @@ export class Mirrors {
   /** Resolves when the cluster has stored the mirror. `describe` tells whether the brokers reach the source. */
   async create(name: string, settings: MirrorSettings, options: AdminCallOptions = {}): Promise<void> {
     checkOptions('`mirrors.create`', options, CALL_OPTIONS)
-    await this.createWith(name, settings, 'mirroring', new Map(), options)
+    const { groups = '.*', ...others } = settings
+    await this.createWith(name, groups === '' ? others : { ...others, groups }, 'mirroring', new Map(), options)
   }
 
   /**

@@ -19,7 +19,7 @@ export interface MirrorSettings {
    * A regular expression for topics to exclude. Default: the state topics of Connect, MirrorMaker and the SQL server.
    */
   readonly exclude?: string
-  /** A regular expression for the groups whose offsets are copied. Default: none. */
+  /** A regular expression for the groups whose offsets are copied, or an empty string for none. Default: all. */
   readonly groups?: string
   /** Also mirrors the topics of the schema registry: its schemas, and the keys of encrypted fields. Default: true. */
   readonly schemas?: boolean

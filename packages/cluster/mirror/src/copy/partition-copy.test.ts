@@ -68,6 +68,14 @@ it.each([
   expect(mirrored.gap).toContain(`1 to ${start - 1}`)
 })
 
+it('reports no gap in a repartition topic, which Streams purges', async () => {
+  const { mirrored, log, respond } = await setUp(6)
+  Object.defineProperty(mirrored.partition, 'topic', { value: 'app-by-product-repartition' })
+  await respond(OUT_OF_RANGE)
+  await respond({})
+  expect([mirrored.gap, log.logStartOffset]).toEqual([null, 6])
+})
+
 it('reports no gap if the source starts where the mirror ends', async () => {
   const { mirrored, log, respond } = await setUp(1)
   await respond(OUT_OF_RANGE, 2)

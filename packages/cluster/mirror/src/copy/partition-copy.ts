@@ -1,5 +1,7 @@
 /** Chooses the fetch offset of one partition, and appends the batches that the source returns. */
+
 import { backoffMs, type Clock } from '@ottla/base'
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { brokerError } from '@ottla/client/internal'
 import { matchesSourceBatch, wholeBatches } from '@ottla/platform'
@@ -104,7 +106,8 @@ export class PartitionCopy {
   async #startAt(offset: number): Promise<void> {
     const { endOffset } = this.mirrored.log
     if (offset <= endOffset) return
-    if (endOffset > 0) {
+    // Streams deletes repartitioned records as soon as it has processed them.
+    if (endOffset > 0 && !topicPolicy(this.mirrored.partition.topic).isPurged) {
       this.mirrored.gap = `the source deleted offsets ${endOffset} to ${offset - 1} before they were copied`
     }
     await this.mirrored.truncate((log) => log.truncateFullyAndStartAt(offset))

@@ -14,7 +14,7 @@ it('a failover of a new mirror names the groups whose offsets have not followed 
   const two = await startWithIdleGroup()
   const { groups } = two.b.admin()
   const mirrors = new Mirrors(two.b)
-  await two.run(mirrors.create('dr', { from: addressOf(1), topics: '.*', groups: '.*' }))
+  await two.run(mirrors.create('dr', { from: addressOf(1), topics: '.*' }))
   await two.until(({ leftBehind }) => leftBehind.length > 0)
   const { groupsAtRisk } = await two.run(mirrors.failover('dr'))
   expect(await two.run(groups.committed('idle'))).toEqual([])

@@ -70,7 +70,7 @@ export class TwoClusters {
 
   /** Creates the mirror `dr`, and waits until nothing is missing. */
   async mirror(settings: Partial<MirrorSettings> = {}): Promise<MirrorStatus> {
-    await this.run(new Mirrors(this.b).create('dr', { from: addressOf(1), topics: '.*', ...settings }))
+    await this.run(new Mirrors(this.b).create('dr', { from: addressOf(1), topics: '.*', groups: '', ...settings }))
     return await this.caughtUp()
   }
 

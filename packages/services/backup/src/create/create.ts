@@ -2,6 +2,7 @@ import { type Cryptography, forEachConcurrently, type ObjectStore } from '@ottla
 import { Pattern } from '@ottla/base/pattern'
 import { GROUP_TOPIC, isKeyTopic } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
+import { hasHiddenTopics } from '@ottla/client/moves'
 import { Mirrors, reportBackup } from '@ottla/platform'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError, type Keyring, type Run, type SavedGroup, zeroPad } from '../format.ts'
@@ -21,6 +22,8 @@ import { RecordsBackup } from './records.ts'
 export interface CreateOptions extends TransferOptions {
   /** An RE2 pattern for the full names of topics to exclude. Encryption key topics are never excluded. */
   readonly exclude?: string | undefined
+  /** Counts a run as complete even if ACLs may hide topics from this user. Default false. */
+  readonly allowHiddenTopics?: boolean
   /** Default true. */
   readonly acls?: boolean
   /** Client quotas, group configs and the names of users. Default true. */
@@ -70,9 +73,7 @@ export async function createBackup(
         : !isInternal && !isKeyTopic(name) && !excluded.matches(name) && !restoring.has(name),
     options,
   ).run(() => readGroupOffsets(kafka, hasOffsetsLog, report))
-  if (records.topics.every(({ name }) => name === GROUP_TOPIC)) {
-    warn('the backup contains no topics. The cluster has none, or this user is not authorized to describe them')
-  }
+  await reportHiddenTopics(kafka, records.topics, options, report)
   // Keys are copied after the records, so that every copied record can be decrypted.
   const keys = await copyKeys(kafka, world.cryptography, archive, previous ?? { clusterId, keys: 0 }, report)
   const run: Run = {
@@ -105,6 +106,27 @@ export async function createBackup(
     )
   }
   return summarizeRun(run)
+}
+
+async function reportHiddenTopics(
+  kafka: Kafka,
+  copied: Run['topics'],
+  { allowHiddenTopics }: CreateOptions,
+  report: Report,
+): Promise<void> {
+  if (copied.every(({ name }) => name === GROUP_TOPIC)) {
+    report.warn('the backup contains no topics. The cluster has none, or this user is not authorized to describe them')
+  }
+  if (allowHiddenTopics === true) return
+  const advice = 'Allow DESCRIBE on the cluster and on all topics, or add --allow-hidden-topics'
+  try {
+    if (await hasHiddenTopics(kafka.admin())) report.problems.add(`ACLs hide some topics from this user. ${advice}`)
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+    // A service without the APIs for ACLs has its own access control, which `readAcls` has reported.
+    if (error.code === 'UNSUPPORTED_VERSION') return
+    report.problems.add(`ACLs may hide some topics from this user (${error.code}). ${advice}`)
+  }
 }
 
 /** Resolves to the run's generation of the keyring, and the key topics that were read. */

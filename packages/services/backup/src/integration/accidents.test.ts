@@ -122,7 +122,7 @@ it('reports a topic and settings that the user may no longer see', async () => {
   await site.deny(site.kafka, { resource: 'cluster', name: 'kafka-cluster', operation: 'describe-configs' })
   expect((await site.backUp()).problems.join()).toMatch(/client quotas could not be read.*orders-0 could not be read/)
   expect(await site.read(await site.restored({ acls: false }), 'orders')).toEqual(['0:a'])
-  expect((await site.backUp({ exclude: 'orders', settings: false })).problems).toEqual([])
+  expect((await site.backUp({ exclude: 'orders', settings: false, allowHiddenTopics: true })).problems).toEqual([])
 })
 
 it('restores quotas and group configs, and names the broker configs that it cannot copy', async () => {
@@ -208,7 +208,7 @@ it('tells a hidden topic from one that was deleted along with the permission to 
   await site.backUp()
   await site.run(site.kafka.admin().topics.delete('retired'))
   for (const name of ['hidden', 'retired']) await site.deny(site.kafka, { resource: 'topic', name, operation: 'all' })
-  expect((await site.backUp()).problems).toEqual([expect.stringContaining('hidden-0')])
+  expect((await site.backUp({ allowHiddenTopics: true })).problems).toEqual([expect.stringContaining('hidden-0')])
   expect(site.warnings).toContainEqual(expect.stringContaining('topic retired was deleted'))
 })
 

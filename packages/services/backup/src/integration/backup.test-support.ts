@@ -103,6 +103,7 @@ export class Site {
     return this.run(
       restoreBackup(kafka, this.store, kafka.engine.world, {
         onWarning: (text) => this.warnings.push(text),
+        allowExpired: true,
         ...options,
       }),
     )

@@ -206,12 +206,15 @@ describe('a restore', () => {
     expect(site.warnings[0]).toContain('this cluster has no tiered storage')
   })
 
-  it('warns about records that the retention will delete, and can keep them', { tags: 'long' }, async () => {
+  it('refuses records that the retention will delete, unless told to keep or expire them', {
+    tags: 'long',
+  }, async () => {
     const site = await Site.start()
     await site.run(site.kafka.admin().topics.create({ name: 'orders', configs: { 'retention.ms': '5000' } }))
     await site.write('orders', ['a'])
     await site.backUp()
     await site.pass(6000)
+    await expect(site.restored({ allowExpired: false })).rejects.toThrow('nothing was restored')
     const [plain, kept] = [await site.restored(), await site.restored({ retention: false })]
     expect(site.warnings).toEqual([expect.stringContaining('older than retention.ms in: orders')])
     await site.pass(340_000)

@@ -23,6 +23,8 @@ export interface CommonRestoreOptions extends TransferOptions {
   readonly atMs?: number | undefined
   /** false gives all topics an unlimited retention. Default true. */
   readonly retention?: boolean
+  /** Restores records even if retention will delete them at once. Default false. */
+  readonly allowExpired?: boolean
   /** Rejects before writing anything if the backup may lack something of the point in time. Default false. */
   readonly exact?: boolean
 }
@@ -83,9 +85,14 @@ export async function restoreTopics(
   }
   const expired = options.retention === false ? [] : expiredTopics(plan, world.clock.now())
   if (expired.length > 0) {
-    report.warn(
-      `the brokers will delete records that are older than retention.ms in: ${formatNames(expired)}. --no-retention keeps them`,
-    )
+    const loss = `the brokers will delete records that are older than retention.ms in: ${formatNames(expired)}`
+    // A resumed restore has already created its topics.
+    if (options.allowExpired !== true && ownMarks.size === 0) {
+      throw new BackupError(
+        `nothing was restored, because ${loss}. Add --no-retention to keep them, or --allow-expired to let them expire`,
+      )
+    }
+    report.warn(loss)
   }
   const newTopics = await adaptTopics(kafka, world.random, topics, options.retention === false, report.warn)
   await createTopics(kafka, newTopics, true)
