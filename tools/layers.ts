@@ -39,7 +39,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 0,
     pure: true,
     imports: [],
-    entryPoints: ['/arrays', '/config-def', '/dates', '/pattern', '/similar', '/system-topics', '/units'],
+    entryPoints: ['/arrays', '/config-def', '/dates', '/escape', '/pattern', '/similar', '/system-topics', '/units'],
   },
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol'), entryPoints: ['/testing'] },
@@ -237,7 +237,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   project: {
     level: 7,
     pure: false,
-    imports: below('base', 'client', 'metadata', 'registry', 'schema', 'platform'),
+    imports: below('base', 'client', 'io-node', 'metadata', 'registry', 'schema', 'platform'),
     entryPoints: ['/acls'],
     tests: below('cli', 'testing'),
   },

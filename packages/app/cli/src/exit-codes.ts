@@ -1,3 +1,4 @@
+import { escapeControls } from '@ottla/base/escape'
 import { CliError } from '@ottla/host/process'
 import type { SchemaError } from '@ottla/schema'
 
@@ -12,6 +13,12 @@ const EXIT_CODES: readonly [RegExp, number][] = [
   [/^REQUEST_TIMED_OUT$/, 6],
   [/^NETWORK_EXCEPTION$/, 7],
 ]
+
+/** Call after printing a result, so that a script cannot take a part for the whole. */
+export function throwIfIncomplete(reasons: readonly string[], exitCode = 1): void {
+  if (reasons.length === 0) return
+  throw new CliError(['the result is incomplete:', ...reasons.map(escapeControls)].join('\n'), { exitCode })
+}
 
 /** Exit codes for registry and Connect responses. 409 has none, because it can also mean an incompatible schema. */
 export function exitCodeOfStatus(status: number): number {

@@ -1,5 +1,6 @@
 /** The subcommands of `ottla` and their options. The files in `commands/` do the work. */
 
+import { escapeLines } from '@ottla/base/escape'
 import { helpWithInvokedCommand, VERSION } from '@ottla/host/process'
 import { Command, Help, InvalidArgumentError, Option } from 'commander'
 import { addOutputOptions } from './client/print.ts'
@@ -316,7 +317,7 @@ function addDebugCommand(root: Command): void {
 }
 
 function printLine(line: string): void {
-  process.stdout.write(`${line}\n`)
+  process.stdout.write(`${process.stdout.isTTY ? escapeLines(line) : line}\n`)
 }
 
 function rejectAmbiguousPort(): never {

@@ -42,8 +42,8 @@ export async function readClientProperties(path: string, options: ClientProperti
     mskSigner,
     onWarning = (message: string) => stderrLogger().log('warn', message, {}),
   } = options
-  const text = await readConfigFile(path).catch((error: { code?: string }) => {
-    throw invalidArgument(`cannot read ${path}: ${error.code}`)
+  const text = await readConfigFile(path).catch((error: Error & { code?: string }) => {
+    throw invalidArgument(error.code === undefined ? error.message : `cannot read ${path}: ${error.code}`)
   })
   const written = parseProperties(text)
   for (const [name, value] of Object.entries(overrides)) overrideProperty(written, name, value)

@@ -1,4 +1,5 @@
 import { settledWithin } from '@ottla/base'
+import { shellQuote } from '@ottla/base/escape'
 import { SCHEMAS_TOPIC, UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
 import { anyBroker, sampleTopic } from '@ottla/client/internal'
@@ -120,7 +121,7 @@ export async function isAllowedOnCluster(kafka: Kafka, operation: number): Promi
 export async function unmaskRefusal(kafka: Kafka, topic: string, user: string | null = null): Promise<string | null> {
   const name = UNMASK_PREFIX + topic
   if ((await fetchTopicRights(kafka, name)).mayAlterConfigs) return null
-  const command = `ottla acl add alter-configs --user ${user ?? 'NAME'} --topic ${name}`
+  const command = `ottla acl add alter-configs --user ${shellQuote(user ?? 'NAME')} --topic ${shellQuote(name)}`
   return `this operation requires ALTER_CONFIGS permission on topic ${name}. An administrator can grant it with \`${command}\``
 }
 

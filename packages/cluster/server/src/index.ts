@@ -33,7 +33,7 @@ export {
 export { assessNode, type NodeDescription } from './migration/assess-node.ts'
 export type { DescribedValues, Finding } from './migration/finding.ts'
 export type { Intercept, KafkaNodeOptions, NodeWorld } from './node-options.ts'
-export { escapeControls, lineLogger } from './observability/line-logger.ts'
+export { lineLogger } from './observability/line-logger.ts'
 export { addProcessMetrics } from './observability/process-metrics.ts'
 export {
   collectFamilies,

@@ -1,5 +1,5 @@
 /** Decodes a key, value or header that names no schema. The result depends only on the bytes and the stated format. */
-import { parseJson } from './json-numbers.ts'
+import { parseJson, parsePlainJson } from './json-numbers.ts'
 
 /** `auto` accepts JSON, text and binary data. The other formats accept only what they name. */
 export type SchemalessFormat = 'auto' | 'json' | 'text'
@@ -13,22 +13,32 @@ type Malformed = { readonly kind: 'malformed'; readonly reason: string }
 
 export type Schemaless = Json | Text | Binary | Malformed
 
+type Numbers = 'exact' | 'double'
+
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 /** A failed parse is slow, and most text cannot even begin a JSON value. */
 const JSON_START = /^\s*[[{"\dtfn-]/
 
-/** Never throws. With `auto`, only JSON beyond the limits of `parseJson` is malformed. */
-export function decodeSchemaless(bytes: Uint8Array, format: 'json'): Json | Malformed
+/**
+ * Never throws. With `auto`, only JSON beyond the limits of `parseJson` is malformed. A caller that uses only `text`,
+ * or that writes no number back, may ask for the faster `double` numbers.
+ */
+export function decodeSchemaless(bytes: Uint8Array, format: 'json', numbers?: Numbers): Json | Malformed
 export function decodeSchemaless(bytes: Uint8Array, format: 'text'): Text | Malformed
-export function decodeSchemaless(bytes: Uint8Array, format?: SchemalessFormat): Schemaless
-export function decodeSchemaless(bytes: Uint8Array, format: SchemalessFormat = 'auto'): Schemaless {
+export function decodeSchemaless(bytes: Uint8Array, format?: SchemalessFormat, numbers?: Numbers): Schemaless
+export function decodeSchemaless(
+  bytes: Uint8Array,
+  format: SchemalessFormat = 'auto',
+  numbers: Numbers = 'exact',
+): Schemaless {
   const text = textOrNull(bytes)
   if (text === null) return format === 'auto' ? { kind: 'binary' } : { kind: 'malformed', reason: 'not UTF-8 text' }
   if (format === 'text') return { kind: 'text', text }
   // Java's JSON parsers also skip a byte order mark.
   const json = text.startsWith('\ufeff') ? text.slice(1) : text
+  const parse = numbers === 'exact' ? parseJson : parsePlainJson
   try {
-    if (JSON_START.test(json)) return { kind: 'json', value: parseJson(json), text: json }
+    if (JSON_START.test(json)) return { kind: 'json', value: parse(json), text: json }
   } catch (error) {
     if (error instanceof RangeError) return { kind: 'malformed', reason: `JSON beyond a limit: ${error.message}` }
   }

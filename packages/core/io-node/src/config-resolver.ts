@@ -3,6 +3,7 @@
  * (KIP-993). Kafka keeps the text of a reference that it cannot resolve. Here that is an error, because the text could
  * become a password.
  */
+
 import { readFile, realpath, stat } from 'node:fs/promises'
 import { join, sep } from 'node:path'
 import {
@@ -12,6 +13,7 @@ import {
   parseProperties,
   splitList,
 } from '@ottla/base'
+import { decodeProperties, decodeText } from './text-files.ts'
 
 export type Properties = ReadonlyMap<string, string>
 
@@ -223,15 +225,16 @@ async function readAllowedFile(path: string, allowedPaths = ''): Promise<string>
   const isAllowed =
     allowedPaths === '' || roots.some((root) => root !== null && `${file}${sep}`.startsWith(join(root, sep)))
   if (!file || !isAllowed) throw new Error(`${path} does not exist, or is not in \`allowed.paths\` of the provider`)
-  return await readConfigFile(file)
+  // Unlike other properties, those of Java's providers are UTF-8.
+  return decodeText(await readConfigBytes(file), path)
 }
 
-/** Reads a regular file of at most 1 MiB as UTF-8; a device or a pipe might never end. Errors have a `code`. */
+/** Reads a `.properties` file with the limits of `readConfigBytes`. */
 export async function readConfigFile(path: string): Promise<string> {
-  return (await readConfigBytes(path)).toString()
+  return decodeProperties(await readConfigBytes(path), path)
 }
 
-/** Like `readConfigFile`, for binary files such as key stores. */
+/** Reads a regular file of at most 1 MiB; a device or a pipe might never end. Errors have a `code`. */
 export async function readConfigBytes(path: string): Promise<Buffer> {
   const stats = await stat(path)
   if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return await readFile(path)

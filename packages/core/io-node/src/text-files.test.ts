@@ -1,7 +1,8 @@
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import { parseProperties } from '@ottla/base'
 import { describe, expect, it } from 'vitest'
-import { decodeProperties, decodeText, decodeTextStream } from './text-files.ts'
+import { decodeProperties, decodeText, decodeTextStream, encodeProperties } from './text-files.ts'
 
 const WINDOWS_1252 = Buffer.from('city\r\nK\xf6ln \x80\r\n', 'latin1')
 
@@ -54,6 +55,12 @@ describe('decodeProperties', () => {
 
   it('removes a byte order mark', () => {
     expect(decodeProperties(Buffer.from('\ufeffa=b'), 'a.properties')).toBe('a=b')
+  })
+
+  it('reads back what encodeProperties has escaped', () => {
+    const text = String.raw`dir=/home/jürgen/😀\\ü\ü`
+    const read = decodeProperties(Buffer.from(encodeProperties(text)), 'a.properties')
+    expect(parseProperties(read)).toEqual(parseProperties(text))
   })
 
   it('refuses UTF-16', () => {

@@ -47,6 +47,13 @@ export function decodeProperties(bytes: Buffer, source: string): string {
   throw new EncodingError(`${source}, line ${line}: the text is UTF-16 or binary. Save it as ISO 8859-1 or ASCII`)
 }
 
+/** Escapes the characters outside ASCII, so that every reader of a `.properties` file gets the same ones. */
+export function encodeProperties(text: string): string {
+  return text.replace(/\\[ -~]|\\?([\u0080-\uffff])/g, (match, unit?: string) =>
+    unit === undefined ? match : `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}
+
 /** The returned function takes each chunk in turn, and finally no argument. */
 function textDecoder(
   source: string,

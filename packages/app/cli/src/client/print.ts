@@ -1,8 +1,11 @@
 /** Prints results: as tables for people, as JSON and CSV for programs. */
 
 import { maxOf } from '@ottla/base/arrays'
+import { csvCell, escapeControls, escapeLines } from '@ottla/base/escape'
 import { withInvokedCommand } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
+
+export { escapeControls }
 
 export type Format = 'table' | 'json' | 'jsonl' | 'csv'
 
@@ -28,13 +31,14 @@ export function printRows<T>(rows: readonly T[], format: Format, columns: Column
   else print(formatTable(rows, columns))
 }
 
+/** A terminal gets control characters as escapes. A file or pipe gets the exact text. */
 export function print(text: string): void {
-  process.stdout.write(text)
+  process.stdout.write(process.stdout.isTTY ? escapeLines(text) : text)
 }
 
 /** Prints to stderr, keeping stdout machine-readable. Commands in backquotes are adapted to how `ottla` was invoked. */
 export function printNote(text: string): void {
-  process.stderr.write(`${withInvokedCommand(text)}\n`)
+  process.stderr.write(`${escapeLines(withInvokedCommand(text))}\n`)
 }
 
 /** Formats a table. Numbers are aligned to the right. */
@@ -63,22 +67,15 @@ function formatCell(cell: Cell): string {
   return escapeControls(typeof cell === 'object' ? cell.join(',') : String(cell))
 }
 
-export function escapeControls(text: string): string {
-  return text.replaceAll(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1))
-}
-
 function formatCsv<T>(rows: readonly T[], columns: Columns<T>): string {
   const lines = [Object.keys(columns), ...rows.map((row) => Object.values(columns).map((cell) => cell(row)))]
   return lines.map(csvLine).join('')
 }
 
 export function csvLine(cells: readonly Cell[]): string {
-  return `${cells.map(csvCell).join(',')}\n`
-}
-
-function csvCell(cell: Cell): string {
-  const text = cell === null ? '' : typeof cell === 'object' ? cell.join(' ') : String(cell)
-  return /[",\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  const texts = cells.map((cell) => (cell === null ? '' : typeof cell === 'object' ? cell.join(' ') : String(cell)))
+  return `${texts.map((text) => csvCell(text === '' ? null : text)).join(',')}
+`
 }
 
 /** `1 record`, `2 records`. */

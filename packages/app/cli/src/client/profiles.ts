@@ -1,8 +1,10 @@
 /** Profiles are named cluster configurations, stored in a file that only the user can read. */
-import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
+
+import { chmod, mkdir, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { CliError } from '@ottla/host/process'
+import { readTextFile } from '@ottla/io-node/text-files'
 
 const FORMAT_VERSION = 1
 
@@ -19,7 +21,7 @@ function profilesFile(): string {
 
 export async function readProfiles(): Promise<Profiles> {
   try {
-    const stored = JSON.parse(await readFile(profilesFile(), 'utf8')) as Profiles & { readonly version?: number }
+    const stored = JSON.parse(await readTextFile(profilesFile())) as Profiles & { readonly version?: number }
     // A handwritten file may omit the version.
     const { version = 1, ...profiles } = stored
     if (version === FORMAT_VERSION) return profiles

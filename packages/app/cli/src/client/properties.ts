@@ -4,6 +4,7 @@ import type { KafkaOptions } from '@ottla/client'
 import { kafkaOptionsOf as convert } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
+import { printNote } from './print.ts'
 
 /** Properties that hold the URLs of a cluster's services. */
 export const CONSOLE_URLS = {
@@ -44,6 +45,6 @@ const printedWarnings = new Set<string>()
 
 /** A command may convert the same properties several times. */
 export function warnOnce(message: string): void {
-  if (!printedWarnings.has(message)) process.stderr.write(`warning: ${message}\n`)
+  if (!printedWarnings.has(message)) printNote(`warning: ${message}`)
   printedWarnings.add(message)
 }

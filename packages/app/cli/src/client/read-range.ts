@@ -1,5 +1,7 @@
 /** Reads the records of topics as a member of a group, and writes records to standard output. */
+
 import { once } from 'node:events'
+import { escapeLines } from '@ottla/base/escape'
 import type { ConsumerRecord, Kafka, ReadOptions } from '@ottla/client'
 
 /** How often to check whether the end has been reached. */
@@ -40,7 +42,8 @@ export async function readAsGroup(
   }
 }
 
-/** Writes to stdout, respecting backpressure. */
+/** Writes to stdout, like `print`, and respects backpressure. */
 export async function writeOut(bytes: Buffer): Promise<void> {
-  if (!process.stdout.write(bytes)) await once(process.stdout, 'drain')
+  const output = process.stdout.isTTY ? escapeLines(bytes.toString()) : bytes
+  if (!process.stdout.write(output)) await once(process.stdout, 'drain')
 }

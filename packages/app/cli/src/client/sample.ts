@@ -1,7 +1,6 @@
 /** Reads the newest records of a topic for `ottla schema scan`, within a budget. */
 
-import { isUtf8 } from 'node:buffer'
-import { parseJson } from '@ottla/base'
+import { decodeSchemaless } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError, type PartitionRange, readRanges } from '@ottla/client'
 import {
   decodeValue,
@@ -118,9 +117,13 @@ class RecordScanner {
   async #read({ topic, headers }: ConsumerRecord, part: KeyOrValue, bytes: Buffer): Promise<boolean> {
     const schemaRef = detectSchema(bytes, headers[headerName(part)])
     if (schemaRef === null) {
-      if (!isUtf8(bytes) || bytes[0] === 0) return false
-      const text = bytes.toString()
-      this.scans[part].add(/^\s*[[{"]/.test(text) ? parseJson(text) : text, null)
+      const decoded = decodeSchemaless(bytes)
+      if (decoded.kind === 'binary' || decoded.kind === 'malformed') return false
+      // A bare number may be a phone or card number, whose spelling matters.
+      this.scans[part].add(
+        decoded.kind === 'json' && /^\s*[[{"]/.test(decoded.text) ? decoded.value : decoded.text,
+        null,
+      )
       return true
     }
     if (this.failure !== null) return false

@@ -1,5 +1,6 @@
 /** How `ottla produce` encodes keys and values: with the newest schemas of the topic's subjects. */
 
+import { shellQuote } from '@ottla/base/escape'
 import { type Encoded, type Kafka, KafkaError, type Producer, type ProducerRecord } from '@ottla/client'
 import { defaultRegistryUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
@@ -181,7 +182,8 @@ async function createEncoder(target: Target, part: KeyOrValue, id: number): Prom
     return (isJson ? encodeJsonText : encodeReadableText)(formatted, id, known, message)
   }
   // With --raw, a secret would be sent as plain text.
-  const raw = known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${subject}`
+  const raw =
+    known.ruleSet === undefined ? RAW_FLAG_HINT : `To see the schema, run: ottla schema get ${shellQuote(subject)}`
   const remedy =
     isProtobuf(schema) && part === 'value' ? `To select another message type, add --message NAME. ${raw}` : raw
   let deadLetters: Producer | undefined

@@ -1,4 +1,5 @@
 /** `ottla audit`: who has produced and consumed what. */
+
 import { parseDuration } from '@ottla/base'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
@@ -8,6 +9,7 @@ import { addClusterOptions, type ClusterOptions, withKafka } from '../client/clu
 import { parseTime } from '../client/offset-position.ts'
 import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../client/print.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
+import { throwIfIncomplete } from '../exit-codes.ts'
 
 const SHOWN_PARTITIONS = 3
 
@@ -17,6 +19,7 @@ interface Options extends ClusterOptions, OutputOptions {
   readonly since: string
   readonly until?: string
   readonly events?: boolean
+  readonly allowIncomplete?: boolean
   readonly auditTopic?: string
 }
 
@@ -31,6 +34,7 @@ export function audit(command: Command): void {
     )
     .option('--until <time>', 'end of the period, in the same format (default: now)')
     .option('--events', 'print every event as JSON, including changes, logins and denials')
+    .option('--allow-incomplete', 'succeed even if events of the period have expired or were dropped')
     .option('--audit-topic <name>', "the audit topic (default: the brokers' ottla.audit.topic)")
     .addHelpText(
       'after',
@@ -70,6 +74,9 @@ async function run(kafka: Kafka, options: Options): Promise<void> {
     if (report.uses.length === 0) printNote('The audit log contains no reads or writes in this period.')
     return report.warnings
   })
+  if (options.allowIncomplete !== true && warnings.length > 0) {
+    throwIfIncomplete([...warnings, 'To accept that, add --allow-incomplete.'])
+  }
   for (const warning of warnings) printNote(warning)
 }
 

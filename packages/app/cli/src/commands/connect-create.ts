@@ -1,9 +1,8 @@
 /** `ottla connect create`: derives a connector config from an external system's URL, or takes explicit settings. */
 
 import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
+import { HIDDEN, hidePasswords, isSecretName, parseJsonNumbers } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
 import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { Plan } from '@ottla/connect'
@@ -21,6 +20,7 @@ import {
 import { print } from '../client/print.ts'
 import type { RegistryOption } from '../client/registry-options.ts'
 import { checkTableCopies, isTableCopy, refuseReplacedSink, startTableCopy } from '../client/table-copies.ts'
+import { readText } from '../input/text-file.ts'
 
 interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
   readonly file?: string
@@ -264,8 +264,12 @@ function parseSetting(text: string): [string, string] {
 
 /** Accepts a flat settings object or `{ name, config }`. */
 async function readSettingsFile(file: string): Promise<object> {
+  const text = await readText(file)
   try {
-    const json = JSON.parse(await readFile(file, 'utf8')) as { config?: object }
+    // Settings are strings, and a long number must keep its digits.
+    const json = parseJsonNumbers(text, (value, source) => (String(value) === source ? value : source)) as {
+      config?: object
+    }
     return json.config ?? json
   } catch (error) {
     throw new CliError(`cannot read ${file}: ${(error as Error).message}`, { exitCode: 2 })

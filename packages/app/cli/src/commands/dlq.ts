@@ -19,6 +19,7 @@ import {
 import { addRegistryOptions, type RegistryOption } from '../client/registry-options.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
+import { throwIfIncomplete } from '../exit-codes.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -49,10 +50,11 @@ function addLsCommand(command: Command): void {
       await withKafka(options, async (kafka) => {
         const { deadLetters } = kafka.admin()
         const rows = []
+        const skipped: string[] = []
         for (const topic of await deadLetters.topics()) {
           const all = await deadLetters.summarize(topic).catch((error: KafkaError) => {
             if (error.code !== 'TOPIC_AUTHORIZATION_FAILED') throw error
-            printNote(`skipped ${topic}: ${error.message}`)
+            skipped.push(`skipped ${topic}: ${error.message}`)
             return null
           })
           if (all === null) continue
@@ -69,6 +71,7 @@ function addLsCommand(command: Command): void {
           GROUPS: (row) => row.groups,
           NEWEST: (row) => ageOf(row.newest),
         })
+        throwIfIncomplete(skipped, 4)
       })
     })
 }

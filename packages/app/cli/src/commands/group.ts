@@ -1,6 +1,7 @@
 /** `ottla group`: consumer groups, their lag and their offsets. */
 
 import { maxOf } from '@ottla/base/arrays'
+import { escapeControls, shellQuote } from '@ottla/base/escape'
 import {
   type GroupMember,
   type Kafka,
@@ -19,12 +20,13 @@ import {
   formatDuration,
   formatTable,
   type OutputOptions,
+  pluralize,
   print,
   printNote,
   printRows,
 } from '../client/print.ts'
 import { withGroupSuggestions, withTopicSuggestions } from '../client/suggest.ts'
-import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
+import { throwIfIncomplete, UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
 import { couldBeInternal } from '../streams/application-topics.ts'
 
@@ -74,7 +76,7 @@ function addDescribeCommand(command: Command): void {
         const { state, type, assignor, members } = description!
         if (options.output === 'table') {
           const by = assignor === '' ? '' : `, assigned by ${assignor}`
-          print(`${groupId}  ${state}  ${type}, ${members.length} member${members.length === 1 ? '' : 's'}${by}\n\n`)
+          print(`${escapeControls(`${groupId}  ${state}  ${type}, ${pluralize(members.length, 'member')}${by}`)}\n\n`)
         }
         const rows = lag.succeeded.map(partitionRow)
         if (options.output === 'json') print(`${JSON.stringify({ ...description!, partitions: rows }, null, 2)}\n`)
@@ -82,7 +84,7 @@ function addDescribeCommand(command: Command): void {
         if (type === 'share' && options.output === 'table' && members.length > 0) {
           print(`\n${formatTable(members, MEMBER_COLUMNS)}`)
         }
-        for (const error of lag.failed.values()) printNote(error.message)
+        throwIfIncomplete(Array.from(lag.failed.values(), ({ message }) => message))
       })
     })
 }
@@ -161,8 +163,8 @@ export function addLagCommand(command: Command): void {
           LAG: (row) => row.lag,
           TIME_LAG: (row) => formatDuration(row.lagMs),
         })
+        if (maxLagMs === null) return throwIfIncomplete(failures)
         for (const failure of failures) printNote(failure)
-        if (maxLagMs === null) return
         const names = rows.filter(({ lagMs }) => lagMs !== null && lagMs > maxLagMs).map((row) => row.group)
         if (names.length > 0) {
           const message = `time lag exceeds ${options.maxTimeLag}: ${names.join(', ')}`
@@ -289,7 +291,7 @@ async function warnOfStreamsState(kafka: Kafka, groupId: string): Promise<void> 
   const topics = await kafka.admin().topics.list({ internal: true })
   if (!topics.some(({ name }) => couldBeInternal(name, groupId))) return
   printNote(
-    `warning: ${groupId} appears to be a Streams application. Its state is kept, so reprocessed records count twice. To start from empty state: ottla streams reset ${groupId}`,
+    `warning: ${groupId} appears to be a Streams application. Its state is kept, so reprocessed records count twice. To start from empty state: ottla streams reset ${shellQuote(groupId)}`,
   )
 }
 

@@ -11,6 +11,7 @@ import type { TopicSchemas } from '../client/topic-schemas.ts'
 import { collect } from '../input/collect.ts'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { parsePartitionNumber } from '../input/partition.ts'
+import { ENCODING_HELP } from '../input/text-file.ts'
 import { type FieldOptions, fieldReader } from '../produce/fields.ts'
 import { formatOfFile, INPUT_FORMATS, type InputFormat, type InputOptions, readRows } from '../produce/input.ts'
 import { inputError, type Row, withPosition } from '../produce/row.ts'
@@ -74,7 +75,10 @@ export function produce(command: Command): void {
     .option('-q, --quiet', 'print no progress or summary')
   withFileOptions(command)
     .addHelpText('after', HELP)
-    .action(async (topic: string, file: string | undefined, options: ProduceOptions) => {
+    .action(async (topic: string, file: string | undefined, given: ProduceOptions) => {
+      // With a delimiter or JSON, a blank line cannot be a record.
+      const isPlain = given.keyDelimiter === undefined && given.json !== true
+      const options = { ...given, keepsBlankLines: isPlain && (given.tombstone === true || given.raw === true) }
       if (options.tombstoneOf !== undefined) return await deleteKey(topic, file, options)
       const format = chooseFormat(file, options)
       const toRecord = createRecordParser(options)
@@ -125,6 +129,7 @@ function withFileOptions(command: Command): Command {
       "s, ms, us, ns, or a Java date pattern such as 'MMM d yyyy' (default: detected)",
     )
     .option(...ALLOW_EXPIRED_OPTION)
+    .option('--encoding <name>', ENCODING_HELP)
     .option('--delimiter <text>', 'CSV column separator (default: a comma)')
     .option(
       '--string-column <name>',
@@ -132,6 +137,13 @@ function withFileOptions(command: Command): Command {
       collect,
       [],
     )
+    .addOption(
+      new Option('--decimal-separator <character>', 'of CSV numbers; the other one then groups thousands').choices([
+        '.',
+        ',',
+      ]),
+    )
+    .option('--null-value <text>', 'read this CSV cell, such as n/a, as null; may be repeated', collect, [])
     .option('--literal-quotes', 'treat quotation marks in CSV or TSV as ordinary text')
     .option('--array <field>', 'the array to read, if the JSON document is an object (default: features)')
     .option('--skip <rows>', 'skip this many rows, to resume after a bad one', parseRowCount)
@@ -169,6 +181,12 @@ function chooseFormat(file: string | undefined, options: ProduceOptions): InputF
       options.delimiter !== undefined || options.stringColumn.length > 0,
       ['csv', 'tsv'],
     ],
+    [
+      '--decimal-separator and --null-value',
+      options.decimalSeparator !== undefined || (options.nullValue ?? []).length > 0,
+      ['csv', 'tsv'],
+    ],
+    ['--encoding', options.encoding !== undefined, ['lines', 'csv', 'tsv', 'json', 'ndjson']],
     ['--literal-quotes', options.literalQuotes === true, ['csv', 'tsv']],
     ['--array', options.array !== undefined, ['json']],
     ['--key-delimiter and --tombstone', options.keyDelimiter !== undefined || options.tombstone === true, ['lines']],

@@ -1,5 +1,5 @@
 /** `ottla schema rules`, `keys` and `tag`: the data contract of a subject. */
-import { readFile } from 'node:fs/promises'
+
 import { CliError } from '@ottla/host/process'
 import {
   type Contract,
@@ -14,6 +14,7 @@ import {
 import type { Command } from 'commander'
 import { addOutputOptions, type OutputOptions, print, printRows } from '../client/print.ts'
 import { addRegistryOptions, fetchVersion, type RegistryOption, registryOf } from '../client/registry-options.ts'
+import { readText } from '../input/text-file.ts'
 
 export const RULES_HELP = 'a JSON file containing domainRules, encodingRules and migrationRules'
 
@@ -80,8 +81,9 @@ export function addContractCommands(command: Command): void {
 }
 
 export async function readRuleSet(file: string): Promise<RuleSet> {
+  const text = await readText(file)
   try {
-    const found: unknown = JSON.parse(await readFile(file, 'utf8'))
+    const found: unknown = JSON.parse(text)
     if (isObject(found)) return found
   } catch (error) {
     throw new CliError(`${file}: ${(error as Error).message}`, { exitCode: 2 })

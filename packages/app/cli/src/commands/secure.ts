@@ -1,8 +1,11 @@
 /** `ottla secure init`: generates the files for a new cluster with TLS and password authentication. */
+
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { parseProperties, randomUuid } from '@ottla/base'
+import { shellQuote } from '@ottla/base/escape'
 import { CliError, ottlaCommand } from '@ottla/host/process'
+import { encodeProperties } from '@ottla/io-node/text-files'
 import { BrokerConfig } from '@ottla/metadata'
 import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
 import { controllerEndpoints, createBootstrapRecords, NodeClock, NodeDisk, NodeRandom } from '@ottla/server'
@@ -67,7 +70,7 @@ async function init(hosts: readonly string[], options: InitOptions): Promise<voi
     const ca = join(dir, 'ca.pem')
     const login: Login = { brokers: nodes.map((node) => addressOf(node)).join(), user, password, ca }
     await writeCluster(dir, nodes, login)
-    await writeSecret(join(dir, 'client.properties'), javaSettings(login))
+    await writeSecret(join(dir, 'client.properties'), encodeProperties(javaSettings(login)))
     print(formatInstructions(options.dir, nodes, login))
   } catch (error) {
     await rm(dir, { recursive: true, force: true })
@@ -134,15 +137,18 @@ function formatInstructions(dir: string, nodes: readonly PlannedNode[], login: L
     : 'Copy each directory to its machine, and start the node there'
   const start =
     nodes.length === 1
-      ? `Start the node:\n\n  cd ${dir} && ${ottla} start -c server.properties`
+      ? `Start the node:\n\n  cd ${shellQuote(dir)} && ${ottla} start -c server.properties`
       : `${where}:\n\n${nodes
-          .map((node) => `  ${node.host}:  cd ${dirOf(dir, node, nodes)} && ${ottla} start -c server.properties\n`)
+          .map(
+            (node) =>
+              `  ${node.host}:  cd ${shellQuote(dirOf(dir, node, nodes))} && ${ottla} start -c server.properties\n`,
+          )
           .join('')}`.trimEnd()
   return `${start}
 
 Then try it in another terminal:
 
-  ${ottla} topic ls --config ${join(dir, 'client.properties')}
+  ${ottla} topic ls --config ${shellQuote(join(dir, 'client.properties'))}
 
 Java (saved as client.properties):
 

@@ -1,7 +1,6 @@
 /** `ottla sql`: runs statements, and prints the results of queries with their changes. */
 
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
 import { settledWithin } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { SQL_PORT } from '@ottla/host/addresses'
@@ -29,6 +28,7 @@ import { addRegistryOptions, type RegistryOption, registryOf } from '../client/r
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { collect } from '../input/collect.ts'
 import { parsePortOption } from '../input/port.ts'
+import { ENCODING_HELP, readText, textOptionsOf } from '../input/text-file.ts'
 import { createCompletionSource } from '../sql/completions.ts'
 import { LiveTable } from '../sql/live-table.ts'
 import { prompt } from '../sql/prompt.ts'
@@ -40,6 +40,7 @@ import type { SqlServerOptions } from './sql-server.ts'
 interface SqlOptions extends ClusterOptions, RegistryOption, ServerOption {
   readonly exit?: boolean
   readonly file?: string
+  readonly encoding?: string
   readonly unmask?: boolean
   readonly yes?: boolean
   readonly output?: RowFormat
@@ -66,6 +67,7 @@ export function sql(command: Command): void {
   const described = command.description('queries topics with SQL').argument('[statements]')
   addRegistryOptions(addClusterOptions(described))
     .option('-f, --file <path>', 'read the statements from a file')
+    .option('--encoding <name>', ENCODING_HELP)
     .option('-e, --exit', 'end each query after the last existing record')
     .addOption(
       new Option('-o, --output <format>', 'output format (default: table in a terminal, otherwise jsonl)').choices([
@@ -349,20 +351,14 @@ async function printQueryResults(query: Query, options: SqlOptions, signal: Abor
   await query.run(view, signal)
 }
 
-async function readScript(given: string | undefined, { file }: SqlOptions): Promise<string> {
+async function readScript(given: string | undefined, options: SqlOptions): Promise<string> {
+  const { file } = options
   if (given !== undefined && file !== undefined) {
     throw new CliError('specify either statements or --file, but not both', { exitCode: 2 })
   }
   if (given !== undefined) return given
-  if (file !== undefined) {
-    return await readFile(file, 'utf8').catch((error: unknown) => {
-      throw new CliError(`cannot read ${file}: ${(error as Error).message}`)
-    })
-  }
-  if (process.stdin.isTTY) {
+  if (file === undefined && process.stdin.isTTY) {
     throw new CliError('no query specified. Example: ottla sql "select * from orders"', { exitCode: 2 })
   }
-  const parts: Buffer[] = []
-  for await (const part of process.stdin) parts.push(part as Buffer)
-  return Buffer.concat(parts).toString()
+  return await readText(file ?? '-', textOptionsOf(options))
 }

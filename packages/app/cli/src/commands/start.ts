@@ -1,4 +1,5 @@
 /** `ottla start`: starts a node with a server.properties for Apache Kafka. */
+
 import { hostname } from 'node:os'
 import { formatAddress, type Logger, MetricRegistry, withConfigPath } from '@ottla/base'
 import { RunningNode } from '@ottla/host'
@@ -16,8 +17,9 @@ import {
   withJaasFile,
 } from '@ottla/server'
 import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
+import { readText } from '../input/text-file.ts'
 import { canonicalHostnameOf } from '../node/canonical-hostname.ts'
-import { readConfig, readText } from '../node/config-file.ts'
+import { readConfig } from '../node/config-file.ts'
 import { createUnservedRequestLogger } from '../node/not-served.ts'
 import { startPauseMonitor } from '../node/pause-monitor.ts'
 

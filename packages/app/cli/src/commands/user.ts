@@ -1,12 +1,12 @@
 /** `ottla user`: manages SCRAM credentials (KIP-554). */
 import { randomBytes } from 'node:crypto'
-import { text } from 'node:stream/consumers'
 import type { Kafka, ScramCredential } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../client/print.ts'
+import { readText } from '../input/text-file.ts'
 
 const MECHANISMS = ['scram-sha-256', 'scram-sha-512'] as const
 const PASSWORD_BYTES = 24
@@ -119,7 +119,7 @@ async function choosePassword({ generate, passwordStdin }: PasswordOptions): Pro
       { exitCode: 2 },
     )
   }
-  const password = (await text(process.stdin)).replace(/\r?\n$/, '')
+  const password = (await readText('-')).replace(/\r?\n$/, '')
   if (!/^[^\r\n]+$/.test(password)) {
     throw new CliError('standard input must contain one line with the password', { exitCode: 2 })
   }

@@ -1,5 +1,7 @@
 /** `ottla watch`: prints cluster alerts and posts them to a webhook. */
+
 import { settledWithin } from '@ottla/base'
+import { escapeChatText, escapeControls } from '@ottla/base/escape'
 import { type Alert, Alerts } from '@ottla/console'
 import { CliError, ShutdownSignal } from '@ottla/host/process'
 import { NodeClock } from '@ottla/server'
@@ -53,11 +55,13 @@ async function run(options: WatchOptions): Promise<void> {
     while (!isOver) {
       const newAlerts = await alerts.poll()
       for (const check of alerts.unchecked) {
-        if (!unchecked.includes(check)) printNote(`not checked: ${check}`)
+        if (!unchecked.includes(check)) printNote(`not checked: ${escapeControls(check)}`)
       }
       unchecked = alerts.unchecked
-      for (const alert of newAlerts) print(`${new Date(clock.now()).toISOString()} ${messageOf(alert)}\n`)
-      await webhook?.send(newAlerts.map((alert) => ({ ...alert, text: messageOf(alert) })))
+      for (const alert of newAlerts) {
+        print(`${new Date(clock.now()).toISOString()} ${escapeControls(messageOf(alert))}\n`)
+      }
+      await webhook?.send(newAlerts.map((alert) => ({ ...alert, text: escapeChatText(messageOf(alert)) })))
       await settledWithin(clock, pollIntervalMs, stop.requested)
     }
     alerts.close()

@@ -1,6 +1,8 @@
 /** The inputs of a container's configuration. */
+
 import { readFileSync } from 'node:fs'
 import { CliError } from '@ottla/host/process'
+import { decodeProperties, decodeText } from '@ottla/io-node/text-files'
 import { ownershipAdvice } from './ownership.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -12,14 +14,16 @@ export type Setting = readonly [key: string, value: string]
 export type ReadFile = (path: string) => string | null
 
 export function readOptionalFile(path: string): string | null {
+  let bytes: Buffer
   try {
-    return readFileSync(path, 'utf8')
+    bytes = readFileSync(path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return null
     const advice = code === 'EACCES' ? `. ${ownershipAdvice(path)}` : ''
     throw new CliError(`cannot read ${path}: ${code}${advice}`, { cause: error })
   }
+  return (path.endsWith('.properties') ? decodeProperties : decodeText)(bytes, path)
 }
 
 /** Omits the final line break. Throws CliError if the file is missing. */

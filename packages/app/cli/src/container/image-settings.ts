@@ -5,6 +5,7 @@
 
 import { configReferencesIn, parseProperties } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
+import { encodeProperties } from '@ottla/io-node/text-files'
 import { isBrokerKey } from '@ottla/metadata'
 import {
   BITNAMI_GENERATED_DIR,
@@ -110,7 +111,7 @@ export function imageSettings(
   return {
     ...settings,
     isUnconfigured,
-    properties: `${GENERATED_HEADER}\n${toLines(OPEN_PORT_SETTINGS)}${own}${logDirs}`,
+    properties: encodeProperties(`${GENERATED_HEADER}\n${toLines(OPEN_PORT_SETTINGS)}${own}${logDirs}`),
   }
 }
 

@@ -1,8 +1,8 @@
 /** The lines that `ottla dev` prints while it runs: about new clients, topics and consumer groups. */
 
 import { LruCache } from '@ottla/base'
+import { escapeControls } from '@ottla/base/escape'
 import type { BrokerEvents } from '@ottla/broker'
-import { escapeControls } from '@ottla/server'
 import { pluralize } from '../client/print.ts'
 import { createUnservedRequestLogger } from '../node/not-served.ts'
 

@@ -1,9 +1,11 @@
 /** The directories and settings of the nodes that `ottla dev --brokers N` runs on this machine. */
+
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Address, NetworkError, randomUuid } from '@ottla/base'
 import { CONNECT_PORT, GATEWAY_PORT, REGISTRY_PORT, SQL_PORT } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
+import { encodeProperties } from '@ottla/io-node/text-files'
 import { readMetaProperties } from '@ottla/log'
 import { formatStorage } from '@ottla/raft'
 import {
@@ -64,7 +66,7 @@ export async function prepareLocalCluster(options: LocalClusterOptions): Promise
     const logDir = join(node.dir, 'kafka')
     await mkdir(logDir, { recursive: true, mode: 0o700 })
     const properties = propertiesOf(node.id, logDir, { kafkaPorts, controllerPorts, httpPorts }, voters, options)
-    await writeFile(node.config, [...properties].map(([key, value]) => `${key}=${value}\n`).join(''))
+    await writeFile(node.config, encodeProperties([...properties].map(([key, value]) => `${key}=${value}\n`).join('')))
     await formatStorage({
       disk,
       clock: new NodeClock(),

@@ -1,7 +1,8 @@
 /** TLS options for services that listen on a non-loopback address. */
-import { readFile } from 'node:fs/promises'
+
 import { isLoopback } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
+import { readTextFile } from '@ottla/io-node/text-files'
 
 export interface ServicePortOptions {
   readonly certificate?: string
@@ -20,7 +21,7 @@ export async function serviceTls(
       { exitCode: 2 },
     )
   }
-  const pem = await readFile(certificate, 'utf8').catch((error: Error) => {
+  const pem = await readTextFile(certificate).catch((error: Error) => {
     throw new CliError(`--certificate: ${error.message}`, { cause: error, exitCode: 2 })
   })
   return { cert: pem, key: pem }

@@ -1,6 +1,8 @@
 /** `kafka-console-producer`. */
+
 import type { CompressionName, ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { decodeTextStream } from '@ottla/io-node/text-files'
 import { lineRows, type Row } from '../produce/row.ts'
 import { sendAll } from '../produce/send-all.ts'
 import { CONNECTION_OPTIONS, type Tool, takeSettings, withCluster, words } from './tool.ts'
@@ -38,7 +40,8 @@ export const consoleProducer: Tool = {
           return read(text, line)
         }
         prompt()
-        await sendAll(producer, topic, lineRows(process.stdin), toRecord, options.has('sync') ? { maxInFlight: 1 } : {})
+        const rows = lineRows(decodeTextStream(process.stdin, 'standard input'))
+        await sendAll(producer, topic, rows, toRecord, options.has('sync') ? { maxInFlight: 1 } : {})
       },
       settings,
       { missingTopicTimeoutMs: TOPIC_CREATION_TIMEOUT_MS },

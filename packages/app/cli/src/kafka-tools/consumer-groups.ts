@@ -11,6 +11,7 @@ import {
   type TopicPartition,
 } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { printNote } from '../client/print.ts'
 import { parseInteger, type ToolOptions } from './options.ts'
 import { alignColumns, brokerMessage, CONNECTION_OPTIONS, printLine, type Tool, withCluster, words } from './tool.ts'
 
@@ -83,8 +84,8 @@ async function describe(kafka: Kafka, groupId: string, options: ToolOptions): Pr
     printLine(`\nError: Executing consumer group command failed due to ${why}`)
     return
   }
-  if (group.state === 'Empty') process.stderr.write(`\nConsumer group '${groupId}' has no active members.\n`)
-  else if (group.state !== 'Stable') process.stderr.write(`\nWarning: Consumer group '${groupId}' is rebalancing.\n`)
+  if (group.state === 'Empty') printNote(`\nConsumer group '${groupId}' has no active members.`)
+  else if (group.state !== 'Stable') printNote(`\nWarning: Consumer group '${groupId}' is rebalancing.`)
   if (options.has('members')) printMembers(group)
   else if (options.has('state')) await printState(kafka, group)
   else await printOffsets(kafka, group)

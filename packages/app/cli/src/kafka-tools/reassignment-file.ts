@@ -1,8 +1,9 @@
 /** The JSON files of `kafka-reassign-partitions`. */
+
 import type { TopicPartition } from '@ottla/client'
 import { nameOf } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
-import { readText } from '../node/config-file.ts'
+import { readText } from '../input/text-file.ts'
 
 export interface Assignment extends TopicPartition {
   readonly replicas: readonly number[]

@@ -1,9 +1,11 @@
 /** Helpers shared by the Kafka-compatible tools. */
+
 import { type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { jaasFilePath, parseJaasFile } from '@ottla/net'
 import { type ClusterOptions, loadProperties, withKafka } from '../client/cluster.ts'
-import { readText } from '../node/config-file.ts'
+import { print } from '../client/print.ts'
+import { readText } from '../input/text-file.ts'
 import type { OptionNames, ToolOptions } from './options.ts'
 
 export interface Tool extends OptionNames {
@@ -89,7 +91,7 @@ export function words(text: string): string[] {
 }
 
 export function printLine(text: string): void {
-  process.stdout.write(`${text}\n`)
+  print(`${text}\n`)
 }
 
 /** Aligns the columns as Java's `%-15s` does. The last column is not padded. */

@@ -3,9 +3,13 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { parseProperties } from '@ottla/base'
-import { CliError } from '@ottla/host/process'
 import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
+import { decodeProperties } from '@ottla/io-node/text-files'
 import { BrokerConfig, ConfigError } from '@ottla/metadata'
+import { printNote } from '../client/print.ts'
+import { throwUnreadable } from '../input/text-file.ts'
+
+const UTF8_AS_LATIN1 = /[\xc2-\xf4][\x80-\xbf]/
 
 /**
  * Resolves the references to config providers in the file and the overrides. Throws ConfigError or ConfigProviderError,
@@ -28,18 +32,15 @@ export async function resolveConfig(written: ReadonlyMap<string, string>): Promi
   }
 }
 
-/** Leaves references unresolved. Throws PropertiesError. Throws CliError if the file cannot be read. */
+/** Leaves references unresolved. Throws PropertiesError or EncodingError, or CliError if the file cannot be read. */
 export async function readProperties(file: string): Promise<ReadonlyMap<string, string>> {
-  return parseProperties(await readText(resolve(file)))
-}
-
-/** Throws CliError if the file cannot be read. */
-export async function readText(file: string): Promise<string> {
-  try {
-    return await readFile(file, 'utf8')
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    const why = code === 'ENOENT' ? 'does not exist' : code === 'EISDIR' ? 'is a directory' : `cannot be read: ${code}`
-    throw new CliError(`${file} ${why}`, { cause: error })
+  const path = resolve(file)
+  const properties = parseProperties(decodeProperties(await readFile(path).catch(throwUnreadable(path)), path))
+  for (const [key, value] of properties) {
+    if (!UTF8_AS_LATIN1.test(value)) continue
+    printNote(
+      `warning: ${key} in ${path} appears to be UTF-8, but properties are read as ISO 8859-1, as in Java. Write other characters as \\uXXXX`,
+    )
   }
+  return properties
 }

@@ -1,4 +1,5 @@
 /** Previews the configs with which a metadata recovery suspends the deletion of records. */
+import { shellQuote } from '@ottla/base/escape'
 import type { ConfigOverride } from '@ottla/server'
 import { escapeControls } from '../client/print.ts'
 
@@ -7,7 +8,7 @@ export function formatOverrides(overrides: readonly ConfigOverride[]): string {
   const topics = [...Map.groupBy(overrides, ({ topic }) => topic)].map(([topic, configs]) => {
     const changes = configs.map(({ name, value }) => `${name}=${value}`)
     const undo = configs.map(({ name, previous }) =>
-      previous === undefined ? `--reset ${name}` : `${name}=${previous.trim()}`,
+      previous === undefined ? `--reset ${shellQuote(name)}` : `${name}=${shellQuote(previous.trim())}`,
     )
     const command = escapeControls(`ottla config topic ${topic} ${undo.join(' ')}`)
     return `  ${escapeControls(topic)}: ${changes.join(', ')}\n    undo: ${command}\n`

@@ -1,8 +1,8 @@
 /** Prints one line when a client uses a feature that Ottla does not have yet. Repeated requests print nothing more. */
 
 import { LruCache } from '@ottla/base'
+import { escapeControls } from '@ottla/base/escape'
 import type { BrokerEvents } from '@ottla/broker'
-import { escapeControls } from '@ottla/server'
 
 const MAX_REPORTED = 1000
 

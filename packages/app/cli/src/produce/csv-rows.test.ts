@@ -12,5 +12,5 @@ it('does not store each field of an endless row', async () => {
   async function* chunks(): AsyncGenerator<string> {
     yield `a,b\n${','.repeat(200_000)}\n`
   }
-  await expect(csvRows(chunks(), ',', { stringColumn: [] }).next()).rejects.toThrow('got 100001')
+  await expect(csvRows(chunks(), ',', { stringColumn: [] }).next()).rejects.toThrow('has 100001')
 })

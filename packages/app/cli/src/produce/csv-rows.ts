@@ -1,6 +1,16 @@
 /** Converts CSV (RFC 4180) with a header line to JSON objects. */
+
 import { pipeline } from 'node:stream'
+import { shellQuote } from '@ottla/base/escape'
 import { CsvError, type Options, parse } from 'csv-parse'
+import {
+  type DecimalSeparator,
+  hasDecimalPoint,
+  isMostlyNumeric,
+  mayBeThousands,
+  numberText,
+  separatorOf,
+} from './csv-numbers.ts'
 import { inputError, MAX_ROW_LENGTH, type Row } from './row.ts'
 
 /** Types are inferred per column and not per cell, so that the postal codes 00501 and 10001 are both strings. */
@@ -8,12 +18,11 @@ const SAMPLE_ROWS = 20_000
 const SAMPLE_BYTES = 16 * 1024 * 1024
 const MAX_COLUMNS = 100_000
 const SYNTAX_BY_TYPE = {
-  // A long exponent needs a sign, because 12e345 is more likely a hexadecimal id.
-  number: /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE](?:\d{1,2}|[+-]\d{1,3}))?$/,
   boolean: /^(?:true|false)$/i,
   // Protobuf accepts an enum's number as well as its name.
   enum: /^-?(?:0|[1-9]\d*)$/,
 } as const
+const SEPARATOR_ADVICE = "Specify --decimal-separator '.' or --decimal-separator ','"
 
 export type ColumnType = 'number' | 'boolean' | 'enum' | 'string'
 
@@ -28,6 +37,9 @@ export interface CsvOptions {
   /** Exempt from type inference. `*` stands for all columns, and disables the read-ahead. */
   readonly stringColumn: readonly string[]
   readonly literalQuotes?: boolean
+  readonly decimalSeparator?: DecimalSeparator
+  /** Cells that stand for null, such as `n/a`. */
+  readonly nullValue?: readonly string[]
   /** The columns that the topic's schema describes, by name. */
   readonly schemaColumns?: ReadonlyMap<string, SchemaColumn>
 }
@@ -37,6 +49,11 @@ interface Column {
   readonly type: ColumnType
   readonly isInferred: boolean
   readonly whenEmpty: SchemaColumn['whenEmpty']
+  /** Returns the cell without padding, or null for a `nullValue`. */
+  readonly clean: (cell: string) => string | null
+  readonly decimalSeparator: DecimalSeparator | undefined
+  /** Semicolons are the delimiter where `12.000` is twelve thousand. */
+  readonly mayGroupThousands: boolean
 }
 
 interface ParsedRow {
@@ -49,33 +66,54 @@ interface ParsedRow {
 export async function* csvRows(
   chunks: AsyncIterable<string>,
   delimiter: string,
-  { stringColumn: stringColumns, literalQuotes = false, schemaColumns }: CsvOptions,
+  options: CsvOptions,
 ): AsyncGenerator<Row> {
   if (delimiter === '') throw inputError('--delimiter must not be empty')
+  const {
+    stringColumn: stringColumns,
+    literalQuotes = false,
+    schemaColumns,
+    decimalSeparator,
+    nullValue = [],
+  } = options
   const rows = parseRows(chunks, delimiter, literalQuotes)
   try {
     const header = await rows.next()
     if (header.done === true) return
-    const names = header.value.record
+    const titles = header.value.record
+    const names = titles.map((title) => title.trim())
     checkHeader(names, stringColumns)
     const isText = (name: string): boolean => stringColumns.includes('*') || stringColumns.includes(name)
     const declared = names.map((name) => (isText(name) ? 'string' : schemaColumns?.get(name)?.type))
-    const sample = declared.includes(undefined) ? await readSample(rows) : []
-    const columns = names.map(
-      (name, index): Column => ({
+    const isRegional = delimiter === ';' && decimalSeparator === undefined
+    const needsSample = declared.includes(undefined) || (isRegional && declared.includes('number'))
+    const sample = needsSample ? await readSample(rows) : []
+    const columns = names.map((name, index): Column => {
+      const clean = (cell: string): string | null => {
+        if (!isText(name) && nullValue.includes(cell.trim())) return null
+        // The cells below a padded title are padded too.
+        return titles[index] === name ? cell : cell.trim()
+      }
+      const cells = sample.map(({ record }) => clean(record[index]!) ?? '').filter((cell) => cell.trim() !== '')
+      return {
         name,
-        type: declared[index] ?? inferType(sample.map(({ record }) => record[index]!)),
+        type: declared[index] ?? inferType(cells, decimalSeparator),
         isInferred: declared[index] === undefined,
         whenEmpty: isText(name) ? undefined : schemaColumns?.get(name)?.whenEmpty,
-      }),
-    )
-    for (const row of sample.splice(0)) yield toJson(row, columns)
+        clean,
+        decimalSeparator,
+        mayGroupThousands: isRegional && !hasDecimalPoint(cells),
+      }
+    })
+    // The whole sample is converted first, so that nothing is sent if it has an ambiguous cell.
+    yield* sample.splice(0).map((row) => toJson(row, columns))
     for await (const row of rows) yield toJson(row, columns)
   } finally {
     await rows.return()
   }
 }
 
+/** Yields the header, and then rows of the same width. Omits blank rows and empty trailing columns. */
 async function* parseRows(
   chunks: AsyncIterable<string>,
   delimiter: string,
@@ -83,18 +121,28 @@ async function* parseRows(
 ): AsyncGenerator<ParsedRow, void> {
   // The parser's own count takes a quoted CRLF for two lines, and places an unclosed quote at the end of the input.
   let recordLines = 0
+  let width: number | undefined
   const options: Options<ParsedRow, string[]> = {
     delimiter,
     quote: literalQuotes ? null : '"',
     record_delimiter: ['\r\n', '\n', '\r'],
     skip_empty_lines: true,
+    relax_column_count: true,
     max_record_size: MAX_ROW_LENGTH,
     // Empty fields do not count toward that size, so further delimiters are treated as text, which does.
     ignore_last_delimiters: MAX_COLUMNS + 1,
     on_record: (record, info) => {
       recordLines++
       for (const cell of record) recordLines += cell.match(/\r\n|[\r\n]/g)?.length ?? 0
-      return { record, line: recordLines + info.empty_lines, bytes: info.bytes }
+      const line = recordLines + info.empty_lines
+      const filled = record.findLastIndex((cell) => cell.trim() !== '') + 1
+      // In a file with a single column, `""` is the only way to write an empty cell.
+      if (filled === 0 && !(width === 1 && record.length === 1 && record[0] === '')) return null
+      width ??= filled
+      if (filled > width || record.length < width) {
+        throw inputError(`invalid CSV: the header names ${width} columns, but the row has ${record.length}`, { line })
+      }
+      return { record: record.slice(0, width), line, bytes: info.bytes }
     },
   }
   // The library's types allow `on_record` to return another shape only together with `columns`.
@@ -136,30 +184,46 @@ async function readSample(rows: AsyncIterator<ParsedRow>): Promise<ParsedRow[]> 
   return sample
 }
 
-function inferType(cells: readonly string[]): Column['type'] {
-  const filled = cells.filter((cell) => cell !== '')
-  if (filled.length === 0) return 'string'
-  return (
-    (['number', 'boolean'] as const).find((type) => filled.every((cell) => SYNTAX_BY_TYPE[type].test(cell))) ?? 'string'
-  )
+function inferType(cells: readonly string[], separator: DecimalSeparator | undefined): Column['type'] {
+  if (cells.length === 0) return 'string'
+  if (cells.every((cell) => SYNTAX_BY_TYPE.boolean.test(cell.trim()))) return 'boolean'
+  // The other cells of a mostly numeric column are reported with their line.
+  return cells.every((cell) => numberText(cell, separator) !== null) || isMostlyNumeric(cells) ? 'number' : 'string'
 }
 
 function toJson({ record, line }: ParsedRow, columns: readonly Column[]): Row {
+  const cells = columns.map(({ clean }, index) => clean(record[index]!))
   const members = columns.map(
-    (column, index) => `${JSON.stringify(column.name)}:${cellToJson(record[index]!, column, line)}`,
+    (column, index) => `${JSON.stringify(column.name)}:${cellToJson(cells[index]!, column, line)}`,
   )
   const text = `{${members.join(',')}}`
-  const present = members.filter((_, index) => record[index] !== '' || columns[index]!.whenEmpty !== 'omit')
+  const present = members.filter((_, index) => (cells[index] ?? '') !== '' || columns[index]!.whenEmpty !== 'omit')
   return present.length === members.length ? { line, text } : { line, text, value: `{${present.join(',')}}` }
 }
 
 /** Numbers are copied as text, so they keep all their digits. */
-function cellToJson(cell: string, { name, type, isInferred, whenEmpty }: Column, line: number): string {
-  if (cell === '' && (type !== 'string' || whenEmpty === 'null')) return 'null'
+function cellToJson(cell: string | null, column: Column, line: number): string {
+  const { name, type, isInferred, whenEmpty, decimalSeparator } = column
+  if (cell === null || (cell === '' && whenEmpty === 'null')) return 'null'
   if (type === 'string') return JSON.stringify(cell)
-  if (SYNTAX_BY_TYPE[type].test(cell)) return cell.toLowerCase()
+  const text = cell.trim()
+  if (text === '') return 'null'
+  if (type === 'number') {
+    if (column.mayGroupThousands && mayBeThousands(text)) {
+      throw inputError(`"${text}" in "${name}" is either a fraction or thousands. ${SEPARATOR_ADVICE}`, { line })
+    }
+    const number = numberText(text, decimalSeparator)
+    if (number !== null) return number
+  } else if (SYNTAX_BY_TYPE[type].test(text)) {
+    return text.toLowerCase()
+  }
   // The schema's encoder decides: it accepts NaN, for example, and keeps encrypted fields out of its errors.
   if (!isInferred) return JSON.stringify(cell)
-  const problem = `${JSON.stringify(cell.slice(0, 80))} is not a ${type}, unlike the earlier values of "${name}"`
-  throw inputError(`${problem}. Correct the row, or add --string-column '${name}'`, { line })
+  const shown = text.slice(0, 80)
+  const remedy =
+    decimalSeparator === undefined && type === 'number' && separatorOf(text) !== undefined
+      ? SEPARATOR_ADVICE
+      : `Correct the row, add --null-value ${shellQuote(shown)}`
+  const problem = `${JSON.stringify(shown)} is not a ${type}, unlike other values of "${name}"`
+  throw inputError(`${problem}. ${remedy}, or add --string-column ${shellQuote(name)}`, { line })
 }

@@ -1,3 +1,4 @@
+import { shellQuote } from '@ottla/base/escape'
 import { type Kafka, partial } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { canonicalText, topicConfigs } from '@ottla/metadata'
@@ -26,7 +27,7 @@ export async function ensureTopic(
     if (actual === undefined) throw new CliError(`unknown topic config "${key}"`)
     if (actual !== canonicalText(topicConfigs.get(key)?.type ?? 'string', value)) {
       throw new CliError(
-        `${name} already exists with ${key}=${actual}. To change it, run \`ottla topic config ${name} ${key}=${value}\``,
+        `${name} already exists with ${key}=${actual}. To change it, run \`ottla topic config ${name} ${key}=${shellQuote(value)}\``,
       )
     }
   }

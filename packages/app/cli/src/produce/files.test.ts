@@ -8,6 +8,7 @@ import { readContainer } from '@ottla/connect/avro-container'
 import { startKafka } from '@ottla/testing'
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { output, type Ran, run } from '../commands.test-support.ts'
+import { lineRows } from './row.ts'
 
 const server = await startKafka({ registry: true })
 const dir = mkdtempSync(join(tmpdir(), 'ottla-files-'))
@@ -45,7 +46,7 @@ it.each([
     '{"zip":"00501","n":1.50,"ok":true};{"zip":"10001","n":null,"ok":false};',
   ],
   ['a.CSV', '__proto__,id\n"a,""b""\nc",9007199254740993', '{"__proto__":"a,\\"b\\"\\nc","id":9007199254740993};'],
-  ['a.tsv', 'a\tb\n1,5\t', '{"a":"1,5","b":""};'],
+  ['a.tsv', 'a\tb\nx,y\t', '{"a":"x,y","b":""};'],
   [
     'a.json',
     '[{"id": 9007199254740993, "__proto__": 1.0},\n[1], null, "é"]\n',
@@ -54,7 +55,8 @@ it.each([
   ['a.geojson', '{"bbox":[1],"features":[{"features":[2]}]}', '{"features":[2]};'],
   ['a.jsonl.gz', gzipSync('{"a":1}\n\n{"a":2}'), '{"a":1};{"a":2};'],
   ['bom.json', '\uFEFF[{"\uFEFFid":1,"id":"a\\ufeff"}]', '{"\uFEFFid":1,"id":"a\uFEFF"};'],
-  ['a.log', 'a,b\n\nc', 'a,b;;c;'],
+  ['a.log', '\uFEFFa,b\r\n\r\n  \nc', 'a,b;c;'],
+  ['saved.csv', ',,,\nid, name ,,\n1, Ann ,,\n,,,\n   \n 2,Bob\n', '{"id":1,"name":"Ann"};{"id":2,"name":"Bob"};'],
 ])('loads %s', async (name, content, expected) => {
   expect(await load(name, content)).toMatchObject({ code: 0 })
   expect(await stored()).toBe(expected)
@@ -97,7 +99,7 @@ it.each<[message: string, name: string, content: string | Buffer, args?: string]
   ['line 4: "bad"', 'a.csv', 'a,b\r\n"1\r\n",2020-01-01\r\n2,bad\r\n', '--timestamp-field b --allow-expired'],
   ['--delimiter must not be empty', 'a.csv', 'a\n1', '--delimiter='],
   ['add --literal-quotes', 'a.tsv', 'a\tb\n5" disk\t1'],
-  ['line 2: the input is not valid UTF-8', 'a.txt', Buffer.from('a\nMüller\nb', 'latin1')],
+  ['line 2: the text is not valid UTF-8', 'a.txt', Buffer.from('a\nMüller\nb', 'latin1')],
   ['--skip 3 exceeds the 2 rows', 'a.csv', 'a\n1\n2', '--skip 3'],
   ['only one of --key', 'a.txt', '{"value":1}', '-J -k a'],
   ['only one of --key', 'a.txt', 'a:b', '-K : -k a'],
@@ -170,8 +172,8 @@ it('reads an empty cell of an Avro enum as null', async () => {
     { name: 'note', type: 'string' },
   ]
   await register('AVRO', { type: 'record', name: 'Shirt', fields })
-  await load('a.csv', 'size,note\nS,1\n,', registry)
-  expect(await stored()).toBe('{"size":"S","note":"1"};{"size":null,"note":""};')
+  await load('a.csv', 'size,note\nS,1\n,2', registry)
+  expect(await stored()).toBe('{"size":"S","note":"1"};{"size":null,"note":"2"};')
 })
 
 it('takes CSV column types from a JSON Schema', async () => {
@@ -186,10 +188,10 @@ it('takes CSV column types from a JSON Schema', async () => {
   }
   const ride = { type: 'object', properties, required: ['code', 'tip'] }
   await register('JSON', { $ref: '#/definitions/ride', definitions: { ride } })
-  const csv = 'id,zip,code,ok,tip,size\n9007199254740993,00123,42,TRUE,1.5,1\n,,,,,'
+  const csv = 'id,zip,code,ok,tip,size\n9007199254740993,00123,42,TRUE,1.5,1\n,,,false,,'
   expect((await load('a.csv', csv, registry, '--key-field', 'id')).err).toContain('sent 2 records')
   expect(await stored()).toBe(
-    '{"id":9007199254740993,"zip":"00123","code":"42","ok":true,"tip":1.5,"size":"1"};{"code":"","tip":null};',
+    '{"id":9007199254740993,"zip":"00123","code":"42","ok":true,"tip":1.5,"size":"1"};{"code":"","ok":false,"tip":null};',
   )
 })
 
@@ -221,10 +223,11 @@ it('reads an entirely empty column of a nullable Avro field as null', async () =
   const fields = [
     { name: 'photo', type: ['null', 'bytes'] },
     { name: 'next', type: ['null', 'Ride'] },
+    { name: 'id', type: 'int' },
   ]
   await register('AVRO', { type: 'record', name: 'Ride', fields })
-  expect((await load('a.csv', 'photo,next\n,', registry)).err).toContain('sent 1 record')
-  expect(await stored()).toBe('{"photo":null,"next":null};')
+  expect((await load('a.csv', 'photo,next,id\n,,1', registry)).err).toContain('sent 1 record')
+  expect(await stored()).toBe('{"photo":null,"next":null,"id":1};')
 })
 
 it('reads a three-digit exponent as a number only if it is signed', async () => {
@@ -257,10 +260,10 @@ it('takes CSV column types from the selected Protobuf message', async () => {
     message Other { int32 code = 1; }
     message Ride { int64 id = 1; optional bool ok = 2; Size size = 3; oneof place { string zip = 4; string code = 5; } }`,
   )
-  const csv = 'id,ok,size,zip,code\n9007199254740993,TRUE,M,00123,\n-1,false,1,,42\n,,,,'
+  const csv = 'id,ok,size,zip,code\n9007199254740993,TRUE,M,00123,\n-1,false,1,,42\n,true,,,'
   expect((await load('a.csv', csv, registry, '--message', 'Ride')).err).toContain('sent 3 records')
   expect(await stored()).toBe(
-    '{"id":9007199254740993,"ok":true,"size":"M","zip":"00123"};{"id":-1,"ok":false,"size":"M","code":"42"};{"id":0,"size":"S"};',
+    '{"id":9007199254740993,"ok":true,"size":"M","zip":"00123"};{"id":-1,"ok":false,"size":"M","code":"42"};{"id":0,"ok":true,"size":"S"};',
   )
 })
 
@@ -415,4 +418,44 @@ it('exports a column that only the middle of a loaded file has', async () => {
   await load('a.json', JSON.stringify(rows))
   const csv = await output('sql', '--no-server', '-o', 'csv', `select * from ${topic}`, registry, ...brokers)
   expect(csv.slice(0, 8)).toBe('pad,rare')
+})
+
+it.each([
+  ['a\n1\nn/a\n3\n', [], 'line 3: "n/a" is not a number', ['--null-value', 'n/a'], '{"a":1};{"a":null};{"a":3};'],
+  ['a\nNA\nNA\n3\n', [], 'line 2: "NA" is not a number', ['--null-value', 'NA'], '{"a":null};{"a":null};{"a":3};'],
+  [
+    'a;b\n7;x\n12.000;y\n',
+    ['--delimiter', ';'],
+    'line 3: "12.000"',
+    ['--decimal-separator', ','],
+    '{"a":7,"b":"x"};{"a":12000,"b":"y"};',
+  ],
+  [
+    'a;b\n1.234,5;x\n',
+    ['--delimiter', ';'],
+    'line 2: "1.234,5"',
+    ['--decimal-separator', ','],
+    '{"a":1234.5,"b":"x"};',
+  ],
+  ['a,b\n"1,234",x\n', [], 'line 2: "1,234"', ['--decimal-separator', '.'], '{"a":1234,"b":"x"};'],
+  [Buffer.from('a\nK\xf6ln\n', 'latin1'), [], 'line 2: the text', ['--encoding', 'windows-1252'], '{"a":"Köln"};'],
+  [Buffer.from('\uFEFFa\nKöln\n', 'utf16le'), [], 'line 1: the text', ['--encoding', 'utf-16le'], '{"a":"Köln"};'],
+])('names the line and the option for an ambiguous file (%#)', async (content, args, problem, remedy, expected) => {
+  const { code, err } = await load('a.csv', content, ...args)
+  expect([code, err]).toEqual([2, expect.stringContaining(problem)])
+  expect(err).toContain(remedy[0])
+  expect(await load('a.csv', content, ...args, ...remedy)).toMatchObject({ code: 0 })
+  expect(await stored()).toBe(expected)
+})
+
+it('keeps blank lines with --raw', async () => {
+  await load('a.log', 'a\n\nb\n', '--raw')
+  expect(await stored()).toBe('a;;b;')
+})
+
+it('refuses a line beyond the limit without reading the rest', async () => {
+  async function* endless(): AsyncGenerator<string> {
+    for (const chunk = 'x'.repeat(1024 * 1024); ; ) yield chunk
+  }
+  await expect(lineRows(endless()).next()).rejects.toThrow('line 1: the line exceeds')
 })

@@ -5,9 +5,11 @@ import { stat } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
+import { decodeTextStream, EncodingError } from '@ottla/io-node/text-files'
 import type { Avro } from '@ottla/schema/avro'
 import { pluralize } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
+import { textOptionsOf } from '../input/text-file.ts'
 import type { CsvOptions } from './csv-rows.ts'
 import { inputError, lineRows, type Row } from './row.ts'
 
@@ -19,11 +21,13 @@ export interface InputOptions extends CsvOptions {
   readonly array?: string
   /** The schema of the topic's values, which sets the units of times from Parquet and Avro files. */
   readonly avroType?: Avro | undefined
+  readonly encoding?: string
+  /** Applies to plain lines. Other formats have no blank records. */
+  readonly keepsBlankLines?: boolean
   readonly skip?: number
   readonly quiet?: boolean
 }
 
-const NEWLINE = 0x0a
 /** Parquet's magic is followed by the first byte of a Thrift structure, which sets it apart from text. */
 const SIGNATURES = { parquet: 'PAR1\x15', avro: 'Obj\x01' }
 const GZIP_SUFFIX = /\.gz$/i
@@ -64,8 +68,8 @@ async function parseFile(file: string, format: InputFormat, options: InputOption
     const { avroValues, typedRows } = await import('./typed-rows.ts')
     return typedRows(avroValues(chunks), 'Avro', options.avroType)
   }
-  if (format === 'lines') return lineRows(decodeUtf8(chunks, { ignoreBOM: true }))
-  const text = decodeUtf8(chunks)
+  const text = decodeInput(chunks, file === '-' ? 'standard input' : file, options)
+  if (format === 'lines') return lineRows(text, { skipsBlank: options.keepsBlankLines !== true })
   if (format === 'json') return (await import('./json-rows.ts')).jsonArrayRows(text, options.array)
   if (format === 'ndjson') return (await import('./json-rows.ts')).ndjsonRows(text)
   const delimiter = options.delimiter ?? (format === 'tsv' ? '\t' : ',')
@@ -88,42 +92,27 @@ async function* fileChunks(path: string, isQuiet: boolean): AsyncGenerator<Buffe
   }
 }
 
-/**
- * Rejects other encodings, whose characters would otherwise be replaced silently. Removes a byte order mark, unless
- * `ignoreBOM` is set.
- */
-async function* decodeUtf8(chunks: AsyncIterable<Buffer>, { ignoreBOM = false } = {}): AsyncGenerator<string> {
-  const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM })
-  let line = 1
-  const decode = (bytes?: Buffer): string => {
-    try {
-      return decoder.decode(bytes, { stream: bytes !== undefined })
-    } catch {
-      throw inputError(
-        'the input is not valid UTF-8. Convert it first, for example with: iconv -f windows-1252 -t utf-8',
-        { line },
-      )
-    }
+async function* decodeInput(
+  chunks: AsyncIterable<Buffer>,
+  source: string,
+  options: InputOptions,
+): AsyncGenerator<string> {
+  try {
+    yield* decodeTextStream(refusingBinaryFormats(chunks), source, textOptionsOf(options))
+  } catch (error) {
+    throw error instanceof EncodingError ? inputError(error.message) : error
   }
-  for await (const chunk of chunks) {
-    if (line === 1) refuseBinaryFormat(chunk)
-    // The decoder reports no position, so it receives one line at a time.
-    let text = ''
-    let start = 0
-    for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
-      text += decode(chunk.subarray(start, end + 1))
-      start = end + 1
-      line++
-    }
-    yield text + decode(chunk.subarray(start))
-  }
-  decode()
 }
 
-function refuseBinaryFormat(start: Buffer): void {
-  for (const [format, signature] of Object.entries(SIGNATURES)) {
-    if (start.toString('latin1', 0, signature.length) === signature) {
-      throw inputError(`the input is a binary file, not text. Load it with --format ${format}`)
+async function* refusingBinaryFormats(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let isFirst = true
+  for await (const chunk of chunks) {
+    for (const [format, signature] of isFirst ? Object.entries(SIGNATURES) : []) {
+      if (chunk.toString('latin1', 0, signature.length) === signature) {
+        throw inputError(`the input is a binary file, not text. Load it with --format ${format}`)
+      }
     }
+    isFirst = false
+    yield chunk
   }
 }

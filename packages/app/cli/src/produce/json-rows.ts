@@ -7,8 +7,7 @@ const GEOJSON_ARRAY = 'features'
 const ARRAY_HINT = 'Specify the array with --array FIELD, or use --format ndjson for one value per line'
 
 export async function* ndjsonRows(chunks: AsyncIterable<string>): AsyncGenerator<Row> {
-  for await (const row of lineRows(chunks)) {
-    if (row.text.trim() === '') continue
+  for await (const row of lineRows(chunks, { skipsBlank: true })) {
     try {
       JSON.parse(row.text)
     } catch (error) {

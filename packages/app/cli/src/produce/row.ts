@@ -1,7 +1,6 @@
 import { CliError } from '@ottla/host/process'
-import { linesOf } from '../input/lines.ts'
 
-/** Keeps an unclosed quote or bracket from pulling the rest of a file into memory. */
+/** Keeps a missing line break, quote or bracket from pulling the rest of a file into memory. */
 export const MAX_ROW_LENGTH: number = 64 * 1024 * 1024
 
 export interface Position {
@@ -35,7 +34,27 @@ export function withPosition(error: unknown, position: Position): unknown {
   return new CliError(`${formatPosition(position)}: ${error.message}`, { exitCode: error.exitCode, cause: error })
 }
 
-export async function* lineRows(chunks: AsyncIterable<Buffer | string>): AsyncGenerator<Row> {
-  let line = 0
-  for await (const text of linesOf(chunks)) yield { line: ++line, text }
+/** The lines come without `\n` or `\r\n`. Throws CliError as soon as one exceeds MAX_ROW_LENGTH. */
+export async function* lineRows(
+  chunks: AsyncIterable<string>,
+  { skipsBlank = false }: { readonly skipsBlank?: boolean } = {},
+): AsyncGenerator<Row> {
+  let line = 1
+  let pending = ''
+  const rowOf = (text: string): Row | null =>
+    skipsBlank && text.trim() === '' ? null : { line, text: text.endsWith('\r') ? text.slice(0, -1) : text }
+  for await (const chunk of chunks) {
+    for (const [index, part] of chunk.split('\n').entries()) {
+      if (index > 0) {
+        const row = rowOf(pending)
+        if (row !== null) yield row
+        pending = ''
+        line++
+      }
+      pending += part
+      if (pending.length > MAX_ROW_LENGTH) throw inputError(`the line exceeds ${MAX_ROW_LENGTH} characters`, { line })
+    }
+  }
+  const last = pending === '' ? null : rowOf(pending)
+  if (last !== null) yield last
 }

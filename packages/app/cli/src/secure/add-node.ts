@@ -1,10 +1,13 @@
 /** `ottla secure add-node`: generates the files for another broker of a cluster from `ottla secure init`. */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isLoopback, parseProperties } from '@ottla/base'
+import { shellQuote } from '@ottla/base/escape'
 import { CliError, ottlaCommand } from '@ottla/host/process'
+import { decodeProperties, readTextFile } from '@ottla/io-node/text-files'
 import { BrokerConfig } from '@ottla/metadata'
 import { print } from '../client/print.ts'
 import { formatDirectories } from '../commands/storage-format.ts'
@@ -72,17 +75,17 @@ export async function addNode(host: string, { dir, id, rack }: AddNodeOptions): 
   print(`
 Broker ${id} has the settings of ${template.file}. Copy ${nodeDir} to ${node.host}, and start it there:
 
-  cd ${nodeDir} && ${ottla} start -c server.properties
+  cd ${shellQuote(nodeDir)} && ${ottla} start -c server.properties
 
 Unless the cluster balances itself, move partitions to it:
 
-  ${ottla} cluster rebalance --config ${join(dir, 'client.properties')}
+  ${ottla} cluster rebalance --config ${shellQuote(join(dir, 'client.properties'))}
 `)
 }
 
 async function loadAuthority(dir: string): Promise<{ authority: CertificateAuthority; clusterId: string }> {
   const read = (name: string): Promise<string> =>
-    readFile(join(dir, name), 'utf8').catch(() => {
+    readTextFile(join(dir, name)).catch(() => {
       throw new CliError(`cannot read ${join(dir, name)}: pass the directory of \`ottla secure init\` with --dir`)
     })
   const identity = { certificate: await read('ca.pem'), key: await read('ca.key') }
@@ -100,7 +103,7 @@ async function readNodes(dir: string): Promise<{ node: PlannedNode; file: string
   for (const name of ['.', ...(await readdir(dir))]) {
     const file = join(dir, name, 'server.properties')
     if (!existsSync(file)) continue
-    const text = await readFile(file, 'utf8')
+    const text = decodeProperties(await readFile(file), file)
     const properties = parseProperties(text)
     const address = /CLIENTS:\/\/([^,]+)/.exec(properties.get('advertised.listeners') ?? '')?.[1]
     if (address === undefined) continue

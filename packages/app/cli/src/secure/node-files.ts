@@ -1,6 +1,8 @@
 /** The directory of a node, for `ottla secure`. */
+
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { encodeProperties } from '@ottla/io-node/text-files'
 import type { CertificateAuthority } from './certificates.ts'
 import { NODE_NAME, type PlannedNode } from './node-plan.ts'
 
@@ -18,7 +20,7 @@ export async function writeNodeFiles(
   const { certificate, key } = authority.issueNode(NODE_NAME, [...hosts])
   await writeFile(join(dir, 'ca.pem'), authority.identity.certificate)
   await writeSecret(join(dir, 'node.pem'), key + certificate)
-  await writeFile(join(dir, 'server.properties'), properties)
+  await writeFile(join(dir, 'server.properties'), encodeProperties(properties))
 }
 
 /** Only the owner can read the file. */

@@ -34,7 +34,7 @@ export class RowPrinter {
       for (const [index, { text }] of line.entries()) this.#widths[index] = Math.max(this.#widths[index]!, text.length)
     }
     const isRightAligned = this.#columnNames.map((_, index) => cells.every((line) => line[index]!.isNumber))
-    const header = this.#formatLine(this.#columnNames, isRightAligned)
+    const header = this.#formatLine(this.#columnNames.map(escapeControls), isRightAligned)
     return (
       (hasNewColumns || hasHeader ? header : '') +
       cells

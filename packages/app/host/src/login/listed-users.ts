@@ -1,9 +1,9 @@
 /** Users local to one HTTP port, for clusters that authenticate by certificate and cannot verify passwords. */
 import { createHash, timingSafeEqual } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { hasPlaceholder, parseProperties } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
 import type { Credentials, User, Verify } from '@ottla/http/auth'
+import { readTextFile } from '@ottla/io-node/text-files'
 import { CliError } from '../process/cli-error.ts'
 
 export interface ServiceUser extends User {
@@ -30,7 +30,7 @@ export function hasCredentials({ sasl, tls }: KafkaOptions): boolean {
 
 /** Reads lines such as `alice=secret` and `bob=secret,read`. Throws CliError. */
 export async function readUsers(file: string): Promise<ListedUser[]> {
-  const text = await readFile(file, 'utf8').catch((error: Error) => {
+  const text = await readTextFile(file).catch((error: Error) => {
     throw new CliError(`--users: ${error.message}`, { cause: error, exitCode: 2 })
   })
   const users = Array.from(parseProperties(text), ([name, value]) => ({

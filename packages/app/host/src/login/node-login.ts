@@ -2,6 +2,7 @@
 
 import type { IncomingMessage } from 'node:http'
 import type { Clock } from '@ottla/base'
+import { shellQuote } from '@ottla/base/escape'
 import type { Role } from '@ottla/console'
 import { Authenticator, type Claims, unverifiedClaims } from '@ottla/http/auth'
 import { respond } from '@ottla/http/light'
@@ -72,7 +73,7 @@ export class NodeLogin {
     const user = await this.authenticator.identify(request)
     if (this.maySeeCluster(user, request)) return null
     const name = user.principal.replace(/^User:/, '')
-    const command = `npx ottla acl add describe --user ${name} --cluster --config client.properties`
+    const command = `npx ottla acl add describe --user ${shellQuote(name)} --cluster --config client.properties`
     const text = `${name} needs the permission DESCRIBE for the cluster. An administrator can add it:\n\n  ${command}\n`
     return respond(403, TEXT_PLAIN, text)
   }

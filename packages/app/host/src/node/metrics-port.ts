@@ -1,8 +1,10 @@
 /** A port for scrapers on other machines: HTTPS, with a bearer token that grants nothing but `/metrics`. */
+
 import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { type Clock, type Logger, type MetricRegistry, NetworkError } from '@ottla/base'
 import { respond } from '@ottla/http/light'
+import { decodeText } from '@ottla/io-node/text-files'
 import { ConfigError } from '@ottla/metadata'
 import type { MetricsPortSettings, RealSecurity } from '@ottla/server'
 import { type HttpOptions, type HttpServer, startHttp } from '../http/server.ts'
@@ -67,7 +69,7 @@ function watchToken({ tokenFile, clock, logger }: MetricsPortOptions): () => str
 function readToken(file: string): string {
   let token: string
   try {
-    token = readFileSync(file, 'utf8').trim()
+    token = decodeText(readFileSync(file), file).trim()
   } catch (error) {
     throw new ConfigError(`ottla.metrics.token.file cannot be read: ${(error as Error).message}`)
   }

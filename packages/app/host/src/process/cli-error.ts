@@ -1,4 +1,5 @@
 /** Errors that a user can fix are printed as their message, and all others with their stack trace. */
+import { escapeLines } from '@ottla/base/escape'
 import { withInvokedCommand } from './own-command.ts'
 
 /** The command prints the message to standard error and exits with `exitCode` (default 1). */
@@ -45,6 +46,10 @@ const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
 
 /** Returns the text to print for an error. It shows commands in backquotes as the user can type them. */
 export function errorText(error: unknown): string {
+  return escapeLines(describeError(error))
+}
+
+function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   // These may list one problem per line.
   if (error.name === 'CliError' || error.name === 'ProjectError') {

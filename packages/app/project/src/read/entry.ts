@@ -32,7 +32,12 @@ export class Entry {
 
   static parse(path: string, text: string, env: Environment): Entry {
     const lines = new LineCounter()
-    const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false })
+    const document = parseDocument(text, {
+      lineCounter: lines,
+      prettyErrors: false,
+      uniqueKeys: false,
+      intAsBigInt: true,
+    })
     const [error] = [...document.errors, ...document.warnings]
     if (error !== undefined) throw new ProjectError([`${path}:${lines.linePos(error.pos[0]).line}: ${error.message}`])
     return new Entry({ path, document, lines, env }, 'the file', document.contents, 0)
@@ -125,8 +130,13 @@ export class Entry {
     return this.fail(`${this.key} cannot be "${text}". ${didYouMean(text, choices) ?? `Use ${choices.join(', ')}.`}`)
   }
 
+  /** An integer that a number cannot hold is a bigint. */
   json(): unknown {
-    return this.attempt((): unknown => (isNode(this.#node) ? this.#node.toJS(this.#source.document) : null))
+    const reviver = (_: unknown, value: unknown): unknown =>
+      typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value
+    return this.attempt((): unknown =>
+      isNode(this.#node) ? this.#node.toJS(this.#source.document, { reviver }) : null,
+    )
   }
 
   #isEmpty(): boolean {

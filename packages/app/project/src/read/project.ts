@@ -1,8 +1,9 @@
 /** Reads a project file, and checks all that can be checked without a cluster. */
-import { readFile } from 'node:fs/promises'
+
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { configValueOf, hidePasswords, isSecretName } from '@ottla/base'
+import { readTextFile } from '@ottla/io-node/text-files'
 import { type CatalogEntry, normalizeEntry } from '@ottla/platform'
 import { messageOf, ProjectError } from '../error.ts'
 import { type DeclaredAcl, parseAcls } from './acls.ts'
@@ -78,7 +79,7 @@ export async function readSchemas(path: string, env: Environment): Promise<Decla
 }
 
 async function readSections(path: string, env: Environment): Promise<Partial<Record<Section | 'topicsFrom', Entry>>> {
-  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  const text = await readTextFile(path).catch((error: NodeJS.ErrnoException) => {
     const why =
       error.code === 'ENOENT' ? 'does not exist. Create one with `ottla init`' : `cannot be read: ${messageOf(error)}`
     throw new ProjectError([`the project file ${path} ${why}`])

@@ -1,5 +1,6 @@
-import { readFile } from 'node:fs/promises'
 import { extname, resolve } from 'node:path'
+import { stringifyJson } from '@ottla/base'
+import { readTextFile } from '@ottla/io-node/text-files'
 import { type Contract, checkContract, formats, isObject, type NamedSchema, type Schema } from '@ottla/schema'
 import { messageOf } from '../error.ts'
 import type { Entry } from './entry.ts'
@@ -109,9 +110,9 @@ async function readSchemaSource(
     entry.fail(`${entry.key} requires a type: avro, json or protobuf`)
   if (file === undefined) {
     const value = source.json()
-    return { source, schemaType, text: typeof value === 'string' ? value : JSON.stringify(value) }
+    return { source, schemaType, text: typeof value === 'string' ? value : stringifyJson(value) }
   }
-  const text = await readFile(resolve(dir, file.string()), 'utf8').catch((error: unknown) =>
+  const text = await readTextFile(resolve(dir, file.string())).catch((error: unknown) =>
     file.fail(`cannot read ${file.string()}: ${messageOf(error)}`),
   )
   return { source, schemaType, text }

@@ -3,7 +3,9 @@
  * wraps the key of each person. The registry stores only wrapped keys. Each function returns synchronously or throws
  * `Pending`.
  */
+
 import type { RegistryConnection } from '@ottla/base'
+import { shellQuote } from '@ottla/base/escape'
 import { whenReady } from '../contract/pending.ts'
 import { SchemaError } from '../format.ts'
 import type { RegistryClient } from '../serde/registry-client.ts'
@@ -172,7 +174,7 @@ export class Keys {
       this.#client.request('dek', 'POST', `${kekPath(kekName)}/deks/${encodeSegment(subject)}`, body),
     ).catch((error: unknown) => {
       if (!(error instanceof SchemaError) || error.status !== 403) throw error
-      const remedy = `A user with ALTER_CONFIGS on the topic must run: ottla schema keys ${subject}`
+      const remedy = `A user with ALTER_CONFIGS on the topic must run: ottla schema keys ${shellQuote(subject)}`
       if (latest === null) throw new SchemaError('NO_KEY', `${subject} has no data key yet. ${remedy}`, 403)
       warn(`The data key of ${subject} has expired, and remains in use until it is rotated. ${remedy}`)
       return latest

@@ -1,5 +1,7 @@
 /** Writes one line for each event. Values are escaped and abridged, so no client can forge a line or make it huge. */
+
 import { abridged, abridgedString, type Clock, type Logger, type LogLevel, LogLevels } from '@ottla/base'
+import { escapeControls } from '@ottla/base/escape'
 
 /** The character limit for the message and for each field value. */
 const MAX_VALUE_LENGTH = 8000
@@ -49,13 +51,4 @@ function valueText(value: unknown): string {
 
 function quote(text: string): string {
   return escapeControls(JSON.stringify(text))
-}
-
-/** Replaces control characters, line separators and direction marks by \uXXXX. */
-export function escapeControls(text: string): string {
-  return text.replace(
-    // oxlint-disable-next-line no-control-regex -- these are what is escaped
-    /[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
 }

@@ -72,10 +72,10 @@ async function sourceOptions(
   const brokers = from.split(',')
   if (configFile === undefined) return { brokers }
   const content = await readConfigFile(configFile).catch((error: NodeJS.ErrnoException) => {
+    // A client can put arbitrary lines into a log segment by producing them, so binary files must stay refused.
+    if (error.name === 'EncodingError') throw new Error(`${configFile} is not a text file in ISO 8859-1`)
     throw new Error(`cannot read ${configFile} (${error.code}). Each broker requires this file`)
   })
-  // A client can put arbitrary lines into a log segment by producing them.
-  if (content.includes('\0')) throw new Error(`${configFile} is not a text file`)
   const properties = parseProperties(content)
   if (!matchesBrokers(properties, brokers)) {
     throw new Error(

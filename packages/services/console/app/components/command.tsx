@@ -10,8 +10,3 @@ export function CopyableCommand({ text }: { readonly text: string }): VNode {
     </div>
   )
 }
-
-/** Quotes a value as a single shell word. */
-export function shellQuote(value: string): string {
-  return /^[\w.,:/@+-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`
-}

@@ -1,6 +1,7 @@
+import { shellQuote } from '@ottla/base/escape'
 import type { VNode } from 'preact'
 import { overview } from '../state/overview.ts'
-import { CopyableCommand, shellQuote } from './command.tsx'
+import { CopyableCommand } from './command.tsx'
 
 /** Explains an empty list of topics to a user whom ACLs restrict. */
 export function NoVisibleTopics(): VNode {

@@ -1,8 +1,8 @@
+import { shellQuote } from '@ottla/base/escape'
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { CliEquivalent } from '../components/cli-equivalent.tsx'
-import { shellQuote } from '../components/command.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { callApi } from '../state/api.ts'
 import { navigate, queryParam, withQuery } from '../state/route.ts'
@@ -82,7 +82,7 @@ export function CreateTopic(): VNode {
   const options = [
     `-p ${shellQuote(partitions)}`,
     ...(replicas === '' ? [] : [`-r ${shellQuote(replicas)}`]),
-    ...Object.entries(settings).map(([key, value]) => `-c ${key}=${shellQuote(value)}`),
+    ...Object.entries(settings).map(([key, value]) => `-c ${shellQuote(key)}=${shellQuote(value)}`),
   ]
   return (
     <>

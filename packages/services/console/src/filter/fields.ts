@@ -1,5 +1,5 @@
 /** The parts of a record that a filter can name. Key and value are decoded only when a filter needs them. */
-import { Decimal, fitsNumber, mayLoseDigits } from '@ottla/base'
+import { decodeSchemaless } from '@ottla/base'
 import { type Row, stringOrBytes, type Value } from '@ottla/sql/expression'
 import { checkJson } from './too-large.ts'
 
@@ -65,28 +65,6 @@ export class Fields implements Row {
 function decodeValue(bytes: Buffer | null, isExact: boolean): unknown {
   if (bytes === null) return null
   checkJson(bytes)
-  const text = bytes.toString()
-  try {
-    return isExact ? JSON.parse(text, exactNumber) : JSON.parse(text)
-  } catch {
-    return text
-  }
-}
-
-/** A `JSON.parse` reviver, which receives the source text of each value. */
-function exactNumber(this: unknown, _: string, value: unknown, context?: { readonly source?: string }): unknown {
-  return typeof value === 'number' && context?.source !== undefined ? parseExactNumber(context.source) : value
-}
-
-/** Returns a plain number if that is lossless. */
-function parseExactNumber(text: string): number | bigint | Decimal {
-  const number = Number(text)
-  if (!mayLoseDigits(text)) return number
-  if (/^-?\d+$/.test(text)) return Number.isSafeInteger(number) ? number : BigInt(text)
-  try {
-    return fitsNumber(text) ? number : Decimal.of(text).trimmed()
-  } catch {
-    // It is beyond the limits of a Decimal.
-    return number
-  }
+  const decoded = decodeSchemaless(bytes, 'auto', isExact ? 'exact' : 'double')
+  return decoded.kind === 'json' ? decoded.value : decoded.kind === 'text' ? decoded.text : bytes.toString()
 }

@@ -20,6 +20,9 @@ import { SECURITY_HEADERS } from './headers.ts'
 import { sendPage } from './pages.ts'
 import { ApiError, type Call, type Route, StatementError } from './route.ts'
 
+/** No route needs more, and deeper values would overflow the stack of `JSON.stringify`. */
+const MAX_BODY_DEPTH = 100
+
 export type ConsoleContext = Omit<Call, 'path' | 'query' | 'body' | 'signal' | 'onChange'>
 
 /** Permissions for operations that are not Kafka requests, and that no broker therefore authorizes. */
@@ -105,7 +108,14 @@ function closeSignal({ env: { outgoing } }: Context<Bindings>): AbortSignal {
 
 async function readJsonBody(c: Context<Bindings>): Promise<unknown> {
   requireJsonType(c.env)
-  return parseJsonBody(await readBody(c.env))
+  const body = parseJsonBody(await readBody(c.env))
+  if (!exceedsDepth(body, MAX_BODY_DEPTH)) return body
+  throw new ApiError(400, 'INVALID_JSON', `The request body is nested more than ${MAX_BODY_DEPTH} levels deep`)
+}
+
+function exceedsDepth(value: unknown, depth: number): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return depth === 0 || Object.values(value).some((child) => exceedsDepth(child, depth - 1))
 }
 
 function json(status: number, value: object): Response {

@@ -1,4 +1,5 @@
 import { formatKeyWindow } from '@ottla/base'
+import { csvCell } from '@ottla/base/escape'
 import type { RecordRow } from '../record-types.ts'
 
 /** Formats records as CSV. `columns` names their `fields`. */
@@ -43,12 +44,5 @@ export async function* csvLines(
 }
 
 function formatLine(cells: readonly (string | null)[]): string {
-  return `${cells.map(formatCell).join(',')}\r\n`
-}
-
-function formatCell(text: string | null): string {
-  if (text === null) return ''
-  // A spreadsheet would run such a string as a formula.
-  const safe = /^[=+\-@\t\r]/.test(text) && Number.isNaN(Number(text)) ? `'${text}` : text
-  return safe === '' || /[",;\t\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
+  return `${cells.map(csvCell).join(',')}\r\n`
 }

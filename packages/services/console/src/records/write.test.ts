@@ -103,3 +103,10 @@ it('refuses so many headers and placeholders that the broker would stall', async
   expect(await write({ value: 'a', headers, copies: 2001 })).toContain('at most 2000 copies')
   expect(await write({ value: 'a\n'.repeat(2001), headers, eachLine: true })).toContain('headers and placeholders')
 })
+
+it('refuses a deeply nested request with 400', async () => {
+  const { url } = await openConsole(['orders'])
+  const body = `{"value":"a","other":${'['.repeat(100_000)}${']'.repeat(100_000)}}`
+  const headers = { 'content-type': 'application/json' }
+  expect((await fetch(`${url}/api/topics/orders/records`, { method: 'POST', headers, body })).status).toBe(400)
+})

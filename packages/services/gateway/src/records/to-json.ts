@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import {
-  checkJsonSize,
+  decodeSchemaless,
   exceedsJsonLength,
   KeyedMutex,
   type KeyWindow,
@@ -192,16 +192,9 @@ export function reasonOf(error: unknown): string {
 
 /** The same JSON in one line, or null if the bytes are not JSON. */
 export function compactJsonOrNull(bytes: Buffer): string | null {
-  if (!isUtf8(bytes)) return null
-  const text = bytes.toString()
-  try {
-    checkJsonSize(text)
-    JSON.parse(text)
-  } catch {
-    return null
-  }
+  const decoded = decodeSchemaless(bytes, 'json', 'double')
   // JSON has line breaks only between its tokens.
-  return text.replace(/[\r\n]/g, ' ')
+  return decoded.kind === 'json' ? decoded.text.replace(/[\r\n]/g, ' ') : null
 }
 
 function binaryJson(bytes: Buffer): string {

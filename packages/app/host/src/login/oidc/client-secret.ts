@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { decodeText } from '@ottla/io-node/text-files'
 import { ConfigError } from '@ottla/metadata'
 import type { OidcSettings } from '@ottla/server'
 
@@ -7,10 +8,11 @@ export function readClientSecret({ clientSecretFile }: OidcSettings): string | n
   if (clientSecretFile === null) return null
   let secret: string
   try {
-    secret = readFileSync(clientSecretFile, 'utf8').trim()
+    secret = decodeText(readFileSync(clientSecretFile), 'the file').trim()
   } catch (error) {
     // The message omits the path, in case the setting contains the secret by mistake.
-    throw new ConfigError(`oidc.client.secret.file cannot be read (${(error as NodeJS.ErrnoException).code})`)
+    const { code, message } = error as NodeJS.ErrnoException
+    throw new ConfigError(`oidc.client.secret.file cannot be read (${code ?? message})`)
   }
   if (secret === '') throw new ConfigError('oidc.client.secret.file is empty')
   return secret

@@ -1,10 +1,11 @@
 /** The settings of a new connector. The worker checks them while the user types. */
 
+import { shellQuote } from '@ottla/base/escape'
 import { type Signal, useComputed, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { FormField, ConnectorForm as FormState } from '../../../src/api-types.ts'
-import { CopyableCommand, shellQuote } from '../../components/command.tsx'
+import { CopyableCommand } from '../../components/command.tsx'
 import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { callApi, errorCodeOf } from '../../state/api.ts'

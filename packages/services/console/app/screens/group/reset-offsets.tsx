@@ -1,12 +1,12 @@
 /** Resets a group's offsets, after a preview of every partition. */
 
+import { shellQuote } from '@ottla/base/escape'
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
-import { shellQuote } from '../../components/command.tsx'
 import { Loading } from '../../components/loading.tsx'
 import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
