@@ -67,19 +67,20 @@ function textDecoder(
   }
   let line = 1
   const decodeLine = (bytes?: Uint8Array): string => {
+    let problem = 'contains a NUL character, as UTF-16 and binary data do'
     try {
       const text = decoder.decode(bytes, { stream: bytes !== undefined })
       // UTF-16 would otherwise pass as UTF-8 or Windows-1252, with a NUL beside every letter.
       if (!text.includes('\0')) return text
     } catch {
-      // Reported below, with the line.
+      problem = `is not valid ${decoder.encoding.toUpperCase()}`
     }
     const remedy =
       option === undefined
         ? 'If it is Windows-1252 or UTF-16, save it as UTF-8'
         : `Specify its encoding, such as ${option} windows-1252, or ${option} utf-16le for UTF-16`
     throw new EncodingError(
-      `${source}, line ${line}: the text is not valid ${decoder.encoding.toUpperCase()}. ${remedy}`,
+      `${source}, line ${line}: the text ${problem}. ${remedy}`,
     )
   }
   return (chunk) => {

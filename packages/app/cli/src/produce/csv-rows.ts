@@ -1,5 +1,6 @@
 /** Converts CSV (RFC 4180) with a header line to JSON objects. */
 
+import { pluralize } from '../client/print.ts'
 import { pipeline } from 'node:stream'
 import { shellQuote } from '@ottla/base/escape'
 import { CsvError, type Options, parse } from 'csv-parse'
@@ -22,6 +23,7 @@ const SYNTAX_BY_TYPE = {
   // Protobuf accepts an enum's number as well as its name.
   enum: /^-?(?:0|[1-9]\d*)$/,
 } as const
+const HEADER_ADVICE = 'The first row must name all columns, with no title above it, and --delimiter must match'
 const SEPARATOR_ADVICE = "Specify --decimal-separator '.' or --decimal-separator ','"
 
 export type ColumnType = 'number' | 'boolean' | 'enum' | 'string'
@@ -140,7 +142,8 @@ async function* parseRows(
       if (filled === 0 && !(width === 1 && record.length === 1 && record[0] === '')) return null
       width ??= filled
       if (filled > width || record.length < width) {
-        throw inputError(`invalid CSV: the header names ${width} columns, but the row has ${record.length}`, { line })
+        const problem = `the header names ${pluralize(width, 'column')}, but the row has ${record.length}`
+        throw inputError(`invalid CSV: ${problem}. ${HEADER_ADVICE}`, { line })
       }
       return { record: record.slice(0, width), line, bytes: info.bytes }
     },
@@ -220,10 +223,12 @@ function cellToJson(cell: string | null, column: Column, line: number): string {
   // The schema's encoder decides: it accepts NaN, for example, and keeps encrypted fields out of its errors.
   if (!isInferred) return JSON.stringify(cell)
   const shown = text.slice(0, 80)
+  // Reading a misspelled number as null would lose it.
+  const asNull = /\p{Nd}/u.test(text) ? '' : `, add --null-value ${shellQuote(shown)}`
   const remedy =
     decimalSeparator === undefined && type === 'number' && separatorOf(text) !== undefined
       ? SEPARATOR_ADVICE
-      : `Correct the row, add --null-value ${shellQuote(shown)}`
+      : `Correct the row${asNull}`
   const problem = `${JSON.stringify(shown)} is not a ${type}, unlike other values of "${name}"`
   throw inputError(`${problem}. ${remedy}, or add --string-column ${shellQuote(name)}`, { line })
 }
