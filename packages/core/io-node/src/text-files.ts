@@ -79,9 +79,7 @@ function textDecoder(
       option === undefined
         ? 'If it is Windows-1252 or UTF-16, save it as UTF-8'
         : `Specify its encoding, such as ${option} windows-1252, or ${option} utf-16le for UTF-16`
-    throw new EncodingError(
-      `${source}, line ${line}: the text ${problem}. ${remedy}`,
-    )
+    throw new EncodingError(`${source}, line ${line}: the text ${problem}. ${remedy}`)
   }
   return (chunk) => {
     if (chunk === undefined) return decodeLine()

@@ -1,6 +1,8 @@
 /** Tells the user how a connector affects its source database. */
+
 import { type ConnectResponses, replicationSlotOf } from '@ottla/client/connect-rest'
 import { callWorker, type WorkerOptions } from './connect-worker.ts'
+import { printNote } from './print.ts'
 
 type Diagnostics = ConnectResponses['diagnostics']
 
@@ -13,7 +15,7 @@ export function fetchDiagnostics(name: string, options: WorkerOptions): Promise<
 }
 
 export function printWarnings({ warnings }: Diagnostics): void {
-  for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`)
+  for (const warning of warnings) printNote(`warning: ${warning}`)
 }
 
 /** Empty if the connector keeps no replication slot. */

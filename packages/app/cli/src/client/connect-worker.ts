@@ -1,4 +1,5 @@
 /** The options, hints and exit codes of commands that call a Kafka Connect worker. */
+import { shellQuote } from '@ottla/base/escape'
 import { type ConnectFailure, type ConnectResponses, connectRequest } from '@ottla/client/connect-rest'
 import { defaultConnectUrl, parseConnectClusters } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
@@ -19,10 +20,16 @@ export function addWorkerOptions(command: Command): Command {
   )
 }
 
-/** A copyable command line for the same worker, without the password. */
+/** A copyable command line for the same worker, without the password. `words` is a subcommand and a connector name. */
 export function connectCommandLine({ url, profile, config }: WorkerOptions, words: string): string {
-  const selection = `${profile === undefined ? '' : ` --profile ${profile}`}${config === undefined ? '' : ` --config ${config}`}`
-  return `ottla connect ${words}${selection}${url === undefined ? '' : ` -u ${url.replace(/\/\/.*@/, '//NAME:PASSWORD@')}`}`
+  const [, subcommand, name] = /^(\S+)(?: (.*))?$/s.exec(words)!
+  const selection = [
+    ...(name === undefined ? [] : [name]),
+    ...(profile === undefined ? [] : ['--profile', profile]),
+    ...(config === undefined ? [] : ['--config', config]),
+    ...(url === undefined ? [] : ['-u', url.replace(/\/\/.*@/, '//NAME:PASSWORD@')]),
+  ]
+  return ['ottla', 'connect', subcommand, ...selection.map(shellQuote)].join(' ')
 }
 
 /** The URL of each Connect cluster, by name. */

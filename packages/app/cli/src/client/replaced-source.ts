@@ -1,3 +1,4 @@
+import { shellQuote } from '@ottla/base/escape'
 import { capturedTables, type Plan } from '@ottla/connect'
 import { CliError } from '@ottla/host/process'
 import { type ConnectorConfigs, callWorker, connectCommandLine, type WorkerOptions } from './connect-worker.ts'
@@ -31,7 +32,7 @@ export function refuseReplacedSource(
       continue
     }
     throw new CliError(
-      `connector ${name} already exists, and would stop reading ${setting}=${lost.join()}. To add tables, list the old ones too. For a second source, choose another --name and topic prefix. To replace it, add --name ${name}`,
+      `connector ${name} already exists, and would stop reading ${setting}=${lost.join()}. To add tables, list the old ones too. For a second source, choose another --name and topic prefix. To replace it, add --name ${shellQuote(name)}`,
       { exitCode: 2 },
     )
   }
@@ -48,7 +49,7 @@ export function checkOtherCaptures({ name, config }: Plan, connectors: Connector
     const deletion = `\`${connectCommandLine(options, `delete ${other}`)}\``
     if (existing['topic.prefix'] === config['topic.prefix']) {
       throw new CliError(
-        `${overlap} into the same topic. To update it, use --name ${other}. Otherwise choose another topic.prefix, or run ${deletion}`,
+        `${overlap} into the same topic. To update it, use --name ${shellQuote(other)}. Otherwise choose another topic.prefix, or run ${deletion}`,
         { exitCode: 2 },
       )
     }

@@ -1,9 +1,9 @@
 /** Converts CSV (RFC 4180) with a header line to JSON objects. */
 
-import { pluralize } from '../client/print.ts'
 import { pipeline } from 'node:stream'
 import { shellQuote } from '@ottla/base/escape'
 import { CsvError, type Options, parse } from 'csv-parse'
+import { pluralize } from '../client/print.ts'
 import {
   type DecimalSeparator,
   hasDecimalPoint,

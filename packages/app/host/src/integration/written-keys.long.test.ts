@@ -74,13 +74,13 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
 
   it("goes to the partition of Java's partitioner, although an earlier record has it elsewhere", async () => {
     const topic = `${tool}-moved`
-    const partition = partitionOfKey(Buffer.from('user-7'), PARTITIONS)
+    const partition = partitionOfKey(Buffer.from('user-17'), PARTITIONS)
     await fill(
       topic,
       (id) => Buffer.from(`user-${id}`),
       () => (partition + 1) % PARTITIONS,
     )
-    await writers[tool](topic, 'user-7', 'b')
+    await writers[tool](topic, 'user-17', 'b')
     expect(await kafka.admin().offsets.list({ topic, partition }, 'end')).toMatchObject([{ offset: 1 }])
   })
 

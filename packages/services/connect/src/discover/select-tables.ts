@@ -1,3 +1,4 @@
+import { shellQuote } from '@ottla/base/escape'
 import { ConfigError } from '../errors.ts'
 import type { Table } from './tables.ts'
 
@@ -10,7 +11,9 @@ export function selectTables<T extends Pick<Table, 'name' | 'isReadable'>>(
   if (tables.length === 0) throw new ConfigError(`cannot create the connector: database ${database} has no tables yet`)
   const names = tables.map(({ name }) => name).join(', ')
   if (requested.length === 0 && tables.length > 1) {
-    throw new ConfigError(`specify the tables, for example --tables ${tables[0]!.name}. Available tables: ${names}`)
+    throw new ConfigError(
+      `specify the tables, for example --tables ${shellQuote(tables[0]!.name)}. Available tables: ${names}`,
+    )
   }
   const found =
     requested.length === 0 || requested.includes('*')

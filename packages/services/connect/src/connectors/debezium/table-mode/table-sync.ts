@@ -2,7 +2,9 @@
  * Keeps each topic equal to its table where the log alone cannot: initially, after TRUNCATE, and after DDL that changes
  * rows without logging them. docs/design/tables.md explains why a refresh converges.
  */
+
 import { createHash } from 'node:crypto'
+import { shellQuote } from '@ottla/base/escape'
 import type { SourceRecord } from '../../../connector.ts'
 import type { Schema } from '../../../data/schema.ts'
 import type { Fields } from '../../../data/values.ts'
@@ -193,7 +195,7 @@ export class TableSync {
     for (const [name, sinceMs] of this.#missingSinceMs) {
       if (nowMs - sinceMs < config['ottla.missing.table.timeout.ms']) continue
       throw new ConfigError(
-        `table ${name} was renamed or dropped, so its topic and its copies no longer follow it. Restore the table and restart this connector, or repeat \`ottla connect create\` with --name ${props['name']} and the current --tables. A renamed table gets a new topic`,
+        `table ${name} was renamed or dropped, so its topic and its copies no longer follow it. Restore the table and restart this connector, or repeat \`ottla connect create\` with --name ${shellQuote(props['name']!)} and the current --tables. A renamed table gets a new topic`,
       )
     }
   }
@@ -255,7 +257,7 @@ export class TableSync {
 
   /** Without the name, the command would add a connector, and this one's replication slot would retain WAL. */
   #newTopicsAdvice(): string {
-    return `To capture the tables into new topics, repeat \`ottla connect create\` with --name ${this.#context.props['name']} and a new topic.prefix`
+    return `To capture the tables into new topics, repeat \`ottla connect create\` with --name ${shellQuote(this.#context.props['name']!)} and a new topic.prefix`
   }
 
   async #clear(topic: string): Promise<void> {
