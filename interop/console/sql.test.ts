@@ -105,6 +105,7 @@ test('a query shows its skipped records, and can be paused and resumed', async (
   }
   await page.goto('/sql')
   await run(`create stream typed (total int) with (kafka_topic = 'orders', value_format = 'json');
+set 'ottla.on.bad.record' = 'skip';
 create stream copied as select * from typed`)
   await producer.send('orders', { value: 'not JSON' })
   await row(/Running orders COPIED \S+ 0 .* 1 skipped Pause/)

@@ -69,8 +69,7 @@ test('earthquakes, newest first', { timeout: 120_000 }, async () => {
   const sql = await load(events)
   expect(events).toHaveLength(1707)
   expect(await sql(DAILY)).toEqual(dailyCounts(events))
-  // A persistent query cannot wait for arbitrarily old records, so it must report them.
-  expect((await sql(`create table daily as ${DAILY}`)).join()).toContain('skipped a late record')
+  expect(await sql(`create table daily as ${DAILY}; select name, first_ms, n from daily`)).toEqual(dailyCounts(events))
 })
 
 test('a backlog of flights', { timeout: 120_000 }, async () => {

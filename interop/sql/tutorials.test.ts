@@ -18,6 +18,7 @@ import {
 import { parseScript, Session, type Source } from '@ottla/sql'
 import { startKafka } from '@ottla/testing'
 import { expect, test } from 'vitest'
+import { KSQLDB_DEFAULTS } from './ksqldb-defaults.ts'
 
 interface Given {
   readonly topic: string
@@ -46,7 +47,7 @@ test.for(names)('%s', { timeout: 120_000 }, async (name) => {
   const registry = new RegistryClient(server.registryUrl)
   const { inputs } = JSON.parse(textOf(name, 'test/input.json')) as { inputs: Given[] }
   const { outputs } = JSON.parse(textOf(name, 'test/output.json')) as { outputs: Given[] }
-  await using session = new Session({ kafka, registry, onProblem: () => {} })
+  await using session = new Session({ ...KSQLDB_DEFAULTS, kafka, registry, onProblem: () => {} })
   const sourceOf = (topic: string): Source => [...session.catalog.sources.values()].find((one) => one.topic === topic)!
   const written = new Set<string>()
   for (const statement of parseScript(textOf(name, 'src/statements.sql'))) {

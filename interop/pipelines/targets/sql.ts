@@ -11,6 +11,10 @@ import type { BuildContext, Pipeline, Target } from './target.ts'
 /** The columns that queries use and a migration can widen. */
 const WIDENED_COLUMNS = ['ref', 'amount']
 
+/** Rows can be inexact between a migration and the replacement of their query. Only final rows are compared. */
+const TOLERANCES = `set 'ottla.on.bad.record' = 'skip'; set 'ottla.on.inexact.value' = 'round';
+  set 'ottla.on.failed.expression' = 'null';`
+
 const DATABASE_NAMES: Names = {
   table: ({ name }) => quote(name),
   column: quote,
@@ -130,7 +134,8 @@ function widenedColumns(table: Table, inferred: readonly DescribedColumn[]): str
 /** Retries, because any process may be down, and the snapshot may not have registered its schemas yet. */
 async function execute(client: SqlClient, statements: string): Promise<void> {
   let lastError = ''
-  const attempt = () => client.execute(statements).catch((error: unknown) => void (lastError = String(error)))
+  const attempt = () =>
+    client.execute(TOLERANCES + statements).catch((error: unknown) => void (lastError = String(error)))
   await until(statements, 120_000, attempt, () => lastError)
 }
 

@@ -13,6 +13,7 @@ import {
 } from '@ottla/sql'
 import { ProcessingError, TopologyRunner } from '@ottla/streams'
 import type { RunningKafka } from '@ottla/testing'
+import { KSQLDB_DEFAULTS } from '../ksqldb-defaults.ts'
 import type { Case, Verdict } from './cases.ts'
 import { compareColumns, compareRecords } from './compare.ts'
 import { createTopics, deleteFixtures, registerSchemas } from './fixtures.ts'
@@ -23,7 +24,12 @@ export async function runCase(testCase: Case, cluster: RunningKafka): Promise<Ve
   await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
   const problems: string[] = []
   const registry = new RegistryClient(cluster.registryUrl)
-  const environment: Environment = { kafka, registry, onProblem: (problem) => void problems.push(problem) }
+  const environment: Environment = {
+    ...KSQLDB_DEFAULTS,
+    kafka,
+    registry,
+    onProblem: (problem) => void problems.push(problem),
+  }
   try {
     const verdict = await judge(testCase, environment)
     if (verdict.outcome !== 'different' || problems.length === 0) return verdict

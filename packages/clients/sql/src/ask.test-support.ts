@@ -4,6 +4,7 @@ import { type Column, keyColumns, type Source, undeclaredSource } from './catalo
 import { withSourceLocation } from './errors.ts'
 import { parse, parseScript } from './language/statements.ts'
 import type { Create, Value } from './language/syntax.ts'
+import type { Tolerances } from './losses.ts'
 import { planQuery } from './plan/query.ts'
 import type { JsonObject, Row } from './plan/row.ts'
 import { ColumnSample } from './run/inputs.ts'
@@ -29,8 +30,9 @@ async function run(
   query: string,
   sourceOf: (name: string) => Source,
   records: (names: string[]) => Named[],
-  problems: string[] = [],
+  tolerances: Tolerances = {},
 ) {
+  const problems: string[] = []
   const statement = parse(query)
   if (statement.type !== 'select') throw new Error('only `select` runs without a broker')
   const { select } = statement
@@ -39,6 +41,7 @@ async function run(
     sources: names.map(sourceOf),
     read: localRows,
     now: () => START + 600_000,
+    tolerances,
     lifetime: 'continuous',
   } as const
   const plan = withSourceLocation(query, () =>
@@ -88,7 +91,7 @@ export function declareSources(declarations: string): Promise<Source[]> {
   )
 }
 
-/** Runs a query over the sources that `declarations` creates, with the records in this order. */
+/** Runs a query over the sources of `declarations`, with the records in this order. It reports failures. */
 export async function askDeclared(declarations: string, query: string, records: readonly Given[]): Promise<Asked> {
   const all = await declareSources(declarations)
   const sourceOf = (name: string): Source => all.find((one) => one.name === name.toUpperCase())!
@@ -100,5 +103,5 @@ export async function askDeclared(declarations: string, query: string, records: 
       { id: JSON.stringify(key), key, value: isTombstone ? null : value, time: offset * 60_000, partition: 0, offset },
     ]
   })
-  return await run(query, sourceOf, () => rows)
+  return await run(query, sourceOf, () => rows, { nullsFailedExpressions: true, skipsBadRecords: true })
 }

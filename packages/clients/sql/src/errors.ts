@@ -41,7 +41,7 @@ export function withSourceLocation<T>(query: string, work: () => T): T {
   }
 }
 
-/** A record does not match its source's declaration. As in ksqlDB, queries skip and report such records. */
+/** A record does not match its source's declaration. It stops a query, unless the query may skip it. */
 export class BadRecord extends SqlError {}
 
 /**

@@ -36,7 +36,7 @@ export function recordExpression(text: string, { isCondition, now }: Options): R
     const scope = new Scope({ from: { name, alias: name, isTable: false }, joins: [] }, [undeclaredSource('', [])])
     const column = scope.column.bind(scope)
     const { evaluate } = withStepLimit(() =>
-      (isCondition ? compileCondition : compileExpression)(tree, { column, now, isTyped: false }),
+      (isCondition ? compileCondition : compileExpression)(tree, { column, now, spell: scope.spell }),
     )
     return { tree, evaluate: (row) => withStepLimit(() => chargeFor(evaluate([row]))) }
   })

@@ -9,7 +9,19 @@ import { RegistryClient } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
 import { Catalog, parse, Query } from '@ottla/sql'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { clientOf, inserts, ORDERS, queriesOf, rowsOf, SALES, SECURED, SOON, setUp } from './servers.test-support.ts'
+import {
+  clientOf,
+  inserts,
+  ORDERS,
+  queriesOf,
+  rowsOf,
+  SALES,
+  SECURED,
+  SKIP,
+  SKIPPING,
+  SOON,
+  setUp,
+} from './servers.test-support.ts'
 
 const UNMASK = { properties: { 'ottla.unmask': 'true' } }
 
@@ -234,7 +246,7 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     const { sql, bob, kafka, registry } = await withSecuredRegistry()
     await kafka.admin().acls.create({ principal: 'User:bob', operation: 'all', resource: 'topic', name: 'COPY' })
     await (author === 'bob' ? bob : sql).execute(
-      `${declare('input', 'scratch')} create stream copy as select * from input`,
+      `${SKIP} ${declare('input', 'scratch')} create stream copy as select * from input`,
     )
     // A readable schema with the id that the first schema of another context also gets.
     await registry.register('payments-key', 'AVRO', '"string"', true)
@@ -311,7 +323,7 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
       await register('scratch', { metadata: { tags: { '**.text': ['PII'] } } }),
       await register('other', { ruleSet: { encodingRules: [hide] } }),
     ]
-    await sql.execute(`${declare('pay', 'payments')} create stream copy as select * from pay`)
+    await sql.execute(`${SKIP} ${declare('pay', 'payments')} create stream copy as select * from pay`)
     const producer = kafka.producer()
     for (const id of ids) await producer.send('payments', { value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
     await producer.send('payments', { value: '{"text":"a"}', headers: { '__connect.errors.topic': 'scratch' } })
@@ -326,7 +338,7 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     const schema = JSON.stringify({ type: 'record', name: 'P', fields: [{ name: 'text', type: 'string' }] })
     const { id } = await registry.register('scratch-value', 'AVRO', schema, true)
     await sql.execute(declare('pay', 'payments').replace('json', 'avro'))
-    await sql.execute("create stream copy with (value_format = 'json') as select * from pay")
+    await sql.execute(`${SKIP} create stream copy with (value_format = 'json') as select * from pay`)
     await kafka.producer().send('payments', { key: 'k', value: Buffer.of(0, 0, 0, 0, 250, 2, 97) })
     await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('wrong registry')
     await kafka.producer().send('payments', { key: 'k', value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
@@ -342,7 +354,7 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     const record = { key: Buffer.concat([Buffer.from('k'), Buffer.alloc(8)]), value: '{"text":"a"}' }
     await kafka.producer().send('payments', { ...record, headers: { '__connect.errors.topic': 'scratch' } })
     await kafka.producer().send('payments', record)
-    expect(await rowsOf(sql, 'select text from pay')).toEqual([{ TEXT: 'a' }])
+    expect(await rowsOf(sql, 'select text from pay', SKIPPING)).toEqual([{ TEXT: 'a' }])
   })
 
   it('a source with a schema format stops instead of skipping all of its records', async () => {
@@ -350,9 +362,9 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     const declareAvro = (name: string, on: string): string => declare(name, on).replace('json', 'avro')
     await sql.execute(declareAvro('lost', 'scratch') + declareAvro('pay', 'payments'))
     await kafka.producer().send('scratch', { value: Buffer.of(0, 0, 0, 0, 250, 2, 97) })
-    await expect.soft(rowsOf(sql, 'select * from lost')).rejects.toThrow('wrong registry')
+    await expect.soft(rowsOf(sql, 'select * from lost', SKIPPING)).rejects.toThrow('wrong registry')
 
-    await sql.execute("create stream copy with (value_format = 'json') as select * from pay")
+    await sql.execute(`${SKIP} create stream copy with (value_format = 'json') as select * from pay`)
     const fields = [{ name: 'text', type: 'string', 'confluent:tags': ['PII'] }] as const
     const byRecordName = avro(
       { type: 'record', name: 'Payment', fields },
@@ -370,7 +382,7 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     }
     const ids = [await register('scratch-value', { 'confluent:tags': ['PII'] }), await register('P')]
     await sql.execute(declare('pay', 'payments').replace('json', 'avro'))
-    await sql.execute("create stream copy with (value_format = 'json') as select * from pay")
+    await sql.execute(`${SKIP} create stream copy with (value_format = 'json') as select * from pay`)
     for (const id of ids) await kafka.producer().send('payments', { key: 'k', value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
     await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('tagged fields')
     await register('payments-value')

@@ -6,6 +6,8 @@ import type { StartKafkaOptions } from '@ottla/testing'
 export const ORDERS = `create stream orders (id int key, region string, total int)
   with (kafka_topic = 'orders', partitions = 4, value_format = 'json');`
 export const SALES = 'create table sales as select region, sum(total) as total from orders group by region;'
+export const SKIP = "set 'ottla.on.bad.record' = 'skip';"
+export const SKIPPING = { properties: { 'ottla.on.bad.record': 'skip' } }
 export const SOON = { timeout: 30_000 }
 
 export { SECURED } from '@ottla/host/test-support'

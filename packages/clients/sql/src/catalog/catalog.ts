@@ -1,9 +1,10 @@
 import { declaredName, type Name, type QueryAction, type Start } from '../language/syntax.ts'
+import type { Tolerances } from '../losses.ts'
 import type { RuleName } from '../plan/optimizer.ts'
 import type { Source } from './source.ts'
 
 /** A continuous query that writes to a topic, as plain JSON from which its topology can be rebuilt. */
-export interface PersistentQuery {
+export interface PersistentQuery extends Tolerances {
   /** As in ksqlDB: `CSAS_LARGE_3`, `CTAS_SALES_4`, `INSERTQUERY_5`. */
   readonly id: string
   /** The text of its `create ... as select` or `insert into ... select`. */
@@ -47,7 +48,8 @@ export type Command =
     }
   | { readonly type: 'insert'; readonly query: PersistentQuery }
   | { readonly type: 'drop'; readonly name: string; readonly deletesTopic: boolean }
-  | { readonly type: QueryAction; readonly ids: readonly string[] }
+  /** `resume` also applies the tolerances of its session, so that a query can pass the record that has stopped it. */
+  | { readonly type: QueryAction; readonly ids: readonly string[]; readonly tolerances?: Tolerances }
 
 /** The streams, tables and persistent queries that result from a command log. Immutable and free of I/O. */
 export class Catalog {
@@ -120,7 +122,9 @@ export class Catalog {
         for (const id of command.ids) queries.delete(id)
       }
       if (command.type === 'pause' || command.type === 'resume') {
-        for (const id of command.ids) queries.set(id, { ...queries.get(id)!, isPaused: command.type === 'pause' })
+        for (const id of command.ids) {
+          queries.set(id, { ...queries.get(id)!, ...command.tolerances, isPaused: command.type === 'pause' })
+        }
       }
       if (command.type === 'drop') {
         sources.delete(command.name)

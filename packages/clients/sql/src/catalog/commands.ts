@@ -1,7 +1,7 @@
 /** Turns a statement into a command. All cluster and registry access happens here, not during replay. */
 
 import { crc32c } from '@ottla/base'
-import { isControlTopic, TABLE_TOMBSTONE_RETENTION_MS } from '@ottla/base/system-topics'
+import { isControlTopic } from '@ottla/base/system-topics'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { createWriter } from '../formats/writer.ts'
 import {
@@ -10,18 +10,20 @@ import {
   declaredName,
   type InsertSelect,
   mentionsColumn,
-  type Properties,
   type QueryAction,
   type Select,
   type Statement,
 } from '../language/syntax.ts'
 import { tokenize } from '../language/tokens.ts'
+import { tolerancesOf } from '../losses.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import { withQuota } from '../run/cpu-quota.ts'
 import { applicationIdOf, commitStart, type Environment } from '../run/environment.ts'
+import { refuseProvisionalRows } from '../run/event-time.ts'
 import { resolveInputs, warnIfAggregatesHistory } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
 import { copyReader } from '../run/masking.ts'
+import { defaultTopicConfigs } from '../run/retention.ts'
 import { reportLostTransactions, withDefaultJoinMode } from '../run/upstream.ts'
 import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
@@ -29,7 +31,7 @@ import { checkKey, declareSink, declareSource } from './declare.ts'
 import { commandInDialect, DIALECT_VERSION, identifyingTexts, RELEASED_DIALECTS } from './migration.ts'
 import { checkProperties, integerProperty } from './properties.ts'
 import { checkUpgrade, upgradedSources } from './query-changes.ts'
-import { isTyped, keyColumns, type Source, valueColumns } from './source.ts'
+import { hasRawKey, keyColumns, type Source, valueColumns } from './source.ts'
 import { incompatibleSourceChange } from './source-changes.ts'
 import { describeTopicConfigs, topicInspector } from './topic-inspector.ts'
 
@@ -52,7 +54,7 @@ export async function prepareCommand(
   if (problem !== null) throw new SqlError(problem)
   await check?.(command)
   if (command.type === 'create') {
-    await ensureTopic(command.source, command.query, (statement as Create).properties, environment)
+    await ensureTopic(command.source, command.query, statement as Create, environment)
     if (command.query === null) await warnIfStreamOfRows(command.source, statement as Create, environment)
   }
   // Register the schemas as the author, because the account that runs the query may have more permissions.
@@ -117,7 +119,8 @@ export async function draftCommand(
   }
   if (statement.type !== 'create') {
     const { type, id } = statement
-    return { type, ids: id === null ? [...catalog.queries.keys()] : [resolveQueryId(id, catalog)] }
+    const ids = id === null ? [...catalog.queries.keys()] : [resolveQueryId(id, catalog)]
+    return { type, ids, ...(type === 'resume' && { tolerances: tolerancesOf(environment) }) }
   }
   const { select, text, ifExists, kind } = statement
   const existing = catalog.source(statement.name)
@@ -168,7 +171,14 @@ async function planUpgrade(
   const { text } = statement
   const { sources, plan } = await planPersistent(text, select, catalog, environment, previous)
   const sink = { ...declareSink(statement, text, plan, sources[0]!), name: previous.sink.name }
-  const query = { ...previous, ...settingsOf(environment), statement: text, sources, sink }
+  const query = {
+    ...previous,
+    ...settingsOf(environment),
+    ...tolerancesOf(environment),
+    statement: text,
+    sources,
+    sink,
+  }
   await withQuota(environment.cpu, () => checkUpgrade(previous, query, environment.onProblem))
   return query
 }
@@ -234,6 +244,7 @@ async function planPersistent(
     onProblem: () => {},
     lifetime: 'persistent',
   } as const
+  if (previous === undefined) refuseProvisionalRows(select, environment)
   return {
     sources,
     hasSinglePartition: inputs.bounds[0]!.ends.length === 1,
@@ -253,7 +264,7 @@ async function planInsert(
   if (sink.kind !== 'stream' || plan.kind !== 'stream') {
     throw new SqlError('INSERT INTO ... SELECT requires a stream as source and target')
   }
-  if (isTyped(sink) && (isTyped(sources[0]!) || keyColumns(sink).length > 0)) checkKey(plan)
+  if (!hasRawKey(sink) && (!hasRawKey(sources[0]!) || keyColumns(sink).length > 0)) checkKey(plan)
   const keys = plan.keyNames.flatMap((name) => plan.columns.filter((column) => column.name === name))
   const actual = [...keys, ...plan.columns.filter(({ role }) => role === 'value')]
   const expected = [...keyColumns(sink), ...valueColumns(sink).filter(({ role }) => role === 'value')]
@@ -268,7 +279,7 @@ async function planInsert(
         role === expected[index]!.role &&
         isAssignable(type, expected[index]!.type),
     )
-  if (isTyped(sink) && !columnsMatch) {
+  if (!hasRawKey(sink) && !columnsMatch) {
     const formatColumns = (all: typeof actual): string =>
       all.map(({ name, type, role }) => `${name} ${typeText(type)}${role === 'key' ? ' KEY' : ''}`).join(', ')
     throw new SqlError(
@@ -334,6 +345,7 @@ async function buildQuery(
   const query = {
     ...parts,
     ...settingsOf(environment),
+    ...tolerancesOf(environment),
     applicationId: deriveApplicationId(parts),
     start: select.start ?? environment.start ?? 'beginning',
   }
@@ -379,7 +391,7 @@ export function checksum(text: string): string {
 async function ensureTopic(
   source: Source,
   query: PersistentQuery | null,
-  properties: Properties,
+  { properties, select }: Create,
   environment: Environment,
 ): Promise<void> {
   const { kafka, registry, runner = kafka } = environment
@@ -392,10 +404,6 @@ async function ensureTopic(
   const replicationFactor = integerProperty(properties, 'REPLICAS', 1)
   const retentionMs = integerProperty(properties, 'RETENTION_MS', -1)
   const existing = all.find((candidate) => candidate.name === name)
-  const configs = {
-    ...cleanupConfigs(source, properties['CLEANUP_POLICY']),
-    ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
-  }
   if (existing === undefined) {
     await refuseControlTopic(name, { kafka })
     const partitions = expected ?? partitionCount(query?.sources[0]!.topic)
@@ -403,6 +411,11 @@ async function ensureTopic(
       throw new SqlError(`topic "${name}" does not exist. To create it, set PARTITIONS in the WITH clause`)
     }
     if (source.isCaptured !== true) await createWriter(source, registry)
+    const configs = {
+      ...(await defaultTopicConfigs(source, query, select, properties, environment)),
+      ...('CLEANUP_POLICY' in properties && { 'cleanup.policy': properties['CLEANUP_POLICY']! }),
+      ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
+    }
     await topics.create({ name, partitions, configs, ...(replicationFactor !== undefined && { replicationFactor }) })
     return
   }
@@ -448,12 +461,4 @@ async function checkEarlierRows(
   const problem = `topic ${topic} already has records, which stay in the table unless this query replaces their keys`
   if (!isTopicNamed) throw new SqlError(`${problem}. Choose another name, or run \`ottla topic delete ${topic}\``)
   onProblem(problem)
-}
-
-function cleanupConfigs({ kind, window }: Source, policy: string | undefined): Record<string, string> {
-  if (kind === 'stream') return { 'cleanup.policy': policy ?? 'delete' }
-  return {
-    'cleanup.policy': policy ?? (window === null ? 'compact' : 'compact,delete'),
-    'delete.retention.ms': `${TABLE_TOMBSTONE_RETENTION_MS}`,
-  }
 }

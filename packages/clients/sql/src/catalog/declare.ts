@@ -23,8 +23,8 @@ import {
   type Baseline,
   type Column,
   type Encoding,
+  hasRawKey,
   isDatedByCapture,
-  isTyped,
   keyColumns,
   type Source,
   valueColumns,
@@ -184,23 +184,23 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
     throw new SqlError(`${reason}: use create ${plan.kind} ${create.name.text} as ...`)
   }
   const key = parseEncoding(properties, 'KEY', first.key)
-  const name = isTyped(first) ? declaredName(create.name) : create.name.text
-  if (isTyped({ key })) checkKey(plan)
+  const name = hasRawKey(first) ? create.name.text : declaredName(create.name)
+  if (!hasRawKey({ key })) checkKey(plan)
   const keys = plan.keyNames.flatMap((name) => plan.columns.filter((column) => column.name === name))
   // The window bounds of a windowed source remain in the key.
   const values = plan.columns.filter(
     ({ role, name }) => role === 'value' && !(first.window && /^WINDOW(?:START|END)$/.test(name)),
   )
-  if (isTyped({ key }) && values.length === 0) {
+  if (!hasRawKey({ key }) && values.length === 0) {
     throw new SqlError('the result requires a column besides its key. as_value(id) copies a key column into the value')
   }
   const value = parseEncoding(properties, 'VALUE', first.value)
-  if (isTyped({ key }) && value.format === 'AUTO') {
+  if (!hasRawKey({ key }) && value.format === 'AUTO') {
     throw new SqlError('VALUE_FORMAT is required when KEY_FORMAT is set')
   }
   // The numbers of schemaless JSON would otherwise become Debezium's structs, which few readers expect.
   const untyped =
-    isTyped(first) || value.format !== 'AVRO' ? undefined : values.find(({ type }) => isInexact(type, 'JSON'))
+    !hasRawKey(first) || value.format !== 'AVRO' ? undefined : values.find(({ type }) => isInexact(type, 'JSON'))
   if (untyped !== undefined) throw explicitTypeRequired(value.format, untyped.name)
   const draft = {
     name,
@@ -213,7 +213,7 @@ export function declareSink(create: Create, statement: string, plan: QueryPlan, 
   }
   const hasNewKey = key.format === 'NONE' && keys.length > 0 && first.key.format === 'NONE'
   return finalizeSource(
-    { ...draft, key: hasNewKey ? { format: 'KAFKA' } : key, value, window: isTyped({ key }) ? plan.window : null },
+    { ...draft, key: hasNewKey ? { format: 'KAFKA' } : key, value, window: hasRawKey({ key }) ? null : plan.window },
     create,
   )
 }
@@ -238,7 +238,7 @@ function finalizeSource(source: Omit<Source, 'timestamp'>, { properties }: Creat
   if (!/^[\w.-]{1,249}$/.test(topic)) throw new SqlError(`invalid topic name "${topic}". Set KAFKA_TOPIC`)
   for (const [index, { name, type, role, header }] of columns.entries()) {
     if (columns.findIndex((column) => column.name === name) < index) throw new SqlError(`duplicate column name ${name}`)
-    if (isTyped(source) && isPseudoColumn(name) && !name.startsWith('_')) {
+    if (!hasRawKey(source) && isPseudoColumn(name) && !name.startsWith('_')) {
       throw new SqlError(`${name} is a reserved system column. Rename the column`)
     }
     const expected = header === undefined ? HEADERS_TYPE : 'BYTES'

@@ -12,10 +12,12 @@ import { parse } from '../language/statements.ts'
 import type { InsertSelect, Select, Value } from '../language/syntax.ts'
 import type { GroupState } from '../plan/group.ts'
 import type { RuleName } from '../plan/optimizer.ts'
-import type { PlanOptions } from '../plan/query.ts'
+import { type PlanOptions, planQuery } from '../plan/query.ts'
 import type { Row } from '../plan/row.ts'
 import { CURRENT_LAYOUT, type StateLayout } from '../plan/state-layout.ts'
 import type { Change } from '../plan/table-versions.ts'
+import { localRows } from '../run/local-topology.ts'
+import { ANY } from '../types/type.ts'
 import type { Command, PersistentQuery } from './catalog.ts'
 import type { Encoding, Source } from './source.ts'
 
@@ -27,7 +29,7 @@ export const DIALECT_VERSION = 11
  *
  * | Dialect | Differs from its successor |
  * | --- | --- |
- * | 10 | windows close by default |
+ * | 10 | windows close by default, and inferred types are checked only for each record |
  * | 5 | state is JSON, joins are not optimized, and the rows of tables are identified by their key's bytes |
  * | 1 | every group is repartitioned, streams join current rows, and keys are not followed across partitions |
  */
@@ -44,13 +46,31 @@ export function migrateCommand(command: Command): Command {
 
 function migrateQuery(query: PersistentQuery): PersistentQuery {
   const { dialect = 1 } = query
-  return {
+  return withPlannableSources({
     ...query,
     dialect,
     sources: query.sources.map(migrateSource),
     sink: migrateSource(query.sink),
     ...(dialect === 1 && { joinsCurrentRows: true }),
     ...(dialect <= 5 && { hasSinglePartition: false }),
+  })
+}
+
+/** A query that mixes inferred types, as `coalesce(total, 'n/a')` does, continues with columns of any type. */
+function withPlannableSources(query: PersistentQuery & { readonly dialect: number }): PersistentQuery {
+  const isInferred = ({ value }: Source): boolean => value.format === 'AUTO'
+  if (!RELEASED_DIALECTS.includes(query.dialect) || !query.sources.some(isInferred)) return query
+  try {
+    const { select, ...options } = storedPlanOf(query)
+    planQuery(select, { ...options, read: localRows, now: () => 0, onProblem: () => {}, lifetime: 'persistent' })
+    return query
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error
+    const loosen = (source: Source): Source => ({
+      ...source,
+      columns: source.columns.map((column) => ({ ...column, type: ANY })),
+    })
+    return { ...query, sources: query.sources.map((source) => (isInferred(source) ? loosen(source) : source)) }
   }
 }
 
@@ -121,9 +141,9 @@ export function storedPlanOf(query: PersistentQuery): StoredPlan {
  */
 function withClosingWindow(select: Select, { isDeduplicated }: Source): Select {
   const { window, emit } = select
-  if (window === null || window.hasGrace || window.retentionMs !== null) return select
+  if (window === null || window.graceMs !== null || window.retentionMs !== null) return select
   if (emit === 'final' || isDeduplicated === true) return select
-  return { ...select, window: { ...window, hasGrace: true, graceMs: DAY_MS } }
+  return { ...select, window: { ...window, retentionMs: window.sizeMs + DAY_MS } }
 }
 
 function jsonLayout(id: string, dialect: number): StateLayout {

@@ -12,7 +12,7 @@ import { localRows } from '../run/local-topology.ts'
 import { findByName, typeText } from '../types/type.ts'
 import type { PersistentQuery } from './catalog.ts'
 import { storedPlanOf } from './migration.ts'
-import { isTyped, nonKeyColumns, type Source } from './source.ts'
+import { hasRawKey, nonKeyColumns, type Source } from './source.ts'
 import { describeChange, incompatibleSinkChange, type Trait } from './source-changes.ts'
 
 /** Throws SqlError with the first incompatible difference. */
@@ -192,7 +192,7 @@ function typeSensitiveColumns(expression: Expression, sources: readonly Source[]
 /** Rows carry these only if the query mentions them. See `RecordReader`. */
 function storedPseudoColumns(select: Select, sources: readonly Source[]): string[] {
   if (select.joins.length === 0) return []
-  const optional = ['_HEADERS', '_SIZE', ...(sources.every(isTyped) ? [] : ['_KEY'])]
+  const optional = ['_HEADERS', '_SIZE', ...(sources.some(hasRawKey) ? ['_KEY'] : [])]
   return optional.filter((name) => mentionsColumn(select, [name]))
 }
 
@@ -204,12 +204,12 @@ function joinText({ type, within }: Select['joins'][number]): string {
 
 function windowText({ window }: Select): string {
   if (window === null) return ''
-  const { type, sizeMs, advanceMs, retentionMs, hasGrace, graceMs } = window
+  const { type, sizeMs, advanceMs, retentionMs, graceMs } = window
   const parts = [
     `${sizeMs} ms`,
     type === 'hopping' && `advance by ${advanceMs} ms`,
     retentionMs !== null && `retention ${retentionMs} ms`,
-    hasGrace && `grace period ${graceMs} ms`,
+    graceMs !== null && `grace period ${graceMs} ms`,
   ]
   return `${type} (${parts.filter(Boolean).join(', ')})`
 }

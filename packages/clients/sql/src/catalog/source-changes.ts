@@ -1,5 +1,5 @@
 import { isWidening, typeText } from '../types/type.ts'
-import { type Column, type Encoding, isTyped, keyColumns, nonKeyColumns, type Source } from './source.ts'
+import { type Column, type Encoding, hasRawKey, keyColumns, nonKeyColumns, type Source } from './source.ts'
 
 /** Something that a replacement must preserve. */
 export interface Trait {
@@ -44,7 +44,7 @@ function widenColumn(column: Column, after: Source): Column {
 }
 
 function keyTrait(source: Source): Trait {
-  return { name: 'the key', text: isTyped(source) ? keyColumns(source).map(columnText).join(', ') : '' }
+  return { name: 'the key', text: hasRawKey(source) ? '' : keyColumns(source).map(columnText).join(', ') }
 }
 
 function traitsOf(source: Source): Trait[] {

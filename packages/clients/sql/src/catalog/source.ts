@@ -2,7 +2,7 @@ import { SqlError } from '../errors.ts'
 import type { ColumnDefinition, SourceKind } from '../language/syntax.ts'
 import type { SqlType } from '../types/type.ts'
 
-/** `AUTO`, for undeclared topics, detects JSON, a schema id or plain data in each record. */
+/** `AUTO` is the format of an inferred declaration: a record has a schema id, or is JSON, text or bytes. */
 export type Format =
   | 'KAFKA'
   | 'JSON'
@@ -79,8 +79,16 @@ export function ambiguousName(text: string, { kind, name, topic }: Source): SqlE
   )
 }
 
-/** False for undeclared topics and for results derived from them, whose types vary per record. */
-export const isTyped = (source: Pick<Source, 'key'>): boolean => source.key.format !== 'AUTO'
+/**
+ * True for an undeclared topic and the results derived from it. Its key is not made of columns, so its rows are stored
+ * with their key bytes and their whole value.
+ */
+export const hasRawKey = (source: Pick<Source, 'key'>): boolean => source.key.format === 'AUTO'
+
+/** True for an undeclared topic whose sample has no objects. Its only column is the whole value. */
+export function isTextTopic({ statement, columns }: Source): boolean {
+  return statement === '' && columns.length === 1 && columns[0]!.name === '_value'
+}
 
 /** True if the versions of a table's rows are those of the database transactions that wrote them. */
 export function isDatedByCapture({ isCaptured, keepsCaptureTimes, timestamp }: Source): boolean {
@@ -101,7 +109,7 @@ export const nonKeyColumns = ({ columns }: Pick<Source, 'columns'>): Column[] =>
 
 /** The value columns. An `AUTO` key is untyped, so its columns are also stored in the value. */
 export const valueColumns = (source: Pick<Source, 'columns' | 'key'>): Column[] =>
-  source.columns.filter(({ role }) => role === 'value' || (role === 'key' && !isTyped(source)))
+  source.columns.filter(({ role }) => role === 'value' || (role === 'key' && hasRawKey(source)))
 
 export function undeclaredSource(topic: string, columns: readonly Column[]): Source {
   const auto = { format: 'AUTO' } as const

@@ -106,7 +106,7 @@ function typeOf(bytes: Buffer | null): SqlType | null {
   }
 }
 
-function ignoreInaccessible(error: unknown): null {
+export function ignoreInaccessible(error: unknown): null {
   const codes = ['UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_TOPIC_EXCEPTION', 'TOPIC_AUTHORIZATION_FAILED']
   if (error instanceof KafkaError && codes.includes(error.code)) return null
   throw error

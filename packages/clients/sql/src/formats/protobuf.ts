@@ -8,7 +8,7 @@ import { isObject, type JsonObject } from '../plan/row.ts'
 import type { Unwrap } from '../types/coerce.ts'
 import { type Field, isNested, structOf } from '../types/type.ts'
 import { schemaText } from './schema-types.ts'
-import { protobufValue } from './values.ts'
+import { protobufValue, type RoundingListener } from './values.ts'
 
 /** Reads a message such as `google.protobuf.StringValue` into a column of a primitive type. */
 export function unwrapperFor({ format }: Encoding): Unwrap | undefined {
@@ -21,7 +21,7 @@ export function unwrapperFor({ format }: Encoding): Unwrap | undefined {
 
 /** Both functions throw BadRecord. */
 interface Codec {
-  readonly encode: (row: Value) => Buffer
+  readonly encode: (row: Value, onRounded: RoundingListener) => Buffer
   readonly decode: (data: Buffer) => JsonObject
 }
 
@@ -38,7 +38,8 @@ function createCodec(encoding: Encoding, columns: readonly Field[]): Codec {
   if (!isProtobuf(schema)) throw new SqlError('cannot derive a Protobuf schema from the columns')
   const root = { known: { schemaType: 'PROTOBUF', schema }, message: schema.parsed.file.messageType[0]! }
   return {
-    encode: (row) => orBadRecord(() => encodeValue(root, protobufValue(row, schema.parsed, root.message))),
+    encode: (row, onRounded) =>
+      orBadRecord(() => encodeValue(root, protobufValue(row, schema.parsed, root.message, onRounded))),
     decode: (data) =>
       orBadRecord(() => decodeValue({ ...root, data }, (kind, nanos) => new Time(kind, nanos)) as JsonObject),
   }

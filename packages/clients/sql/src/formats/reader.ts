@@ -3,18 +3,20 @@
 import { type Awaitable, after, CAPTURE_TIME_HEADER, decodeCaptureTime, readKeyWindow, recover } from '@ottla/base'
 import type { RecordHeaders } from '@ottla/client'
 import { MASKED } from '@ottla/schema'
-import { type Column, canHoldNull, isTyped, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
-import { BadRecord, type ProblemListener, SqlError } from '../errors.ts'
+import { type Column, canHoldNull, hasRawKey, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
+import { BadRecord, SqlError } from '../errors.ts'
 import { equalityKey } from '../functions/json.ts'
 import { timeOf } from '../functions/time.ts'
 import { parseWithPattern } from '../functions/time-patterns.ts'
-import type { Value } from '../language/syntax.ts'
+import type { Select, Value } from '../language/syntax.ts'
+import { LossError, type LossHandler } from '../losses.ts'
 import { isObject, type JsonObject, objectOf, type Row, type Window } from '../plan/row.ts'
 import type { RawRecord, RecordReader } from '../run/records.ts'
-import { coerce, coerceFields, losesDigits, type Unwrap } from '../types/coerce.ts'
-import { findByName, isNested, type SqlType, typeText, widestField } from '../types/type.ts'
+import { coerce, coerceFields, reportingRounding } from '../types/coerce.ts'
+import { findByName, isNested, type SqlType, widestField } from '../types/type.ts'
 import { checkCapturedRow, mayBeMigrated, refuseChangeEvent } from './captured-rows.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
+import { describeNonObject, type RowCheck, rowChecksOf } from './inferred-records.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
 import { embeddedTypeOf } from './schema-types.ts'
@@ -46,16 +48,28 @@ interface Input {
   readonly onRounded: (message: string) => void
 }
 
-/**
- * Returns null for a record that does not fit a declared source, and reports it. Fails with SqlError for all other
- * causes, such as the registry. Returns a promise only if it has to wait for the registry.
- */
-export function readRow(
-  source: Source,
-  record: RawRecord,
+export interface ReadContext {
+  readonly source: Source
+  readonly reader: RecordReader
+  readonly check: RowCheck | null
+  readonly onLoss: LossHandler
+}
+
+/** By source index. */
+export function readContextsOf(
+  select: Select,
+  sources: readonly Source[],
   reader: RecordReader,
-  onProblem: ProblemListener,
-): Awaitable<Row | null> {
+  onLoss: LossHandler,
+): ReadContext[] {
+  return rowChecksOf(select, sources).map((check, index) => ({ source: sources[index]!, reader, check, onLoss }))
+}
+
+/**
+ * Returns null for a bad record that the query may skip. Otherwise fails with SqlError, which names the record. Returns
+ * a promise only if it has to wait for the registry.
+ */
+export function readRow(record: RawRecord, { source, reader, check, onLoss }: ReadContext): Awaitable<Row | null> {
   let rounding: string | undefined
   const input: Input = {
     source,
@@ -64,18 +78,22 @@ export function readRow(
     reader,
     onRounded: (message) => void (rounding ??= message),
   }
-  const position = (): string => `${record.topic}, partition ${record.partition}, offset ${record.offset}`
-  const report = (row: Row): Row => {
-    if (rounding !== undefined) onProblem(`rounded a record of ${position()}: ${rounding}`, 'rounded')
+  const locate = (problem: string): string =>
+    `${record.topic}, partition ${record.partition}, offset ${record.offset}: ${problem}`
+  const accept = (row: Row): Row => {
+    check?.(row)
+    if (rounding === undefined) return row
+    const problem = locate(`${rounding}. Change its type with "create or replace"`)
+    onLoss('roundsValues', problem, `rounded a record of ${problem}`)
     return row
   }
   return recover<Row | null>(
-    () => after(record.value && readValue(input, record.value), (value) => after(completeRow(input, value), report)),
+    () => after(record.value && readValue(input, record.value), (value) => after(completeRow(input, value), accept)),
     (error) => {
-      if (!(error instanceof SqlError)) throw error
-      const message = `${position()}: ${error.message}`
-      if (!(error instanceof BadRecord && isTyped(source))) throw new SqlError(message)
-      onProblem(`skipped a record of ${message}`, 'skipped')
+      if (!(error instanceof SqlError) || error instanceof LossError) throw error
+      const problem = locate(error.message)
+      if (!(error instanceof BadRecord)) throw new SqlError(problem)
+      onLoss('skipsBadRecords', problem, `skipped a record of ${problem}`)
       return null
     },
   )
@@ -106,7 +124,7 @@ function completeRow(input: Input, value: Value): Awaitable<Row> {
 /** The bytes of a key change with its schema id, so they cannot identify the row of a table. */
 function withDecodedId({ source, record, reader }: Input, row: Row): Awaitable<Row> {
   if (row.id === null || row.key.length === 0) return row
-  if (!isTyped(source)) {
+  if (hasRawKey(source)) {
     return after(reader.keyIdentity(record), (id) => (id === null ? row : { ...row, id, keyBytes: row.id! }))
   }
   const id = equalityKey(row.window === undefined ? row.key : [...row.key, row.window.start, row.window.end])
@@ -138,7 +156,7 @@ function readValue(input: Input, bytes: Buffer): Awaitable<Value> {
 function readKey(input: Input): Awaitable<Value[]> {
   const { source, reader } = input
   const { topic, key, headers } = input.record
-  if (!isTyped(source)) return after(key && reader.key(topic, key, headers), (value) => [value])
+  if (hasRawKey(source)) return after(key && reader.key(topic, key, headers), (value) => [value])
   const windowBytes = windowSuffixBytes(source)
   if (windowBytes === 0) return readKeyColumns(input, key)
   if (key === null || key.length < windowBytes) throw new BadRecord('the record key is not a windowed key')
@@ -172,14 +190,7 @@ function readColumns(
 ): Awaitable<JsonObject | null> {
   const { headers } = record
   const { format, isUnwrapped, isEnvelope, delimiter = ',' } = source[part]
-  const unwrapFormat = unwrapperFor(source[part])
-  const unwrap: Unwrap = (given, type, path) => {
-    const value = unwrapFormat === undefined ? given : unwrapFormat(given, type, path)
-    if (losesDigits(value, type)) {
-      onRounded(`${path} has more fractional digits than ${typeText(type)}. Widen it with "create or replace"`)
-    }
-    return value
-  }
+  const unwrap = reportingRounding(onRounded, unwrapperFor(source[part]))
   const all = (values: readonly Value[]): JsonObject =>
     objectOf(
       columns,
@@ -193,17 +204,25 @@ function readColumns(
       if (format === 'PROTOBUF_NOSR') {
         return coerceFields(plainProtobufCodec(source[part], columns).decode(bytes), columns, '', unwrap)
       }
-      return all(
-        format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter),
-      )
+      const values =
+        format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter)
+      if (hasReplacedBytes(values, bytes)) onRounded(`the ${part} is not UTF-8 text, and only BYTES can hold it`)
+      return all(values)
     })
   }
   return after(reader.value(source.topic, bytes, headers, part, format), (decoded) => {
     const payload = withoutEmbeddedSchema(decoded, source.isCaptured === true ? null : columns)
     const value = isEnvelope === true ? rowOfEnvelope(payload) : payload
     if (value === null || value === MASKED) return value && maskedRow()
+    if (format === 'JSON' && Buffer.isBuffer(value) && isUnwrapped === true && columns[0]!.type.kind === 'STRING') {
+      throw new BadRecord(`the ${part} is not UTF-8 text`)
+    }
     if (isUnwrapped === true) return all([part === 'key' ? bareKey(value, columns[0]!) : value])
-    if (!isObject(value)) throw new BadRecord(`the ${part} is not an object in the format ${format}`)
+    if (!isObject(value)) {
+      throw new BadRecord(
+        format === 'JSON' ? describeNonObject(part, value) : `the ${part} is not an object in the format ${format}`,
+      )
+    }
     if (part === 'key' && source.kind === 'table' && !Object.keys(value).some((name) => findByName(columns, name))) {
       throw new BadRecord(`the key has no field ${columns[0]!.name}`)
     }
@@ -218,6 +237,11 @@ function readColumns(
       return row && coerceFields(row, columns, '', unwrap)
     })
   })
+}
+
+function hasReplacedBytes(values: readonly Value[], bytes: Buffer): boolean {
+  const hasReplacement = values.some((value) => typeof value === 'string' && value.includes('\uFFFD'))
+  return hasReplacement && !Buffer.from(bytes.toString()).equals(bytes)
 }
 
 /** The event of a deletion has no row. */
@@ -243,7 +267,7 @@ function headerValue({ header }: Column, headers: RecordHeaders): Value {
 
 function readTimestamp(source: Source, key: Row['key'], value: Value): number {
   const { column, pattern } = source.timestamp!
-  const keyIndex = isTyped(source) ? keyColumns(source).findIndex(({ name }) => name === column) : -1
+  const keyIndex = hasRawKey(source) ? -1 : keyColumns(source).findIndex(({ name }) => name === column)
   return rowTime(keyIndex < 0 ? ((value as JsonObject)[column] ?? null) : key[keyIndex]!, column, pattern)
 }
 

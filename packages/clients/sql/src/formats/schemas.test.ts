@@ -94,6 +94,7 @@ it('keeps the logical types of Avro that Connect lacks', async () => {
 // Existing subjects have these schemas, so a change must be compatible with them.
 it.each(['avro', 'json_sr', 'protobuf'])('registers a stable schema for %s', async (format) => {
   await using script = new Script({ kafka, registry })
+  await script.run("set 'ottla.on.inexact.value' = 'round'")
   await script.run(`create stream s (b boolean, i int, l bigint, d double, n decimal(6, 2), s string, y bytes, dt date,
     tm time, ts timestamp, a array<struct<x struct<z int>>>, m map<string, struct<x int>>, p map<string, decimal(4, 1)>)
     ${withTopic(format, format)} insert into s (i) values (1)`)
@@ -143,6 +144,7 @@ it.each([
 ])('infers, writes and reads %s', async (topic, format, schema, literal, value, hex) => {
   await registry.register(`${topic}-value`, format, schema, true)
   await using script = new Script({ kafka, registry })
+  await script.run("set 'ottla.on.inexact.value' = 'round'")
   expect(
     await script.run(`create stream s ${withTopic(topic, format)} insert into s values (${literal}); select c from s`),
   ).toEqual([{ C: value }])
@@ -163,6 +165,7 @@ it.each([
   ['wrapper', '0a00'],
 ])('PROTOBUF_NOSR distinguishes null from zero with %s fields, and skips malformed records', async (nulls, hex) => {
   await using script = new Script({ kafka, registry })
+  await script.run("set 'ottla.on.bad.record' = 'skip'")
   await script.run(`create stream s (a int, b string) with (kafka_topic = '${nulls}', partitions = 2,
     value_format = 'protobuf_nosr', value_protobuf_nullable_representation = '${nulls}'); insert into s (a) values (0)`)
   expect(await hexValues(nulls)).toEqual([hex])

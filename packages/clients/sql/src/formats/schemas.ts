@@ -20,7 +20,7 @@ import { BadRecord, SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { findByName, isWidening, itemOf, type SqlType, typeText } from '../types/type.ts'
 import { declaredTypeOf, entryOf, inlineTypeOf, type SchemaRoot, schemaText, typeOfSchema } from './schema-types.ts'
-import { avroValue, jsonValue, protobufValue } from './values.ts'
+import { avroValue, jsonValue, protobufValue, type RoundingListener } from './values.ts'
 
 export const SCHEMA_TYPES: Partial<Record<Format, string>> = { AVRO: 'AVRO', PROTOBUF: 'PROTOBUF', JSON_SR: 'JSON' }
 
@@ -136,8 +136,7 @@ interface WriteTarget {
   readonly part: 'key' | 'value'
   /** If false, an earlier version takes the place of a new registration. */
   readonly autoRegister: boolean
-  /** Called for a time that is more precise than the format or schema. */
-  readonly onRounded?: (() => void) | undefined
+  readonly onRounded: RoundingListener
 }
 
 /**
@@ -156,7 +155,7 @@ export async function schemaWriter(
   const [{ schema }, names] = [known, typeOfSchema(target)]
   const encode = (value: Value): Buffer => {
     if (isAvro(schema)) return encodeValue(target, avroValue(value, schema.type, onRounded))
-    if (isProtobuf(schema)) return encodeValue(target, protobufValue(value, schema.parsed, target.message!))
+    if (isProtobuf(schema)) return encodeValue(target, protobufValue(value, schema.parsed, target.message!, onRounded))
     const data = encodeValue(target, jsonValue(value, names))
     const violation = findMismatch({ ...target, data })
     if (violation !== null) throw new TypeError(violation)

@@ -20,6 +20,11 @@ import { isObject, type JsonObject } from '../plan/row.ts'
 import { ANY, findByName, itemOf, type SqlType } from '../types/type.ts'
 import { entryOf } from './schema-types.ts'
 
+/** Receives the reason why a format or schema stores only an approximation of a value. */
+export type RoundingListener = (problem: string) => void
+
+export const TRUNCATED_TIME = 'a time is more precise than its format or schema'
+
 function withoutNull(avro: Avro): Avro {
   const others = avro.kind === 'union' ? avro.branches.filter(({ kind }) => kind !== 'null') : []
   return others.length === 1 ? others[0]! : avro
@@ -33,7 +38,7 @@ function entryList(map: JsonObject, keyType: string): Value[] {
 }
 
 /** Converts a value to the schema's field names and time units. */
-export function avroValue(value: Value, given: Avro, onRounded?: () => void): unknown {
+export function avroValue(value: Value, given: Avro, onRounded: RoundingListener): unknown {
   const avro = withoutNull(given)
   if (avro.kind === 'record' && avro.name === VARIABLE_SCALE_DECIMAL && isNumber(value)) {
     // Equal numbers must have equal bytes, because they can be keys.
@@ -58,16 +63,19 @@ export function avroValue(value: Value, given: Avro, onRounded?: () => void): un
       if (field === undefined) throw new TypeError(`cannot write the row as Avro: the schema has no field ${name}`)
       // As in ksqlDB, a field that cannot be null gets its default. The encoder fills it in.
       const usesDefault = item === null && 'default' in field && field.type.kind !== 'union'
+      if (usesDefault && field.type.kind !== 'null') {
+        onRounded(`${name} is null, but its field in the schema is not nullable`)
+      }
       return [field.name, usesDefault ? undefined : avroValue(item, field.type, onRounded)]
     }),
   )
 }
 
-function avroTime(time: Time, avro: Avro, onRounded?: () => void): unknown {
+function avroTime(time: Time, avro: Avro, onRounded: RoundingListener): unknown {
   if (avro.kind === 'string') return time.kind === 'timestamp' ? String(time) : `${String(time)}Z`
   const unit = timeUnitOf(avro)?.[1]
   if (unit === undefined) return time
-  if (time.nanos % unit !== 0n) onRounded?.()
+  if (time.nanos % unit !== 0n) onRounded(TRUNCATED_TIME)
   return time.nanos / unit
 }
 
@@ -93,8 +101,22 @@ export function jsonValue(value: Value, type: SqlType = ANY): Value {
   return object
 }
 
+function reportLostNull(field: ProtoField, { file }: ParsedProto, onRounded: RoundingListener): void {
+  const { name, label, type, oneofIndex, proto3Optional } = field
+  if (label === LABEL.repeated) return onRounded(`${name} is null, which Protobuf stores as an empty collection`)
+  if (file.syntax !== 'proto3' || TYPE_NAMES[type] === 'message' || proto3Optional || oneofIndex !== undefined) return
+  onRounded(
+    `${name} is null, which Protobuf stores as zero or an empty string. Create the topic with value_protobuf_nullable_representation = 'optional'`,
+  )
+}
+
 /** Converts a value to the schema's field names and well-known types. */
-export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoMessage): unknown {
+export function protobufValue(
+  value: Value,
+  parsed: ParsedProto,
+  message: ProtoMessage,
+  onRounded: RoundingListener,
+): unknown {
   if (value instanceof Decimal) {
     return { value: Buffer.from(value.toBytes()), precision: value.precision, scale: value.scale }
   }
@@ -102,10 +124,11 @@ export function protobufValue(value: Value, parsed: ParsedProto, message: ProtoM
   // A primitive in place of a message is the content of a wrapper.
   if (!isObject(value)) return value === null ? null : { value }
   const single = (value: Value, { type, typeName }: ProtoField): unknown =>
-    TYPE_NAMES[type] === 'message' ? protobufValue(value, parsed, parsed.message(typeName!)!) : value
+    TYPE_NAMES[type] === 'message' ? protobufValue(value, parsed, parsed.message(typeName!)!, onRounded) : value
   return Object.fromEntries(
     Object.entries(value).map(([name, candidate]) => {
       const field = findByName(message.field, name)
+      if (field !== undefined && candidate === null) reportLostNull(field, parsed, onRounded)
       if (field === undefined || candidate === null) return [field?.name ?? name, candidate]
       const item = mapEntry(message, field)?.field[1]
       if (item !== undefined && isObject(candidate)) {

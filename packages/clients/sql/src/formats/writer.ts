@@ -1,17 +1,18 @@
 import { type Awaitable, after } from '@ottla/base'
 import type { RegistryClient } from '@ottla/schema'
 import { type Column, canHoldNull, type Encoding, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
-import { BadRecord, type ProblemListener } from '../errors.ts'
+import { BadRecord } from '../errors.ts'
 import { jsonText } from '../functions/json.ts'
 import { keyData, keyOf } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
-import { type JsonObject, objectOf, type Result, type Window } from '../plan/row.ts'
-import { coerce } from '../types/coerce.ts'
-import { structOf } from '../types/type.ts'
+import { type LossHandler, lossHandler } from '../losses.ts'
+import { isObject, type JsonObject, objectOf, type Result, type Window } from '../plan/row.ts'
+import { coerce, reportingRounding } from '../types/coerce.ts'
+import { type Field, findByName, type SqlType, structOf } from '../types/type.ts'
 import { toDelimited, toKafka } from './plain.ts'
 import { plainProtobufCodec } from './protobuf.ts'
 import { SCHEMA_TYPES, schemaWriter } from './schemas.ts'
-import { hasSubMillisecondTime, jsonValue } from './values.ts'
+import { hasSubMillisecondTime, jsonValue, TRUNCATED_TIME } from './values.ts'
 
 type Encode = (values: readonly Value[]) => Buffer | null | Promise<Buffer>
 
@@ -28,17 +29,17 @@ export async function createWriter(
   source: Source,
   registry: RegistryClient,
   autoRegister = true,
-  onProblem?: ProblemListener,
+  onLoss: LossHandler = lossHandler({}, () => {}),
 ): Promise<Writer> {
   const [keys, values] = [keyColumns(source), valueColumns(source)]
   const { topic } = source
-  let isRounded = false
-  const target = { topic, autoRegister, onRounded: () => void (isRounded = true) }
+  // The encoders turn any error into BadRecord, so the loss is reported after they return.
+  let rounding: string | undefined
+  const target = { topic, autoRegister, onRounded: (problem: string) => void (rounding ??= problem) }
   const reportRounding = (): void => {
-    if (isRounded) {
-      onProblem?.(`truncated a time in a row of ${source.name}, whose format or schema is less precise`, 'rounded')
-    }
-    isRounded = false
+    if (rounding === undefined) return
+    const problem = `a row of ${source.name}: ${rounding}`
+    onLoss('roundsValues', `cannot write ${problem}`, `rounded ${problem}`)
   }
   const encodeKey = await createEncoder(source.key, keys, registry, { ...target, part: 'key' })
   const encodeValue = await createEncoder(source.value, values, registry, { ...target, part: 'value' })
@@ -66,12 +67,15 @@ export async function createWriter(
     source.value.format === 'AUTO'
       ? Buffer.from(jsonText(row))
       : encodeValue(values.map(({ name }) => (Object.hasOwn(row, name) ? row[name]! : null)))
-  return (result, id) =>
-    after(keyOfResult(result, id), (key) => {
-      const encoded = result.row && valueOfRow(result.row)
-      reportRounding()
-      return after(encoded, (value) => ({ key, value }))
+  return (result, id) => {
+    rounding = undefined
+    return after(keyOfResult(result, id), (key) => {
+      return after(result.row && valueOfRow(result.row), (value) => {
+        reportRounding()
+        return { key, value }
+      })
     })
+  }
 }
 
 async function createEncoder(
@@ -85,16 +89,31 @@ async function createEncoder(
   const type = isUnwrapped ? columns[0]!.type : structOf(columns)
   const withSchema = SCHEMA_TYPES[format] === undefined ? null : await schemaWriter(registry, target, encoding, type)
   const storesMillis = format === 'JSON' || format === 'JSON_SR' || format === 'DELIMITED'
+  const exact = reportingRounding(target.onRounded, refuseUnknownFields)
   return (rawValues) => {
-    const values = columns.map((column, index) => coerce(rawValues[index] ?? null, column.type, column.name))
-    if (storesMillis && hasSubMillisecondTime(values)) target.onRounded?.()
+    const values = columns.map((column, index) => coerce(rawValues[index] ?? null, column.type, column.name, exact))
+    if (storesMillis && hasSubMillisecondTime(values)) target.onRounded(TRUNCATED_TIME)
     if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
     const value = isUnwrapped ? values[0]! : objectOf(columns, values)
     if (value === null) return null
-    if (format === 'PROTOBUF_NOSR') return plainProtobufCodec(encoding, columns).encode(value)
+    if (format === 'PROTOBUF_NOSR') return plainProtobufCodec(encoding, columns).encode(value, target.onRounded)
     return withSchema === null ? Buffer.from(jsonText(jsonValue(value))) : withSchema(value)
   }
+}
+
+function refuseUnknownFields(value: Value, type: SqlType, path: string): Value {
+  if (type.kind === 'STRUCT' && isObject(value)) checkFields(value, type.fields, path)
+  return value
+}
+
+/** A record of an undeclared topic can have fields that its sample lacked. Throws BadRecord. */
+export function checkFields(value: JsonObject, fields: readonly Field[], path: string): void {
+  const unknown = Object.keys(value).find((name) => findByName(fields, name) === undefined)
+  if (unknown === undefined) return
+  throw new BadRecord(
+    `${path} has the field ${unknown}, which was not inferred. Declare the source with all its fields`,
+  )
 }
 
 /** Kafka Streams' windowed key format: the key, the end (sessions only), then the start. */

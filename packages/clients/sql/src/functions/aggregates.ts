@@ -41,8 +41,8 @@ export type AggregateFactory = (type: SqlType, options: readonly Value[], revers
 
 /** Present for a table, whose rows are retracted. That requires exact state. */
 export interface Reversibility {
-  /** A sampled type does not guarantee that all values have it. */
-  readonly isSampled: boolean
+  /** True for a column of an undeclared topic. Its state has a layout for values of any type. */
+  readonly isInferred: boolean
 }
 
 /** The exact sum of integers and decimals, the floating-point sum with its compensation term, and the count. */
@@ -121,7 +121,7 @@ function extreme(name: 'min' | 'max'): AggregateFactory {
   const sign = name === 'min' ? -1 : 1
   const ofStream = selectingAggregate((state, value) => (sign * compareValues(value, state) > 0 ? value : state))
   return (type, options, reversible) =>
-    reversible === undefined ? ofStream(type, options) : retractableExtreme(name, type, reversible.isSampled)
+    reversible === undefined ? ofStream(type, options) : retractableExtreme(name, type, reversible.isInferred)
 }
 
 /** As in Spark. With a fixed precision, widening a column's scale would narrow the range of its sum. */
@@ -147,11 +147,11 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
   count_distinct: countDistinct,
   'count distinct': countDistinct,
   sum: (type, _options, reversible) =>
-    reversible?.isSampled === false && type.kind === 'DOUBLE'
+    reversible?.isInferred === false && type.kind === 'DOUBLE'
       ? { ...reversibleSum, type }
       : {
           ...sumAggregate(type),
-          type: sumType(type, reversible?.isSampled === false),
+          type: sumType(type, reversible?.isInferred === false),
           result: (state) => ((state as Sum)[3] === 0 ? null : total(state as Sum)),
         },
   sum_list: (type, _options, reversible) => {
@@ -175,7 +175,7 @@ const singleArgAggregates: Readonly<Record<string, AggregateFactory>> = {
   },
   correlation,
   avg: (type, _options, reversible) => {
-    if (reversible?.isSampled === false && type.kind === 'DOUBLE') {
+    if (reversible?.isInferred === false && type.kind === 'DOUBLE') {
       return { ...reversibleSum, type, result: reversibleAverage }
     }
     const isDouble = type.kind === 'DOUBLE' || digitsOf(type) !== null

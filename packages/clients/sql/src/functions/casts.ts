@@ -9,8 +9,8 @@ import { isNumber } from './numbers.ts'
 import { asText } from './text.ts'
 import { Time, timeOf } from './time.ts'
 
-/** `format` converts to STRING. Throws SqlError if a number is too large for the type. */
-export function cast(value: Value, from: SqlType, to: SqlType, format: typeof textOf): Value {
+/** Throws SqlError if a number is too large for the type. */
+export function cast(value: Value, from: SqlType, to: SqlType): Value {
   if (value === null) return null
   if (to.kind === 'DOUBLE' && isNotFinite(value)) return Number(value)
   if (isNumeric(to)) return castToNumber(typeof value === 'boolean' ? Number(value) : numberOf(value), to)
@@ -18,23 +18,23 @@ export function cast(value: Value, from: SqlType, to: SqlType, format: typeof te
     const time = timeOf(value)
     return time === null || (time.kind === 'time' && to.kind !== 'TIME') ? null : coerce(time, to, '')
   }
-  if (to.kind === 'STRING') return format(value, from)
+  if (to.kind === 'STRING') return shortTextOf(value, from)
   if (to.kind === 'BOOLEAN') return booleanOf(value)
   if (to.kind === 'ARRAY') {
-    return Array.isArray(value) ? value.map((value: Value) => cast(value, itemOf(from), to.item, format)) : null
+    return Array.isArray(value) ? value.map((value: Value) => cast(value, itemOf(from), to.item)) : null
   }
   if (to.kind === 'BYTES') return Buffer.isBuffer(value) ? value : null
   if (!isObject(value)) return null
   const entries = Object.entries(value)
   if (to.kind !== 'STRUCT') {
-    return Object.fromEntries(entries.map(([key, item]) => [key, cast(item, itemOf(from), itemOf(to), format)]))
+    return Object.fromEntries(entries.map(([key, item]) => [key, cast(item, itemOf(from), itemOf(to))]))
   }
   const given = entries.map(([name, item]) => ({ name, item }))
   const fields = from.kind === 'STRUCT' ? from.fields : []
   return Object.fromEntries(
     to.fields.map(({ name, type }) => [
       name,
-      cast(findByName(given, name)?.item ?? null, findByName(fields, name)?.type ?? ANY, type, format),
+      cast(findByName(given, name)?.item ?? null, findByName(fields, name)?.type ?? ANY, type),
     ]),
   )
 }
@@ -73,7 +73,7 @@ export function textOf(value: Value, from: SqlType): string {
 }
 
 /** Also omits the zero fraction and zero seconds of a time of day, as Java's `LocalTime` does. */
-export function shortTextOf(value: Value, from: SqlType): string {
+function shortTextOf(value: Value, from: SqlType): string {
   const text = textOf(value, from)
   return value instanceof Time && value.kind === 'time' ? text.replace(/(?::00)?\.000$/, '') : text
 }

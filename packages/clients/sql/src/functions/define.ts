@@ -39,7 +39,7 @@ export interface SqlFunction {
   /** Calls `run` even if an argument is null. */
   readonly acceptsNull: boolean
   readonly run: (...args: readonly Value[]) => Value
-  /** Selects another definition for these declared argument types. */
+  /** Selects another definition for these argument types. */
   readonly overload?: (types: readonly SqlType[]) => SqlFunction | undefined
   /** Checks the literal arguments at plan time, and throws SqlError. Other arguments are undefined. */
   readonly checkLiterals?: (args: readonly (Value | undefined)[]) => void

@@ -48,7 +48,7 @@ it.each([
   ['nothing = 1 or nothing <> 1', 'null', 'BOOLEAN'],
   ['not nothing = 1', 'null', 'BOOLEAN'],
   ['nothing is distinct from n', 'true', 'BOOLEAN'],
-  ["day = '2026-02-14T00:00:00Z'", 'false', 'BOOLEAN'],
+  ["day = '2026-02-14T00:00:00Z'", 'true', 'BOOLEAN'],
   ["rowtime < '1970-01-01T00:00:01'", 'true', 'BOOLEAN'],
   ["'5%' like '_!%' escape '!' and '5x' not like '_!%' escape '!'", 'true', 'BOOLEAN'],
   ['case when n > 5 then n else rate end', '7', 'DOUBLE'],

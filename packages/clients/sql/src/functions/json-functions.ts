@@ -22,10 +22,7 @@ export const jsonFunctions: Functions = {
     }, tryParse(json) ?? null)
     return found === null ? null : asText(found)
   }),
-  to_json_string: {
-    ...define(['any'], STRING, jsonText, { acceptsNull: true }),
-    overload: () => define(['any'], STRING, toJsonString, { acceptsNull: true }),
-  },
+  to_json_string: define(['any'], STRING, toJsonString, { acceptsNull: true }),
   /** Merges objects, with the last value of each key. Any other mix of documents is concatenated as arrays. */
   json_concat: defineVariadic(STRING, (...texts) => {
     const documents = texts.map(tryParse)

@@ -60,11 +60,11 @@ export const retractableDistinctCount: Aggregate = {
   remove: (count, value, stores) => Number(count) - Number(stores!.multiset!.remove(digestOf(equalityKey(value)))),
 }
 
-export function retractableExtreme(name: 'min' | 'max', type: SqlType, isSampled: boolean): Aggregate {
+export function retractableExtreme(name: 'min' | 'max', type: SqlType, isInferred: boolean): Aggregate {
   if (isNested(type)) throw new SqlError(`${name} over a table does not support ${typeText(type)}`)
   const memberOf = (value: Value): string => {
     // JSON has no temporal types, so such strings are compared as times.
-    const time = isSampled && typeof value === 'string' ? parseTime(value) : null
+    const time = isInferred && typeof value === 'string' ? parseTime(value) : null
     const key = (time === null ? '' : sortKey(time)) + sortKey(value)
     return name === 'min' ? key : reverseOrder(key)
   }

@@ -1,3 +1,5 @@
+import { decodeSchemaless } from '@ottla/base'
+import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { decodeTyped, encodeTyped, identityOf, jsonText } from './json.ts'
 import { Time } from './time.ts'
@@ -8,9 +10,14 @@ export function asText(value: Value): string {
 
 /** Keys have no type. Bytes count as a string if they are UTF-8 without the byte 0. */
 export function stringOrBytes(bytes: Buffer): string | Buffer {
-  const text = bytes.toString()
-  const isUtf8 = !text.includes('\uFFFD') || Buffer.from(text).equals(bytes)
-  return isUtf8 && !text.includes('\0') ? text : Buffer.from(bytes)
+  const decoded = decodeSchemaless(bytes, 'text')
+  return decoded.kind === 'text' ? decoded.text : Buffer.from(bytes)
+}
+
+export function notTextError(expression: string): SqlError {
+  return new SqlError(
+    `\`${expression}\` is not UTF-8 text. To replace its invalid bytes, use from_bytes(${expression}, 'utf8')`,
+  )
 }
 
 /** Encodes a value as a topology key. A string and its UTF-8 bytes yield the same key, so they can be joined. */

@@ -30,7 +30,7 @@ it.each([
   'price = 9 and price < 17.13 and id > 9007199254740992',
   '0.1 + 0.2 = 0.3',
   'odd > id',
-  "raw <> 'abcd'",
+  "raw <> to_bytes('abcd', 'utf8')",
 ])('%s', async (condition) => {
   expect(await valueOf(condition)).toBe('true')
 })

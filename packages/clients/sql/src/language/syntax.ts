@@ -1,5 +1,7 @@
 /** The abstract syntax tree. */
+
 import type { Decimal } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import type { Time } from '../functions/time.ts'
 import type { SqlType } from '../types/type.ts'
 
@@ -110,9 +112,8 @@ export interface WindowClause {
   /** For sessions, the inactivity gap. */
   readonly sizeMs: number
   readonly advanceMs: number
-  readonly graceMs: number
-  /** False if `graceMs` is the default. */
-  readonly hasGrace: boolean
+  /** null if the query sets no grace period. */
+  readonly graceMs: number | null
   /** How long a window remains available to pull queries. */
   readonly retentionMs: number | null
 }
@@ -149,17 +150,26 @@ export function sourceNamesOf({ from, joins }: Select): Name[] {
  * `address._key` counts too.
  */
 export function mentionsColumn(select: Select, names: readonly string[]): boolean {
-  const mentions = (expression: Expression | null): boolean => {
-    if (expression?.type === 'column') return expression.path.some((name) => names.includes(name.toUpperCase()))
-    return expression?.type === 'call' && expression.args.some(mentions)
-  }
-  const { items, joins, where, groupBy, partitionBy, having, orderBy } = select
-  return (
-    items.some((item) => mentions(isStar(item) ? item.struct : item.expression)) ||
-    joins.some(({ on }) => mentions(on)) ||
-    orderBy.some(({ expression }) => mentions(expression)) ||
-    [where, having, ...groupBy, ...partitionBy].some(mentions)
+  return expressionsOf(select).some(
+    (expression) => expression.type === 'column' && expression.path.some((name) => names.includes(name.toUpperCase())),
   )
+}
+
+/** All expressions of a query, with their subexpressions. */
+export function expressionsOf({ items, joins, where, groupBy, partitionBy, having, orderBy }: Select): Expression[] {
+  const all = [
+    ...items.map((item) => (isStar(item) ? item.struct : item.expression)),
+    ...joins.map(({ on }) => on),
+    ...orderBy.map(({ expression }) => expression),
+    where,
+    having,
+    ...groupBy,
+    ...partitionBy,
+  ].filter((expression) => expression !== null)
+  for (const expression of all) {
+    if (expression.type === 'call') pushAll(all, expression.args)
+  }
+  return all
 }
 
 export type SourceKind = 'stream' | 'table'

@@ -4,8 +4,6 @@ import { parseDuration } from './durations.ts'
 import type { WindowClause } from './syntax.ts'
 
 const EXAMPLE = 'window tumbling (1 minute), window hopping (1 hour, advance by 5 minutes), window session (30 minutes)'
-/** As in ksqlDB, a window without a grace period accepts late records until a day after its start. */
-const DAY_MS = 86_400_000
 /** Each window that contains a record costs one state update. */
 const MAX_WINDOWS = 10_000
 
@@ -20,7 +18,7 @@ export function parseWindow(cursor: Cursor): WindowClause {
   cursor.accept('size')
   const sizeMs = parseDuration(cursor, EXAMPLE)
   let advanceMs = sizeMs
-  let graceMs = Math.max(0, DAY_MS - sizeMs)
+  let graceMs: number | null = null
   let retentionMs: number | null = null
   if (type === 'hopping') {
     cursor.expect(',', EXAMPLE)
@@ -28,8 +26,7 @@ export function parseWindow(cursor: Cursor): WindowClause {
     advanceMs = parseDuration(cursor, EXAMPLE)
   }
   if (cursor.accept(',', 'retention')) retentionMs = parseDuration(cursor, 'window tumbling (1 hour, retention 7 days)')
-  const hasGrace = cursor.accept(',')
-  if (hasGrace) {
+  if (cursor.accept(',')) {
     cursor.expect('grace', 'window tumbling (1 minute, grace 10 seconds)')
     cursor.accept('period')
     graceMs = parseDuration(cursor, 'window tumbling (1 minute, grace 10 seconds)')
@@ -38,9 +35,8 @@ export function parseWindow(cursor: Cursor): WindowClause {
   if (advanceMs > 0 && sizeMs / advanceMs > MAX_WINDOWS) {
     throw new SqlError(`a record can be in at most ${MAX_WINDOWS} windows. Increase "advance by"`, at)
   }
-  if (retentionMs !== null && retentionMs < sizeMs + graceMs) {
-    const advice = 'The default grace period is one day'
-    throw new SqlError(`the retention must be at least the window size plus the grace period. ${advice}`, at)
+  if (retentionMs !== null && retentionMs < sizeMs + (graceMs ?? 0)) {
+    throw new SqlError('the retention must be at least the window size plus the grace period', at)
   }
-  return { type, sizeMs, advanceMs, graceMs, hasGrace, retentionMs }
+  return { type, sizeMs, advanceMs, graceMs, retentionMs }
 }

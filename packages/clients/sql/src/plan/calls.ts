@@ -1,14 +1,15 @@
-/** Checks function arguments: at plan time if their types are declared, otherwise per record. */
+/** Checks function arguments: at plan time, or per record if their type varies. */
 
 import { SqlError } from '../errors.ts'
 import { describeValue } from '../functions/comparisons.ts'
 import type { Kind, SqlFunction } from '../functions/define.ts'
 import { findFunction } from '../functions/functions.ts'
 import { isNumber, withSqlErrors } from '../functions/numbers.ts'
+import { notTextError } from '../functions/text.ts'
 import { Time, timeOf } from '../functions/time.ts'
 import { chargeFor, spendSteps } from '../functions/work.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
-import { isNumeric, isTime, type SqlType, typeText } from '../types/type.ts'
+import { isNumeric, isOpen, isTime, type SqlType, typeText } from '../types/type.ts'
 import type { CompiledExpression } from './fields.ts'
 import { isObject } from './row.ts'
 
@@ -20,7 +21,7 @@ const KIND_CHECKS: Readonly<Record<Kind, readonly [(type: SqlType) => boolean, (
   time: [(type) => isTime(type) || isNumeric(type) || type.kind === 'STRING', (value) => value instanceof Time],
   bytes: [({ kind }) => kind === 'BYTES', (value) => Buffer.isBuffer(value)],
   array: [({ kind }) => kind === 'ARRAY', Array.isArray],
-  map: [({ kind }) => kind === 'MAP', isObject],
+  map: [(type) => type.kind === 'MAP' || isOpen(type), isObject],
 }
 
 /** Functions whose cost is independent of their first argument's size. */
@@ -30,7 +31,6 @@ const CONSTANT_COST_FUNCTIONS = ['[]', 'is null', 'array_length']
 export function resolveFunction(call: CallExpression, args: readonly CompiledExpression<never>[]): SqlFunction {
   const definition = findFunction(call.name)!
   definition.checkLiterals?.(call.args.map((arg) => (arg.type === 'value' ? arg.value : undefined)))
-  if (args.some(({ isSampled }) => isSampled)) return definition
   return definition.overload?.(args.map(({ type }) => type)) ?? definition
 }
 
@@ -63,11 +63,11 @@ export function compileCall<Input>(
 /** Throws SqlError if a declared type is not of this kind. `functionName` appears in the message. */
 export function checkKind(
   kind: Kind,
-  { type, isSampled }: CompiledExpression<never>,
+  { type }: CompiledExpression<never>,
   expression: Expression,
   functionName: string,
 ): void {
-  if (isSampled || type.kind === 'ANY' || KIND_CHECKS[kind][0](type)) return
+  if (type.kind === 'ANY' || KIND_CHECKS[kind][0](type)) return
   throw new SqlError(
     `\`${expression.text}\` has type ${typeText(type)}, ${describeExpected(kind, expression, functionName)}`,
     expression.at,
@@ -80,6 +80,7 @@ export function coerceArgument(kind: Kind, value: Value, expression: Expression,
   if (kind === 'bytes' && typeof value === 'string') return Buffer.from(value)
   const time = kind === 'time' ? timeOf(value) : null
   if (time !== null) return time
+  if (kind === 'text' && Buffer.isBuffer(value)) throw notTextError(expression.text)
   throw new SqlError(
     `\`${expression.text}\` is ${describeValue(value)}, ${describeExpected(kind, expression, functionName)}`,
   )

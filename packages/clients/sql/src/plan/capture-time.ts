@@ -2,7 +2,7 @@
 import { CAPTURE_TIME_HEADER, encodeCaptureTime } from '@ottla/base'
 import type { Serde } from '@ottla/client'
 import type { KStream, Processor } from '@ottla/streams'
-import { isTyped, type Source } from '../catalog/source.ts'
+import { hasRawKey, type Source } from '../catalog/source.ts'
 import type { Row, Rows } from './row.ts'
 
 /** A record without a capture time follows all transactions of its millisecond. */
@@ -13,7 +13,7 @@ export function transactionTimeOf(rows: Rows, sources: readonly Source[]): numbe
   let latest = -1
   for (const [index, row] of rows.entries()) {
     const source = sources[index]!
-    if (row === null || (index > 0 && !(source.kind === 'stream' && isTyped(source)))) continue
+    if (row === null || (index > 0 && !(source.kind === 'stream' && !hasRawKey(source)))) continue
     latest = Math.max(latest, row.captureTime ?? ((row.recordTime ?? row.time) * 1000 + LAST_MICROSECOND) / 1000)
   }
   return latest

@@ -3,7 +3,8 @@ import { type ProblemListener, SqlError } from '../errors.ts'
 import { jsonText, parseJsonValue } from '../functions/json.ts'
 import { keyData, NULL_KEY } from '../functions/text.ts'
 import { chargeFor, hasBudget, MAX_STEPS, spendSteps, WorkLimitError, withStepLimit } from '../functions/work.ts'
-import { declaredName, type Expression, type Name, type Value } from '../language/syntax.ts'
+import { type Expression, type Name, type Value } from '../language/syntax.ts'
+import { LossError, type LossHandler } from '../losses.ts'
 import { coerce, losesDigits } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
 import type { Resolver } from './evaluate.ts'
@@ -36,6 +37,7 @@ export interface Context {
   /** Reads the source at index `sourceIndex`. */
   readonly read: (sourceIndex: number) => KStream<string, Row>
   readonly onProblem: ProblemListener
+  readonly onLoss: LossHandler
   readonly onSteps?: ((steps: number) => void) | undefined
 }
 
@@ -49,9 +51,9 @@ export interface KeyPart extends CompiledExpression<Rows> {
   readonly name: string
 }
 
-/** As in ksqlDB, an expression over declared sources that fails is null, and the failure is reported. */
+/** An expression that fails stops the query, or is null if the query tolerates that. */
 export function nullOnError<Input>(
-  { scope, onProblem, onSteps }: Context,
+  { onLoss, onSteps }: Context,
   { evaluate }: CompiledExpression<Input>,
   text: string,
 ): (input: Input) => Value {
@@ -59,42 +61,44 @@ export function nullOnError<Input>(
     try {
       return withStepLimit(() => chargeFor(evaluate(input)), MAX_STEPS, onSteps)
     } catch (error) {
+      if (!(error instanceof SqlError) || error instanceof LossError) throw error
       // If an outer budget is exhausted, its owner handles the error.
-      if (!scope.isTyped || !(error instanceof SqlError) || (error instanceof WorkLimitError && hasBudget())) {
-        throw error
-      }
-      reportFailure(onProblem, text, error)
+      if (error instanceof WorkLimitError && hasBudget()) throw error
+      reportFailure(onLoss, text, error)
       return null
     }
   }
 }
 
-/** Converts a computed value to the type of its column, and reports any rounding. Throws BadRecord. */
-export function fitResult(value: Value, type: SqlType, text: string, { onProblem }: Context): Value {
+/** Converts a computed value to the type of its column. Throws BadRecord or LossError. */
+export function fitResult(value: Value, type: SqlType, text: string, { onLoss }: Context): Value {
   const result = coerce(value, type, 'the result')
   if (losesDigits(value, type)) {
-    onProblem(
-      `rounded \`${text}\` to ${typeText(type)}. Widen its source and the query with "create or replace"`,
-      'rounded',
-    )
+    const advice = 'Widen its source and the query with "create or replace"'
+    const problem = `\`${text}\` has more digits than ${typeText(type)}. ${advice}`
+    onLoss('roundsValues', problem, `rounded \`${text}\` to ${typeText(type)}. ${advice}`)
   }
   return result
 }
 
 const STEPS_PER_ERROR = 500
 
-export function reportFailure(onProblem: Context['onProblem'], text: string, error: SqlError): void {
-  onProblem(`\`${text}\` is null for a row: ${error.message}`, 'failed')
+export function reportFailure(onLoss: LossHandler, text: string, error: SqlError): void {
+  onLoss(
+    'nullsFailedExpressions',
+    `\`${text}\` failed: ${error.message}`,
+    `\`${text}\` is null for a row: ${error.message}`,
+  )
   spendSteps(STEPS_PER_ERROR + text.length / 8)
 }
 
-/** A row's expressions share one budget. If it runs out, a row of a declared source is skipped and reported. */
-export function withRowBudget<T>({ scope, onProblem, onSteps }: Context, work: () => T, skipped: T, steps?: number): T {
+/** A row's expressions share one budget. If it runs out, the row counts as a bad record. */
+export function withRowBudget<T>({ onLoss, onSteps }: Context, work: () => T, skipped: T, steps?: number): T {
   try {
     return withStepLimit(work, steps, onSteps)
   } catch (error) {
-    if (!scope.isTyped || !(error instanceof WorkLimitError)) throw error
-    onProblem(`skipped a row: ${error.message}`, 'skipped')
+    if (!(error instanceof WorkLimitError)) throw error
+    onLoss('skipsBadRecords', error.message, `skipped a row: ${error.message}`)
     return skipped
   }
 }
@@ -123,15 +127,15 @@ export function expressionIdentity(expression: Expression, scope: Scope): string
   const { name, isDistinct, to, names = [], args } = expression
   const spelling = (identifier: Name): string => {
     if (name === 'lambda') return identifier.text.toUpperCase()
-    return scope.isTyped ? declaredName(identifier) : identifier.text
+    return scope.spell(identifier)
   }
   const parts = [isDistinct, to && typeText(to), ...names.map(spelling)]
   return `${name}(${[...parts, ...args.map((arg) => expressionIdentity(arg, scope))].join()})`
 }
 
 /** The inverse of `keyOf`, for deleted rows, of which only the key is left. */
-export function keyValues(key: string, types: readonly SqlType[], { isTyped }: Scope): Value[] {
-  if (!isTyped || types.length === 0) return []
+export function keyValues(key: string, types: readonly SqlType[], { hasRawKey }: Scope): Value[] {
+  if (hasRawKey || types.length === 0) return []
   if (key === NULL_KEY) return [null]
   const [data, type] = [keyData(key), types[0]!]
   if (types.length > 1) {

@@ -236,6 +236,7 @@ it.each([
 it('rejects a retention that is shorter than the window and its grace', async () => {
   const query = (more: string): string =>
     `select count(*) from orders window tumbling (size 1 minute, retention 1 hour${more})`
-  await expect(ask(query(''))).rejects.toThrow('the retention must be at least')
+  await expect(ask(query(', grace period 1 hour'))).rejects.toThrow('the retention must be at least')
   await ask(query(', grace period 1 minute'))
+  await ask(query(''))
 })

@@ -1,11 +1,13 @@
 import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
-import { cast, checkCast, shortTextOf, textOf } from '../functions/casts.ts'
+import { cast, checkCast } from '../functions/casts.ts'
 import { findFunction, unknownFunctionError } from '../functions/functions.ts'
 import { withSqlErrors } from '../functions/numbers.ts'
+import { notTextError } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { chargeFor, spendSteps, WorkLimitError } from '../functions/work.ts'
-import { type CallExpression, type ColumnExpression, declaredName, type Expression } from '../language/syntax.ts'
+import { type CallExpression, type ColumnExpression, type Expression, type Name } from '../language/syntax.ts'
+import { LossError } from '../losses.ts'
 import { ANY, BOOLEAN, commonType, structOf, TIMESTAMP } from '../types/type.ts'
 import { checkKind, compileCall, resolveFunction } from './calls.ts'
 import { type CompiledExpression, compileFieldAccess } from './fields.ts'
@@ -20,9 +22,9 @@ export interface Resolver<Input> {
   readonly resolveSpecial?: (expression: Expression) => CompiledExpression<Input> | undefined
   /** The current time in ms. */
   readonly now: () => number
-  /** True if the query is over a declared source. */
-  readonly isTyped: boolean
-  /** If set, a function or cast that fails is reported here and yields null, and the enclosing expression continues. */
+  /** See `Scope.spell`. */
+  readonly spell: (name: Name) => string
+  /** If set, receives the error of a function or cast. Unless it throws, the call yields null. */
   readonly onCallError?: (text: string, error: SqlError) => void
 }
 
@@ -61,23 +63,8 @@ export function compileExpression<Input>(expression: Expression, resolver: Resol
   checkName(expression)
   const compile = (arg: Expression): CompiledExpression<Input> => compileExpression(arg, resolver)
   const given = expression.args.map(compile)
-  if (resolver.isTyped) checkSpecialForm(expression, given)
-  const args = resolver.isTyped ? withImplicitCasts(expression, given, compile) : given
-  const compiled = { isSampled: args.some((arg) => arg.isSampled), ...compileOperation(expression, args, resolver) }
-  return containErrors(expression, compiled, resolver)
-}
-
-function checkSpecialForm(
-  { name, names = [], to, at }: CallExpression,
-  [first]: readonly CompiledExpression<never>[],
-): void {
-  if (name === 'cast' && !first!.isSampled) checkCast(first!.type, to!, at)
-  if (name !== 'struct') return
-  const seen = new Set<string>()
-  for (const field of names.map(declaredName)) {
-    if (seen.has(field)) throw new SqlError(`duplicate struct field ${field}`, at)
-    seen.add(field)
-  }
+  const args = withImplicitCasts(expression, given, compile)
+  return containErrors(expression, compileOperation(expression, args, resolver), resolver)
 }
 
 function containErrors<Input>(
@@ -92,7 +79,7 @@ function containErrors<Input>(
       try {
         return compiled.evaluate(input)
       } catch (error) {
-        if (!(error instanceof SqlError) || error instanceof WorkLimitError) throw error
+        if (!(error instanceof SqlError) || error instanceof WorkLimitError || error instanceof LossError) throw error
         onCallError(text, error)
         return null
       }
@@ -110,32 +97,41 @@ export function compileCondition<Input>(expression: Expression, resolver: Resolv
 function compileOperation<Input>(
   call: CallExpression,
   args: readonly CompiledExpression<Input>[],
-  { isTyped }: Resolver<Input>,
+  { spell }: Resolver<Input>,
 ): CompiledExpression<Input> {
   const { name, names = [] } = call
   const first = args[0]!
-  if (OPERATORS.includes(name)) return compileOperator(call, args, isTyped)
+  if (OPERATORS.includes(name)) return compileOperator(call, args)
   if (name === 'and' || name === 'or') return compileLogical(call, first, args[1]!)
   if (name === 'case') return compileCase(call, args)
   if (name === '->') return compileFieldAccess(first, names[0]!, call.args[0]!.text)
-  if (name === 'cast') {
-    return {
-      type: call.to!,
-      isSampled: false,
-      evaluate: (input) =>
-        withSqlErrors(() =>
-          cast(chargeFor(first.evaluate(input)), first.type, call.to!, isTyped ? shortTextOf : textOf),
-        ),
-    }
-  }
+  if (name === 'cast') return compileCast(call, first)
   if (name !== 'struct') return compileCall(call, args, resolveFunction(call, args))
-  const fields = args.map((arg, index) => ({
-    ...arg,
-    name: isTyped ? declaredName(names[index]!) : names[index]!.text,
-  }))
+  const fields = args.map((arg, index) => ({ ...arg, name: spell(names[index]!) }))
+  const seen = new Set<string>()
+  for (const field of fields) {
+    if (seen.has(field.name)) throw new SqlError(`duplicate struct field ${field.name}`, call.at)
+    seen.add(field.name)
+  }
   return {
     type: chargeFor(structOf(fields.map(({ name, type }) => ({ name, type })))),
     evaluate: (input) => Object.fromEntries(fields.map((field) => [field.name, field.evaluate(input)])),
+  }
+}
+
+function compileCast<Input>(
+  { to, at, args }: CallExpression,
+  { type, evaluate }: CompiledExpression<Input>,
+): CompiledExpression<Input> {
+  checkCast(type, to!, at)
+  const expectsText = type.kind === 'ANY' && to!.kind === 'STRING'
+  return {
+    type: to!,
+    evaluate: (input) => {
+      const value = chargeFor(evaluate(input))
+      if (expectsText && Buffer.isBuffer(value)) throw notTextError(args[0]!.text)
+      return withSqlErrors(() => cast(value, type, to!))
+    },
   }
 }
 
@@ -168,11 +164,11 @@ function compileCase<Input>(
 ): CompiledExpression<Input> {
   const results = parts.filter((_, index) => index % 2 === 1 || index === parts.length - 1)
   const type = commonType(results.map((result) => result.type))
-  if (type === null && !results.some((result) => result.isSampled)) {
+  if (type === null) {
     throw new SqlError('the branches of CASE have different types. Convert them to one type with cast(... as ...)', at)
   }
   return {
-    type: type ?? ANY,
+    type,
     evaluate: (input) => {
       for (let at = 0; at + 1 < parts.length; at += 2) {
         if (parts[at]!.evaluate(input) === true) return parts[at + 1]!.evaluate(input)

@@ -48,10 +48,8 @@ export function planExplode({ items }: Pick<Select, 'items'>, context: Context):
       resolveSpecial: (expression) => {
         const at = calls.indexOf(expression as CallExpression)
         if (at < 0) return context.resolver.resolveSpecial?.(expression)
-        const { type, isSampled } = arrays[at]!
         return {
-          type: itemOf(type),
-          isSampled,
+          type: itemOf(arrays[at]!.type),
           evaluate: (rows) => (rows[itemsRowIndex]!.value as readonly Value[])[at]!,
         }
       },

@@ -1,13 +1,11 @@
 import { NotInSampleError, SqlError } from '../errors.ts'
 import type { Name, Value } from '../language/syntax.ts'
-import { ANY, findByName, type SqlType, typeText } from '../types/type.ts'
+import { findByName, isOpen, type SqlType, typeText } from '../types/type.ts'
 import { isObject } from './row.ts'
 
 /** An expression whose names are resolved. */
 export interface CompiledExpression<Input> {
   readonly type: SqlType
-  /** True if the type comes from sampled records, so that another record may have another one. */
-  readonly isSampled?: boolean | undefined
   readonly evaluate: (input: Input) => Value
 }
 
@@ -17,22 +15,21 @@ export function compileFieldAccess<Input>(
   { text, at }: Pick<Name, 'text' | 'at'>,
   path: string,
 ): CompiledExpression<Input> {
-  const { type, isSampled } = outer
+  const { type } = outer
   const field = type.kind === 'STRUCT' ? findByName(type.fields, text) : undefined
   if (type.kind === 'STRUCT' && field === undefined) {
-    const hint = isSampled ? `. If only some records have it, write _value.${path}.${text}` : ''
-    throw new (isSampled ? NotInSampleError : SqlError)(
+    const hint = isOpen(type) ? `. If only some records have it, write _value.${path}.${text}` : ''
+    throw new (isOpen(type) ? NotInSampleError : SqlError)(
       `unknown field \`${text}\`. ${path} has: ${type.fields.map(({ name }) => name).join(', ')}${hint}`,
       at,
     )
   }
-  if (field === undefined && type.kind !== 'ANY' && !isSampled) {
+  if (field === undefined && type.kind !== 'ANY') {
     throw new SqlError(`${path} has type ${typeText(type)}, and only a struct has fields`, at)
   }
   const name = field?.name ?? text
   return {
-    type: field?.type ?? ANY,
-    isSampled,
+    type: field?.type ?? type,
     evaluate: (input) => {
       const value = outer.evaluate(input)
       return isObject(value) && Object.hasOwn(value, name) ? value[name]! : null

@@ -1,3 +1,4 @@
+import { hasRawKey } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { type Aggregate, aggregateNames, findAggregate } from '../functions/aggregates.ts'
 import type { DistinctSets, SetStore } from '../functions/distinct-sets.ts'
@@ -12,6 +13,7 @@ import { type Context, expressionIdentity, type KeyPart, nullOnError } from './c
 import { compileExpression, type Resolver } from './evaluate.ts'
 import type { CompiledExpression } from './fields.ts'
 import type { Rows, Window } from './row.ts'
+import type { Scope } from './scope.ts'
 
 /** The stored state of a group. */
 export interface GroupState {
@@ -148,7 +150,7 @@ export class Grouping {
     const typed: CompiledExpression<Rows> =
       arg === undefined ? { type: INTEGER, evaluate: () => 1 } : compileExpression(arg, this.#context.resolver)
     if (NUMERIC_AGGREGATES.includes(name)) checkKind('number', typed, arg!, name)
-    const reversible = { isSampled: typed.isSampled === true }
+    const reversible = { isInferred: arg !== undefined && hasInferredType(arg, this.#context.scope) }
     const aggregate = factory(typed.type, options, this.#inputKind === 'table' ? reversible : undefined)
     if (this.#inputKind === 'table' && aggregate.remove === undefined) {
       const advice =
@@ -159,10 +161,17 @@ export class Grouping {
       this.#aggregates.push({ aggregate, arg: nullOnError(this.#context, typed, arg?.text ?? '*') }) - 1
     return {
       type: aggregate.type,
-      isSampled: typed.isSampled,
       evaluate: ({ states }) => aggregate.result(states[stateIndex]!),
     }
   }
+}
+
+function hasInferredType(expression: Expression, scope: Scope): boolean {
+  if (expression.type === 'call') {
+    return expression.name !== 'cast' && expression.args.some((arg) => hasInferredType(arg, scope))
+  }
+  const column = expression.type === 'column' ? scope.find(expression) : null
+  return column !== null && hasRawKey(scope.sources[column.at]!)
 }
 
 export function hasAggregate(expression: Expression): boolean {

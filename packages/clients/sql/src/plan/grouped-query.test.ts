@@ -91,7 +91,7 @@ it.each([
     'select region from orders where count(*) > 1',
     'aggregate count is not allowed in WHERE or inside another aggregate. To filter groups, use HAVING (character 33)',
   ],
-  ['select sum(region) from orders', /cannot sum the text 'EU'/],
+  ['select sum(_value.region) from orders', /cannot sum the text 'EU'/],
   [
     'select total from orders order by total',
     'a stream is unbounded, so "order by" requires "group by". Or omit "emit changes" to sort the existing rows (character 35)',

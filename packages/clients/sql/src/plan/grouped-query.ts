@@ -12,7 +12,7 @@ import {
 import { SqlError } from '../errors.ts'
 import { DistinctSets } from '../functions/distinct-sets.ts'
 import { keyOf, NULL_KEY } from '../functions/text.ts'
-import { Time } from '../functions/time.ts'
+import { DAY_MS, Time } from '../functions/time.ts'
 import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, WindowClause } from '../language/syntax.ts'
 import { sizeOf } from '../run/size.ts'
@@ -27,7 +27,7 @@ import { type Projection, planProjection } from './projection.ts'
 import type { Result, Rows, Window } from './row.ts'
 
 const STORE_OPTIONS = { store: RESULTS_STORE, miniBatch: { sizeOf } }
-const CENTURY_MS = 100 * 365 * 86_400_000
+const CENTURY_MS = 100 * 365 * DAY_MS
 
 export interface PlanOutput extends Omit<Projection<never>, 'row'> {
   readonly results: KStream<string, Result>
@@ -45,7 +45,7 @@ export function planAggregation(
   context: Context,
 ): PlanOutput {
   const { having, orderBy, emit } = clauses
-  const window = windowOf(clauses, relation, context)
+  const window = windowOf(clauses, relation)
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
   const { resolver } = grouping
   const { row, ...columns } = planProjection(clauses.items, context, { resolver, keys, expand: rejectStar })
@@ -107,18 +107,13 @@ export function planAggregation(
   return { ...columns, results, stored, partitioner }
 }
 
-/**
- * A snapshot delivers a table in the order of its keys, so any default grace period would discard rows as late.
- * Deduplication already keeps state for every row, so these windows can afford to stay open.
- */
-function windowOf({ window, emit }: OutputClauses, relation: Relation, { scope }: Context): WindowClause | null {
+function windowOf({ window }: OutputClauses, relation: Relation): WindowClause | null {
   if (window !== null && 'table' in relation) {
     throw new SqlError(
       "WINDOW requires a stream, not a table. Group a table by an expression such as format_timestamp(created_at, 'yyyy-MM-dd')",
     )
   }
-  if (window === null || window.hasGrace || window.retentionMs !== null || emit === 'final') return window
-  return scope.sources[0]!.isDeduplicated === true ? { ...window, graceMs: CENTURY_MS } : window
+  return window
 }
 
 function groupTable(tuples: KTable<string, Rows>, contributionOf: (rows: Rows) => Contribution, { layout }: Context) {
@@ -206,9 +201,9 @@ interface Aggregators {
   readonly grouping: Grouping
 }
 
-/** As in ksqlDB, `emit final` has no default grace period, because each result would wait for a day. */
-function graceOf({ hasGrace, graceMs }: WindowClause, emit: Select['emit']): number {
-  return emit === 'final' && !hasGrace ? 0 : graceMs
+/** Without a grace period, a window stays open for as long as it is retained, unless `emit final` waits for its end. */
+function graceOf({ graceMs, retentionMs, sizeMs }: WindowClause, emit: Select['emit']): number {
+  return graceMs ?? (emit === 'final' ? 0 : retentionMs === null ? CENTURY_MS : retentionMs - sizeMs)
 }
 
 function aggregateWindows(
@@ -218,7 +213,9 @@ function aggregateWindows(
   { initial, add, grouping, value, auxiliary }: Aggregators,
 ): KTable<Windowed<string>, GroupState> {
   const { type, sizeMs, advanceMs, retentionMs } = window
-  const options = { ...STORE_OPTIONS, value, auxiliary, retentionMs: retentionMs ?? sizeMs + window.graceMs }
+  // Pull queries find a final window for at least a day.
+  const defaultRetentionMs = Math.max(sizeMs + graceMs, window.graceMs === null ? DAY_MS : 0)
+  const options = { ...STORE_OPTIONS, value, auxiliary, retentionMs: retentionMs ?? defaultRetentionMs }
   const merge = (_key: string, left: GroupState, right: GroupState): GroupState => grouping.merge(left, right)
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)

@@ -28,7 +28,7 @@ export function withImplicitCasts<Input>(
   args: readonly CompiledExpression<Input>[],
   compile: (expression: Expression) => CompiledExpression<Input>,
 ): readonly CompiledExpression<Input>[] {
-  if (!LIST_FORMS.includes(call.name) || args.some(({ isSampled }) => isSampled)) return args
+  if (!LIST_FORMS.includes(call.name)) return args
   const isOperand = (_: unknown, index: number): boolean => call.name !== 'map' || index % 2 === 1
   const typesOf = (all: typeof args): SqlType[] => all.filter(isOperand).map(({ type }) => type)
   if (commonType(typesOf(args)) !== null) return args

@@ -1,8 +1,9 @@
 /** Compiles the `on` clause of a join: one equality, or several for a composite key. */
+import { hasRawKey } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { keyOf } from '../functions/text.ts'
 import { conjunctsOf, type Expression, type Join } from '../language/syntax.ts'
-import { commonType, typeText } from '../types/type.ts'
+import { commonType, typeText, VARIANT } from '../types/type.ts'
 import { type Context, expressionIdentity, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
 import { compileExpression } from './evaluate.ts'
 import type { CompiledExpression } from './fields.ts'
@@ -50,13 +51,14 @@ export function compileJoinCondition(
 
 function joinedKey(left: Operand, right: Operand, join: Join, keys: readonly KeyPart[], context: Context): KeyPart {
   const commonKeyType = commonType([left.type, right.type])
-  if (commonKeyType === null && !left.isSampled && !right.isSampled) {
+  // Producers often disagree on whether an id is a number, so 5 matches '5' unless a user has chosen the types.
+  if (commonKeyType === null && !context.scope.sources.some(hasRawKey)) {
     throw new SqlError(
       `the join condition compares ${typeText(left.type)} with ${typeText(right.type)}. Cast one side`,
       join.on.at,
     )
   }
-  const type = commonKeyType ?? left.type
+  const type = commonKeyType ?? VARIANT
   const evaluate = (rows: Rows) => left.evaluate(rows) ?? right.evaluate(rows)
   const columns = [left, right].filter(({ expression }) => expression.type === 'column')
   // As in ksqlDB, a synthetic key column is added if no column always holds the key.

@@ -1,6 +1,6 @@
 /** Plans joins. Records are repartitioned by the join key, so the topics need not be co-partitioned. */
 import { JoinWindows, type KStream, type KTable } from '@ottla/streams'
-import { isDatedByCapture, isTyped, keyColumns } from '../catalog/source.ts'
+import { hasRawKey, isDatedByCapture, keyColumns } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { keyOf } from '../functions/text.ts'
 import type { Join } from '../language/syntax.ts'
@@ -20,7 +20,7 @@ export interface KeyedRelation {
   readonly keys: readonly KeyPart[]
 }
 
-/** As in ksqlDB, a join window without a grace period stays open for a day. */
+/** A join stores every record of its window, which therefore closes after a day. A later record stops the query. */
 const DAY_MS = 86_400_000
 
 /** The longest ordinary time from the start of a database transaction until its rows are in Kafka. */
@@ -34,7 +34,7 @@ const isInnerOrLeft = ({ type }: Join): boolean => type === 'inner' || type === 
 /** The key columns of the source at index `sourceIndex`. */
 export function keysOf(sourceIndex: number, scope: Scope): KeyPart[] {
   const source = scope.sources[sourceIndex]!
-  const names = isTyped(source) ? keyColumns(source).map(({ name }) => name) : ['_KEY']
+  const names = hasRawKey(source) ? ['_KEY'] : keyColumns(source).map(({ name }) => name)
   return names.map((name) => ({
     ...scope.columnOf(sourceIndex, name),
     name,
@@ -99,7 +99,7 @@ export function planJoin(
         : left[method as 'outerJoin'](right, joiner, joinWindows(beforeMs, afterMs, graceMs, context), options)
     return { relation: { stream: withLatestCaptureTime(stream, scope.sources, name, serdes.rows) }, keys: joinedKeys }
   }
-  if (source.kind === 'stream' && isTyped(source)) {
+  if (source.kind === 'stream' && !hasRawKey(source)) {
     refuse(`a stream-stream join requires a join window, for example: join ${source.name} within 1 hour on ...`)
   }
   if (!isInnerOrLeft(join)) refuse('a stream-table join must be an INNER or LEFT join')
@@ -161,7 +161,7 @@ function joinTables(
     const table = left[method as 'leftJoin'](right, (_key, rows) => foreignKey(rows), joiner, options)
     return { relation: { table }, keys: leftKeys }
   }
-  if (onLeftKey === null || rightKeys.length === 0 || !context.scope.sources.every(isTyped)) {
+  if (onLeftKey === null || rightKeys.length === 0 || context.scope.sources.some(hasRawKey)) {
     refuseJoin(
       join,
       `a table-table join must use the primary key of the right table: ${rightKeys.map((key) => key.name).join(' and ')}`,
@@ -201,10 +201,8 @@ function joinOnBothKeys(
   if (join.type !== 'full') return left[JOIN_METHODS[join.type] as 'leftJoin'](right, joiner, options)
   const fullJoiner = (rows: Rows | null, row: Row | null): Rows => {
     if (rows === null || row === null || canMatch(row)) return joiner(rows, row)
-    context.onProblem(
-      `skipped a row of ${context.scope.sources[sourceIndex]!.name}: both sides of a FULL join have a null key, and the result can hold only one. Replace nulls with coalesce`,
-      'skipped',
-    )
+    const problem = `a row of ${context.scope.sources[sourceIndex]!.name}: both sides of a FULL join have a null key, and the result can hold only one. Replace nulls with coalesce`
+    context.onLoss('skipsBadRecords', `cannot keep ${problem}`, `skipped ${problem}`)
     return joiner(rows, null)
   }
   return left.outerJoin(right, fullJoiner, options)

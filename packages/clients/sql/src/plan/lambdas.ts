@@ -39,7 +39,7 @@ export function compileLambdaCall<Input>(
     if (expression.type !== 'call' || expression.name !== 'lambda' || expression.names!.length !== types.length) {
       throw usageError
     }
-    return bindLambda(expression, types, resolver, compile, collection.isSampled)
+    return bindLambda(expression, types, resolver, compile)
   }
   /** `use` receives the lambda arguments of each item. */
   const compileOverItems = (
@@ -48,7 +48,6 @@ export function compileLambdaCall<Input>(
     ifNull: (input: Input) => Value = () => null,
   ): CompiledExpression<Input> => ({
     type,
-    isSampled: collection.isSampled,
     evaluate: (input) => {
       const given = collection.evaluate(input)
       if (given === null) return ifNull(input)
@@ -91,7 +90,6 @@ function bindLambda<Input>(
   types: readonly SqlType[],
   resolver: Resolver<Input>,
   compile: typeof compileExpression,
-  isSampled: boolean | undefined,
 ): Lambda<Input> {
   // Evaluation is synchronous, so all calls can share this variable.
   let current: readonly Value[] = []
@@ -106,7 +104,7 @@ function bindLambda<Input>(
     if (expression.type !== 'column') return undefined
     const [name, ...inner] = expression.path
     const index = indexOf(name)
-    const parameter: CompiledExpression<Input> = { type: types[index]!, isSampled, evaluate: () => current[index]! }
+    const parameter: CompiledExpression<Input> = { type: types[index]!, evaluate: () => current[index]! }
     return inner.reduce((outer, text) => compileFieldAccess(outer, { text, at: expression.at }, name), parameter)
   }
   const { type, evaluate } = compile(args[0]!, { ...resolver, resolveSpecial })

@@ -29,10 +29,9 @@ const CONCAT = define(['text', 'text'], STRING, (left, right) => joinStrings([le
 export function compileOperator<Input>(
   call: CallExpression,
   args: readonly CompiledExpression<Input>[],
-  isTyped: boolean,
 ): CompiledExpression<Input> {
   const [left, right] = args as [CompiledExpression<Input>, CompiledExpression<Input>]
-  if (Object.hasOwn(COMPARISONS, call.name)) return compileComparison(call, left, args.slice(1), isTyped ? null : false)
+  if (Object.hasOwn(COMPARISONS, call.name)) return compileComparison(call, left, args.slice(1))
   if (call.name === '+' && [left, right].some(({ type }) => type.kind === 'STRING')) {
     return compileCall(call, args, CONCAT)
   }
@@ -40,15 +39,11 @@ export function compileOperator<Input>(
   return compileCall(call, args, define(['number', 'number'], type, run))
 }
 
-/**
- * `unknown` is the result of a comparison with null. For undeclared topics it is false, so that a negated filter also
- * finds the records that lack the field. `in` has several right operands.
- */
+/** A comparison with null is null. `in` has several right operands. */
 function compileComparison<Input>(
   call: CallExpression,
   left: CompiledExpression<Input>,
   others: readonly CompiledExpression<Input>[],
-  unknown: null | false,
 ): CompiledExpression<Input> {
   const test = COMPARISONS[call.name]!
   const sides = others.map((right) => ({ evaluate: right.evaluate, compare: createComparator(call, left, right) }))
@@ -56,11 +51,11 @@ function compileComparison<Input>(
     type: BOOLEAN,
     evaluate: (input) => {
       const first = left.evaluate(input)
-      if (first === null) return unknown
+      if (first === null) return null
       let result: null | false = false
       for (const { evaluate, compare } of sides) {
         const second = evaluate(input)
-        if (second === null) result = unknown
+        if (second === null) result = null
         else if (test(compare(chargeFor(first), chargeFor(second)))) return true
       }
       return result
@@ -73,9 +68,7 @@ function createComparator(
   left: CompiledExpression<never>,
   right: CompiledExpression<never>,
 ): (left: Value, right: Value) => number {
-  if (left.isSampled || right.isSampled) return compareValues
   const [first, second] = [left.type, right.type]
-  if (first.kind === 'STRING' && second.kind === 'STRING') return (a, b) => (a === b ? 0 : a! < b! ? -1 : 1)
   // `rowtime > '2026-03-01T10:00:00'`
   const isRowTime = (index: number): boolean => {
     const operand = call.args[index]!

@@ -33,7 +33,7 @@ export function lookupKeyOf(source: Source, partitioner: KeyPartitioner): TableJ
       const key = keyOf([fromKafka(bytes, type)])
       return partitioner(key, count) === partition ? Buffer.from(key) : null
     } catch (error) {
-      // The reader will skip and report this record.
+      // The reader will reject this record.
       if (error instanceof BadRecord) return null
       throw error
     }

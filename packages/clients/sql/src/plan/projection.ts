@@ -1,19 +1,12 @@
 /** The columns of a result: their names, their types, and which of them are the key. */
 
 import { setField } from '@ottla/base'
-import { type Column, isTyped, keyColumns } from '../catalog/source.ts'
+import { type Column, hasRawKey, keyColumns } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
 import { chargeFor } from '../functions/work.ts'
-import {
-  declaredName,
-  type Expression,
-  isStar,
-  type Select,
-  type SelectItem,
-  type Star,
-  type Value,
-} from '../language/syntax.ts'
+import { type Expression, isStar, type Select, type SelectItem, type Star, type Value } from '../language/syntax.ts'
+import { closed } from '../types/type.ts'
 import { type Context, expressionIdentity, fitResult, isRowKey, type KeyPart, nullOnError, ROW_KEY } from './context.ts'
 import { compileExpression, type Resolver } from './evaluate.ts'
 import { type CompiledExpression, compileFieldAccess } from './fields.ts'
@@ -42,7 +35,7 @@ export interface Projection<Input> {
   readonly timeKinds: ReadonlyMap<string, TimeKind | null>
   /** For each part of the key: the name of its column, or null if the query does not select it. */
   readonly keyNames: readonly (string | null)[]
-  /** Builds a result row. Temporal values become strings, unless a typed format will encode them. */
+  /** Builds a result row. Temporal values become strings, unless a format will encode them. */
   readonly row: (input: Input, key: readonly Value[]) => JsonObject
 }
 
@@ -82,22 +75,7 @@ export function planProjection<Input>(
     ({ identities }) =>
       identities.flatMap((keyIdentity) => all.filter((column) => column.identity === keyIdentity))[0]?.name ?? null,
   )
-  const valueOf = ({
-    name,
-    type,
-    text,
-    evaluate,
-  }: SelectedColumn<Input>): ((input: Input, key: readonly Value[]) => Value) => {
-    const at = keyNames.indexOf(name)
-    if (!resolver.isTyped) return (input) => chargeFor(evaluate(input))
-    if (at >= 0) return (_input, key) => chargeFor(key[at] ?? null)
-    return nullOnError(
-      context,
-      { type, evaluate: (input: Input) => fitResult(evaluate(input), type, text, context) },
-      text,
-    )
-  }
-  const setColumn = context.isPersistent === true && resolver.isTyped ? setField : setDisplayedColumn
+  const setColumn = context.isPersistent === true ? setField : setDisplayedColumn
   type ColumnWriter = (row: Record<string, Value>, input: Input, key: readonly Value[]) => void
   const writers = parts.flatMap(({ columns, fields }): ColumnWriter | ColumnWriter[] => {
     if (fields !== undefined) {
@@ -106,12 +84,16 @@ export function planProjection<Input>(
       }
     }
     return columns.map((column): ColumnWriter => {
-      const evaluate = valueOf(column)
+      const evaluate = evaluatorOf(column, keyNames, context)
       return (row, input, key) => setColumn(row, column.name, evaluate(input, key))
     })
   })
   return {
-    columns: all.map(({ name, type }) => ({ name, type, role: keyNames.includes(name) ? 'key' : 'value' })),
+    columns: all.map(({ name, type }) => ({
+      name,
+      type: closed(type),
+      role: keyNames.includes(name) ? 'key' : 'value',
+    })),
     timeKinds: new Map(all.map(({ name, time }) => [name, time ?? timeKindOfName(name)])),
     keyNames,
     row: (input, key) => {
@@ -122,13 +104,28 @@ export function planProjection<Input>(
   }
 }
 
+function evaluatorOf<Input>(
+  { name, type, text, evaluate }: SelectedColumn<Input>,
+  keyNames: Projection<Input>['keyNames'],
+  context: Context,
+): (input: Input, key: readonly Value[]) => Value {
+  const at = keyNames.indexOf(name)
+  // A raw key does not replace the columns that it was computed from.
+  if (at >= 0 && !context.scope.hasRawKey) return (_input, key) => chargeFor(key[at] ?? null)
+  return nullOnError(
+    context,
+    { type, evaluate: (input: Input) => fitResult(evaluate(input), type, text, context) },
+    text,
+  )
+}
+
 function setDisplayedColumn(row: Record<string, Value>, name: string, value: Value): void {
   setField(row, name, value instanceof Time ? String(value) : value)
 }
 
 /** Names the select items in order. As in ksqlDB, a generated name avoids the columns of the sources. */
 function columnNamer(context: Context): (item: SelectItem) => string {
-  const { isTyped } = context.resolver
+  const { spell, hasRawKey } = context.scope
   const taken = new Set(context.scope.sources.flatMap(({ columns }) => columns.map(({ name }) => name)))
   const nextSuffix = new Map<string | null, number>()
   const generate = (field: string | null): string => {
@@ -140,21 +137,19 @@ function columnNamer(context: Context): (item: SelectItem) => string {
     }
   }
   return ({ name, expression }) => {
-    if (name !== null) return isTyped ? declaredName(name) : name.text
+    if (name !== null) return spell(name)
     const implicit = implicitName(expression, context)
-    if (!isTyped) return implicit ?? expression.text.replaceAll(/\s+/g, ' ')
+    if (hasRawKey) return implicit ?? expression.text.replaceAll(/\s+/g, ' ')
     return expression.type === 'column' ? implicit! : generate(implicit)
   }
 }
 
 /** The name of a column or a field. Other expressions have none. */
 export function implicitName(expression: Expression, { scope }: Context): string | null {
-  if (expression.type === 'call' && expression.name === '->') {
-    return scope.isTyped ? declaredName(expression.names![0]!) : expression.names![0]!.text
-  }
+  if (expression.type === 'call' && expression.name === '->') return scope.spell(expression.names![0]!)
   if (expression.type !== 'column') return null
   if (expressionIdentity(expression, scope).startsWith('column ')) return scope.nameOf(expression)
-  return scope.isTyped || isRowKey(expression) ? expression.text.toUpperCase() : expression.text
+  return !scope.hasRawKey || isRowKey(expression) ? expression.text.toUpperCase() : expression.text
 }
 
 function checkNames(columns: readonly SelectedColumn<never>[]): void {
@@ -192,14 +187,14 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
     const columnNames = columns
       .toSorted((left, right) => Number(right.role === 'key') - Number(left.role === 'key'))
       .map(({ name }) => name)
-    if (window !== null && isTyped({ key })) {
+    if (window !== null && !hasRawKey({ key })) {
       columnNames.splice(columns.filter(({ role }) => role === 'key').length, 0, 'WINDOWSTART', 'WINDOWEND')
     }
     return (columnNames.length === 0 ? ['_value'] : columnNames).map((name) => {
       const isDuplicate = scope.sources.some(
         (source, other) => other < sourceIndex && source.columns.some((column) => column.name === name),
       )
-      const prefix = scope.isTyped ? (scope.sources.length > 1 ? `${alias}_` : '') : isDuplicate ? `${alias}.` : ''
+      const prefix = scope.hasRawKey ? (isDuplicate ? `${alias}.` : '') : scope.sources.length > 1 ? `${alias}_` : ''
       return {
         ...scope.columnOf(sourceIndex, name),
         name: prefix + name,
@@ -210,7 +205,7 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
       }
     })
   })
-  if (!scope.isTyped) return { columns, fields: (rows) => allFields(rows, sourceIndexes, scope.sources) }
+  if (scope.hasRawKey) return { columns, fields: (rows) => allFields(rows, sourceIndexes, scope.sources) }
   if (selectedSource !== null) return { columns }
   const first = keys.map(
     (key) =>

@@ -22,8 +22,8 @@ it.each<[string, Value]>([
   ['1 + 2 * 3 - -4', 11],
   ['(1 + 2) * 3', 9],
   ['total / 0', null],
-  ['round(1.005, 2)', 1.01],
-  ['round(-2.5)', -2],
+  ['round(1.005, 2) = 1.01', true],
+  ['round(-2.5) = -2', true],
   ["9007199254740993 || ''", '9007199254740993'],
   ['9007199254740991 + 2 - 9007199254740000', 993],
   ['9007199254740993 * 2 % 10', 6],
@@ -34,12 +34,12 @@ it.each<[string, Value]>([
   ["'it''s ' || region || total", "it's EU12.5"],
   ["upper(trim(' a ')) = 'A' and not 1 > 2", true],
   ["region in ('US', 'EU')", true],
-  ["region not in ('US', null)", true],
+  ["region not in ('US', null)", null],
   ['total between 12 and 13', true],
   ["region like 'E_' and region not like '%S'", true],
   ["region ilike 'e%'", true],
   ['note is null', true],
-  ['null = null', false],
+  ['null = null', null],
   ['null or true', true],
   ["case when total > 100 then 'large' else 'small' end", 'small'],
   ["case region when 'EU' then 1 end", 1],
@@ -130,9 +130,10 @@ it.each([
   ['select * from orders where total > 1 where total < 2', 'duplicate "where" clause (character 38)'],
   [
     'select region * 2 from orders',
-    /: `region` is the text 'EU', but \* requires a number\. For example, use cast\(region as number\)$/,
+    '`region` has type STRING, but * requires a number. For example, use cast(region as number)',
   ],
-  ["select * from orders where total = '12'", /the number 12\.5 cannot be compared with the text '12'/],
+  ['select _value.region * 2 from orders', "`_value.region` is the text 'EU', but * requires a number"],
+  ["select * from orders where total = '12'", 'DECIMAL cannot be compared with STRING'],
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(ask(query)).rejects.toThrow(message)
 })

@@ -5,7 +5,15 @@ import { type ProblemListener, SqlError } from '../errors.ts'
 import { typedJson } from '../functions/json.ts'
 import { keyOf, keyText } from '../functions/text.ts'
 import { WorkLimitError, withStepLimit } from '../functions/work.ts'
-import { type Expression, isStar, type Select, type SourceKind, type Value } from '../language/syntax.ts'
+import {
+  type Expression,
+  isStar,
+  mentionsColumn,
+  type Select,
+  type SourceKind,
+  type Value,
+} from '../language/syntax.ts'
+import { lossHandler, type Tolerances } from '../losses.ts'
 import {
   type Context,
   expressionIdentity,
@@ -63,6 +71,8 @@ export interface PlanOptions {
   readonly now: () => number
   /** Receives non-fatal errors. */
   readonly onProblem: ProblemListener
+  /** Default: none. */
+  readonly tolerances?: Tolerances
   /** Receives the cost of each evaluation. Throwing anything but SqlError aborts the query. */
   readonly onSteps?: ((steps: number) => void) | undefined
   /**
@@ -92,20 +102,17 @@ export function planQuery(parsed: Select, options: PlanOptions): QueryPlan {
   }
 }
 
-function rowResolver(scope: Scope, { now, onProblem }: PlanOptions): Resolver<Rows> {
-  return {
-    column: (column) => scope.column(column),
-    now,
-    isTyped: scope.isTyped,
-    ...(scope.isTyped && { onCallError: (text, error) => reportFailure(onProblem, text, error) }),
-  }
-}
-
 function contextFor(logical: LogicalPlan, scope: Scope, options: PlanOptions): Context {
   const { sources, read, onProblem, onSteps, lifetime, firstVersionTime, layout = CURRENT_LAYOUT } = options
   const builder = new StreamsBuilder({ value: typedJson })
   if (lifetime !== 'persistent') builder.assumeSingleTask()
-  const resolver = rowResolver(scope, options)
+  const onLoss = lossHandler(options.tolerances ?? {}, onProblem)
+  const resolver: Resolver<Rows> = {
+    column: (column) => scope.column(column),
+    now: options.now,
+    spell: scope.spell,
+    onCallError: (text, error) => reportFailure(onLoss, text, error),
+  }
   const isBatch = lifetime === 'ends' && logical.clauses.emit === null
   let serdes: SourceSerdes[] | undefined
   return {
@@ -122,6 +129,7 @@ function contextFor(logical: LogicalPlan, scope: Scope, options: PlanOptions): C
       return kind === 'stream' && isDeduplicated === true ? deduplicate(rows, `seen-keys-${sourceIndex}`) : rows
     },
     onProblem,
+    onLoss,
     onSteps,
     onAggregate: options.onAggregate,
     isBatch,
@@ -132,7 +140,7 @@ function contextFor(logical: LogicalPlan, scope: Scope, options: PlanOptions): C
 function plan(parsed: Select, options: PlanOptions): QueryPlan {
   const { sources, lifetime, disabledRules, hasSinglePartition = false } = options
   const scope = new Scope(parsed, sources)
-  const select = scope.isTyped ? parsed : withWindowStart(parsed)
+  const select = scope.hasRawKey ? withWindowStart(parsed) : parsed
   const first = scope.sources[0]!
   const isPersistent = lifetime === 'persistent'
   const ruleContext = { scope, isPersistent, hasSinglePartition }
@@ -143,7 +151,7 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
   checkClauses(select, kind, lifetime)
   const window = isGrouped ? select.window && { type: select.window.type, sizeMs: select.window.sizeMs } : first.window
   const context = contextFor(logical, scope, options)
-  const { output, keys } = planRoot(logical, context)
+  const { output, keys } = planRoot(logical, context, mentionsColumn(select, ['_VALUE']))
   return {
     ...output,
     builder: context.builder,
@@ -157,11 +165,15 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
   }
 }
 
-function planRoot(root: LogicalPlan, base: Context): { output: PlanOutput; keys: readonly KeyPart[] } {
+function planRoot(
+  root: LogicalPlan,
+  base: Context,
+  readsTombstones: boolean,
+): { output: PlanOutput; keys: readonly KeyPart[] } {
   const { groupBy, partitionBy } = root.clauses
   if (root.type === 'project' && base.scope.sources.length === 1) {
     const keys = partitionBy.length > 0 ? keysFor(partitionBy, base) : keysOf(0, base.scope)
-    return { output: planStateless(root, keys, base), keys }
+    return { output: planStateless(root, keys, base, readsTombstones), keys }
   }
   const input = planRelation(root.input, base)
   const context = { ...base, resolver: resolverWithKeys(input.keys, base) }
@@ -205,6 +217,7 @@ function planStateless(
   { input, clauses, exchange }: LogicalPlan,
   keys: readonly KeyPart[],
   context: Context,
+  readsTombstones: boolean,
 ): PlanOutput {
   const source = context.scope.sources[0]!
   const { kind } = source
@@ -216,9 +229,9 @@ function planStateless(
     const tombstone = (): Result[] => [
       { row: null, order: [], key: keys.map((key) => key.evaluate([row])), ...keyFields },
     ]
-    if (kind === 'table' && row.id === null && context.scope.isTyped) return []
-    // As in ksqlDB, a tombstone passes through a declared stream, unless there is a "where".
-    if (row.value === null && kind === 'stream' && context.scope.isTyped) {
+    if (kind === 'table' && row.id === null) return []
+    // As in ksqlDB, a tombstone passes through a stream, unless there is a "where". Only `_value` makes it a row.
+    if (row.value === null && kind === 'stream' && !readsTombstones) {
       return input.type === 'filter' ? [] : tombstone()
     }
     if ((row.value === null && kind === 'table') || !passesWhere([row])) return kind === 'table' ? tombstone() : []
@@ -227,7 +240,7 @@ function planStateless(
   const isStored = exchange !== null
   const keyFor = (result: Result, { id, keyBytes }: Row): [string, Result] => {
     if (!keepsKey) return toKeyValue(result)
-    if (isStored && context.scope.isTyped) return [keyOf(result.key), result]
+    if (isStored && !context.scope.hasRawKey) return [keyOf(result.key), result]
     return [isStored && keyBytes === undefined ? keyText(Buffer.from(id ?? '', 'latin1')) : (id ?? ''), result]
   }
   const project = (row: Row): [string, Result][] => resultsFor(row).map((result) => keyFor(result, row))
@@ -316,7 +329,7 @@ function keysFor(by: readonly Expression[], context: Context): KeyPart[] {
           : fitResult(typed.evaluate(rows), typed.type, expression.text, context)
       return {
         ...typed,
-        evaluate: nullOnError(context, context.scope.isTyped ? { ...typed, evaluate } : typed, expression.text),
+        evaluate: nullOnError(context, { ...typed, evaluate }, expression.text),
         name,
         identities: [expressionIdentity(expression, context.scope)],
       }

@@ -16,7 +16,7 @@ type Predicate = (rows: Rows) => boolean
 export function planRelation(node: RelationNode, context: Context, consumer?: Join): KeyedRelation {
   const { scope } = context
   if (node.type === 'scan') {
-    const isByValues = consumer !== undefined && (scope.isTyped || isOnSourceKey(consumer, scope))
+    const isByValues = consumer !== undefined && (!scope.hasRawKey || isOnSourceKey(consumer, scope))
     return { relation: firstRelation(context, isByValues ? 'values' : 'id'), keys: keysOf(0, scope) }
   }
   if (node.type === 'join') return planJoin(planRelation(node.input, context, node.join), node, context)

@@ -1,7 +1,7 @@
 /** The binary layouts of rows and groups in internal topics and stores. A change needs a new dialect version. */
 import { crc32c, setField } from '@ottla/base'
 import type { Serde } from '@ottla/client'
-import { isTyped, nonKeyColumns, type Source } from '../catalog/source.ts'
+import { hasRawKey, nonKeyColumns, type Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import type { Contribution, GroupState } from './group.ts'
@@ -49,11 +49,11 @@ export function sourceSerdes(scans: readonly ScanNode[], sources: readonly Sourc
 const OPTIONAL_FIELDS = ['keyBytes', 'recordTime', 'captureTime', 'window', 'headers', 'size'] as const
 
 function rowCodec(source: Source, columns: readonly string[] | null): Codec<Row | null> {
-  const valueCodec: Codec<Value> = isTyped(source)
-    ? columnsCodec(source, columns)
-    : { write: writeValue, read: readValue }
+  const valueCodec: Codec<Value> = hasRawKey(source)
+    ? { write: writeValue, read: readValue }
+    : columnsCodec(source, columns)
   // A join reads the id only of the rows that it looks up.
-  const needsId = source.kind === 'table' || !isTyped(source)
+  const needsId = source.kind === 'table' || hasRawKey(source)
   return {
     write: (writer, row) => {
       writeValue(writer, row && row.time)

@@ -1,8 +1,15 @@
-import { isTyped, keyColumns, type Source } from '../catalog/source.ts'
+import { hasRawKey, isTextTopic, keyColumns, type Source } from '../catalog/source.ts'
 import { NotInSampleError, SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
-import { type ColumnExpression, declaredName, type Expression, type Select, type Value } from '../language/syntax.ts'
-import { ANY, BIGINT, findByName, INTEGER, type SqlType, TIMESTAMP } from '../types/type.ts'
+import {
+  type ColumnExpression,
+  declaredName,
+  type Expression,
+  type Name,
+  type Select,
+  type Value,
+} from '../language/syntax.ts'
+import { ANY, BIGINT, findByName, INTEGER, opened, type SqlType, TIMESTAMP } from '../types/type.ts'
 import { type CompiledExpression, compileFieldAccess } from './fields.ts'
 import { isObject, type Row, type Rows } from './row.ts'
 
@@ -40,16 +47,16 @@ interface ResolvedColumn {
 /** Resolves the names in a query. */
 export class Scope {
   readonly sources: readonly AliasedSource[]
-  /** True if the query is over a declared source. Then its names are upper case, and its types are checked. */
-  readonly isTyped: boolean
+  /** The result has the layout of its first source. See `hasRawKey`. */
+  readonly hasRawKey: boolean
 
   /** `sources` lists the `from` source, followed by the joined sources. */
   constructor({ from, joins }: Pick<Select, 'from' | 'joins'>, sources: readonly Source[]) {
-    this.isTyped = isTyped(sources[0]!)
+    this.hasRawKey = hasRawKey(sources[0]!)
     this.sources = [from, ...joins.map(({ source }) => source)].map(({ alias, isTable }, index) => ({
       ...sources[index]!,
       kind: isTable ? 'table' : sources[index]!.kind,
-      alias: this.isTyped ? declaredName(alias) : alias.text,
+      alias: this.spell(alias),
     }))
     const [duplicate] = this.sources.filter(
       ({ alias }, index) => this.sources.findIndex((source) => source.alias === alias) < index,
@@ -58,6 +65,9 @@ export class Scope {
       throw new SqlError(`duplicate source name ${duplicate.alias}. Add an alias: ${duplicate.name} as other`)
     }
   }
+
+  /** JSON's names are case-sensitive, so a query over an undeclared topic keeps those that it introduces as written. */
+  readonly spell = (name: Name): string => (this.hasRawKey ? name.text : declaredName(name))
 
   column(column: ColumnExpression): CompiledExpression<Rows> {
     const { at, name, inner } = this.#resolve(column)
@@ -74,17 +84,16 @@ export class Scope {
   columnOf(sourceIndex: number, name: string): CompiledExpression<Rows> {
     const source = this.sources[sourceIndex]!
     const column = source.columns.find((candidate) => candidate.name === name)
-    const key = isTyped(source) ? keyColumns(source).findIndex((column) => column.name === name) : -1
+    const key = hasRawKey(source) ? -1 : keyColumns(source).findIndex((column) => column.name === name)
     const inValue = ({ value }: Row): Value => (isObject(value) && Object.hasOwn(value, name) ? value[name]! : null)
-    // A sample without objects has the column `_value`.
-    const pseudoColumn = column === undefined || name === '_value' ? PSEUDO_COLUMNS.get(name.toUpperCase()) : undefined
+    const pseudoColumn =
+      column === undefined || isTextTopic(source) ? PSEUDO_COLUMNS.get(name.toUpperCase()) : undefined
     const [type, read]: PseudoColumn = pseudoColumn ?? [
       column?.type ?? ANY,
       key < 0 ? inValue : (row) => row.key[key] ?? null,
     ]
     return {
-      type,
-      isSampled: !isTyped(source),
+      type: source.value.format === 'AUTO' ? opened(type) : type,
       evaluate: (rows) => (rows[sourceIndex] ? read(rows[sourceIndex]) : null),
     }
   }
@@ -99,7 +108,7 @@ export class Scope {
   /** The result name of a column. As in ksqlDB, an ambiguous name is prefixed with its source alias. */
   nameOf(column: ColumnExpression): string {
     const { at, name, inner } = this.#resolve(column)
-    if (!this.isTyped) return column.path.at(-1)!
+    if (this.hasRawKey) return column.path.at(-1)!
     if (inner.length > 0) return inner.at(-1)!.toUpperCase()
     const isShared = this.sources.some((_, other) => other !== at && this.#canonicalName(other, name) !== null)
     return isShared ? `${this.sources[at]!.alias}_${name}` : name
@@ -159,7 +168,7 @@ export class Scope {
 
   #unknownColumnError(candidates: readonly number[], name: string, column: ColumnExpression): SqlError {
     const sources = candidates.map((sourceIndex) => this.sources[sourceIndex]!)
-    const UnknownColumnError = sources.every(isTyped) ? SqlError : NotInSampleError
+    const UnknownColumnError = sources.some(hasRawKey) ? NotInSampleError : SqlError
     if (column.isQuoted && column.path.length === 1) {
       return new UnknownColumnError(
         `unknown column "${name}". If it is a string, write it in single quotes: '${name}'`,
@@ -175,8 +184,8 @@ export class Scope {
     const columnLists = sources.map(({ alias, name, columns }) => {
       return `${sources.length > 1 ? alias : name} has: ${columns.map((column) => column.name).join(', ')}`
     })
-    const isSampled = sources.length === 1 && !isTyped(sources[0]!)
-    const hint = isSampled ? `. If only some records have it, write _value.${name}` : ''
+    const hint =
+      sources.length === 1 && hasRawKey(sources[0]!) ? `. If only some records have it, write _value.${name}` : ''
     return new UnknownColumnError(`unknown column \`${name}\`. ${columnLists.join('. ')}${hint}`, column.at)
   }
 }

@@ -73,6 +73,7 @@ async function setUp() {
 
 it('keeps totals exact when a migration widens the key and a decimal', async () => {
   const { script, table, select } = await setUp()
+  await script.run("set 'ottla.on.inexact.value' = 'round'")
   const before = table('items', { id: 'int' }, { price: decimal(5, 2) })
   for (const id of [1, 2, 3]) await before({ id }, { price: Decimal.of('999.99') })
   await script.run(
@@ -277,6 +278,7 @@ it('leaves the join column of the missing side null in an outer join', async () 
 
 it('keeps the null group in an outer join, but never matches it', async () => {
   const { script, select, writeLine } = await setUpOuterJoin()
+  await script.run("set 'ottla.on.bad.record' = 'skip'")
   const selfJoin = (type: string): string => `a.n, b.n from counts a ${type} join counts b on a.item = b.item`
   await script.run(`create table counts as select item, count(*) as n from lines group by item;
     create table pairs as select rowkey, a.id, b.n from items a full join counts b on a.id = b.item`)
@@ -293,6 +295,7 @@ it('keeps the null group in an outer join, but never matches it', async () => {
 
 it('reads change events, and copies plain numerics and precise times without loss', async () => {
   const { script, table, select } = await setUp()
+  await script.run("set 'ottla.on.inexact.value' = 'round'")
   const row = record('Value', {
     id: 'int',
     n: record('io.debezium.data.VariableScaleDecimal', { scale: 'int', value: 'bytes' }),
@@ -313,7 +316,7 @@ it('reads change events, and copies plain numerics and precise times without los
   ])
   expect(script.problems).toEqual([])
   await script.run("create table coarse with (format = 'json') as select id, clock from items")
-  expect(script.problems).toEqual([expect.stringContaining('truncated a time')])
+  expect(script.problems).toEqual([expect.stringContaining('a time is more precise')])
 })
 
 it('keeps the microseconds of a time column when a replacement lists it', async () => {
@@ -327,6 +330,7 @@ it('keeps the microseconds of a time column when a replacement lists it', async 
 
 it('reads JSON with embedded schemas, and reports a value that its column rounds', async () => {
   const { kafka, script, select } = await setUp()
+  await script.run("set 'ottla.on.inexact.value' = 'round'")
   const price = {
     field: 'price',
     type: 'bytes',
@@ -371,6 +375,7 @@ it.for(['rows', 'envelopes'])('recognizes a table that is captured as JSON %s', 
 
 it('reports a change event that is declared as a flat row, instead of reading nulls', async () => {
   const { kafka, script, select } = await setUp()
+  await script.run("set 'ottla.on.bad.record' = 'skip'")
   const event = { before: null, after: { id: 1, n: 2 }, source: {}, op: 'c' }
   for (const value of [event, { schema: { type: 'struct' }, payload: event }]) {
     await kafka.producer().send('items', { key: '{"id":1}', value: JSON.stringify(value) })

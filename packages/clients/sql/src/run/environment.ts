@@ -6,12 +6,13 @@ import type { Mask, RegistryClient } from '@ottla/schema'
 import type { Catalog, PersistentQuery } from '../catalog/catalog.ts'
 import { type ProblemListener, SqlError } from '../errors.ts'
 import type { Start, Statement } from '../language/syntax.ts'
+import { TOLERANCES, type Tolerances } from '../losses.ts'
 import type { RuleName } from '../plan/optimizer.ts'
 import { fetchBounds, fetchHistoryRanges } from './history.ts'
 import type { SchemaAccess } from './schema-access.ts'
 
 /** A statement's execution context. It runs with the permissions of the `kafka` and `registry` clients. */
-export interface Environment {
+export interface Environment extends Tolerances {
   readonly kafka: Kafka
   /** The client that runs persistent queries and needs access to their consumer groups. Default: `kafka`. */
   readonly runner?: Kafka
@@ -47,7 +48,7 @@ export interface Environment {
   readonly responseBudget?: ResponseBudget | null
   /** Called for each masked key or value. */
   readonly onMask?: ((topic: string, mask: Mask) => void) | undefined
-  /** Gets each skipped record and each failed expression, as ksqlDB's processing log does. */
+  /** Gets warnings and each tolerated loss, as ksqlDB's processing log does. */
   readonly onProblem: ProblemListener
 }
 
@@ -95,6 +96,14 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
     return { disabledRules: parseChoice(name, value, ['used', 'all']) === 'all' ? ['prune-columns'] : [] }
   },
   'ottla.unmask': (name, value) => ({ unmask: parseChoice(name, value, ['true', 'false']) === 'true' }),
+  ...Object.fromEntries(
+    Object.entries(TOLERANCES).map(([tolerance, { setting, value: tolerant }]) => [
+      setting,
+      (name: string, value: string | null) => ({
+        [tolerance]: value === null ? undefined : parseChoice(name, value, ['fail', tolerant]) === tolerant,
+      }),
+    ]),
+  ),
 }
 
 /** Settings that clients of ksqlDB send, and whose value cannot make a result wrong. `values` describe our behavior. */

@@ -29,17 +29,14 @@ it('counts a bounded input in any order, unless the query sets a grace period', 
   expect(script.problems).toEqual([])
   expect(await script.run(daily(', grace period 1 day'))).toHaveLength(2)
   expect(script.problems).toEqual(
-    Array.from(
-      { length: 2 },
-      () => 'skipped a late record, because its window is closed. To include such records, set a longer grace period',
-    ),
+    Array.from({ length: 2 }, () => 'skipped a late record, because its window is closed'),
   )
 })
 
 it("judges lateness by a record's own partition, and reports it", async () => {
   const { script, send, valuesOf } = await setUp()
   await send(0, 9, 9, 1)
-  await script.run(`create table counts as ${daily()}`)
+  await script.run(`create table counts as ${daily(', grace period 0 seconds')}`)
   await send(1, 1, 2)
   await script.caughtUp()
   expect(await valuesOf('COUNTS')).toEqual(['{"N":1}', '{"N":2}', '{"N":1}', '{"N":1}'])
@@ -122,15 +119,18 @@ it('does not let one wrong timestamp in a backlog make later records late', asyn
   const { script, send } = await setUp()
   await send(0, 1, 1, 9000, 1, 2, 2)
   const expected = [{ N: 3 }, { N: 2 }, { N: 1 }]
-  expect(await script.run(`create table counts as ${daily()}; select n from counts order by windowstart`)).toEqual(
-    expected,
-  )
+  expect(
+    await script.run(
+      `create table counts as ${daily(', grace period 1 hour')}; select n from counts order by windowstart`,
+    ),
+  ).toEqual(expected)
   expect(await script.run(`${daily(', grace period 1 hour')} order by windowstart`)).toMatchObject(expected)
   expect(script.problems).toEqual([])
 })
 
-it('passes a record from the future through a filter, and skips it in a window', async () => {
+it('passes a record from the future through a filter, and skips it in a window on request', async () => {
   const { script, send, valuesOf } = await setUp()
+  await script.run("set 'ottla.on.bad.record' = 'skip'")
   await send(0, 1, 900_000, 1)
   await script.run(
     `create stream copied with (timestamp = 'ts') as select * from events; create table counts as ${daily()}`,

@@ -3,7 +3,9 @@
 import { minOf } from '@ottla/base/arrays'
 import type { Kafka } from '@ottla/client'
 import type { Source } from '../catalog/source.ts'
+import type { ProblemListener } from '../errors.ts'
 import type { Select } from '../language/syntax.ts'
+import { LossError, lossHandler, type Tolerances } from '../losses.ts'
 import type { Row } from '../plan/row.ts'
 
 const FINAL_IDLE_TIMEOUT_MS = 10_000
@@ -27,7 +29,7 @@ export function waitsForWatermark({ emit, joins }: Select): boolean {
 }
 
 export function hasGracePeriod({ window, joins }: Select): boolean {
-  return window?.hasGrace === true || joins.some(({ within }) => typeof within?.graceMs === 'number')
+  return typeof window?.graceMs === 'number' || joins.some(({ within }) => typeof within?.graceMs === 'number')
 }
 
 /** Unless results wait for the watermark, a long timeout costs only state, and protects slow producers. */
@@ -40,8 +42,29 @@ export function hasEventTime(source: Source, row: Row): boolean {
   return source.timestamp === null || row.value !== null
 }
 
-export function describeLateRecord(reason: string): string {
-  return `skipped a late record, because ${reason}`
+/** A grace period is the explicit choice to drop the records that come after it. */
+export function lateRecordHandler(
+  select: Select,
+  { skipsLateRecords }: Tolerances,
+  onProblem: ProblemListener,
+): (record: unknown, reason: string) => void {
+  const onLoss = lossHandler({ skipsLateRecords: skipsLateRecords === true || hasGracePeriod(select) }, onProblem)
+  return (_record, reason) =>
+    onLoss('skipsLateRecords', `the record is late, because ${reason}`, `skipped a late record, because ${reason}`)
+}
+
+/** Such rows would stay in the result, although a `select` without `emit` has none. Throws LossError. */
+export function refuseProvisionalRows({ joins }: Select, { emitsProvisionalRows }: Tolerances): void {
+  if (
+    emitsProvisionalRows === true ||
+    !joins.some(({ type, within }) => type !== 'inner' && within?.graceMs === null)
+  ) {
+    return
+  }
+  throw new LossError(
+    'emitsProvisionalRows',
+    'an outer join of two streams needs a grace period, as in "within 1 hour grace period 5 minutes". Without one, it emits a record with nulls even if a match follows',
+  )
 }
 
 /**

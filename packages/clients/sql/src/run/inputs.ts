@@ -1,10 +1,10 @@
 /** Finds the sources of a query. The columns of an undeclared topic come from its last records. */
-import { after, RECORD_OVERHEAD_BYTES, sizeOfRecords } from '@ottla/base'
+import { after, RECORD_OVERHEAD_BYTES, recover, sizeOfRecords } from '@ottla/base'
 import { type ConsumerRecord, readRanges } from '@ottla/client'
 import type { Catalog } from '../catalog/catalog.ts'
-import { ambiguousName, type Column, isTyped, type Source, undeclaredSource } from '../catalog/source.ts'
+import { ambiguousName, type Column, hasRawKey, type Source, undeclaredSource } from '../catalog/source.ts'
 import { topicInspector } from '../catalog/topic-inspector.ts'
-import { NotInSampleError, withSourceLocation } from '../errors.ts'
+import { BadRecord, NotInSampleError, withSourceLocation } from '../errors.ts'
 import { isStar, type Select, type Value } from '../language/syntax.ts'
 import { hasGroups } from '../plan/logical.ts'
 import { isObject } from '../plan/row.ts'
@@ -52,8 +52,11 @@ export async function resolveInputs(
     const bounds = await fetchBounds(environment.kafka, source.topic)
     // For a declared source, this only checks early for classified fields.
     const sample = new ColumnSample()
-    if (isTyped(source)) await inputs.reader.isMasked(source.topic, null, {}, 'value')
-    else await extendSample(sample, environment, bounds, inputs.reader, { depth: SAMPLE_SIZE, maxBytes: Infinity })
+    if (hasRawKey(source)) {
+      await extendSample(sample, environment, bounds, inputs.reader, { depth: SAMPLE_SIZE, maxBytes: Infinity })
+    } else {
+      await inputs.reader.isMasked(source.topic, null, {}, 'value')
+    }
     if (source.columns.length === 0) inputs.samples.set(index, sample)
     const kind = names[index]!.isTable ? 'table' : source.kind
     inputs.sources.push({ ...source, kind, columns: source.columns.length > 0 ? source.columns : sample.columns })
@@ -145,7 +148,7 @@ async function extendSample(
   const addRecords = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
     for (const { topic, value, headers } of records) {
       if (value === null) continue
-      await after(reader.value(topic, value, headers), add)
+      await recover(() => after(reader.value(topic, value, headers), add), ignoreBadRecord)
       sample.schemas.add(await reader.schemaType(value, headers))
       if (timeSlice.isOver) await timeSlice.pause()
     }
@@ -153,6 +156,11 @@ async function extendSample(
     return bytes > maxBytes ? (records.at(-1) ?? null) : null
   }
   await readRanges(kafka, ranges, addRecords, { responseBudget })
+}
+
+/** The query decides what to do with such a record, if it reads it at all. */
+function ignoreBadRecord(error: unknown): void {
+  if (!(error instanceof BadRecord)) throw error
 }
 
 /** Infers columns from sampled values. */

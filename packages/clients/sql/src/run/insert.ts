@@ -6,10 +6,11 @@ import { SqlError, withSourceLocation } from '../errors.ts'
 import { rowTime } from '../formats/reader.ts'
 import { createWriter, type Writer } from '../formats/writer.ts'
 import { chargeFor, withStepLimit } from '../functions/work.ts'
-import type { Statement, Value } from '../language/syntax.ts'
+import { declaredName, type Statement, type Value } from '../language/syntax.ts'
+import { type LossHandler, lossHandler } from '../losses.ts'
 import { compileExpression, type Resolver } from '../plan/evaluate.ts'
 import type { JsonObject } from '../plan/row.ts'
-import { coerce } from '../types/coerce.ts'
+import { coerce, reportingRounding, type Unwrap } from '../types/coerce.ts'
 import { BIGINT, type Field, findByName } from '../types/type.ts'
 import { withQuota } from './cpu-quota.ts'
 import type { Environment } from './environment.ts'
@@ -22,13 +23,15 @@ type SinkRecord = Awaited<ReturnType<Writer>> & { readonly topic: string; readon
 export async function insertValues(
   { name, columns, values, text }: Extract<Statement, { type: 'insert values' }>,
   catalog: Catalog,
-  { kafka, registry, producer, cpu }: Environment,
+  environment: Environment,
 ): Promise<void> {
+  const { kafka, registry, producer, cpu } = environment
+  const onLoss = lossHandler(environment, environment.onProblem)
   const sink = await resolveSink(name, catalog, { kafka })
   const writableColumns = sink.columns.filter(({ role }) => role !== 'header')
   const resolver: Resolver<null> = {
     now: () => kafka.engine.world.clock.now(),
-    isTyped: true,
+    spell: declaredName,
     column: (column) => {
       throw new SqlError('VALUES cannot reference columns. Enclose strings in single quotes', column.at)
     },
@@ -44,12 +47,12 @@ export async function insertValues(
     return Object.fromEntries(
       targets.map(({ name, type }, index): [string, Value] => [
         name,
-        coerce(chargeFor(compileExpression(values[index]!, resolver).evaluate(null)), type, name),
+        coerce(chargeFor(compileExpression(values[index]!, resolver).evaluate(null)), type, name, exactly(onLoss)),
       ]),
     )
   }
   const row = await withQuota(cpu, () => withSourceLocation(text, () => withStepLimit(evaluate)))
-  const { topic, ...record } = await recordOf(row, sink, await createWriter(sink, registry))
+  const { topic, ...record } = await recordOf(row, sink, await createWriter(sink, registry, true, onLoss))
   await using temporaryProducer = producer === undefined ? kafka.producer() : null
   await (producer ?? temporaryProducer!).send(topic, record)
 }
@@ -61,17 +64,23 @@ export async function insertValues(
 export async function rowEncoder(
   target: string,
   catalog: Catalog,
-  { kafka, registry }: Environment,
+  environment: Environment,
 ): Promise<(row: JsonObject) => Promise<SinkRecord>> {
+  const { kafka, registry } = environment
+  const onLoss = lossHandler(environment, environment.onProblem)
   const sink = await resolveSink(targetName(target), catalog, { kafka })
-  const write = await createWriter(sink, registry)
+  const write = await createWriter(sink, registry, true, onLoss)
   return async (row) => {
     const fields = Object.entries(row).map(([field, value]): [string, Value] => {
       const { name, type } = resolveColumn(sink, unquoted(field))
-      return [name, coerce(value, type, name)]
+      return [name, coerce(value, type, name, exactly(onLoss))]
     })
     return await recordOf(Object.fromEntries(fields), sink, write)
   }
+}
+
+function exactly(onLoss: LossHandler): Unwrap {
+  return reportingRounding((problem) => onLoss('roundsValues', problem, `rounded a value: ${problem}`))
 }
 
 export function targetName(target: string): { readonly text: string; readonly isQuoted: boolean } {

@@ -63,7 +63,7 @@ it('preserves the precision of integers', async () => {
 }, 60_000)
 
 it('stops at a record of an undeclared topic that does not fit, and names it', async () => {
-  await expect(valuesAfter('create stream odd as select ucase(id) from ids', null)).rejects.toThrow(
+  await expect(valuesAfter('create stream odd as select ucase(_value.id) from ids', null)).rejects.toThrow(
     /ids.*offset 0.*ucase requires a text/s,
   )
 }, 60_000)

@@ -11,7 +11,7 @@ import type { Value } from '../language/syntax.ts'
 import { RESULTS_STORE } from '../plan/context.ts'
 import type { Result, Row } from '../plan/row.ts'
 import { applicationIdOf, type Environment } from './environment.ts'
-import { defaultIdleTimeoutMs, describeLateRecord, usesEventTime, waitsForWatermark } from './event-time.ts'
+import { defaultIdleTimeoutMs, lateRecordHandler, usesEventTime, waitsForWatermark } from './event-time.ts'
 import { buildTopology, type QueryTopology } from './topology.ts'
 import { reportUnstableHistories, upstreamOf } from './upstream.ts'
 
@@ -61,7 +61,7 @@ export class RunningQuery {
       watermarks: usesEventTime(select, sources)
         ? { idleTimeoutMs, maxDelayMs, joinWaitMs, upstream: upstreamOf(query, environment) }
         : undefined,
-      onLateRecord: (_record, reason) => onProblem(describeLateRecord(reason), 'late'),
+      onLateRecord: lateRecordHandler(select, query, onProblem),
       mayProcess: () => {
         parts.steps.reset()
         return !parts.timeSlice.isYielding && (options.mayProcess?.() ?? true)

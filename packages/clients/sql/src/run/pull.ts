@@ -43,7 +43,14 @@ export async function runPullQuery(
     return null
   }
   const now = (): number => environment.kafka.engine.world.clock.now()
-  const options = { sources: [sink], read: localRows, now, onProblem: environment.onProblem, lifetime: 'ends' } as const
+  const options = {
+    sources: [sink],
+    read: localRows,
+    now,
+    onProblem: environment.onProblem,
+    tolerances: environment,
+    lifetime: 'ends',
+  } as const
   let steps = 0
   const onSteps = (more: number): void => {
     steps += more

@@ -4,18 +4,20 @@ import { ProcessingError } from '@ottla/streams'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Column } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
-import { readRow } from '../formats/reader.ts'
+import { type ReadContext, readContextsOf, readRow } from '../formats/reader.ts'
 import type { Select, SourceKind, Statement } from '../language/syntax.ts'
+import { lossHandler } from '../losses.ts'
 import { planQuery, type QueryPlan, type ResultMetadata } from '../plan/query.ts'
 import type { JsonObject, Result } from '../plan/row.ts'
 import { type Environment, startOf } from './environment.ts'
 import {
   defaultIdleTimeoutMs,
-  describeLateRecord,
   firstVersionTimes,
   hasEventTime,
   hasGracePeriod,
   isOnlyLookedUp,
+  lateRecordHandler,
+  refuseProvisionalRows,
   usesEventTime,
 } from './event-time.ts'
 import { fetchBounds, fetchHistoryRanges } from './history.ts'
@@ -94,6 +96,8 @@ export class Query implements ResultMetadata {
   readonly #isChronological: boolean
   readonly #environment: Environment
   readonly #inputs: Inputs
+  /** By source index. */
+  readonly #readContexts: readonly ReadContext[]
   readonly #topology: LocalTopology
   /** Results not yet delivered to the view. */
   #results: Result[] = []
@@ -141,11 +145,13 @@ export class Query implements ResultMetadata {
       read: localRows,
       now,
       onProblem: environment.onProblem,
+      tolerances: environment,
     }
     const work = new RecordSteps(environment.cpu)
     const plan = await planWithRareColumns({ select, text }, inputs, environment, () =>
       planQuery(select, { ...options, onSteps: onMemory && work.add, lifetime: ends ? 'ends' : 'continuous' }),
     )
+    if (select.emit !== null) refuseProvisionalRows(select, environment)
     // As in ksqlDB, the limit of a push query counts its changes.
     const emitsChangelog = select.emit !== null && select.orderBy.length === 0 && (allChanges || select.limit !== null)
     const query = new Query(
@@ -188,6 +194,12 @@ export class Query implements ResultMetadata {
     this.table = !emitsChangelog && (kind === 'table' || select.orderBy.length > 0) ? this.#rows : null
     this.#environment = environment
     this.#inputs = inputs
+    this.#readContexts = readContextsOf(
+      select,
+      inputs.sources,
+      inputs.reader,
+      lossHandler(environment, environment.onProblem),
+    )
     results.forEach((key, result) => this.#collectResult(key, result), { name: 'result' })
     const hasWatermarks = usesEventTime(select, inputs.sources)
     this.#times = hasWatermarks
@@ -199,11 +211,7 @@ export class Query implements ResultMetadata {
     this.#topology = new LocalTopology(builder.build(), {
       hasWatermarks,
       onStateChange: onMemory && ((bytes) => void (this.#stateBytes += bytes)),
-      onLateRecord: (_record, reason) =>
-        environment.onProblem(
-          `${describeLateRecord(reason)}. To include such records, set a longer grace period`,
-          'late',
-        ),
+      onLateRecord: lateRecordHandler(select, environment, environment.onProblem),
     })
     const bounds = inputs.bounds[0]!
     const existing = bounds.ends.reduce((sum, { offset }, index) => sum + offset - bounds.starts[index]!.offset, 0)
@@ -377,9 +385,7 @@ export class Query implements ResultMetadata {
       await this.#emit(view, isCaughtUp)
       await timeSlice.pause()
     }
-    await this.#topology.advanceWatermark(time, pause).catch((error: unknown) => {
-      throw error instanceof ProcessingError && error.cause instanceof SqlError ? error.cause : error
-    })
+    await this.#topology.advanceWatermark(time, pause).catch(rethrowSqlError)
     await this.#emit(view, isCaughtUp)
   }
 
@@ -456,7 +462,7 @@ export class Query implements ResultMetadata {
   #feed(sourceIndex: number, record: ConsumerRecord): Awaitable<void> {
     const source = this.#inputs.sources[sourceIndex]!
     if (sourceIndex === 0) this.#progress.records++
-    return after(readRow(source, record, this.#inputs.reader, this.#environment.onProblem), (row) => {
+    return after(readRow(record, this.#readContexts[sourceIndex]!), (row) => {
       const partitionTime = this.#times?.observe(
         sourceIndex,
         record,
@@ -473,7 +479,7 @@ export class Query implements ResultMetadata {
   }
 
   async #emit(view: View, isCaughtUp: boolean): Promise<void> {
-    await this.#topology.commit()
+    await this.#topology.commit().catch(rethrowSqlError)
     const rows = this.table === null ? this.#changes : this.#applyResults(this.table)
     this.#changes = []
     this.#results = []
@@ -507,6 +513,10 @@ async function withWholeTransactions(select: Select, inputs: Inputs, { kafka }: 
 /** A topic that is joined with itself is read once. */
 function distinct(ranges: readonly PartitionRange[]): PartitionRange[] {
   return [...new Map(ranges.map((range) => [`${range.topic}/${range.partition}`, range])).values()]
+}
+
+function rethrowSqlError(error: unknown): never {
+  throw error instanceof ProcessingError && error.cause instanceof SqlError ? error.cause : error
 }
 
 /** Names the record that does not fit the query. */

@@ -1,4 +1,4 @@
-import { type Awaitable, after, type RegistryConnection, readFailureCause } from '@ottla/base'
+import { type Awaitable, after, decodeSchemaless, type RegistryConnection, readFailureCause } from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import {
@@ -24,7 +24,7 @@ import { withDatabaseTypes } from '../formats/database-types.ts'
 import { typeOfSchema } from '../formats/schema-types.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { digestOf } from '../functions/distinct-sets.ts'
-import { equalityKey, parseJsonValue } from '../functions/json.ts'
+import { equalityKey } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { mentionsColumn, type Select, type Value } from '../language/syntax.ts'
@@ -62,7 +62,7 @@ interface PayloadContext {
   readonly topic: string
   readonly part: KeyOrValue
   readonly headers: RecordHeaders
-  /** The declared format. Only declared sources skip records. */
+  /** The declared format, if there is one. */
   readonly format?: Format | undefined
 }
 
@@ -308,13 +308,13 @@ function read(writer: FramedValue): unknown {
 }
 
 function plainValue(bytes: Buffer): Value {
-  const text = stringOrBytes(bytes)
-  try {
-    return typeof text === 'string' ? parseJsonValue(text) : text
-  } catch (error) {
-    if (error instanceof SyntaxError) return text
-    throw new BadRecord((error as Error).message)
-  }
+  const decoded = decodeSchemaless(bytes)
+  if (decoded.kind === 'malformed') throw new BadRecord(`the record is ${decoded.reason}`)
+  return decoded.kind === 'json'
+    ? (decoded.value as Value)
+    : decoded.kind === 'text'
+      ? decoded.text
+      : Buffer.from(bytes)
 }
 
 function maskedPlain(bytes: Buffer, mask: Mask): Value {

@@ -75,6 +75,7 @@ it('writes with the schema and the rules that a subject has, and divides its int
 
 it('reads headers, and skips records that do not fit', options, async () => {
   await using script = open()
+  await script.run("set 'ottla.on.bad.record' = 'skip'")
   await script.run(
     declare(
       "stream t (n int, trace bytes header('trace'), every array<struct<key string, value bytes>> headers)",
@@ -93,7 +94,7 @@ it('reads headers, and skips records that do not fit', options, async () => {
   expect(await script.run("select _size from `mixed` where _headers['trace'] = 'a' limit 1")).toEqual([{ _size: 9 }])
   expect(script.problems).toEqual([
     "skipped a record of mixed, partition 0, offset 0: N is the text 'x', which is not a valid INTEGER",
-    'skipped a record of mixed, partition 0, offset 1: the value is not an object in the format JSON',
+    'skipped a record of mixed, partition 0, offset 1: the value is not a JSON object',
   ])
 })
 

@@ -13,11 +13,12 @@ import {
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import { refuseControlTopic } from '../catalog/commands.ts'
 import { storedPlanOf } from '../catalog/migration.ts'
-import { isTyped, type Source, valueColumns } from '../catalog/source.ts'
+import { hasRawKey, type Source, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
-import { readRow, rowTime } from '../formats/reader.ts'
-import { createWriter, type EncodedRecord, type Writer, windowSuffixBytes } from '../formats/writer.ts'
+import { readContextsOf, readRow, rowTime } from '../formats/reader.ts'
+import { checkFields, createWriter, type EncodedRecord, type Writer, windowSuffixBytes } from '../formats/writer.ts'
 import type { Select } from '../language/syntax.ts'
+import { type LossHandler, lossHandler } from '../losses.ts'
 import { RESULTS_STORE } from '../plan/context.ts'
 import { planQuery, type QueryPlan } from '../plan/query.ts'
 import type { Result, Row } from '../plan/row.ts'
@@ -54,12 +55,14 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   const { select, ...options } = await withQuota(environment.cpu, () => storedPlanOf(query))
   const reader = await copyReader(select, [], { ...environment, unmask }, false)
   const { onProblem, cpu } = environment
+  const onLoss = lossHandler(query, onProblem)
+  const readContexts = await withQuota(cpu, () => readContextsOf(select, sources, reader, onLoss))
   const steps = new RecordSteps(cpu)
   const timeSlice = new TimeSlice(environment.kafka.engine.world.clock, cpu)
   const topics = new Map<string, KStream<string, Buffer>>()
   const read = (builder: StreamsBuilder, sourceIndex: number): KStream<string, Row> => {
     const source = sources[sourceIndex]!
-    const timeOf = inputTimer(source, query, select, environment)
+    const timeOf = inputTimer(source, query, select, environment, onLoss)
     // A topic is read once, even if a query joins it with itself.
     if (!topics.has(source.topic)) {
       topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytesSerde, value: bytes() })))
@@ -68,7 +71,7 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
       (context) =>
       ({ key, value, timestamp, origin: { partition, offset, record: input }, headers }) => {
         const record = { topic: source.topic, partition, offset, key: input!.key, value, timestamp, headers }
-        return timeSlice.inOrder(readRow(source, record, reader, onProblem), (row) => {
+        return timeSlice.inOrder(readRow(record, readContexts[sourceIndex]!), (row) => {
           steps.reset()
           if (row === null) return
           const time = timeOf(row)
@@ -95,19 +98,15 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
         read,
         now,
         onProblem,
+        tolerances: query,
         onSteps: cpu && steps.add,
         firstVersionTime: query.joinsCurrentRows === true ? undefined : firstVersionTimes(environment.kafka, sources),
         lifetime: 'persistent',
       }),
     ),
   )
-  const window = windowSuffixBytes(sink)
-  // Partition by the key without its window, so that all windows of a key stay together.
-  const partitioner = (key: Buffer, _value: unknown, count: number): number =>
-    partitionOfKey(key.subarray(0, -window), count)
-  results
-    .process(sinkEncoder(query, environment, await createRetentionCheck(sink.topic, environment)), { name: 'write' })
-    .to(topic(sink.topic, { key: bytes(), value: bytes() }), window === 0 ? {} : { partitioner })
+  const checkRetention = await createRetentionCheck(query, select, environment, onLoss)
+  writeTo(sink, results.process(sinkEncoder(query, environment, onLoss, checkRetention), { name: 'write' }))
   const topology = builder.build()
   if (storePartitioner) {
     topology.storePartitioners.set(RESULTS_STORE, (key, count) => storePartitioner(key.toString(), count))
@@ -115,21 +114,28 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   return { topology, stored, explain, steps, timeSlice, hasWindows: select.window !== null, select }
 }
 
+function writeTo(sink: Source, records: KStream<Buffer, Buffer>): void {
+  const window = windowSuffixBytes(sink)
+  // Partition by the key without its window, so that all windows of a key stay together.
+  const partitioner = (key: Buffer, _value: unknown, count: number): number =>
+    partitionOfKey(key.subarray(0, -window), count)
+  records.to(topic(sink.topic, { key: bytes(), value: bytes() }), window === 0 ? {} : { partitioner })
+}
+
 /** Returns a function that gives the timestamp with which a row enters the topology, or null if it is skipped. */
 function inputTimer(
   source: Source,
   { sources, joinsCurrentRows }: PersistentQuery,
   select: Select,
-  { kafka, onProblem }: Environment,
+  { kafka }: Environment,
+  onLoss: LossHandler,
 ): (row: Row) => number | null {
   const needsEventTime = usesEventTime(select, sources) && !(source.kind === 'table' && joinsCurrentRows === true)
   return ({ time, partition, offset }) => {
     const storable = storableTime(time, kafka.engine.world.clock.now())
     if (storable === time || !needsEventTime) return storable
-    onProblem(
-      `skipped a record of ${source.topic}, partition ${partition}, offset ${offset}: its timestamp ${time} is in the future. Check the producer's clock and the unit`,
-      'skipped',
-    )
+    const problem = `${source.topic}, partition ${partition}, offset ${offset}: its timestamp ${time} is in the future. Check the producer's clock and the unit`
+    onLoss('skipsBadRecords', problem, `skipped a record of ${problem}`)
     return null
   }
 }
@@ -140,16 +146,18 @@ function storableTime(time: number, nowMs: number): number {
 }
 
 function sinkEncoder(
-  { sink, ownsSink }: PersistentQuery,
+  { sources, sink, ownsSink }: PersistentQuery,
   environment: Environment,
+  onLoss: LossHandler,
   checkRetention: (timestamp: number) => void,
 ): Processor<string, Result, Buffer, Buffer> {
   let write: Writer = async (result, id) => {
-    write = await createWriter(sink, environment.registry, environment.autoRegister, environment.onProblem)
+    write = await createWriter(sink, environment.registry, environment.autoRegister, onLoss)
     return await write(result, id)
   }
   const columns = valueColumns(sink)
-  const renames = !ownsSink && isTyped(sink)
+  const renames = !ownsSink && !hasRawKey(sink)
+  const mayLoseFields = hasRawKey(sources[0]!) && sink.value.format !== 'AUTO'
   return (context) =>
     ({ key: id, value: original, timestamp, headers }) => {
       // Column names from an undeclared topic may differ in case from those of the sink.
@@ -166,7 +174,7 @@ function sinkEncoder(
         const time =
           column === '' || result.row === null ? timestamp : rowTime(result.row[column] ?? null, column, pattern)
         checkRetention(time)
-        const keepsKey = result.id !== undefined && !isTyped(sink)
+        const keepsKey = result.id !== undefined && hasRawKey(sink)
         context.forward({
           key: key!,
           value: value!,
@@ -175,10 +183,14 @@ function sinkEncoder(
         })
       }
       return recover(
-        () => after(write(result, id), forward),
+        () => {
+          if (mayLoseFields && result.row !== null) checkFields(result.row, sink.columns, 'the record')
+          return after(write(result, id), forward)
+        },
         (error) => {
           if (!(error instanceof BadRecord)) throw error
-          environment.onProblem(`skipped a row of ${sink.name}: ${error.message}`, 'skipped')
+          const problem = `a row of ${sink.name}: ${error.message}`
+          onLoss('skipsBadRecords', `cannot write ${problem}`, `skipped ${problem}`)
         },
       )
     }

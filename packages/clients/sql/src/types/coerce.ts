@@ -1,4 +1,5 @@
 /** Coerces values to SQL types. */
+
 import { Decimal, setField } from '@ottla/base'
 import { MASKED } from '@ottla/schema'
 import { readVariableDecimal } from '@ottla/schema/type-mapping'
@@ -9,6 +10,7 @@ import { isNumber, roundTo, simplify, withSqlErrors } from '../functions/numbers
 import { asText } from '../functions/text.ts'
 import { DAY_MS, parseDatabaseTime, Time, timeOf } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
+import { LossError } from '../losses.ts'
 import { isObject, type JsonObject } from '../plan/row.ts'
 import { digitsOf, type Field, type SqlType, STRING, typeText } from './type.ts'
 
@@ -25,7 +27,13 @@ export function coerce(given: Value, type: SqlType, path: string, unwrap?: Unwra
     if (result !== null) return result
   } catch (error) {
     // For example, a number has too many digits.
-    if (error instanceof BadRecord || !(error instanceof SqlError || error instanceof RangeError)) throw error
+    if (
+      error instanceof BadRecord ||
+      error instanceof LossError ||
+      !(error instanceof SqlError || error instanceof RangeError)
+    ) {
+      throw error
+    }
   }
   throw new BadRecord(`${path} is ${describeValue(value)}, which is not a valid ${typeText(type)}`)
 }
@@ -134,7 +142,8 @@ function convert(value: Exclude<Value, null>, type: SqlType, path: string, unwra
       )
     }
     case 'STRUCT':
-      return isObject(value) ? coerceFields(value, type.fields, `${path}->`, unwrap) : null
+      if (!isObject(value)) return null
+      return type.isOpen === true ? value : coerceFields(value, type.fields, `${path}->`, unwrap)
   }
 }
 
@@ -162,6 +171,7 @@ export function numberOf(value: Value): Numeric | null {
 /** True if `coerce` would round this value itself, as opposed to its items or fields. */
 export function losesDigits(value: Value, type: SqlType): boolean {
   if (value === null || Number.isInteger(value)) return false
+  if (type.kind === 'DOUBLE') return isInexactAsDouble(value)
   const scale = digitsOf(type)?.[1]
   if (scale === undefined || (value instanceof Decimal && value.scale <= scale)) return false
   try {
@@ -169,6 +179,27 @@ export function losesDigits(value: Value, type: SqlType): boolean {
   } catch {
     // `coerce` rejects this value.
     return false
+  }
+}
+
+/** Choosing `DOUBLE` accepts approximate fractions, but not that two 64-bit ids become equal. */
+function isInexactAsDouble(value: Value): boolean {
+  const integer = typeof value === 'string' && /^-?\d{16,300}$/.test(value) ? BigInt(value) : value
+  if (typeof integer !== 'bigint') return false
+  const double = Number(integer)
+  return (
+    !Number.isFinite(double) || (BigInt(double) !== integer && Decimal.of(double).compare(Decimal.of(integer)) !== 0)
+  )
+}
+
+/** Reports each value that `coerce` would round. */
+export function reportingRounding(onRounded: (problem: string) => void, unwrap?: Unwrap): Unwrap {
+  return (given, type, path) => {
+    const value = unwrap === undefined ? given : unwrap(given, type, path)
+    if (losesDigits(value, type)) {
+      onRounded(`${path} has more ${type.kind === 'DOUBLE' ? '' : 'fractional '}digits than ${typeText(type)}`)
+    }
+    return value
   }
 }
 

@@ -86,10 +86,8 @@ function shallowTypeOf(value: Value): NonNullable<Shape['type']> {
   return isObject(value) ? 'object' : ANY
 }
 
-/** Temporal values of different kinds get the type of the first. */
 function familyOf(type: NonNullable<Shape['type']>): string {
-  if (typeof type === 'string') return type
-  return type.kind === 'DATE' || type.kind === 'TIMESTAMP' ? 'TIME' : type.kind
+  return typeof type === 'string' ? type : type.kind
 }
 
 function typeOfShape({ type, children }: Shape): SqlType {

@@ -7,17 +7,21 @@ export interface Field {
   readonly type: SqlType
 }
 
-/** `ANY` is the type of null, and of fields of undeclared topics whose type is not known. */
+/**
+ * `ANY` is the type of null. A type that `isOpen` describes its values only in part: an open `ANY` differs from record
+ * to record, and an open struct may have further fields. Only expressions have open types, and no source stores one.
+ */
 export type SqlType =
   /** `storedAs` is the logical type of Avro or Debezium that a time finer than milliseconds was read from. */
-  | { readonly kind: PrimitiveKind | 'ANY'; readonly storedAs?: string }
+  | { readonly kind: PrimitiveKind | 'ANY'; readonly storedAs?: string; readonly isOpen?: true }
   /** Without a precision, it is any exact number. The numbers of undeclared JSON have this type. */
   | { readonly kind: 'DECIMAL'; readonly precision?: number; readonly scale?: number }
   | { readonly kind: 'ARRAY'; readonly item: SqlType }
   | { readonly kind: 'MAP'; readonly key: SqlType; readonly item: SqlType }
-  | { readonly kind: 'STRUCT'; readonly fields: readonly Field[] }
+  | { readonly kind: 'STRUCT'; readonly fields: readonly Field[]; readonly isOpen?: true }
 
 export const ANY: SqlType = { kind: 'ANY' }
+export const VARIANT: SqlType = { kind: 'ANY', isOpen: true }
 export const BOOLEAN: SqlType = { kind: 'BOOLEAN' }
 export const INTEGER: SqlType = { kind: 'INTEGER' }
 export const BIGINT: SqlType = { kind: 'BIGINT' }
@@ -42,9 +46,27 @@ export const isNumeric = (type: SqlType): boolean => isInteger(type) || ['DOUBLE
 export const isTime = ({ kind }: SqlType): boolean => kind === 'DATE' || kind === 'TIME' || kind === 'TIMESTAMP'
 export const isNested = (type: SqlType): boolean => 'item' in type || type.kind === 'STRUCT'
 
+export const isOpen = (type: SqlType): boolean => 'isOpen' in type
+
+/** The type of an inferred column, whose sample cannot have shown every field. */
+export function opened(type: SqlType): SqlType {
+  if ('item' in type) return { ...type, item: opened(type.item) }
+  if (type.kind !== 'STRUCT') return type.kind === 'ANY' ? VARIANT : type
+  return { ...type, fields: type.fields.map(({ name, type }) => ({ name, type: opened(type) })), isOpen: true }
+}
+
+/** The type that a source stores. */
+export function closed(type: SqlType): SqlType {
+  if (type.kind === 'MAP') return { ...type, key: closed(type.key), item: closed(type.item) }
+  if (type.kind === 'ARRAY') return arrayOf(closed(type.item))
+  if (type.kind !== 'STRUCT') return type.kind === 'ANY' ? ANY : type
+  return structOf(type.fields.map(({ name, type }) => ({ name, type: closed(type) })))
+}
+
 /** The type of the items of an array, or of the values of a map. */
 export function itemOf(type: SqlType | undefined): SqlType {
-  return type !== undefined && 'item' in type ? type.item : ANY
+  if (type === undefined) return ANY
+  return 'item' in type ? type.item : isOpen(type) ? VARIANT : ANY
 }
 
 /** The type as ksqlDB writes it: ``STRUCT<`NAME` STRING>``, `DECIMAL(10, 2)`. */
@@ -71,13 +93,19 @@ export function commonType(types: readonly SqlType[]): SqlType | null {
 }
 
 function widen(first: SqlType, second: SqlType): SqlType | null {
+  if ([first, second].some((type) => type.kind === 'ANY' && isOpen(type))) return VARIANT
   if (first.kind === 'ANY' || (first.kind === second.kind && 'storedAs' in second)) return second
-  if (second.kind === 'ANY' || typeText(first) === typeText(second)) return first
+  if (second.kind === 'ANY' || typeText(first) === typeText(second)) return isOpen(second) ? second : first
   if (isNumeric(first) && isNumeric(second)) return widenNumeric(first, second)
+  if ((isOpen(first) || isOpen(second)) && isNested(first) && isNested(second)) return VARIANT
   if ('item' in first && first.kind === second.kind) {
     const item = widen(first.item, itemOf(second))
     return item && { ...first, item }
   }
+  return widenStructs(first, second)
+}
+
+function widenStructs(first: SqlType, second: SqlType): SqlType | null {
   if (first.kind !== 'STRUCT' || second.kind !== 'STRUCT' || first.fields.length !== second.fields.length) return null
   const fields = first.fields.flatMap(({ name, type }, index) => {
     const both = second.fields[index]!.name === name ? widen(type, second.fields[index]!.type) : null

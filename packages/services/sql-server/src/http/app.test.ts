@@ -42,6 +42,19 @@ it('runs statements, and responds in the shapes of ksqlDB', async () => {
   expect(await rowsOf(sql, "select * from sales where region = 'EU'")).toEqual([{ REGION: 'EU', TOTAL: 4 }])
 })
 
+it('fails instead of omitting a field that the header of a response lacks', async () => {
+  const { sql, kafka } = await setUp({ topics: [{ name: 'events', partitions: 1 }] })
+  const values = ['{"a":1,"old":2}', ...Array.from({ length: 50 }, () => '{"a":1}')]
+  await kafka.producer().sendBatch(
+    'events',
+    values.map((value) => ({ value })),
+  )
+  const textOf = async (select: string): Promise<string> =>
+    (await post(`${sql.url}/query-stream`, { sql: select })).text()
+  expect(await textOf('select * from events;')).toContain('[1,2]')
+  expect(await textOf('select * from events limit 5;')).toContain('not among the inferred columns')
+})
+
 it('has the formats of both APIs for queries', async () => {
   const { sql } = await setUp()
   await sql.execute(ORDERS + inserts('EU'))

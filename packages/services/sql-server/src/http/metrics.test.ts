@@ -1,13 +1,13 @@
 import { basic } from '@ottla/host/test-support'
 import { expect, it } from 'vitest'
-import { inserts, ORDERS, SECURED, SOON, setUp } from '../servers.test-support.ts'
+import { inserts, ORDERS, SECURED, SKIP, SOON, setUp } from '../servers.test-support.ts'
 
 it('exports the losses, lag and state of each query to users who may describe the cluster', async () => {
   const { sql, kafka } = await setUp({ config: SECURED })
   const scrape = (headers = {}): Promise<Response> => fetch(`${sql.url}/metrics`, { headers })
   const text = async (): Promise<string> => await (await scrape(basic('admin'))).text()
   const orderAt = (time: number): string => `insert into orders (rowtime, id, region) values (${time}, 1, 'EU');`
-  await sql.execute(`${ORDERS.replace('= 4', '= 1')} ${orderAt(5000)}
+  await sql.execute(`${ORDERS.replace('= 4', '= 1')} ${orderAt(5000)} ${SKIP} set 'ottla.on.late.record' = 'skip';
     create table n as select region, count(*) from orders window tumbling (1 second) group by region emit final`)
   await sql.caughtUp()
   await sql.execute(orderAt(1))

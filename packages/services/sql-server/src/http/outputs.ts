@@ -1,5 +1,5 @@
 /** The formats of the response to a `select`. */
-import { type Column, type JsonObject, jsonText, ksqlText, typeText } from '@ottla/sql'
+import { type Column, type JsonObject, jsonText, ksqlText, SqlError, typeText } from '@ottla/sql'
 import { EVENTS_TYPE, type QueryEvent } from '@ottla/sql/client'
 import type { ServerError } from '../errors.ts'
 import type { Output } from '../queries/transient-queries.ts'
@@ -67,6 +67,7 @@ const QUERY_STREAM_FORMAT: MessageFormat = {
 
 function ksqlOutput(writer: BodyWriter, format: MessageFormat, isArray: boolean): FailingOutput {
   let columns: readonly Column[] = []
+  let names: ReadonlySet<string> = new Set()
   // Clients parse the array line by line, so each line must be written together with its comma.
   const endsLines = !isArray || format === QUERY_FORMAT
   const item = (value: object): string =>
@@ -77,6 +78,12 @@ function ksqlOutput(writer: BodyWriter, format: MessageFormat, isArray: boolean)
   }
   const textOf = (row: JsonObject): string => {
     const isDeleted = row['_deleted'] === true && !columns.some(({ name }) => name === '_deleted')
+    const unknown = Object.keys(row).find((name) => !names.has(name))
+    if (unknown !== undefined) {
+      throw new SqlError(
+        `a row contains field ${JSON.stringify(unknown)}, which is not among the inferred columns. List the columns instead of *, select _value, or declare the topic`,
+      )
+    }
     const values = columns.map(({ name, role, type }) => {
       const value = isDeleted && role !== 'key' ? null : (row[name] ?? null)
       return type.kind === 'TIMESTAMP' && typeof value === 'string' ? value.replace(/Z$/, '') : value
@@ -86,6 +93,7 @@ function ksqlOutput(writer: BodyWriter, format: MessageFormat, isArray: boolean)
   return {
     begin: (queryId, metadata, ends) => {
       columns = metadata.columns
+      names = new Set(['_deleted', ...columns.map(({ name }) => name)])
       const header = format.header(queryId, columns, ends)
       return writer.write((isArray ? '[' : '') + (endsLines ? item(header) : ksqlText(header)))
     },

@@ -1,4 +1,4 @@
-import { isTyped, nonKeyColumns } from '../../catalog/source.ts'
+import { hasRawKey, nonKeyColumns } from '../../catalog/source.ts'
 import { columnsIn, type Expression, isStar } from '../../language/syntax.ts'
 import { type LogicalPlan, nodesOf, rewrite, type ScanNode } from '../logical.ts'
 import type { Scope } from '../scope.ts'
@@ -17,7 +17,7 @@ export const pruneColumns: Rule = (plan, { scope, isPersistent }) => {
     const source = scope.sources[scan.sourceIndex]!
     // `create or replace` may select more columns of a joined table, whose rows never arrive again.
     const mayNeedMore = isPersistent && source.kind === 'table' && !aggregatesTable
-    return isTyped(source) && !mayNeedMore ? { ...scan, columns: used[scan.sourceIndex]! } : scan
+    return !hasRawKey(source) && !mayNeedMore ? { ...scan, columns: used[scan.sourceIndex]! } : scan
   }
   return rewrite(plan, (node) => {
     if (node.type === 'scan') return prune(node)

@@ -1,5 +1,5 @@
 import { maxOf } from '@ottla/base/arrays'
-import { isTyped } from '../../catalog/source.ts'
+import { hasRawKey } from '../../catalog/source.ts'
 import { conjunctsOf, type Expression } from '../../language/syntax.ts'
 import { isRowKey } from '../context.ts'
 import { type RelationNode, rewrite } from '../logical.ts'
@@ -17,7 +17,7 @@ const PUSHABLE_CALLS = new Set([...OPERATORS, 'and', 'or', 'not', 'is null', 'is
  */
 export const pushDownFilters: Rule = (plan, { scope }) => {
   // Over undeclared topics, an error stops the query, and a prefilter would hide it.
-  if (scope.sources[0]!.kind !== 'stream' || !scope.sources.every(isTyped)) return plan
+  if (scope.sources[0]!.kind !== 'stream' || scope.sources.some(hasRawKey)) return plan
   return rewrite(plan, (node) => {
     if (node.type !== 'filter') return node
     let { input } = node

@@ -1,4 +1,4 @@
-import { isDatedByCapture, isTyped } from '../../catalog/source.ts'
+import { hasRawKey, isDatedByCapture } from '../../catalog/source.ts'
 import type { Expression } from '../../language/syntax.ts'
 import { expressionIdentity } from '../context.ts'
 import { keysOf } from '../join.ts'
@@ -36,7 +36,7 @@ function exchangeOfRoot(
 function looksUpSourceKey({ right, join: { on } }: JoinNode, scope: Scope): boolean {
   const [stream, table] = [scope.sources[0]!, scope.sources[1]!]
   if (right.sourceIndex !== 1 || stream.kind !== 'stream' || table.kind !== 'table') return false
-  if (stream.key.format !== 'KAFKA' || !isTyped(table) || sourcePartitioner(stream) === undefined) return false
+  if (stream.key.format !== 'KAFKA' || hasRawKey(table) || sourcePartitioner(stream) === undefined) return false
   // The table barrier admits records up to the high watermark. In a captured topic, that includes open transactions
   // whose table updates are not written yet.
   if (isDatedByCapture(table)) return false

@@ -1,0 +1,172 @@
+/** A query processes a record exactly, or stops and names the setting that lets it continue. */
+import { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { beforeAll, expect, it } from 'vitest'
+import type { PersistentQuery } from './catalog/catalog.ts'
+import { migrateCommand } from './catalog/migration.ts'
+import { jsonText } from './functions/json.ts'
+import { recordsOf, Script } from './script.test-support.ts'
+
+const DAY_MS = 86_400_000
+const SKIP = "set 'ottla.on.bad.record' = 'skip'"
+const ROUND = "set 'ottla.on.inexact.value' = 'round'"
+const NULL = "set 'ottla.on.failed.expression' = 'null'"
+const LATE = "set 'ottla.on.late.record' = 'skip'"
+
+let kafka: Kafka
+let registry: RegistryClient
+let topicCount = 0
+beforeAll(async () => {
+  const server = await startKafka({ registry: true, config: { 'log.retention.ms': '-1' } })
+  kafka = new Kafka({ brokers: server.brokers })
+  registry = new RegistryClient(server.registryUrl)
+  return async () => {
+    await kafka.close()
+    await server.stop()
+  }
+})
+
+/** Creates a topic with these values. The returned function runs statements in which `$` is its name. */
+async function topicOf(values: readonly (string | null)[]) {
+  const name = `t${topicCount++}`
+  await kafka.admin().topics.create({ name, partitions: 1 })
+  await kafka.producer().sendBatch(
+    name,
+    values.map((value) => ({ value: value === null ? null : Buffer.from(value, 'latin1') })),
+  )
+  const run = async (statements: string) => {
+    await using script = new Script({ kafka, registry })
+    const rows = await script.run(statements.replaceAll('$', name))
+    return { rows: jsonText(rows), problems: script.problems, catalog: script.catalog }
+  }
+  return { name, run }
+}
+
+const declare = (columns: string, more = "format = 'json'"): string =>
+  `create stream s (${columns}) with (kafka_topic = '$', ${more});`
+const times = (...days: number[]): string[] => days.map((day) => `{"k":"a","ts":${day * DAY_MS}}`)
+const TIMED = declare('k string, ts bigint', "format = 'json', timestamp = 'ts'")
+/** Fills the sample from which columns are inferred. */
+const sample = (value: string): string[] => Array.from({ length: 50 }, () => value)
+
+it.each([
+  [
+    'malformed JSON',
+    ['{"a":', '{"a":1}'],
+    'select count(*) from $ where a = 1',
+    'offset 0: the value is not a JSON',
+    SKIP,
+  ],
+  ['a field of malformed JSON', ['{"a":"\xe9"}', '{"a":1}'], 'select _value.a from $', 'not UTF-8', SKIP],
+  ['a mistyped field', ['{"a":[]}'], `${declare('a int')} select a from s`, 'offset 0: A is a list', SKIP],
+  ['an unexpected type', ['{"a":{"b":"x"}}', ...sample('{"a":{"b":1}}')], 'select a from $', 'offset 0: a is', SKIP],
+  ['a table row without a key', ['{"a":1}'], 'select count(*) from table $', 'offset 0: a table row has a null', SKIP],
+  ['a decimal', ['{"a":1.005}'], `${declare('a decimal(4, 2)')} select a from s`, 'offset 0: A has more', ROUND],
+  ['a 64-bit id', ['{"a":1541815603606036481}'], `${declare('a double')} select a from s`, 'digits than DOUBLE', ROUND],
+  ['a Latin-1 string', ['K\xf6ln'], `${declare('a string', "format = 'kafka'")} select a from s`, 'not UTF-8', ROUND],
+  ['an inserted fraction', [], `${declare('a int')} insert into s values (1.5)`, 'A has more fractional', ROUND],
+  ['an overflow', ['{"a":2000000000}'], `${declare('a int')} select a * 2 from s`, 'offset 0: `a * 2` failed', NULL],
+  ['a search in bytes', ['caf\xe9'], "select * from $ where _value like 'c%'", "use from_bytes(_value, 'utf8')", NULL],
+  ['a cast of bytes', ['caf\xe9'], 'select cast(_value as text) from $', "use from_bytes(_value, 'utf8')", NULL],
+  [
+    'a fraction in the result of another type',
+    ['{"a":1.5}'],
+    "create stream o (a int) with (kafka_topic = '$o', partitions = 1, format = 'json'); insert into o select a from $",
+    'A has more fractional digits',
+    ROUND,
+  ],
+  [
+    'a null in Protobuf',
+    ['{"a":null}'],
+    `${declare('a int')} create stream $o with (value_format = 'protobuf') as select a from s`,
+    'offset 0: cannot write a row',
+    ROUND,
+  ],
+  [
+    'a null group',
+    ['{"a":null}'],
+    `${declare('a string')} create table $o as select a, count(*) from s group by a`,
+    'its key A is null',
+    SKIP,
+  ],
+  [
+    'a field that the sample lacked',
+    ['{"a":"x","b":"y"}', ...sample('{"a":"x"}')],
+    "create stream $o with (value_format = 'avro') as select * from $",
+    'the record has the field b',
+    SKIP,
+  ],
+  [
+    'a nested field that the sample lacked',
+    ['{"a":{"b":"x","c":"y"}}', ...sample('{"a":{"b":"x"}}')],
+    "create stream $o with (value_format = 'avro') as select a from $",
+    'a has the field c',
+    SKIP,
+  ],
+  [
+    'a record after its final window',
+    times(9, 9, 1),
+    `${TIMED} set 'ottla.idle.timeout.ms' = '100'; create table $o as select k, count(*) from s window tumbling (1 hour) group by k emit final`,
+    'offset 2: the record is late',
+    LATE,
+  ],
+  [
+    'a record after its join window',
+    times(9, 9, 1),
+    `${TIMED} create stream $o as select a.k, b.ts from s a join s b within 1 hour on a.k = b.k`,
+    'the record is late',
+    LATE,
+  ],
+])('stops at %s, unless a setting allows the loss', async (_name, values, statements, problem, setting) => {
+  const { run } = await topicOf(values)
+  const error = await run(statements).catch((error: Error) => error.message)
+  expect(error).toContain(problem)
+  expect(error).toContain(setting)
+  expect((await run(`${setting}; ${statements}`)).problems).not.toEqual([])
+})
+
+it.each([
+  [['caf\xe9', 'cake'], "select count(*) as n from $ where from_bytes(_value, 'utf8') like 'ca%'", '[{"n":2}]'],
+  [['{"a":', '{"a":1}'], 'select _value from $', '[{"_value":"{\\"a\\":"},{"_value":{"a":1}}]'],
+  [['{"a":1}', null], 'select a from $', '[{"a":1}]'],
+  [['{"a":1}', null], 'select _offset from $ where _value is null', '[{"_offset":1}]'],
+  [['{"a":1.5}', '{"a":"x"}', '{}'], 'select coalesce(a, 0) as a from $', '[{"a":1.5},{"a":"x"},{"a":0}]'],
+  [['{"a":{"b":1,"c":2}}', ...sample('{"a":{"b":1}}')], 'select a from $ limit 1', '[{"a":{"b":1,"c":2}}]'],
+  [['{"a":"x","b":1}', ...sample('{"a":1,"b":1}')], 'select sum(b) as n from $', '[{"n":51}]'],
+  [['{"a":{"EU":1.5}}'], "select a['EU'] as b, map_keys(a) as c from $", '[{"b":1.5,"c":["EU"]}]'],
+  [['{"a":5,"b":"5"}'], 'select x.a, y.b from $ x join $ y on x.a = y.b', '[{"a":5,"b":"5"}]'],
+  [['one'], 'create stream $o as select _value from $; select _value from $o', '[{"_value":"one"}]'],
+])('reads an undeclared topic without loss (%#)', async (values, statements, expected) => {
+  const { rows, problems } = await (await topicOf(values)).run(statements)
+  expect([rows, problems]).toEqual([expected, []])
+})
+
+it('stores the null group of an undeclared topic', async () => {
+  const { name, run } = await topicOf(['{"a":null}', '{"a":"null"}'])
+  await run('create table $o as select a, count(*) as n from $ group by a')
+  const results = await recordsOf(kafka, `${name}o`)
+  expect(new Set(results.map(({ key }) => String(key))).size).toBe(2)
+})
+
+it('refuses an outer join whose rows would be provisional', async () => {
+  const { run } = await topicOf(times(1))
+  const select = 'select a.k, b.ts from s a left join s b within 1 hour on a.k = b.k emit changes'
+  for (const statement of [select, `create stream $o as ${select}`]) {
+    await expect(run(TIMED + statement)).rejects.toThrow('needs a grace period')
+    await run(`set 'ottla.on.provisional.row' = 'emit'; ${TIMED} ${statement}`)
+  }
+})
+
+it('loosens the inferred types of a stored query only if it mixes them', async () => {
+  const { catalog } = await (await topicOf(['{"a":1}'])).run('create stream $o as select a from $')
+  const [query] = [...catalog.queries.values()] as [PersistentQuery]
+  const migrated = (items: string) =>
+    migrateCommand({
+      type: 'insert',
+      query: { ...query, dialect: 10, statement: query.statement.replace('select a', `select ${items}`) },
+    })
+  const withType = (kind: string) => ({ query: { sources: [{ columns: [{ name: 'a', type: { kind } }] }] } })
+  expect(migrated('a')).toMatchObject(withType('DECIMAL'))
+  expect(migrated("coalesce(a, 'n/a') as a")).toMatchObject(withType('ANY'))
+})
