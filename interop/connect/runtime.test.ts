@@ -132,6 +132,8 @@ function comparable([status, body]: Answer, kind: string): Answer {
     .replaceAll(`lines-of-${kind}`, 'lines-of-NAME')
     .replaceAll(`/${kind}.`, '/NAME.')
     .replaceAll(/127\.0\.0\.1:\d+/g, 'WORKER')
+    // Ottla's offsets also identify the file, so that it can be rotated.
+    .replaceAll(/,"ottla_\w+":\d+/g, '')
     .replaceAll(/"version":"[\d.]+"/g, '"version":"V"')
   const value = JSON.parse(text) as { message?: string; tasks?: unknown } | null
   if (status >= 400) return [status, { ...value, message: typeof value?.message }]

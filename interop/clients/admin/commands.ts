@@ -56,7 +56,7 @@ const scripts: Readonly<Record<string, readonly Line[]>> = {
     'consume orders -g readers -e -c 3',
     'topic describe orders',
     'topic trim orders --before 1 -p 0 --yes',
-    'copy orders orders-copy --same-partitions',
+    'copy orders orders-copy --same-partitions --allow-expired',
     'consume orders-copy -e -p 0 -f %o:%k=%v\\n',
     'topic delete orders-copy --yes',
   ],

@@ -30,13 +30,10 @@ it('copies lines from one file to another through a topic, across a restart', as
   await vi.waitFor(async () => expect(await readFile(to, 'utf8')).toBe('one\ntwo\nthree\n'), WAIT)
   await vi.waitFor(async () => {
     const offsets = [{ partition: { filename: from }, offset: { position: 14 } }]
-    expect(await ask('GET', '/connectors/in/offsets')).toEqual([200, { offsets }])
+    expect(await ask('GET', '/connectors/in/offsets')).toMatchObject([200, { offsets }])
   }, WAIT)
   await writeFile(from, 'a new and longer first line\n')
-  await vi.waitFor(
-    async () => expect(JSON.stringify(await ask('GET', '/connectors/in/status'))).toContain('truncated or replaced'),
-    WAIT,
-  )
+  await vi.waitFor(async () => expect(await readFile(to, 'utf8')).toMatch(/three\na new and longer first line\n$/), WAIT)
 })
 
 it.runIf(process.platform === 'linux')('fails only the task if the disk of a file is full', async () => {

@@ -4,8 +4,10 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { Kafka } from '@ottla/client'
+import { Kafka, topic } from '@ottla/client'
 import { type LazyService, startConnect, startRegistry } from '@ottla/host'
+import { RegistryClient } from '@ottla/schema'
+import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
@@ -128,6 +130,25 @@ it('a sink gets the converter for the schema of its topic, and bytes without a s
   expect((await run('connect', 'create', file, '--topics', 'new', '--dry-run')).err).toContain(
     'format of new is unknown',
   )
+})
+
+it("hides a sink's error if a field was tagged after its records were written", async () => {
+  const { dir, kafka } = await start()
+  const url = process.env['OTTLA_REGISTRY']!
+  const schemaWith = (tags: object): string =>
+    JSON.stringify({ type: 'record', name: 'Person', fields: [{ name: 'email', type: 'string', ...tags }] })
+  const value = avro(schemaWith({}), { registry: url })
+  await kafka.producer().send(topic('people', { value }), { value: { email: 'private@example.com' } })
+  await new RegistryClient(url).register('people-value', 'AVRO', schemaWith({ 'confluent:tags': ['PII'] }), true)
+  const file = join(dir, 'copy.db')
+  using database = new DatabaseSync(file)
+  database.exec(`CREATE TABLE people (email TEXT);
+    CREATE TRIGGER quote BEFORE INSERT ON people BEGIN SELECT RAISE(ABORT, 'rejected ' || NEW.email); END`)
+  await run('connect', 'create', file, '--topics', 'people')
+  const status = async (): Promise<string> => (await run('connect', 'status', 'people-to-copy')).out
+  await expect.poll(status, WAIT).toContain('FAILED')
+  expect(await status()).toContain('details are hidden')
+  expect(await status()).not.toContain('private@')
 })
 
 it('reports an invalid Iceberg catalog URL, and ignores the previous failure', async () => {

@@ -37,6 +37,7 @@ function withWindow(inner: Converter, isSession: boolean): Converter {
     get hasSecrets() {
       return inner.hasSecrets === true
     },
+    isMasked: async (topic) => (await inner.isMasked?.(topic)) === true,
     toBytes: () => {
       throw new DataError('WindowedConverter supports only sink connectors')
     },

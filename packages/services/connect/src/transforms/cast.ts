@@ -121,7 +121,7 @@ function castToString(value: unknown, schema: Schema | null): string {
 
 function castToFloat(value: number | bigint | boolean | string, type: SchemaType): number {
   const number = Number(value)
-  if (Number.isNaN(number) || value === '') throw outOfRange(value, type)
+  if (Number.isNaN(number) || value === '') throw outOfRange(type)
   return type === 'float' ? Math.fround(number) : number
 }
 
@@ -131,12 +131,12 @@ function castToInteger(value: number | bigint | boolean | string, type: SchemaTy
     const whole = typeof value === 'bigint' ? value : BigInt(Math.trunc(Number(value)))
     return exactNumber(BigInt.asIntN(bits, whole))
   }
-  if (!/^[+-]?\d+$/.test(value)) throw outOfRange(value, type)
+  if (!/^[+-]?\d+$/.test(value)) throw outOfRange(type)
   const whole = BigInt(value.replace('+', ''))
-  if (BigInt.asIntN(bits, whole) !== whole) throw outOfRange(value, type)
+  if (BigInt.asIntN(bits, whole) !== whole) throw outOfRange(type)
   return exactNumber(whole)
 }
 
-function outOfRange(value: unknown, type: SchemaType): DataError {
-  return new DataError(`Value (${String(value)}) was out of range for requested data type ${type}`)
+function outOfRange(type: SchemaType): DataError {
+  return new DataError(`a value is out of range for the requested data type ${type}`)
 }

@@ -21,7 +21,7 @@ export function dateFormat(pattern: string): DateFormat {
       // CHAR columns are padded with spaces.
       const instant = compiled.parse(text) ?? compiled.parse(text.trimEnd())
       if (instant === null) {
-        throw new DataError(`the time ${JSON.stringify(text)} does not match the pattern ${pattern}`)
+        throw new DataError(`a time does not match the pattern ${pattern}`)
       }
       return new Date(instant.epochMs)
     },

@@ -32,7 +32,7 @@ import { SinkPositions } from './sink-positions.ts'
 import { type CopiedRow, type Delivery, TableCopy } from './table-copy.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { ErrorTolerance, runStage, StageError, withoutSecrets } from './tolerance.ts'
+import { ErrorTolerance, runStage, StageError, Secrets } from './tolerance.ts'
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 10_000
@@ -60,6 +60,9 @@ class WorkerSinkTask {
   readonly #transform: Transform
   readonly #converters: Converters
   readonly #tolerance: ErrorTolerance
+  readonly #secrets: Secrets
+  /** The topics that this task has read. */
+  readonly #topics = new Set<string>()
   readonly #deadLetters: DeadLetterQueue | null
   readonly #kafka: Kafka
   readonly #consumer: Consumer
@@ -86,6 +89,7 @@ class WorkerSinkTask {
         converter.sampleTopic = (topic) => sampleTopic(clients.kafka('consumer').engine, topic)
       }
     }
+    this.#secrets = new Secrets(this.#converters)
     this.#tolerance = new ErrorTolerance(host, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetterQueue.of(clients, this.#config, task.task, {
       ...this.#converters.classes,
@@ -153,11 +157,11 @@ class WorkerSinkTask {
       name: this.#task.connector,
       signal,
       logger: this.#host.logger,
-      reportRetry: (reason) => this.#reportSinkRetry(reason === null ? null : new RetriableError(reason)),
+      reportRetry: (reason) => this.#reportSinkRetry(reason),
       reject: (record, error) =>
         this.#reject(record, new StageError('TASK_PUT', this.#copy?.withRemedy(error) ?? error)),
       touch: () => this.#batch?.touch(),
-      hasSecrets: () => this.#hasSecrets(),
+      hasSecrets: () => this.#secrets.exist,
       fingerprintAt: (position) => fingerprintAt(this.#kafka, position, signal).catch(retryKafkaError),
       throwIfStale: () => this.#throwIfStale(),
       confirmOwnership: () => this.#confirmOwnership().catch(retryKafkaError),
@@ -241,6 +245,7 @@ class WorkerSinkTask {
     // The partition may have been lost while the batch waited for a commit.
     if (batch.isStale) return
     this.#batch = batch
+    this.#topics.add(batch.topic)
     const isWritten = await this.#deliver(batch)
     this.#batch = null
     if (!isWritten) return
@@ -267,7 +272,7 @@ class WorkerSinkTask {
           try {
             return await (attempts++ === 0 ? first : this.#convert(original, log))
           } catch (error) {
-            throw error instanceof StageError ? this.#redact(error) : error
+            throw error instanceof StageError ? await this.#secrets.redact(error, [topic]) : error
           }
         },
         where,
@@ -292,8 +297,8 @@ class WorkerSinkTask {
         reportRetry(null)
         return true
       } catch (error) {
-        if (!(error instanceof RetriableError) || signal.aborted) throw this.#redactSinkError(error)
-        this.#reportSinkRetry(error)
+        if (!(error instanceof RetriableError) || signal.aborted) throw await this.#redactSinkError(error)
+        reportRetry(((await this.#redactSinkError(error)) as Error).message)
       }
       this.#batch?.touch()
       await sleep(this.#host.clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
@@ -345,35 +350,27 @@ class WorkerSinkTask {
     })
   }
 
-  #hasSecrets(): boolean {
-    const { key, value } = this.#converters
-    return key.hasSecrets === true || value.hasSecrets === true
-  }
-
-  #redact(error: StageError): StageError {
-    return this.#hasSecrets() ? withoutSecrets(error) : error
-  }
-
   /** A sink's error becomes the trace in the task's status, and databases quote the rows that they reject. */
-  #redactSinkError(error: unknown): unknown {
+  async #redactSinkError(error: unknown): Promise<unknown> {
     if (!(error instanceof Error) || error instanceof StageError || error === this.#task.signal.reason) return error
-    return this.#redact(new StageError('TASK_PUT', error)).reason
+    return (await this.#secrets.redact(new StageError('TASK_PUT', error), this.#topics)).reason
   }
 
-  #reportSinkRetry(error: RetriableError | null): void {
-    this.#task.reportRetry(error && this.#redact(new StageError('TASK_PUT', error)).message)
+  #reportSinkRetry(reason: string | null): void {
+    const error = reason === null ? null : new StageError('TASK_PUT', new RetriableError(reason))
+    this.#task.reportRetry(error && this.#secrets.redactNow(error).message)
   }
 
   async #flush(sink: SinkTask): Promise<readonly TopicOffset[] | undefined> {
     try {
       return (await sink.flush?.()) ?? undefined
     } catch (error) {
-      throw this.#redactSinkError(error)
+      throw await this.#redactSinkError(error)
     }
   }
 
   async #reject(record: SinkRecord, given: StageError): Promise<void> {
-    const error = this.#redact(given)
+    const error = await this.#secrets.redact(given, this.#topics)
     await InternalSinkRecord.reject(record, async (original, log) => {
       const { topic, partition, offset } = original
       this.#tolerance.drop(error, { topic, partition, offset })
@@ -400,7 +397,7 @@ class WorkerSinkTask {
       if (!signal.aborted) await this.#sink!.checkCopy?.(this.#config.topics[0]!)
     } catch (error) {
       // The next interval or batch repeats the check.
-      if (!(error instanceof RetriableError) && !signal.aborted) throw this.#redactSinkError(error)
+      if (!(error instanceof RetriableError) && !signal.aborted) throw await this.#redactSinkError(error)
     }
   }
 

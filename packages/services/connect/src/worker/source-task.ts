@@ -21,7 +21,7 @@ import { SourceOffsetCommitter } from './source-offset-committer.ts'
 import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { ErrorTolerance, runStage, StageError, withoutSecrets } from './tolerance.ts'
+import { ErrorTolerance, runStage, StageError, Secrets } from './tolerance.ts'
 import { newTopicOf, TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
 import { TransactionalWriter } from './transactional-writer.ts'
 
@@ -76,6 +76,7 @@ class WorkerSourceTask {
   readonly #transform: Transform
   readonly #converters: Converters
   readonly #tolerance: ErrorTolerance
+  readonly #secrets: Secrets
   readonly #producer: Producer
   readonly #isExactlyOnce: boolean
   /** True if the transformations and converters pass bytes through unchanged. */
@@ -98,6 +99,7 @@ class WorkerSourceTask {
     this.#transform = createChain(task.props, host.logger)
     this.#converters = createConverters(task.props, worker, host.workerProps)
     sendRuleDeadLetters(this.#converters, clients)
+    this.#secrets = new Secrets(this.#converters)
     this.#tolerance = new ErrorTolerance(host, this.#config, task.reportRetry)
     const { key, value, header } = this.#converters
     this.#isPassThrough =
@@ -335,8 +337,7 @@ class WorkerSourceTask {
     try {
       record = await runStage('TRANSFORMATION', () => this.#transform(from))
     } catch (error) {
-      const hasSecrets = key.hasSecrets === true || value.hasSecrets === true
-      throw hasSecrets && error instanceof StageError ? withoutSecrets(error) : error
+      throw error instanceof StageError ? await this.#secrets.redact(error, [from.topic]) : error
     }
     if (record === null) return null
     const { topic, partition, timestamp } = record

@@ -1,5 +1,6 @@
 /** Error handling for conversions and transformations: retry, then fail or skip the record. */
 import { backoffMs, sleep } from '@ottla/base'
+import type { Converter } from '../converters/converter.ts'
 import { ConfigError, DataError, RetriableError, RuleFailedError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
 import type { Task, TaskHost } from './task.ts'
@@ -32,8 +33,36 @@ export class StageError extends Error {
   }
 }
 
+/** Tracks whether a task's errors may quote an encrypted or masked value. */
+export class Secrets {
+  readonly #converters: readonly Converter[]
+  #isMasked = false
+
+  constructor({ key, value }: { readonly key: Converter; readonly value: Converter }) {
+    this.#converters = [key, value]
+  }
+
+  get exist(): boolean {
+    return this.#isMasked || this.#converters.some(({ hasSecrets }) => hasSecrets === true)
+  }
+
+  /** Looks up the tags of `topics` first, because a field can be tagged after its records were written. */
+  async redact(error: StageError, topics: Iterable<string>): Promise<StageError> {
+    const redacted = withoutSecrets(error)
+    if (redacted === error || this.exist) return redacted
+    const lookups = [...topics].flatMap((topic) => this.#converters.map(async (converter) => converter.isMasked?.(topic)))
+    this.#isMasked = (await Promise.all(lookups)).includes(true)
+    return this.#isMasked ? redacted : error
+  }
+
+  /** Like `redact`, with the tags that are already known. */
+  redactNow(error: StageError): StageError {
+    return this.exist ? withoutSecrets(error) : error
+  }
+}
+
 /** The message of a transformation or a database may quote a value that was encrypted or tagged in the record. */
-export function withoutSecrets(error: StageError): StageError {
+function withoutSecrets(error: StageError): StageError {
   const { stage, reason, transformation } = error
   const isRetriable = reason instanceof RetriableError
   const isRegistryOutage = isRetriable && (stage === 'KEY_CONVERTER' || stage === 'VALUE_CONVERTER')

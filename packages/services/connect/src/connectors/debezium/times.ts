@@ -28,7 +28,7 @@ export function parseEpochMicros(text: string): bigint {
   if (text === 'infinity') return INFINITY_US
   if (text === '-infinity') return MINUS_INFINITY_US
   const found = TIMESTAMP_PATTERN.exec(text)?.groups
-  if (found === undefined) throw new DataError(`${JSON.stringify(text)} is not a valid time`)
+  if (found === undefined) throw new DataError('a value is not a valid time')
   const { year, month, day, clock = '00:00:00', zone = '', bc } = found
   const years = bc === undefined ? Number(year) : 1 - Number(year)
   const eras = Math.floor(years / 400) - 5
@@ -90,7 +90,7 @@ export function isoTime(text: string): string {
 /** Parses an interval such as `P1Y2M3DT4H5M6.5S`. */
 export function parseDurationUs(text: string): bigint {
   const found = INTERVAL_PATTERN.exec(text)
-  if (found === null) throw new DataError(`${JSON.stringify(text)} is not a valid interval`)
+  if (found === null) throw new DataError('a value is not a valid interval')
   const [years, months, days, hours, minutes] = found.slice(1, 6).map((part) => BigInt(part ?? 0)) as [
     bigint,
     bigint,
@@ -107,7 +107,7 @@ export function parseDurationUs(text: string): bigint {
 /** `P1YT2.5S` becomes `P1Y0M0DT0H0M2.5S`. */
 export function isoDuration(text: string): string {
   const found = INTERVAL_PATTERN.exec(text)
-  if (found === null) throw new DataError(`${JSON.stringify(text)} is not a valid interval`)
+  if (found === null) throw new DataError('a value is not a valid interval')
   const [, years = 0, months = 0, days = 0, hours = 0, minutes = 0, sign = '', seconds = 0, fraction] = found
   return `P${years}Y${months}M${days}DT${hours}H${minutes}M${sign}${seconds}${fraction === undefined ? '' : `.${fraction}`}S`
 }

@@ -9,6 +9,8 @@ import {
   isSensitive,
   type KnownSchema,
   loadMigration,
+  Masks,
+  type MaskSource,
   type Migration,
   messageAt,
   namedSchema,
@@ -60,6 +62,9 @@ export class RegistryConverter implements Converter {
   readonly #config: RegistryConfig
   readonly #part: 'key' | 'value'
   #client: RegistryClient
+  #masks: Masks | undefined
+  /** The schema of the last record that was read, for subjects that are not named after the topic. */
+  #lastSchema: MaskSource['schema'] = null
   /** Keyed by schema and topic. */
   readonly #writers = new WeakMap<Schema, Map<string, Write>>()
   /** Keyed by registry schema, or by Protobuf message. */
@@ -76,6 +81,11 @@ export class RegistryConverter implements Converter {
 
   useRegistry(connection: RegistryConnection): void {
     this.#client = new RegistryClient(connection)
+  }
+
+  async isMasked(topic: string): Promise<boolean> {
+    this.#masks ??= new Masks(this.#client, () => performance.now())
+    return (await this.#masks.of({ topics: [topic], part: this.#part, schema: this.#lastSchema })).isNeeded
   }
 
   toBytes(topic: string, { schema, value }: Data): Buffer | null | Promise<Buffer> {
@@ -111,6 +121,7 @@ export class RegistryConverter implements Converter {
     this.#checkType(known)
     const stored = toFramedValue(named, known)
     this.hasSecrets ||= isSensitive(known)
+    this.#lastSchema = named.frame.schema
     const hasRules = known.ruleSet !== undefined || this.#config['use.latest.version']
     const value = hasRules ? await this.#withRegistry((client) => this.#applyRules(client, topic, stored)) : stored
     return this.#toData(value)

@@ -1,0 +1,127 @@
+/** Follows a log by its path, through rotation by rename and by truncation. */
+import { type FileHandle, open, stat } from 'node:fs/promises'
+import type { TaskContext } from '../../connector.ts'
+import { ConfigError } from '../../errors.ts'
+import { pause } from '../../timers.ts'
+import { allowedPath } from '../../worker/allowlist.ts'
+import { Cursor, type Mark, readAt } from './cursor.ts'
+import { listRotated, nullIfMissing, openRotated } from './rotated.ts'
+
+const POLL_INTERVAL_MS = 1000
+const CHUNK_BYTES = 64 * 1024
+const MAX_LINE_BYTES = 64 * 1024 * 1024
+const NEW_LINE = 0x0a
+
+/** Whole lines, which begin at the cursor. The caller advances the cursor past them. */
+export interface Lines {
+  readonly bytes: Buffer
+  readonly cursor: Cursor
+}
+
+type Context = Pick<TaskContext<never>, 'signal' | 'reportRetry'>
+
+export async function* followLog(file: string, start: Mark, context: Context): AsyncIterable<Lines> {
+  const { signal } = context
+  let mark = start
+  /** True if the file of `mark` has been read to its end. */
+  let isFinished = false
+  while (!signal.aborted) {
+    const handle = await open(allowedPath(file)).catch(nullIfMissing)
+    if (handle === null) {
+      await pause(POLL_INTERVAL_MS, signal)
+      continue
+    }
+    try {
+      let cursor: Cursor | null = isFinished || (await endsRotatedFile(file, mark)) ? null : await Cursor.at(handle, mark)
+      if (cursor === null) {
+        const isFound = yield* readRotated(file, mark, isFinished)
+        if (!isFound && !isFinished) {
+          context.reportRetry(
+            `${file} was truncated or replaced, and no rotated copy was found. Lines that were written after byte ${mark.position} of the old file may be missing`,
+          )
+        }
+        cursor = new Cursor()
+      }
+      // The stored offset gets its checksum, even if no line follows.
+      cursor.modifiedMs = Math.floor((await handle.stat()).mtimeMs)
+      if (cursor.position > 0 && mark.checksum === undefined) yield { bytes: Buffer.alloc(0), cursor }
+      isFinished = yield* readUntilRotated(file, handle, cursor, signal)
+      mark = cursor.mark
+    } finally {
+      await handle.close()
+    }
+  }
+}
+
+/** A bare position may fit the new file by chance. It is less likely to be exactly the size of the old one. */
+async function endsRotatedFile(file: string, { position, checksum }: Mark): Promise<boolean> {
+  if (checksum !== undefined || position === 0) return false
+  return (await listRotated(file)).at(-1)?.size === position && (await stat(file)).size !== position
+}
+
+/** Returns true after the last line of a file that was renamed or deleted, and false if the file was truncated. */
+async function* readUntilRotated(
+  file: string,
+  handle: FileHandle,
+  cursor: Cursor,
+  signal: AbortSignal,
+): AsyncGenerator<Lines, boolean> {
+  while (!signal.aborted) {
+    // The application writes to the old file until it reopens the path, so the new file must have content.
+    const [own, current] = await Promise.all([handle.stat(), stat(file).catch(nullIfMissing)])
+    const isReplaced = current !== null && current.size > 0 && (current.ino !== own.ino || current.dev !== own.dev)
+    if (isReplaced && (await continuesIn(file, cursor))) return false
+    if (!(yield* readToEnd(handle, cursor, isReplaced))) return false
+    if (isReplaced) return true
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+  return false
+}
+
+/** Editors and rsync replace a file with a longer copy of itself. A rotated log would still be beside the new one. */
+async function continuesIn(file: string, { mark }: Cursor): Promise<boolean> {
+  if ((await listRotated(file)).some(({ modifiedMs }) => modifiedMs >= mark.modifiedMs)) return false
+  await using handle = await open(allowedPath(file))
+  return (await Cursor.at(handle, mark)) !== null
+}
+
+/** Reads the rest of the file of `mark`, and the files that were rotated after it. Returns whether it found that file. */
+async function* readRotated(file: string, mark: Mark, isFinished: boolean): AsyncGenerator<Lines, boolean> {
+  const all = await listRotated(file)
+  const { modifiedMs } = mark
+  const candidates = modifiedMs === undefined ? all.slice(-1) : all.filter((other) => other.modifiedMs >= modifiedMs)
+  let isFound = false
+  for (const candidate of candidates) {
+    await using handle = await openRotated(candidate)
+    const own: Cursor | null = isFound || mark.position === 0 ? null : await Cursor.at(handle, mark)
+    isFound ||= own !== null
+    if (own !== null && !isFinished) yield* readToEnd(handle, own, true)
+    if (own === null && candidate.modifiedMs > (modifiedMs ?? Infinity)) yield* readToEnd(handle, new Cursor(), true)
+  }
+  return isFound
+}
+
+/** Returns false if the file has been truncated. In a complete file, the last line needs no line break. */
+async function* readToEnd(handle: FileHandle, cursor: Cursor, isComplete: boolean): AsyncGenerator<Lines, boolean> {
+  for (let length = CHUNK_BYTES; ; ) {
+    const { mtimeMs } = await handle.stat()
+    const bytes = await readAt(handle, cursor.position, length)
+    // Checked after the read, so that the bytes cannot be from the middle of the file's new content.
+    if ((await Cursor.at(handle, cursor.mark)) === null) return false
+    cursor.modifiedMs = Math.floor(mtimeMs)
+    // After a truncation, a writer without O_APPEND leaves a hole of NUL bytes.
+    if (bytes[0] === 0 && cursor.isAtStart) {
+      const end = bytes.findIndex((byte) => byte !== 0)
+      cursor.advance(end < 0 ? bytes : bytes.subarray(0, end))
+      continue
+    }
+    const isAtEnd = bytes.length < length
+    const end = isAtEnd && isComplete ? bytes.length : bytes.lastIndexOf(NEW_LINE) + 1
+    if (end > 0) yield { bytes: bytes.subarray(0, end), cursor }
+    if (isAtEnd) return true
+    length = end > 0 ? CHUNK_BYTES : length * 2
+    if (length > MAX_LINE_BYTES) {
+      throw new ConfigError(`the line at byte ${cursor.position} is longer than ${MAX_LINE_BYTES} bytes`)
+    }
+  }
+}

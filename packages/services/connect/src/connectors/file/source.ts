@@ -1,0 +1,78 @@
+/** Kafka's FileStreamSource: a record for each line of a file. Unlike the original, it follows a rotated log. */
+import { boolean, int, string } from '../../config/key.ts'
+import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
+import { DataError } from '../../errors.ts'
+import { validatePath } from '../../worker/allowlist.ts'
+import { offsetOfMark, parseMark } from './cursor.ts'
+import { followLog } from './follow.ts'
+
+const NEW_LINE = 0x0a
+const LINE_SCHEMA = { type: 'string' } as const
+
+export const fileSource: Connector = sourceConnector({
+  class: 'org.apache.kafka.connect.file.FileStreamSourceConnector',
+  version: '1.0.0',
+  config: {
+    file: string('The file to read, including lines that are appended later, and after it is rotated.'),
+    topic: string('The topic to write the lines to.'),
+    'batch.size': int('The number of lines to read per batch.', { default: 2000 }),
+    'ottla.encoding': string('The encoding of the file, such as `windows-1252`. UTF-16 is not supported.', {
+      default: 'utf-8',
+      check: checkEncoding,
+    }),
+    'ottla.replace.invalid.text': boolean('Whether to replace invalid bytes with U+FFFD. Otherwise the task fails.', {
+      default: false,
+    }),
+  },
+  validate: ({ file }) => validatePath('file', file),
+  async *read(context) {
+    const { file, topic, 'batch.size': limit, ...config } = context.config
+    const source = { filename: file }
+    const decoder = new TextDecoder(config['ottla.encoding'], { fatal: !config['ottla.replace.invalid.text'] })
+    for await (const { bytes, cursor } of followLog(file, parseMark(context.offsetOf(source)), context)) {
+      if (bytes.length === 0) yield [{ source, offset: offsetOfMark(cursor.mark) }]
+      for (let rest = bytes; rest.length > 0; ) {
+        const { lines, length } = decodeLines(decoder, rest, limit)
+        if (lines.length === 0) {
+          throw new DataError(
+            `the line at byte ${cursor.position} of ${file} is not valid ${decoder.encoding.toUpperCase()}. Set ottla.encoding to its encoding, such as windows-1252, or set ottla.replace.invalid.text=true`,
+          )
+        }
+        cursor.advance(rest.subarray(0, length))
+        rest = rest.subarray(length)
+        // The worker commits only the last offset of a batch.
+        const offset = offsetOfMark(cursor.mark)
+        yield lines.map((value): SourceRecord => ({ topic, value, valueSchema: LINE_SCHEMA, source, offset }))
+      }
+    }
+  },
+})
+
+/** Stops before an invalid line. `length` is the size of the decoded lines in bytes. */
+function decodeLines(
+  decoder: InstanceType<typeof TextDecoder>,
+  bytes: Buffer,
+  limit: number,
+): { lines: string[]; length: number } {
+  const lines: string[] = []
+  let length = 0
+  do {
+    const end = bytes.indexOf(NEW_LINE, length) + 1 || bytes.length
+    try {
+      lines.push(decoder.decode(bytes.subarray(length, end)).replace(/\r?\n?$/, ''))
+    } catch {
+      break
+    }
+    length = end
+  } while (length < bytes.length && lines.length < limit)
+  return { lines, length }
+}
+
+/** Lines are split before they are decoded, so a line break must be a single byte. */
+function checkEncoding(label: string): string | null {
+  try {
+    return new TextDecoder(label).encoding.startsWith('utf-16') ? 'UTF-16 is not supported' : null
+  } catch {
+    return 'Unknown encoding. Examples: utf-8, windows-1252, shift_jis'
+  }
+}
