@@ -88,7 +88,8 @@ describe.each([
   async function createCopy(name: string): Promise<Database> {
     const database = resources.use(await targetServer.createDatabase(`${server}_${name}`))
     for (const table of tables) await database.execute(`CREATE TABLE ${table} (id bigint PRIMARY KEY, v text, n int)`)
-    await platform.cli('connect', 'create', database.url, '--topics', topics.join(), '--tables', tables.join())
+    const selection = ['--topics', topics.join(), '--tables', tables.join(), '--omit-fields']
+    await platform.cli('connect', 'create', database.url, ...selection)
     return database
   }
 

@@ -15,6 +15,8 @@ export interface Database extends AsyncDisposable {
   /** Runs statements that are separated by semicolons. */
   execute(sql: string): Promise<void>
   query(sql: string): Promise<readonly Row[]>
+  /** Opens another session. */
+  connect(): Promise<Database>
   /** Terminates every connection to the server except the tests' own, as a restart or failover would. */
   dropConnections(): Promise<void>
 }
@@ -52,8 +54,7 @@ const urlOf = (scheme: string, port: number, name: string): string =>
 
 async function startPostgresServer(): Promise<DatabaseServer> {
   const server = await startPostgres()
-  const createDatabase = async (name: string): Promise<Database> => {
-    await server.sql(`CREATE DATABASE ${name} ENCODING 'UTF8' TEMPLATE template0`)
+  const connect = async (name: string): Promise<Database> => {
     const url = urlOf('postgres', server.port, name)
     const client = new pg.Client({
       connectionString: url,
@@ -62,7 +63,7 @@ async function startPostgresServer(): Promise<DatabaseServer> {
     })
     // The next query reports a lost connection.
     await client.on('error', () => {}).connect()
-    await client.query(`SET TIME ZONE 'UTC'; ${POSTGRES_TYPE_DEFINITIONS}`)
+    await client.query(`SET TIME ZONE 'UTC'`)
     return {
       dialect: 'postgres',
       name,
@@ -74,8 +75,15 @@ async function startPostgresServer(): Promise<DatabaseServer> {
           `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = user AND datname <> '' AND application_name <> 'test'`,
         )
       },
+      connect: () => connect(name),
       [Symbol.asyncDispose]: () => client.end(),
     }
+  }
+  const createDatabase = async (name: string): Promise<Database> => {
+    await server.sql(`CREATE DATABASE ${name} ENCODING 'UTF8' TEMPLATE template0`)
+    const database = await connect(name)
+    await database.execute(POSTGRES_TYPE_DEFINITIONS)
+    return database
   }
   return { createDatabase, stop: server.stop }
 }
@@ -84,8 +92,7 @@ async function startMariaDbServer(kind: 'mariadb' | 'mysql'): Promise<DatabaseSe
   const server = await startMariaDb(kind)
   const collation = kind === 'mysql' ? 'utf8mb4_0900_bin' : 'utf8mb4_nopad_bin'
   const ownIds: number[] = []
-  const createDatabase = async (name: string): Promise<Database> => {
-    await server.sql(`CREATE DATABASE ${name} CHARACTER SET utf8mb4 COLLATE ${collation}`)
+  const connect = async (name: string): Promise<Database> => {
     const url = urlOf('mysql', server.port, name)
     const connection = await mysql.createConnection({
       uri: url,
@@ -111,8 +118,13 @@ async function startMariaDbServer(kind: 'mariadb' | 'mysql'): Promise<DatabaseSe
           })
         }
       },
+      connect: () => connect(name),
       [Symbol.asyncDispose]: () => connection.end(),
     }
+  }
+  const createDatabase = async (name: string): Promise<Database> => {
+    await server.sql(`CREATE DATABASE ${name} CHARACTER SET utf8mb4 COLLATE ${collation}`)
+    return await connect(name)
   }
   return { createDatabase, stop: server.stop }
 }

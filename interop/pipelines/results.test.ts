@@ -88,8 +88,9 @@ describe.each(databases)('into $dialect', (database) => {
 
   test('refuses a copy that would merge rows', async () => {
     await database.execute('CREATE TABLE countries (country varchar(20) PRIMARY KEY, n bigint UNIQUE)')
-    await expect(copy('HOURLY', '--tables', 'countries')).rejects.toThrow('identified by (COUNTRY, WINDOWSTART)')
-    expect(await copy('REVENUE', '--tables', 'countries', '--name', `countries-${dialect}`).catch(String)).toContain(
+    const target = ['--tables', 'countries', '--omit-fields']
+    await expect(copy('HOURLY', ...target)).rejects.toThrow('identified by (COUNTRY, WINDOWSTART)')
+    expect(await copy('REVENUE', ...target, '--name', `countries-${dialect}`).catch(String)).toContain(
       dialect === 'mariadb' ? 'may overwrite another row' : 'Warning: the unique index on (n)',
     )
     const { brokers } = await platform.kafka.admin().cluster.describe()

@@ -220,6 +220,23 @@ describe.each([
     expect(await endOffsetOf(topic)).toBeLessThan(200_000)
   })
 
+  test.each(['ids', 'times'])('polling by %s does not pass the row of an open transaction', async (kind) => {
+    await using database = await server.createDatabase(`overlap_${kind}_${dialect}`)
+    await using other = await database.connect()
+    const time = kind === 'ids' ? '' : ', updated_at timestamp(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6)'
+    const id = dialect === 'postgres' ? 'serial' : 'int AUTO_INCREMENT'
+    await database.execute(`CREATE TABLE orders (id ${id} PRIMARY KEY, note text${time})`)
+    const insert = (note: string): string => `INSERT INTO orders (note) VALUES ('${note}')`
+    const topic = `${database.name}-orders`
+    await platform.cli('connect', 'create', database.url)
+    onTestFinished(async () => void (await platform.cli('connect', 'delete', topic)))
+    await other.execute(`BEGIN; ${insert('slow')}`)
+    await database.execute(insert('fast'))
+    await expect.poll(() => platform.cli('connect', 'status', topic), POLL).toContain('wait for the open transaction')
+    await other.execute('COMMIT')
+    await expect.poll(() => platform.cli('consume', topic, '-e'), POLL).toMatch(/slow.*fast/s)
+  })
+
   test('a second command cannot drop tables unnoticed, and a renamed table is reported', async () => {
     await using database = await server.createDatabase(`selection_${dialect}`)
     for (const table of 'abcd') await database.execute(`CREATE TABLE ${table} (id int PRIMARY KEY)`)

@@ -16,13 +16,13 @@ export async function addressesAreEnough(postgres: Postgres, mariaDb: MariaDb, b
   await mariaDb.sql('CREATE TABLE visits (id int PRIMARY KEY, page text, paid decimal(6, 2))')
   await withWorker(bootstrap, async (create) => {
     await create(from, '--tables', 'visits')
-    await create(to, '--topics', 'postgres-visits', '--tables', 'visits')
+    await create(to, '--topics', 'postgres-visits', '--tables', 'visits', '--omit-fields')
     await untilSame('the rows in the other database', '1\tstart\t1.50\n2\tshop\t2.00', () =>
       mariaDb.sql('SELECT id, page, paid FROM visits ORDER BY id'),
     )
     await create(from, '--tables', 'visits', '--changes')
     await mariaDb.sql('CREATE TABLE seen (id int PRIMARY KEY, page text)')
-    await create(to, '--topics', 'postgres.public.visits', '--tables', 'seen')
+    await create(to, '--topics', 'postgres.public.visits', '--tables', 'seen', '--omit-fields')
     await untilSame('the rows in the copy', '1\n2', () => mariaDb.sql('SELECT id FROM seen ORDER BY id'))
     await postgres.sql('DELETE FROM visits WHERE id = 1')
     await untilSame('the deleted row in the copy', '2', () => mariaDb.sql('SELECT id FROM seen ORDER BY id'))

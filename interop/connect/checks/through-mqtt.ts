@@ -38,6 +38,7 @@ export async function throughMqtt({ kafka, worker }: Stage): Promise<void> {
     await create(worker, 'to-mqtt', {
       ...shared,
       'connector.class': 'io.confluent.connect.mqtt.MqttSinkConnector',
+      'mqtt.qos': '2',
       topics: 'from-kafka',
       'tasks.max': '2',
     })

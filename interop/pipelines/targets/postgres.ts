@@ -28,6 +28,8 @@ export async function startPostgresTarget(): Promise<Target> {
         topics.join(),
         '--tables',
         tables.map(({ name }) => name).join(),
+        // Older records may have columns that the source has dropped since.
+        '--omit-fields',
       )
       return tables.map((table) => copyPipeline(source, copy, table))
     },

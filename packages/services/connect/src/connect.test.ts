@@ -33,7 +33,10 @@ it('copies lines from one file to another through a topic, across a restart', as
     expect(await ask('GET', '/connectors/in/offsets')).toMatchObject([200, { offsets }])
   }, WAIT)
   await writeFile(from, 'a new and longer first line\n')
-  await vi.waitFor(async () => expect(await readFile(to, 'utf8')).toMatch(/three\na new and longer first line\n$/), WAIT)
+  await vi.waitFor(
+    async () => expect(await readFile(to, 'utf8')).toMatch(/three\na new and longer first line\n$/),
+    WAIT,
+  )
 })
 
 it.runIf(process.platform === 'linux')('fails only the task if the disk of a file is full', async () => {

@@ -132,6 +132,36 @@ it('a sink gets the converter for the schema of its topic, and bytes without a s
   )
 })
 
+it('names a record that does not fit the format, instead of choosing another format', async () => {
+  const { dir, kafka } = await start()
+  const file = join(dir, 'copy.db')
+  using database = new DatabaseSync(file)
+  database.exec('CREATE TABLE rows (id INTEGER PRIMARY KEY)')
+  const row = { key: '{"id":1}', value: '{"id":1}' }
+  const plan = async (name: string, odd: object, ...args: string[]): Promise<string> => {
+    await kafka.admin().topics.create({ name, partitions: 1, configs: { 'cleanup.policy': 'compact' } })
+    await kafka.producer().sendBatch(name, [row, { ...row, ...odd }])
+    const { out, err } = await run(
+      'connect',
+      'create',
+      file,
+      '--topics',
+      name,
+      '--tables',
+      'rows',
+      '--dry-run',
+      ...args,
+    )
+    return out + err
+  }
+  expect(await plan('a', { value: Buffer.from('ö', 'latin1') })).toContain('offset 1 of a-0 is not valid UTF-8')
+  expect(await plan('b', { value: '{"id":' })).toContain('value at offset 1 of b-0 is not a JSON object')
+  expect(await plan('c', { value: '{"id":' }, 'errors.tolerance=all')).toContain('"ottla.table.copy": "true"')
+  expect(await plan('d', { key: '2' })).toContain('key at offset 1 of d-0 is not a JSON object')
+  await new RegistryClient(process.env['OTTLA_REGISTRY']!).register('e-value', 'AVRO', '"string"', true)
+  expect(await plan('e', {})).toContain('offset 0 of e-0 has no schema id')
+})
+
 it("hides a sink's error if a field was tagged after its records were written", async () => {
   const { dir, kafka } = await start()
   const url = process.env['OTTLA_REGISTRY']!

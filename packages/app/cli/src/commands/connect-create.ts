@@ -28,6 +28,7 @@ interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
   readonly topics: readonly string[]
   readonly changes?: boolean
   readonly merge?: boolean
+  readonly omitFields?: boolean
   readonly name?: string
   readonly dryRun?: boolean
 }
@@ -57,13 +58,14 @@ export function addCreateCommand(parent: Command): void {
     )
     .option('--changes', 'capture changes, including deletes, from the database log (PostgreSQL, MySQL, MariaDB)')
     .option('--merge', 'copy a table into a target that already has rows; rows whose keys are not in the topic remain')
+    .option('--omit-fields', 'leave out the fields for which an existing table has no column')
     .option('--name <name>', 'connector name (default: derived from the address)')
     .option('--dry-run', 'print the configuration as JSON without creating the connector')
     .option('-f, --file <file>', 'a JSON configuration file in the REST API format')
     .addHelpText(
       'after',
       `
-With --topics, the command samples the latest records to choose the converters.
+With --topics, the converters follow the topic's schemas. Without any, values are read as JSON or text.
 
 Examples:
   ottla connect create postgres://shop@localhost/shop --tables orders

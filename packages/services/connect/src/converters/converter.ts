@@ -13,7 +13,7 @@ export interface Converter {
   fromBytes(topic: string, bytes: Buffer | null, headers?: ConsumerRecord['headers']): Data | Promise<Data>
   /** True once it has read or written encrypted data. From then on, an error about a record may quote a secret. */
   readonly hasSecrets?: boolean
-  /** Resolves to true if a field of the topic is masked, or may be. Its records can predate the tag. Does not reject. */
+  /** Whether a field of the topic is masked, or may be. Its records can predate the tag. Does not reject. */
   isMasked?(topic: string): Promise<boolean>
   /** Set by the task, for rules with the DLQ action. */
   sendDeadLetter?: RegistryConnection['sendDeadLetter']

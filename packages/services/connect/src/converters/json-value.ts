@@ -22,6 +22,8 @@ export interface JsonOptions {
   readonly useDefaults?: boolean | 'if-required'
   /** Writes entries of maps with non-string keys as `{key, value}` instead of pairs. */
   readonly namesEntries?: boolean
+  /** Writes dates in epoch milliseconds instead of days. */
+  readonly hasDatesInMs?: boolean
 }
 
 /** Converts a value to input for `JSON.stringify`. */
@@ -78,7 +80,7 @@ function plainToJson(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, item]) => [String(key), plainToJson(item)]))
 }
 
-function logicalToJson({ name, ...schema }: Schema, value: unknown, { decimals }: JsonOptions): unknown {
+function logicalToJson({ name, ...schema }: Schema, value: unknown, { decimals, hasDatesInMs }: JsonOptions): unknown {
   if (name === LogicalType.decimal) {
     const bytes = decimalToBytes(String(value), scaleOf(schema))
     if (decimals === 'BASE64') return bytes.toString('base64')
@@ -86,7 +88,7 @@ function logicalToJson({ name, ...schema }: Schema, value: unknown, { decimals }
   }
   if (name !== LogicalType.date && name !== LogicalType.time && name !== LogicalType.timestamp) return undefined
   const ms = toEpochMs(name, value)
-  return name === LogicalType.date ? Math.floor(ms / MS_PER_DAY) : ms
+  return name === LogicalType.date && hasDatesInMs !== true ? Math.floor(ms / MS_PER_DAY) : ms
 }
 
 function mapToJson(schema: Schema, value: unknown, options: JsonOptions): unknown {

@@ -15,6 +15,8 @@ import { listUniqueKeys } from './unique-keys.ts'
 import { chooseRecordStrategy, chooseRowStrategy } from './write-strategy.ts'
 
 const MAX_POSTGRES_NAME_BYTES = 63
+/** With these settings, the user chooses the fields. */
+const FIELD_SETTINGS = ['fields.whitelist', 'transforms.row.exclude', 'transforms']
 
 export async function planForDatabase(address: string, options: PlanOptions): Promise<readonly Plan[]> {
   const location = await parseDatabaseAddress(address)
@@ -70,6 +72,7 @@ async function planForTopics(
   if (tables.length > 0 && tables.length !== topics.length) {
     throw new ConfigError('specify one table for each topic, in the same order')
   }
+  const mayOmit = options.omitFields === true || FIELD_SETTINGS.some((name) => options.settings?.[name] !== undefined)
   const plans: Plan[] = []
   for (const [index, topic] of topics.entries()) {
     const format = rowFormatOf(topic, options)
@@ -88,7 +91,9 @@ async function planForTopics(
     }
     const target = { ...table, dialect: location.kind, uniqueKeys: await listUniqueKeys(database, location.kind, name) }
     const { summary, settings } =
-      format === null ? chooseRecordStrategy(table, formats?.get(topic)) : chooseRowStrategy(target, format)
+      format === null
+        ? chooseRecordStrategy(table, formats?.get(topic), mayOmit)
+        : chooseRowStrategy(target, format, mayOmit)
     plans.push({
       name: safeName(`${topic}-to-${location.name}`),
       topics: [],

@@ -37,7 +37,14 @@ it('tables of a database with the same kind of key share a connector', async () 
     },
     { name: 'shop-notes', topics: ['shop-notes'], config: { mode: 'bulk' } },
   ])
-  expect(await plansFor(file, { ...NOTHING, topics: ['orders'] })).toMatchObject([
+  const [strict] = await plansFor(file, { ...NOTHING, topics: ['orders'] })
+  expect(Object.keys(strict!.config)).not.toContain('fields.whitelist')
+  for (const kind of ['records', 'table'] as const) {
+    const format = { key: {}, value: {}, kind, keyFields: ['id'], isKeyNamed: true, valueFields: ['id', 'price'] }
+    const formats = new Map([['orders', format]])
+    await expect(plansFor(file, { ...NOTHING, topics: ['orders'], formats })).rejects.toThrow('no column for price')
+  }
+  expect(await plansFor(file, { ...NOTHING, topics: ['orders'], omitFields: true })).toMatchObject([
     {
       name: 'orders-to-shop',
       config: {

@@ -25,6 +25,8 @@ export interface PlanOptions {
   readonly topics: readonly string[]
   /** Whether to use change data capture instead of polling. */
   readonly changes: boolean
+  /** Whether a database sink leaves out the fields for which its table has no column. */
+  readonly omitFields?: boolean
   /** The connector name and the settings that the user has chosen. */
   readonly name?: string
   readonly settings?: Props

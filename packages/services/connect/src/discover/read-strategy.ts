@@ -49,7 +49,7 @@ function choosePollingMode(table: Table): ReadStrategy {
       settings: {
         mode: number === null ? 'timestamp' : 'timestamp+incrementing',
         'timestamp.column.name': times.join(','),
-        // A transaction that ends later may have an earlier time.
+        // An application may take the time before it begins its transaction.
         'timestamp.delay.interval.ms': '1000',
         ...incrementing,
         ...poll,

@@ -1,11 +1,9 @@
-/** Finds the converters for a topic: from its query, its last records, its source connector, or the registry. */
+/** Finds the converters for a topic: from its query, the registry or its source connector, and checks its records. */
 
-import { isUtf8 } from 'node:buffer'
 import { isDeepStrictEqual } from 'node:util'
-import { HIDDEN, hidePasswords, parseJson, type RegistryConnection } from '@ottla/base'
+import { HIDDEN, hidePasswords } from '@ottla/base'
 import { pushAll } from '@ottla/base/arrays'
 import { type ConsumerRecord, type Kafka, KafkaError, readRanges } from '@ottla/client'
-import { decodeValue, headerName, namedSchema, RecordDecoder, RegistryClient } from '@ottla/schema'
 import type { Props } from '../config/read.ts'
 import type { Converter } from '../converters/converter.ts'
 import { converterOf } from '../converters/types.ts'
@@ -14,24 +12,28 @@ import { isFields } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 import { isChangeEvent } from '../transforms/debezium/envelope.ts'
 import { columnNamesOf } from '../transforms/table-row.ts'
-import { JSON_CONVERTER, registryConverterProps, STRING_CONVERTER, type TopicFormat } from './plan.ts'
+import { STRING_CONVERTER, type TopicFormat } from './plan.ts'
 import { formatFromQuery, type QueryResult } from './query-format.ts'
+import {
+  converterSettings,
+  type Declarations,
+  declaredConverter,
+  describeRecord,
+  objectIn,
+  type Part,
+  PLAIN_JSON_VALUES,
+  schemalessKeyConverter,
+  schemalessValueConverter,
+  subjectConverter,
+} from './topic-converters.ts'
 
-type Part = 'key' | 'value'
-
-export interface Sources {
+export interface Sources extends Declarations {
   /** A client for the cluster of the worker. null if there is none. */
   readonly kafka: Kafka | null
-  /** The URL for the converters' settings. */
-  readonly registryUrl: string
-  /** For looking up schemas with the user's own credentials. Default: a connection to `registryUrl`. */
-  readonly registry?: RegistryConnection
   /** The settings of the connectors that the worker has. */
   readonly connectors: readonly Props[]
   /** By topic. */
   readonly queryResults: ReadonlyMap<string, QueryResult>
-  /** The user's settings. Their converters replace the detected ones. */
-  readonly overrides: Props
 }
 
 const SAMPLE_SIZE = 20
@@ -115,19 +117,21 @@ async function sampleRecords(kafka: Kafka, topic: string, side: 'first' | 'last'
 }
 
 async function formatFromRecords(
-  records: readonly ConsumerRecord[],
+  sample: readonly ConsumerRecord[],
   sources: Sources,
   isTable: boolean,
 ): Promise<TopicFormat> {
-  const { topic } = records[0]!
-  const value = await detectConverter('value', records, sources)
-  if (value === null) {
-    throw new ConfigError(
-      `cannot choose a converter: the values of ${topic} are not strings, and the registry does not have their schema. Specify the registry with --registry URL, or add value.converter=CLASS`,
-    )
+  const { topic } = sample[0]!
+  const value = (await declaredConverter('value', sample, sources)) ?? schemalessValueConverter(sample)
+  const isPlainJson = value === PLAIN_JSON_VALUES
+  const records = isPlainJson ? sample.filter((record) => objectIn(record.value!) !== null) : sample
+  const other = sample.find((record) => !records.includes(record))
+  if (other !== undefined && (records.length === 0 || sources.overrides['errors.tolerance'] !== 'all')) {
+    const problem = `the value ${describeRecord(other)} is not a JSON object. To skip such records, add errors.tolerance=all and errors.deadletterqueue.topic.name=TOPIC`
+    const key = { 'key.converter': STRING_CONVERTER }
+    return { key, value, kind: 'records', keyFields: [], isKeyNamed: false, valueFields: [], problem }
   }
-  const detectedKey = await detectConverter('key', records, sources)
-  const key = detectedKey ?? { 'key.converter': STRING_CONVERTER }
+  const { key, keyProblem } = await chooseKeyConverter(records, sources)
   const read = async (part: Part, settings: Props): Promise<Data[]> => {
     const converter = sampleConverter(part, settings, sources)
     return await Promise.all(
@@ -138,15 +142,30 @@ async function formatFromRecords(
   const values = await read('value', value)
   const hasRows = values.some((data) => isFields(data.value)) && (isTable || values.some(isChangeEvent))
   const hasKeys = keys.some((data) => data.value !== null)
-  const isKeyOpaque =
-    detectedKey === null || (await hasWindowSuffix(records[0]!, sampleConverter('key', key, sources), keys[0]!))
+  const isWindowed = await hasWindowSuffix(records[0]!, sampleConverter('key', key, sources), keys[0]!)
+  const problem = keyProblem ?? (isWindowed ? BINARY_KEY_PROBLEM : undefined)
   return {
     key,
     value,
     kind: !hasRows ? 'records' : hasKeys ? 'table' : 'stream',
     ...keyFieldsOf(keys, values),
     valueFields: [...new Set(values.flatMap(columnNamesOf))],
-    ...(hasRows && isKeyOpaque && { problem: BINARY_KEY_PROBLEM }),
+    ...(hasRows && problem !== undefined && { problem }),
+  }
+}
+
+/** Only a copy of rows depends on the keys, so unusable ones are no error yet. */
+async function chooseKeyConverter(
+  records: readonly ConsumerRecord[],
+  sources: Sources,
+): Promise<{ key: Props; keyProblem?: string }> {
+  const unusable = (keyProblem: string) => ({ key: { 'key.converter': STRING_CONVERTER }, keyProblem })
+  try {
+    const key = (await declaredConverter('key', records, sources)) ?? schemalessKeyConverter(records)
+    return key === null ? unusable(BINARY_KEY_PROBLEM) : { key }
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    return unusable(error.message)
   }
 }
 
@@ -169,59 +188,6 @@ async function hasWindowSuffix(
     return isDeepStrictEqual(value, decoded.value)
   } catch {
     return false
-  }
-}
-
-function converterSettings(part: Part, props: Props): Props {
-  return Object.fromEntries(Object.entries(props).filter(([name]) => name.startsWith(`${part}.converter`)))
-}
-
-/** null if the bytes are not strings, and have no known schema. */
-async function detectConverter(
-  part: Part,
-  records: readonly ConsumerRecord[],
-  sources: Sources,
-): Promise<Props | null> {
-  if (sources.overrides[`${part}.converter`] !== undefined) return converterSettings(part, sources.overrides)
-  const present = records.filter((record) => record[part] !== null)
-  const last = present.at(-1)
-  if (last === undefined) return { [`${part}.converter`]: STRING_CONVERTER }
-  const named = namedSchema(last[part]!, last.headers[headerName(part)])
-  if (named !== null) {
-    const decoder = new RecordDecoder(new RegistryClient(sources.registry ?? sources.registryUrl), {
-      monotonic: () => performance.now(),
-    })
-    const known = await decoder.lookup(named)
-    const { kind } = await decoder.decodeWith(known, named, {
-      topic: last.topic,
-      part,
-      keepsCiphertext: true,
-      read: decodeValue,
-    })
-    return known instanceof Error || kind === 'plain'
-      ? null
-      : registryConverterProps(part, known.schemaType, sources.registryUrl)
-  }
-  if (!present.every((record) => isUtf8(record[part]!))) return null
-  // Small binary integers are also valid UTF-8.
-  if (part === 'key' && present.some(({ key }) => key!.includes(0))) return null
-  const objects = present.map((record) => parseObject(record[part]!.toString()))
-  if (objects.includes(null)) return { [`${part}.converter`]: STRING_CONVERTER }
-  const hasSchemas = objects.every((object) => Object.keys(object!).sort().join() === 'payload,schema')
-  return {
-    [`${part}.converter`]: JSON_CONVERTER,
-    [`${part}.converter.schemas.enable`]: String(hasSchemas),
-    ...(hasSchemas && { [`${part}.converter.replace.null.with.default`]: 'false' }),
-  }
-}
-
-function parseObject(text: string): object | null {
-  try {
-    const json = parseJson(text)
-    // JsonConverter writes a deleted row as `null`.
-    return json === null ? {} : isFields(json) ? json : null
-  } catch {
-    return null
   }
 }
 
@@ -264,15 +230,9 @@ function formatFromPoller(topic: string, connectors: readonly Props[]): TopicFor
 }
 
 async function formatFromSubject(topic: string, sources: Sources, isTable: boolean): Promise<TopicFormat | null> {
-  const converter = async (part: Part): Promise<Props | null> => {
-    const known = await new RegistryClient(sources.registry ?? sources.registryUrl)
-      .byVersion(`${topic}-${part}`, 'latest')
-      .catch(() => null)
-    return known && registryConverterProps(part, known.schemaType, sources.registryUrl)
-  }
-  const value = await converter('value')
+  const value = await subjectConverter(topic, 'value', sources)
   if (value === null) return null
-  const key = await converter('key')
+  const key = await subjectConverter(topic, 'key', sources)
   return {
     key: key ?? { 'key.converter': STRING_CONVERTER },
     value,

@@ -26,12 +26,11 @@ interface TargetTable extends Table {
 const primaryKeyOf = ({ columns }: Table): string[] => columns.filter(({ isKey }) => isKey).map(({ name }) => name)
 
 /** For a table or a stream. A `table` without columns does not exist yet. Throws a ConfigError. */
-export function chooseRowStrategy(table: TargetTable, given: TopicFormat): WriteStrategy {
+export function chooseRowStrategy(table: TargetTable, given: TopicFormat, mayOmit: boolean): WriteStrategy {
   const isNew = table.columns.length === 0
   const isTable = given.kind === 'table'
   const format = isTable && !isNew ? matchPrimaryKey(table, given) : given
-  const columns = table.columns.map(({ name }) => name)
-  const omitted = isNew ? [] : format.valueFields.filter((name) => !includesName(columns, name))
+  const omitted = isNew ? [] : fieldsWithoutColumn(table, format, mayOmit)
   const streamKey = isTable
     ? []
     : primaryKeyOf(table).flatMap((column) =>
@@ -58,6 +57,16 @@ export function chooseRowStrategy(table: TargetTable, given: TopicFormat): Write
     ...rowProps(format, { exclude: omitted.join() }),
   }
   return { summary: summary.join('. '), settings }
+}
+
+/** Throws a ConfigError unless the user has allowed the omission. */
+function fieldsWithoutColumn(table: Table, format: TopicFormat | undefined, mayOmit: boolean): readonly string[] {
+  const columns = table.columns.map(({ name }) => name)
+  const missing = format?.valueFields.filter((name) => !includesName(columns, name)) ?? []
+  if (missing.length === 0 || mayOmit) return missing
+  throw new ConfigError(
+    `table ${table.name} has no column for ${missing.join(', ')}. Add the columns, or leave these fields out with --omit-fields`,
+  )
 }
 
 /** With any other primary key, rows would be merged or never deleted. */
@@ -97,7 +106,8 @@ function checkOtherKeys(table: TargetTable, format: TopicFormat): string[] {
 }
 
 /** For other topics, which require an existing table. */
-export function chooseRecordStrategy(table: Table, format?: TopicFormat): WriteStrategy {
+export function chooseRecordStrategy(table: Table, format: TopicFormat | undefined, mayOmit: boolean): WriteStrategy {
+  fieldsWithoutColumn(table, format, mayOmit)
   const keys = primaryKeyOf(table)
   const isKeyPrimitive = format?.isKeyNamed !== true
   const isInKey = keys.every((name) => format?.keyFields.includes(name))
@@ -112,7 +122,7 @@ export function chooseRecordStrategy(table: Table, format?: TopicFormat): WriteS
   }
   const mode = deletes ? { 'pk.mode': 'record_key', 'delete.enabled': 'true' } : { 'pk.mode': 'record_value' }
   const settings = {
-    'fields.whitelist': table.columns.map(({ name }) => name).join(','),
+    ...(mayOmit && { 'fields.whitelist': table.columns.map(({ name }) => name).join(',') }),
     'replace.null.with.default': 'false',
     ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),
     ...transformChainProps(steps),
@@ -120,7 +130,8 @@ export function chooseRecordStrategy(table: Table, format?: TopicFormat): WriteS
     ...(deletes ? format!.key : { 'key.converter': STRING_CONVERTER }),
     ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON_PROPS),
   }
-  return { summary: `${summarize(keys, deletes)}. Fields without a column are left out`, settings }
+  const others = mayOmit ? 'Fields without a column are left out' : 'A field without a column stops the sink'
+  return { summary: `${summarize(keys, deletes)}. ${others}`, settings }
 }
 
 function summarize(keys: readonly string[], deletes: boolean): string {

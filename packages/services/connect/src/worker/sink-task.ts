@@ -32,7 +32,7 @@ import { SinkPositions } from './sink-positions.ts'
 import { type CopiedRow, type Delivery, TableCopy } from './table-copy.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { ErrorTolerance, runStage, StageError, Secrets } from './tolerance.ts'
+import { ErrorTolerance, runStage, Secrets, StageError } from './tolerance.ts'
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 10_000
@@ -411,8 +411,8 @@ class WorkerSinkTask {
       await this.#commit()
     } catch (error) {
       const message = 'a sink could not commit its last records, so another task will write them again'
-      const details = { connector: this.#task.connector, error: (this.#redactSinkError(error) as Error).message }
-      this.#host.logger.log('warn', message, details)
+      const redacted = (await this.#redactSinkError(error)) as Error
+      this.#host.logger.log('warn', message, { connector: this.#task.connector, error: redacted.message })
     }
   }
 

@@ -21,7 +21,7 @@ import { SourceOffsetCommitter } from './source-offset-committer.ts'
 import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { ErrorTolerance, runStage, StageError, Secrets } from './tolerance.ts'
+import { ErrorTolerance, runStage, Secrets, StageError } from './tolerance.ts'
 import { newTopicOf, TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
 import { TransactionalWriter } from './transactional-writer.ts'
 

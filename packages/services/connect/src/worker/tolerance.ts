@@ -50,7 +50,9 @@ export class Secrets {
   async redact(error: StageError, topics: Iterable<string>): Promise<StageError> {
     const redacted = withoutSecrets(error)
     if (redacted === error || this.exist) return redacted
-    const lookups = [...topics].flatMap((topic) => this.#converters.map(async (converter) => converter.isMasked?.(topic)))
+    const lookups = [...topics].flatMap((topic) =>
+      this.#converters.map(async (converter) => converter.isMasked?.(topic)),
+    )
     this.#isMasked = (await Promise.all(lookups)).includes(true)
     return this.#isMasked ? redacted : error
   }
@@ -62,7 +64,7 @@ export class Secrets {
 }
 
 /** The message of a transformation or a database may quote a value that was encrypted or tagged in the record. */
-function withoutSecrets(error: StageError): StageError {
+export function withoutSecrets(error: StageError): StageError {
   const { stage, reason, transformation } = error
   const isRetriable = reason instanceof RetriableError
   const isRegistryOutage = isRetriable && (stage === 'KEY_CONVERTER' || stage === 'VALUE_CONVERTER')

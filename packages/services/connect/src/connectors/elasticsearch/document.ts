@@ -57,7 +57,7 @@ export function operationOf(config: SearchConfig, record: SinkRecord): Operation
   const isUpsert = config['write.method'].toUpperCase() === 'UPSERT'
   const version = ignoresKey || isUpsert ? null : versionOf(config, record)
   if (value === null) return { record, action: 'delete', target, version, source: null }
-  const document = toJson(valueSchema, value, { decimals: 'NUMERIC', useDefaults: 'if-required' })
+  const document = toJson(valueSchema, value, { decimals: 'NUMERIC', useDefaults: 'if-required', hasDatesInMs: true })
   if (!isFields(document)) throw new DataError('the record value must be a struct or a map to be indexed as a document')
   const keyedAction = isUpsert ? 'update' : 'index'
   return { record, action: ignoresKey ? 'create' : keyedAction, target, version, source: JSON.stringify(document) }

@@ -32,7 +32,8 @@ export async function* followLog(file: string, start: Mark, context: Context): A
       continue
     }
     try {
-      let cursor: Cursor | null = isFinished || (await endsRotatedFile(file, mark)) ? null : await Cursor.at(handle, mark)
+      let cursor: Cursor | null =
+        isFinished || (await endsRotatedFile(file, mark)) ? null : await Cursor.at(handle, mark)
       if (cursor === null) {
         const isFound = yield* readRotated(file, mark, isFinished)
         if (!isFound && !isFinished) {
@@ -85,7 +86,7 @@ async function continuesIn(file: string, { mark }: Cursor): Promise<boolean> {
   return (await Cursor.at(handle, mark)) !== null
 }
 
-/** Reads the rest of the file of `mark`, and the files that were rotated after it. Returns whether it found that file. */
+/** Reads the rest of the file of `mark`, and the files rotated after it. Returns whether it found that file. */
 async function* readRotated(file: string, mark: Mark, isFinished: boolean): AsyncGenerator<Lines, boolean> {
   const all = await listRotated(file)
   const { modifiedMs } = mark

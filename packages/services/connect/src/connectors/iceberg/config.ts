@@ -42,6 +42,7 @@ export interface IcebergConfig {
   readonly 'ottla.decimal.min.scale': number
   readonly 'ottla.diverged.log.behavior': string
   readonly 'ottla.expire.snapshots': boolean
+  readonly 'ottla.omit.unknown.fields': boolean
 }
 
 const DEFAULT_NULL = { default: null } as const
@@ -59,7 +60,7 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   ),
   'iceberg.tables.auto-create-enabled': boolean('Whether to create missing tables and namespaces.', DEFAULT_FALSE),
   'iceberg.tables.evolve-schema-enabled': boolean(
-    'Whether new fields become columns. If not, they are omitted.',
+    'Whether new fields become columns. If not, see `ottla.omit.unknown.fields`.',
     DEFAULT_FALSE,
   ),
   'iceberg.tables.schema-force-optional': boolean('Whether all new columns are optional.', DEFAULT_FALSE),
@@ -139,6 +140,10 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
   'ottla.diverged.log.behavior': string(
     'What to do after a restore or failover if the table may already contain some of the next records. `append` accepts duplicates.',
     { default: 'fail', oneOf: ['fail', 'append'] },
+  ),
+  'ottla.omit.unknown.fields': boolean(
+    'Whether to omit a field that has no column, if the schema does not evolve. Otherwise the record fails.',
+    DEFAULT_FALSE,
   ),
   'ottla.expire.snapshots': boolean(
     "Whether to expire snapshots according to the table's `history.expire.*` properties.",

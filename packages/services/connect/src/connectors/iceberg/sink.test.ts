@@ -71,17 +71,21 @@ it('follows a schema that widens, adds and removes fields', async () => {
   expect(await lake.numbers()).toEqual([0, 1])
 })
 
-it('without evolution, warns once of a field that it omits', async () => {
+it.each([
+  ['false', [0n, 2n], 1],
+  ['true', [0n, 1n, 2n], 0],
+])('without evolution, and with ottla.omit.unknown.fields=%s, stores %s', async (omits, stored, rejected) => {
   const lake = await Lake.start()
   const task = await lake.task({
     'iceberg.tables.evolve-schema-enabled': 'false',
     'iceberg.tables.schema-case-insensitive': 'true',
+    'ottla.omit.unknown.fields': omits,
   })
   await task.write([recordOf(0)])
-  await task.write([recordOf(1, { N: 1, more: 1 }), recordOf(2, { n: 2, more: 2 })])
+  await task.write([recordOf(1, { n: 1, more: 1 }), recordOf(2, { N: 2 })])
   await task.commit()
-  expect(await lake.rows()).toEqual([{ n: 0n }, { n: 1n }, { n: 2n }])
-  expect(lake.warnings).toMatchObject([{ field: 'more' }])
+  expect(await lake.rows()).toEqual(stored.map((n) => ({ n })))
+  expect(lake.rejected).toHaveLength(rejected)
 })
 
 it('rejects values that are too deep or too wide', async () => {

@@ -39,7 +39,6 @@ import { commitSnapshot, expireSnapshots, maxSnapshotAgeMs } from './snapshots.t
 import { inParallel, type OpenStore, Storage } from './storage.ts'
 
 const MAX_ATTEMPTS = 10
-const MAX_WARNINGS = 100
 /** Expiry reads all manifest lists, so it runs only this many times per maximum snapshot age. */
 const EXPIRY_RUNS_PER_MAX_AGE = 100
 
@@ -65,7 +64,6 @@ export class TableWriter {
   readonly #bufferedPositions: Positions = new Map()
   /** By log: the offset below which the table has the records from another log. */
   readonly #sharedOffsets = new Map<string, number>()
-  readonly #unknownFields = new Set<string>()
   #committedPositions: Positions = new Map()
   #table: Table | null = null
   #layout: Layout | null = null
@@ -327,7 +325,7 @@ export class TableWriter {
       const read = createRowReader(table.schema, {
         ignoresCase,
         requiresSameKind: this.#context.checkTarget !== undefined,
-        onUnknown: (field) => this.#warnUnknownField(field),
+        onUnknown: (field) => this.#checkUnknownField(field),
       })
       this.#layout = { key, schema: table.schema, format: new ManifestFormat(table), read }
       this.#rowIds = null
@@ -350,14 +348,13 @@ export class TableWriter {
     }
   }
 
-  #warnUnknownField(field: string): void {
-    const { config, logger, name } = this.#context
+  #checkUnknownField(field: string): void {
+    const { config } = this.#context
     // With schema evolution, this can only be an empty array or object, whose type cannot be inferred yet.
-    if (config['iceberg.tables.evolve-schema-enabled']) return
-    if (this.#unknownFields.has(field) || this.#unknownFields.size >= MAX_WARNINGS) return
-    this.#unknownFields.add(field)
-    const message = 'omitting a field that has no column. See iceberg.tables.evolve-schema-enabled'
-    logger.log('warn', message, { connector: name, table: this.#name, field: field.slice(0, 200) })
+    if (config['iceberg.tables.evolve-schema-enabled'] || config['ottla.omit.unknown.fields']) return
+    throw new DataError(
+      `table ${this.#name} has no column ${field.slice(0, 200)}. Set iceberg.tables.evolve-schema-enabled=true to add it, or ottla.omit.unknown.fields=true`,
+    )
   }
 
   /** Returns whether any file was written. */

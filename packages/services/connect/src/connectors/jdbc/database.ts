@@ -93,6 +93,11 @@ export interface Database {
   query(sql: string, values?: readonly unknown[]): Promise<readonly Readonly<Record<string, unknown>>[]>
   /** Reads a large result in parts of `size` rows. */
   pages(sql: string, size: number): AsyncIterable<Page>
+  /**
+   * Identifies the transactions of other sessions that may still commit a row with an earlier id, or with `hasTimes`,
+   * an earlier time. Missing if writers never overlap.
+   */
+  openTransactions?(hasTimes: boolean): Promise<readonly string[]>
   /** Executes statements in order, with few round trips. Requires a transaction. Rejects with the first error. */
   write(statements: readonly Statement[]): Promise<void>
   /** The name of a table for SQL, in quotes. */

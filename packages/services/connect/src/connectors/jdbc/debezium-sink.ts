@@ -48,6 +48,7 @@ const configDefinition = {
   'use.time.zone': timeZoneSetting('The time zone used to write timestamps to columns without a time zone.'),
   'database.time_zone': timeZoneSetting('The legacy name of use.time.zone.'),
   'batch.size': { ...sinkConfig['batch.size'], default: 500 },
+  'ottla.allow.rounding': sinkConfig['ottla.allow.rounding'],
   'flush.max.retries': connectionConfig['max.retries'],
   'flush.retry.delay.ms': int(connectionConfig['retry.backoff.ms'].doc, { default: 1000 }),
 }
@@ -76,6 +77,7 @@ export const debeziumJdbcSink: Connector = sinkConnector({
       mayCreate: isEvolved,
       mayEvolve: isEvolved,
       isReplica: false,
+      mayRound: config['ottla.allow.rounding'],
       remedies: { create: 'schema.evolution=basic', evolve: 'schema.evolution=basic' },
       isQuoted: config['quote.identifiers'],
       zone: new DatabaseZone(

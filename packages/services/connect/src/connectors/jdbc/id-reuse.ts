@@ -3,7 +3,7 @@
  * before the offset is not proof, because its newest rows may have been deleted. A row that then appears below it is.
  */
 import { type Database, quoteIdentifier } from './database.ts'
-import { toExactNumber } from './source-position.ts'
+import { selectId } from './source-position.ts'
 
 const RESET_OFFSET_ADVICE = "Reset or lower the connector's offset"
 
@@ -53,17 +53,6 @@ export class IdReuseDetector {
   }
 
   async #selectId(aggregate: 'MIN' | 'MAX', condition: string): Promise<string | null> {
-    let id: unknown = null
-    for await (const { rows } of this.#database.pages(
-      `SELECT ${aggregate}(${this.#id}) FROM ${this.#from} WHERE ${condition}`,
-      1,
-    )) {
-      id = rows[0]?.[0] ?? id
-    }
-    if (id === null) return null
-    const text = String(id as string | bigint)
-    // The id becomes part of a query, so it must be a number.
-    toExactNumber(text)
-    return text
+    return await selectId(this.#database, `SELECT ${aggregate}(${this.#id}) FROM ${this.#from} WHERE ${condition}`)
   }
 }

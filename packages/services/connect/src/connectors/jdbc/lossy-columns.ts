@@ -2,11 +2,14 @@
  * Finds the values that a column would accept but change, and for which the sink does not widen it. Another notation
  * of the same value, such as normalized JSON or a padded `char`, is no change.
  */
-import type { Schema } from '../../data/schema.ts'
+import { Decimal } from '@ottla/base'
+import { LogicalType, type Schema } from '../../data/schema.ts'
 import { type DeclaredColumn, SqlType } from './database.ts'
-import { fractionDigits, modifiersOf, widerType } from './widening.ts'
+import { EXACT_TYPES, FLOAT_TYPES, fractionDigits, modifiersOf, widerType } from './widening.ts'
 
 const MAX_TIME_DIGITS = 6
+const MAX_FLOAT_DIGITS = 9
+const NUMBER = /^-?\d+(?:\.\d+)?(?:e[+-]?\d{1,3})?$/i
 const MONEY_SCALE = 2
 const MAX_NAME_BYTES = 63
 /** An offset or a zone name after a time. Sessions are in UTC, so a column without a zone loses only other zones. */
@@ -43,6 +46,37 @@ export function changesValue(column: DeclaredColumn, schema: Schema, value: unkn
   }
   if (typeof value !== 'string' && typeof value !== 'number' && typeof value !== 'bigint') return false
   return RULES.get(column.type)?.(String(value), column, schema) === true
+}
+
+/** Whether the column has too few digits for a number or a time. Other conversions are left to the database. */
+export function roundsValue(column: DeclaredColumn, schema: Schema | null, value: unknown): boolean {
+  if (EXACT_TYPES.test(column.type) || FLOAT_TYPES.test(column.type)) {
+    const isFloat = typeof value === 'number' && schema?.type === 'float'
+    const text = isFloat ? shortestFloat(value) : String(value)
+    return NUMBER.test(text) && roundsNumber(column, text, typeof value === 'number')
+  }
+  const time = value instanceof Date ? value.toJSON() : value
+  if (!/^(?:date|time)/.test(column.type) || typeof time !== 'string') return false
+  if (column.type === 'date') return schema?.name !== LogicalType.date && /\d[T ][\d:.]*[1-9]/.test(time)
+  // Only PostgreSQL's types mention a zone, and have microseconds by default.
+  return fractionDigits(time) > (modifiersOf(column)[0] ?? (column.type.endsWith('zone') ? MAX_TIME_DIGITS : 0))
+}
+
+function roundsNumber(column: DeclaredColumn, text: string, isDouble: boolean): boolean {
+  const exact = Decimal.of(text).trimmed()
+  if (EXACT_TYPES.test(column.type)) return column.fullType !== 'numeric' && exact.scale > (modifiersOf(column)[1] ?? 0)
+  const number = Number(text)
+  if (isDouble && Math.fround(number) === number) return false
+  const stored = column.type.startsWith('double') ? String(number) : shortestFloat(number)
+  return NUMBER.test(stored) && String(Decimal.of(stored).trimmed()) !== String(exact)
+}
+
+/** The digits that a single-precision column returns for a number. */
+function shortestFloat(value: number): string {
+  const float = Math.fround(value)
+  let digits = 1
+  while (digits < MAX_FLOAT_DIGITS && Math.fround(Number(float.toPrecision(digits))) !== float) digits++
+  return float.toPrecision(digits)
 }
 
 /** Only PostgreSQL has arrays, and they are never widened. */

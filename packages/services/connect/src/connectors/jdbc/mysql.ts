@@ -17,6 +17,7 @@ import {
   type Statement,
 } from './database.ts'
 import { columnOf } from './mysql-columns.ts'
+import { listWritingTransactions } from './mysql-transactions.ts'
 import { mySqlTlsMode } from './url-parameters.ts'
 import { widerType } from './widening.ts'
 
@@ -103,6 +104,10 @@ export class MySql implements Database {
 
   async query(sql: string, values: readonly unknown[] = []): Promise<readonly Record<string, unknown>[]> {
     return (await this.#run(bindParameters(sql, values), 'query')) as Record<string, unknown>[]
+  }
+
+  async openTransactions(): Promise<readonly string[]> {
+    return await listWritingTransactions(this)
   }
 
   async *pages(sql: string, size: number): AsyncIterable<Page> {

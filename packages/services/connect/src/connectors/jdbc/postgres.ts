@@ -66,6 +66,17 @@ FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum,
   LATERAL (SELECT coalesce(nullif(typbasetype, 0), oid) AS base, typtypmod FROM pg_type WHERE oid = atttypid) AS t
 WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
 
+/**
+ * Any user can see these locks. Drawing an id or writing a row takes RowExclusiveLock. But `now()` is the time at which
+ * a transaction began, so with timestamps, one that has only read counts too. Autovacuum has no user.
+ */
+const OPEN_TRANSACTIONS_QUERY = `
+SELECT DISTINCT coalesce('process ' || l.pid, 'prepared transaction') || ' (' || virtualtransaction || ')' AS id
+FROM pg_locks l LEFT JOIN pg_stat_activity a USING (pid), pg_database d
+WHERE d.datname = current_database() AND coalesce(a.datid, l.database) = d.oid
+  AND (l.pid IS NULL OR (l.pid <> pg_backend_pid() AND usesysid IS NOT NULL))
+  AND (mode = 'RowExclusiveLock' OR ($1 AND locktype = 'virtualxid'))`
+
 /** Values remain strings, because a Date would lose the microseconds. */
 const RAW_ROW_OPTIONS = { rowMode: 'array', types: { getTypeParser: () => (text: string) => text } } as const
 
@@ -113,6 +124,10 @@ export class Postgres implements Database {
     } finally {
       await this.query('ROLLBACK').catch(() => {})
     }
+  }
+
+  async openTransactions(hasTimes: boolean): Promise<readonly string[]> {
+    return (await this.query(OPEN_TRANSACTIONS_QUERY, [hasTimes])).map(({ id }) => String(id))
   }
 
   /** Statements are not prepared, because they would keep their parameter types after a column is widened. */

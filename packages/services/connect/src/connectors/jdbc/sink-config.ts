@@ -26,6 +26,7 @@ export interface SinkConfig extends ConnectionConfig {
   readonly 'timestamp.precision.mode': string
   readonly 'batch.size': number
   readonly 'ottla.replica': boolean
+  readonly 'ottla.allow.rounding': boolean
 }
 
 export const sinkConfig: ConfigDefOf<SinkConfig> = {
@@ -78,6 +79,10 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
     default: 3000,
     check: atLeast(1),
   }),
+  'ottla.allow.rounding': boolean(
+    'Whether the database may round a number or a time to fit its column. Otherwise the record fails.',
+    { default: false },
+  ),
   'ottla.replica': boolean(
     "Whether to keep an exact copy: converts Debezium's types, matches columns in any case, skips generated columns, and never rounds a decimal or a time. With `auto.evolve`, it widens columns.",
     { default: false },

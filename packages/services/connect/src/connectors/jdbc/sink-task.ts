@@ -63,7 +63,10 @@ export async function openSink(
     const tables = new Tables(database, { ...plan, isCopy: checkTarget !== undefined }, { flush, beforeCreate })
     for (const entry of entries) {
       const row = await tables.prepare(entry.row)
-      if (row !== null) writable.push({ ...entry, row })
+      if (row === null) continue
+      const rounding = tables.findRounding(row)
+      if (rounding === null) writable.push({ ...entry, row })
+      else await reject(entry.record, rounding)
     }
     await flush()
   }

@@ -29,6 +29,7 @@ export const jdbcSink: Connector = sinkConnector({
       mayCreate: config['auto.create'],
       mayEvolve: config['auto.evolve'],
       isReplica: config['ottla.replica'],
+      mayRound: config['ottla.allow.rounding'],
       remedies: { create: 'auto.create=true', evolve: 'auto.evolve=true' },
       isQuoted: config['quote.sql.identifiers'] === 'always' && config['sql.quote.identifiers'],
       zone,

@@ -31,6 +31,7 @@ export interface SourceConfig extends ConnectionConfig {
   readonly 'timestamp.delay.interval.ms': number
   readonly 'timestamp.granularity': string
   readonly 'validate.non.null': boolean
+  readonly 'ottla.await.transactions': boolean
   readonly 'db.timezone': string
   readonly 'numeric.mapping': string
   readonly 'numeric.precision.mapping': boolean
@@ -98,7 +99,7 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
   ),
   'timestamp.initial.ms': long("Aiven's name for timestamp.initial.", { default: 0 }),
   'timestamp.delay.interval.ms': long(
-    'How long to wait before reading a row, because a transaction that commits later may have an earlier timestamp.',
+    "How long to wait before reading a row, for timestamps that come from an application's clock.",
     { default: 0 },
   ),
   'timestamp.granularity': modeSetting(
@@ -114,8 +115,12 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
     ],
   ),
   'validate.non.null': boolean(
-    'Whether to fail, rather than warn, if the incrementing or timestamp columns are nullable. Rows with NULL in those columns are never sent.',
+    'Whether to fail if the incrementing or timestamp columns are nullable. If not set, the task fails only at a row with NULL in them. An explicit `false` skips such rows.',
     { default: false },
+  ),
+  'ottla.await.transactions': boolean(
+    'Whether each poll waits for the transactions that are open. Otherwise, rows that commit out of order are skipped. MySQL and MariaDB require the PROCESS privilege.',
+    { default: true },
   ),
   'db.timezone': timeZoneSetting('The time zone of timestamps that are stored without one.'),
   'numeric.mapping': modeSetting(

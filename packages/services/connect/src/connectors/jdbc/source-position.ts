@@ -2,7 +2,7 @@ import { jsonNumber } from '@ottla/base'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import { floorDiv } from '../debezium/times.ts'
-import { type Column, quoteIdentifier } from './database.ts'
+import { type Column, type Database, quoteIdentifier } from './database.ts'
 import type { SourceConfig } from './source-config.ts'
 import { toInstant } from './source-values.ts'
 import { type DatabaseZone, sqlTime } from './times.ts'
@@ -11,6 +11,12 @@ import { type DatabaseZone, sqlTime } from './times.ts'
 export interface OffsetColumns {
   readonly id: Column | null
   readonly times: readonly Column[]
+}
+
+/** Where a poll ends: at the time of the database, or at an id. */
+export interface Horizon {
+  readonly now: bigint
+  readonly maxId: string | null
 }
 
 /** The read position in a table. Times are in epoch microseconds. */
@@ -38,12 +44,24 @@ export class Position {
     return this.#lastId === String(this.#config['incrementing.initial']) ? null : this.#lastId
   }
 
-  /** Selects the rows after this position. `now` is the time of the database. */
-  select(from: string, now: bigint): string {
+  /** Selects the largest new id. null unless the id alone orders the rows. */
+  selectLastId(from: string): string | null {
+    const { id, times } = this.#offsetColumns
+    if (id === null || times.length > 0) return null
+    const name = quoteIdentifier(id.name)
+    return `SELECT MAX(${name}) FROM ${from} WHERE ${name} > ${this.#lastId}`
+  }
+
+  /** Selects the rows after this position, up to the horizon. */
+  select(from: string, { now, maxId }: Horizon): string {
     const all = `SELECT * FROM ${from}`
     const { id, times } = this.#offsetColumns
     const isLarger = id === null ? '' : `${quoteIdentifier(id.name)} > ${this.#lastId}`
-    if (times.length === 0) return id === null ? all : `${all} WHERE ${isLarger} ORDER BY ${quoteIdentifier(id.name)}`
+    if (times.length === 0) {
+      if (id === null) return all
+      const isSettled = maxId === null ? '' : ` AND ${quoteIdentifier(id.name)} <= ${maxId}`
+      return `${all} WHERE ${isLarger}${isSettled} ORDER BY ${quoteIdentifier(id.name)}`
+    }
     this.#completedTime ??= now
     // After a failure partway through a result, the rows with its last timestamp are read again.
     if (id === null || this.#lastTime === null) this.#lastTime = this.#completedTime
@@ -79,6 +97,16 @@ export class Position {
   end(): void {
     this.#completedTime = this.#lastTime
   }
+}
+
+/** Runs a query for one id. The result becomes part of other queries, so it is checked to be a number. */
+export async function selectId(database: Database, sql: string): Promise<string | null> {
+  let id: unknown = null
+  for await (const { rows } of database.pages(sql, 2)) id = rows[0]?.[0] ?? id
+  if (id === null) return null
+  const text = String(id as string | bigint)
+  toExactNumber(text)
+  return text
 }
 
 /** Returns a number that keeps its full precision in the offset's JSON. */

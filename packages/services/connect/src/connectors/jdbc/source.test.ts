@@ -168,3 +168,10 @@ it('stops if a table reuses an id, until the offset is lowered', async () => {
   await expect(resumeBeyondEnd([6, 7, 8], { incrementing: 5, reused_id: 4 })).rejects.toThrow(message)
   await resumeBeyondEnd([4, 5, 6], { incrementing: 3, reused_id: 4 })
 })
+
+it('fails at a row that polling cannot find', async () => {
+  const { run, url } = database()
+  run(`${GOODS}, (NULL, 'lost')`)
+  const props = { 'connection.url': url, mode: 'incrementing', 'incrementing.column.name': 'id' }
+  await expect(read(props, 4)).rejects.toThrow('has rows with NULL')
+})

@@ -1,5 +1,6 @@
 /** Polls tables for new rows, compatible with the settings and offsets of Confluent's JDBC source. */
 
+import { backoffMs } from '@ottla/base'
 import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
 import { pause } from '../../timers.ts'
 import { type Database, openDatabase } from './database.ts'
@@ -12,6 +13,10 @@ import { TableQuerier } from './table-querier.ts'
 
 /** The task status is a single record. */
 const MAX_WARNINGS = 100
+const INITIAL_BACKOFF_MS = 10
+const MAX_BACKOFF_MS = 1000
+/** A wait appears in the status after a few seconds. */
+const QUIET_TRIES = 10
 
 export const jdbcSource: Connector = sourceConnector({
   class: 'io.confluent.connect.jdbc.JdbcSourceConnector',
@@ -34,7 +39,11 @@ export const jdbcSource: Connector = sourceConnector({
       for (let retriesLeft = retryLimit(config); !signal.aborted; ) {
         try {
           const current = await monitor.current()
-          for (const querier of current) yield* querier.read(isNewConnection)
+          const horizons = []
+          for (const querier of current) horizons.push(await querier.horizon())
+          if (horizons.some((horizon) => horizon !== null)) await awaitOpenTransactions(database, context)
+          if (signal.aborted) return
+          for (const [index, querier] of current.entries()) yield* querier.read(horizons[index]!, isNewConnection)
           isNewConnection = false
           retriesLeft = retryLimit(config)
           const warnings = current.flatMap(({ warning }) => warning ?? []).slice(0, MAX_WARNINGS)
@@ -56,6 +65,23 @@ export const jdbcSource: Connector = sourceConnector({
     }
   },
 })
+
+/** Ids and times are assigned before a commit, so a row can appear below those that have already been read. */
+async function awaitOpenTransactions(
+  database: Database,
+  { config, signal, reportRetry }: SourceContext<typeof sourceConfig>,
+): Promise<void> {
+  if (config.mode === 'bulk' || !config['ottla.await.transactions']) return
+  const list = async (): Promise<readonly string[]> =>
+    (await database.openTransactions?.(config.mode.includes('timestamp'))) ?? []
+  let open = await list()
+  for (let tries = 0; open.length > 0 && !signal.aborted; tries++) {
+    if (tries >= QUIET_TRIES) reportRetry(`new rows wait for the open transaction of ${open[0]} in the database`)
+    await pause(backoffMs(tries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
+    const current = new Set(await list())
+    open = open.filter((id) => current.has(id))
+  }
+}
 
 class TableMonitor {
   readonly #context: SourceContext<typeof sourceConfig>

@@ -7,7 +7,7 @@ import { parseEpochMicros } from '../debezium/times.ts'
 import { type Column, type Database, type ListedTable, type Page, quoteIdentifier } from './database.ts'
 import { IdReuseDetector } from './id-reuse.ts'
 import { queryOf, type sourceConfig } from './source-config.ts'
-import { type OffsetColumns, Position, toExactNumber } from './source-position.ts'
+import { type Horizon, type OffsetColumns, Position, selectId, toExactNumber } from './source-position.ts'
 import { mappedColumns, namesOf } from './source-tables.ts'
 import { mappedColumn } from './source-values.ts'
 import { DatabaseZone } from './times.ts'
@@ -24,6 +24,9 @@ export class TableQuerier {
   #position: Position | null = null
   #idReuse: IdReuseDetector | null = null
   #nextIdCheckMs = 0
+  /** The condition for rows that polling cannot find. null if there are none, or the user has chosen to skip them. */
+  #isUnordered: string | null = null
+  #nextNullCheckMs = 0
 
   /** Without a table, polls the custom query. The offset is independent of the query text, so users can edit it. */
   constructor(context: Context, database: Database, table: ListedTable | null) {
@@ -47,11 +50,28 @@ export class TableQuerier {
     return this.#table === null ? 'the query' : namesOf(this.#table)[0]!
   }
 
-  /** The rows that are new since the last call. */
-  async *read(isNewConnection: boolean): AsyncIterable<readonly (SourceRecord | SourceProgress)[]> {
+  /**
+   * Where the next `read` ends, or null if there are no new rows. Only transactions that are already open can still add
+   * rows below it.
+   */
+  async horizon(): Promise<Horizon | null> {
     const { config } = this.#context
     this.#position ??= await this.#start()
-    const { lastId } = this.#position
+    if (config.mode.includes('timestamp')) return { now: await this.#now(), maxId: null }
+    const sql = this.#database.openTransactions === undefined ? null : this.#position.selectLastId(this.#fromClause)
+    if (sql === null) return { now: 0n, maxId: null }
+    const maxId = await selectId(this.#database, sql)
+    return maxId === null ? null : { now: 0n, maxId }
+  }
+
+  /** The rows that are new since the last call. Call `horizon` first. */
+  async *read(
+    horizon: Horizon | null,
+    isNewConnection: boolean,
+  ): AsyncIterable<readonly (SourceRecord | SourceProgress)[]> {
+    const { config } = this.#context
+    const position = this.#position!
+    const { lastId } = position
     if (lastId !== null && (isNewConnection || Date.now() >= this.#nextIdCheckMs)) {
       const reusedId = (await this.#idReuse?.check(lastId, isNewConnection)) ?? null
       if (reusedId !== null) {
@@ -63,12 +83,20 @@ export class TableQuerier {
       }
       this.#nextIdCheckMs = Date.now() + config['table.poll.interval.ms']
     }
-    const now = config.mode.includes('timestamp') ? await this.#now() : 0n
-    const sql = `${this.#position.select(this.#fromClause, now)} ${config['query.suffix']}`
-    for await (const page of this.#database.pages(sql, config['batch.max.rows'])) {
-      yield this.#records(page, this.#position)
+    if (horizon !== null) {
+      const sql = `${position.select(this.#fromClause, horizon)} ${config['query.suffix']}`
+      for await (const page of this.#database.pages(sql, config['batch.max.rows'])) yield this.#records(page, position)
+      position.end()
     }
-    this.#position.end()
+    if (this.#isUnordered !== null && Date.now() >= this.#nextNullCheckMs) {
+      const rows = await this.#database.query(`SELECT 1 FROM ${this.#fromClause} WHERE ${this.#isUnordered} LIMIT 1`)
+      if (rows.length > 0) {
+        throw new ConfigError(
+          `${this.#label} has rows with NULL in the incrementing or timestamp columns, which polling cannot find. Fill those columns, or set validate.non.null=false to skip such rows`,
+        )
+      }
+      this.#nextNullCheckMs = Date.now() + config['table.poll.interval.ms']
+    }
   }
 
   async #start(): Promise<Position> {
@@ -99,7 +127,7 @@ export class TableQuerier {
   }
 
   async #findOffsetColumns(): Promise<OffsetColumns> {
-    const { config, logger } = this.#context
+    const { config, props } = this.#context
     if (config.mode === 'bulk') return { id: null, times: [] }
     const label = this.#label
     const declared = this.#table === null ? [] : await this.#database.columns(label)
@@ -131,7 +159,9 @@ export class TableQuerier {
       if (config['validate.non.null']) {
         throw new ConfigError(`${reason}. Make them NOT NULL, or set validate.non.null=false`)
       }
-      logger.log('warn', 'rows with NULL in an incrementing or timestamp column will be skipped', { reason })
+      const isNull = ({ name }: Column): string => `${quoteIdentifier(name)} IS NULL`
+      const conditions = [id === null ? '' : isNull(id), times.map(isNull).join(' AND ')].filter((text) => text !== '')
+      if (props['validate.non.null'] === undefined) this.#isUnordered = conditions.join(' OR ')
     }
     return { id, times }
   }

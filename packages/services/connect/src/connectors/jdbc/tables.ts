@@ -1,7 +1,7 @@
 import { LogicalType, optional } from '../../data/schema.ts'
-import { ConfigError } from '../../errors.ts'
+import { ConfigError, DataError } from '../../errors.ts'
 import { type Database, type DeclaredColumn, SqlType } from './database.ts'
-import { changesValue } from './lossy-columns.ts'
+import { changesValue, roundsValue } from './lossy-columns.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
 import { addColumnSql, createTableSql } from './sink-sql.ts'
 import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
@@ -17,6 +17,8 @@ export interface TableRules {
   readonly mayEvolve: boolean
   /** See the setting `ottla.replica`. */
   readonly isReplica: boolean
+  /** See the setting `ottla.allow.rounding`. */
+  readonly mayRound: boolean
   /** The settings that allow these changes. */
   readonly remedies: { readonly create: string; readonly evolve: string }
   /** If false, names are treated as unquoted SQL identifiers. */
@@ -73,6 +75,20 @@ export class Tables {
     for (const mismatch of this.#mismatches(row)) await this.#resolve(row.table, mismatch)
     const adapted = mapCells(row, (cell) => this.#adaptCell(cell, this.#columnOf(row, cell)!))
     return this.#rules.isReplica ? await this.#prepareReplica(adapted) : adapted
+  }
+
+  /** The error for a prepared row with a value that its column would round, or null. */
+  findRounding(row: SinkRow): DataError | null {
+    if (this.#rules.mayRound || this.#database.hasDynamicTypes === true) return null
+    for (const cell of [...row.keys, ...(row.nonKeyCells ?? [])]) {
+      const column = this.#columnOf(row, cell)!
+      // A replica has widened the columns of all values that have a schema.
+      if ((this.#rules.isReplica && cell.schema !== null) || !roundsValue(column, cell.schema, cell.value)) continue
+      return new DataError(
+        `column ${column.name} (${column.fullType}) of table ${row.table} would round a value. Change its type, or set ottla.allow.rounding=true`,
+      )
+    }
+    return null
   }
 
   /** Adds the likely columns, which a database may not name, and the remedy to the error for a prepared row. */

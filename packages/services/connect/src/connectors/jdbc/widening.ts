@@ -8,8 +8,8 @@ const MYSQL_MAX_PRECISION = 65
 /** Longer columns might exceed the maximum size of an index key or a row. */
 const MYSQL_MAX_VARCHAR = 768
 
-const EXACT_TYPES = /^(?:(?:tiny|small|medium|big)?int|integer|numeric|decimal)$/
-const FLOAT_TYPES = /^(?:real|float|double|double precision)$/
+export const EXACT_TYPES: RegExp = /^(?:(?:tiny|small|medium|big)?int|integer|numeric|decimal)$/
+export const FLOAT_TYPES: RegExp = /^(?:real|float|double|double precision)$/
 /** The strings that a column of another kind stores without changing their meaning. */
 const TEXT_FORMS: readonly (readonly [types: RegExp, text: RegExp])[] = [
   [/^(?:(?:tiny|small|medium|big)?int|integer)$/, /^(?:0|-?[1-9]\d*)$/],

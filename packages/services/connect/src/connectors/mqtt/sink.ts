@@ -1,9 +1,14 @@
 /** Publishes records with MQTT. Accepts the settings of Confluent's connector. */
+import { forEachConcurrently } from '@ottla/base'
 import { boolean } from '../../config/key.ts'
 import { type Connector, type SinkTask, sinkConnector } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
 import { RetriableError } from '../../errors.ts'
 import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.ts'
+
+/** A broker stores QoS 2 messages until they are released. Beyond its limit, Mosquitto acknowledges but drops them. */
+const MAX_IN_FLIGHT_QOS_2 = 10
+const MAX_IN_FLIGHT = 500
 
 export const mqttSink: Connector = sinkConnector({
   class: 'io.confluent.connect.mqtt.MqttSinkConnector',
@@ -11,6 +16,7 @@ export const mqttSink: Connector = sinkConnector({
   otherSettings: otherMqttSettings,
   config: {
     ...connectionConfig,
+    'mqtt.qos': { ...connectionConfig['mqtt.qos'], default: 1 },
     'mqtt.retained.enabled': boolean('Whether the broker keeps the last message of each topic for new subscribers.', {
       default: false,
     }),
@@ -24,17 +30,18 @@ export const mqttSink: Connector = sinkConnector({
     }
     const client = await connectMqtt(config, context.instanceId ?? context.name, { signal, reportRetry })
     const options = { qos: config['mqtt.qos'] as 0, retain: config['mqtt.retained.enabled'] }
+    const window = config['mqtt.qos'] === 2 ? MAX_IN_FLIGHT_QOS_2 : MAX_IN_FLIGHT
     const stopped = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()))
     return {
       write: async (records) => {
         if (!client.connected) throw new RetriableError(problem ?? 'the MQTT broker cannot be reached')
-        const sent = records.map(async ({ topic, value, valueSchema }) => {
+        const sent = forEachConcurrently(records, window, async ({ topic, value, valueSchema }) => {
           const payload =
             value instanceof Uint8Array ? Buffer.from(value) : value === null ? '' : textOf(valueSchema, value)
           await client.publishAsync(topic, payload, options)
         })
         // The client resends unacknowledged messages after reconnecting.
-        await Promise.race([Promise.all(sent), stopped])
+        await Promise.race([sent, stopped])
         if (signal.aborted) throw new RetriableError('the connector stopped before all messages were acknowledged')
       },
       close: async () => {

@@ -1,0 +1,132 @@
+/** Chooses the converters for a topic's keys and values. A record that contradicts the choice causes a refusal. */
+import { decodeSchemaless, type RegistryConnection } from '@ottla/base'
+import type { ConsumerRecord } from '@ottla/client'
+import { detectSchema, headerName, RegistryClient } from '@ottla/schema'
+import type { Props } from '../config/read.ts'
+import { isFields } from '../data/values.ts'
+import { ConfigError } from '../errors.ts'
+import { JSON_CONVERTER, registryConverterProps, STRING_CONVERTER } from './plan.ts'
+
+export type Part = 'key' | 'value'
+
+export interface Declarations {
+  /** The URL for the converters' settings. */
+  readonly registryUrl: string
+  /** For looking up schemas with the user's own credentials. Default: a connection to `registryUrl`. */
+  readonly registry?: RegistryConnection
+  /** The user's settings. Their converters replace the detected ones. */
+  readonly overrides: Props
+}
+
+export const PLAIN_JSON_VALUES: Props = { 'value.converter': JSON_CONVERTER, 'value.converter.schemas.enable': 'false' }
+
+export function converterSettings(part: Part, props: Props): Props {
+  return Object.fromEntries(Object.entries(props).filter(([name]) => name.startsWith(`${part}.converter`)))
+}
+
+export const describeRecord = ({ topic, partition, offset }: ConsumerRecord): string =>
+  `at offset ${offset} of ${topic}-${partition}`
+
+function unusableRecord(part: Part, record: ConsumerRecord, reason: string): ConfigError {
+  return new ConfigError(
+    `cannot choose a converter: the ${part} ${describeRecord(record)} ${reason}. To choose one yourself, add ${part}.converter=CLASS`,
+  )
+}
+
+const registryOf = (sources: Declarations): RegistryClient =>
+  new RegistryClient(sources.registry ?? sources.registryUrl)
+
+export async function subjectConverter(topic: string, part: Part, sources: Declarations): Promise<Props | null> {
+  const known = await registryOf(sources)
+    .byVersion(`${topic}-${part}`, 'latest')
+    .catch(() => null)
+  return known && registryConverterProps(part, known.schemaType, sources.registryUrl)
+}
+
+/** The user's converter, or the one for the topic's schemas. null if it has none. Throws if a record contradicts it. */
+export async function declaredConverter(
+  part: Part,
+  records: readonly ConsumerRecord[],
+  sources: Declarations,
+): Promise<Props | null> {
+  if (sources.overrides[`${part}.converter`] !== undefined) return converterSettings(part, sources.overrides)
+  const { topic } = records[0]!
+  const schemaOf = (record: ConsumerRecord) => detectSchema(record[part]!, record.headers[headerName(part)])
+  const present = records.filter((record) => record[part] !== null)
+  const framed = present.find((record) => schemaOf(record) !== null)
+  let converter = await subjectConverter(topic, part, sources)
+  // With another naming strategy, only the records lead to the topic's schemas.
+  if (converter === null && framed !== undefined) {
+    const known = await registryOf(sources)
+      .schema(schemaOf(framed)!.frame.schema)
+      .catch(() => null)
+    // A binary integer key may only look like a schema id.
+    if (known === null && part === 'value') {
+      throw unusableRecord(
+        part,
+        framed,
+        'has a schema that the registry lacks. Specify the registry with --registry URL',
+      )
+    }
+    converter = known && registryConverterProps(part, known.schemaType, sources.registryUrl)
+  }
+  const bare = present.find((record) => schemaOf(record) === null)
+  if (converter === null || bare === undefined) return converter
+  throw unusableRecord(part, bare, 'has no schema id, although the topic has schemas')
+}
+
+/** Sinks of rows read values as JSON, and the others as text. Throws if a value is neither. */
+export function schemalessValueConverter(records: readonly ConsumerRecord[]): Props {
+  const binary = records.find(({ value }) => decodeSchemaless(value!, 'text').kind !== 'text')
+  if (binary !== undefined) throw unusableRecord('value', binary, 'is not valid UTF-8 text')
+  return haveEmbeddedSchemas('value', records) ? embeddedSchemaProps('value') : PLAIN_JSON_VALUES
+}
+
+/** null if the keys are binary. */
+export function schemalessKeyConverter(records: readonly ConsumerRecord[]): Props | null {
+  const keyed = records.filter(({ key }) => key !== null)
+  if (keyed.some(({ key }) => decodeSchemaless(key!, 'text').kind !== 'text')) return null
+  if (haveEmbeddedSchemas('key', keyed)) return embeddedSchemaProps('key')
+  const areObjects = allOrNone('key', keyed, ({ key }) => objectIn(key!) !== null, 'is not a JSON object')
+  return areObjects
+    ? { 'key.converter': JSON_CONVERTER, 'key.converter.schemas.enable': 'false' }
+    : { 'key.converter': STRING_CONVERTER }
+}
+
+/** JsonConverter's envelope, in which a record declares its own schema. */
+function haveEmbeddedSchemas(part: Part, records: readonly ConsumerRecord[]): boolean {
+  const namesOf = (record: ConsumerRecord): string =>
+    Object.keys(objectIn(record[part]!) ?? { other: 0 })
+      .sort()
+      .join()
+  const rows = records.filter((record) => namesOf(record) !== '')
+  return allOrNone(part, rows, (record) => namesOf(record) === 'payload,schema', 'has no embedded schema')
+}
+
+/** One odd record must not change how all others are read. Returns false without records. */
+function allOrNone(
+  part: Part,
+  records: readonly ConsumerRecord[],
+  test: (record: ConsumerRecord) => boolean,
+  reason: string,
+): boolean {
+  if (!records.some(test)) return false
+  const odd = records.find((record) => !test(record))
+  if (odd !== undefined) throw unusableRecord(part, odd, `${reason}, unlike others`)
+  return true
+}
+
+function embeddedSchemaProps(part: Part): Props {
+  return {
+    [`${part}.converter`]: JSON_CONVERTER,
+    [`${part}.converter.schemas.enable`]: 'true',
+    [`${part}.converter.replace.null.with.default`]: 'false',
+  }
+}
+
+export function objectIn(bytes: Buffer): object | null {
+  const decoded = decodeSchemaless(bytes, 'json')
+  if (decoded.kind !== 'json') return null
+  // JsonConverter writes a deleted row as `null`.
+  return decoded.value === null ? {} : isFields(decoded.value) ? decoded.value : null
+}
