@@ -66,6 +66,7 @@ it.each([
   ['a 64-bit id', ['{"a":1541815603606036481}'], `${declare('a double')} select a from s`, 'digits than DOUBLE', ROUND],
   ['a Latin-1 string', ['K\xf6ln'], `${declare('a string', "format = 'kafka'")} select a from s`, 'not UTF-8', ROUND],
   ['an inserted fraction', [], `${declare('a int')} insert into s values (1.5)`, 'A has more fractional', ROUND],
+  ['an empty cell', [], `${declare('a string', "format = 'delimited'")} insert into s values ('')`, 'as null', ROUND],
   ['an overflow', ['{"a":2000000000}'], `${declare('a int')} select a * 2 from s`, 'offset 0: `a * 2` failed', NULL],
   ['a search in bytes', ['caf\xe9'], "select * from $ where _value like 'c%'", "use from_bytes(_value, 'utf8')", NULL],
   ['a cast of bytes', ['caf\xe9'], 'select cast(_value as text) from $', "use from_bytes(_value, 'utf8')", NULL],
@@ -136,6 +137,9 @@ it.each([
   [['{"a":"x","b":1}', ...sample('{"a":1,"b":1}')], 'select sum(b) as n from $', '[{"n":51}]'],
   [['{"a":{"EU":1.5}}'], "select a['EU'] as b, map_keys(a) as c from $", '[{"b":1.5,"c":["EU"]}]'],
   [['{"a":5,"b":"5"}'], 'select x.a, y.b from $ x join $ y on x.a = y.b', '[{"a":5,"b":"5"}]'],
+  [['{"a":1,"b":2}', '{"a":1}'], 'select x.*, y.* from $ x join $ y on x.a = y.a limit 1', '[{"a":1,"b":2,"y.a":1}]'],
+  [['{"a":1}', '{"a":1,"b":2}'], 'select * from $ x join $ y on x.a = y.a limit 1', '[{"a":1,"y.a":1,"y.b":2}]'],
+  [['{"a":1}'], 'select y.* from $ x join $ y on x.a = y.a', '[{"a":1}]'],
   [['one'], 'create stream $o as select _value from $; select _value from $o', '[{"_value":"one"}]'],
 ])('reads an undeclared topic without loss (%#)', async (values, statements, expected) => {
   const { rows, problems } = await (await topicOf(values)).run(statements)

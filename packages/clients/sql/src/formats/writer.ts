@@ -93,6 +93,7 @@ async function createEncoder(
   return (rawValues) => {
     const values = columns.map((column, index) => coerce(rawValues[index] ?? null, column.type, column.name, exact))
     if (storesMillis && hasSubMillisecondTime(values)) target.onRounded(TRUNCATED_TIME)
+    if (format === 'DELIMITED' && values.includes('')) target.onRounded('DELIMITED stores an empty string as null')
     if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
     const value = isUnwrapped ? values[0]! : objectOf(columns, values)

@@ -42,7 +42,10 @@ it('limits the copies of a match', async () => {
 it.each([
   ['reduce in reduce', nested(40, '1', (inner) => `reduce(array[1], 0, (a, x) => ${inner})`)],
   ['a type that doubles', nested(40, 'array[1]', (inner) => `transform(${inner}, x => struct(a := x, b := x))`)],
-  ['many large columns', many(500, (at) => `${nested(14, 'n', (inner) => `(${inner} between n and n)`)} as c${at}`)],
+  [
+    'many large columns',
+    many(500, (at) => `${nested(14, 'true', (inner) => `(${inner} between true and true)`)} as c${at}`),
+  ],
 ])('limits the work for a plan: %s', async (_name, items) => {
   await expect(ask(`select ${items} from notes`, { notes })).rejects.toThrow('the query is too large')
 })

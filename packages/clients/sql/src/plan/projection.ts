@@ -178,10 +178,19 @@ function fieldsOf<Input>(struct: Expression, resolver: Resolver<Input>): Expansi
 }
 
 /** `*` in a query without groups. As in ksqlDB, the key comes first, and in a join each name begins with its source. */
-export function allColumns({ source, at }: Star, { scope }: Context, keys: readonly KeyPart[]): Expansion<Rows> {
+export function allColumns(
+  { source, at }: Star,
+  { scope }: Context,
+  keys: readonly KeyPart[],
+  isOnlyItem: boolean,
+): Expansion<Rows> {
   const selectedSource = source === null ? null : scope.sourceNamed(source)
   if (selectedSource === -1) throw new SqlError(`source ${source} is not in the FROM clause`, at)
   const sourceIndexes = selectedSource === null ? scope.sources.map((_, sourceIndex) => sourceIndex) : [selectedSource]
+  const rivals = isOnlyItem && selectedSource !== null ? [] : scope.sources
+  const names = rivals.map(({ columns }) => new Set(columns.map(({ name }) => name)))
+  const isShared = (sourceIndex: number, name: string): boolean =>
+    names.some((own, other) => other < sourceIndex && own.has(name))
   const columns = sourceIndexes.flatMap((sourceIndex) => {
     const { alias, window, columns, key } = scope.sources[sourceIndex]!
     const columnNames = columns
@@ -191,10 +200,8 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
       columnNames.splice(columns.filter(({ role }) => role === 'key').length, 0, 'WINDOWSTART', 'WINDOWEND')
     }
     return (columnNames.length === 0 ? ['_value'] : columnNames).map((name) => {
-      const isDuplicate = scope.sources.some(
-        (source, other) => other < sourceIndex && source.columns.some((column) => column.name === name),
-      )
-      const prefix = scope.hasRawKey ? (isDuplicate ? `${alias}.` : '') : scope.sources.length > 1 ? `${alias}_` : ''
+      const isPrefixed = scope.hasRawKey ? isShared(sourceIndex, name) : scope.sources.length > 1
+      const prefix = isPrefixed ? `${alias}${scope.hasRawKey ? '.' : '_'}` : ''
       return {
         ...scope.columnOf(sourceIndex, name),
         name: prefix + name,
@@ -205,7 +212,7 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
       }
     })
   })
-  if (scope.hasRawKey) return { columns, fields: (rows) => allFields(rows, sourceIndexes, scope.sources) }
+  if (scope.hasRawKey) return { columns, fields: (rows) => allFields(rows, sourceIndexes, scope.sources, isShared) }
   if (selectedSource !== null) return { columns }
   const first = keys.map(
     (key) =>
@@ -224,14 +231,19 @@ export function allColumns({ source, at }: Star, { scope }: Context, keys: reado
   return { columns: [...new Set([...first, ...columns.slice(keyCount), ...columns])] }
 }
 
-/** A duplicate field name is prefixed with its source. */
-function allFields(rows: Rows, sourceIndexes: readonly number[], sources: Context['scope']['sources']): JsonObject {
+/** A name that an earlier source also has gets a prefix, even if that source's row lacks the field. */
+function allFields(
+  rows: Rows,
+  sourceIndexes: readonly number[],
+  sources: Context['scope']['sources'],
+  isShared: (sourceIndex: number, name: string) => boolean,
+): JsonObject {
   const all = new Map<string, Value>()
   for (const at of sourceIndexes) {
     const row = rows[at]
     const fields = row ? (isObject(row.value) ? row.value : { _value: row.value }) : {}
     for (const [name, value] of Object.entries(fields)) {
-      all.set(all.has(name) ? `${sources[at]!.alias}.${name}` : name, value)
+      all.set(all.has(name) || isShared(at, name) ? `${sources[at]!.alias}.${name}` : name, value)
     }
   }
   return Object.fromEntries(all)

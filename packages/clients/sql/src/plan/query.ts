@@ -295,7 +295,7 @@ function rowResults(clauses: OutputClauses, keys: readonly KeyPart[], context: C
   const { row, ...columns } = planProjection(clauses.items, context, {
     resolver,
     keys,
-    expand: (star) => allColumns(star, context, keys),
+    expand: (star) => allColumns(star, context, keys, clauses.items.length === 1),
   })
   const order = clauses.orderBy.map(({ expression }) =>
     nullOnError(context, compileExpression(expression, resolver), expression.text),

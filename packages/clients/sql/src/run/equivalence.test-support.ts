@@ -72,6 +72,14 @@ function sessionStart(order: Order, orders: readonly Order[], gapMs: number): nu
   return earlier === undefined ? order.time : sessionStart(earlier, orders, gapMs)
 }
 
+/** A declared key with a single column cannot store its null group. */
+const BY_REGION: Property = {
+  kind: 'table',
+  select: 'select region, count(*) as n, sum(total) as v from orders group by region',
+  columns: 'region, n, v',
+  model: (orders) => aggregate(orders, ({ region }) => [[region]]),
+}
+
 function generateProperties(random: SimRandom): Property[] {
   const limit = random.below(10)
   const days = 1 + random.below(2)
@@ -147,7 +155,7 @@ export async function checkEquivalence({ seed, isDeclared, badRecords }: Scenari
   )
   if (isDeclared) await script.run(DECLARATION)
   if (badRecords === 'skip') await script.run("set 'ottla.on.bad.record' = 'skip'")
-  const properties = generateProperties(random)
+  const properties = [...generateProperties(random), ...(isDeclared ? [] : [BY_REGION])]
   const create = ({ kind, select }: Property, name: string): string => `create ${kind} ${name} as ${select}`
 
   if (badRecords === 'fail') {
@@ -163,6 +171,9 @@ export async function checkEquivalence({ seed, isDeclared, badRecords }: Scenari
     expect(tuplesOf(await script.run(`select ${columns} from result${index}`)), `stored: ${select}`).toEqual(expected)
   }
   expect(script.problems).toHaveLength(2 * properties.length * badValues[badRecords].length)
+  if (isDeclared && badRecords === 'none') {
+    await expect(script.run(create(BY_REGION, 'regions'))).rejects.toThrow('its key REGION is null')
+  }
 }
 
 export function scenariosOf(seeds: readonly number[]): Scenario[] {

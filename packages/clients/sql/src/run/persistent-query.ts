@@ -8,6 +8,7 @@ import { SqlError } from '../errors.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { keyOf } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
+import { LossError } from '../losses.ts'
 import { RESULTS_STORE } from '../plan/context.ts'
 import type { Result, Row } from '../plan/row.ts'
 import { applicationIdOf, type Environment } from './environment.ts'
@@ -85,9 +86,9 @@ export class RunningQuery {
           `the partition count of a source has changed, so the state is no longer valid. To recompute the results, terminate ${this.query.id} and create the query again`,
         )
       }
-      throw error instanceof ProcessingError && error.cause instanceof SqlError
-        ? new SqlError(`${this.query.id}: ${error.message}`)
-        : error
+      if (!(error instanceof ProcessingError && error.cause instanceof SqlError)) throw error
+      const advice = error.cause instanceof LossError ? ', and then resume the query or rerun its script' : ''
+      throw new SqlError(`${this.query.id}: ${error.message}${advice}`)
     }
   }
 

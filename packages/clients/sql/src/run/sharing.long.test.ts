@@ -44,7 +44,7 @@ it('lets other work run between the slow records of a persistent query', async (
   const seen = new Set<number>()
   const timer = setInterval(() => seen.add(script.problems.length), 0)
   onTestFinished(() => clearInterval(timer))
-  await script.run(`create stream c as select ${HEAVY} * 1000 as n from a`)
+  await script.run(`set 'ottla.on.failed.expression' = 'null'; create stream c as select ${HEAVY} * 1000 as n from a`)
   expect(script.problems).toHaveLength(20)
   expect(seen.size).toBeGreaterThan(6)
 })
