@@ -60,6 +60,7 @@ interface TransferOptions extends ClusterOptions {
 interface RestoreOptions extends TransferOptions {
   readonly at?: string
   readonly exact?: boolean
+  readonly allowInexact?: boolean
   readonly keyGeneration?: number
   readonly retention: boolean
   readonly topic?: string
@@ -97,6 +98,7 @@ export function backup(command: Command): void {
   addClusterOptions(withUrl('restore', 'restores a cluster or one topic, or resumes an interrupted restore'))
     .option('--at <time>', 'the point in time to restore, such as 2026-02-14T08:00:00Z (default: the last run)')
     .option('--exact', 'refuse to restore if the backup may be missing records from that time')
+    .option('--allow-inexact', 'exit with 0 even if a time between two runs may not be restored exactly')
     .option('--topic <name>', 'restore only this topic; the cluster may be in use')
     .option('--as <name>', 'with --topic: the name of the restored topic')
     .option('--schemas-topic <name>', "with --topic: the Schema Registry's topic (default: _schemas)")
@@ -187,7 +189,9 @@ async function restore(url: string, options: RestoreOptions): Promise<void> {
   }
   const what = `${pluralize(result.topics, 'topic')} as of ${formatIsoTime(result.atMs)}`
   failIfIncomplete(`the restore of ${what} has finished, but is incomplete`, result.problems)
-  failIfIncomplete(`the restore of ${what} has finished, but may not be exact`, result.uncertainties)
+  if (options.allowInexact !== true) {
+    failIfIncomplete(`the restore of ${what} has finished, but may not be exact`, result.uncertainties)
+  }
   if (result.wasComplete) {
     printNote(`Nothing was changed: an earlier run already restored ${what}.`)
   } else {

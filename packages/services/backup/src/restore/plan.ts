@@ -111,9 +111,16 @@ function reportLosses({ log, offset }: Cut, report: Report): void {
   if (heldBack !== undefined) report.warnInexact(heldBack)
   if (gap !== undefined && offset >= gap.from) {
     const loss = `offsets ${gap.from} to ${gap.to - 1} of partition ${partitionName(log)} were deleted before a run could copy them`
-    // Only a restored record after the gap proves that the gap precedes the restore point.
-    if (offset > gap.to && !topicPolicy(log.topic).isPurged) report.problems.add(loss)
-    else report.warnInexact(`${loss}, and may belong to this point in time`)
+    if (topicPolicy(log.topic).isPurged) {
+      report.warnInexact(
+        `${loss}. The Streams application or SQL query that owns this topic may miss them in its results. Rebuild those, or restore the time of a run`,
+      )
+    } else if (offset > gap.to) {
+      // Only a restored record after the gap proves that the gap precedes the restore point.
+      report.problems.add(loss)
+    } else {
+      report.warnInexact(`${loss}, and may belong to this point in time`)
+    }
   }
   if (minCut < log.maxCut && chunks.some(({ hasHoles, from, to }) => hasHoles && to > minCut && from <= offset)) {
     report.warnInexact(

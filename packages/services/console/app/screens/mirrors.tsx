@@ -79,7 +79,9 @@ function NoMirrors(): VNode {
     <section class="empty">
       <h2>No mirrors yet</h2>
       <p>Use a mirror for disaster recovery or to migrate to Ottla. To create one on an Ottla cluster, run:</p>
-      <CopyableCommand text={`${command} mirror create dr --from kafka-1:9092 --topics '.*' -b ${bootstrap}`} />
+      <CopyableCommand
+        text={`${command} mirror create dr --from kafka-1:9092 --topics '.*' --groups '.*' -b ${bootstrap}`}
+      />
     </section>
   )
 }

@@ -35,7 +35,7 @@ export const fileSource: Connector = sourceConnector({
         const { lines, length } = decodeLines(decoder, rest, limit)
         if (lines.length === 0) {
           throw new DataError(
-            `the line at byte ${cursor.position} of ${file} is not valid ${decoder.encoding.toUpperCase()}. Set ottla.encoding to its encoding, such as windows-1252, or set ottla.replace.invalid.text=true`,
+            `the line at byte ${cursor.position} of ${file} is not valid ${decoder.encoding.toUpperCase()}. Set ottla.encoding to its encoding, such as windows-1252, or set ottla.replace.invalid.text=true. Convert a UTF-16 file to UTF-8`,
           )
         }
         cursor.advance(rest.subarray(0, length))
