@@ -74,24 +74,43 @@ interface ReadableSample {
  * denial into the broker's audit log for every user who may only write. Rejects with a KafkaError.
  */
 export async function sampleIfReadable(kafka: Kafka, topic: string): Promise<ReadableSample | null> {
-  const { isMissing, mayRead, mayDescribeConfigs } = await fetchTopicRights(kafka, topic).catch((error: unknown) => {
-    if (!(error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION')) throw error
-    return { isMissing: false, mayRead: true, mayDescribeConfigs: false }
+  const rights = await fetchTopicRights(kafka, topic).catch((error: unknown) => {
+    if (error instanceof KafkaError) return null
+    throw error
   })
-  if (isMissing || !mayRead) return null
-  const { partitions } = (await kafka.admin().topics.describe(topic, { totalTimeoutMs: DESCRIBE_TIMEOUT_MS }))[0]!
+  // A broker that reports no permission at all may still allow the read.
+  if (rights !== null && (rights.isMissing || (rights.mayWrite && !rights.mayRead))) return null
+  const options = { totalTimeoutMs: DESCRIBE_TIMEOUT_MS }
+  const described = await kafka.admin().topics.describe(topic, options).catch(ignoreInaccessible)
+  if (described === null) return null
+  const { partitions } = described[0]!
   const online = partitions.flatMap(({ index, leader }) => (leader < 0 ? [] : { topic, partition: index }))
   async function* records(): AsyncGenerator<ConsumerRecord> {
     let isEmpty = true
-    for await (const record of sampleTopic(kafka.engine, online)) {
-      isEmpty = false
-      yield record
+    try {
+      for await (const record of sampleTopic(kafka.engine, online)) {
+        isEmpty = false
+        yield record
+      }
+    } catch (error) {
+      ignoreInaccessible(error)
+      return
     }
     if (isEmpty && online.length < partitions.length) {
       throw new KafkaError('LEADER_NOT_AVAILABLE', `some partitions of ${topic} have no leader`, { topic })
     }
   }
-  return { partitionCount: partitions.length, mayDescribeConfigs, records: records() }
+  return {
+    partitionCount: partitions.length,
+    mayDescribeConfigs: rights?.mayDescribeConfigs === true,
+    records: records(),
+  }
+}
+
+function ignoreInaccessible(error: unknown): null {
+  const codes = ['UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_TOPIC_EXCEPTION', 'TOPIC_AUTHORIZATION_FAILED']
+  if (error instanceof KafkaError && codes.includes(error.code)) return null
+  throw error
 }
 
 /** Whether the user has ALTER for the cluster (KIP-430). null if the broker is too old to report it. */

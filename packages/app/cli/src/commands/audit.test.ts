@@ -39,7 +39,9 @@ it('shows who has produced and consumed, on all brokers and also without a group
   expect(await audit('--topic', 'audit')).not.toContain('produced')
 
   await producer.send('audit', { value: JSON.stringify({ event: 'consumed', time: Date.now() }) })
-  expect((await run('audit', '-b', cluster.bootstrapServers)).err).toContain('not audit events')
+  const { code, err } = await run('audit', '-b', cluster.bootstrapServers)
+  expect([code, err]).toEqual([1, expect.stringContaining('not audit events')])
+  expect(await audit('--allow-incomplete')).toContain('payments')
 })
 
 it('counts the records that a member of a share group gets', async () => {

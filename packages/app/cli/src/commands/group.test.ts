@@ -113,6 +113,13 @@ describe('ottla group lag --max-time-lag', () => {
     expect(await check()).toMatchObject({ code: 1, err: expect.stringContaining('orders-0 is unknown') as string })
   })
 
+  it.each(['lag', 'describe'])('`group %s` also fails without the option if it misses a partition', async (command) => {
+    const { server } = await startLaggingGroup(Date.now())
+    server.faults.fail('ListOffsets', 'UNKNOWN_SERVER_ERROR', { times: 2 })
+    const { code, err } = await run('group', command, 'billing', '-b', server.bootstrapServers)
+    expect([code, err]).toEqual([1, expect.stringContaining('the result is incomplete')])
+  })
+
   it('fails if a partition cannot be checked', async () => {
     const { server, check } = await startLaggingGroup(Date.now())
     expect(await check()).toMatchObject({ code: 0, err: '' })

@@ -66,3 +66,12 @@ it('prints a group id as text, in a description and in CSV', async () => {
   expect(await output('group', 'describe', groupId, ...brokers)).toMatch(/^=1\\n\\u009b2J {2}Empty/)
   expect(await output('group', 'ls', '-o', 'csv', ...brokers)).toContain(`"'${groupId}"`)
 })
+
+it('keeps the digits of a number in the schema of a project file', async () => {
+  const file = save(
+    'ottla.yaml',
+    '\uFEFFschemas:\n  ids-value:\n    type: json\n    schema: { const: 1541815603606036481 }\n',
+  )
+  await output('apply', '-f', file, '--yes', registry, ...brokers)
+  expect(await output('schema', 'get', 'ids-value', registry)).toContain('1541815603606036481')
+})

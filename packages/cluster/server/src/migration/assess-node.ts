@@ -4,10 +4,10 @@
  * still run. Nothing is written, and no connection is opened.
  */
 import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
 import { silentLogger } from '@ottla/base'
 import { NodeClock, NodeNetwork, NodeRandom } from '@ottla/io-node'
 import { NodeDisk } from '@ottla/io-node/disk'
+import { readTextFile } from '@ottla/io-node/text-files'
 import {
   BrokerConfig,
   brokerConfigOf,
@@ -171,7 +171,7 @@ class NodeAssessment {
   async #withCredentials(written: BrokerConfig): Promise<BrokerConfig> {
     let config = written
     try {
-      config = await withJaasFile(written, this.#node.environment ?? {}, (path) => readFile(path, 'utf8'))
+      config = await withJaasFile(written, this.#node.environment ?? {}, readTextFile)
     } catch (error) {
       const { message } = error as Error
       if (error instanceof ConfigError) this.#report('blocker', message)

@@ -6,7 +6,7 @@ import type { KeyFormat } from '../../../src/record-types.ts'
 import { callApi } from '../../state/api.ts'
 
 const KEY_ENCODINGS = [
-  ['topic', "The topic's key schema, if any"],
+  ['topic', "The topic's default"],
   ['text', 'Plain text'],
   ['base64', 'Bytes in base64'],
 ] as const
