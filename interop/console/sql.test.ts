@@ -1,5 +1,6 @@
 // A real browser uses the SQL page of `ottla dev`.
 import { expect, test } from 'vitest'
+import { replaceText } from './browser.ts'
 import { openDevConsole, WAIT } from './dev-console.ts'
 
 const { page, kafka, run, check } = await openDevConsole('sql')
@@ -75,6 +76,24 @@ select region, count(*) as orders, sum(total) as total from orders group by regi
   await page.getByLabel('Type delete to confirm').fill('delete')
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
   await expect.poll(topics, WAIT).not.toContain('sales')
+})
+
+test('a confirmation deletes the topic that it names, even after the statement was edited', async () => {
+  await page.goto('/sql')
+  await run(`create stream scratch (n int) with (kafka_topic = 'scratch', partitions = 1, format = 'json');
+create stream keepme (n int) with (kafka_topic = 'keepme', partitions = 1, format = 'json')`)
+  const topics = async (): Promise<string[]> => (await kafka.admin().topics.list()).map(({ name }) => name)
+  await expect.poll(topics, WAIT).toContain('keepme')
+  await run('drop stream scratch delete topic')
+  await page.getByText('This deletes the topic of scratch').waitFor()
+  await replaceText(page, 'Statements', 'drop stream keepme delete topic')
+  await page.getByRole('button', { name: 'Delete' }).click()
+  await page.getByLabel('Type delete to confirm').fill('delete')
+  await check('confirm-deletion')
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+  await expect
+    .poll(async () => (await topics()).filter((name) => /scratch|keepme/.test(name)), WAIT)
+    .toEqual(['keepme'])
 })
 
 test('the record list decodes the keys of a windowed table', async () => {

@@ -32,7 +32,9 @@ const NO_RUN: Run = { statements: '', isRunning: false, result: null, notes: [],
 
 interface Execution {
   readonly run: Run
-  readonly start: (mayDelete?: boolean) => Promise<void>
+  readonly start: () => Promise<void>
+  /** Repeats the statements of the current run, which the editor may no longer hold, and lets them delete topics. */
+  readonly confirmDeletion: () => Promise<void>
   readonly stop: () => void
 }
 
@@ -42,15 +44,15 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
   const running = useRef<AbortController | null>(null)
   useEffect(() => () => running.current?.abort(), [])
 
-  const start = async (mayDelete = false): Promise<void> => {
+  const execute = async (statements: string, mayDelete: boolean): Promise<void> => {
     running.current?.abort()
     const controller = (running.current = new AbortController())
     const update = (change: Partial<Run>): void => {
       if (running.current === controller) run.value = { ...run.value, ...change }
     }
-    update({ ...NO_RUN, statements: text.value, isRunning: true })
-    navigate(withQuery({ q: text.value.length > MAX_URL_QUERY_CHARS ? '' : text.value, sort: '' }), true)
-    const body = { statements: text.value, unmask: unmask.value, mayDelete }
+    update({ ...NO_RUN, statements, isRunning: true })
+    navigate(withQuery({ q: statements.length > MAX_URL_QUERY_CHARS ? '' : statements, sort: '' }), true)
+    const body = { statements, unmask: unmask.value, mayDelete }
     try {
       await readLines<SqlProgress>(
         '/api/sql',
@@ -66,7 +68,13 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
     update({ isRunning: false })
     clusterChanges.dispatchEvent(new Event('change'))
   }
-  return { run: run.value, start, stop: () => running.current?.abort() }
+  const shown = run.value
+  return {
+    run: shown,
+    start: () => execute(text.value, false),
+    confirmDeletion: () => execute(shown.statements, true),
+    stop: () => running.current?.abort(),
+  }
 }
 
 export function Sql(): VNode {
@@ -74,7 +82,7 @@ export function Sql(): VNode {
   // A link only fills the editor. Running it automatically could drop a table.
   const text = useSignal(queryParam('q').replaceAll(/\r\n?/g, '\n'))
   const unmask = useSignal(false)
-  const { run, start, stop } = useExecution(text, unmask)
+  const { run, start, confirmDeletion, stop } = useExecution(text, unmask)
   const runExample = (statement: string): void => {
     text.value = statement
     window.scrollTo(0, 0)
@@ -107,7 +115,7 @@ export function Sql(): VNode {
         </label>
       </div>
       {failure?.code === 'DELETES_TOPIC' ? (
-        <ConfirmDeletion warning={failure.message} confirm={() => void start(true)} />
+        <ConfirmDeletion warning={failure.message} confirm={() => void confirmDeletion()} />
       ) : (
         failure !== null && <FailureNotice text={failure.message} />
       )}
