@@ -8,8 +8,7 @@
  * | 1 | `keys/N` holds the batches of the key topics, without their history |
  */
 import type { Run } from './format.ts'
-import { emptyKeyring, liveRecords, settingsOf } from './keys/keyring.ts'
-import { toKeyRecords } from './keys/topics.ts'
+import { emptyKeyring, liveRecords, settingsOf, toKeyRecords } from './keys/keyring.ts'
 import { recordsOf } from './transactions.ts'
 import { batchesOf } from './work.ts'
 

@@ -148,7 +148,7 @@ function withClosingWindow(select: Select, { isDeduplicated }: Source): Select {
 
 function jsonLayout(id: string, dialect: number): StateLayout {
   const json = <T>(migrate: (stored: never) => T = (stored) => stored): Serde<T> => ({
-    serialize: typedJson.serialize,
+    serialize: (value, context) => typedJson.serialize(value, context),
     deserialize: (bytes, context) => migrate(typedJson.deserialize(bytes, context) as never),
   })
   // The repartition topic of a join on another column than the primary key held bare rows.
@@ -183,5 +183,5 @@ function retractableState(state: Value, initial: Value): Value {
     const sums = [count * mean, 0, squares + count * mean ** 2, 0, 0]
     return sums.every(Number.isFinite) ? [count, 0, sums.map((sum) => Decimal.of(sum))] : [count, count, initial[2]]
   }
-  return state
+  return state as Value[]
 }

@@ -5,6 +5,7 @@
  * topic may be deleted, truncated or recreated by mistake.
  */
 import type { Cryptography } from '@ottla/base'
+import type { BatchRecord } from '@ottla/protocol'
 import type { Keyring, KeyTopicRecord, SavedKey, TopicSettings } from '../format.ts'
 import { partitionName } from '../work.ts'
 
@@ -17,6 +18,14 @@ export interface KeyPartition {
 
 export interface KeyTopic extends TopicSettings {
   readonly partitions: readonly KeyPartition[]
+}
+
+export function toKeyRecords(
+  records: readonly Pick<BatchRecord, 'offset' | 'key' | 'value'>[],
+): KeyPartition['records'] {
+  return records.flatMap(({ offset, key, value }) =>
+    key === null ? [] : { offset, key: key.toString('latin1'), value: value?.toString('latin1') ?? null },
+  )
 }
 
 /** The properties of a record value that can change while the key stays the same. */

@@ -2,10 +2,9 @@
 
 import { DATA_KEY_TOPIC, isKeyTopic, PERSON_KEY_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, partial, type TopicPartition } from '@ottla/client'
-import type { BatchRecord } from '@ottla/protocol'
 import { listOffsets, listSourceTopics, readCommitted } from '../source.ts'
 import { partitionName } from '../work.ts'
-import type { KeyPartition, KeyTopic } from './keyring.ts'
+import { type KeyPartition, type KeyTopic, toKeyRecords } from './keyring.ts'
 
 /** A registry whose schemas are not in `_schemas` appends a suffix. */
 const DEFAULT_KEY_TOPICS = [DATA_KEY_TOPIC, PERSON_KEY_TOPIC]
@@ -48,12 +47,4 @@ async function readPartition(
     }
   }
   return { start, end, records: [...latest.values()] }
-}
-
-export function toKeyRecords(
-  records: readonly Pick<BatchRecord, 'offset' | 'key' | 'value'>[],
-): KeyPartition['records'] {
-  return records.flatMap(({ offset, key, value }) =>
-    key === null ? [] : { offset, key: key.toString('latin1'), value: value?.toString('latin1') ?? null },
-  )
 }
