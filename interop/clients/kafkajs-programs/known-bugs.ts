@@ -147,6 +147,13 @@ export const KNOWN_BUGS: Readonly<Record<string, readonly Edit[]>> = {
       $&`,
     ],
   ],
+  'A new producer refuses to send until `connect` is called': [
+    [
+      PRODUCER,
+      'let connectionStatus = CONNECTION_STATUS.DISCONNECTED',
+      'let connectionStatus = CONNECTION_STATUS.CONNECTED',
+    ],
+  ],
   '`disconnect` leaves a transaction open, which blocks consumers until it times out': [
     [
       PRODUCER,

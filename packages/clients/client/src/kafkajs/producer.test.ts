@@ -90,6 +90,14 @@ describe('the producer of KafkaJS with a real node', () => {
     await producer.disconnect()
   })
 
+  it('connects on its first send', async () => {
+    const producer = new Kafka({ brokers: server.brokers, logLevel: logLevel.NOTHING }).producer()
+    expect(await producer.send({ topic: 'unconnected', messages: [{ value: 'a' }] })).toMatchObject([
+      { baseOffset: '0' },
+    ])
+    await producer.disconnect()
+  })
+
   it('connects with the socket factory of the application, without TLS if `ssl` is not set', async () => {
     const seen: unknown[] = []
     const socketFactory: KafkaConfig['socketFactory'] = ({ host, port, ssl, onConnect }) => {

@@ -102,7 +102,8 @@ class ProducerPool {
   readonly #partitioner: (args: PartitionerArgs) => number
   readonly #commitListeners: CommitListeners
   #producers = new Map<string | number, EngineProducer>()
-  #state: 'connected' | 'disconnecting' | 'disconnected' = 'disconnected'
+  /** Unlike in KafkaJS, a new producer connects on its first send. */
+  #state: 'connected' | 'disconnecting' | 'disconnected' = 'connected'
   #transaction: { readonly isActive: boolean } | null = null
 
   constructor(client: Client<ProducerEvents>, options: ProducerConfig, commitListeners: CommitListeners) {
