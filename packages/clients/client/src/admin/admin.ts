@@ -1,4 +1,5 @@
 import type { Engine } from '../engine/engine.ts'
+import { KafkaError } from '../errors.ts'
 import { Acls } from './acls.ts'
 import { Cluster } from './cluster.ts'
 import { Configs } from './configs.ts'
@@ -33,6 +34,14 @@ export class Admin {
   readonly quotas: Quotas
   readonly users: Users
   readonly tokens: Tokens
+
+  /** @internal For JavaScript programs, which would otherwise fail on `undefined`. */
+  get mirrors(): never {
+    throw new KafkaError(
+      'INVALID_ARGUMENT',
+      "`admin.mirrors` has moved. Use `new Mirrors(kafka)` from 'ottla/mirroring'",
+    )
+  }
 
   /** @internal */
   constructor(engine: Engine) {

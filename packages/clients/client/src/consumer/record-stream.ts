@@ -23,6 +23,8 @@ export interface StreamOptions {
 
 const DEFAULT_MAX_UNACKNOWLEDGED = 10_000
 const OVERDUE_CHECK_INTERVAL_MS = 30_000
+/** A sink that collects records has this long for its first acknowledgement, once the stream is full. */
+const FIRST_ACKNOWLEDGEMENT_TIMEOUT_MS = 10_000
 
 /** Streams buffer records between their stages, so only the sink knows when a record is processed. */
 export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
@@ -36,6 +38,7 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
   #overdueTimer: Timer | null = null
   #isCancelled = false
   #hasDelivered = false
+  #hasAcknowledged = false
 
   constructor(world: ClientWorld, host: IteratorHost<R>, hasGroup: boolean, options: StreamOptions) {
     this.#world = world
@@ -70,10 +73,13 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   async #pull(): Promise<void> {
+    let deadline: Timer | undefined
     while (this.#feed.inFlight.hasAtLeast(this.#maxUnacknowledged) && !this.#feed.stopped && !this.#isCancelled) {
       this.#iterator.releaseBatch()
+      deadline ??= this.#world.clock.schedule(FIRST_ACKNOWLEDGEMENT_TIMEOUT_MS, () => this.#failIfNeverAcknowledged())
       await this.#feed.awaitChange()
     }
+    deadline?.cancel()
     if (this.#isCancelled) return
     const { done, value } = await this.#iterator.next().catch((error: unknown) => {
       this.#cancel()
@@ -82,6 +88,14 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
     if (this.#isCancelled) return
     if (done === true) this.#controller.close()
     else this.#controller.enqueue(value as StreamRecord<R>)
+  }
+
+  #failIfNeverAcknowledged(): void {
+    if (this.#hasAcknowledged || this.#isCancelled) return
+    const message = `the stream has delivered ${this.#maxUnacknowledged} records, and none was acknowledged or committed. Call \`acknowledge()\` on every record. If your sink collects more records first, raise \`maxUnacknowledged\``
+    this.#controller.error(new KafkaError('INVALID_ARGUMENT', message))
+    this.#cancel()
+    this.#feed.wake()
   }
 
   /** Acknowledgements still count afterwards, but nothing waits for them. */
@@ -98,6 +112,7 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
     if (!this.#hasGroup) markProcessed()
     else if (this.#overdueTimer === null) this.#watchOldest()
     const acknowledge = (): void => {
+      this.#hasAcknowledged = true
       markProcessed()
       this.#feed.wake()
     }

@@ -125,6 +125,14 @@ describe('a stream', () => {
     expect((await clock.drive(third)).value!.offset).toBe(2)
   })
 
+  it('fails instead of stalling if its reader never acknowledges', async () => {
+    const { clock, consumer } = await setUp()
+    const reading = consumer.stream({ maxUnacknowledged: 2 }).pipeTo(new WritableStream())
+    const failure = reading.catch((error: Error) => error.message)
+    await clock.runFor(70_000)
+    expect(await Promise.race([failure, Promise.resolve('still waiting')])).toContain('Call `acknowledge()`')
+  })
+
   it('commits the acknowledgements that arrive while the consumer closes', async () => {
     const { scene, clock, consumer } = await setUp()
     const write = ({ acknowledge }: { acknowledge: () => void }): void => void clock.schedule(2000, acknowledge)
