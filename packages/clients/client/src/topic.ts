@@ -4,9 +4,8 @@ import type { EncryptionObserver } from '@ottla/base'
 import {
   assertOptions,
   type ExactNumbers,
+  jsonParserFor,
   option,
-  parseJson,
-  parsePlainJson,
   type RegistryConnection,
   refuseChangedByJson,
   stringifyJson,
@@ -114,9 +113,9 @@ export function string(): Serde<string> {
 const SCHEMA_PROPERTIES = ['~standard', '$schema', 'type', 'properties']
 
 /**
- * A serde for JSON. It returns what `JSON.parse` would, so a number with too many digits is rounded, and it does not
- * check that values have the type `T`. Writing NaN or Infinity throws RangeError. For JSON with a schema, such as one
- * of zod, use `json` of `ottla/schema`.
+ * A serde for JSON. It does not check that values have the type `T`. Reading a number that a double cannot hold throws
+ * RangeError, unless `exactNumbers: false` asks for rounding. So does writing NaN or Infinity. For JSON with a schema,
+ * such as one of zod, use `json` of `ottla/schema`.
  */
 export function json<T>(options?: { readonly exactNumbers?: false }): Serde<T>
 /**
@@ -130,7 +129,7 @@ export function json(options: { readonly exactNumbers?: boolean } = {}): Serde<u
   }
   assertOptions('`json`', options, { exactNumbers: option.boolean })
   const { exactNumbers = false } = options
-  const parse = exactNumbers ? parseJson : parsePlainJson
+  const parse = jsonParserFor(options.exactNumbers)
   return {
     serialize: (value, context) => {
       const text = stringifyJson(value)

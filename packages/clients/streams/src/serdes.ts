@@ -2,8 +2,6 @@ import {
   assertOptions,
   KEY_WINDOW_BYTES,
   option,
-  parseJsonNumbers,
-  parsePlainJson,
   readKeyWindow,
   readLong,
   stringifyJson,
@@ -74,31 +72,12 @@ export const defaultKeySerde: Serde<unknown> = {
 const plainJson = json<unknown>()
 const exactJson = json<unknown>({ exactNumbers: true })
 
-/** Like `json()`, but an application that has not chosen to round 64-bit ids must not forward them changed. */
-export const defaultSourceSerde: Serde<unknown> = {
-  serialize: (value, context) => plainJson.serialize(value, context),
-  deserialize: (bytes, context) => {
-    const text = bytes.toString('utf8')
-    // `plainJson` explains the magic byte of a record with a schema.
-    if (bytes[0] === 0) return plainJson.deserialize(bytes, context)
-    return LONG_INTEGER.test(text) ? parseJsonNumbers(text, refuseRoundedInteger) : parsePlainJson(text)
-  },
-}
-
-function refuseRoundedInteger(value: number, source: string): number {
-  if (Number.isSafeInteger(value) || !/^-?\d+$/.test(source) || String(value) === source) return value
-  throw new RangeError(
-    'an integer beyond 2^53 would lose digits. Give the topic the serde json({ exactNumbers: true }), or json() to round it',
-  )
-}
-
 /**
- * The serde of values if the application does not choose one.
+ * The serde of values if the application does not choose one. It reads the application's topics as `json()` does.
  * Internal topics preserve both the digits and the types of numbers.
  */
 export const defaultValueSerde: Serde<unknown> = {
-  deserialize: (bytes, context) =>
-    (context.isInternal === true ? exactJson : defaultSourceSerde).deserialize(bytes, context),
+  deserialize: (bytes, context) => (context.isInternal === true ? exactJson : plainJson).deserialize(bytes, context),
   serialize: (value, context) => {
     const text = exactJson.serialize(value, context) as string
     const hasLongInteger = context.isInternal === true && LONG_INTEGER.test(text)

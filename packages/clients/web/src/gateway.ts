@@ -41,7 +41,7 @@ export class Gateway {
     name: string,
     options?: TopicOptions & { readonly exactIntegers?: false },
   ): WebTopic<K, V>
-  /** With `exactIntegers`, an integer beyond 2^53 is a bigint. By default, it is rounded as by `JSON.parse`. */
+  /** With `exactIntegers`, an integer beyond 2^53 is a bigint. By default it throws, and `false` rounds it. */
   topic<K = string, V = unknown>(
     name: string,
     options: TopicOptions & { readonly exactIntegers: boolean },

@@ -41,12 +41,17 @@ export function fromBase64(text: string): Uint8Array {
   return Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
 }
 
-/** Turns a result of `parse` into that of `JSON.parse`. */
-export function roundIntegers(value: unknown): unknown {
-  if (typeof value === 'bigint') return Number(value)
+/** Turns a result of `parse` into that of `JSON.parse`. Throws RangeError if that changes digits, unless `mayRound`. */
+export function withoutBigints(value: unknown, mayRound: boolean): unknown {
+  if (typeof value === 'bigint') {
+    if (mayRound || String(Number(value)) === String(value)) return Number(value)
+    throw new RangeError(
+      'an integer would lose digits. To keep them, open the topic with { exactIntegers: true }. To round, use { exactIntegers: false }',
+    )
+  }
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map(roundIntegers)
-  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, roundIntegers(item)]))
+  if (Array.isArray(value)) return value.map((item) => withoutBigints(item, mayRound))
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, withoutBigints(item, mayRound)]))
 }
 
 /** `T` as a topic with `exactIntegers` reads it. */

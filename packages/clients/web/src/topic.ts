@@ -1,6 +1,6 @@
 import { backOff, type Call, type Connection, type ErrorBody, GatewayError } from './connection.ts'
 import { type EventOptions, follow, type Gap } from './events.ts'
-import { fromBase64, roundIntegers, stringify } from './json.ts'
+import { fromBase64, stringify, withoutBigints } from './json.ts'
 import { checkOptions } from './options.ts'
 
 const SEND_ATTEMPTS = 6
@@ -92,7 +92,7 @@ export class WebTopic<K, V> {
   readonly name: string
   readonly #connection: Connection
   readonly #options: TopicOptions
-  readonly #exactIntegers: boolean
+  readonly #exactIntegers: boolean | undefined
   readonly #path: string
   readonly #formats: NonNullable<Call['query']>
 
@@ -100,7 +100,7 @@ export class WebTopic<K, V> {
   constructor(
     connection: Connection,
     name: string,
-    { exactIntegers = false, ...options }: TopicOptions & { readonly exactIntegers?: boolean },
+    { exactIntegers, ...options }: TopicOptions & { readonly exactIntegers?: boolean },
   ) {
     this.#exactIntegers = exactIntegers
     this.name = name
@@ -235,7 +235,7 @@ export class WebTopic<K, V> {
   #decode<R extends WebRecord<K, V>>(record: R): R {
     const decode = (part: unknown, format: Format | undefined): unknown => {
       if (format === 'binary' && part !== null) return fromBase64((part as { base64: string }).base64)
-      return this.#exactIntegers ? part : roundIntegers(part)
+      return this.#exactIntegers === true ? part : withoutBigints(part, this.#exactIntegers === false)
     }
     const { keyFormat, valueFormat } = this.#options
     return { ...record, key: decode(record.key, keyFormat), value: decode(record.value, valueFormat) }

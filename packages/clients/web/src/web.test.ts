@@ -30,7 +30,8 @@ it('keeps long integers and bytes', async () => {
     real: 0.1234567890123456,
   }
   await gateway.topic('a').send({ key: 'k', value, headers: { h: ['x', Uint8Array.of(255)] } })
-  const plain = await gateway.topic('a').read({ partition: 0 })
+  await expect(gateway.topic('a').read({ partition: 0 })).rejects.toThrow('exactIntegers: true')
+  const plain = await gateway.topic('a', { exactIntegers: false }).read({ partition: 0 })
   expect(plain.records[0]!.value).toEqual({ ...value, big: -(2 ** 63) })
   const { records, next } = await gateway.topic('a', { exactIntegers: true }).read({ partition: 0 })
   expect([records, next]).toMatchObject([[{ key: 'k', value, headers: { h: ['x', { base64: '/w==' }] } }], 1])

@@ -56,10 +56,10 @@ export {
   exceedsJsonLength,
   hasMoreJsonValues,
   jsonNumberText,
+  jsonParserFor,
   mayLoseDigits,
   parseJson,
   parseJsonNumbers,
-  parsePlainJson,
   stringifyJson,
   stringifyJsonNumbers,
 } from './json-numbers.ts'

@@ -16,6 +16,8 @@ const MAY_LOSE_DIGITS = /\d[\d.]{15}|\d[eE][+-]?\d{3}/
 const LONG_NUMBER_TOKEN = /(?:^|[:,[\s])-?(?:[\d.]{16}|[\d.]{1,15}[eE][+-]?\d{3})/
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
 const WHOLE_NUMBER = /^-?\d+$/
+/** The limit of `toPrecision`. */
+const MAX_PRECISION = 100
 
 /** `JSON.parse` cannot be interrupted, and allocates an object for as few as three bytes. */
 const MAX_VALUES = 1_000_000
@@ -57,12 +59,8 @@ export function parseJsonNumbers(text: string, numberOf: (value: number, source:
 export function parseJson(text: string): unknown {
   checkJsonSize(text)
   const plain = JSON.parse(text) as unknown
-  if (!mayLoseDigits(text) || !LONG_NUMBER_TOKEN.test(text)) return plain
-  for (const [token] of text.matchAll(STRING_OR_NUMBER)) {
-    if (token.startsWith('"') || typeof toExactNumber(Number(token), token) === 'number') continue
-    return parseJsonNumbers(text, toExactNumber)
-  }
-  return plain
+  const needsExactNumbers = someLongNumber(text, (source) => typeof toExactNumber(Number(source), source) !== 'number')
+  return needsExactNumbers ? parseJsonNumbers(text, toExactNumber) : plain
 }
 
 /** For Node 20: each number is replaced by its index while the text is parsed. */
@@ -78,10 +76,36 @@ function replaceNumbers(text: string, replace: (source: string) => string): stri
   return text.replace(STRING_OR_NUMBER, (token) => (token.startsWith('"') ? token : replace(token)))
 }
 
-/** `JSON.parse` with a size limit: every number becomes the nearest double. Throws SyntaxError or RangeError. */
-export function parsePlainJson(text: string): unknown {
-  checkJsonSize(text)
-  return JSON.parse(text) as unknown
+/** Returns the parser for the `exactNumbers` option of a JSON serde. It throws SyntaxError or RangeError. */
+export function jsonParserFor(exactNumbers: boolean | undefined): (text: string) => unknown {
+  if (exactNumbers === true) return parseJson
+  return (text) => {
+    checkJsonSize(text)
+    const plain = JSON.parse(text) as unknown
+    if (exactNumbers === undefined && someLongNumber(text, isChangedByDouble)) {
+      throw new RangeError(
+        'a JSON number would lose digits. To keep them, give the serde { exactNumbers: true }. To round, use { exactNumbers: false }',
+      )
+    }
+    return plain
+  }
+}
+
+function someLongNumber(text: string, test: (source: string) => boolean): boolean {
+  if (!mayLoseDigits(text) || !LONG_NUMBER_TOKEN.test(text)) return false
+  for (const [token] of text.matchAll(STRING_OR_NUMBER)) {
+    if (!token.startsWith('"') && test(token)) return true
+  }
+  return false
+}
+
+/** A fraction such as 0.10000000000000001 is a double that another language has printed with more digits. */
+function isChangedByDouble(source: string): boolean {
+  if (fitsNumber(source)) return false
+  const value = Number(source)
+  if (WHOLE_NUMBER.test(source) || !Number.isFinite(value)) return true
+  const digits = source.replace(/e.*/i, '').replace(/\D/g, '').replace(/^0+/, '').length
+  return digits > MAX_PRECISION || Decimal.of(value.toPrecision(digits)).compare(Decimal.of(source)) !== 0
 }
 
 /** `T` as a serde with `exactNumbers` reads it: a number that a double cannot hold has one of the types `Wide`. */

@@ -1,5 +1,5 @@
 /** Decodes a key, value or header that names no schema. The result depends only on the bytes and the stated format. */
-import { parseJson, parsePlainJson } from './json-numbers.ts'
+import { jsonParserFor } from './json-numbers.ts'
 
 /** `auto` accepts JSON, text and binary data. The other formats accept only what they name. */
 export type SchemalessFormat = 'auto' | 'json' | 'text'
@@ -36,7 +36,7 @@ export function decodeSchemaless(
   if (format === 'text') return { kind: 'text', text }
   // Java's JSON parsers also skip a byte order mark.
   const json = text.startsWith('\ufeff') ? text.slice(1) : text
-  const parse = numbers === 'exact' ? parseJson : parsePlainJson
+  const parse = jsonParserFor(numbers === 'exact')
   try {
     if (JSON_START.test(json)) return { kind: 'json', value: parse(json), text: json }
   } catch (error) {

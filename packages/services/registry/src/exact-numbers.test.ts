@@ -17,10 +17,25 @@ async function exchange<T>(writer: Serde<unknown>, reader: Serde<T>, value: unkn
   return await reader.deserialize(Buffer.from(await writer.serialize(value, context)), context)
 }
 
+const rounding = { ...plain, exactNumbers: false } as const
+
 it.each([
-  ['without a schema', plainJson<number[]>(), plainJson<number[]>({ exactNumbers: true })],
-  ['with a schema', json<number[]>({ type: 'array' }, plain), json<number[]>({ type: 'array' }, exact)],
-] as const)('JSON %s has only plain numbers by default', async (_name, plainSerde, exactSerde) => {
+  ['without a schema', plainJson<number[]>()],
+  ['with a schema', json<number[]>({ type: 'array' }, plain)],
+] as const)('by default, JSON %s refuses a number that it would change', async (name, serde) => {
+  const writer = name === 'with a schema' ? json<number[]>({ type: 'array' }, exact) : plainJson({ exactNumbers: true })
+  for (const number of [ID, 1541815603606036480n, Decimal.of('12345678901234567.89')]) {
+    await expect(exchange(writer as never, serde, [number])).rejects.toThrow('exactNumbers: true')
+  }
+  // Other languages print doubles with 17 digits.
+  const doubles = [Decimal.of('0.10000000000000001'), 1.7987616e18, String(ID)]
+  expect(await exchange(writer as never, serde, doubles)).toEqual([0.1, 1.7987616e18, String(ID)])
+})
+
+it.each([
+  ['without a schema', plainJson<number[]>({ exactNumbers: false }), plainJson<number[]>({ exactNumbers: true })],
+  ['with a schema', json<number[]>({ type: 'array' }, rounding), json<number[]>({ type: 'array' }, exact)],
+] as const)('JSON %s rounds numbers or keeps their digits on request', async (_name, plainSerde, exactSerde) => {
   const rounded = await exchange(exactSerde, plainSerde, NUMBERS)
   expectTypeOf(rounded).toEqualTypeOf<number[]>()
   expect(rounded).toStrictEqual([2 ** 53, 0.1, 1])

@@ -86,7 +86,8 @@ it('transforms a value only once, and not in a state store', async () => {
 it('reads a large number, and loses no digits with exactNumbers', async () => {
   expect((await exchange(json(z.array(z.number())), [1e20]))[1]).toEqual([1e20])
   const bytes = await json({ type: 'integer' }).serialize(2n ** 53n + 1n, context)
-  expect(json(z.number()).deserialize(bytes, context)).toBe(2 ** 53)
+  expect(() => json(z.number()).deserialize(bytes, context)).toThrow('would lose digits')
+  expect(json(z.number(), { exactNumbers: false }).deserialize(bytes, context)).toBe(2 ** 53)
   expect(() => json(z.number(), { exactNumbers: true }).deserialize(bytes, context)).toThrow('received bigint')
 })
 

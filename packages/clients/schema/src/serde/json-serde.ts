@@ -2,10 +2,10 @@ import {
   after,
   assertOptions,
   type ExactNumbers,
+  jsonParserFor,
   mayLoseDigits,
   option,
   parseJson,
-  parsePlainJson,
   refuseChangedByJson,
   stringifyJson,
 } from '@ottla/base'
@@ -54,7 +54,7 @@ export interface StandardSchemaOptions extends SerdeOptions, NumberOptions {
  * - A JSON Schema, as an object or a string. A value that needs a keyword which cannot be checked is rejected with
  *   SchemaError.
  *
- * Numbers are read as by `JSON.parse`, unless `exactNumbers` is set.
+ * Reading a number that a double cannot hold throws RangeError, unless `exactNumbers` is set.
  *
  * Throws SchemaError for anything else, and if a Standard Schema has a type that JSON does not have.
  *
@@ -74,9 +74,9 @@ export function json<T>(
 ): SchemaSerde<ExactNumbers<T>>
 export function json(schema: object | string, options: StandardSchemaOptions = {}): SchemaSerde<unknown> {
   assertOptions('`json`', options, { ...SERDE_OPTIONS, jsonSchema: option.anyOf(option.object, option.string) })
-  const { exactNumbers = false } = options
+  const { exactNumbers } = options
   if (!isStandardSchema(schema)) return createSerde(options, validatingFormat(parseJsonSchema(schema), exactNumbers))
-  const parse = exactNumbers ? parseForValidation : parsePlainJson
+  const parse = exactNumbers === true ? parseForValidation : jsonParserFor(exactNumbers)
   return createSerde(options, {
     schemaType: 'JSON',
     schema: parseJsonSchema(options.jsonSchema ?? jsonSchemaOf(schema)),
@@ -86,7 +86,8 @@ export function json(schema: object | string, options: StandardSchemaOptions = {
   })
 }
 
-function validatingFormat(schema: JsonSchema, exactNumbers: boolean): Format {
+function validatingFormat(schema: JsonSchema, exactNumbers: boolean | undefined): Format {
+  const parse = jsonParserFor(exactNumbers)
   const assertValid = (value: unknown): unknown => {
     const problem = schema.violation(value)
     if (problem !== null) throw new TypeError(problem)
@@ -99,16 +100,16 @@ function validatingFormat(schema: JsonSchema, exactNumbers: boolean): Format {
     // Dates and other objects become JSON first, because the schema describes that.
     encode: (value, { isInternal, topic }) => {
       const text = stringifyJson(value)
-      if (isInternal === true) refuseChangedByJson(value, topic, exactNumbers)
+      if (isInternal === true) refuseChangedByJson(value, topic, exactNumbers === true)
       assertValid(parseJson(text))
       return Buffer.from(text)
     },
     decode: (framed) => {
       // The schema applies to the stored digits, as in the broker. Rounding could move a value across a bound.
       const exact = assertValid(decodeValue(framed))
-      if (exactNumbers) return exact
+      if (exactNumbers === true) return exact
       const text = framed.data.toString()
-      return mayLoseDigits(text) ? parsePlainJson(text) : exact
+      return mayLoseDigits(text) ? parse(text) : exact
     },
   }
 }

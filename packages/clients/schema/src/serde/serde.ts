@@ -34,7 +34,7 @@ export interface SerdeOptions {
 export interface NumberOptions<IsExact extends boolean = boolean> {
   /**
    * Reads an integer beyond 2^53 as a bigint, and any other JSON number that a double cannot hold as a `Decimal`. By
-   * default, JSON rounds such numbers as `JSON.parse` does, and Avro and Protobuf throw RangeError.
+   * default, such a number throws RangeError. With `false`, JSON rounds it as `JSON.parse` does.
    */
   readonly exactNumbers?: IsExact
 }

@@ -1,7 +1,7 @@
-import type { Serde, Topic } from '@ottla/client'
+import { json, type Topic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { type Processor, processorStep } from '../processing.ts'
-import { defaultSourceSerde, defaultValueSerde, type KeyValueSerdes } from '../serdes.ts'
+import { defaultValueSerde, type KeyValueSerdes } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { type ConsumedOptions, Topology } from '../topology/topology.ts'
@@ -138,8 +138,7 @@ export class StreamsBuilder {
   #tableOf<K, V>(topic: Source<K, V>, options: StoreOptions<V> & SourceOptions<K, V>) {
     const declared = this.#serdesOf(topic, options)
     // The store may be restored from the source topic, so both must read numbers in the same way.
-    const serdes =
-      declared.value === defaultValueSerde ? { ...declared, value: defaultSourceSerde as Serde<V> } : declared
+    const serdes = declared.value === defaultValueSerde ? { ...declared, value: json<V>() } : declared
     const store = this.#graph.storeName(`${nameOf(topic)}-`, options.store)
     const source = this.#graph.name('KSTREAM-SOURCE-', options.name && `${options.name}-source`)
     const name = this.#graph.name('KTABLE-SOURCE-', options.name)
