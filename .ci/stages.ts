@@ -437,7 +437,12 @@ export const stages: readonly Stage[] = [
   }),
   interop('sql/query-validation', 240, { covers: ['packages/clients/sql/'], isNightly: true }),
   interop('sql/tutorials', 120, { covers: ['packages/clients/sql/'], isNightly: true }),
-  interop('cluster/rolling-upgrade', 120, {
+  interop('upgrade/programs', 120, { requiredBy: [...SQL, ...KAFKAJS], covers: ['interop/harness/releases.ts'] }),
+  // `npm test` opens the fixtures that this stage writes.
+  interop('upgrade/stored-data', 240, {
+    covers: [...FILE_FORMATS, ...CAPTURE, '*migration.ts', 'packages/cluster/mirror/', 'interop/upgrade/'],
+  }),
+  interop('cluster/rolling-upgrade', 360, {
     isNightly: true,
     covers: ['packages/cluster/server/src/storage/', 'packages/cluster/controller/src/features.ts'],
   }),

@@ -1,23 +1,20 @@
-// Upgrades a cluster from an earlier version of Ottla, one node at a time, while clients write, read and transact.
-//
-// PREVIOUS_CHECKOUT is a checkout of commit 62a1305b, after `npm ci`.
+// Upgrades a cluster from each release, one node at a time, while clients write, read and transact.
 
 import { appendFileSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { sleep } from '../harness/process.ts'
+import { RELEASES, releaseCheckout } from '../harness/releases.ts'
 import { localNodes, ottlaAt } from '../harness/targets/local-nodes.ts'
 import { ClusterLoad } from './cluster-load.ts'
 import { TransactionLoad } from './transaction-load.ts'
 
-const checkout = process.env['PREVIOUS_CHECKOUT']
 /** Several heartbeats, so a shutdown that is not deferred would have begun. */
 const DEFERRAL_MS = 8000
 
-test('a rolling upgrade loses no record, and the upgraded cluster defers an unsafe shutdown', async ({ skip }) => {
-  if (checkout === undefined) return skip('PREVIOUS_CHECKOUT does not name a checkout of an earlier version')
-  const previous = ottlaAt(checkout)
+test.for(RELEASES)('a rolling upgrade from %s loses no record, and then defers an unsafe shutdown', async (release) => {
+  const previous = ottlaAt(releaseCheckout(release))
   const nodes = await localNodes(mkdtempSync(join(tmpdir(), 'interop-upgrade-')), { program: previous })
   await Promise.all(nodes.map((node) => node.start(previous)))
   const bootstrap = nodes.map(({ address }) => address).join()

@@ -15,6 +15,7 @@ import {
   rootDir,
 } from './cache.ts'
 import { OutsideProgramError } from './process.ts'
+import { RELEASES, type Release, releaseCheckout, releaseProject } from './releases.ts'
 
 const pinned = (...path: string[]): string => join(import.meta.dirname, 'pinned', ...path)
 
@@ -110,6 +111,21 @@ function confluentClient(): void {
     const nodeDir = join(process.execPath, '..', '..')
     const variables = ['CKJS_LINKING=dynamic', 'npm_config_build_from_source=true', `npm_config_nodedir=${nodeDir}`]
     run('env', [...variables, 'npm', 'rebuild', '--prefix', into, '@confluentinc/kafka-javascript'], into)
+  })
+}
+
+/** Builds a release from the Git history, and installs its package into an empty project. */
+function release(commit: Release): void {
+  const [checkout, project] = [releaseCheckout(commit), releaseProject(commit)]
+  once(`release-${commit}`, [], join(checkout, '..'), (into) => {
+    for (const dir of [checkout, project]) mkdirSync(dir, { recursive: true })
+    const archive = join(into, 'sources.tar')
+    run('git', ['archive', '--output', archive, commit], rootDir)
+    run('tar', ['-xf', archive, '-C', checkout])
+    run('npm', ['run', 'build'], checkout)
+    writeFileSync(join(project, 'package.json'), '{ "type": "module" }\n')
+    const [tarball] = globSync(join(checkout, 'dist', 'ottla-[0-9]*.tgz'))
+    run('npm', ['install', '--no-audit', '--no-fund', '--ignore-scripts', tarball!, 'lmdb@3.5.9'], project)
   })
 }
 
@@ -250,6 +266,7 @@ const INSTALLERS = {
   'spark-iceberg': (): void => maven('spark-iceberg', 'SparkSql'),
   testcontainers: (): void => maven('testcontainers'),
   apicurio: (): void => maven('apicurio', 'Apicurio'),
+  releases: (): void => RELEASES.forEach(release),
   npm: (): void => npm('npm'),
   'npm-apm': (): void => npm('npm-apm'),
   'npm-asyncapi': (): void => npm('npm-asyncapi'),

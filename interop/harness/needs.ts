@@ -41,7 +41,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/reassignment': LOAD,
   'cluster/balancer': ['kafka'],
   'cluster/rebalance': ['kafka'],
-  'cluster/rolling-upgrade': LOAD,
+  'cluster/rolling-upgrade': [...LOAD, 'releases'],
   'cluster/rolling-migration': ['kafka', 'kafka-3.9.2', 'kafka-4.3.1', ...LOAD],
   'connect/databases': ['postgresql', 'mariadb'],
   'connect/debezium': ['postgresql', 'mariadb', 'kafka-connect', 'debezium', 'minio', 'python-files', 'python-schemas'],
@@ -159,6 +159,8 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'streams/java-exactly-once': ['kafka', 'kafka-streams', 'java-client', 'book'],
   'streams/java-handover': ['kafka', 'kafka-streams', 'book'],
   'streams/kills': [],
+  'upgrade/programs': ['releases'],
+  'upgrade/stored-data': ['releases', 'postgresql'],
   'streams/tools': ['kafka', 'kafka-streams', 'java-client'],
 }
 

@@ -101,9 +101,10 @@ export async function runCommand(
     readonly stdin?: string | Buffer
     readonly env?: Record<string, string>
     readonly timeoutMs?: number
+    readonly cwd?: string
   } = {},
 ): Promise<{ readonly code: number | string; readonly stdout: string; readonly stderr: string }> {
-  const child = startChild(command, args, options.env)
+  const child = startChild(command, args, options.env, options.cwd)
   const out: Buffer[] = []
   const err: Buffer[] = []
   child.process.stdout.on('data', (chunk: Buffer) => out.push(chunk))

@@ -41,11 +41,6 @@ runs:
         ref: fef9675714cfba1756df4719b5e36075a7ddf90e
         path: suites/pagila
         persist-credentials: false
-    - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
-      with:
-        ref: 62a1305bcd1383e182d03de43712f4d976dc56a5
-        path: suites/previous
-        persist-credentials: false
     - name: Move the suites out of the working tree, where the linters would check them
       shell: bash
       run: |
@@ -57,7 +52,6 @@ runs:
           echo "TUTORIALS_CHECKOUT=$RUNNER_TEMP/suites/kafka-tutorials"
           echo "STRIMZI_CHECKOUT=$RUNNER_TEMP/suites/strimzi"
           echo "PAGILA_CHECKOUT=$RUNNER_TEMP/suites/pagila"
-          echo "PREVIOUS_CHECKOUT=$RUNNER_TEMP/suites/previous"
           echo "PYTHON=$RUNNER_TEMP/suites/python/bin/python"
         } >> "$GITHUB_ENV"
     - name: Install Jest, pytest and the libraries that the suites import
@@ -67,7 +61,3 @@ runs:
         npx --yes yarn@1.22.22 --cwd kafkajs install --frozen-lockfile --ignore-scripts --ignore-engines
         python3.12 -m venv python
         python/bin/pip install --quiet --no-deps --requirement karapace/requirements/requirements-dev.txt
-    - name: Install the earlier version's dependencies
-      shell: bash
-      working-directory: ${{ runner.temp }}/suites/previous
-      run: npm ci
