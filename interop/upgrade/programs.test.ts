@@ -1,5 +1,5 @@
 // The README, guides and examples of a release run on the current build, with the expectations of that release's tests.
-import { cpSync, globSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -81,6 +81,7 @@ async function expectSuccess(args: readonly string[], cwd: string, summary: RegE
 test.for<Release>(['0e5108a0', 'daf7be635'])('the programs of %s work', async (release) => {
   const dir = programsOf(release)
   await expectSuccess([join(rootDir, 'node_modules', 'vitest', 'vitest.mjs'), 'run'], dir, /Tests +\d\d+ passed/)
-  const shop = join(dir, 'examples', 'orders')
-  await expectSuccess(['--test', ...globSync('test/*.test.ts', { cwd: shop })], shop, /pass [1-9]/)
+  // The shop's third test downloads a database server. `project/shop` runs its current version.
+  const shopTests = ['test/analytics.test.ts', 'test/services.test.ts']
+  await expectSuccess(['--test', ...shopTests], join(dir, 'examples', 'orders'), /pass [1-9]/)
 })
