@@ -74,7 +74,7 @@ it('return() ends a pending next(), even during startup, and close() ends all su
   await expect(next).rejects.toMatchObject({ extensions: { code: 'UNAVAILABLE' } })
 })
 
-it('reads schemas, large numbers and headers, and skips a record that it cannot read', async () => {
+it('reads schemas, large numbers and headers, and skips a record that it cannot read only on request', async () => {
   const { subscriptions, producer } = await start()
   const typed = topic('numbers', {
     value: avro({ type: 'record', name: 'N', fields: [{ name: 'n', type: 'long' }] }, { exactNumbers: true }),
@@ -82,7 +82,14 @@ it('reads schemas, large numbers and headers, and skips a record that it cannot 
   const headers = { text: Buffer.from('ä'), many: [Buffer.of(0xff), null] }
   await producer.send('numbers', { value: 'no Avro' })
   await producer.send(typed, { value: { n: 9_007_199_254_740_993n } as never, headers })
-  const events = await take(subscriptions.subscribe(typed, { from: 'earliest' }), 1)
+  const failure = await subscriptions
+    .subscribe(typed, { from: 'earliest' })
+    .next()
+    .catch((error: unknown) => error)
+  expect(failure).toMatchObject({ code: 'GAP' })
+  const after = (failure as { extensions: { cursor: string } }).extensions.cursor
+  expect(await take(subscriptions.subscribe(typed, { after }), 1)).toMatchObject([{ offset: 1 }])
+  const events = await take(subscriptions.subscribe(typed, { from: 'earliest', skipBadRecords: true }), 1)
   expect(events).toMatchObject([{ offset: 1, key: null, value: { n: 9_007_199_254_740_993n }, headers }])
 })
 

@@ -24,12 +24,14 @@ export interface SubscribeOptions<K, V> {
   readonly from?: 'earliest' | 'latest' | Date | undefined
   /** Only records for which it returns true. If it throws, the subscription ends with that error. */
   readonly filter?: ((event: TopicEvent<K, V>) => boolean | Promise<boolean>) | undefined
+  /** Skips a record that the serdes cannot read, with a warning in the log. By default, it is a `GAP`. */
+  readonly skipBadRecords?: boolean | undefined
 }
 
 type SubscriptionErrorCode =
   /** The cursor is invalid. Subscribe again without one. */
   | 'BAD_CURSOR'
-  /** Records were deleted or are too large. `extensions.cursor` points past them. */
+  /** Records were deleted, are too large, or cannot be decoded. `extensions.cursor` points past them. */
   | 'GAP'
   /** A transient failure. Subscribe again later, with the last cursor. */
   | 'UNAVAILABLE'
@@ -76,13 +78,14 @@ export class Subscriptions {
 
   /**
    * The subscription begins with its first `next`, and `return` ends it immediately. `next` rejects with a
-   * SubscriptionError. A record that the serdes of the topic cannot read is skipped, with a warning in the log.
+   * SubscriptionError.
    */
   subscribe<K, V>(topic: Topic<K, V>, options: SubscribeOptions<K, V> = {}): AsyncIterableIterator<TopicEvent<K, V>> {
     assertOptions('`subscribe`', options, {
       after: option.anyOf(option.string, option.oneOf(null)),
       from: option.anyOf(option.oneOf('earliest', 'latest'), { ...option.object, expected: 'a Date' }),
       filter: option.function,
+      skipBadRecords: option.boolean,
     })
     const stop = new AbortController()
     const events = this.#events(topic, options, stop)
@@ -114,7 +117,7 @@ export class Subscriptions {
 
   async *#events<K, V>(
     topic: Topic<K, V>,
-    { after = null, from = 'latest', filter }: SubscribeOptions<K, V>,
+    { after = null, from = 'latest', filter, skipBadRecords = false }: SubscribeOptions<K, V>,
     { signal }: AbortController,
   ): AsyncGenerator<TopicEvent<K, V>, void> {
     const listenerView = {
@@ -144,6 +147,10 @@ export class Subscriptions {
           throw new SubscriptionError(`Records are missing: ${json}`, { code: 'GAP', cursor })
         }
         const event = await this.#decode(topic, json, cursor)
+        // The reason stays in the log, because it may quote a record that the filter would have hidden.
+        if (event === null && !skipBadRecords) {
+          throw new SubscriptionError('A record cannot be decoded', { code: 'GAP', cursor })
+        }
         if (event !== null && (filter === undefined || (await filter(event)))) yield event
       }
       if (!signal.aborted) throw errorOf(reason, false)
@@ -165,7 +172,7 @@ export class Subscriptions {
     if (error.code !== 'INVALID_RECORD' || status === 401 || status === 403) {
       throw new SubscriptionError(error.message, { code: 'REFUSED' })
     }
-    this.#caller.logger.log('warn', 'a GraphQL subscription skipped a record', { error: error.message })
+    this.#caller.logger.log('warn', 'a GraphQL subscription cannot decode a record', { error: error.message })
     return null
   }
 }
