@@ -4,12 +4,14 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { parseProperties } from '@ottla/base'
 import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
-import { decodeProperties } from '@ottla/io-node/text-files'
+import { decodeProperties, encodeProperties } from '@ottla/io-node/text-files'
 import { BrokerConfig, ConfigError } from '@ottla/metadata'
 import { printNote } from '../client/print.ts'
 import { throwUnreadable } from '../input/text-file.ts'
 
 const UTF8_AS_LATIN1 = /[\xc2-\xf4][\x80-\xbf]/
+/** A misread password or keystore fails by itself, but a node would start without its data in a misread directory. */
+const DATA_LOCATIONS = ['log.dirs', 'log.dir', 'metadata.log.dir', 'ottla.remote.storage']
 
 /**
  * Resolves the references to config providers in the file and the overrides. Throws ConfigError or ConfigProviderError,
@@ -38,9 +40,11 @@ export async function readProperties(file: string): Promise<ReadonlyMap<string, 
   const properties = parseProperties(decodeProperties(await readFile(path).catch(throwUnreadable(path)), path))
   for (const [key, value] of properties) {
     if (!UTF8_AS_LATIN1.test(value)) continue
-    printNote(
-      `warning: ${key} in ${path} appears to be UTF-8, but properties are read as ISO 8859-1, as in Java. Write other characters as \\uXXXX`,
-    )
+    const problem = `${key} in ${path} appears to be UTF-8, but properties are read as ISO 8859-1, as in Java`
+    if (DATA_LOCATIONS.includes(key)) {
+      throw new ConfigError(`${problem}. Write ${key}=${encodeProperties(Buffer.from(value, 'latin1').toString())}`)
+    }
+    printNote(`warning: ${problem}. Write other characters as \\uXXXX`)
   }
   return properties
 }
