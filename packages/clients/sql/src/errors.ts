@@ -18,6 +18,9 @@ export class UnterminatedQuoteError extends SqlError {
 /** The sampled records of an undeclared topic lack a column or field, but older records may have it. */
 export class NotInSampleError extends SqlError {}
 
+/** A persistent query cannot pass a record, however often it restarts. */
+export class StoppedAtRecordError extends SqlError {}
+
 /** An error whose message already states its position. `at` is null, so that the position is not added twice. */
 export class LocatedSqlError extends SqlError {
   /** The character offset in the text that was parsed or planned. */

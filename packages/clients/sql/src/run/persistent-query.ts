@@ -4,7 +4,7 @@ import { hasContract } from '@ottla/schema'
 import { KafkaStreams, type KafkaStreamsOptions, ProcessingError, StreamsError } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import type { Source } from '../catalog/source.ts'
-import { SqlError } from '../errors.ts'
+import { SqlError, StoppedAtRecordError } from '../errors.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { keyOf } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
@@ -88,7 +88,7 @@ export class RunningQuery {
       }
       if (!(error instanceof ProcessingError && error.cause instanceof SqlError)) throw error
       const advice = error.cause instanceof LossError ? ', and then resume the query or rerun its script' : ''
-      throw new SqlError(`${this.query.id}: ${error.message}${advice}`)
+      throw new StoppedAtRecordError(`${this.query.id}: ${error.message}${advice}`)
     }
   }
 

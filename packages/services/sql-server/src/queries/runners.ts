@@ -2,7 +2,15 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, type Clock, type CpuQuota, coalescedMs, type Logger, type Random, sleep } from '@ottla/base'
-import { cleanUp, type Environment, type Loss, type PersistentQuery, RunningQuery, type TaskPool } from '@ottla/sql'
+import {
+  cleanUp,
+  type Environment,
+  type Loss,
+  type PersistentQuery,
+  RunningQuery,
+  StoppedAtRecordError,
+  type TaskPool,
+} from '@ottla/sql'
 import type { CommandLog } from '../statements/command-log.ts'
 import type { Peers } from './peers.ts'
 import { type QueryAuthorizer, RECHECK_INTERVAL_MS } from './query-authorizer.ts'
@@ -52,6 +60,8 @@ class Runner {
   running: RunningQuery | null = null
   /** Cleared only once the query has passed the records on which it failed. */
   error: string | null = null
+  /** Whether `error` needs a user's decision, unlike the failure of a broker. */
+  isAtBadRecord = false
   readonly problems: string[]
   readonly losses: Record<Loss, number>
   readonly #options: RunnersOptions
@@ -94,6 +104,7 @@ class Runner {
         if (this.#isStopped) return
         failures = this.error === null ? 0 : failures + 1
         this.error = (error as Error).message.slice(0, MAX_MESSAGE_LENGTH)
+        this.isAtBadRecord = error instanceof StoppedAtRecordError
         const delayMs = Math.round(backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, random))
         logger.log('error', 'a query failed and will be restarted', {
           query: query.id,
@@ -265,6 +276,20 @@ export class Runners {
 
   stateOf(id: string): Readonly<Pick<Runner, 'running' | 'error' | 'problems' | 'losses'>> {
     return this.#runners.get(id) ?? { running: null, error: null, problems: [], losses: NO_LOSSES }
+  }
+
+  /** True if a query that writes `topic`, directly or through others, has stopped at a record. */
+  isIncomplete(topic: string): boolean {
+    const topics = new Set([topic])
+    // The iteration also visits the topics that it adds.
+    for (const written of topics) {
+      for (const { query, error, isAtBadRecord } of this.#runners.values()) {
+        if (query.sink.topic !== written) continue
+        if (error !== null && isAtBadRecord) return true
+        for (const source of query.sources) topics.add(source.topic)
+      }
+    }
+    return false
   }
 
   /**

@@ -74,6 +74,7 @@ export class TransientQueries {
     this.#running.set(queryId, running)
     try {
       const catalog = await catalogFor(namesIn(statement), call)
+      refuseIncompleteSources(statement, catalog, call)
       const found = await pullFromStore(statement, catalog, call)
       if (found !== null) {
         await output.begin(queryId, found, true)
@@ -128,6 +129,18 @@ function notesFor({ note = () => {} }: Output): Pick<Call['environment'], 'onPro
     masked.add(topic)
   }
   return { onProblem: note, onMask }
+}
+
+/** A query that ends would present the results up to the failure as the current ones. */
+function refuseIncompleteSources(statement: Select, catalog: Catalog, { server }: Call): void {
+  if (statement.select.emit !== null) return
+  for (const name of namesIn(statement)) {
+    const source = catalog.source(name)
+    if (source === undefined || !server.runners.isIncomplete(source.topic)) continue
+    throw new SqlError(
+      `${source.name} is incomplete, because a query that it depends on has stopped at a record. "show queries" gives the remedy. To read the existing rows, pause that query`,
+    )
+  }
 }
 
 /** Resolves to null if the query must read the topic. */

@@ -51,6 +51,22 @@ it('stops a query at a bad record, until it is resumed with the setting that ski
   expect(await rowsOf(sql, 'select * from copy')).toEqual([{ N: 1 }, { N: 2 }])
 })
 
+it('refuses to read the incomplete results of a stopped query, unless it is paused', async () => {
+  const { sql, kafka } = await setUp()
+  await sql.execute(`create stream events (n int) with (kafka_topic = 'events', partitions = 1, format = 'json');
+    create stream copy as select * from events;
+    create table totals as select n, count(*) as c from copy group by n`)
+  await kafka.producer().send('events', { value: '{"n":1}' })
+  await sql.caughtUp()
+  await kafka.producer().sendBatch('events', [{ value: '{' }, { value: '{"n":1}' }])
+  await expect.poll(() => queriesOf(sql), SOON).toMatchObject([{ state: 'ERROR' }, { state: 'RUNNING' }])
+  for (const select of ['select * from copy', 'select * from totals', 'select * from totals where n = 1']) {
+    await expect(rowsOf(sql, select)).rejects.toThrow('is incomplete, because a query that it depends on has stopped')
+  }
+  await sql.execute('pause all')
+  await expect.poll(() => rowsOf(sql, 'select * from totals'), SOON).toEqual([{ N: 1, C: 1 }])
+})
+
 it('reports a missing topic in terms of SQL', async () => {
   const { sql } = await setUp()
   for (const statement of ['describe nope', 'explain select * from nope', 'create stream s as select * from nope']) {
