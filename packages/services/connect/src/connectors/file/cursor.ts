@@ -13,16 +13,32 @@ export interface Mark {
   readonly checksum?: number
   /** When the file had last been modified. Files that were rotated earlier are older. */
   readonly modifiedMs?: number
+  /** The position in the file that this one has replaced, to which old workers may still write. */
+  readonly previous?: Mark | undefined
 }
 
 export function parseMark(offset: Fields | null): Mark {
   const { position = 0, ottla_checksum: checksum, ottla_modified_ms: modifiedMs } = offset ?? {}
   if (checksum === undefined) return { position: Number(position) }
-  return { position: Number(position), checksum: Number(checksum), modifiedMs: Number(modifiedMs) }
+  const { ottla_previous_position: previousPosition, ottla_previous_checksum: previousChecksum } = offset!
+  return {
+    position: Number(position),
+    checksum: Number(checksum),
+    modifiedMs: Number(modifiedMs),
+    previous:
+      previousPosition === undefined
+        ? undefined
+        : { position: Number(previousPosition), checksum: Number(previousChecksum) },
+  }
 }
 
-export function offsetOfMark({ position, checksum, modifiedMs }: Mark): Fields {
-  return { position, ottla_checksum: checksum, ottla_modified_ms: modifiedMs }
+export function offsetOfMark({ position, checksum, modifiedMs, previous }: Mark): Fields {
+  return {
+    position,
+    ottla_checksum: checksum,
+    ottla_modified_ms: modifiedMs,
+    ...(previous && { ottla_previous_position: previous.position, ottla_previous_checksum: previous.checksum }),
+  }
 }
 
 export async function readAt(handle: FileHandle, position: number, length: number): Promise<Buffer> {
@@ -33,6 +49,7 @@ export async function readAt(handle: FileHandle, position: number, length: numbe
 export class Cursor {
   position = 0
   modifiedMs = 0
+  previous: Cursor | null = null
   #head: Buffer = Buffer.alloc(0)
   #tail: Buffer = Buffer.alloc(0)
 
@@ -53,8 +70,9 @@ export class Cursor {
     return this.#tail.every((byte) => byte === 0)
   }
 
-  get mark(): Required<Mark> {
-    return { position: this.position, checksum: crc32(this.#tail, crc32(this.#head)), modifiedMs: this.modifiedMs }
+  get mark(): Mark {
+    const { position, modifiedMs, previous } = this
+    return { position, checksum: crc32(this.#tail, crc32(this.#head)), modifiedMs, previous: previous?.mark }
   }
 
   /** The checksum covers the bytes that were really read, because the file may have been truncated since. */

@@ -16,6 +16,13 @@ const NEW_LINE = 0x0a
 export interface Lines {
   readonly bytes: Buffer
   readonly cursor: Cursor
+  /** Set for the late lines of a renamed file. Its mark includes that of `cursor`, and is the one to store. */
+  readonly current?: Cursor
+}
+
+interface OpenLog {
+  readonly handle: FileHandle
+  readonly cursor: Cursor
 }
 
 type Context = Pick<TaskContext<never>, 'signal' | 'reportRetry'>
@@ -25,6 +32,9 @@ export async function* followLog(file: string, start: Mark, context: Context): A
   let mark = start
   /** True if the file of `mark` has been read to its end. */
   let isFinished = false
+  /** A server that reloads gracefully finishes its requests in the renamed file, while new ones go to the new file. */
+  let previous = await findPrevious(file, start)
+  await using _previous = { [Symbol.asyncDispose]: async () => await previous?.handle.close() }
   while (!signal.aborted) {
     const handle = await open(allowedPath(file)).catch(nullIfMissing)
     if (handle === null) {
@@ -32,8 +42,7 @@ export async function* followLog(file: string, start: Mark, context: Context): A
       continue
     }
     try {
-      let cursor: Cursor | null =
-        isFinished || (await endsRotatedFile(file, mark)) ? null : await Cursor.at(handle, mark)
+      let cursor: Cursor | null = isFinished ? null : await Cursor.at(handle, mark)
       if (cursor === null) {
         const isFound = yield* readRotated(file, mark, isFinished)
         if (!isFound && !isFinished) {
@@ -43,28 +52,49 @@ export async function* followLog(file: string, start: Mark, context: Context): A
         }
         cursor = new Cursor()
       }
-      // The stored offset gets its checksum, even if no line follows.
       cursor.modifiedMs = Math.floor((await handle.stat()).mtimeMs)
-      if (cursor.position > 0 && mark.checksum === undefined) yield { bytes: Buffer.alloc(0), cursor }
-      isFinished = yield* readUntilRotated(file, handle, cursor, signal)
+      cursor.previous = previous?.cursor ?? null
+      isFinished = yield* readUntilRotated(file, { handle, cursor }, previous, signal)
       mark = cursor.mark
+      cursor.previous = null
+      await previous?.handle.close()
+      previous = isFinished ? { handle, cursor } : null
     } finally {
-      await handle.close()
+      if (previous?.handle !== handle) await handle.close()
     }
   }
 }
 
-/** A bare position may fit the new file by chance. It is less likely to be exactly the size of the old one. */
-async function endsRotatedFile(file: string, { position, checksum }: Mark): Promise<boolean> {
-  if (checksum !== undefined || position === 0) return false
-  return (await listRotated(file)).at(-1)?.size === position && (await stat(file)).size !== position
+async function findPrevious(file: string, mark: Mark): Promise<OpenLog | null> {
+  if (mark.previous === undefined) return null
+  for (const candidate of (await listRotated(file)).toReversed()) {
+    const handle = await openRotated(candidate)
+    const cursor = await previousCursorIn(handle, mark)
+    if (cursor !== null) return { handle, cursor }
+    await handle.close()
+  }
+  return null
+}
+
+/** Position 0 would fit any file. */
+async function previousCursorIn(handle: FileHandle, { previous }: Mark): Promise<Cursor | null> {
+  return previous === undefined || previous.position === 0 ? null : await Cursor.at(handle, previous)
+}
+
+async function* readLateLines({ handle, cursor }: OpenLog, current: Cursor): AsyncIterable<Lines> {
+  if (current.previous === null) return
+  for await (const lines of readToEnd(handle, cursor, false)) yield { ...lines, current }
+  if ((await handle.stat()).nlink > 0) return
+  // An open handle would keep the space of a deleted file.
+  current.previous = null
+  await handle.close()
 }
 
 /** Returns true after the last line of a file that was renamed or deleted, and false if the file was truncated. */
 async function* readUntilRotated(
   file: string,
-  handle: FileHandle,
-  cursor: Cursor,
+  { handle, cursor }: OpenLog,
+  previous: OpenLog | null,
   signal: AbortSignal,
 ): AsyncGenerator<Lines, boolean> {
   while (!signal.aborted) {
@@ -73,6 +103,7 @@ async function* readUntilRotated(
     const isReplaced = current !== null && current.size > 0 && (current.ino !== own.ino || current.dev !== own.dev)
     if (isReplaced && (await continuesIn(file, cursor))) return false
     if (!(yield* readToEnd(handle, cursor, isReplaced))) return false
+    if (previous !== null) yield* readLateLines(previous, cursor)
     if (isReplaced) return true
     await pause(POLL_INTERVAL_MS, signal)
   }
@@ -81,7 +112,7 @@ async function* readUntilRotated(
 
 /** Editors and rsync replace a file with a longer copy of itself. A rotated log would still be beside the new one. */
 async function continuesIn(file: string, { mark }: Cursor): Promise<boolean> {
-  if ((await listRotated(file)).some(({ modifiedMs }) => modifiedMs >= mark.modifiedMs)) return false
+  if ((await listRotated(file)).some(({ modifiedMs }) => modifiedMs >= mark.modifiedMs!)) return false
   await using handle = await open(allowedPath(file))
   return (await Cursor.at(handle, mark)) !== null
 }
@@ -97,7 +128,8 @@ async function* readRotated(file: string, mark: Mark, isFinished: boolean): Asyn
     const own: Cursor | null = isFound || mark.position === 0 ? null : await Cursor.at(handle, mark)
     isFound ||= own !== null
     if (own !== null && !isFinished) yield* readToEnd(handle, own, true)
-    if (own === null && candidate.modifiedMs > (modifiedMs ?? Infinity)) yield* readToEnd(handle, new Cursor(), true)
+    const isLater = own === null && candidate.modifiedMs > (modifiedMs ?? Infinity)
+    if (isLater && (await previousCursorIn(handle, mark)) === null) yield* readToEnd(handle, new Cursor(), true)
   }
   return isFound
 }

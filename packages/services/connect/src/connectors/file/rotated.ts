@@ -27,6 +27,12 @@ function isRotatedName(file: string, candidate: string): boolean {
   return plain === name + infix + ext && /^[._-]\d{4}-?\d\d-?\d\d[\d._T-]*$/.test(infix)
 }
 
+/** Resolves to null unless the path is a file that the connector may read. */
+export async function statLog(path: string): Promise<RotatedFile | null> {
+  const stats = 'file' in validatePath('file', path) ? null : await stat(path).catch(nullIfMissing)
+  return stats?.isFile() === true ? { path, size: stats.size, modifiedMs: Math.floor(stats.mtimeMs) } : null
+}
+
 /** Oldest first. Omits the files that the connector may not read. */
 export async function listRotated(file: string): Promise<RotatedFile[]> {
   const names = await readdir(dirname(file)).catch((): string[] => [])
@@ -34,9 +40,8 @@ export async function listRotated(file: string): Promise<RotatedFile[]> {
   for (const name of names) {
     // While a file is being compressed, both forms exist.
     if (!isRotatedName(file, name) || (name.endsWith('.gz') && names.includes(name.slice(0, -3)))) continue
-    const path = join(dirname(file), name)
-    const stats = 'file' in validatePath('file', path) ? null : await stat(path).catch(nullIfMissing)
-    if (stats?.isFile() === true) found.push({ path, size: stats.size, modifiedMs: Math.floor(stats.mtimeMs) })
+    const rotated = await statLog(join(dirname(file), name))
+    if (rotated !== null) found.push(rotated)
   }
   return found.sort((a, b) => a.modifiedMs - b.modifiedMs)
 }

@@ -104,6 +104,28 @@ describe.each(Object.entries(ROTATIONS))('a log that is rotated by %s', (_name, 
   })
 })
 
+it('reads the lines that old workers still write to a renamed log, also after a restart', async () => {
+  const log = new Follower('a1\n')
+  log.start()
+  await log.expectLines('a1')
+  renameSync(log.file, `${log.file}.1`)
+  writeFileSync(log.file, 'b1\n')
+  await log.expectLines('a1 b1')
+  appendFileSync(`${log.file}.1`, 'a2\n')
+  await log.expectLines('a1 b1 a2')
+  await log.stop()
+  appendFileSync(`${log.file}.1`, 'a3\n')
+  log.start()
+  await log.expectLines('a1 b1 a2 a3')
+  await sleep(20)
+  appendFileSync(`${log.file}.1`, 'a4\n')
+  await log.expectLines('a1 b1 a2 a3 a4')
+  renameSync(`${log.file}.1`, `${log.file}.2`)
+  renameSync(log.file, `${log.file}.1`)
+  writeFileSync(log.file, 'c1\n')
+  await log.expectLines('a1 b1 a2 a3 a4 c1')
+})
+
 it('starts over after a truncation without a copy, and says that lines may be missing', async () => {
   const log = new Follower('a1\n')
   log.start()
@@ -125,6 +147,21 @@ it('continues at an offset that has only a position, also if the file has been r
   log.offset = { position: 6 }
   log.start()
   await log.expectLines('a2 b1 b2 b3')
+})
+
+it.each([
+  ['access.log', 'b2 b3'],
+  ['access.log.1', 'a2 b1 b2 b3'],
+])('asks which file a position belongs to if it fits both, and continues in %s', async (name, lines) => {
+  const log = new Follower('a1\na2\n')
+  renameSync(log.file, `${log.file}.1`)
+  writeFileSync(log.file, 'b1\nb2\nb3\n')
+  log.offset = { position: 3 }
+  log.start()
+  await expect.poll(() => log.status ?? log.lines.at(-1), POLL).toBeDefined()
+  expect(log.status).toMatch(/^failed: .*ottla.position.file/)
+  log.start({ 'ottla.position.file': name })
+  await log.expectLines(lines)
 })
 
 it.each([

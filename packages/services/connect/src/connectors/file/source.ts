@@ -5,6 +5,7 @@ import { DataError } from '../../errors.ts'
 import { validatePath } from '../../worker/allowlist.ts'
 import { offsetOfMark, parseMark } from './cursor.ts'
 import { followLog } from './follow.ts'
+import { migrateMark } from './migration.ts'
 
 const NEW_LINE = 0x0a
 const LINE_SCHEMA = { type: 'string' } as const
@@ -20,6 +21,10 @@ export const fileSource: Connector = sourceConnector({
       default: 'utf-8',
       check: checkEncoding,
     }),
+    'ottla.position.file': string(
+      'The name of the file, current or rotated, that an offset without a checksum refers to. Needed only if the task asks for it.',
+      { default: '' },
+    ),
     'ottla.replace.invalid.text': boolean('Whether to replace invalid bytes with U+FFFD. Otherwise the task fails.', {
       default: false,
     }),
@@ -29,8 +34,10 @@ export const fileSource: Connector = sourceConnector({
     const { file, topic, 'batch.size': limit, ...config } = context.config
     const source = { filename: file }
     const decoder = new TextDecoder(config['ottla.encoding'], { fatal: !config['ottla.replace.invalid.text'] })
-    for await (const { bytes, cursor } of followLog(file, parseMark(context.offsetOf(source)), context)) {
-      if (bytes.length === 0) yield [{ source, offset: offsetOfMark(cursor.mark) }]
+    const stored = parseMark(context.offsetOf(source))
+    const mark = await migrateMark(file, stored, config['ottla.position.file'])
+    if (mark !== stored) yield [{ source, offset: offsetOfMark(mark) }]
+    for await (const { bytes, cursor, current = cursor } of followLog(file, mark, context)) {
       for (let rest = bytes; rest.length > 0; ) {
         const { lines, length } = decodeLines(decoder, rest, limit)
         if (lines.length === 0) {
@@ -41,7 +48,7 @@ export const fileSource: Connector = sourceConnector({
         cursor.advance(rest.subarray(0, length))
         rest = rest.subarray(length)
         // The worker commits only the last offset of a batch.
-        const offset = offsetOfMark(cursor.mark)
+        const offset = offsetOfMark(current.mark)
         yield lines.map((value): SourceRecord => ({ topic, value, valueSchema: LINE_SCHEMA, source, offset }))
       }
     }
