@@ -143,7 +143,12 @@ function withFileOptions(command: Command): Command {
         ',',
       ]),
     )
-    .option('--null-value <text>', 'read this CSV cell, such as n/a, as null; may be repeated', collect, [])
+    .option(
+      '--null-value <text>',
+      'read this CSV cell, such as n/a, as null, except in string columns; may be repeated',
+      collect,
+      [],
+    )
     .option('--literal-quotes', 'treat quotation marks in CSV or TSV as ordinary text')
     .option('--array <field>', 'the array to read, if the JSON document is an object (default: features)')
     .option('--skip <rows>', 'skip this many rows, to resume after a bad one', parseRowCount)

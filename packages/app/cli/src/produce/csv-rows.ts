@@ -40,7 +40,7 @@ export interface CsvOptions {
   readonly stringColumn: readonly string[]
   readonly literalQuotes?: boolean
   readonly decimalSeparator?: DecimalSeparator
-  /** Cells that stand for null, such as `n/a`. */
+  /** Cells that stand for null, such as `n/a`, except in a column of strings, where `NA` may be Namibia. */
   readonly nullValue?: readonly string[]
   /** The columns that the topic's schema describes, by name. */
   readonly schemaColumns?: ReadonlyMap<string, SchemaColumn>
@@ -91,18 +91,19 @@ export async function* csvRows(
     const needsSample = declared.includes(undefined) || (isRegional && declared.includes('number'))
     const sample = needsSample ? await readSample(rows) : []
     const columns = names.map((name, index): Column => {
-      const clean = (cell: string): string | null => {
-        if (!isText(name) && nullValue.includes(cell.trim())) return null
-        // The cells below a padded title are padded too.
-        return titles[index] === name ? cell : cell.trim()
-      }
-      const cells = sample.map(({ record }) => clean(record[index]!) ?? '').filter((cell) => cell.trim() !== '')
+      const isNull = (cell: string): boolean => nullValue.includes(cell.trim())
+      // The cells below a padded title are padded too.
+      const unpad = (cell: string): string => (titles[index] === name ? cell : cell.trim())
+      const cells = sample
+        .map(({ record }) => unpad(record[index]!))
+        .filter((cell) => cell.trim() !== '' && !isNull(cell))
+      const type = declared[index] ?? inferType(cells, decimalSeparator)
       return {
         name,
-        type: declared[index] ?? inferType(cells, decimalSeparator),
+        type,
         isInferred: declared[index] === undefined,
         whenEmpty: isText(name) ? undefined : schemaColumns?.get(name)?.whenEmpty,
-        clean,
+        clean: (cell) => (type !== 'string' && isNull(cell) ? null : unpad(cell)),
         decimalSeparator,
         mayGroupThousands: isRegional && !hasDecimalPoint(cells),
       }

@@ -422,6 +422,7 @@ it('exports a column that only the middle of a loaded file has', async () => {
 
 it.each([
   ['a\n1\nn/a\n3\n', [], 'line 3: "n/a" is not a number', ['--null-value', 'n/a'], '{"a":1};{"a":null};{"a":3};'],
+  ['a,b\nNA,1\nKP,NA\n', [], 'line 3: "NA" is not', ['--null-value', 'NA'], '{"a":"NA","b":1};{"a":"KP","b":null};'],
   ['a\nNA\nNA\n3\n', [], 'line 2: "NA" is not a number', ['--null-value', 'NA'], '{"a":null};{"a":null};{"a":3};'],
   [
     'a;b\n7;x\n12.000;y\n',
