@@ -56,6 +56,7 @@ export {
   type StoredRecords,
   type WriteConflict,
 } from './stored-records.ts'
+export { TimestampMerger } from './timestamp-merger.ts'
 export {
   fetchTopicRights,
   hasNoSchemas,

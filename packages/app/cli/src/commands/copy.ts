@@ -1,6 +1,8 @@
 /** `ottla copy`: records from one topic to another, also between clusters. */
 import { type ConsumerRecord, type Kafka, KafkaError, type PartitionRange, readRanges } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { TimestampMerger } from '@ottla/platform'
+import { detectSchema, headerName, isLikelySchema } from '@ottla/schema/frame'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
@@ -23,6 +25,7 @@ const OVERRIDDEN_CONFIGS = [
   'max.message.bytes',
 ]
 const HEAD_OFFSETS = 100
+const READ_COMMITTED = { isolationLevel: 'read_committed' } as const
 
 interface CopyOptions extends ClusterOptions {
   readonly offset: string
@@ -32,6 +35,7 @@ interface CopyOptions extends ClusterOptions {
   readonly samePartitions?: boolean
   readonly topicConfig: readonly string[]
   readonly allowExpired?: boolean
+  readonly keepSchemaIds?: boolean
 }
 
 export function copy(command: Command): void {
@@ -50,6 +54,7 @@ export function copy(command: Command): void {
       [],
     )
     .option(...ALLOW_EXPIRED_OPTION)
+    .option('--keep-schema-ids', "copy records with schema ids to another cluster, whose registry has the source's ids")
     .addHelpText(
       'after',
       `
@@ -83,7 +88,14 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
   const exists = (await topics.list({ internal: true })).some(({ name }) => name === to)
   const configs = exists ? given : { ...(await inheritedConfigs(source, from, given)), ...given }
   const timestamps = new TimestampCheck(target, to, { configs, allowExpired: options.allowExpired })
-  await checkFirstRecords(source, ranges, timestamps)
+  const refusesSchemaIds = options.keepSchemaIds !== true && !(await isSameCluster(source, target))
+  const check = async (records: readonly ConsumerRecord[]): Promise<null> => {
+    if (refusesSchemaIds) refuseSchemaIds(records)
+    await timestamps.check(oldestOf(records))
+    return null
+  }
+  // The oldest records usually come first, so most refusals happen before anything is written.
+  await readRanges(source, headsOf(ranges), check, READ_COMMITTED)
   if (exists) {
     if (options.topicConfig.length > 0) await ensureTopic(target, to, given)
   } else {
@@ -96,27 +108,24 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
   )
   const progress = new Progress(`${from} -> ${to}`, total)
   const producer = target.producer({ compression: 'lz4' })
-  try {
-    await readRanges(
-      source,
-      ranges,
-      async (records) => {
-        await timestamps.check(oldestOf(records))
-        await producer.sendBatch(
-          to,
-          records.map(({ key, value, headers, timestamp, partition }) => ({
-            key,
-            value,
-            headers,
-            timestamp,
-            ...(options.samePartitions === true ? { partition } : {}),
-          })),
-        )
-        progress.done += records.length
-        return null
-      },
-      { includesNewPartitions: true, isolationLevel: 'read_committed' },
+  const write = async (records: readonly ConsumerRecord[]): Promise<null> => {
+    await check(records)
+    await producer.sendBatch(
+      to,
+      records.map(({ key, value, headers, timestamp, partition }) => ({
+        key,
+        value,
+        headers,
+        timestamp,
+        ...(options.samePartitions === true ? { partition } : {}),
+      })),
     )
+    progress.done += records.length
+    return null
+  }
+  try {
+    const remaining = options.samePartitions === true ? ranges : await copyInTimeOrder(source, ranges, write)
+    await readRanges(source, remaining, write, { ...READ_COMMITTED, includesNewPartitions: true })
   } catch (error) {
     if (progress.done > 0) printNote(`copied ${pluralize(progress.done, 'record')} before the error`)
     throw error
@@ -148,22 +157,50 @@ async function inheritedConfigs(
   }
 }
 
-/** The oldest records usually come first, so most refusals happen before anything is written. */
-async function checkFirstRecords(
+/**
+ * A key may be in several partitions, for example after partitions were added, and its newest record must arrive last.
+ * Copies the existing records, and resolves to the rest of the ranges.
+ */
+async function copyInTimeOrder(
   source: Kafka,
   ranges: readonly PartitionRange[],
-  timestamps: TimestampCheck,
-): Promise<void> {
-  const heads = ranges.flatMap((range) =>
+  write: (records: readonly ConsumerRecord[]) => Promise<null>,
+): Promise<PartitionRange[]> {
+  const ends = await source.admin().offsets.list(ranges, 'end')
+  const existing = ranges.map((range, index) =>
+    range.to === null || range.endsInFuture === true
+      ? { ...range, to: Math.min(range.to ?? Infinity, ends[index]!.offset), endsInFuture: false }
+      : { ...range, to: range.to },
+  )
+  await new TimestampMerger(existing).read(source, write, READ_COMMITTED)
+  return ranges.map((range, index) => ({ ...range, from: Math.max(range.from, existing[index]!.to) }))
+}
+
+function headsOf(ranges: readonly PartitionRange[]): PartitionRange[] {
+  return ranges.flatMap((range) =>
     range.to === null || range.endsInFuture === true
       ? []
       : { ...range, to: Math.min(range.to, range.from + HEAD_OFFSETS) },
   )
-  const check = async (records: readonly ConsumerRecord[]): Promise<null> => {
-    await timestamps.check(oldestOf(records))
-    return null
+}
+
+async function isSameCluster(source: Kafka, target: Kafka): Promise<boolean> {
+  if (source === target) return true
+  const [from, to] = await Promise.all([source, target].map((kafka) => kafka.admin().cluster.describe()))
+  return from!.clusterId !== '' && from!.clusterId === to!.clusterId
+}
+
+/** In another registry, the same id may belong to another schema, which would read the record as other fields. */
+function refuseSchemaIds(records: readonly ConsumerRecord[]): void {
+  for (const record of records) {
+    for (const part of ['key', 'value'] as const) {
+      const payload = record[part] && detectSchema(record[part], record.headers[headerName(part)])
+      if (payload === null || !isLikelySchema(payload)) continue
+      throw new CliError(
+        `the ${part} at offset ${record.offset} of ${record.topic}-${record.partition} has a schema id, which may mean another schema in the target's registry. To copy a topic with its schemas, use ottla mirror. If both clusters use the same ids, add --keep-schema-ids`,
+      )
+    }
   }
-  await readRanges(source, heads, check, { isolationLevel: 'read_committed' })
 }
 
 /** Records of the oldest format have the timestamp -1. */

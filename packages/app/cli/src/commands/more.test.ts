@@ -73,6 +73,35 @@ describe('ottla cluster, copy, perf, profile and completion', () => {
     expect(await output('copy', 'table', 'expiring', '--allow-expired')).toContain('copied 1 record')
   })
 
+  it('copies the newest value of a key last, although the key has moved between partitions', async () => {
+    await using kafka = new Kafka({ brokers: server.brokers })
+    await kafka.admin().topics.create({ name: 'moved', partitions: 2 })
+    const record = (key: string, partition: number, age: number) => ({
+      key,
+      value: `${key}${age}`,
+      partition,
+      timestamp: Date.now() - 1000 * age,
+    })
+    await kafka
+      .producer()
+      .sendBatch('moved', [record('a', 0, 4), record('b', 1, 3), record('a', 1, 2), record('b', 0, 1)])
+    await kafka.admin().topics.create({ name: 'merged', partitions: 1 })
+    await output('copy', 'moved', 'merged')
+    expect(await output('consume', 'merged', '-e')).toBe('a4\nb3\na2\nb1\n')
+  })
+
+  it.each(['key', 'value'])('refuses to copy the schema id of a %s to another cluster', async (part) => {
+    await using other = await startKafka()
+    await using kafka = new Kafka({ brokers: server.brokers })
+    const topic = `framed-${part}`
+    await kafka.admin().topics.create({ name: topic, partitions: 1 })
+    await kafka.producer().send(topic, { key: 'k', value: 'v', [part]: Buffer.of(0, 0, 0, 0, 1, 2, 97) })
+    const copy = ['copy', topic, topic, '--to-brokers', other.bootstrapServers]
+    expect(await run(...copy)).toMatchObject({ code: 1, err: expect.stringContaining('--keep-schema-ids') as string })
+    expect(await output(...copy, '--keep-schema-ids')).toContain('created')
+    expect(await output('copy', topic, `${topic}-copy`, '--to-brokers', server.bootstrapServers)).toContain('copied 1')
+  })
+
   it('measures throughput', async () => {
     const [sent] = JSON.parse(await output('perf', 'produce', 'payments', '-n', '500', '-s', '10', '-o', 'json')) as [
       object,

@@ -1,5 +1,6 @@
 import { type Awaitable, after, Mutex, RECORD_OVERHEAD_BYTES, recover, sizeOfRecords, sleep } from '@ottla/base'
 import { type ConsumerRecord, type PartitionRange, type ReadOptions, readRanges } from '@ottla/client'
+import { TimestampMerger } from '@ottla/platform'
 import { ProcessingError } from '@ottla/streams'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Column } from '../catalog/source.ts'
@@ -31,7 +32,6 @@ import { ResultTable } from './result-table.ts'
 import { sizeOf } from './size.ts'
 import { SupersededRecords } from './superseded-records.ts'
 import { TimeSlice } from './time-slice.ts'
-import { TimestampMerger } from './timestamp-merger.ts'
 import { isInterleaved, reportLostTransactions, reportUnstableHistories } from './upstream.ts'
 
 const IDLE_CHECK_INTERVAL_MS = 250
@@ -304,15 +304,8 @@ export class Query implements ResultMetadata {
     if (this.kind === 'stream' && this.table === null && sourceIndexes.every((sourceIndex) => sourceIndex === 0)) {
       return await readRanges(kafka, ranges, process, options)
     }
-    const merger = new TimestampMerger(ranges)
-    this.#merger = merger
-    await readRanges(kafka, ranges, (records) => process(merger.add(records)), {
-      ...options,
-      flowControl: merger,
-      maxBatchRecords: merger.maxBatchRecords,
-      maxPartitionFetchBytes: merger.maxPartitionFetchBytes,
-    })
-    await process(merger.rest())
+    this.#merger = new TimestampMerger(ranges)
+    await this.#merger.read(kafka, process, options)
   }
 
   /** Processes new records, and advances event time past idle partitions in between. */

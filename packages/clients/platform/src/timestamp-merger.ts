@@ -1,5 +1,12 @@
 import { RECORD_OVERHEAD_BYTES, sizeOfRecords } from '@ottla/base'
-import type { ConsumerRecord, PartitionRange, TopicPartition } from '@ottla/client'
+import {
+  type ConsumerRecord,
+  type Kafka,
+  type PartitionRange,
+  type ReadOptions,
+  readRanges,
+  type TopicPartition,
+} from '@ottla/client'
 
 /** Beyond these limits, only the partitions that the merge is waiting for are read. */
 const PAUSE_RECORDS = 100_000
@@ -35,12 +42,14 @@ interface Queue {
  * keeps few windows open, and gives order-dependent aggregates the order in which the records were written.
  */
 export class TimestampMerger {
+  readonly #ranges: readonly PartitionRange[]
   readonly #queues: ReadonlyMap<string, Queue>
   #bufferedCount = 0
   /** The memory that the buffered batches retain. */
   bytes = 0
 
   constructor(ranges: readonly PartitionRange[]) {
+    this.#ranges = ranges
     const nonEmpty = ranges.filter(({ from, to }) => to !== null && from < to)
     this.#queues = new Map(
       nonEmpty.map(
@@ -48,6 +57,21 @@ export class TimestampMerger {
           [`${topic}/${partition}`, { to: to!, batches: [], nextIndex: 0, isFullyFetched: false }] as const,
       ),
     )
+  }
+
+  /** Like `readRanges`, except that a call of `each` may receive records of several partitions, or none. */
+  async read(kafka: Kafka, each: Parameters<typeof readRanges>[2], options: ReadOptions): Promise<void> {
+    await readRanges(kafka, this.#ranges, (records) => each(this.add(records)), {
+      ...options,
+      flowControl: this,
+      // Every partition must fit in the buffer, and a paused partition keeps what it has fetched.
+      maxBatchRecords: Math.ceil((MAX_RECORDS - PAUSE_RECORDS) / (this.#queues.size + 1)),
+      maxPartitionFetchBytes: Math.max(
+        MIN_FETCH_BYTES,
+        Math.min(MAX_FETCH_BYTES, Math.floor(PAUSE_BYTES / this.#queues.size)),
+      ),
+    })
+    await each(this.rest())
   }
 
   /** Buffers one partition's records, and returns those that can now be emitted. */
@@ -66,16 +90,6 @@ export class TimestampMerger {
       ready.push(next)
     }
     return ready
-  }
-
-  /** A batch size with which every partition can be buffered. */
-  get maxBatchRecords(): number {
-    return Math.ceil((MAX_RECORDS - PAUSE_RECORDS) / (this.#queues.size + 1))
-  }
-
-  /** Likewise for fetches, because a paused partition keeps what it has fetched. */
-  get maxPartitionFetchBytes(): number {
-    return Math.max(MIN_FETCH_BYTES, Math.min(MAX_FETCH_BYTES, Math.floor(PAUSE_BYTES / this.#queues.size)))
   }
 
   /** For `ReadOptions.flowControl`. */
