@@ -6,6 +6,7 @@ import { beforeAll, expect, it } from 'vitest'
 import type { PersistentQuery } from './catalog/catalog.ts'
 import { migrateCommand } from './catalog/migration.ts'
 import { jsonText } from './functions/json.ts'
+import { RunningQuery } from './run/persistent-query.ts'
 import { recordsOf, Script } from './script.test-support.ts'
 
 const DAY_MS = 86_400_000
@@ -68,6 +69,11 @@ it.each([
   ['an inserted fraction', [], `${declare('a int')} insert into s values (1.5)`, 'A has more fractional', ROUND],
   ['an empty cell', [], `${declare('a string', "format = 'delimited'")} insert into s values ('')`, 'as null', ROUND],
   ['an overflow', ['{"a":2000000000}'], `${declare('a int')} select a * 2 from s`, 'offset 0: `a * 2` failed', NULL],
+  ['a sum of text', ['{"a":"7"}', '{"a":2}'], 'create table $o as select sum(a) as n from $', 'cannot sum', NULL],
+  ['a maximum of mixed types', ['{"a":[]}', '{"a":2}', '{"a":true}'], 'select max(a) from $', 'max(a)', NULL],
+  ['a cast of a price', ['{"a":"$1"}'], 'select sum(cast(a as double)) from $', 'cannot be cast to double', NULL],
+  ['a cast of a date', ['{"a":"2012/01/01"}'], 'select a::date from $', 'try_cast', NULL],
+  ['a cast of an item', ['{"a":["yes","x"]}'], 'select cast(a as array<boolean>) from $', 'try_cast', NULL],
   ['a search in bytes', ['caf\xe9'], "select * from $ where _value like 'c%'", "use from_bytes(_value, 'utf8')", NULL],
   ['a cast of bytes', ['caf\xe9'], 'select cast(_value as text) from $', "use from_bytes(_value, 'utf8')", NULL],
   [
@@ -130,6 +136,7 @@ it.each([
 it.each([
   [['caf\xe9', 'cake'], "select count(*) as n from $ where from_bytes(_value, 'utf8') like 'ca%'", '[{"n":2}]'],
   [['{"a":', '{"a":1}'], 'select _value from $', '[{"_value":"{\\"a\\":"},{"_value":{"a":1}}]'],
+  [['{"a":"$1"}', '{"a":"7"}', '{"a":"1e99"}'], 'select sum(try_cast(a as int)) as n from $', '[{"n":7}]'],
   [['{"a":1}', null], 'select a from $', '[{"a":1}]'],
   [['{"a":1}', null], 'select _offset from $ where _value is null', '[{"_offset":1}]'],
   [['{"a":1.5}', '{"a":"x"}', '{}'], 'select coalesce(a, 0) as a from $', '[{"a":1.5},{"a":"x"},{"a":0}]'],
@@ -151,6 +158,18 @@ it('stores the null group of an undeclared topic', async () => {
   await run('create table $o as select a, count(*) as n from $ group by a')
   const results = await recordsOf(kafka, `${name}o`)
   expect(new Set(results.map(({ key }) => String(key))).size).toBe(2)
+})
+
+it('adds no partial null group to a query whose release had none', async () => {
+  const { name, run } = await topicOf(['{"a":null}', '{"a":"x"}'])
+  const { catalog } = await run('create table $o as select a, count(*) as n from $ group by a')
+  const [current] = [...catalog.queries.values()] as [PersistentQuery]
+  const sink = { ...current.sink, topic: `${name}old` }
+  await kafka.admin().topics.create({ name: sink.topic, partitions: 1 })
+  const query = { ...current, dialect: 5, applicationId: sink.topic, sink }
+  const running = await RunningQuery.open(query, { kafka, registry, onProblem: () => {} })
+  await Promise.all([running.run(), running.caughtUp().then(() => running.close())])
+  expect((await recordsOf(kafka, sink.topic)).map(({ key }) => String(key))).toEqual(['x'])
 })
 
 it('refuses an outer join whose rows would be provisional', async () => {

@@ -30,7 +30,7 @@ export const DIALECT_VERSION = 11
  * | Dialect | Differs from its successor |
  * | --- | --- |
  * | 10 | windows close by default, and inferred types are checked only for each record |
- * | 5 | state is JSON, joins are not optimized, and the rows of tables are identified by their key's bytes |
+ * | 5 | state is JSON, joins are not optimized, nulls form no group, and the rows of tables are identified by their key's bytes |
  * | 1 | every group is repartitioned, streams join current rows, and keys are not followed across partitions |
  */
 export const RELEASED_DIALECTS: readonly number[] = [10, 5, 1]
@@ -168,6 +168,7 @@ function jsonLayout(id: string, dialect: number): StateLayout {
       }),
     tracksMovedKeys: dialect > 1,
     identifiesRowsByBytes: true,
+    hasNullGroups: false,
   }
 }
 

@@ -1,4 +1,4 @@
-/** Type casts. A value that cannot be converted becomes null. */
+/** Type casts. */
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
@@ -8,9 +8,31 @@ import { describeValue } from './comparisons.ts'
 import { isNumber } from './numbers.ts'
 import { asText } from './text.ts'
 import { Time, timeOf } from './time.ts'
+import { WorkLimitError } from './work.ts'
 
-/** Throws SqlError if a number is too large for the type. */
+type Cast = (value: Value, from: SqlType, to: SqlType) => Value
+
+/** Throws SqlError if the value, or one of its items, cannot be converted. */
 export function cast(value: Value, from: SqlType, to: SqlType): Value {
+  const result = convert(value, from, to, cast)
+  if (result !== null || value === null) return result
+  throw new SqlError(
+    `${describeValue(value)} cannot be cast to ${typeText(to).toLowerCase()}. To get null for such values, use try_cast`,
+  )
+}
+
+/** A value or item that cannot be converted becomes null. */
+export function tryCast(value: Value, from: SqlType, to: SqlType): Value {
+  try {
+    return convert(value, from, to, tryCast)
+  } catch (error) {
+    if (!(error instanceof SqlError) || error instanceof WorkLimitError) throw error
+    return null
+  }
+}
+
+/** Returns null for a value of another form. Throws SqlError if a number is too large for the type. */
+function convert(value: Value, from: SqlType, to: SqlType, castItem: Cast): Value {
   if (value === null) return null
   if (to.kind === 'DOUBLE' && isNotFinite(value)) return Number(value)
   if (isNumeric(to)) return castToNumber(typeof value === 'boolean' ? Number(value) : numberOf(value), to)
@@ -21,25 +43,25 @@ export function cast(value: Value, from: SqlType, to: SqlType): Value {
   if (to.kind === 'STRING') return shortTextOf(value, from)
   if (to.kind === 'BOOLEAN') return booleanOf(value)
   if (to.kind === 'ARRAY') {
-    return Array.isArray(value) ? value.map((value: Value) => cast(value, itemOf(from), to.item)) : null
+    return Array.isArray(value) ? value.map((value: Value) => castItem(value, itemOf(from), to.item)) : null
   }
   if (to.kind === 'BYTES') return Buffer.isBuffer(value) ? value : null
   if (!isObject(value)) return null
   const entries = Object.entries(value)
   if (to.kind !== 'STRUCT') {
-    return Object.fromEntries(entries.map(([key, item]) => [key, cast(item, itemOf(from), itemOf(to))]))
+    return Object.fromEntries(entries.map(([key, item]) => [key, castItem(item, itemOf(from), itemOf(to))]))
   }
   const given = entries.map(([name, item]) => ({ name, item }))
   const fields = from.kind === 'STRUCT' ? from.fields : []
   return Object.fromEntries(
     to.fields.map(({ name, type }) => [
       name,
-      cast(findByName(given, name)?.item ?? null, findByName(fields, name)?.type ?? ANY, type),
+      castItem(findByName(given, name)?.item ?? null, findByName(fields, name)?.type ?? ANY, type),
     ]),
   )
 }
 
-/** Throws SqlError for a cast to or from a nested type or bytes that would turn every value into null. */
+/** Throws SqlError for a cast to or from a nested type or bytes that would fail for every value. */
 export function checkCast(from: SqlType, to: SqlType, position: number): void {
   const shapeOf = (type: SqlType): string =>
     type.kind === 'ARRAY' || type.kind === 'BYTES' ? type.kind : isNested(type) ? 'object' : 'scalar'

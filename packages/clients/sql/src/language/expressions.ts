@@ -254,10 +254,10 @@ function parseFunctionCall(cursor: Cursor): Expression {
   const { at, text } = cursor.take()
   const name = text.toLowerCase()
   cursor.take()
-  if (name === 'cast') {
+  if (name === 'cast' || name === 'try_cast') {
     const inner = parseExpression(cursor)
     cursor.expect('as', 'cast(total as number)')
-    const node = castExpression(cursor, at, inner)
+    const node = castExpression(cursor, at, inner, name)
     cursor.expect(')', 'cast(total as number)')
     return checkSize({ ...node, text: cursor.query.slice(at, cursor.end) })
   }
@@ -290,8 +290,8 @@ function parseFunctionCall(cursor: Cursor): Expression {
 }
 
 /** Parses the target type. */
-function castExpression(cursor: Cursor, position: number, inner: Expression): Expression {
-  return callNode(cursor, position, { name: 'cast', args: [inner], to: parseSqlType(cursor) })
+function castExpression(cursor: Cursor, position: number, inner: Expression, name = 'cast'): Expression {
+  return callNode(cursor, position, { name, args: [inner], to: parseSqlType(cursor) })
 }
 
 /** Parses the arguments up to the closing bracket. */

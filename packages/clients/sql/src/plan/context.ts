@@ -81,6 +81,11 @@ export function fitResult(value: Value, type: SqlType, text: string, { onLoss }:
   return result
 }
 
+/** A work limit belongs to the whole row, and a loss has been reported already. */
+export function isFailedExpression(error: unknown): error is SqlError {
+  return error instanceof SqlError && !(error instanceof WorkLimitError) && !(error instanceof LossError)
+}
+
 const STEPS_PER_ERROR = 500
 
 export function reportFailure(onLoss: LossHandler, text: string, error: SqlError): void {

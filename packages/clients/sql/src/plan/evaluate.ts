@@ -1,6 +1,6 @@
 import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
-import { cast, checkCast } from '../functions/casts.ts'
+import { cast, checkCast, tryCast } from '../functions/casts.ts'
 import { findFunction, unknownFunctionError } from '../functions/functions.ts'
 import { withSqlErrors } from '../functions/numbers.ts'
 import { notTextError } from '../functions/text.ts'
@@ -28,7 +28,7 @@ export interface Resolver<Input> {
   readonly onCallError?: (text: string, error: SqlError) => void
 }
 
-const SPECIAL_FORMS = ['and', 'or', 'case', 'cast', '->', 'struct', 'lambda', 'explode']
+const SPECIAL_FORMS = ['and', 'or', 'case', 'cast', 'try_cast', '->', 'struct', 'lambda', 'explode']
 
 /** The cost of compiling one AST node to a closure. */
 const STEPS_PER_NODE = 50
@@ -105,7 +105,7 @@ function compileOperation<Input>(
   if (name === 'and' || name === 'or') return compileLogical(call, first, args[1]!)
   if (name === 'case') return compileCase(call, args)
   if (name === '->') return compileFieldAccess(first, names[0]!, call.args[0]!.text)
-  if (name === 'cast') return compileCast(call, first)
+  if (name === 'cast' || name === 'try_cast') return compileCast(call, first)
   if (name !== 'struct') return compileCall(call, args, resolveFunction(call, args))
   const fields = args.map((arg, index) => ({ ...arg, name: spell(names[index]!) }))
   const seen = new Set<string>()
@@ -120,17 +120,18 @@ function compileOperation<Input>(
 }
 
 function compileCast<Input>(
-  { to, at, args }: CallExpression,
+  { name, to, at, args }: CallExpression,
   { type, evaluate }: CompiledExpression<Input>,
 ): CompiledExpression<Input> {
   checkCast(type, to!, at)
   const expectsText = type.kind === 'ANY' && to!.kind === 'STRING'
+  const convert = name === 'cast' ? cast : tryCast
   return {
     type: to!,
     evaluate: (input) => {
       const value = chargeFor(evaluate(input))
       if (expectsText && Buffer.isBuffer(value)) throw notTextError(args[0]!.text)
-      return withSqlErrors(() => cast(value, type, to!))
+      return withSqlErrors(() => convert(value, type, to!))
     },
   }
 }

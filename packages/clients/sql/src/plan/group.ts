@@ -9,7 +9,14 @@ import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
 import { packArguments } from './aggregate-arguments.ts'
 import { checkKind } from './calls.ts'
-import { type Context, expressionIdentity, type KeyPart, nullOnError } from './context.ts'
+import {
+  type Context,
+  expressionIdentity,
+  isFailedExpression,
+  type KeyPart,
+  nullOnError,
+  reportFailure,
+} from './context.ts'
 import { compileExpression, type Resolver } from './evaluate.ts'
 import type { CompiledExpression } from './fields.ts'
 import type { Rows, Window } from './row.ts'
@@ -55,7 +62,11 @@ export class Grouping {
   readonly #context: Context
   readonly #groupKeys: readonly KeyPart[]
   readonly #inputKind: 'stream' | 'windows' | 'table'
-  readonly #aggregates: { readonly aggregate: Aggregate; readonly arg: (rows: Rows) => Value }[] = []
+  readonly #aggregates: {
+    readonly aggregate: Aggregate
+    readonly arg: (rows: Rows) => Value
+    readonly text: string
+  }[] = []
   readonly #compiledAggregates = new Map<string, CompiledExpression<Group>>()
 
   constructor(by: readonly KeyPart[], context: Context, inputKind: 'stream' | 'windows' | 'table') {
@@ -101,10 +112,16 @@ export class Grouping {
     { values, args, sets, store }: Contribution,
     old: GroupState,
   ): GroupState {
-    const states = this.#aggregates.map(({ aggregate }, index) => {
+    const states = this.#aggregates.map(({ aggregate, text }, index) => {
       if (args[index] === null && aggregate.acceptsNull !== true) return old.states[index]!
       const stores = aggregate.needsStore ? { sets, multiset: store && new Multiset(store, key, index) } : undefined
-      return aggregate[operation]!(old.states[index]!, args[index]!, stores)
+      try {
+        return aggregate[operation]!(old.states[index]!, args[index]!, stores)
+      } catch (error) {
+        if (!isFailedExpression(error)) throw error
+        reportFailure(this.#context.onLoss, text, error)
+        return old.states[index]!
+      }
     })
     const rowCount = old.rowCount === undefined ? undefined : old.rowCount + (operation === 'add' ? 1 : -1)
     return { values, states, rowCount, wasShown: old.wasShown }
@@ -136,7 +153,7 @@ export class Grouping {
     return this.#compiledAggregates.get(id)
   }
 
-  #compileAggregate({ name, isDistinct, args: [arg, ...others], at }: CallExpression): CompiledExpression<Group> {
+  #compileAggregate({ name, isDistinct, args: [arg, ...others], at, text }: CallExpression): CompiledExpression<Group> {
     const [factory, maxOptions = 0] = findAggregate(isDistinct ? `${name} distinct` : name) ?? []
     if (factory === undefined) throw new SqlError(`${name} does not support DISTINCT`, at)
     if (others.length > maxOptions || (arg === undefined && name !== 'count')) {
@@ -158,7 +175,7 @@ export class Grouping {
       throw new SqlError(`${name} cannot retract the old value of a row. ${advice}`, at)
     }
     const stateIndex =
-      this.#aggregates.push({ aggregate, arg: nullOnError(this.#context, typed, arg?.text ?? '*') }) - 1
+      this.#aggregates.push({ aggregate, text, arg: nullOnError(this.#context, typed, arg?.text ?? '*') }) - 1
     return {
       type: aggregate.type,
       evaluate: ({ states }) => aggregate.result(states[stateIndex]!),
@@ -168,7 +185,7 @@ export class Grouping {
 
 function hasInferredType(expression: Expression, scope: Scope): boolean {
   if (expression.type === 'call') {
-    return expression.name !== 'cast' && expression.args.some((arg) => hasInferredType(arg, scope))
+    return expression.to === undefined && expression.args.some((arg) => hasInferredType(arg, scope))
   }
   const column = expression.type === 'column' ? scope.find(expression) : null
   return column !== null && hasRawKey(scope.sources[column.at]!)

@@ -119,7 +119,7 @@ function windowOf({ window }: OutputClauses, relation: Relation): WindowClause |
 function groupTable(tuples: KTable<string, Rows>, contributionOf: (rows: Rows) => Contribution, { layout }: Context) {
   return tuples
     .mapValues(contributionOf, { name: 'group' })
-    .filter(hasGroup, { name: 'has-group' })
+    .filter((_key, contribution) => hasGroup(contribution, layout), { name: 'has-group' })
     .groupBy((_key, contribution) => [keyOf(contribution.values), contribution], {
       name: 'groups',
       value: layout.contributionSerde,
@@ -132,16 +132,16 @@ function groupStream(
   partitioner: KeyPartitioner | undefined,
   { layout }: Context,
 ): KGroupedStream<string, Contribution> {
-  const byGroup = (key: string, rows: Rows): [string, Contribution][] => {
+  const byGroup = (_key: string, rows: Rows): [string, Contribution][] => {
     const contribution = contributionOf(rows)
-    return hasGroup(key, contribution) ? [[keyOf(contribution.values), contribution]] : []
+    return hasGroup(contribution, layout) ? [[keyOf(contribution.values), contribution]] : []
   }
   const keyed = tuples.flatMap(byGroup, { name: 'group', value: layout.contributionSerde })
   return (partitioner ? repartition(keyed, 'groups', partitioner) : keyed).groupByKey({ name: 'groups' })
 }
 
-function hasGroup(_key: string, { isSkipped }: Contribution): boolean {
-  return isSkipped !== true
+function hasGroup({ isSkipped, values }: Contribution, { hasNullGroups }: Context['layout']): boolean {
+  return isSkipped !== true && (hasNullGroups || !values.includes(null))
 }
 
 function tableOptions(grouping: Grouping, keys: readonly KeyPart[]): StoreOptions<GroupState> {

@@ -13,6 +13,8 @@ export interface StateLayout {
   readonly tracksMovedKeys: boolean
   /** True if `Row.id` is always the bytes of the key, even in a table. */
   readonly identifiesRowsByBytes: boolean
+  /** False if rows with a null in `group by` belong to no group. Counting only the later ones would be wrong. */
+  readonly hasNullGroups: boolean
 }
 
 export const CURRENT_LAYOUT: StateLayout = {
@@ -21,4 +23,5 @@ export const CURRENT_LAYOUT: StateLayout = {
   groupStateSerde: () => groupStateSerde,
   tracksMovedKeys: true,
   identifiesRowsByBytes: false,
+  hasNullGroups: true,
 }
