@@ -437,10 +437,23 @@ export const stages: readonly Stage[] = [
   }),
   interop('sql/query-validation', 240, { covers: ['packages/clients/sql/'], isNightly: true }),
   interop('sql/tutorials', 120, { covers: ['packages/clients/sql/'], isNightly: true }),
-  interop('upgrade/programs', 120, { requiredBy: [...SQL, ...KAFKAJS], covers: ['interop/harness/releases.ts'] }),
+  // It reads the documents of earlier releases.
+  interop('upgrade/programs', 120, {
+    requiredBy: [...SQL, ...KAFKAJS],
+    covers: ['interop/harness/releases.ts'],
+    reads: [],
+  }),
   // `npm test` opens the fixtures that this stage writes.
   interop('upgrade/stored-data', 240, {
-    covers: [...FILE_FORMATS, ...CAPTURE, '*migration.ts', 'packages/cluster/mirror/', 'interop/upgrade/'],
+    covers: [
+      ...FILE_FORMATS,
+      ...CAPTURE,
+      'packages/clients/sql/src/catalog/migration.ts',
+      'packages/services/backup/src/migration.ts',
+      'packages/services/connect/src/connectors/file/',
+      'packages/cluster/mirror/',
+      'interop/upgrade/',
+    ],
   }),
   interop('cluster/rolling-upgrade', 360, {
     isNightly: true,

@@ -14,7 +14,7 @@ export { type Contract, contractChanges, createDataKeys, registerContract } from
 export { rejectRenamedFields } from './contract/renamed-fields.ts'
 export { throttleRules } from './contract/rule-budget.ts'
 export { enabledRules, hasSecrets, type Metadata, RuleError, type RuleSet, rulesFor } from './contract/rule-set.ts'
-export { isSensitive, redactError } from './contract/secrets.ts'
+export { encryptedFields, isSensitive, redactError } from './contract/secrets.ts'
 export { schemaForWriter, writerVersion } from './contract/writer-version.ts'
 export { lineDiff, readableSchema } from './diff.ts'
 export { hashPersonId, PERSON_KEY_TTL_MS } from './encryption/person.ts'

@@ -69,6 +69,13 @@ it.each([
   ['an inserted fraction', [], `${declare('a int')} insert into s values (1.5)`, 'A has more fractional', ROUND],
   ['an empty cell', [], `${declare('a string', "format = 'delimited'")} insert into s values ('')`, 'as null', ROUND],
   ['an overflow', ['{"a":2000000000}'], `${declare('a int')} select a * 2 from s`, 'offset 0: `a * 2` failed', NULL],
+  [
+    'several matches of a lookup',
+    ['{"a":1,"b":1}', '{"a":1,"b":2}'],
+    'select x.b, y.b as c from $ x join $ y on x.a = y.a',
+    'several rows',
+    "set 'ottla.on.ambiguous.match' = 'newest'",
+  ],
   ['a sum of text', ['{"a":"7"}', '{"a":2}'], 'create table $o as select sum(a) as n from $', 'cannot sum', NULL],
   ['a maximum of mixed types', ['{"a":[]}', '{"a":2}', '{"a":true}'], 'select max(a) from $', 'max(a)', NULL],
   ['a cast of a price', ['{"a":"$1"}'], 'select sum(cast(a as double)) from $', 'cannot be cast to double', NULL],
@@ -144,13 +151,44 @@ it.each([
   [['{"a":"x","b":1}', ...sample('{"a":1,"b":1}')], 'select sum(b) as n from $', '[{"n":51}]'],
   [['{"a":{"EU":1.5}}'], "select a['EU'] as b, map_keys(a) as c from $", '[{"b":1.5,"c":["EU"]}]'],
   [['{"a":5,"b":"5"}'], 'select x.a, y.b from $ x join $ y on x.a = y.b', '[{"a":5,"b":"5"}]'],
-  [['{"a":1,"b":2}', '{"a":1}'], 'select x.*, y.* from $ x join $ y on x.a = y.a limit 1', '[{"a":1,"b":2,"y.a":1}]'],
-  [['{"a":1}', '{"a":1,"b":2}'], 'select * from $ x join $ y on x.a = y.a limit 1', '[{"a":1,"y.a":1,"y.b":2}]'],
+  [['{"a":1,"b":2}', '{"a":2}'], 'select x.*, y.* from $ x join $ y on x.a + 1 = y.a', '[{"a":1,"b":2,"y.a":2}]'],
+  [['{"a":1}', '{"a":2,"b":2}'], 'select * from $ x join $ y on x.a + 1 = y.a', '[{"a":1,"y.a":2,"y.b":2}]'],
   [['{"a":1}'], 'select y.* from $ x join $ y on x.a = y.a', '[{"a":1}]'],
   [['one'], 'create stream $o as select _value from $; select _value from $o', '[{"_value":"one"}]'],
 ])('reads an undeclared topic without loss (%#)', async (values, statements, expected) => {
   const { rows, problems } = await (await topicOf(values)).run(statements)
   expect([rows, problems]).toEqual([expected, []])
+})
+
+it('refuses a lookup only if it matches rows with different keys, and finds all matches within a window', async () => {
+  const { name, run } = await topicOf(['{"a":1}'])
+  await kafka.admin().topics.create({ name: `${name}t`, partitions: 1 })
+  const send = (key: string, a: number) => kafka.producer().send(`${name}t`, { key, value: `{"a":${a}}` })
+  const count = (source: string) => run(`select count(*) as n from $ x join ${source} on x.a = y.a`)
+  for (const key of ['k', 'k', 'l', 'm']) await send(key, key === 'k' ? 1 : 2)
+  for (const source of ['$t y', 'table $t y']) expect((await count(source)).rows).toBe('[{"n":1}]')
+  await send('n', 1)
+  for (const source of ['$t y', 'table $t y']) await expect(count(source)).rejects.toThrow('several rows')
+  expect((await count('$t y within 36500 days')).rows).toBe('[{"n":3}]')
+})
+
+it('copies an encrypted field in a persistent query, but computes nothing from its ciphertext', async () => {
+  const { name, run } = await topicOf([])
+  const schema = { type: 'record', name: 'P', fields: [{ name: 'email', type: 'string', 'confluent:tags': ['PII'] }] }
+  const params = { 'encrypt.kek.name': 'kek', 'encrypt.kms.type': 'local-kms', 'encrypt.kms.key.id': 'key' }
+  const rule = { name: 'hide', kind: 'TRANSFORM', type: 'ENCRYPT', mode: 'WRITEREAD', tags: ['PII'], params }
+  const { id } = (await registry.call('POST', `/subjects/${name}-value/versions`, {
+    schema: JSON.stringify(schema),
+    ruleSet: { domainRules: [rule] },
+  })) as { id: number }
+  await kafka.producer().send(name, { value: Buffer.of(0, 0, 0, 0, id, 2, 97) })
+  const create = (rest: string, settings = '') => run(`set 'ottla.unmask' = 'true'; ${settings} create ${rest}`)
+  await create('stream $copy as select email from $ where email is not null')
+  const grouped = 'table $o as select email, count(*) from $ group by email'
+  for (const rest of ["stream $o as select email from $ where email like 'a%'", grouped]) {
+    await expect(create(rest)).rejects.toThrow('only the ciphertext of email')
+  }
+  await create(grouped, "set 'ottla.on.encrypted.field' = 'use';")
 })
 
 it('stores the null group of an undeclared topic', async () => {

@@ -17,6 +17,8 @@ export type ToleranceName =
   | 'nullsFailedExpressions'
   | 'writesExpiredResults'
   | 'emitsProvisionalRows'
+  | 'joinsNewestMatch'
+  | 'usesCiphertext'
 
 export const TOLERANCES: Readonly<Record<ToleranceName, Tolerance>> = {
   skipsBadRecords: { setting: 'ottla.on.bad.record', value: 'skip', purpose: 'skip such records', loss: 'skipped' },
@@ -35,6 +37,8 @@ export const TOLERANCES: Readonly<Record<ToleranceName, Tolerance>> = {
   },
   writesExpiredResults: { setting: 'ottla.on.expired.result', value: 'write', purpose: 'write it anyway' },
   emitsProvisionalRows: { setting: 'ottla.on.provisional.row', value: 'emit', purpose: 'emit such rows' },
+  joinsNewestMatch: { setting: 'ottla.on.ambiguous.match', value: 'newest', purpose: 'join only the newest' },
+  usesCiphertext: { setting: 'ottla.on.encrypted.field', value: 'use', purpose: 'compute with the ciphertext' },
 }
 
 export type Tolerances = { readonly [Name in ToleranceName]?: boolean | undefined }

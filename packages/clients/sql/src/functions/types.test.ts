@@ -40,7 +40,7 @@ it.each([
   ['paid + 1 hour', '"2024-06-01T01:00:00.000001Z"'],
   ["date_trunc('month', sold)", '"1969-12-01"'],
   ['extract(year from paid)', '2024'],
-  ["cast('2026-02-30' as date)", 'null'],
+  ["try_cast('2026-02-30' as date)", 'null'],
   ['price * 1.19', '10.7100'],
   ['price / 8', '1.125'],
   ["'0.000000000000000001'::decimal / 4", '2.5e-19'],

@@ -22,6 +22,8 @@ interface TableInput {
   readonly usesCaptureTime?: boolean
   /** For a persistent lookup by primary key. Default: the hash of the topology key. */
   readonly partitioner?: KeyPartitioner | undefined
+  /** For a lookup in a `select` without `emit`. Collects the join keys that several different rows have. */
+  readonly ambiguousKeys?: Set<string> | undefined
 }
 
 /** How far a stream may be out of order and still find replaced versions. Every update in this period takes space. */
@@ -38,16 +40,43 @@ export function lookupTable(input: TableInput, isOnKey: boolean, context: Contex
   const isVersioned = firstVersionTime !== undefined
   // In a transient query, `SupersededRecords` covers neither old versions nor undeclared topics.
   const tracksMovedKeys = isVersioned || (context.isBatch === true && !isTable) || context.tracksMovedKeys
-  if (isOnKey || !isTable) return newestRows(input, { ...context, tracksMovedKeys }, isVersioned)
+  if (isOnKey || !isTable) {
+    const read = (index: number): KStream<string, Row> => collectingAmbiguousKeys(context.read(index), input)
+    return newestRows(input, { ...context, tracksMovedKeys, ...(!isOnKey && { read }) }, isVersioned)
+  }
   const rows = context.read(sourceIndex)
   const serdes = context.serdesOf(sourceIndex)
-  if (!tracksMovedKeys) return currentRows(changesByJoinKey(rows, keyOf, name), name, serdes)
+  if (!tracksMovedKeys) return currentRows(changesByJoinKey(rows, keyOf, name), input, serdes)
   const byId = rows
     .selectKey((_key, row) => row.id ?? `→${row.partition}`, { name: `${name}-id` })
     .repartition({ name: `${name}-id`, key: string(), value: serdes.row })
   if (isVersioned) return indexedRows(versionsByJoinKey(byId, keyOf, name, onProblem), input, serdes)
   const describe = (row: Row): Update => (row.id === null ? { origin: null, isDeletion: false } : updateOf(row))
-  return currentRows(changesByJoinKey(withoutSuperseded(byId, describe, name, onProblem), keyOf, name), name, serdes)
+  return currentRows(changesByJoinKey(withoutSuperseded(byId, describe, name, onProblem), keyOf, name), input, serdes)
+}
+
+/** Records with the same key are versions of one row. Those without a key are all different rows. */
+function collectingAmbiguousKeys(
+  rows: KStream<string, Row>,
+  { name, keyOf, ambiguousKeys }: TableInput,
+): KStream<string, Row> {
+  if (ambiguousKeys === undefined) return rows
+  const store = keyValueStore(`${name}-ids`, { key: string(), value: string() })
+  const collect: Processor<string, Row, string, Row> = (context) => {
+    const ids = context.getStateStore(store)
+    return (record) => {
+      const { value: row } = record
+      const key = row.value === null ? null : keyOf(row)
+      if (key !== null) {
+        const id = row.id ?? `→${row.partition}/${row.offset}`
+        const known = ids.get(key) ?? null
+        if (known === null) ids.put(key, id)
+        else if (known !== id) ambiguousKeys.add(key)
+      }
+      context.forward(record)
+    }
+  }
+  return rows.processValues(collect, { name: `${name}-ids`, stores: [store] })
 }
 
 function updateOf(row: Row): Update {
@@ -160,11 +189,17 @@ function indexedRows(
 }
 
 /** For a join with the current rows on a column other than the primary key. */
-function currentRows(changes: KStream<string, Change>, name: string, serdes: SourceSerdes): KTable<string, Row> {
-  const applyChange = (_key: string, change: Change, all: readonly Change[]): Change[] => {
+function currentRows(
+  changes: KStream<string, Change>,
+  { name, ambiguousKeys }: TableInput,
+  serdes: SourceSerdes,
+): KTable<string, Row> {
+  const applyChange = (key: string, change: Change, all: readonly Change[]): Change[] => {
     // A keyless row is never removed, so older rows can be discarded.
     const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])
-    return change[1] === null ? others : [...others, change]
+    const rows = change[1] === null ? others : [...others, change]
+    ambiguousKeys?.[rows.length > 1 ? 'add' : 'delete'](key)
+    return rows
   }
   return changes
     .groupByKey({ name: `${name}-key`, value: serdes.change })

@@ -1,6 +1,6 @@
 /** Plans joins. Records are repartitioned by the join key, so the topics need not be co-partitioned. */
 import { JoinWindows, type KStream, type KTable } from '@ottla/streams'
-import { hasRawKey, isDatedByCapture, keyColumns } from '../catalog/source.ts'
+import { hasRawKey, isDatedByCapture, keyColumns, type Source } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { keyOf } from '../functions/text.ts'
 import type { Join } from '../language/syntax.ts'
@@ -107,13 +107,26 @@ export function planJoin(
   const partitioner = partitionerFor(exchange, scope.sources[0]!)
   const options = lookupOptions(name, sourceIndex, isOnKey, context)
   const usesCaptureTime = options.transactionTime !== undefined
-  const table = lookupTable({ sourceIndex, name, keyOf: rightKey, usesCaptureTime, partitioner }, isOnKey, context)
-  const stream = repartition(left, name, partitioner)[method as 'leftJoin'](table, joiner, {
+  const ambiguousKeys = context.isBatch === true ? new Set<string>() : undefined
+  const input = { sourceIndex, name, keyOf: rightKey, usesCaptureTime, partitioner, ambiguousKeys }
+  const table = lookupTable(input, isOnKey, context)
+  const lookupJoiner = (rows: Rows | null, row: Row | null): Rows => {
+    if (row !== null && ambiguousKeys?.has(rightKey(row)) === true) reportAmbiguousMatch(source, context)
+    return joiner(rows, row)
+  }
+  const stream = repartition(left, name, partitioner)[method as 'leftJoin'](table, lookupJoiner, {
     ...options,
     value: serdes.rows,
     lookupKey: partitioner && lookupKeyOf(scope.sources[0]!, partitioner),
   })
   return { relation: { stream }, keys: joinedKeys }
+}
+
+/** A database would return every match, whereas a lookup returns one. */
+function reportAmbiguousMatch({ name, kind }: Source, { onLoss }: Context): void {
+  const advice =
+    kind === 'table' ? 'Join on its key' : 'To join all of them, add a window such as "within 36500 days" before "on"'
+  onLoss('joinsNewestMatch', `several rows of ${name} match. ${advice}`, `joined only the newest match in ${name}`)
 }
 
 function refuseJoin(join: Join, problem: string): never {

@@ -45,7 +45,7 @@ it.each<[string, Value]>([
   ["case region when 'EU' then 1 end", 1],
   ["coalesce(note, 'none')", 'none'],
   ["cast('12' as number) + '1'::int", 13],
-  ["cast('many' as number)", null],
+  ["try_cast('many' as number)", null],
   ['customer.name', 'Ann'],
   ['items[1].product', 'mug'],
   ['items[7].product', null],

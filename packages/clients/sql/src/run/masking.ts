@@ -5,6 +5,7 @@ import { hasNoSchemas, unmaskRefusal } from '@ottla/platform'
 import { Masks, RecordDecoder } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import type { Select } from '../language/syntax.ts'
+import { createCiphertextCheck } from './ciphertext.ts'
 import type { Environment } from './environment.ts'
 import { type MaskLookup, type ReaderOptions, RecordReader } from './records.ts'
 import { authorizeSchema } from './schema-access.ts'
@@ -63,6 +64,7 @@ export async function copyReader(
     keepsCiphertext: true,
     masks,
     refusesMasks: true,
+    checkSchema: select === null ? undefined : createCiphertextCheck(select, environment),
     ...lookupsFor(environment),
   })
 }

@@ -50,6 +50,8 @@ export interface ReaderOptions {
   /** Fails instead of masking, because masks must not be written as data. */
   readonly refusesMasks?: boolean
   readonly keepsCiphertext?: boolean
+  /** Receives the schema of each decoded key or value, and may throw. */
+  readonly checkSchema?: ((known: KnownSchema) => void) | undefined
   /** Called before each key or value is decoded. Rejects once the user may no longer unmask. */
   readonly authorize?: () => Promise<void>
   /** null shows classified fields. */
@@ -271,6 +273,7 @@ export class RecordReader {
     // The errors of decoders and rules may quote the record, so they are hidden wherever a mask applies.
     switch (result.kind) {
       case 'decoded': {
+        this.#options.checkSchema?.(result.writer.known)
         const value = (mask === null ? result.value : mask.apply(result.value, result.writer)) as Value
         return source.format === undefined && !mayBeBinary ? withDatabaseTypes(value, result.writer.known) : value
       }

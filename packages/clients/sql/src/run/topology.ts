@@ -50,10 +50,10 @@ const keyBytesSerde: Serde<string> = {
  * when the query was created.
  */
 export async function buildTopology(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
-  const { statement, sources, sink, unmask } = query
+  const { statement, sources, sink, unmask, usesCiphertext } = query
   await refuseControlTopic(sink.topic, environment)
   const { select, ...options } = await withQuota(environment.cpu, () => storedPlanOf(query))
-  const reader = await copyReader(select, [], { ...environment, unmask }, false)
+  const reader = await copyReader(select, [], { ...environment, unmask, usesCiphertext }, false)
   const { onProblem, cpu } = environment
   const onLoss = lossHandler(query, onProblem)
   const readContexts = await withQuota(cpu, () => readContextsOf(select, sources, reader, onLoss))
