@@ -191,6 +191,27 @@ it('copies an encrypted field in a persistent query, but computes nothing from i
   await create(grouped, "set 'ottla.on.encrypted.field' = 'use';")
 })
 
+const avroOf = (field: object): string =>
+  JSON.stringify({ type: 'record', name: 'P', fields: [{ type: 'int', ...field }] })
+const protobufOf = (name: string): string => `syntax = "proto3"; message P { int32 ${name} = 1; }`
+
+it.each([
+  ['AVRO', [avroOf({ name: 'amt' }), avroOf({ name: 'amount', aliases: ['amt'] })], [10]],
+  ['PROTOBUF', [protobufOf('amt'), protobufOf('amount')], [0, 8, 5]],
+])('reads a renamed %s field under both of its names', async (format, schemas, five) => {
+  const { name, run } = await topicOf([])
+  for (const schema of schemas) {
+    const { id } = await registry.register(`${name}-value`, format, schema, true)
+    await kafka.producer().send(name, { value: Buffer.of(0, 0, 0, 0, id, ...five) })
+  }
+  for (const column of ['amt', 'amount']) {
+    expect((await run(`select sum(${column}) as n from $`)).rows).toBe('[{"n":10}]')
+    const declared = declare(`${column} int`, `value_format = '${format}'`)
+    expect((await run(`${declared} select sum(${column}) as n from s`)).rows).toBe('[{"N":10}]')
+  }
+  expect((await run('select * from $')).rows).toBe('[{"amt":5},{"amount":5}]')
+})
+
 it('stores the null group of an undeclared topic', async () => {
   const { name, run } = await topicOf(['{"a":null}', '{"a":"null"}'])
   await run('create table $o as select a, count(*) as n from $ group by a')

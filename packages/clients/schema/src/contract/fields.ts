@@ -25,6 +25,8 @@ export interface Field {
   /** `shop.Order.email` in Avro and Protobuf: the record's full name and the field. `$.buyer.email` in JSON. */
   readonly fullName: string
   readonly tags: readonly string[]
+  /** @internal See `Member`. */
+  readonly aliases?: readonly string[] | undefined
   /** The element type: `STRING` for a list of strings. */
   readonly type: FieldType
   readonly logicalType: LogicalType | undefined
@@ -94,7 +96,7 @@ function mergeTags(tags: readonly string[], other: readonly string[] = NO_TAGS):
   return other.length === 0 ? tags : [...new Set([...tags, ...other])]
 }
 
-type FieldIdentity = Pick<Field, 'name' | 'fullName' | 'tags'>
+type FieldIdentity = Pick<Field, 'name' | 'fullName' | 'tags' | 'aliases'>
 
 function fieldOf({ name, fullName, tags }: FieldIdentity, shape: Shape): Field {
   const { type, logicalType } = shape
@@ -113,7 +115,9 @@ export function fieldsOf(schemaRoot: SchemaRoot): Field[] {
   const walk = (shape: Shape, outer: FieldIdentity | null): void => {
     spendWork(10 * STEP_WORK)
     const named = outer && { ...outer, tags: mergeTags(outer.tags, shape.tags) }
-    if (named !== null && shape.inner === undefined && shape.type !== 'NULL') fields.push(fieldOf(named, shape))
+    if (named !== null && shape.inner === undefined && shape.type !== 'NULL') {
+      fields.push({ ...fieldOf(named, shape), aliases: named.aliases })
+    }
     const { identity } = shape
     if (identity !== undefined && visited.has(identity)) return
     visited.add(identity)

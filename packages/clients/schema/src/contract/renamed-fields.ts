@@ -1,10 +1,13 @@
-/** A new version inherits the tag patterns of the previous one, so a renamed field would silently lose its tags. */
+/** Fields that have different names in the versions of a subject. */
+import { groupBy } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { allFields, encryptsFields, fieldsMatching } from './check.ts'
+import type { Field } from './fields.ts'
 import { rulesFor } from './rule-set.ts'
 
 /**
+ * A new version inherits the tag patterns of the previous one, so a renamed field would silently lose its tags.
  * Rejects with SchemaError if a version of the subject replaced a tagged field with one that lacks the tag in `known`.
  * Masks follow aliases and field numbers, so the scope `all` is for generated schemas, which keep neither.
  */
@@ -28,6 +31,44 @@ export async function rejectRenamedFields(
       `the record was not written: ${untagged.fullName} lacks the tag ${tags.join(', ')} of "${pattern}", which it may have replaced. If the field was renamed, tag it with \`ottla schema tag\`. Otherwise, remove "${pattern}" from the tags of ${subject}. Then restart the producer`,
     )
   }
+}
+
+/**
+ * Maps the names of fields in `known` to those that they have in other versions of the subject, as declared by an Avro
+ * alias or a Protobuf field number.
+ */
+export async function otherFieldNames(
+  client: Pick<RegistryClient, 'idsOf' | 'byId'>,
+  subject: string,
+  known: KnownSchema,
+): Promise<Map<string, Set<string>>> {
+  const result = new Map<string, Set<string>>()
+  if (known.schemaType === 'JSON') return result
+  const own = allFields(known)
+  const ownNames = new Set(own.map(({ fullName }) => fullName))
+  for (const id of await client.idsOf(subject)) {
+    const version = await client.byId(id, subject)
+    const others = version.schemaType === known.schemaType ? allFields(version) : []
+    const otherNames = new Set(others.map(({ fullName }) => fullName))
+    const replacements = groupBy(
+      others
+        .filter(({ fullName }) => !ownNames.has(fullName))
+        .flatMap((field) => identitiesOf(field).map((identity) => ({ field, identity }))),
+      ({ identity }) => identity,
+    )
+    for (const field of own.filter(({ fullName }) => !otherNames.has(fullName))) {
+      for (const { field: other } of identitiesOf(field).flatMap((identity) => replacements.get(identity) ?? [])) {
+        if (other.name !== field.name) {
+          result.set(field.name, (result.get(field.name) ?? new Set<string>()).add(other.name))
+        }
+      }
+    }
+  }
+  return result
+}
+
+function identitiesOf({ name, fullName, aliases = [] }: Field): string[] {
+  return [name, ...aliases].map((alias) => fullName.slice(0, -name.length) + alias)
 }
 
 /** The full names of the fields that appeared in the version in which the pattern stopped matching. */

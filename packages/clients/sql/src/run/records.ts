@@ -1,4 +1,11 @@
-import { type Awaitable, after, decodeSchemaless, type RegistryConnection, readFailureCause } from '@ottla/base'
+import {
+  type Awaitable,
+  after,
+  CAPTURE_TIME_HEADER,
+  decodeSchemaless,
+  type RegistryConnection,
+  readFailureCause,
+} from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import {
@@ -29,6 +36,7 @@ import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { mentionsColumn, type Select, type Value } from '../language/syntax.ts'
 import { ANY, type SqlType } from '../types/type.ts'
+import { RenamedFields } from './renamed-fields.ts'
 
 export type RawRecord = Pick<
   ConsumerRecord,
@@ -45,7 +53,7 @@ const UNMASK_HINT = 'It has tagged fields, so the details require --unmask'
 
 export interface ReaderOptions {
   /** Tells the topic's own schemas from those that only a record names. */
-  readonly registry?: Pick<RegistryClient, 'isVersionOf' | 'idsOf'>
+  readonly registry?: Pick<RegistryClient, 'isVersionOf' | 'idsOf' | 'byId'>
   readonly sampleTopic?: RegistryConnection['sampleTopic']
   /** Fails instead of masking, because masks must not be written as data. */
   readonly refusesMasks?: boolean
@@ -76,6 +84,7 @@ export class RecordReader {
   readonly #decoder: RecordDecoder
   readonly #readsKeys: boolean
   readonly #options: ReaderOptions
+  readonly #renamedFields: RenamedFields | undefined
   readonly #types = new Map<unknown, SqlType>()
 
   /** Most queries do not use the keys, which then need no registry. Without `select`, only values are read. */
@@ -83,6 +92,7 @@ export class RecordReader {
     this.#options = options
     this.select = select
     this.#decoder = decoder
+    this.#renamedFields = options.registry && new RenamedFields(options.registry, select)
     this.needsHeadersOrSize = select !== null && mentionsColumn(select, ['_HEADERS', '_SIZE'])
     this.#readsKeys = select !== null && mentionsColumn(select, ['_KEY'])
   }
@@ -275,7 +285,12 @@ export class RecordReader {
       case 'decoded': {
         this.#options.checkSchema?.(result.writer.known)
         const value = (mask === null ? result.value : mask.apply(result.value, result.writer)) as Value
-        return source.format === undefined && !mayBeBinary ? withDatabaseTypes(value, result.writer.known) : value
+        if (mayBeBinary) return value
+        const { topic, part, format, headers } = source
+        const typed = format === undefined ? withDatabaseTypes(value, result.writer.known) : value
+        // A generated schema numbers its fields by position, so a number says nothing about a rename.
+        if (this.#renamedFields === undefined || headers[CAPTURE_TIME_HEADER] !== undefined) return typed
+        return this.#renamedFields.apply(typed, `${topic}-${part}`, result.writer.known, format !== undefined)
       }
       case 'plain':
         return mask === null ? undefined : MASKED
