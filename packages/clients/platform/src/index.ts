@@ -44,6 +44,7 @@ export { type MirrorPartitionStatus, type MirrorSettings, type MirrorStatus } fr
 export { type Comparison, comparePartition } from './mirrors/verify.ts'
 export { wholeBatches } from './mirrors/whole-batches.ts'
 export { type RemotePartition, RemoteUsage } from './remote-usage.ts'
+export { fetchRetention, type Retention } from './retention.ts'
 export { prepareCompacted } from './store/compacted-topic.ts'
 export { cappedReplicationFactor } from './store/replication-factor.ts'
 export { TopicLog } from './store/topic-log.ts'

@@ -19,6 +19,8 @@ export interface StoredRecords {
   readonly isCompacted: boolean
   /** Some key is not where Java's partitioner puts it today. */
   readonly hasMisplacedKeys: boolean
+  /** Over a third of the keys are misplaced, and not just because partitions were added. */
+  readonly hasOtherPartitioner: boolean
   /** The distinct results of `keyFormOf`. */
   readonly keyForms: readonly KeyForm[]
   /** There are keys, and none is text. */
@@ -62,12 +64,14 @@ export async function inspectStoredRecords(kafka: Kafka, topic: string): Promise
   const sample = await sampleIfReadable(kafka, topic)
   if (sample === null) return null
   const keys: { readonly form: KeyForm; readonly isBinary: boolean; readonly isMisplaced: boolean }[] = []
+  let hasForeignKey = false
   const values: { readonly hasSchema: boolean; readonly isBinary: boolean; readonly isFirstMessage: boolean }[] = []
   for await (const record of sample.records) {
     const { key, value, headers, partition } = record
     if (key !== null && key.length > 0) {
       const form = keyFormOf(key, headers)
       const isMisplaced = partition !== partitionOfKey(key, sample.partitionCount)
+      hasForeignKey ||= isMisplaced && !fitsFewerPartitions(key, partition, sample.partitionCount)
       keys.push({ form, isBinary: form.schema !== undefined || isBinary(key), isMisplaced })
     }
     if (value !== null) {
@@ -79,6 +83,7 @@ export async function inspectStoredRecords(kafka: Kafka, topic: string): Promise
   return {
     isCompacted: keys.length > 0 && sample.mayDescribeConfigs && (await fetchIsCompacted(kafka, topic)),
     hasMisplacedKeys: keys.some(({ isMisplaced }) => isMisplaced),
+    hasOtherPartitioner: hasForeignKey && keys.filter(({ isMisplaced }) => isMisplaced).length > keys.length / 3,
     keyForms: [...new Map(keys.map(({ form }) => [JSON.stringify(form), form])).values()],
     hasBinaryKeys: keys.length > 0 && keys.every((key) => key.isBinary),
     valueCount: values.length,
@@ -86,6 +91,13 @@ export async function inspectStoredRecords(kafka: Kafka, topic: string): Promise
     hasBinaryValues: values.length > 0 && values.every((value) => value.isBinary),
     hasOtherMessages: withSchema.filter(({ isFirstMessage }) => !isFirstMessage).length > values.length / 2,
   }
+}
+
+function fitsFewerPartitions(key: Buffer, partition: number, partitionCount: number): boolean {
+  for (let count = partition + 1; count < partitionCount; count++) {
+    if (partitionOfKey(key, count) === partition) return true
+  }
+  return false
 }
 
 export function checkedWrite(record: ProducerRecord, keyEncoding: Encoding, valueEncoding: Encoding): CheckedWrite {
@@ -134,7 +146,12 @@ function findKeyConflict(stored: StoredRecords, write: CheckedWrite): WriteConfl
       return { kind: 'key', problem: `${difference}, so ${result}` }
     }
   }
-  if (!isTombstone || write.partition !== undefined || !stored.hasMisplacedKeys) return null
+  if (write.partition !== undefined) return null
+  if (!isTombstone && stored.hasOtherPartitioner) {
+    const problem = "the stored keys do not follow Java's partitioner, so this record might not replace an earlier one"
+    return { kind: 'partition', problem }
+  }
+  if (!isTombstone || !stored.hasMisplacedKeys) return null
   const cause = "the stored keys do not follow Java's partitioner, or partitions were added"
   return { kind: 'partition', problem: `${cause}, so this tombstone could miss its key` }
 }

@@ -1,6 +1,6 @@
 /** Finds the Schema Registry of a command in `--registry`, the client properties and the environment. */
 import { type RegistryConnection, splitUrls, withUrlCredentials } from '@ottla/base'
-import type { RegistryOptions } from '@ottla/client'
+import type { Kafka, RegistryOptions } from '@ottla/client'
 import { REGISTRY_PROPERTY, registryConnection, registryOptionsOf } from '@ottla/client/internal'
 import { defaultRegistryUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
@@ -9,6 +9,7 @@ import { type ClusterOptions, loadUnresolvedProperties, resolveCluster, serviceU
 import { CONSOLE_URLS, warnOnce } from './properties.ts'
 
 const PROBE_TIMEOUT_MS = 5000
+const CLUSTER_ID_TIMEOUT_MS = 2000
 
 type Options = Partial<ClusterOptions> & { readonly registry?: string | undefined }
 
@@ -81,10 +82,37 @@ export function registryUrlIn(properties: ReadonlyMap<string, string>): string |
   return properties.get('schema.registry.url')?.trim() || properties.get(CONSOLE_URLS.registry)
 }
 
-/** Connects to the named registry, or to the local default. */
-export async function resolveRegistryConnection(options: Options): Promise<RegistryConnection> {
+/** Connects to the named registry, or to the local default. A command that also uses brokers passes their client. */
+export async function resolveRegistryConnection(options: Options, kafka?: Kafka): Promise<RegistryConnection> {
   const { tls = false } = (await resolveCluster(options)).options
-  return registryConnection((await resolveNamedRegistry(options)) ?? defaultRegistryUrl(), tls)
+  const named = await resolveNamedRegistry(options)
+  const connection = registryConnection(named ?? defaultRegistryUrl(), tls)
+  return named === undefined && kafka !== undefined ? unlessForeign(connection, kafka) : connection
+}
+
+/** Fails all requests if the registry says that it serves another cluster, whose ids mean other schemas. */
+export function unlessForeign(connection: RegistryConnection, kafka: Kafka): RegistryConnection {
+  let isChecked = false
+  const request: RegistryConnection['request'] = async (...args) => {
+    if (!isChecked) {
+      const id = await clusterIdOf(connection)
+      if (id !== undefined && id !== (await kafka.admin().cluster.describe()).clusterId) {
+        throw new Error('it serves another cluster')
+      }
+    }
+    const response = await connection.request(...args)
+    isChecked = true
+    return response
+  }
+  return { ...connection, request }
+}
+
+/** Resolves to undefined if the registry does not respond, or does not tell. */
+export async function clusterIdOf(registry: string | RegistryConnection): Promise<string | undefined> {
+  const { RegistryClient } = await import('@ottla/schema')
+  const client = new RegistryClient(registry, CLUSTER_ID_TIMEOUT_MS)
+  const about = await client.request('clusterIds', 'GET', '/v1/metadata/id').catch(() => null)
+  return about?.scope.clusters['kafka-cluster']
 }
 
 /** The URL as written, for connector configs. The credentials in the user's properties do not belong there. */

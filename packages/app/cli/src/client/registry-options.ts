@@ -1,5 +1,6 @@
 /** The `--registry` option and its client. */
 
+import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
 import type { Command } from 'commander'
@@ -19,8 +20,8 @@ export function addRegistryOptions(command: Command): Command {
   )
 }
 
-export async function registryOf(options: RegistryOption): Promise<RegistryClient> {
-  return new RegistryClient(await resolveRegistryConnection(options))
+export async function registryOf(options: RegistryOption, kafka?: Kafka): Promise<RegistryClient> {
+  return new RegistryClient(await resolveRegistryConnection(options, kafka))
 }
 
 /** Users often pass a topic name, so the error for an unknown subject explains subject naming. */

@@ -1,6 +1,6 @@
 /** Decodes schema-encoded records for display. */
 
-import type { ConsumerRecord } from '@ottla/client'
+import type { ConsumerRecord, Kafka } from '@ottla/client'
 import type { DecodeFailure, RecordDecoder } from '@ottla/schema'
 import { detectSchema, headerName } from '@ottla/schema/frame'
 import { printNote } from './print.ts'
@@ -8,11 +8,13 @@ import type { RegistryOption } from './registry-options.ts'
 
 export class SchemaRecords {
   readonly #options: RegistryOption
+  readonly #kafka: Kafka | undefined
   /** Loaded with the first record that names a schema. */
   #decoder: RecordDecoder | null = null
   readonly #reportedCauses = new Set<string>()
 
-  constructor(options: RegistryOption) {
+  constructor(options: RegistryOption, kafka?: Kafka) {
+    this.#kafka = kafka
     this.#options = options
   }
 
@@ -32,9 +34,12 @@ export class SchemaRecords {
     const schemaRef = bytes && detectSchema(bytes, record.headers[headerName(part)])
     if (schemaRef === null) return bytes
     const { decodeValue, readableText, RecordDecoder: Decoder } = await import('@ottla/schema')
-    this.#decoder ??= new Decoder(await (await import('./registry-options.ts')).registryOf(this.#options), {
-      monotonic: () => performance.now(),
-    })
+    this.#decoder ??= new Decoder(
+      await (await import('./registry-options.ts')).registryOf(this.#options, this.#kafka),
+      {
+        monotonic: () => performance.now(),
+      },
+    )
     // A user without the key still sees the fields that are not encrypted.
     for (const keepsCiphertext of [false, true]) {
       const result = await this.#decoder.decode(schemaRef, {

@@ -31,7 +31,7 @@ export async function formatsOf(
     .catch(() => null)
   // Another cluster can have a topic with the same name.
   const isWorkerCluster = id !== null && id === (workerInfo?.kafka_cluster_id ?? id)
-  const registry = await resolveRegistryConnection(options)
+  const registry = await resolveRegistryConnection(options, isWorkerCluster ? kafka : undefined)
   const sources = {
     kafka: isWorkerCluster ? kafka : null,
     registryUrl: await resolveRegistryUrl(options),

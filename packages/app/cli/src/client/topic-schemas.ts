@@ -25,14 +25,13 @@ import {
 import type { Avro } from '@ottla/schema/avro'
 import { columnsOf, isStringSchema } from '../produce/column-types.ts'
 import type { SchemaColumn } from '../produce/csv-rows.ts'
-import { resolveNamedRegistry } from './registry-address.ts'
+import { clusterIdOf, resolveNamedRegistry } from './registry-address.ts'
 import { type RegistryOption, registryOf } from './registry-options.ts'
 
 type KeyOrValue = 'key' | 'value'
 type Encode = (text: string) => Promise<Buffer>
 
 /** A short timeout, because the user has not asked for the default registry. */
-const REGISTRY_PROBE_TIMEOUT_MS = 2000
 const RAW_FLAG_HINT = 'To send the bytes as they are, add --raw'
 
 interface EncodingOptions extends RegistryOption {
@@ -140,17 +139,17 @@ function remedyOf({ kind }: WriteConflict, topic: string, hasRegistry: boolean):
 }
 
 /** The default registry must belong to this cluster, because foreign ids would make records unreadable. */
-async function registryFor(kafka: Kafka, options: RegistryOption): Promise<RegistryClient | null> {
+export async function registryFor(kafka: Kafka, options: RegistryOption): Promise<RegistryClient | null> {
   if ((await resolveNamedRegistry(options)) !== undefined) return await registryOf(options)
-  const about = await new RegistryClient(defaultRegistryUrl(), REGISTRY_PROBE_TIMEOUT_MS)
-    .request('clusterIds', 'GET', '/v1/metadata/id')
-    .catch(() => null)
-  const id = about?.scope.clusters['kafka-cluster']
+  const id = await clusterIdOf(defaultRegistryUrl())
   if (id === undefined || id !== (await kafka.admin().cluster.describe()).clusterId) return null
   return new RegistryClient(defaultRegistryUrl())
 }
 
-async function latestIdOf({ registry, topic }: Target, part: KeyOrValue): Promise<number | null> {
+export async function latestIdOf(
+  { registry, topic }: Pick<Target, 'registry' | 'topic'>,
+  part: KeyOrValue,
+): Promise<number | null> {
   try {
     return await registry.latestId(`${topic}-${part}`)
   } catch (error) {

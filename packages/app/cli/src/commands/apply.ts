@@ -41,7 +41,7 @@ async function run(options: ApplyOptions): Promise<void> {
     const target = {
       kafka,
       registryUrl: await resolveRegistryUrl(options),
-      registry: await resolveRegistryConnection(options),
+      registry: await resolveRegistryConnection(options, kafka),
       connectUrl: await workerUrl({ ...options, url: options.connect ?? 'default' }),
     }
     const plan = await planProject(project, target, { prune, principal, resendSecrets })

@@ -74,7 +74,6 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   const matches = createMatcher(options.grep)
   // Custom formats receive the raw bytes, unless a registry is specified.
   const isHumanReadable = options.format === undefined && options.json !== true
-  const schemas = isHumanReadable || options.registry !== undefined ? new SchemaRecords(options) : null
   const splitWindow = options.keyWindow === undefined ? null : keyWindowSplitter(options.keyWindow)
   let remaining = options.count === undefined ? Number.POSITIVE_INFINITY : Number(options.count)
   if (!(remaining > 0)) throw new CliError(`--count ${options.count}: expected a positive number`, { exitCode: 2 })
@@ -85,6 +84,7 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   const interrupted = new AbortController()
   void stop.requested.then(() => interrupted.abort())
   await withKafka(options, async (kafka) => {
+    const schemas = isHumanReadable || options.registry !== undefined ? new SchemaRecords(options, kafka) : null
     const printBatch = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
       const records = splitWindow === null ? batch : batch.map(splitWindow)
       const readable =

@@ -2,12 +2,13 @@
 import { type ConsumerRecord, type Kafka, KafkaError, type PartitionRange, readRanges } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { TimestampMerger } from '@ottla/platform'
-import { detectSchema, headerName, isLikelySchema } from '@ottla/schema/frame'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../client/cluster.ts'
+import { createSchemaCheck } from '../client/copy-schemas.ts'
 import { parseRange, RANGE_HELP, resolveRange } from '../client/offset-range.ts'
 import { pluralize, print, printNote } from '../client/print.ts'
 import { Progress } from '../client/progress.ts'
+import type { RegistryOption } from '../client/registry-options.ts'
 import { withTopicSuggestions } from '../client/suggest.ts'
 import { exitCodeOf } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
@@ -35,7 +36,8 @@ interface CopyOptions extends ClusterOptions {
   readonly samePartitions?: boolean
   readonly topicConfig: readonly string[]
   readonly allowExpired?: boolean
-  readonly keepSchemaIds?: boolean
+  readonly registry?: string
+  readonly raw?: boolean
 }
 
 export function copy(command: Command): void {
@@ -54,7 +56,8 @@ export function copy(command: Command): void {
       [],
     )
     .option(...ALLOW_EXPIRED_OPTION)
-    .option('--keep-schema-ids', "copy records with schema ids to another cluster, whose registry has the source's ids")
+    .option('-r, --registry <url>', 'Schema Registry URL of the target (default: as for produce)')
+    .option('--raw', "copy records without checking their schemas against the target's")
     .addHelpText(
       'after',
       `
@@ -66,21 +69,29 @@ Examples:
       await withKafka(options, async (source) => {
         const { toBrokers, toConfig, toProfile } = options
         if ((toBrokers ?? toConfig ?? toProfile) === undefined) {
-          await run(source, source, from, to, options)
+          await run(source, source, from, to, options, options)
           return
         }
         const target = {
           X: [],
+          ...(options.registry && { registry: options.registry }),
           ...(toBrokers && { brokers: toBrokers }),
           ...(toConfig && { config: toConfig }),
           ...(toProfile && { profile: toProfile }),
         }
-        await withKafka(target, async (kafka) => await run(source, kafka, from, to, options))
+        await withKafka(target, async (kafka) => await run(source, kafka, from, to, options, target))
       })
     })
 }
 
-async function run(source: Kafka, target: Kafka, from: string, to: string, options: CopyOptions): Promise<void> {
+async function run(
+  source: Kafka,
+  target: Kafka,
+  from: string,
+  to: string,
+  options: CopyOptions,
+  targetOptions: RegistryOption,
+): Promise<void> {
   const range = parseRange(options.offset, Date.now())
   const ranges = await withTopicSuggestions(source, async () => resolveRange(source.admin(), [from], range))
   const { topics } = target.admin()
@@ -88,9 +99,9 @@ async function run(source: Kafka, target: Kafka, from: string, to: string, optio
   const exists = (await topics.list({ internal: true })).some(({ name }) => name === to)
   const configs = exists ? given : { ...(await inheritedConfigs(source, from, given)), ...given }
   const timestamps = new TimestampCheck(target, to, { configs, allowExpired: options.allowExpired })
-  const refusesSchemaIds = options.keepSchemaIds !== true && !(await isSameCluster(source, target))
+  const checkSchemas = options.raw === true ? null : await createSchemaCheck(source, target, to, targetOptions)
   const check = async (records: readonly ConsumerRecord[]): Promise<null> => {
-    if (refusesSchemaIds) refuseSchemaIds(records)
+    await checkSchemas?.(records)
     await timestamps.check(oldestOf(records))
     return null
   }
@@ -182,25 +193,6 @@ function headsOf(ranges: readonly PartitionRange[]): PartitionRange[] {
       ? []
       : { ...range, to: Math.min(range.to, range.from + HEAD_OFFSETS) },
   )
-}
-
-async function isSameCluster(source: Kafka, target: Kafka): Promise<boolean> {
-  if (source === target) return true
-  const [from, to] = await Promise.all([source, target].map((kafka) => kafka.admin().cluster.describe()))
-  return from!.clusterId !== '' && from!.clusterId === to!.clusterId
-}
-
-/** In another registry, the same id may belong to another schema, which would read the record as other fields. */
-function refuseSchemaIds(records: readonly ConsumerRecord[]): void {
-  for (const record of records) {
-    for (const part of ['key', 'value'] as const) {
-      const payload = record[part] && detectSchema(record[part], record.headers[headerName(part)])
-      if (payload === null || !isLikelySchema(payload)) continue
-      throw new CliError(
-        `the ${part} at offset ${record.offset} of ${record.topic}-${record.partition} has a schema id, which may mean another schema in the target's registry. To copy a topic with its schemas, use ottla mirror. If both clusters use the same ids, add --keep-schema-ids`,
-      )
-    }
-  }
 }
 
 /** Records of the oldest format have the timestamp -1. */

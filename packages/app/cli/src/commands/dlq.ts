@@ -99,7 +99,7 @@ function addShowCommand(command: Command): void {
 }
 
 async function show(kafka: Kafka, topic: string, options: ShowOptions): Promise<void> {
-  const schemas = new SchemaRecords(options)
+  const schemas = new SchemaRecords(options, kafka)
   const rows = []
   for await (const letter of kafka.admin().deadLetters.read(topic)) {
     if (letter.isRedriven && options.all !== true) continue

@@ -1,6 +1,7 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { removeScratch, scratchDir } from '../child.test-support.ts'
@@ -97,9 +98,20 @@ describe('ottla cluster, copy, perf, profile and completion', () => {
     await kafka.admin().topics.create({ name: topic, partitions: 1 })
     await kafka.producer().send(topic, { key: 'k', value: 'v', [part]: Buffer.of(0, 0, 0, 0, 1, 2, 97) })
     const copy = ['copy', topic, topic, '--to-brokers', other.bootstrapServers]
-    expect(await run(...copy)).toMatchObject({ code: 1, err: expect.stringContaining('--keep-schema-ids') as string })
-    expect(await output(...copy, '--keep-schema-ids')).toContain('created')
+    expect(await run(...copy)).toMatchObject({ code: 1, err: expect.stringContaining('--raw') as string })
+    expect(await output(...copy, '--raw')).toContain('created')
     expect(await output('copy', topic, `${topic}-copy`, '--to-brokers', server.bootstrapServers)).toContain('copied 1')
+  })
+
+  it("refuses to copy records that the target's subject did not encode", async () => {
+    await using other = await startKafka({ registry: true, topics: ['plain', 'typed'] })
+    await new RegistryClient(other.registryUrl).register('sealed-value', 'AVRO', '"string"', true)
+    await using kafka = new Kafka({ brokers: other.brokers })
+    await kafka.producer().send('plain', { value: 'a' })
+    await kafka.producer().send('typed', { value: Buffer.of(0, 0, 0, 0, 1, 2, 97) })
+    const options = ['sealed', '-b', other.bootstrapServers, '--registry', other.registryUrl]
+    expect((await run('copy', 'plain', ...options)).err).toContain('is not encoded with a version of sealed-value')
+    expect(await output('copy', 'typed', ...options)).toContain('copied 1 record')
   })
 
   it('measures throughput', async () => {

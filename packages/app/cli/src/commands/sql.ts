@@ -144,7 +144,7 @@ async function openSession(
 ): Promise<Session | ServerSession> {
   const environment = {
     kafka,
-    registry: await registryOf(options),
+    registry: await registryOf(options, kafka),
     unmask: options.unmask === true,
     onMask: createMaskNotifier(),
     onProblem,
@@ -184,7 +184,7 @@ async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): 
   const variables = new Map<string, string>()
   await prompt({
     signal,
-    names: createCompletionSource(catalog, { kafka, registry: await registryOf(options), onProblem: () => {} }),
+    names: createCompletionSource(catalog, { kafka, registry: await registryOf(options, kafka), onProblem: () => {} }),
     run: async (script, interrupted, ask) => {
       const statements = parseScript(script, variables)
       const loss = options.yes === true ? null : describeDataLoss(statements)

@@ -1,11 +1,7 @@
-import { type Kafka, KafkaError } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { formatDuration, printNote } from '../client/print.ts'
 
-type Configs = Readonly<Record<string, string | null | undefined>>
-
-const DESCRIBE_OPTIONS = { totalTimeoutMs: 5000 }
-const MINUTE_MS = 60_000
 const HOUR_MS = 3_600_000
 
 export const ALLOW_EXPIRED_OPTION = [
@@ -15,11 +11,11 @@ export const ALLOW_EXPIRED_OPTION = [
 
 interface Options {
   /** The configs with which the command creates the topic, if it does not exist. */
-  readonly configs: Configs
+  readonly configs: Readonly<Record<string, string>>
   readonly allowExpired?: boolean | undefined
 }
 
-/** Kafka expires records by their timestamps, so an old record may be deleted as soon as it is written. */
+/** Refuses the records that a topic would delete as soon as they are written. */
 export class TimestampCheck {
   readonly #kafka: Kafka
   readonly #topic: string
@@ -49,48 +45,12 @@ export class TimestampCheck {
   }
 
   async #load(): Promise<void> {
-    const configs = await this.#fetchConfigs()
-    if (configs['message.timestamp.type'] === 'LogAppendTime') {
+    // Loaded on demand, because most records have no timestamp of their own.
+    const { fetchRetention } = await import('@ottla/platform')
+    const { maxAgeMs, usesLogAppendTime } = await fetchRetention(this.#kafka, this.#topic, this.#options.configs)
+    if (usesLogAppendTime) {
       printNote(`warning: ${this.#topic} uses LogAppendTime, so the broker replaces the timestamps of these records`)
-      this.#retentionMs = Infinity
-      return
     }
-    const retentionMs = configs['retention.ms'] ?? null
-    const keepsAll = configs['cleanup.policy']?.includes('delete') === false || Number(retentionMs) < 0
-    this.#retentionMs = keepsAll ? Infinity : retentionMs === null ? null : Number(retentionMs)
-  }
-
-  /** A topic that does not exist yet gets the brokers' defaults. */
-  async #fetchConfigs(): Promise<Configs> {
-    try {
-      return await this.#describe('topic', this.#topic)
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error
-      if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') return {}
-    }
-    const defaults = await this.#brokerDefaults().catch((error: unknown) => {
-      if (!(error instanceof KafkaError)) throw error
-      return {}
-    })
-    return { ...defaults, ...this.#options.configs }
-  }
-
-  async #brokerDefaults(): Promise<Configs> {
-    const { brokers } = await this.#kafka.admin().cluster.describe()
-    const broker = await this.#describe('broker', String(brokers[0]!.id))
-    const inMs = (unit: string, factor: number): string | undefined => {
-      const value = broker[`log.retention.${unit}`]
-      return value ? String(Number(value) * factor) : undefined
-    }
-    return {
-      'retention.ms': inMs('ms', 1) ?? inMs('minutes', MINUTE_MS) ?? inMs('hours', HOUR_MS),
-      'cleanup.policy': broker['log.cleanup.policy'],
-      'message.timestamp.type': broker['log.message.timestamp.type'],
-    }
-  }
-
-  async #describe(type: 'topic' | 'broker', name: string): Promise<Configs> {
-    const [described] = await this.#kafka.admin().configs.describe([{ type, name }], DESCRIBE_OPTIONS)
-    return Object.fromEntries(described!.entries.map((entry) => [entry.name, entry.value]))
+    this.#retentionMs = maxAgeMs
   }
 }

@@ -51,9 +51,8 @@ export async function describeKeyFormat(call: Call, topic: string): Promise<KeyF
 
 /** Rejects with ApiError 400 for a conflict, or 503 if the topic cannot be read. */
 export async function refuseConflicts(call: Call, topic: string, writes: readonly CheckedWrite[]): Promise<void> {
-  const isExplicit = ({ key, value, partition, keyEncoding, valueEncoding }: CheckedWrite): boolean =>
-    valueEncoding !== 'PROTOBUF' &&
-    (key === null || (keyEncoding === 'exact' && (value !== null || partition !== undefined)))
+  const isExplicit = ({ key, partition, keyEncoding, valueEncoding }: CheckedWrite): boolean =>
+    valueEncoding !== 'PROTOBUF' && (key === null || (keyEncoding === 'exact' && partition !== undefined))
   if (writes.every(isExplicit)) return
   const stored = await inspect(call, topic)
   for (const write of writes) {

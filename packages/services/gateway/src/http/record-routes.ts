@@ -124,6 +124,7 @@ async function produce(exchange: Exchange): Promise<Reply> {
       keyEncoding: encodingOf('key', index),
       valueEncoding: encodingOf('value', index),
     }))
+    await exchange.shared.conflictCheck.checkTimestamps(caller, topic, outgoing)
     await exchange.shared.conflictCheck.check(caller, topic, writes)
   }
   const results = await produceRecords(exchange, outgoing)

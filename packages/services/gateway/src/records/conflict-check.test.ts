@@ -130,16 +130,29 @@ describe('the conflict check', { timeout: 60_000 }, () => {
     expect(await write('table', { key, value: null })).toMatch(expected)
   })
 
-  it("uses Java's partitioner among librdkafka's keys, and requires the partition of a tombstone", async () => {
+  it("uses Java's partitioner among librdkafka's keys, and requires the partition to replace one", async () => {
     const { create, fill, write } = await start()
     const [key, partition] = ['user-700', librdkafka(textKey(700))]
     await create('table', COMPACTED)
     await fill('table', textKey, librdkafka)
     expect(await write('table', { key, value: null })).toMatch(/^422.*Specify the `partition`/)
     expect(await write('table', { key, value: null, partition })).toContain(`"partition":${partition}`)
-    expect(await write('table', { key, value: 'b' })).toContain(
+    expect(await write('table', { key, value: 'b' })).toMatch(/^422.*Specify the `partition`/)
+    await create('events')
+    await fill('events', textKey, librdkafka)
+    expect(await write('events', { key, value: 'b' })).toContain(
       `"partition":${partitionOfKey(textKey(700), PARTITIONS)}`,
     )
+  })
+
+  it('refuses a record that retention would delete at once', async () => {
+    const { create, write } = await start()
+    await create('events')
+    await create('history', { 'retention.ms': '-1' })
+    const record = { value: 'a', timestamp: Math.floor(Date.now() / 1000) }
+    expect(await write('events', record)).toMatch(/^422.*older than the retention/)
+    expect(await write('events', { ...record, timestamp: Date.now() - 86_400_000 })).toMatch(/^200/)
+    expect(await write('history', record)).toMatch(/^200/)
   })
 
   it('refuses only the tombstone after partitions were added', async () => {

@@ -2,8 +2,10 @@
 import { type Clock, LruCache, settledWithin } from '@ottla/base'
 import {
   type CheckedWrite,
+  fetchRetention,
   findWriteConflict,
   inspectStoredRecords,
+  type Retention,
   type StoredRecords,
   type WriteConflict,
 } from '@ottla/platform'
@@ -12,6 +14,8 @@ import { GatewayError, gatewayError } from '../errors.ts'
 
 const RECENT = { maxSize: 10_000, ttlMs: 30_000, timeoutMs: 1000 }
 const FRESH = { maxSize: 1000, ttlMs: 5000 }
+/** Assumed if the caller may not read the topic's configs. */
+const KAFKA_DEFAULT_RETENTION_MS = 7 * 86_400_000
 const REMEDIES: Readonly<Record<WriteConflict['kind'], string>> = {
   text: "Send its bytes as base64, or start the gateway with the topic's registry",
   message: 'Send the exact bytes with the REST Proxy API',
@@ -22,10 +26,29 @@ const REMEDIES: Readonly<Record<WriteConflict['kind'], string>> = {
 export class ConflictCheck {
   readonly #recent: LruCache<string, Promise<StoredRecords | null>>
   readonly #fresh: LruCache<string, Promise<StoredRecords | null>>
+  readonly #retentions: LruCache<string, Promise<Retention>>
 
   constructor(clock: Clock) {
+    this.#retentions = new LruCache({ maxSize: FRESH.maxSize, ttl: { ms: FRESH.ttlMs, clock } })
     this.#recent = new LruCache({ maxSize: RECENT.maxSize, ttl: { ms: RECENT.ttlMs, clock } })
     this.#fresh = new LruCache({ maxSize: FRESH.maxSize, ttl: { ms: FRESH.ttlMs, clock } })
+  }
+
+  /** Rejects with GatewayError 422 if the topic would delete a record as soon as it is written. */
+  async checkTimestamps(
+    { kafka, clock, id }: Caller,
+    topic: string,
+    records: readonly { readonly timestamp?: number }[],
+  ): Promise<void> {
+    if (records.every(({ timestamp }) => timestamp === undefined)) return
+    const { maxAgeMs } = await this.#retentions.getOrCompute(`${topic} ${id}`, () => fetchRetention(kafka, topic))
+    const oldest = clock.now() - (maxAgeMs ?? KAFKA_DEFAULT_RETENTION_MS)
+    const index = records.findIndex(({ timestamp = Infinity }) => timestamp < oldest)
+    if (index < 0) return
+    throw new GatewayError(
+      422,
+      `\`records.${index}.timestamp\`, in ms, ${maxAgeMs === null ? 'may be' : 'is'} older than the retention of ${topic}, which would delete the record within minutes. To write it anyway, set checkConflicts=false`,
+    )
   }
 
   /**
