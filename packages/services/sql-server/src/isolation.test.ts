@@ -301,8 +301,10 @@ describe('with ACLs', { tags: 'long', timeout: 90_000 }, () => {
     await sql.execute(declare('other', 'scratch'))
     await sendWithSchema('AFTER')
     await expect.poll(async () => (await queriesOf(sql))[0]!.error, SOON).toContain('READ on topic _schemas')
-    expect(await copied()).toEqual([{ TEXT: 'BEFORE' }])
+    await sql.execute('pause all')
+    await expect.poll(copied, SOON).toEqual([{ TEXT: 'BEFORE' }])
     await acls.create(readAll)
+    await sql.execute('resume all')
     await expect.poll(copied, SOON).toHaveLength(2)
   })
 
