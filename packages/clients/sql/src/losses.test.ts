@@ -212,6 +212,26 @@ it.each([
   expect((await run('select * from $')).rows).toBe('[{"amt":5},{"amount":5}]')
 })
 
+it('gives an older Avro record the default of a field that was added later', async () => {
+  const { name, run } = await topicOf([])
+  const fields = [
+    { name: 'a', type: 'int' },
+    { name: 'currency', type: 'string', default: 'EUR' },
+    { name: 'due', type: { type: 'int', logicalType: 'date' }, default: 1 },
+  ]
+  for (const [count, ...bytes] of [
+    [1, 2],
+    [3, 2, 2, 36, 4],
+  ]) {
+    const schema = JSON.stringify({ type: 'record', name: 'P', fields: fields.slice(0, count) })
+    const { id } = await registry.register(`${name}-value`, 'AVRO', schema, true)
+    await kafka.producer().send(name, { value: Buffer.of(0, 0, 0, 0, id, ...bytes) })
+  }
+  expect((await run("select due from $ where currency = 'EUR'")).rows).toBe('[{"due":"1970-01-02"}]')
+  const declared = "create stream s with (kafka_topic = '$', value_format = 'avro');"
+  expect((await run(`${declared} select currency from s`)).rows).toBe('[{"CURRENCY":"EUR"},{"CURRENCY":"$"}]')
+})
+
 it('stores the null group of an undeclared topic', async () => {
   const { name, run } = await topicOf(['{"a":null}', '{"a":"null"}'])
   await run('create table $o as select a, count(*) as n from $ group by a')

@@ -32,7 +32,11 @@ export async function createSchemaCheck(
         if (!hasSubject || (name !== undefined && accepted.has(schemaKey(name)))) continue
         if (name === undefined || !(await registry.hasVersion(subject, name))) {
           const problem = `is not encoded with a version of ${subject}, and would bypass its rules and encryption`
-          throw refusal(record, part, `${problem}. To encode it, pipe ottla consume -J --registry URL into ottla produce -J`)
+          throw refusal(
+            record,
+            part,
+            `${problem}. To encode it, pipe ottla consume -J --registry URL into ottla produce -J`,
+          )
         }
         accepted.add(schemaKey(name))
       }

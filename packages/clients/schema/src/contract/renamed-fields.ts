@@ -37,17 +37,12 @@ export async function rejectRenamedFields(
  * Maps the names of fields in `known` to those that they have in other versions of the subject, as declared by an Avro
  * alias or a Protobuf field number.
  */
-export async function otherFieldNames(
-  client: Pick<RegistryClient, 'idsOf' | 'byId'>,
-  subject: string,
-  known: KnownSchema,
-): Promise<Map<string, Set<string>>> {
+export function otherFieldNames(known: KnownSchema, versions: readonly KnownSchema[]): Map<string, Set<string>> {
   const result = new Map<string, Set<string>>()
-  if (known.schemaType === 'JSON') return result
+  if (versions.length === 0) return result
   const own = allFields(known)
   const ownNames = new Set(own.map(({ fullName }) => fullName))
-  for (const id of await client.idsOf(subject)) {
-    const version = await client.byId(id, subject)
+  for (const version of versions) {
     const others = version.schemaType === known.schemaType ? allFields(version) : []
     const otherNames = new Set(others.map(({ fullName }) => fullName))
     const replacements = groupBy(

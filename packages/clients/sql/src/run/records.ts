@@ -36,7 +36,7 @@ import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { mentionsColumn, type Select, type Value } from '../language/syntax.ts'
 import { ANY, type SqlType } from '../types/type.ts'
-import { RenamedFields } from './renamed-fields.ts'
+import { SchemaEvolution } from './schema-evolution.ts'
 
 export type RawRecord = Pick<
   ConsumerRecord,
@@ -84,7 +84,7 @@ export class RecordReader {
   readonly #decoder: RecordDecoder
   readonly #readsKeys: boolean
   readonly #options: ReaderOptions
-  readonly #renamedFields: RenamedFields | undefined
+  readonly #evolution: SchemaEvolution | undefined
   readonly #types = new Map<unknown, SqlType>()
 
   /** Most queries do not use the keys, which then need no registry. Without `select`, only values are read. */
@@ -92,7 +92,7 @@ export class RecordReader {
     this.#options = options
     this.select = select
     this.#decoder = decoder
-    this.#renamedFields = options.registry && new RenamedFields(options.registry, select)
+    this.#evolution = options.registry && new SchemaEvolution(options.registry, select)
     this.needsHeadersOrSize = select !== null && mentionsColumn(select, ['_HEADERS', '_SIZE'])
     this.#readsKeys = select !== null && mentionsColumn(select, ['_KEY'])
   }
@@ -289,8 +289,8 @@ export class RecordReader {
         const { topic, part, format, headers } = source
         const typed = format === undefined ? withDatabaseTypes(value, result.writer.known) : value
         // A generated schema numbers its fields by position, so a number says nothing about a rename.
-        if (this.#renamedFields === undefined || headers[CAPTURE_TIME_HEADER] !== undefined) return typed
-        return this.#renamedFields.apply(typed, `${topic}-${part}`, result.writer.known, format !== undefined)
+        if (this.#evolution === undefined || headers[CAPTURE_TIME_HEADER] !== undefined) return typed
+        return this.#evolution.apply(typed, `${topic}-${part}`, result.writer.known, format !== undefined)
       }
       case 'plain':
         return mask === null ? undefined : MASKED
