@@ -40,23 +40,19 @@ testBothServers(
       expect(values.sort((a, b) => a - b)).toEqual([0, 1, 2, 3, 3, 3, 3, 3, 3, 4])
       expect((await topic.read({ partition: 0, offset: 'latest' })).next).toBe(8)
     },
-    'a tombstone is refused unless it reaches the partition in which kcat stored its key': async (target) => {
+    'a tombstone is refused unless it names the partition in which kcat stored its key': async (target) => {
       const topic = (await balanced(target, 'accounts')).topic('accounts')
       const keys = Array.from({ length: 20 }, (_, index) => `user-${index}`)
       const stdin = keys.map((key) => `${key}:a\n`).join('')
       const kcat = await runCommand('kcat', ['-P', '-b', target.bootstrap, '-t', 'accounts', '-K:'], { stdin })
       expect(kcat).toMatchObject({ code: 0 })
       const stored = await Promise.all([0, 1].map((partition) => topic.read({ partition })))
-      const outcomes = new Set<string>()
-      for (const { key, partition } of stored.flatMap(({ records }) => records)) {
-        const outcome = await topic.send({ key, value: null }).then(
-          (sent) => `written to partition ${sent.partition}`,
-          (error: Error) => /belongs in partition \d/.exec(error.message)?.[0] ?? error.message,
-        )
-        expect(outcome).toMatch(new RegExp(`partition ${partition}$`))
-        outcomes.add(outcome)
+      const records = stored.flatMap((page) => page.records)
+      expect(records).toHaveLength(keys.length)
+      for (const { key, partition } of records) {
+        await expect(topic.send({ key, value: null })).rejects.toThrow('Specify the `partition`')
+        expect(await topic.send({ key, value: null, partition })).toMatchObject({ partition })
       }
-      expect(outcomes.size).toBe(4)
     },
     'one gateway receives, and the other acknowledges': async (target) => {
       const topic = (await balanced(target, 'jobs')).topic<string, number>('jobs')
