@@ -201,7 +201,7 @@ async function connectorLife({ page }: Shown): Promise<void> {
   await page.getByText('This field is required.').first().waitFor()
   const problems = await accessProblems(page, 'the form of a connector')
   await page.getByLabel('name').first().fill('lines')
-  await page.getByLabel('file').fill('/nothing/here.txt')
+  await page.getByRole('textbox', { name: 'file', exact: true }).fill('/nothing/here.txt')
   await page.getByLabel('topic').first().fill('lines')
   await page.getByText('This field is required.').first().waitFor({ state: 'detached' })
   await page.getByRole('button', { name: 'Create connector' }).click()
