@@ -25,6 +25,8 @@ export type StreamsErrorCode =
   | 'SERIALIZATION_FAILED'
   /** A schema is still being fetched. Retry the call. */
   | 'SCHEMA_NOT_LOADED'
+  /** A record has missed its window, and no `graceMs` allows dropping it. It is the `cause` of a `ProcessingError`. */
+  | 'LATE_RECORD'
   /** The buffer of `suppress` reached its limit. */
   | 'BUFFER_FULL'
   /** An asynchronous batch exceeded `timeoutMs`. */

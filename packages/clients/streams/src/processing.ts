@@ -75,7 +75,8 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
           )
         }
         if (headers !== current.headers) context.headersChanged(current.headers, headers)
-        context.forward({ key, value, timestamp, headers, origin: current.origin }, to)
+        const origin = timestamp < current.timestamp ? context.backdate(current.origin) : current.origin
+        context.forward({ key, value, timestamp, headers, origin }, to)
       },
       getStateStore: (store) => openProcessorStore(context, store, () => current),
       schedule: (intervalMs, type, punctuator) => {

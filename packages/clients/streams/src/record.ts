@@ -11,6 +11,9 @@ export interface Origin {
   readonly partitionTime?: number
 }
 
+/** The `partitionTime` of a record that a processor has moved back in time, which watermarks cannot account for. */
+export const BACKDATED = -2
+
 /** The origin of records emitted by a punctuator. */
 export const PUNCTUATOR_ORIGIN: Origin = { topic: '', partition: -1, offset: -1 }
 

@@ -72,7 +72,7 @@ export class TopologyRunner {
     this.#lineage = options.hasWatermarks === true ? new Lineage(topology, applicationId) : undefined
     this.#task = new Task({
       ...common,
-      watermarks: this.#lineage && { lineage: this.#lineage, isManual: true },
+      watermarks: this.#lineage && { lineage: this.#lineage, isManual: true, accountsForLoss: true },
       nodes: topology.subTopologies().flatMap((part) => part.nodes),
       partition: 0,
       cache: { maxBytes, bytes: 0 },

@@ -3,7 +3,7 @@ import type { Windowed } from './windows.ts'
 /** Controls when a table emits its results. See `untilWindowCloses` and `untilTimeLimit`. */
 export interface Suppressed<K> extends SuppressedLimits {
   readonly name: string | undefined
-  /** A result is emitted when stream time is `waitMs` past this time. */
+  /** A result is emitted when event time is `waitMs` past this time. */
   readonly timeOf: (key: K, timestamp: number) => number
   /** null: the grace of the window. */
   readonly waitMs: number | null
@@ -27,7 +27,7 @@ export interface TimeLimitOptions extends SuppressedOptions {
 }
 
 /**
- * One final result for each window, after its grace period. This uses stream time: without new records, no window
+ * One final result for each window, after its grace period. This uses event time: without new records, no window
  * closes. If more results wait than `maxRecords` or `maxBytes` allow, the application stops.
  */
 export function untilWindowCloses({ name, ...limits }: SuppressedOptions = {}): Suppressed<Windowed<unknown>> {

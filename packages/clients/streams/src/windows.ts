@@ -19,7 +19,7 @@ export interface TimeWindowsOptions {
   readonly sizeMs: number
   /** A new window begins after this time. Default: `sizeMs`, so windows do not overlap. */
   readonly advanceMs?: number
-  /** Records that arrive later than this after the end of their window are dropped. Default 0. */
+  /** Records that arrive later than this after the end of their window are dropped. Without it, they are an error. */
   readonly graceMs?: number
 }
 
@@ -28,12 +28,15 @@ export class TimeWindows {
   readonly sizeMs: number
   readonly advanceMs: number
   readonly graceMs: number
+  /** @internal False if the application has not agreed to lose late records. */
+  readonly hasGrace: boolean
 
   /**
    * Throws StreamsError if `sizeMs` is not positive, `advanceMs` is not between 1 and `sizeMs`, or `graceMs` is
    * negative.
    */
-  constructor({ sizeMs, advanceMs = sizeMs, graceMs = 0 }: TimeWindowsOptions) {
+  constructor(options: TimeWindowsOptions) {
+    const { sizeMs, advanceMs = sizeMs, graceMs = 0 } = options
     if (!(sizeMs > 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the window size must be greater than 0, but is ${sizeMs} ms`)
     }
@@ -49,6 +52,7 @@ export class TimeWindows {
     this.sizeMs = sizeMs
     this.advanceMs = advanceMs
     this.graceMs = graceMs
+    this.hasGrace = options.graceMs !== undefined
   }
 
   /** The windows that contain this time, the oldest first. */
@@ -68,7 +72,7 @@ export class UnlimitedWindows extends TimeWindows {
 
   /** Records before `startMs` do not count. It is in ms since the epoch. Default 0. */
   constructor({ startMs = 0 }: { readonly startMs?: number } = {}) {
-    super({ sizeMs: Number.MAX_SAFE_INTEGER })
+    super({ sizeMs: Number.MAX_SAFE_INTEGER, graceMs: 0 })
     if (!(startMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the window start must not be negative, but is ${startMs} ms`)
     }
@@ -84,7 +88,7 @@ export class UnlimitedWindows extends TimeWindows {
 export interface SlidingWindowsOptions {
   /** The longest time between the first and the last record of a window. */
   readonly timeDifferenceMs: number
-  /** Records that arrive later than this after the end of their window are dropped. Default 0. */
+  /** Records that arrive later than this after the end of their window are dropped. Without it, they are an error. */
   readonly graceMs?: number
 }
 
@@ -92,9 +96,12 @@ export interface SlidingWindowsOptions {
 export class SlidingWindows {
   readonly timeDifferenceMs: number
   readonly graceMs: number
+  /** @internal False if the application has not agreed to lose late records. */
+  readonly hasGrace: boolean
 
   /** Throws StreamsError if a time is negative. */
-  constructor({ timeDifferenceMs, graceMs = 0 }: SlidingWindowsOptions) {
+  constructor(options: SlidingWindowsOptions) {
+    const { timeDifferenceMs, graceMs = 0 } = options
     if (!(timeDifferenceMs >= 0)) {
       throw new StreamsError(
         'INVALID_TOPOLOGY',
@@ -106,13 +113,14 @@ export class SlidingWindows {
     }
     this.timeDifferenceMs = timeDifferenceMs
     this.graceMs = graceMs
+    this.hasGrace = options.graceMs !== undefined
   }
 }
 
 export interface SessionWindowsOptions {
   /** A session ends when a key has no record for longer than this time. */
   readonly gapMs: number
-  /** Records that arrive later than this after the end of their session are dropped. Default 0. */
+  /** Records that arrive later than this after the end of their session are dropped. Without it, they are an error. */
   readonly graceMs?: number
 }
 
@@ -123,9 +131,12 @@ export interface SessionWindowsOptions {
 export class SessionWindows {
   readonly gapMs: number
   readonly graceMs: number
+  /** @internal False if the application has not agreed to lose late records. */
+  readonly hasGrace: boolean
 
   /** Throws StreamsError if a time is negative. */
-  constructor({ gapMs, graceMs = 0 }: SessionWindowsOptions) {
+  constructor(options: SessionWindowsOptions) {
+    const { gapMs, graceMs = 0 } = options
     if (!(gapMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', `the session inactivity gap must not be negative, but is ${gapMs} ms`)
     }
@@ -134,6 +145,7 @@ export class SessionWindows {
     }
     this.gapMs = gapMs
     this.graceMs = graceMs
+    this.hasGrace = options.graceMs !== undefined
   }
 }
 
@@ -142,7 +154,7 @@ export interface JoinWindowsOptions {
   readonly beforeMs: number
   /** The records of the other stream may be newer by this time at most. Default: `beforeMs`. */
   readonly afterMs?: number
-  /** Records that arrive later than this can miss their match. Default 0. */
+  /** Records that arrive later than this after the end of their window are dropped. Without it, they are an error. */
   readonly graceMs?: number
 }
 
@@ -153,9 +165,12 @@ export class JoinWindows {
   readonly beforeMs: number
   readonly afterMs: number
   readonly graceMs: number
+  /** @internal False if the application has not agreed to lose late records. */
+  readonly hasGrace: boolean
 
   /** Throws StreamsError if `graceMs`, or the sum of `beforeMs` and `afterMs`, is negative. */
-  constructor({ beforeMs, afterMs = beforeMs, graceMs = 0 }: JoinWindowsOptions) {
+  constructor(options: JoinWindowsOptions) {
+    const { beforeMs, afterMs = beforeMs, graceMs = 0 } = options
     if (!(beforeMs + afterMs >= 0)) {
       throw new StreamsError('INVALID_TOPOLOGY', 'the sum of `beforeMs` and `afterMs` must not be negative')
     }
@@ -165,5 +180,6 @@ export class JoinWindows {
     this.beforeMs = beforeMs
     this.afterMs = afterMs
     this.graceMs = graceMs
+    this.hasGrace = options.graceMs !== undefined
   }
 }

@@ -218,14 +218,14 @@ it('restores all stores whose records have the ids of other subjects', async () 
     }
   }
   await send(old, INPUTS.slice(0, 6))
-  const first = start(old.topology, { applicationId: 'shop' })
+  const first = start(old.topology, { applicationId: 'shop', watermarks: false })
   await vi.waitFor(() => expect(results.get('foreign')).toContain('2 north'), WAIT)
   await first.streams.close()
 
   // These inputs have the new schema, so only the changelogs can bring the old one into the cache.
   const current = shop(inAvro())
   await send(current, INPUTS.slice(6))
-  const second = start(current.topology, { applicationId: 'shop' })
+  const second = start(current.topology, { applicationId: 'shop', watermarks: false })
   await vi.waitFor(() => expect([...results.keys()].sort()).toEqual(current.names.toSorted()), WAIT)
   await vi.waitFor(
     async () => expect(await second.streams.query('sums', { id: 'a' })).toEqual({ shop: 'n', total: 13 }),

@@ -61,7 +61,7 @@ export class RunningQuery {
       isPaused: query.isPaused === true,
       watermarks: usesEventTime(select, sources)
         ? { idleTimeoutMs, maxDelayMs, joinWaitMs, upstream: upstreamOf(query, environment) }
-        : undefined,
+        : false,
       onLateRecord: lateRecordHandler(select, query, onProblem),
       mayProcess: () => {
         parts.steps.reset()

@@ -1,10 +1,11 @@
 import type { Clock } from '@ottla/base'
 import { type Consumer, KafkaError, type OffsetAndMetadata } from '@ottla/client'
 import type { Task } from '../runtime/task.ts'
+import { WATERMARKS_MARKER } from '../watermarks/task-watermarks.ts'
 import { encodeMetadata } from './offset-metadata.ts'
 import type { RecordQueue } from './record-queue.ts'
 
-/** The longest that a task waits for a lagging partition's records to be fetched. */
+/** The longest that a task waits for a lagging partition's records to be fetched, unless it is a joined table. */
 const MAX_IDLE_MS = 1000
 /** The time slice after which a task yields to other work, such as heartbeats. */
 const TIME_SLICE_MS = 50
@@ -55,7 +56,9 @@ export class ActiveTask {
     for (const input of this.inputs) {
       const { topic, partition } = input
       const offset = this.#positionOf(input, consumer)
-      const metadata = encodeMetadata(this.task.offsetMetadata.ofInput(topic))
+      const times = this.task.offsetMetadata.ofInput(topic)
+      if (this.task.watermarks !== undefined) times.set(WATERMARKS_MARKER, 1)
+      const metadata = encodeMetadata(times)
       const committed = this.#committed.get(input)
       // `isChanged` covers a recreated topic, which can reach the same offset after the group's commit was deleted.
       if (offset !== null && (input.isChanged || offset !== committed?.offset || metadata !== committed.metadata)) {
@@ -104,7 +107,10 @@ export class ActiveTask {
   }
 
   #nextInput(consumer: Consumer, now: number): RecordQueue | null {
-    if (this.inputs.length === 1) return this.inputs[0]!.head && this.inputs[0]!
+    if (this.inputs.length === 1) {
+      const only = this.inputs[0]!
+      return only.head === null || only.isBlocked ? null : only
+    }
     let next: RecordQueue | null = null
     const missing: RecordQueue[] = []
     for (const input of this.inputs) {
@@ -121,7 +127,10 @@ export class ActiveTask {
       return next
     }
     this.#idleSince ??= now
-    return now - this.#idleSince >= MAX_IDLE_MS ? next : null
+    if (now - this.#idleSince < MAX_IDLE_MS) return null
+    const { mergedTables } = next
+    const tables = missing.filter(({ topic }) => mergedTables.includes(topic))
+    return this.#hasLag(tables, consumer) ? null : next
   }
 
   /** True if the brokers have more records for one of these inputs, or if this is not currently known. */

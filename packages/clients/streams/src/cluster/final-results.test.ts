@@ -15,7 +15,7 @@ test('each window has one final result, even after a restart and after a long pa
   builder
     .stream(clicks)
     .groupByKey()
-    .windowedBy(new TimeWindows({ sizeMs: 10 }))
+    .windowedBy(new TimeWindows({ sizeMs: 10, graceMs: 0 }))
     .emitStrategy('onWindowClose')
     .count({ store: 'counts' })
     .toStream()
@@ -57,7 +57,7 @@ test.each(['a restart', 'a standby replica'])(
     builder
       .stream(clicks)
       .groupByKey()
-      .windowedBy(new TimeWindows({ sizeMs: 10 }))
+      .windowedBy(new TimeWindows({ sizeMs: 10, graceMs: 0 }))
       .emitStrategy('onWindowClose')
       .count({ store: 'counts', caching: false })
       .toStream()
@@ -108,7 +108,7 @@ test('with at_least_once, suppress keeps a final result until the output topic h
     builder
       .stream(clicks)
       .groupByKey()
-      .windowedBy(new TimeWindows({ sizeMs: 10 }))
+      .windowedBy(new TimeWindows({ sizeMs: 10, graceMs: 0 }))
       .count({ store: 'counts' })
       .suppress(untilWindowCloses())
       .toStream()

@@ -9,11 +9,12 @@ import {
   type SourceWriters,
   upstreamWatermark,
 } from '../watermarks/progress.ts'
-import { committedPartitionTime, watermarkKey } from '../watermarks/task-watermarks.ts'
-import { decodeMetadata } from './offset-metadata.ts'
+import { committedPartitionTime, WATERMARKS_MARKER, watermarkKey } from '../watermarks/task-watermarks.ts'
+import { decodeMetadata, decodePartitionTime } from './offset-metadata.ts'
 
 const MIN_POLL_MS = 20
 const MAX_POLL_MS = 500
+const NO_COMMIT = { offset: 0, watermark: -1, time: -1, usesStreamTime: true }
 
 /** Follows the progress of all members of an application through their committed offsets. */
 export class GroupProgress implements Progress {
@@ -38,12 +39,14 @@ export class GroupProgress implements Progress {
     const byPartition = new Map(
       committed.map((commit) => {
         const metadata = decodeMetadata([commit])
-        const watermark = metadata.get(watermarkKey(commit.topic)) ?? -1
+        const javaTime = decodePartitionTime(commit)
+        const watermark = Math.max(javaTime, metadata.get(watermarkKey(commit.topic)) ?? -1)
+        const usesStreamTime = javaTime >= 0 || !metadata.has(WATERMARKS_MARKER)
         const time = Math.max(watermark, committedPartitionTime(metadata))
-        return [partitionKey(commit), { offset: commit.offset, watermark, time }]
+        return [partitionKey(commit), { offset: commit.offset, watermark, time, usesStreamTime }]
       }),
     )
-    return (partition) => byPartition.get(partitionKey(partition)) ?? { offset: 0, watermark: -1, time: -1 }
+    return (partition) => byPartition.get(partitionKey(partition)) ?? NO_COMMIT
   }
 
   /**
@@ -78,6 +81,11 @@ export class GroupProgress implements Progress {
     }
   }
 
+  /** Like `untilProcessed`, for one partition of source topics. */
+  async untilPartitionProcessed(topics: readonly string[], partition: number, signal: AbortSignal): Promise<void> {
+    await this.#untilRead(topics, signal, partition)
+  }
+
   /** True if idleness has brought all peers to the same time, or if it never will because records keep arriving. */
   #isLevel(ends: readonly PartitionOffset[], initial: Commits, commits: Commits): boolean {
     if (ends.some((end) => commits(end).offset > end.offset)) return true
@@ -89,7 +97,7 @@ export class GroupProgress implements Progress {
     })
   }
 
-  async #untilRead(topics: readonly string[], signal: AbortSignal): Promise<PartitionOffset[]> {
+  async #untilRead(topics: readonly string[], signal: AbortSignal, partition?: number): Promise<PartitionOffset[]> {
     // A commit returns before its markers are written, so the last stable offset could still exclude its records.
     const followsCommit = topics.some(
       (topic) => this.lineage.isRepartitionTopic(topic) || this.writers.isTransactional(topic),
@@ -97,7 +105,8 @@ export class GroupProgress implements Progress {
     const isolation = followsCommit ? 'uncommitted' : 'committed'
     let targets: Map<string, number> | undefined
     return await this.#poll(async () => {
-      const current = await this.#kafka.admin().offsets.list(topics, 'end', { isolation, signal })
+      const all = await this.#kafka.admin().offsets.list(topics, 'end', { isolation, signal })
+      const current = partition === undefined ? all : all.filter((end) => end.partition === partition)
       const initial = (targets ??= new Map(current.map((end) => [partitionKey(end), end.offset])))
       // A recreated or truncated topic may never reach its earlier end.
       const ends = current.map((end) => ({ ...end, offset: Math.min(end.offset, initial.get(partitionKey(end)) ?? 0) }))

@@ -13,7 +13,7 @@ import { removeDeadMembers } from './dead-members.ts'
 import { GlobalStores } from './global-stores.ts'
 import { IncompatibleMembers } from './incompatible-members.ts'
 import { createInternalTopics } from './internal-topics.ts'
-import { checkOptions, checkWatermarks, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
+import { checkOptions, groupProtocolOf, type KafkaStreamsOptions, planWatermarks } from './options.ts'
 import { SourcePatterns } from './patterns.ts'
 import { prepareStores } from './prepare-stores.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
@@ -63,7 +63,6 @@ export class KafkaStreams {
       )
     }
     checkOptions(options)
-    if (options.watermarks !== undefined) checkWatermarks(topology, options.watermarks)
     this.#groupProtocol = groupProtocolOf(topology, options)
     this.#topology = topology
     this.#options = options
@@ -125,7 +124,8 @@ export class KafkaStreams {
 
   /** @internal Waits for all members to process the existing records. See `GroupProgress.untilProcessed`. */
   async caughtUp(signal: AbortSignal, extent: 'records' | 'watermarks'): Promise<void> {
-    const { kafka, applicationId, watermarks } = this.#options
+    const { kafka, applicationId } = this.#options
+    const watermarks = planWatermarks(this.#topology, this.#options)
     const progress = progressOf(kafka, { applicationId, topology: this.#topology }, watermarks?.upstream)
     await progress.untilProcessed(progress.lineage.topics, signal, extent)
   }
@@ -254,11 +254,13 @@ export class KafkaStreams {
   async #runThread(processId: string, threadNumber: number): Promise<void> {
     this.#processId = processId
     const threadId = `${processId}-${threadNumber}`
-    const { kafka, applicationId, processingGuarantee = 'at_least_once', watermarks } = this.#options
+    const { kafka, applicationId, processingGuarantee = 'at_least_once' } = this.#options
+    const { isolationLevel = 'read_committed' } = this.#options
+    const watermarks = planWatermarks(this.#topology, this.#options)
     const { clock, logger } = kafka.engine.world
     const isExactlyOnce = processingGuarantee === 'exactly_once_v2'
     const commitIntervalMs =
-      this.#options.commitIntervalMs ?? (isExactlyOnce || watermarks !== undefined ? 100 : 30_000)
+      this.#options.commitIntervalMs ?? (isExactlyOnce || watermarks?.followsCommits === true ? 100 : 30_000)
     const { statestoreCacheMaxBytes = DEFAULT_CACHE_BYTES, numStreamThreads = 1 } = this.#options
     const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
     const oldMembers = new IncompatibleMembers(clock, logger, applicationId)
@@ -274,7 +276,6 @@ export class KafkaStreams {
           hasReports: reportIntervalMs > 0,
         })
         await prepareStores(applicationId, this.#topology, this.#registry)
-        const isolationLevel = isExactlyOnce ? 'read_committed' : 'read_uncommitted'
         this.#globals ??= await GlobalStores.open(
           kafka,
           { ...common, topology: this.#topology, logger, now: () => clock.now() },
@@ -290,6 +291,7 @@ export class KafkaStreams {
           groupProtocol: this.#groupProtocol,
           reportIntervalMs,
           transactionalId,
+          isolationLevel,
           commitIntervalMs,
           cacheMaxBytes: Math.floor(statestoreCacheMaxBytes / numStreamThreads),
           flushesWhenIdle: !isExactlyOnce && this.#options.commitIntervalMs === undefined,

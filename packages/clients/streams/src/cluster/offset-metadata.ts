@@ -3,7 +3,7 @@ import type { OffsetAndMetadata } from '@ottla/client'
 import { readLong } from '../serdes.ts'
 
 const VERSION = 2
-/** The header size: the version and the partition time, which is unused here. */
+/** The header size: the version and the partition time, which only Java sets. */
 const HEADER_BYTES = 9
 
 export function encodeMetadata(times: ReadonlyMap<string, number>): string {
@@ -20,6 +20,12 @@ export function encodeMetadata(times: ReadonlyMap<string, number>): string {
     parts.push(part)
   }
   return Buffer.concat(parts).toString('base64')
+}
+
+/** The newest timestamp that a Java instance had seen in the partition, or -1. */
+export function decodePartitionTime({ metadata }: OffsetAndMetadata): number {
+  const bytes = Buffer.from(metadata ?? '', 'base64')
+  return bytes[0] === VERSION && bytes.length >= HEADER_BYTES ? readLong(bytes, 1) : -1
 }
 
 /** Returns the newest time of each processor. Offsets without times, and those of other applications, have none. */

@@ -4,14 +4,16 @@ import { StreamsError } from '../errors.ts'
 import { type ExceptionHandlers, HANDLER_OPTIONS } from '../runtime/exception-handlers.ts'
 import { checkCacheBytes } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
+import { usesEventTime } from '../watermarks/task-watermarks.ts'
 import type { Upstream } from '../watermarks/upstream.ts'
 import type { TaskPool } from './task-pool.ts'
 
 export interface WatermarkOptions {
   /**
    * A source partition that is fully processed and receives nothing for this long stops holding back event time.
-   * Default 60 s. `Infinity` waits for every partition. An idle partition follows the slowest active one, but only up
-   * to the newest time that had been reached one timeout ago. A jump in its own time then needs no confirming record.
+   * Default 10 s if results wait for event time, as final results and outer joins do, and otherwise 5 minutes.
+   * `Infinity` waits for every partition. An idle partition follows the slowest active one, but only up to the newest
+   * time that had been reached one timeout ago. A jump in its own time then needs no confirming record.
    */
   readonly idleTimeoutMs?: number
   /**
@@ -21,8 +23,8 @@ export interface WatermarkOptions {
    */
   readonly maxDelayMs?: number | undefined
   /**
-   * How long a record waits for its row if a versioned table lacks it, in ms. The rows of one database transaction
-   * reach their topics in any order. Default 1 s.
+   * How long a record waits for its row if a table lacks it, in ms. The rows of one database transaction reach their
+   * topics in any order. Default 1 s for a versioned table, and otherwise 100 ms.
    */
   readonly joinWaitMs?: number | undefined
   /** @internal */
@@ -44,8 +46,14 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    */
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
   /**
-   * The time between commits, in ms. Default 30 s, and 100 ms with `exactly_once_v2`. Each commit flushes the record
-   * cache. With the default of 30 s, the cache is also flushed when all input is processed.
+   * With `read_uncommitted`, the application also processes the records of open and aborted transactions, which
+   * `exactly_once_v2` does not allow. Default `read_committed`.
+   */
+  readonly isolationLevel?: 'read_committed' | 'read_uncommitted'
+  /**
+   * The time between commits, in ms. Default 100 ms with `exactly_once_v2`, or if the topology uses `watermarks` for
+   * windows or joins of a stream, and otherwise 30 s. Each commit flushes the record cache. With `at_least_once` and
+   * the default, the cache is also flushed when all input is processed.
    */
   readonly commitIntervalMs?: number
   /**
@@ -110,14 +118,14 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    */
   readonly waitingTopics?: () => readonly string[]
   /**
-   * Advances event time with the slowest upstream partition, so that windows and joins give the same results live and
-   * over a backlog. Joins also wait for versioned tables to load. All members of the group must set this, so none can
-   * be a Java application. It changes the default of `commitIntervalMs` to 100 ms. Default: stream time, as in Java.
+   * By default, event time advances with the slowest upstream partition, and joins wait for their tables, so that the
+   * results are the same live and over a backlog. An object tunes this, and `false` selects Java's stream time.
+   * A topology without windows, `suppress`, versioned tables or joins of a stream is unaffected.
    * Watermarks travel in the metadata of committed offsets, which each thread polls four times a second. After a
    * silence, a process without records of its own notices progress later: by about a tenth of the silence, and at most
    * about 5 s. While a join waits, each partition of its stream buffers about 1 MB.
    */
-  readonly watermarks?: WatermarkOptions | undefined
+  readonly watermarks?: WatermarkOptions | boolean | undefined
   /** @internal Balances single-partition applications together. */
   readonly taskPool?: TaskPool
   /** @internal Joins the group, which keeps its offsets from expiring, and serves queries, but reads no input. */
@@ -132,6 +140,7 @@ const OPTION_RULES: OptionRules<KafkaStreamsOptions> = {
   kafka: option.knownAs(option.object, 'brokers', 'bootstrap.servers', 'security.protocol', 'tls', 'ssl*', 'sasl*'),
   applicationId: option.string,
   processingGuarantee: option.oneOf('at_least_once', 'exactly_once_v2'),
+  isolationLevel: option.oneOf('read_committed', 'read_uncommitted'),
   commitIntervalMs: option.number,
   statestoreCacheMaxBytes: option.knownAs(option.number, 'cache.max.bytes.buffering'),
   stateDir: option.string,
@@ -146,7 +155,7 @@ const OPTION_RULES: OptionRules<KafkaStreamsOptions> = {
   repartitionPurgeIntervalMs: option.number,
   reportIntervalMs: option.number,
   waitingTopics: option.function,
-  watermarks: option.object,
+  watermarks: option.anyOf(option.boolean, option.object),
   taskPool: option.internal,
   isPaused: option.boolean,
   mayProcess: option.function,
@@ -172,6 +181,10 @@ export function checkOptions(options: KafkaStreamsOptions): void {
       `invalid applicationId "${applicationId}": use letters, digits, and the characters . _ -`,
     )
   }
+  if (options.isolationLevel === 'read_uncommitted' && options.processingGuarantee === 'exactly_once_v2') {
+    throw new StreamsError('INVALID_CONFIG', '`exactly_once_v2` requires `read_committed`: omit `isolationLevel`')
+  }
+  if (typeof options.watermarks === 'object') checkWatermarks(options.watermarks)
   if (!Number.isInteger(numStreamThreads) || numStreamThreads < 1) {
     throw new StreamsError(
       'INVALID_CONFIG',
@@ -186,7 +199,7 @@ export function checkOptions(options: KafkaStreamsOptions): void {
   }
 }
 
-export function checkWatermarks(topology: Topology, watermarks: WatermarkOptions): void {
+function checkWatermarks(watermarks: WatermarkOptions): void {
   const problem = optionsProblem('`watermarks`', watermarks, {
     idleTimeoutMs: option.number,
     maxDelayMs: option.number,
@@ -203,12 +216,30 @@ export function checkWatermarks(topology: Topology, watermarks: WatermarkOptions
       throw new StreamsError('INVALID_CONFIG', `\`watermarks.${name}\` must be a non-negative integer`)
     }
   }
-  if ([...topology.stores.values()].some(({ layout }) => layout === 'grace')) {
-    throw new StreamsError(
-      'INVALID_CONFIG',
-      'with `watermarks`, a join already waits for its versioned table: remove its `gracePeriodMs`',
-    )
-  }
+}
+
+/** `WatermarkOptions` with their defaults, for one topology. */
+export interface WatermarkPlan extends WatermarkOptions {
+  readonly idleTimeoutMs: number
+  /** False if the topology only needs its joins to wait for their tables. */
+  readonly tracksTime: boolean
+  /** True if tasks learn of each other's progress through their commits. */
+  readonly followsCommits: boolean
+}
+
+/** Returns undefined for stream time, and for a topology whose results do not depend on time. */
+export function planWatermarks(
+  topology: Topology,
+  { watermarks = true }: KafkaStreamsOptions,
+): WatermarkPlan | undefined {
+  if (watermarks === false) return undefined
+  const options = watermarks === true ? {} : watermarks
+  const tracksTime = options.upstream !== undefined || usesEventTime(topology)
+  const followsCommits = tracksTime || topology.tableJoins.size > 0
+  if (!followsCommits && topology.lookups.size === 0) return undefined
+  // Unless results wait for the watermark, a long timeout costs only state, and protects slow producers.
+  const { idleTimeoutMs = topology.outputDelays.size > 0 ? 10_000 : 5 * 60_000 } = options
+  return { ...options, idleTimeoutMs, tracksTime, followsCommits }
 }
 
 export function groupProtocolOf(topology: Topology, options: KafkaStreamsOptions): 'auto' | 'streams' | 'classic' {

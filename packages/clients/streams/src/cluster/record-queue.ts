@@ -44,6 +44,8 @@ export class RecordQueue {
   readonly ceilings: PendingTimes = new PendingTimes()
   /** The `SourceWriters.idsOf` for which the ceilings hold. */
   writerIds = ''
+  /** The tables that this stream joins in time order. It never overtakes them. */
+  mergedTables: readonly string[] = []
   #release: () => void = () => {}
   readonly #hasMatch: (key: Buffer) => boolean
 
@@ -91,7 +93,7 @@ export class RecordQueue {
   releaseIfStale(): void {
     if (this.#batch?.isStale === true) this.close()
     // Loading a table can take longer than `maxPollIntervalMs`.
-    else if (this.isBlocked) this.#batch!.touch()
+    else this.#batch?.touch()
   }
 
   close(): void {

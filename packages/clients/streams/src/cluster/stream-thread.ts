@@ -1,14 +1,25 @@
 import { type Clock, coalescedMs, idleBackoffMs, Mutex, type RegistryConnection } from '@ottla/base'
 import { minOf } from '@ottla/base/arrays'
-import type { Consumer, Kafka, Producer, RecordBatch, TopicPartition, Transaction } from '@ottla/client'
+import type {
+  Consumer,
+  Kafka,
+  OffsetAndMetadata,
+  Producer,
+  RecordBatch,
+  TopicPartition,
+  Transaction,
+} from '@ottla/client'
 import { Spans } from '@ottla/client/internal'
 import type { StateDir } from '@ottla/streams-state'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
+import { TableHistory } from '../runtime/table-history.ts'
 import { type StepCounts, type StreamsMetrics, Task } from '../runtime/task.ts'
 import { sourceTopics, topicName } from '../runtime/topic-names.ts'
+import { KeyValueStore } from '../state/key-value-store.ts'
 import type { CacheBudget } from '../state/record-cache.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
+import { StreamTimeMembers } from '../watermarks/stream-time-members.ts'
 import { WatermarkTracker } from '../watermarks/watermark-tracker.ts'
 import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
@@ -18,7 +29,7 @@ import { storesOf } from './internal-topics.ts'
 import { ACTIVE_TASK_OFFSET_SUM, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 import { resetOffsets } from './offset-reset.ts'
-import type { WatermarkOptions } from './options.ts'
+import type { WatermarkPlan } from './options.ts'
 import { PoolMember } from './pool-member.ts'
 import { RecordCollector } from './record-collector.ts'
 import { RecordQueue } from './record-queue.ts'
@@ -45,12 +56,13 @@ export interface ThreadOptions {
   readonly reportIntervalMs: number
   /** Set for exactly once. */
   readonly transactionalId: string | null
+  readonly isolationLevel: 'read_committed' | 'read_uncommitted'
   readonly commitIntervalMs: number
   readonly cacheMaxBytes: number
   /** Flushes the record cache when idle, without waiting for a commit. Never set with exactly-once. */
   readonly flushesWhenIdle: boolean
   readonly purgeIntervalMs: number
-  readonly watermarks: WatermarkOptions | undefined
+  readonly watermarks: WatermarkPlan | undefined
   readonly sessionTimeoutMs: number | undefined
   readonly transactionTimeoutMs: number | undefined
   readonly globals: GlobalStores
@@ -75,7 +87,6 @@ const TRANSACTION_LINGER_MS = 100
 const POLL_INTERVAL_MS = 20
 /** The least time between two flushes of the record cache without a commit, in ms. */
 const IDLE_FLUSH_MS = 100
-const DEFAULT_IDLE_TIMEOUT_MS = 60_000
 /** One watermark can close the windows of a whole backlog. Emitting them at once could time out every transaction. */
 const MAX_FINAL_RESULTS_PER_COMMIT = 10_000
 
@@ -101,6 +112,7 @@ export class StreamThread {
   /** Both are undefined without watermarks. */
   readonly #progress: GroupProgress | undefined
   readonly #tableBarrier: TableBarrier | undefined
+  readonly #tableHistory: TableHistory
   readonly #stopped = new AbortController()
   readonly #closing = new AbortController()
   #tracker: WatermarkTracker | undefined
@@ -131,16 +143,25 @@ export class StreamThread {
       hasState: storesOf(topology, part).length > 0,
     }))
     this.#progress = options.watermarks && progressOf(kafka, options, options.watermarks.upstream)
+    this.#tableHistory = new TableHistory(kafka.engine.world.logger)
     this.#tableBarrier =
       this.#progress &&
-      new TableBarrier(this.#progress, this.#stopped.signal, this.#clock, options.watermarks?.joinWaitMs)
+      new TableBarrier({
+        progress: this.#progress,
+        globals: options.globals,
+        history: this.#tableHistory,
+        signal: this.#stopped.signal,
+        clock: this.#clock,
+        joinWaitMs: options.watermarks?.joinWaitMs,
+      })
     this.#producer = createProducer(options)
     this.#savedState = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
     this.#restoreOptions = {
       kafka,
       applicationId,
-      isolationLevel: this.#isolationLevel,
+      // Earlier runs may have used transactions.
+      isolationLevel: 'read_committed',
       saved: this.#savedState,
       metrics,
       signal: this.#closing.signal,
@@ -177,9 +198,11 @@ export class StreamThread {
       concurrency: partitions.reduce((sum, count) => sum + count, 0),
     })
     this.#reports.start()
-    if (this.#progress !== undefined && !this.#options.isPaused) {
-      const { kafka, watermarks: { idleTimeoutMs = DEFAULT_IDLE_TIMEOUT_MS, maxDelayMs } = {} } = this.#options
-      this.#tracker = new WatermarkTracker(kafka.engine.world, this.#progress, this.#inputs, idleTimeoutMs, maxDelayMs)
+    if (this.#tracksTime && !this.#options.isPaused) {
+      const { world } = this.#options.kafka.engine
+      const { idleTimeoutMs, maxDelayMs, upstream } = this.#options.watermarks!
+      const others = upstream === undefined ? new StreamTimeMembers(this.#progress!.lineage, world.logger) : undefined
+      this.#tracker = new WatermarkTracker(world, this.#progress!, this.#inputs, idleTimeoutMs, maxDelayMs, others)
       this.#watch(this.#tracker.run(this.#stopped.signal, () => this.#wake()))
     }
     reading.catch((error: unknown) => this.#fail(error))
@@ -232,7 +255,7 @@ export class StreamThread {
         sessionTimeoutMs,
         heartbeatIntervalMs: Math.min(3000, sessionTimeoutMs / 3),
       }),
-      isolationLevel: this.#isolationLevel,
+      isolationLevel: options.isolationLevel,
       groupProtocol: options.groupProtocol === 'streams' ? 'consumer' : options.groupProtocol,
       streamsGroup: {
         subtopologies: subtopologiesOf(applicationId, topology),
@@ -259,8 +282,8 @@ export class StreamThread {
     return this.#subTopologies.flatMap(({ topics }) => topics)
   }
 
-  get #isolationLevel(): 'read_committed' | 'read_uncommitted' {
-    return this.#options.transactionalId === null ? 'read_uncommitted' : 'read_committed'
+  get #tracksTime(): boolean {
+    return this.#options.watermarks?.tracksTime === true
   }
 
   #fail(error: unknown): void {
@@ -401,7 +424,7 @@ export class StreamThread {
 
   /** Flushes the output of all tasks, then commits their offsets. */
   async #commit(isLast = false): Promise<void> {
-    const isEmitted = this.#progress === undefined || this.#options.isPaused || (await this.#advanceWatermarks())
+    const isEmitted = !this.#tracksTime || this.#options.isPaused || (await this.#advanceWatermarks())
     for (const { task } of this.tasks.values()) await task.drain()
     // Lost tasks have not released their share of the cache.
     this.#cache.bytes = 0
@@ -417,6 +440,19 @@ export class StreamThread {
     const tasks = [...this.tasks.values()]
     const offsets = tasks.flatMap((task) => task.uncommitted(this.#consumer))
     if (offsets.length > 0 || !isEmitted) this.#markActive()
+    if (!(await this.#commitOffsets(offsets))) return
+    for (const task of tasks) task.markCommitted(offsets)
+    this.#purge.committed(offsets)
+    this.#tableBarrier?.expireHistory((work) => this.#watch(work))
+    await this.#savedState?.save(
+      tasks.map(({ task }) => task),
+      this.#standbys.tasks,
+      isLast,
+    )
+  }
+
+  /** Also ends the transaction. Resolves to false if a rebalance has left the offsets for the next commit. */
+  async #commitOffsets(offsets: readonly OffsetAndMetadata[]): Promise<boolean> {
     if (this.#transaction !== null) {
       if (offsets.length > 0) await this.#transaction.sendOffsets(this.#consumer.groupMetadata, offsets)
       await this.#transaction.commit()
@@ -426,16 +462,10 @@ export class StreamThread {
         await this.#consumer.commit(offsets)
       } catch (error) {
         if (!isRebalancing(error)) throw error
-        return
+        return false
       }
     }
-    for (const task of tasks) task.markCommitted(offsets)
-    this.#purge.committed(offsets)
-    await this.#savedState?.save(
-      tasks.map(({ task }) => task),
-      this.#standbys.tasks,
-      isLast,
-    )
+    return true
   }
 
   async #onAssigned(partitions: readonly TopicPartition[]): Promise<void> {
@@ -506,7 +536,9 @@ export class StreamThread {
         // Async functions may end after the task has moved away.
         if (this.tasks.get(id)?.task === task) this.#recordCollector.add(record)
       },
-      watermarks: this.#progress && { lineage: this.#progress.lineage },
+      watermarks: this.#tracksTime
+        ? { lineage: this.#progress!.lineage, accountsForLoss: this.#options.watermarks!.upstream !== undefined }
+        : undefined,
       defersStart: true,
       wake: () => this.#wake(),
     })
@@ -540,8 +572,13 @@ export class StreamThread {
     }
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
     const inputs = partitions.map(({ topic }) => new RecordQueue(topic, partition, this.#matchTest(task, topic)))
-    const writers = this.#progress?.writers
+    const { writers, lineage } = this.#progress ?? {}
+    for (const [name, store] of task.stores) {
+      const isJoined = store instanceof KeyValueStore && lineage?.plainStores.has(name) === true
+      if (isJoined) store.history = this.#tableHistory.of(name, partition)
+    }
     for (const input of inputs) {
+      if (lineage?.isMerged(input.topic) === true) input.mergedTables = lineage.tablesOf(input.topic)
       input.writerIds = writers?.idsOf(input.topic) ?? ''
       if ((await writers?.isInterleaved(input.topic)) === true) task.watermarks!.ceilings.set(input.topic, -1)
     }
@@ -552,12 +589,14 @@ export class StreamThread {
   }
 
   /** Loads the timestamps up to which final results were emitted. The stores retain all later windows. */
-  async #readCommittedTimes({ topics, partition, offsetMetadata }: Task): Promise<void> {
-    if (!this.#options.topology.needsOffsetMetadata && this.#progress === undefined) return
+  async #readCommittedTimes({ topics, partition, offsetMetadata, watermarks }: Task): Promise<void> {
+    if (!this.#options.topology.needsOffsetMetadata && watermarks === undefined) return
     const { metadata } = this.#options.kafka.engine
     const inputs = topics.filter((topic) => partition < (metadata.topic(topic)?.partitions.length ?? 0))
     const committed = await this.#consumer.committed(inputs.map((topic) => ({ topic, partition })))
-    for (const [name, time] of decodeMetadata(committed)) offsetMetadata.set(name, time)
+    const times = decodeMetadata(committed)
+    for (const [name, time] of times) offsetMetadata.set(name, time)
+    if (committed.some((commit) => commit !== null)) watermarks?.expectState(times)
     offsetMetadata.markCommitted()
   }
 

@@ -26,7 +26,7 @@ it('loads a table while the blocked stream has a backlog larger than the fetch b
     .stream(topic('orders', serdes))
     .leftJoin(prices, () => 1)
     .forEach(() => void joined++)
-  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'billing', watermarks: {} })
+  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'billing' })
   void streams.run()
   await expect.poll(() => joined, { timeout: 90_000 }).toBe(20 * partitions)
 }, 180_000)

@@ -22,13 +22,13 @@ interface Update<A> {
 /** Each record continues a session, connects two of them, or begins a new one. */
 export function aggregateSessions<K, V, A>(
   storeName: string,
-  { gapMs, graceMs }: SessionWindows,
+  { gapMs, graceMs, hasGrace }: SessionWindows,
   aggregation: SessionAggregation<K, V, A>,
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<SessionStore<K, A>>(storeName)
     const forward = createForwarder(context, store)
-    const timeOf = latenessClock(context.watermarkOf(storeName))
+    const timeOf = latenessClock(context.watermarkOf(storeName), hasGrace)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined) return context.drop(record, 'its key is null')
@@ -46,7 +46,7 @@ export function aggregateSessions<K, V, A>(
         return result instanceof Promise ? result.then(update) : update(result)
       }
       return context.call(record, run, (update) => {
-        if (update === null) context.dropLate(record, 'its session is closed')
+        if (update === null) context.dropLate(record, 'its session is closed', hasGrace)
         else replaceSessions(forward, store, record as StreamRecord<K, V>, update)
       })
     }

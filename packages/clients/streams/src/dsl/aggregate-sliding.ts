@@ -25,13 +25,13 @@ interface WindowChange<A> {
  */
 export function aggregateSliding<K, V, A>(
   storeName: string,
-  { timeDifferenceMs, graceMs }: SlidingWindows,
+  { timeDifferenceMs, graceMs, hasGrace }: SlidingWindows,
   { initial, next }: Aggregation<K, V, A>,
 ): ProcessorSupplier {
   return (context) => {
     const store = context.store<WindowStore<K, A>>(storeName)
     const forward = createForwarder(context, store)
-    const timeOf = latenessClock(context.watermarkOf(storeName))
+    const timeOf = latenessClock(context.watermarkOf(storeName), hasGrace)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined || value === null || value === undefined) {
@@ -39,24 +39,26 @@ export function aggregateSliding<K, V, A>(
       }
       const streamTime = timeOf(record)
       const closeTime = streamTime - graceMs
-      if (timestamp + timeDifferenceMs < closeTime) return context.dropLate(record, 'its window is closed')
+      if (timestamp + timeDifferenceMs < closeTime) return context.dropLate(record, 'its window is closed', hasGrace)
+      const isLate = ({ start, isAdding }: WindowChange<A>): boolean => isAdding && start + timeDifferenceMs < closeTime
       const run = (): Awaitable<(readonly [WindowChange<A>, A | null])[]> => {
         const found = store.fetchRange(key, Math.max(0, timestamp - 2 * timeDifferenceMs), timestamp + 1)
         const find = timestamp < timeDifferenceMs ? findEarlyChanges : findChanges
         const results = find(found, timestamp, timeDifferenceMs, initial).map((change) => {
-          const isLate = change.isAdding && change.start + timeDifferenceMs < closeTime
-          const result = change.isAdding && !isLate ? next(key, value, change.old) : change.old
+          const result = change.isAdding && !isLate(change) ? next(key, value, change.old) : change.old
           return after(result, (newValue) => [change, newValue] as const)
         })
         return allOf(results)
       }
       return context.call(record, run, (results) => {
-        for (const [{ start, old, timestamp: newest, isAdding }, newValue] of results) {
+        // This can fail the record, so it precedes all updates.
+        for (const [change] of results) {
+          if (isLate(change)) context.dropLate(record, 'its window is closed', hasGrace)
+        }
+        for (const [change, newValue] of results) {
+          if (isLate(change)) continue
+          const { start, old, timestamp: newest, isAdding } = change
           const window = { start, end: start + timeDifferenceMs }
-          if (isAdding && window.end < closeTime) {
-            context.dropLate(record, 'its window is closed')
-            continue
-          }
           store.put(key, start, newValue, newValue === null ? timestamp : newest, record)
           const oldValue = isAdding ? old : null
           forward({ ...record, key: { key, window }, value: { newValue, oldValue }, timestamp: newest })

@@ -87,7 +87,7 @@ export function aggregateWindows<K, V, A>(
       get: store.fetch.bind(store),
       put: store.put.bind(store),
     })
-    const timeOf = latenessClock(context.watermarkOf(storeName))
+    const timeOf = latenessClock(context.watermarkOf(storeName), windows.hasGrace)
     const update = (record: StreamRecord<K, V>, window: Window): void => {
       const { key, value, timestamp } = record
       let stored: ValueAndTimestamp<A> | null
@@ -108,7 +108,7 @@ export function aggregateWindows<K, V, A>(
       const streamTime = timeOf(record)
       for (const window of windows.windowsFor(record.timestamp)) {
         if (window.end > streamTime - windows.graceMs) update(record as StreamRecord<K, V>, window)
-        else context.dropLate(record, 'its window is closed')
+        else context.dropLate(record, 'its window is closed', windows.hasGrace)
       }
       return undefined
     }

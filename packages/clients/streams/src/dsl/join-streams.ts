@@ -46,7 +46,7 @@ export function joinStreams<K, L, R>(
   const suffixRight = emitsUnmatched.left ? '-outer-other-join' : '-other-join'
   const suffixShared = emitsUnmatched.right ? '-outer-shared-join' : '-left-shared-join'
   const merge = graph.name('KSTREAM-MERGE-', named('-merge'))
-  const { beforeMs, afterMs, graceMs, isEager } = windows
+  const { beforeMs, afterMs, graceMs, hasGrace, isEager } = windows
   const retentionMs = beforeMs + afterMs + graceMs
   const storeName = (generated: string, suffix: string): string =>
     `${store === undefined ? generated : store + suffix}-store`
@@ -63,8 +63,8 @@ export function joinStreams<K, L, R>(
           { left: afterMs + graceMs, right: beforeMs + graceMs },
         )
       : null
-  graph.add(windowStoreNode(leftWindowed, left.node, leftStore, afterMs + graceMs))
-  graph.add(windowStoreNode(rightWindowed, right.node, rightStore, beforeMs + graceMs))
+  graph.add(windowStoreNode(leftWindowed, left.node, leftStore, afterMs + graceMs, hasGrace))
+  graph.add(windowStoreNode(rightWindowed, right.node, rightStore, beforeMs + graceMs, hasGrace))
   const joinLeft = named(suffixLeft) ?? generatedLeft
   const joinRight = named(suffixRight) ?? generatedRight
   const common = { joiner, onUnmatched, unmatched: unmatched?.name }
@@ -97,15 +97,16 @@ function windowStoreNode<K, V>(
   parent: GraphNode,
   store: ReturnType<typeof joinStore<K, V>>,
   closesAfterMs: number,
+  hasGrace: boolean,
 ): GraphNode {
   const supplier: ProcessorSupplier = (context) => {
     const windowStore = context.store<JoinStore<K, V>>(store.name)
     const watermark = context.watermarkOf(store.name)
-    const timeOf = latenessClock(watermark)
+    const timeOf = latenessClock(watermark, hasGrace)
     return (record) => {
       // Java joins such a record with whatever has not expired yet, which would depend on timing here.
       if (watermark !== undefined && record.timestamp + closesAfterMs < timeOf(record)) {
-        context.dropLate(record, 'its join window is closed')
+        context.dropLate(record, 'its join window is closed', hasGrace)
         return
       }
       context.forward(record)

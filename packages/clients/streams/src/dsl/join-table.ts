@@ -53,6 +53,16 @@ export function joinTable<K, V, G, T>(
         },
       )
     }
+    const joinDue = (record: StreamRecord<K, V>): void => joinNow(record, selector(record.key, record.value))
+    if (buffer !== null) {
+      // Otherwise a task without newer records would hold these back until they are late for downstream steps.
+      context.watermarkOf(bufferName!)?.onAdvance(function* (time) {
+        for (const due of buffer.takeDue(time)) {
+          joinDue(due)
+          yield true
+        }
+      })
+    }
     return (untyped) => {
       const record = untyped as StreamRecord<K, V>
       const tableKey = selector(record.key, record.value)
@@ -60,7 +70,7 @@ export function joinTable<K, V, G, T>(
       if (record.value === null || record.value === undefined || !(hasKey || isLeft)) {
         context.drop(record, 'its key or value is null')
       } else if (hasKey && buffer?.put(record) === true) {
-        for (const due of buffer.takeDue()) joinNow(due, selector(due.key, due.value))
+        for (const due of buffer.takeDue()) joinDue(due)
       } else {
         joinNow(record, tableKey)
       }
@@ -94,7 +104,7 @@ function openLookup<G, T>(
         if (record.timestamp < firstTime) return current
         if (record.timestamp >= versioned.historyStart) return firstVersion(key, record)
         if (current === null || !hasWatermarks) return null
-        context.dropLate(record, 'the history of its table has expired')
+        context.dropLate(record, 'the history of its table has expired', true)
         return 'late'
       }),
     )

@@ -122,10 +122,10 @@ export interface RepartitionOptions<K, V> extends SinkOptions<K, V> {
 
 export interface TableJoinOptions<V> extends ValueOptions<V> {
   /**
-   * Buffers each record for this many ms of stream time, so that late table updates apply. Requires a versioned table.
+   * Buffers each record for this many ms of event time, so that late table updates apply. Requires a versioned table.
    */
   readonly gracePeriodMs?: number
-  /** @internal With watermarks, the stream waits for the table to load even if it is not versioned. */
+  /** @internal With watermarks, the stream waits as for a versioned table, and joins only current values. */
   readonly awaitsTable?: boolean
   /**
    * @internal For a stream and a table that are captured from one database: returns the time of the record's

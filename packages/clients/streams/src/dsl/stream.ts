@@ -284,7 +284,7 @@ export class KStream<K, V> {
     options?: ValueOptions<V2>,
   ): KStream<K, V2>
   /**
-   * Like `join`, but also emits unmatched records of this stream, with null, once stream time passes the window and its
+   * Like `join`, but also emits unmatched records of this stream, with null, once event time passes the window and its
    * grace period.
    */
   leftJoin<O, V2>(
@@ -381,7 +381,7 @@ export class KStream<K, V> {
       parents: [this.#node],
       keepsNullKeys: isLeft,
       write: (topology, parents) => {
-        topology.addStep({ name, supplier, parents })
+        topology.addStep({ name, supplier, parents }).lookups.set(name, 'global')
       },
     })
     const serdes = { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value }
@@ -429,7 +429,9 @@ export class KStream<K, V> {
           supplier: joinTable(view, (key: K) => key, joiner, isLeft, { ...options, bufferName: buffer[0]?.name }),
           parents,
         })
-        if (table.isVersioned || options.awaitsTable === true) topology.tableJoins.set(name, options.lookupKey)
+        topology.tableJoins.set(name, options.lookupKey)
+        if (!table.isVersioned && options.awaitsTable !== true) topology.lookups.set(name, 'plain')
+        if (gracePeriodMs !== undefined) topology.outputDelays.set(name, gracePeriodMs)
         topology.addStores([...view.stores, ...buffer], name).copartition(name)
       },
     })

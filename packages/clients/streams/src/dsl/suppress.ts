@@ -38,6 +38,8 @@ export function suppress<K, V>(
       }
       if (!isFull()) return
       if (whenFull === 'fail') {
+        // The limit is for open windows. Over a backlog, the buffer also holds those that only await the watermark.
+        if (watermark !== undefined && buffer.firstTime <= streamTime - waitMs) return
         const { size, bytes } = buffer
         throw new StreamsError(
           'BUFFER_FULL',

@@ -13,7 +13,7 @@ export type ExceptionHandler = 'fail' | 'continue' | ((error: ProcessingError) =
 
 /** Error handling policies. Each defaults to `fail`. */
 export interface ExceptionHandlers {
-  /** Called once for each record that has missed the grace period of a window or join. */
+  /** Called once for each record that has missed the grace period of a window or join, which is then dropped. */
   readonly onLateRecord?: ((record: StreamRecord, reason: string) => void) | undefined
   /** Decides what happens to input that cannot be deserialized. */
   readonly deserializationExceptionHandler?: ExceptionHandler | undefined

@@ -1,5 +1,5 @@
 import type { Clock } from '@ottla/base'
-import type { StreamRecord } from '../record.ts'
+import type { Origin, StreamRecord } from '../record.ts'
 import type { StateStore } from '../state/store.ts'
 import type { CodecOf } from '../state/store-codec.ts'
 import type { Watermark } from '../watermarks/watermark.ts'
@@ -53,8 +53,10 @@ export interface ProcessorContext {
   readonly offsetMetadata: OffsetMetadata
   /** Undefined if the application does not use watermarks. */
   readonly watermarkOf: (store: string) => Watermark | undefined
-  /** Like `drop`, for a record that has missed its grace period. */
-  readonly dropLate: (record: StreamRecord, reason: string) => void
+  /** Returns the origin for a record that this step moves back in time. */
+  readonly backdate: (origin: Origin) => Origin
+  /** Like `drop`, for a late record. With watermarks, it throws unless the application has accepted the loss. */
+  readonly dropLate: (record: StreamRecord, reason: string, hasGrace: boolean) => void
   /** Counts a record that an inner join omits. Joins also serve as filters, so it is not logged. */
   readonly countUnmatched: () => void
   /** Counts and logs a record that this step cannot use. */

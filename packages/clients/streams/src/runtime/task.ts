@@ -2,8 +2,9 @@ import type { Clock, Logger, RegistryConnection } from '@ottla/base'
 import type { Spans } from '@ottla/client/internal'
 import type { StateTable } from '@ottla/streams-state'
 import type { Awaitable } from '../dsl/stream-steps.ts'
-import { isFatal, ProcessingError } from '../errors.ts'
+import { isFatal, ProcessingError, StreamsError } from '../errors.ts'
 import {
+  BACKDATED,
   type InputRecord,
   NO_HEADERS,
   type Origin,
@@ -19,7 +20,7 @@ import { MeasuredTable, MemoryTable } from '../state/table.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
 import { EVENT_TIME_HEADER, withTimeHeader } from '../watermarks/headers.ts'
-import { TaskWatermarks, type WatermarkSettings } from '../watermarks/task-watermarks.ts'
+import { expiresByEventTime, TaskWatermarks, type WatermarkSettings } from '../watermarks/task-watermarks.ts'
 import { createRecordReader, originOf, sinkStep, sourceStep, type TopicContext } from './edges.ts'
 import { canContinue, deadLetter, type ExceptionHandlers, withoutDetails } from './exception-handlers.ts'
 import { OffsetMetadata } from './offset-metadata.ts'
@@ -162,6 +163,7 @@ export class Task {
 
   /** Creates the processors of the user, which may read their stores immediately. Further calls do nothing. */
   start(): void {
+    this.watermarks?.start()
     for (const run of this.#startCallbacks.splice(0)) run()
   }
 
@@ -272,7 +274,7 @@ export class Task {
    */
   async advanceWatermarks(pause: () => Awaitable<void>, isOverBudget?: () => boolean): Promise<void> {
     await this.drain()
-    for (const results of this.watermarks!.advance()) {
+    for (const results of this.watermarks!.advance(this.#options.clock?.monotonic() ?? 0)) {
       for (const isConsistent of results) {
         if (this.isFull) await this.finishCalls()
         await pause()
@@ -321,8 +323,7 @@ export class Task {
     const builder = topology.storeOf(name)
     const watermark = this.watermarks?.ofStore(name)
     // Brokers expire and compact by record timestamp, which would delete the live state of a replay of old data.
-    const usesWallClock =
-      watermark !== undefined && (builder.isVersioned === true || 'retention.ms' in builder.topicConfigs)
+    const usesWallClock = watermark !== undefined && expiresByEventTime(builder)
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
       this.#guard.checkHeaders(topic, headers)
       const change = { topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined }
@@ -438,7 +439,8 @@ export class Task {
       limitPending: (limit) => void this.#pendingLimits.push(limit),
       drop,
       countUnmatched: () => void this.#options.metrics.unmatchedRecords++,
-      dropLate: (record, reason) => this.#dropLate(node, record, reason),
+      backdate: (origin) => this.watermarks?.backdate(origin) ?? origin,
+      dropLate: (record, reason, hasGrace) => this.#dropLate(node, record, reason, hasGrace),
       watermarkOf: (store) => this.watermarks?.ofStore(store),
     }
   }
@@ -496,13 +498,21 @@ export class Task {
     logger.log('warn', 'skipped a record', { reason, step: node.name, topic, partition, offset })
   }
 
-  #dropLate(node: TopologyNode, record: StreamRecord, reason: string): void {
+  #dropLate(node: TopologyNode, record: StreamRecord, reason: string, hasGrace: boolean): void {
+    const isBackdated = record.origin.partitionTime === BACKDATED
+    const { onLateRecord } = this.#options.handlers
+    if (this.watermarks !== undefined && onLateRecord === undefined && (isBackdated || !hasGrace)) {
+      const advice = isBackdated
+        ? 'A processor has set its timestamp, which watermarks cannot follow: use a `timestampExtractor`, or `watermarks: false`'
+        : 'Set `graceMs` to how long the window should wait. Later records are then dropped'
+      throw new StreamsError('LATE_RECORD', `the record is late, because ${reason}. ${advice}`)
+    }
     this.#drop(node, record.origin, reason)
     // A record can miss several overlapping windows.
     if (record === this.#lastLateRecord) return
     this.#lastLateRecord = record
     this.#options.metrics.lateRecords++
-    this.#options.handlers.onLateRecord?.(record, reason)
+    onLateRecord?.(record, reason)
   }
 
   #withErrorHandler<R>(

@@ -42,13 +42,15 @@ export class GraceBuffer<K, V> implements StateStore {
     const newValue = this.#codec.encodeValue(value)
     const bytes = encodeBuffered({ time: 0, timestamp, headers, origin, prior: null, oldValue: null, newValue })
     this.restore({ key: changelogKey, value: bytes })
+    this.#minTimestamp = Math.min(this.#minTimestamp, timestamp)
     this.#log(changelogKey, bytes, null)
     return true
   }
 
   /** Removes the records whose grace period has elapsed, earliest first. */
-  *takeDue(): Generator<StreamRecord<K, V>> {
-    const due = Math.max(-1, this.#streamTime.value - this.#graceMs)
+  *takeDue(now: number = this.#streamTime.value): Generator<StreamRecord<K, V>> {
+    const due = Math.max(-1, now - this.#graceMs)
+    if (due < this.#minTimestamp) return
     const [from, to] = [this.#minTimestamp, due + 1].map((time) => prefixOf(time).toString('latin1'))
     for (const { id, value } of this.#table.range(from!, to!)) {
       const { timestamp, headers, origin, newValue } = decodeBuffered(value)

@@ -1,4 +1,5 @@
 import type { RawRecord } from '../record.ts'
+import type { StoreHistory } from '../runtime/table-history.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
@@ -12,6 +13,8 @@ export type PutResult = 'newest' | 'older' | 'refused'
 export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   /** @internal */
   readonly cache: StoreCache | null
+  /** @internal Set while a stream joins this store. */
+  history: StoreHistory | null = null
   /** @internal */
   protected readonly table: Table
   /** @internal */
@@ -33,8 +36,10 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   }
 
   /** @internal */
-  getById(id: string, _asOf?: number): Stored | null {
-    return this.table.get(id)
+  getById(id: string, asOf?: number): Stored | null {
+    const stored = this.table.get(id)
+    if (this.history === null || asOf === undefined || (stored !== null && stored.timestamp <= asOf)) return stored
+    return this.history.find(id, asOf) ?? stored
   }
 
   /** @internal Returns the value last forwarded downstream. The cache may hold a newer one. */
@@ -47,9 +52,15 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   put(key: K, value: V | null, timestamp: number): PutResult {
     const bytes = this.codec.encodeKey(key)
     const stored = this.codec.encodeValue(value)
+    if (this.history !== null) this.#remember(bytes.toString('latin1'), timestamp)
     const result = this.set(bytes, stored, timestamp)
     if (this.cache?.replace(bytes.toString('latin1'), stored, timestamp) !== true) this.#log(bytes, stored, timestamp)
     return result
+  }
+
+  #remember(id: string, replacedAt: number): void {
+    const old = this.table.get(id)
+    if (old !== null) this.history!.add(id, old, replacedAt)
   }
 
   /** @internal Throws StreamsError if the key could expose decrypted data. One that Kafka already stores cannot. */
@@ -63,6 +74,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
     const id = this.codec.idOf(key)
     const stored = this.codec.encodeValue(value)
     const old = this.table.get(id)
+    if (old !== null) this.history?.add(id, old, timestamp)
     this.table.set(id, stored, timestamp)
     this.cache.put(id, old, stored, timestamp, cause)
     return 'newest'

@@ -41,6 +41,12 @@ export class SuppressBuffer<K, V> implements StateStore {
     return this.#bytes.value
   }
 
+  /** The earliest due time, or Infinity. */
+  get firstTime(): number {
+    const [first] = this.#table.range(DUE_PREFIX + encodeTimeKey(this.#minTime), prefixUpperBound(DUE_PREFIX))
+    return first?.timestamp ?? Infinity
+  }
+
   /** Buffers a result. It replaces an earlier result for the key, but keeps that result's due time. */
   put(time: number, { key, value: change, timestamp, headers, origin }: StreamRecord<K, Change<V>>): void {
     this.#codec.checkHeaders(headers)

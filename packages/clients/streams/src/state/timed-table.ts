@@ -69,6 +69,7 @@ export class TimedTable {
     this.#segmentMs = Math.max(retentionMs, MIN_SEGMENT_MS)
     this.#byTime = byTime
     this.#streamTime = new PersistentNumber(table, 'newest', -1)
+    if (watermark !== undefined) watermark.streamTime = () => this.#streamTime.value
   }
 
   /** Retains rows from this time on, even after they expire. */
@@ -82,8 +83,9 @@ export class TimedTable {
 
   get #expiredUpTo(): number {
     const newest = this.#streamTime.value
+    if (this.#watermark === undefined || this.#watermark.followsStreamTime) return newest - this.#retentionMs
     // A record that has used up exactly its grace period still needs the row at the edge of the retention.
-    return (this.#watermark === undefined ? newest : Math.min(newest, this.#watermark.time) - 1) - this.#retentionMs
+    return Math.min(newest, this.#watermark.time) - 1 - this.#retentionMs
   }
 
   /** Also returns expired rows that are not yet deleted. */

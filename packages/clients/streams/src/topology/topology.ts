@@ -117,6 +117,8 @@ export class Topology {
   readonly joins: Set<string> = new Set()
   /** @internal The stream-table joins that, with watermarks, wait for their table to load. */
   readonly tableJoins: Map<string, LookupKey | undefined> = new Map()
+  /** @internal The joins of a stream with a global table, or with one that keeps no versions. */
+  readonly lookups: Map<string, 'global' | 'plain'> = new Map()
   /** @internal For processors that buffer results: how far their timestamps can lag behind the watermark, in ms. */
   readonly outputDelays: Map<string, number> = new Map()
   /** @internal Tells queries where to find a key, for stores whose input has a custom partitioner. */

@@ -25,12 +25,16 @@ export class Lineage {
   readonly topics: readonly string[]
   /** An upper bound on the event time by which the application holds back its results. */
   readonly outputDelayMs: number
+  /** The stores that streams join, and that keep no versions themselves. */
+  readonly plainStores: Set<string> = new Set()
   readonly #nodeInputs = new Map<string, Inputs>()
   readonly #storeInputs = new Map<string, Inputs>()
   readonly #topicInputs = new Map<string, Inputs>()
   readonly #tables = new Map<string, readonly string[]>()
   readonly #lookupStores = new Map<string, readonly string[]>()
   readonly #lookupKeys = new Map<string, LookupKey>()
+  readonly #globalJoinInputs = new Set<string>()
+  readonly #versionedJoinInputs = new Set<string>()
 
   constructor(topology: Topology, applicationId: string) {
     const nameOf = (topic: string): string => topicName(applicationId, topology, topic)
@@ -104,17 +108,37 @@ export class Lineage {
     return this.#lookupKeys.get(topic)
   }
 
+  joinsGlobalTable(topic: string): boolean {
+    return this.#globalJoinInputs.has(topic)
+  }
+
+  joinsOnlyPlainTables(topic: string): boolean {
+    return !this.#versionedJoinInputs.has(topic)
+  }
+
+  /** True if a task can put the records of `topic` and of its tables in time order, by merging their partitions. */
+  isMerged(topic: string): boolean {
+    return this.joinsOnlyPlainTables(topic) && !this.tablesOf(topic).some((table) => this.isRepartitionTopic(table))
+  }
+
   get hasTableLookups(): boolean {
     return this.topics.some((topic) => this.tablesOf(topic).length > 0)
   }
 
-  #findTables({ nodes, tableJoins }: Topology): void {
+  #findTables({ nodes, tableJoins, lookups }: Topology): void {
+    for (const [join, kind] of lookups) {
+      if (kind !== 'global') continue
+      for (const stream of this.ofNode(join).keys()) this.#globalJoinInputs.add(stream)
+    }
     const processors = [...nodes.values()].filter((node) => node.type === 'processor')
     for (const join of processors.filter(({ name }) => tableJoins.has(name))) {
       // The step that fills a store precedes all steps that read it.
       const writers = [...join.stores].map((store) => processors.find((node) => node.stores.has(store))!)
       const tables = writers.flatMap(({ name }) => [...this.ofNode(name).keys()])
+      const isPlain = lookups.get(join.name) === 'plain'
+      for (const store of isPlain ? join.stores : []) this.plainStores.add(store)
       for (const stream of this.ofNode(join.name).keys()) {
+        if (!isPlain) this.#versionedJoinInputs.add(stream)
         // A stream that waited for a table built from its own records would wait forever.
         const independent = tables.filter((table) => !this.#waitsFor(table, stream))
         this.#tables.set(stream, [...this.tablesOf(stream), ...independent])

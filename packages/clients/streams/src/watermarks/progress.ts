@@ -10,6 +10,8 @@ export type Commits = (partition: TopicPartition) => {
   readonly watermark: number
   /** What the watermark would be without a ceiling, once the partition is idle. */
   readonly time: number
+  /** True unless a member with watermarks has made the commit. */
+  readonly usesStreamTime?: boolean
 }
 
 /** The other applications that write source topics. See `Upstream`. */

@@ -1,15 +1,32 @@
 import { minOf } from '@ottla/base/arrays'
-import type { StreamRecord } from '../record.ts'
+import { BACKDATED, type Origin, type StreamRecord } from '../record.ts'
 import type { OffsetMetadata } from '../runtime/offset-metadata.ts'
 import type { ProcessorContext } from '../runtime/processor.ts'
+import type { StoreBuilder } from '../state/store.ts'
 import type { Topology, TopologyNode } from '../topology/topology.ts'
 import { PARTITION_TIME_HEADER, readTimeHeader, withTimeHeader } from './headers.ts'
+import { Idleness } from './idleness.ts'
 import { combineWatermarks, type Inputs, type Lineage } from './lineage.ts'
 import { MAX_TIMESTAMP_AHEAD_MS, PartitionClock } from './partition-clock.ts'
 import { type Emission, Watermark } from './watermark.ts'
 
 /** The name of an input's watermark in the task's offset metadata. */
 export const watermarkKey = (topic: string): string => `watermark:${topic}`
+
+/** Marks the commits of a member with watermarks. The colon keeps earlier releases from committing it again. */
+export const WATERMARKS_MARKER = 'watermarks:'
+
+/** How long, on the wall clock, a window without a grace period stays open. It covers clock skew and retries. */
+const STRAGGLER_WAIT_MS = 5000
+
+/** True if a task's results depend on how event time advances. */
+export function usesEventTime({ stores, outputDelays }: Topology): boolean {
+  return outputDelays.size > 0 || [...stores.values()].some(expiresByEventTime)
+}
+
+export function expiresByEventTime({ isVersioned, topicConfigs }: StoreBuilder): boolean {
+  return isVersioned === true || 'retention.ms' in topicConfigs
+}
 
 /** The `PartitionClock.idleTime` in one input's committed metadata, or -1. In a self-join, that of the slower side. */
 export function committedPartitionTime(metadata: ReadonlyMap<string, number>): number {
@@ -27,6 +44,8 @@ export interface WatermarkSettings {
   readonly lineage: Lineage
   /** True if the owner tracks the source partitions, and passes their times as a repartition topic does. */
   readonly isManual?: boolean
+  /** True if the owner, as SQL does, validates timestamps and reports skipped records itself. */
+  readonly accountsForLoss?: boolean
 }
 
 /** The watermarks of one task's inputs and stores. They are committed with its offsets. */
@@ -46,6 +65,9 @@ export class TaskWatermarks {
   readonly #clocks = new Map<string, PartitionClock>()
   /** By input, the watermarks whose results may not all be emitted yet. Downstream tasks must not see them. */
   readonly #targets = new Map<string, number>()
+  /** By input, the time that it has reached. It becomes the target at once, or after the wait for stragglers. */
+  readonly #reached = new Map<string, number>()
+  #stragglerWaits: ReadonlyMap<string, Idleness> | undefined
   #isActive = false
 
   constructor(topology: Topology, settings: WatermarkSettings, metadata: OffsetMetadata) {
@@ -69,18 +91,54 @@ export class TaskWatermarks {
     return this.#targets.get(topic) ?? this.#metadata.get(watermarkKey(topic)) ?? -1
   }
 
+  /** Call before a restore, with the times of the task's last commit. */
+  expectState(committed: ReadonlyMap<string, number>): void {
+    const hasWatermarks = [...committed.keys()].some((name) => name.includes(':'))
+    const followsStreamTime = !hasWatermarks && this.#settings.accountsForLoss !== true
+    for (const watermark of this.#stores.values()) watermark.followsStreamTime = followsStreamTime
+  }
+
+  /** Call after the restore. Windows that stream time has closed stay closed, because their state is gone. */
+  start(): void {
+    for (const [name, watermark] of this.#stores) {
+      if (!watermark.followsStreamTime) continue
+      watermark.followsStreamTime = false
+      if (this.#topology.storeOf(name).hasWindows === true) watermark.time = watermark.streamTime()
+    }
+  }
+
   /** Takes effect with the next `advance`. */
   raise(topic: string, time: number): void {
     const capped = this.#cap(topic, time)
-    if (capped > this.ofTopic(topic)) this.#targets.set(topic, capped)
+    if (capped > (this.#reached.get(topic) ?? -1)) this.#reached.set(topic, capped)
+  }
+
+  backdate(origin: Origin): Origin {
+    return this.#settings.accountsForLoss === true ? origin : { ...origin, partitionTime: BACKDATED }
+  }
+
+  #setTargets(nowMs: number): void {
+    this.#stragglerWaits ??= new Map(
+      [...this.#stores]
+        .filter(([, { awaitsStragglers }]) => awaitsStragglers)
+        .flatMap(([store]) => [...this.#settings.lineage.ofStore(store).keys()])
+        .map((topic) => [topic, new Idleness(STRAGGLER_WAIT_MS)]),
+    )
+    for (const [topic, reached] of this.#reached) {
+      const time = this.#stragglerWaits.get(topic)?.settle(reached, nowMs) ?? reached
+      if (time > this.ofTopic(topic)) this.#targets.set(topic, time)
+    }
   }
 
   #cap(topic: string, time: number): number {
     return Math.min(time, this.ceilings.get(topic) ?? Infinity)
   }
 
-  /** Yields the work of each store in turn. All earlier records must have reached a store before its work starts. */
-  *advance(): Iterable<Emission> {
+  /**
+   * Yields the work of each store in turn. All earlier records must have reached a store before its work starts.
+   * `nowMs` is the time of a monotonic clock.
+   */
+  *advance(nowMs: number): Iterable<Emission> {
     this.#isActive = true
     for (const [key, clock] of this.#clocks) {
       for (const field of CLOCK_FIELDS) this.#metadata.set(`${field}:${key}`, clock[field])
@@ -88,6 +146,7 @@ export class TaskWatermarks {
     for (const [topic, keys] of this.#partitionTimeKeys) {
       this.raise(topic, minOf(keys.map((key) => this.#clockOf(key).time)))
     }
+    this.#setTargets(nowMs)
     for (const [name, watermark] of this.#stores) yield watermark.advance(this.#timeOfStore(name))
     for (const [topic, time] of this.#targets) this.#metadata.set(watermarkKey(topic), time)
   }
@@ -118,7 +177,7 @@ export class TaskWatermarks {
     }
     return (record) => {
       const nowMs = now()
-      if (record.timestamp > nowMs + MAX_TIMESTAMP_AHEAD_MS) {
+      if (record.timestamp > nowMs + MAX_TIMESTAMP_AHEAD_MS && this.#settings.accountsForLoss === true) {
         drop(record, 'its timestamp is too far in the future')
         return null
       }

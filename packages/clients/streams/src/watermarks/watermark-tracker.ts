@@ -18,6 +18,7 @@ import { maxOf } from '@ottla/base/arrays'
 import { KafkaError, type PartitionOffset } from '@ottla/client'
 import { Idleness, type PartitionActivity } from './idleness.ts'
 import { type Commits, type Progress, partitionKey, upstreamWatermark } from './progress.ts'
+import type { StreamTimeMembers } from './stream-time-members.ts'
 
 const POLL_INTERVAL_MS = 250
 /** While an idle timeout runs, polls must be frequent enough to end it on time, and to notice outages. */
@@ -41,6 +42,7 @@ export class WatermarkTracker {
   /** When the brokers were last found unreachable or slow, or else when the tracker started. */
   #disruptedAtMs: number
   readonly #progress: Progress
+  readonly #streamTimeMembers: StreamTimeMembers | undefined
   readonly #inputs: ReadonlyMap<string, TrackedInput>
   readonly #sources: readonly { readonly topic: string; readonly peers: string[]; readonly idleness: Idleness }[]
   /** For each fully processed partition, its end offset and when that was first seen. */
@@ -60,6 +62,7 @@ export class WatermarkTracker {
     inputs: ReadonlyMap<string, TrackedInput>,
     idleTimeoutMs: number,
     maxDelayMs: number = Infinity,
+    streamTimeMembers?: StreamTimeMembers,
   ) {
     const { lineage } = progress
     this.#world = world
@@ -68,6 +71,7 @@ export class WatermarkTracker {
     this.#disruptedAtMs = world.clock.monotonic()
     this.#activeAtMs = this.#disruptedAtMs
     this.#progress = progress
+    this.#streamTimeMembers = streamTimeMembers
     this.#inputs = inputs
     this.#sources = lineage.topics
       .filter((topic) => !lineage.isRepartitionTopic(topic))
@@ -149,16 +153,31 @@ export class WatermarkTracker {
     const partitionsOf = (topic: string): typeof partitions =>
       partitions.filter((partition) => partition.topic === topic)
     const idleTopics = new Set<string>()
+    const members = this.#streamTimeMembers
+    members?.update(ends, commits, nowMs)
+    // What the members without watermarks would have committed for the partitions that they have read to the end.
+    const inferred = new Map<string, number>()
+    const advance = (end: PartitionOffset, watermark: number): void => {
+      this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, watermark)
+      const isStalled = members !== undefined && members.stalledMs(end, nowMs) >= this.#idleTimeoutMs
+      if (isStalled && commits(end).offset >= end.offset) inferred.set(partitionKey(end), watermark)
+    }
+    const withInferred: Commits = (partition) => {
+      const commit = commits(partition)
+      return { ...commit, watermark: Math.max(commit.watermark, inferred.get(partitionKey(partition)) ?? -1) }
+    }
+    const reportsTime = (partition: (typeof partitions)[number]): boolean =>
+      partition.time >= 0 || (members?.stalledMs(partition, nowMs) ?? 0) < this.#idleTimeoutMs
     for (const { topic, peers, idleness } of this.#sources) {
-      const watermark = idleness.update(peers.flatMap(partitionsOf), nowMs)
+      const watermark = idleness.update(peers.flatMap(partitionsOf).filter(reportsTime), nowMs)
       const idle = partitionsOf(topic).filter((partition) => idleness.isIdle(partition))
-      for (const end of idle) this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, watermark)
+      for (const end of idle) advance(end, watermark)
       if (!this.#progress.writers.has(topic)) this.#followClock(topic, partitionsOf(topic), nowMs)
       if (idle.length === partitionsOf(topic).length) idleTopics.add(topic)
     }
     for (const topic of lineage.topics.filter((topic) => lineage.isRepartitionTopic(topic))) {
-      const watermark = upstreamWatermark(lineage, topic, ends, commits)
-      for (const end of partitionsOf(topic)) this.#inputs.get(partitionKey(end))?.watermarks.add(end.offset, watermark)
+      const watermark = upstreamWatermark(lineage, topic, ends, withInferred)
+      for (const end of partitionsOf(topic)) advance(end, watermark)
       const isUpstreamIdle = [...lineage.ofTopic(topic).keys()].every((upstream) => idleTopics.has(upstream))
       if (isUpstreamIdle && partitionsOf(topic).every(({ quietMs }) => quietMs > 0)) idleTopics.add(topic)
     }

@@ -14,18 +14,18 @@ it('rolls up final results across a repartition and a restart, with the record c
   builder
     .stream('clicks')
     .groupByKey()
-    .windowedBy(new TimeWindows({ sizeMs: 10 }))
+    .windowedBy(new TimeWindows({ sizeMs: 10, graceMs: 0 }))
     .emitStrategy('onWindowClose')
     .count()
     .toStream()
     .groupBy(() => 'all')
-    .windowedBy(new TimeWindows({ sizeMs: 100 }))
+    .windowedBy(new TimeWindows({ sizeMs: 100, graceMs: 0 }))
     .emitStrategy('onWindowClose')
     .reduce((sum, count) => sum + count, { store: 'totals' })
     .toStream()
     .forEach((_key, total) => void totals.push(total))
   const run = async (from: number, to: number): Promise<void> => {
-    await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'rollup', watermarks: {} })
+    await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'rollup' })
     void streams.run()
     // Each partition is processed to its end before the next one gets any records.
     for (const partition of [0, 1, 2]) {
@@ -61,13 +61,13 @@ it('spreads a burst of final results over several transactions', async () => {
   builder
     .stream('clicks')
     .groupBy(() => 'all')
-    .windowedBy(new TimeWindows({ sizeMs: 1 }))
+    .windowedBy(new TimeWindows({ sizeMs: 1, graceMs: 0 }))
     .count()
     .suppress(untilWindowCloses())
     .toStream()
     .peek(() => void emitted++)
     .to('counts')
-  const options = { kafka, applicationId: 'burst', processingGuarantee: 'exactly_once_v2', watermarks: {} } as const
+  const options = { kafka, applicationId: 'burst', processingGuarantee: 'exactly_once_v2' } as const
   await using streams = new KafkaStreams(builder.build(), options)
   void streams.run()
   const { signal } = new AbortController()
