@@ -62,11 +62,6 @@ export function roundsValue(column: DeclaredColumn, schema: Schema | null, value
   return fractionDigits(time) > (modifiersOf(column)[0] ?? (column.type.endsWith('zone') ? MAX_TIME_DIGITS : 0))
 }
 
-/** Whether a numeric column would store this text as the number that other text stands for, such as 042 as 42. */
-export function mergesKeys(column: DeclaredColumn, value: unknown): boolean {
-  return typeof value === 'string' && /^\s|\s$|^\+|^-?0\d/.test(value) && EXACT_TYPES.test(column.type.toLowerCase())
-}
-
 function roundsNumber(column: DeclaredColumn, text: string, isDouble: boolean): boolean {
   const exact = Decimal.of(text).trimmed()
   if (EXACT_TYPES.test(column.type)) return column.fullType !== 'numeric' && exact.scale > (modifiersOf(column)[1] ?? 0)

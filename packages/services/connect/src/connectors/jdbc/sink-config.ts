@@ -80,7 +80,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
     check: atLeast(1),
   }),
   'ottla.allow.rounding': boolean(
-    'Whether the database may round a number or a time to fit its column, or drop the padding of a text key. Otherwise the record fails.',
+    'Whether the database may round a number or a time to fit its column, or normalize a text key, such as `042` or `42.0` to 42. Otherwise the record fails.',
     { default: false },
   ),
   'ottla.replica': boolean(

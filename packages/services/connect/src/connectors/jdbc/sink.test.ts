@@ -91,6 +91,24 @@ it('rejects a text key that an integer column would confuse with another', async
   expect(rejected).toEqual(Array(2).fill(expect.stringContaining('key column id (INTEGER) of table orders')))
 })
 
+it.each([
+  ['INTEGER', ['42', '9007199254740993', '0'], ['42.0', '4.2e1', '42.', '-0']],
+  ['BIGINT UNSIGNED', ['42', '9223372036854775807', 'a1'], ['42.0', '9223372036854775809']],
+  ['REAL', ['42', '0.5', '9007199254740992'], ['42.0', '.5', '9007199254740993']],
+  ['DECIMAL(6, 2)', ['1.5'], ['1.50']],
+  ['UUID', ['1000', 'a'], ['1e3']],
+  ['TEXT', ['42', '42.0', ' 42'], []],
+])('gives each key of a column of type %s its own row', async (type, kept, refused) => {
+  const { write, rows, run, rejected } = await openSink({ ...UPSERT, 'delete.enabled': 'true' })
+  run(`CREATE TABLE orders (id ${type} PRIMARY KEY, name TEXT, price REAL)`)
+  const text = { keySchema: { type: 'string' } } as const
+  await write(...kept.map((key) => record(key, { name: key }, text)), ...refused.map((key) => record(key, null, text)))
+  // The helper cannot read an integer beyond 2^53.
+  run('CREATE TABLE names AS SELECT 0 AS id, name FROM orders; DROP TABLE orders; ALTER TABLE names RENAME TO orders')
+  expect(rows().map(({ name }) => name).sort()).toEqual(kept.toSorted())
+  expect(rejected).toHaveLength(refused.length)
+})
+
 it('adds a missing column', async () => {
   const { write, rows, run } = await openSink({ ...UPSERT, 'auto.evolve': 'true' })
   run('CREATE TABLE orders (id INTEGER PRIMARY KEY, name TEXT)')

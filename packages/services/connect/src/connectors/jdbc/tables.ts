@@ -1,7 +1,8 @@
 import { LogicalType, optional } from '../../data/schema.ts'
 import { ConfigError, DataError } from '../../errors.ts'
 import { type Database, type DeclaredColumn, SqlType } from './database.ts'
-import { changesValue, mergesKeys, roundsValue } from './lossy-columns.ts'
+import { mergesKeys } from './key-forms.ts'
+import { changesValue, roundsValue } from './lossy-columns.ts'
 import type { Cell, SinkRow } from './sink-row.ts'
 import { addColumnSql, createTableSql } from './sink-sql.ts'
 import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
@@ -82,9 +83,9 @@ export class Tables {
     if (this.#rules.mayRound) return null
     for (const cell of row.keys) {
       const column = this.#columnOf(row, cell)!
-      if (!mergesKeys(column, cell.value)) continue
+      if (!mergesKeys(column, cell, this.#database.hasDynamicTypes === true)) continue
       return new DataError(
-        `key column ${column.name} (${column.fullType}) of table ${row.table} would drop the padding of a text key, and confuse it with another key. Change its type, or set ottla.allow.rounding=true`,
+        `key column ${column.name} (${column.fullType}) of table ${row.table} would normalize a key, such as 042 or 42.0 to 42, and confuse it with another one. Change its type, or set ottla.allow.rounding=true`,
       )
     }
     if (this.#database.hasDynamicTypes === true) return null
