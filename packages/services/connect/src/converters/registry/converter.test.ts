@@ -327,3 +327,42 @@ it('keeps the Protobuf schema of keys, whose bytes identify their records', asyn
   }
   expect(payloads[0]).toEqual(payloads[1])
 })
+
+it('refuses a null that Protobuf would turn into another key', async () => {
+  const { url } = await startRegistry()
+  const schema = struct({ shop: struct({ id: { type: 'int32', optional: true } }) })
+  const write = async (id: number | null, settings = {}): Promise<number[]> => {
+    const bytes = await converter(PROTOBUF, url, settings, 'key').toBytes('t', { schema, value: { shop: { id } } })
+    return [...bytes!.subarray(6)]
+  }
+  await expect(write(null)).rejects.toThrow("the key's field shop.id is null")
+  await expect(write(null, { 'ottla.replace.null.with.empty': 'true' })).rejects.toThrow('is null')
+  expect(await write(0)).toEqual([10, 0])
+  const tracked = { 'optional.for.nullables': 'true' }
+  expect(await write(null, tracked)).not.toEqual(await write(0, tracked))
+})
+
+it.each([
+  ['a list', { type: 'array', items: { type: 'int32' }, optional: true }, 'repeated int32', []],
+  ['a field that is not optional in the registry', { type: 'int32', optional: true }, 'int32', 0],
+] as const)('needs an option to lose the null of %s in a Protobuf value', async (_name, type, declared, empty) => {
+  const text = `syntax = "proto3"; message M { ${declared} n = 1; }`
+  const { url } = await startRegistry({ schemaType: 'PROTOBUF', schema: text })
+  const exchange = async (settings = {}): Promise<unknown> => {
+    const one = converter(PROTOBUF, url, { 'auto.register.schemas': 'false', 'use.schema.id': '1', ...settings })
+    const bytes = await one.toBytes('t', { schema: struct({ n: type }), value: { n: null } })
+    return (await one.fromBytes('t', bytes)).value
+  }
+  await expect(exchange()).rejects.toThrow('the field n is null')
+  expect(await exchange({ 'ottla.replace.null.with.empty': 'true' })).toEqual({ n: empty })
+})
+
+it('needs an option to cut a Protobuf timestamp to milliseconds', async () => {
+  const schema = 'syntax = "proto3"; import "google/protobuf/timestamp.proto"; message M { google.protobuf.Timestamp at = 1; }'
+  const { url } = await startRegistry({ schemaType: 'PROTOBUF', schema })
+  const oneSecondAndOneNano = Buffer.from([0, 0, 0, 0, 1, 0, 10, 4, 8, 1, 16, 1])
+  const read = async (settings = {}): Promise<unknown> =>
+    (await converter(PROTOBUF, url, settings).fromBytes('t', oneSecondAndOneNano)).value
+  await expect(read()).rejects.toThrow('ottla.allow.rounding')
+  expect(await read({ 'ottla.allow.rounding': 'true' })).toEqual({ at: new Date(1000) })
+})

@@ -16,13 +16,15 @@ const WRAPPER_TYPE_PATTERN = /^(?:Double|Float|U?Int32|U?Int64|Bool|String|Bytes
 const GOOGLE_PACKAGE = 'google.protobuf.'
 const TIME_KINDS = ['date', 'time', 'timestamp'] as const
 
-/** With `unwraps`, fields such as google.protobuf.StringValue are primitives. A whole record of that type always is. */
-export function createProtobufReader(
-  parsed: ParsedProto,
-  message: ProtoMessage,
-  unwraps: boolean,
-  wrapsUnsigned: boolean,
-): TypedReader {
+interface ReaderOptions {
+  /** Whether fields such as google.protobuf.StringValue are primitives. A whole record of that type always is. */
+  readonly unwraps: boolean
+  readonly wrapsUnsigned: boolean
+  readonly mayRound: boolean
+}
+
+export function createProtobufReader(parsed: ParsedProto, message: ProtoMessage, options: ReaderOptions): TypedReader {
+  const { unwraps } = options
   const root = withDataErrors(() => fromProtobuf(parsed, message, MAX_TYPES))
   return createTypedReader(root, (typed, type) => {
     const { name = '', fields } = typed.schema
@@ -30,7 +32,7 @@ export function createProtobufReader(
       type === root
         ? WRAPPER_TYPE_PATTERN.test(message.name)
         : unwraps && name.startsWith(GOOGLE_PACKAGE) && WRAPPER_TYPE_PATTERN.test(name.slice(GOOGLE_PACKAGE.length))
-    return isWrapper && fields?.length === 1 ? unwrap(typed) : withProtobufValues(typed, type, wrapsUnsigned)
+    return isWrapper && fields?.length === 1 ? unwrap(typed) : withProtobufValues(typed, type, options)
   })
 }
 
@@ -43,14 +45,15 @@ function emptyValueOf({ type }: Schema): unknown {
   return type === 'string' ? '' : type === 'bytes' ? Buffer.alloc(0) : type !== 'boolean' && 0
 }
 
-function withProtobufValues({ schema, read }: TypedReader, { logical }: DataType, wrapsUnsigned: boolean): TypedReader {
+function withProtobufValues({ schema, read }: TypedReader, { logical }: DataType, options: ReaderOptions): TypedReader {
+  const { wrapsUnsigned, mayRound } = options
   if (logical?.kind === 'decimal') {
     return {
       schema,
       read: (parts) => decimalToText((parts as Fields)['value'] as Buffer, (parts as Numbers)['scale']!),
     }
   }
-  if (logical !== undefined) return { schema, read: (parts) => new Date(epochMs(logical.kind, parts as Numbers)) }
+  if (logical !== undefined) return { schema, read: (parts) => new Date(epochMs(logical.kind, parts as Numbers, mayRound)) }
   if (schema.type === 'map') return { schema: { ...schema, keys: { ...schema.keys!, optional: false } }, read }
   // An unknown enum value is decoded as its number.
   if (schema.type === 'string') return { schema, read: String }
@@ -65,8 +68,13 @@ function toSigned(value: bigint, mayWrap: boolean): number | bigint {
   )
 }
 
-function epochMs(kind: TimeKind, parts: Numbers): number {
+function epochMs(kind: TimeKind, parts: Numbers, mayRound: boolean): number {
   const { year = 0, month = 0, day = 0, hours = 0, minutes = 0, seconds = 0, nanos = 0 } = parts
+  if (nanos % 1e6 !== 0 && !mayRound) {
+    throw new DataError(
+      `a ${kind} is more precise than Connect's milliseconds. To cut it, set the converter's ottla.allow.rounding=true`,
+    )
+  }
   if (kind !== 'date') return (hours * 3600 + minutes * 60 + seconds) * 1000 + Math.floor(nanos / 1e6)
   if (month === 0 || day === 0) {
     throw new DataError('a google.type.Date without a month or day cannot be converted to a date')
