@@ -97,7 +97,7 @@ export class Site {
   }
 
   async restoreTopic(store: string): Promise<void> {
-    await runOttla(['backup', 'restore', store, '--topic', this.#topic, '-b', this.#bootstrap])
+    await runOttla(['backup', 'restore', store, '--topic', this.#topic, '--allow-reprocessing', '-b', this.#bootstrap])
   }
 
   /** Backs this cluster up, and restores it into a new one. */

@@ -101,7 +101,7 @@ export function backup(command: Command): void {
     .option('--allow-inexact', 'exit with 0 even if a time between two runs may not be restored exactly')
     .option('--topic <name>', 'restore only this topic; the cluster may be in use')
     .option('--as <name>', 'with --topic: the name of the restored topic')
-    .option('--allow-reprocessing', 'with --topic: restore it even if Streams or SQL will process its records again')
+    .option('--allow-reprocessing', 'with --topic: restore it even if consumers may process its records again')
     .option('--schemas-topic <name>', "with --topic: the Schema Registry's topic (default: _schemas)")
     .option('--no-schema-check', 'with --topic: do not check schema ids against the cluster')
     .option('--key-generation <n>', 'restore this generation of encryption keys, including deleted keys', Number)

@@ -190,7 +190,7 @@ async function checkRestore(
   const { kafka } = target
   const isSingle = onlyTopic !== null && earlier.logs.has(`${onlyTopic}-0`)
   const result = await (isSingle
-    ? site.run(restoreTopic(kafka, site.store, kafka.engine.world, { topic: onlyTopic, atMs }))
+    ? site.run(restoreTopic(kafka, site.store, kafka.engine.world, { topic: onlyTopic, atMs, allowReprocessing: true }))
     : site.restore(kafka, { atMs }))
   const isExact = result.problems.length + result.uncertainties.length === 0
   if (moment === earlier) expect(isExact).toBe(true)

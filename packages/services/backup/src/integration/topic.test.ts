@@ -30,7 +30,7 @@ it('restores a deleted topic into its live cluster, with the offsets of idle gro
   await site.pass(3000)
   await site.backUp()
   await expect(restore(site)).rejects.toThrow(`--at ${new Date(atMs).toISOString()}`)
-  expect((await restore(site, { atMs })).problems).toEqual([expect.stringMatching(/group busy.*orders-0 at 1/)])
+  expect((await restore(site, { atMs, allowReprocessing: true })).problems).toEqual([expect.stringMatching(/group busy.*orders-0 at 1/)])
   await site.write('orders', ['c'])
   expect(await site.read(site.kafka, 'orders')).toEqual(['0:a', '1:b', '2:c'])
   const committed = await site.run(groups.committed('idle'))
@@ -106,7 +106,7 @@ it('refuses to make a Streams application or a SQL query count records again', a
   await site.run(topics.create('unknown-topology-reports'))
   await site.run(topics.delete('orders'))
 
-  await expect(restore(site)).rejects.toThrow(/twice: java, newer, unknown\. .*--allow-reprocessing/)
+  await expect(restore(site)).rejects.toThrow(/queries java, newer, unknown; consumer groups plain\. .*--allow-reprocessing/)
   await restore(site, { as: 'copy' })
   await restore(site, { allowReprocessing: true })
   expect(await site.run(groups.committed('java'))).toMatchObject([{ offset: 1 }])
@@ -119,9 +119,28 @@ it('does not restore the offsets of an application whose state is gone', async (
   for (const group of ['shop', 'shop-eu']) await site.run(groups.commit(group, { ...ORDERS, offset: 1 }))
   await site.backUp()
   await site.run(topics.delete(['orders', 'shop-eu-counts-changelog']))
-  await restore(site)
+  await expect(restore(site)).rejects.toThrow('twice: consumer groups shop. ')
+  await restore(site, { allowReprocessing: true })
   expect(await site.run(groups.committed('shop-eu'))).toEqual([])
   expect(await site.run(groups.committed('shop'))).toMatchObject([{ offset: 1 }])
+})
+
+it('refuses if a group may repeat records, or if an application has left only its topics', async () => {
+  const site = await Site.start()
+  const { groups, topics } = site.kafka.admin()
+  const other = { topic: 'other', partition: 0, offset: 1 }
+  for (const topic of ['orders', 'other']) await site.write(topic, ['a', 'b'])
+  await site.run(groups.commit('caught-up', { ...ORDERS, offset: 2 }))
+  await site.run(groups.commit('elsewhere', other))
+  await site.backUp()
+  await site.run(groups.commit('newer', [other, { ...ORDERS, offset: 2 }]))
+  await site.write('shop-counts-changelog', ['a'])
+  await site.run(topics.delete('orders'))
+  await expect(restore(site)).rejects.toThrow(/twice: consumer groups newer; .* topics shop-counts-changelog\. /)
+  await site.run(groups.delete('newer'))
+  await site.run(topics.delete('shop-counts-changelog'))
+  await restore(site)
+  expect(await site.run(groups.committed('caught-up'))).toMatchObject([{ offset: 2 }])
 })
 
 it('waits until the brokers know the topic that it has created', async () => {

@@ -2,6 +2,7 @@
  * A Streams application or SQL query keeps state and results that match its offsets. Restoring one of its inputs
  * rewinds the offsets but not the rest.
  */
+import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { couldBeInternal, lastReportedSteps, reportingApplications } from '@ottla/platform'
 import type { RestorePlan } from './plan.ts'
@@ -11,6 +12,10 @@ interface AffectedApplications {
   readonly readers: readonly string[]
   /** They read it at the time of the backup, but their state has since been deleted. */
   readonly gone: readonly string[]
+  /** They are known to read only other topics. */
+  readonly unaffected: readonly string[]
+  /** The internal topics of applications whose group is gone, and whose inputs are therefore unknown. */
+  readonly orphanedTopics: readonly string[]
 }
 
 /** `plan` is that of the whole cluster. */
@@ -36,7 +41,10 @@ export async function findAffectedApplications(
   }
   const savedNames = plan.topics.map(({ name }) => name)
   const gone = [...applicationsOf(savedNames, groupIds)].filter((id) => hasRead(id) && !current.has(id))
-  return { readers: readers.sort(), gone }
+  const orphanedTopics = names.filter(
+    (name) => topicPolicy(name).owner === 'Streams' && ![...current].some((id) => name.startsWith(`${id}-`)),
+  )
+  return { readers: readers.sort(), gone, unaffected: [...current].filter((id) => !readers.includes(id)), orphanedTopics }
 }
 
 /** Java's applications write no reports. An internal topic belongs to the longest group id that fits its name. */

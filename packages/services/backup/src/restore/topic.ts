@@ -15,6 +15,7 @@ import type { BackupWorld } from '../world.ts'
 import { findAffectedApplications } from './applications.ts'
 import { makeWritable, readRestoreMarks, topicRestoreId } from './marks.ts'
 import { planRestore, type RestorePlan, resolveRestorePoint } from './plan.ts'
+import { findRepeatingGroups } from './repeating-groups.ts'
 import { checkSchemaIds } from './schema-check.ts'
 import { type CommonRestoreOptions, type RestoreResult, restoreGroups, restoreTopics, resultOf } from './steps.ts'
 import { formatNames } from './target.ts'
@@ -24,7 +25,7 @@ export interface TopicRestoreOptions extends CommonRestoreOptions {
   readonly topic: string
   /** The name in the target. Group offsets are restored only under the original name. */
   readonly as?: string | undefined
-  /** Restores the topic even if Streams applications or SQL queries will process its records again. */
+  /** Restores the topic even if consumer groups, Streams applications or SQL queries may process its records again. */
   readonly allowReprocessing?: boolean
   /** Default true. */
   readonly schemaCheck?: boolean
@@ -67,17 +68,33 @@ export async function restoreTopic(
   await checkDataKeys(kafka, await readKeyring(archive, runs.at(-1)!), options, report)
   if (mark?.writableTopicId !== undefined) return { ...resultOf(point, 1, report), wasComplete: true }
 
-  const { readers = [], gone = [] } = name === topic ? await findAffectedApplications(kafka, clusterPlan, topic) : {}
-  if (readers.length > 0 && options.allowReprocessing !== true) {
-    throw new BackupError(
-      `cannot restore, because these Streams applications or SQL queries may process the records of ${topic} twice: ${formatNames(readers)}. Drop the queries with their results, and create them again afterwards. For an application, stop it, restore with --allow-reprocessing, and run: ottla streams reset APPLICATION. Or choose another name with --as`,
-    )
-  }
+  const gone = name === topic ? await checkReprocessing(kafka, clusterPlan, options) : []
   const marks = await restoreTopics({ kafka, world, archive, point, plan, report, options }, plan.topics, ownMarks)
   // An application that is created again has no state, so it must start at the beginning.
   await restoreGroups(kafka, { ...plan, groups: plan.groups.filter(({ groupId }) => !gone.includes(groupId)) }, report)
   await makeWritable(kafka, marks)
   return resultOf(point, 1, report)
+}
+
+/** Resolves to the applications whose state is gone. */
+async function checkReprocessing(
+  kafka: Kafka,
+  plan: RestorePlan,
+  { topic, allowReprocessing }: TopicRestoreOptions,
+): Promise<readonly string[]> {
+  const { readers, gone, unaffected, orphanedTopics } = await findAffectedApplications(kafka, plan, topic)
+  if (allowReprocessing === true) return gone
+  const explained = [...readers, ...gone, ...unaffected]
+  const groups = (await findRepeatingGroups(kafka, plan, topic)).filter((id) => !explained.includes(id))
+  const suspects = Object.entries({
+    'Streams applications or SQL queries': readers,
+    'consumer groups': groups,
+    'the applications that own the topics': orphanedTopics,
+  }).flatMap(([kind, names]) => (names.length === 0 ? [] : `${kind} ${formatNames(names)}`))
+  if (suspects.length === 0) return gone
+  throw new BackupError(
+    `cannot restore, because these may process the records of ${topic} twice: ${suspects.join('; ')}. Choose another name with --as, or stop them and add --allow-reprocessing. Drop a query with its results beforehand, and reset an application afterwards with: ottla streams reset APPLICATION`,
+  )
 }
 
 async function checkNameIsFree(kafka: Kafka, name: string): Promise<void> {
