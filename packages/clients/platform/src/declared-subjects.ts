@@ -15,12 +15,18 @@ interface SubjectRecord {
  * Finds none if the user may not read that topic. Rejects with a KafkaError.
  */
 export async function findDeclaredSubjects(kafka: Kafka, subjects: readonly string[]): Promise<string[]> {
-  if ((await describeIfReadable(kafka, SCHEMAS_TOPIC)) === null) return []
-  const versions = new Map(subjects.map((subject) => [subject, new Set<number>()]))
+  const declared = await readDeclaredSubjects(kafka)
+  return subjects.filter((subject) => declared?.has(subject))
+}
+
+/** Resolves to null if `_schemas` is missing or the user may not read it. Rejects with a KafkaError. */
+export async function readDeclaredSubjects(kafka: Kafka): Promise<Set<string> | null> {
+  if ((await describeIfReadable(kafka, SCHEMAS_TOPIC)) === null) return null
+  const versions = new Map<string, Set<number>>()
   const apply = (record: ConsumerRecord): void => {
     const { keytype, subject = '', version } = parse(record.key) ?? {}
-    const live = versions.get(subject)
-    if (live === undefined) return
+    const live = versions.get(subject) ?? new Set<number>()
+    versions.set(subject, live)
     const value = parse(record.value)
     if (keytype === 'SCHEMA') live[value === null || value.deleted === true ? 'delete' : 'add'](version!)
     if (keytype !== 'DELETE_SUBJECT' || value === null) return
@@ -36,11 +42,15 @@ export async function findDeclaredSubjects(kafka: Kafka, subjects: readonly stri
     from: offset,
     to: ends[index]!.offset,
   }))
-  await readRanges(kafka, ranges, async (records) => {
-    records.forEach(apply)
-    return null
-  }).catch(ignoreInaccessible)
-  return subjects.filter((subject) => versions.get(subject)!.size > 0)
+  try {
+    await readRanges(kafka, ranges, async (records) => {
+      records.forEach(apply)
+      return null
+    })
+  } catch (error) {
+    return ignoreInaccessible(error)
+  }
+  return new Set([...versions].flatMap(([subject, live]) => (live.size > 0 ? subject : [])))
 }
 
 function parse(bytes: Buffer | null): SubjectRecord | null {

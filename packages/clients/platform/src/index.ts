@@ -3,6 +3,7 @@ export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'
 export { CAPTURE_TIME_HEADER, decodeCaptureTime, encodeCaptureTime } from './capture-time.ts'
 export { type CatalogEntry, NO_ENTRY, normalizeEntry, readCatalog, TopicCatalog, writeCatalog } from './catalog.ts'
 export { findDeclaredSubjects } from './declared-subjects.ts'
+export { RegistryFallback } from './registry-fallback.ts'
 export {
   checkHealth,
   controllersAmong,
@@ -79,7 +80,6 @@ export { TimestampMerger } from './timestamp-merger.ts'
 export { type ReaderGroup, readersOfTopics } from './topic-readers.ts'
 export {
   fetchTopicRights,
-  hasNoSchemas,
   isAllowedOnCluster,
   mayAlterCluster,
   rightsOfTopics,

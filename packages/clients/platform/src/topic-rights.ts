@@ -1,6 +1,5 @@
-import { settledWithin } from '@ottla/base'
 import { shellQuote } from '@ottla/base/escape'
-import { SCHEMAS_TOPIC, UNMASK_PREFIX } from '@ottla/base/system-topics'
+import { UNMASK_PREFIX } from '@ottla/base/system-topics'
 import { type ConsumerRecord, type Kafka, KafkaError, type TopicInfo } from '@ottla/client'
 import { anyBroker, sampleTopic } from '@ottla/client/internal'
 import {
@@ -14,7 +13,6 @@ import {
 /** The first version of Metadata that contains permissions. */
 const FIRST_VERSION_WITH_PERMISSIONS = 8
 const DESCRIBE_TIMEOUT_MS = 5000
-const SCHEMAS_PROBE_TIMEOUT_MS = 1000
 /** The last version of Metadata that contains the permissions for the cluster. */
 const LAST_VERSION_WITH_CLUSTER_PERMISSIONS = 10
 const { READ, WRITE, ALTER, ALTER_CONFIGS, DESCRIBE_CONFIGS } = AclOperation
@@ -153,12 +151,4 @@ export async function unmaskRefusal(kafka: Kafka, topic: string, user: string | 
   if ((await fetchTopicRights(kafka, name)).mayAlterConfigs) return null
   const command = `ottla acl add alter-configs --user ${shellQuote(user ?? 'NAME')} --topic ${shellQuote(name)}`
   return `this operation requires ALTER_CONFIGS permission on topic ${name}. An administrator can grant it with \`${command}\``
-}
-
-/** True if a broker promptly confirms that no schema registry has used this cluster. */
-export async function hasNoSchemas(kafka: Kafka): Promise<boolean> {
-  let isMissing = false
-  const pending = fetchTopicRights(kafka, SCHEMAS_TOPIC).then((rights) => (isMissing = rights.isMissing))
-  await settledWithin(kafka.engine.world.clock, SCHEMAS_PROBE_TIMEOUT_MS, pending)
-  return isMissing
 }

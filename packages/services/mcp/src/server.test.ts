@@ -38,7 +38,8 @@ interface Agent {
 
 async function agent(...flags: string[]): Promise<Agent> {
   const client = new Client({ name: 'test', version: '1' })
-  const args = [MAIN, 'mcp', ...CLUSTER, '--connect', server.connectUrl, ...flags]
+  const cluster = flags.includes('--registry') ? ['-b', server.bootstrapServers] : CLUSTER
+  const args = [MAIN, 'mcp', ...cluster, '--connect', server.connectUrl, ...flags]
   await client.connect(new StdioClientTransport({ command: process.execPath, args, stderr: 'ignore' }))
   onTestFinished(() => client.close())
   const call: Agent['call'] = async (name, input = {}) => {
@@ -111,6 +112,19 @@ it('reads the streams of the SQL server, but not those over internal topics', { 
   const { call } = await agent('--server', server.sqlUrl)
   expect(JSON.parse(await call('query_sql', { query: 'select * from prices' }))).toMatchObject({ rows: [{ N: 7 }] })
   await expect(call('query_sql', { query: 'select * from harmless' })).rejects.toThrow('can hold secrets')
+})
+
+it('shows no schemaless record if its registry has been down from the start', async () => {
+  await new RegistryClient(server.registryUrl).register('contacts-value', 'AVRO', schema, true)
+  await kafka.producer().send('contacts', { value: '{"email":"ada@secret.example"}' })
+  await using stopped = await startKafka({ registry: true })
+  const { registryUrl } = stopped
+  await stopped.stop()
+  const { call } = await agent('--registry', registryUrl)
+  const found = await call('search_records', { topic: 'contacts' })
+  expect.soft(found).toContain(MASKED)
+  expect.soft(found).not.toContain('ada@')
+  await expect(call('query_sql', { query: 'select * from contacts' })).rejects.toThrow('cannot determine the tags')
 })
 
 it('masks the error of a connector whose topic has tagged fields, because it can quote a record', {

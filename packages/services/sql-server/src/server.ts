@@ -18,6 +18,8 @@ const SESSION_TIMEOUT_MS = 10_000
 
 /** `kafka` and `clients` must have the option `registry`. */
 export interface SqlServerOptions extends ImpersonationOptions {
+  /** See the `Environment` of SQL. */
+  readonly isRegistryConfigured?: boolean | undefined
   /** The account of the server. It stores the commands, and runs the persistent queries. `close` closes it. */
   readonly kafka: Kafka
   /** The URL advertised to other servers, without a trailing slash. */
@@ -78,7 +80,7 @@ export class SqlServer {
     this.limits = { ...DEFAULT_LIMITS, ...options.limits }
     const own = new Caller(null, kafka)
     const log = new CommandLog(own)
-    const environment = () => ({ kafka, registry: own.registry! })
+    const environment = () => ({ kafka, registry: own.registry!, isRegistryConfigured: options.isRegistryConfigured })
     this.log = log
     this.peers = new Peers(ownUrl, log, clock)
     this.runners = new Runners({

@@ -6,7 +6,7 @@ import { startHttp } from '@ottla/host'
 import { hasCredentials, ServiceLogin } from '@ottla/host/login'
 import { CliError, ottlaCommand, ShutdownSignal, VERSION } from '@ottla/host/process'
 import { type McpOptions, mcpOverHttp, mcpOverStdio } from '@ottla/mcp'
-import { hasNoSchemas } from '@ottla/platform'
+import { RegistryFallback } from '@ottla/platform'
 import { Masks, RegistryClient } from '@ottla/schema'
 import { lineLogger, NodeClock, parseSearchLimit } from '@ottla/server'
 import type { Command } from 'commander'
@@ -72,7 +72,7 @@ async function serve(options: Options): Promise<void> {
     registry: list(options.registry),
     connect: list(options.connect),
   })
-  const registry = chosen!.services.registry!.url
+  const { url: registry, isConfigured: isRegistryConfigured } = chosen!.services.registry!
   const worker = chosen!.services.worker!.url
   const client = (await resolveCluster(chosen!.options)).options
   const token = process.env['OTTLA_MCP_TOKEN'] || null
@@ -93,18 +93,21 @@ async function serve(options: Options): Promise<void> {
     command: ottlaCommand(),
     searchLimit: new SearchLimit(clock, parseSearchLimit('the limit of searches', undefined)),
     registry,
+    isRegistryConfigured,
     worker,
     connectClusters: chosen!.services.connectClusters,
   })
-  const masks = new Masks(new RegistryClient(registry), () => clock.monotonic())
+  const registryClient = new RegistryClient(registry)
+  const masks = new Masks(registryClient, () => clock.monotonic())
+  const fallback = new RegistryFallback(kafka, registryClient, { isConfigured: isRegistryConfigured })
   const hasTags: McpOptions['hasTags'] = async (topics) => {
-    const source = { schema: null, hasNoSchemas: await hasNoSchemas(kafka) }
+    const source = { schema: null, declaredSubjects: await fallback.subjects() }
     const all = topics.flatMap((topic) => PARTS.map((part) => masks.of({ ...source, topics: [topic], part })))
     return (await Promise.all(all)).some(({ isNeeded }) => isNeeded)
   }
   const server: McpOptions = {
     console: webConsole,
-    sql: (text, call) => selectedRows(kafka, new RegistryClient(registry!), options, text, call),
+    sql: (text, call) => selectedRows({ kafka, registry: new RegistryClient(registry), isRegistryConfigured }, options, text, call),
     hasTags,
     controlResources: () => kafka.admin().cluster.controlResources(),
     version: VERSION,

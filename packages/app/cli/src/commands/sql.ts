@@ -20,7 +20,7 @@ import {
 import type { Entity } from '@ottla/sql/client'
 import { type Command, Option } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
-import { SHARE_REGISTRY_LOGIN } from '../connection/registry-address.ts'
+import { resolveNamedRegistry, SHARE_REGISTRY_LOGIN } from '../connection/registry-address.ts'
 import { addRegistryOptions, type RegistryOption, registryOf } from '../connection/registry-options.ts'
 import { collect } from '../input/collect.ts'
 import { parsePortOption } from '../input/port.ts'
@@ -145,6 +145,7 @@ async function openSession(
   const environment = {
     kafka,
     registry: await registryOf(options, kafka),
+    isRegistryConfigured: (await resolveNamedRegistry(options)) !== undefined,
     unmask: options.unmask === true,
     onMask: createMaskNotifier(),
     onProblem,

@@ -1,8 +1,6 @@
 /** Collects the rows of a single SELECT for `ottla mcp`. */
-import type { Kafka } from '@ottla/client'
 import type { McpOptions } from '@ottla/mcp'
-import type { RegistryClient } from '@ottla/schema'
-import { Catalog, type JsonObject, jsonText, parse, Query, SqlError } from '@ottla/sql'
+import { Catalog, type Environment, type JsonObject, jsonText, parse, Query, SqlError } from '@ottla/sql'
 import type { ClusterOptions } from '../connection/cluster.ts'
 import { fetchCatalog, findSqlServer, type ServerOption } from './server-session.ts'
 import { changelogView } from './views.ts'
@@ -19,8 +17,7 @@ function exactNumberReviver(_: string, value: unknown, context?: { readonly sour
 }
 
 export async function selectedRows(
-  kafka: Kafka,
-  registry: RegistryClient,
+  access: Pick<Environment, 'kafka' | 'registry' | 'isRegistryConfigured'>,
   options: ClusterOptions & ServerOption,
   ...[text, { limit, signal, checkTopic }]: Parameters<McpOptions['sql']>
 ): ReturnType<McpOptions['sql']> {
@@ -28,7 +25,7 @@ export async function selectedRows(
   if (statement.type !== 'select') throw new Error('Only SELECT is allowed here')
   const { select } = statement
   const notes = new Set<string>()
-  const server = await findSqlServer(kafka, options, false, (message) => void notes.add(message))
+  const server = await findSqlServer(access.kafka, options, false, (message) => void notes.add(message))
   const catalog = server === null ? Catalog.EMPTY : await fetchCatalog(server, signal)
   for (const { name } of [select.from, ...select.joins.map(({ source }) => source)]) {
     checkTopic(catalog.source(name)?.topic ?? name.text)
@@ -41,7 +38,7 @@ export async function selectedRows(
       throw new SqlError('the query exceeded its memory limit. Select fewer or smaller rows')
     }
   }
-  const query = await Query.open(statement, catalog, { kafka, registry, onMask, onProblem }, { exit: true, onMemory })
+  const query = await Query.open(statement, catalog, { ...access, onMask, onProblem }, { exit: true, onMemory })
   const rows: object[] = []
   const limitReached = new AbortController()
   const keep = async (more: readonly JsonObject[]): Promise<void> => {

@@ -60,7 +60,9 @@ export async function openDevSql(
   // lmdb is optional. Without it, the error of a query that outgrows the memory explains the alternative.
   const stateDir =
     dataDir === null ? undefined : { path: join(dataDir, 'sql'), isExclusive: true, onUnavailable: () => {} }
-  return withAudit(await openSql({ cluster: { brokers, logger: 'error' }, registry, ownUrl, stateDir }), parent)
+  // Until `_schemas` exists, queries need not start the registry.
+  const settings = { registry, isRegistryConfigured: false, ownUrl, stateDir }
+  return withAudit(await openSql({ cluster: { brokers, logger: 'error' }, ...settings }), parent)
 }
 
 /** Sends changes to a broker's audit log. These services have no users, and only this machine reaches them. */

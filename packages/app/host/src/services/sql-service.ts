@@ -8,7 +8,7 @@ import { defaultAdvertisedHost, LazyService, type LazyServiceOptions } from './l
 
 export interface SqlSettings
   extends CallerSettings,
-    Pick<SqlServerOptions, 'limits' | 'sessionTimeoutMs' | 'stateDir' | 'numStandbyReplicas'> {
+    Pick<SqlServerOptions, 'limits' | 'sessionTimeoutMs' | 'stateDir' | 'numStandbyReplicas' | 'isRegistryConfigured'> {
   /** Where other servers reach this one. Default: its host and its port. */
   readonly ownUrl?: string | undefined
 }
@@ -39,6 +39,7 @@ export async function openSql(settings: SqlSettings & { readonly ownUrl: string 
     ...(await impersonationOptions({ ...settings, registry }, 'ottla-sql')),
     kafka: new Kafka({ ...own, registry: registryOptions(registry, ownLogin(cluster)) }),
     ownUrl: ownUrl.replace(/\/$/, ''),
+    isRegistryConfigured: settings.isRegistryConfigured ?? settings.registry !== undefined,
     renderMetrics,
     limits,
     sessionTimeoutMs,

@@ -105,8 +105,7 @@ it('a registry failure keeps existing masks and hides topics with unknown tags',
     now += 10_000
     return (await masks.of({ topics: [topic], part: 'value', schema: null })).apply({ email: 'a' }, null)
   }
-  // The cluster may have no registry.
-  expect(await shown('users')).toEqual({ email: 'a' })
+  expect(await shown('users')).toBe(MASKED)
   isUp = true
   expect(await shown('users')).toEqual({ email: MASKED })
   isUp = false

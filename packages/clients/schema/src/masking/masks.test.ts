@@ -100,18 +100,19 @@ it('ignores the tags of other topics with the writer schema, unless only one has
   expect(await show({ schema: { id: PLAIN_ID } })).toEqual(VISIBLE)
 })
 
-it('hides records without a schema if a configured registry has never responded', async () => {
+it('hides records without a schema if the registry has never responded', async () => {
   const { responses, show } = setUp()
   responses.set('/subjects/users-value/versions', failure(503))
-  expect(await show({ expectsRegistry: true })).not.toEqual(VISIBLE)
+  expect(await show()).toBe(MASKED)
 })
 
-it('ignores hasNoSchemas for a record with a schema, and once the registry has responded', async () => {
+it('trusts the declared subjects only for a record without a schema, and until the registry has responded', async () => {
   const { register, show } = setUp()
+  const declaredSubjects = new Set(['people-value'])
   register('users-value', [TAGGED_ID])
-  expect(await show({ hasNoSchemas: true })).toEqual(VISIBLE)
-  expect(await show({ hasNoSchemas: true, schema: { id: PLAIN_ID } })).toEqual(REDACTED)
-  expect(await show({ hasNoSchemas: true })).toEqual(REDACTED)
+  expect(await show({ declaredSubjects })).toEqual(VISIBLE)
+  expect(await show({ declaredSubjects, schema: { id: PLAIN_ID } })).toEqual(REDACTED)
+  expect(await show({ declaredSubjects })).toEqual(REDACTED)
 })
 
 it.each([
@@ -125,15 +126,6 @@ it.each([
   register('users-value', [PLAIN_ID])
   time.nowMs += 2000
   expect(await show({ schema: { id: PLAIN_ID } })).toEqual(VISIBLE)
-})
-
-it('stops assuming that there is no registry when a request times out', async () => {
-  const { time, responses, show } = setUp()
-  responses.set(VERSIONS, new Error('no connection'))
-  expect(await show()).toEqual(VISIBLE)
-  time.nowMs += 2000
-  time.latencyMs = 5000
-  expect(await show()).toBe(MASKED)
 })
 
 it('hides the whole value if there are too many subjects or versions to inspect', async () => {

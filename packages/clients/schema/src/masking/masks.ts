@@ -17,12 +17,10 @@ export interface MaskSource {
   /** The writer schema. null if there is none or the lookup failed. */
   readonly schema: SchemaName | null
   /**
-   * True if `_schemas` does not exist. Schemaless records then skip the first request, which would start the lazy
-   * registry of `ottla dev`.
+   * All subjects, if the cluster has listed them in place of a registry. A schemaless record whose topics have none
+   * needs no request.
    */
-  readonly hasNoSchemas?: boolean
-  /** True if the user has configured a registry, so that a failed request cannot mean that there is none. */
-  readonly expectsRegistry?: boolean
+  readonly declaredSubjects?: ReadonlySet<string> | null | undefined
 }
 
 interface Entry {
@@ -61,7 +59,7 @@ export class Masks {
 
   /** The result of `of`, if it is available synchronously. */
   cached(source: MaskSource): Mask | null {
-    if (source.hasNoSchemas === true && source.schema === null && !this.#hasResponded) return EMPTY_MASK
+    if (!this.#hasResponded && hasNoSubject(source)) return EMPTY_MASK
     const last = this.#last[source.part]
     if (last !== undefined && isSameSource(last.source, source) && this.#now() < last.entry.until) {
       return last.entry.mask
@@ -76,8 +74,7 @@ export class Masks {
 
   /**
    * The tags of all versions of the topics' subjects, and of the subjects that own the writer schema. Does not
-   * reject. If the registry fails, the last result stays. Without one, the mask hides everything. The exception is a
-   * record without a schema, as long as each request has failed immediately and no registry is expected.
+   * reject. If the registry fails, the last result stays. Without one, the mask hides everything.
    */
   async of(source: MaskSource): Promise<Mask> {
     const cached = this.cached(source)
@@ -107,14 +104,10 @@ export class Masks {
         entry.isUnresponsive = false
       } catch (error) {
         entry.isUnresponsive = this.#now() - startedAt >= UNRESPONSIVE_AFTER_MS
-        const mayBeAbsent = source.expectsRegistry !== true && !this.#hasResponded && !entry.isUnresponsive
-        const isOptional = source.schema === null && mayBeAbsent
         // Unlike a failed request, an unusable version does not go away, so the last result would miss all later tags.
         const isUnusable = !(error instanceof SchemaError) || error.code !== 'REGISTRY_FAILED'
-        if (entry.mask === null || entry.mask === EMPTY_MASK || isUnusable) {
-          entry.mask = isOptional
-            ? EMPTY_MASK
-            : new Mask([], [], (error as Error).message, readFailureCause(error) === 'outage')
+        if (entry.mask === null || isUnusable) {
+          entry.mask = new Mask([], [], (error as Error).message, readFailureCause(error) === 'outage')
         }
       }
       entry.until = entry.isUnresponsive ? 0 : this.#now() + CACHE_TTL_MS
@@ -201,6 +194,11 @@ export class Masks {
       throw error
     })
   }
+}
+
+function hasNoSubject({ topics, part, schema, declaredSubjects: subjects = null }: MaskSource): boolean {
+  if (schema !== null || subjects === null) return false
+  return subjects.size === 0 || !topics.some((topic) => subjects.has(`${topic}-${part}`))
 }
 
 function isSameSource({ topics, schema }: MaskSource, other: MaskSource): boolean {

@@ -20,6 +20,8 @@ export interface Environment extends Tolerances {
   readonly producer?: Producer
   /** Contacted only for formats and records with a schema. */
   readonly registry: RegistryClient
+  /** True if the user has named the registry. Otherwise, `_schemas` may show that a topic has no tags. */
+  readonly isRegistryConfigured?: boolean | undefined
   /** Whether a running query may register schemas. Disable it if `registry` is not its author's. Default: true. */
   readonly autoRegister?: boolean
   /** If set, limits the schemas that records may name. */

@@ -1,7 +1,8 @@
 /** Decides for a statement whether classified fields are masked. */
 
+import { after } from '@ottla/base'
 import { sampleTopic } from '@ottla/client/internal'
-import { hasNoSchemas, unmaskRefusal } from '@ottla/platform'
+import { RegistryFallback, unmaskRefusal } from '@ottla/platform'
 import { Masks, RecordDecoder } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import type { Select } from '../language/syntax.ts'
@@ -26,7 +27,7 @@ export async function queryReader(
     return new RecordReader(decoder, select, {
       keepsCiphertext: true,
       ...lookupsFor(environment),
-      masks: await masksFor(environment),
+      masks: masksFor(environment),
       onMask,
     })
   }
@@ -59,7 +60,7 @@ export async function copyReader(
 ): Promise<RecordReader> {
   const { unmask } = environment
   if (unmask === true && checksPermission) await checkUnmask(topics, environment)
-  const masks = unmask === true ? null : await masksFor(environment)
+  const masks = unmask === true ? null : masksFor(environment)
   return new RecordReader(decoderFor(environment), select, {
     keepsCiphertext: true,
     masks,
@@ -79,14 +80,15 @@ function decoderFor({ kafka, registry, schemaAccess }: Environment): RecordDecod
   })
 }
 
-async function masksFor({ kafka, registry }: Environment): Promise<MaskLookup> {
+function masksFor({ kafka, registry, isRegistryConfigured = false }: Environment): MaskLookup {
   const masks = new Masks(registry, () => kafka.engine.world.clock.monotonic())
-  const isSchemaless = await hasNoSchemas(kafka)
+  const fallback = new RegistryFallback(kafka, registry, { isConfigured: isRegistryConfigured })
   return {
-    of: ({ topics, part, schema }) => {
-      const source = { topics, part, schema, hasNoSchemas: isSchemaless }
-      return masks.cached(source) ?? masks.of(source)
-    },
+    of: ({ topics, part, schema }) =>
+      after(schema === null ? fallback.subjects() : null, (declaredSubjects) => {
+        const source = { topics, part, schema, declaredSubjects }
+        return masks.cached(source) ?? masks.of(source)
+      }),
   }
 }
 

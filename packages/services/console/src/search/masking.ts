@@ -1,6 +1,6 @@
 /** Masks the classified fields of a record before a filter, a column or a page sees it. */
 
-import { parseJson } from '@ottla/base'
+import { parseJson, type RegistryConnection } from '@ottla/base'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
 import type * as Library from '@ottla/schema'
 import type { Mask, MaskSource, Masks } from '@ottla/schema'
@@ -16,6 +16,10 @@ import { isUndecoded, type SchemaTexts, schemaHeader, type UndecodedReason } fro
 const TIMEOUT_MS = 8000
 /** Producers can forge headers and ids, so the number of registry lookups is bounded. */
 const MAX_SOURCES = 100
+const NO_REGISTRY: RegistryConnection = {
+  url: 'an unknown address',
+  request: () => Promise.reject(new Error('start the console with --registry NAME=URL')),
+}
 
 /** A key or value whose bytes must not be shown. */
 export interface MaskedPart {
@@ -32,13 +36,10 @@ export interface MaskedRecord {
   readonly headers: CandidateRecord['headers']
 }
 
-export interface MaskJob {
+export interface MaskJob extends Pick<MaskSource, 'declaredSubjects'> {
   readonly topic: string
   /** Reveals classified fields. */
   readonly isUnmasked?: boolean
-  /** See `MaskSource`. */
-  readonly hasNoSchemas?: boolean
-  readonly expectsRegistry?: boolean
 }
 
 export interface MaskTools {
@@ -46,14 +47,16 @@ export interface MaskTools {
   readonly masks: Masks
 }
 
-export async function loadMaskTools(registry: ServiceAddress): Promise<MaskTools> {
+/** Without a registry, only a topic that has a subject anyway can have tags. */
+export function needsMasks({ topic, isUnmasked, declaredSubjects }: MaskJob, hasRegistry: boolean): boolean {
+  const mayExist = (part: string): boolean => declaredSubjects?.has(`${topic}-${part}`) !== false
+  return isUnmasked !== true && (hasRegistry || mayExist('key') || mayExist('value'))
+}
+
+export async function loadMaskTools(registry: ServiceAddress | null): Promise<MaskTools> {
   const library = await import('@ottla/schema')
-  return {
-    library,
-    masks: new library.Masks(new library.RegistryClient(registryConnection(registry, TIMEOUT_MS)), () =>
-      performance.now(),
-    ),
-  }
+  const connection = registry === null ? NO_REGISTRY : registryConnection(registry, TIMEOUT_MS)
+  return { library, masks: new library.Masks(new library.RegistryClient(connection), () => performance.now()) }
 }
 
 /** The masks of one job. As with `SchemaTexts`, the first pass discovers what must be loaded. */
@@ -143,8 +146,8 @@ export class Masking {
     const known = this.#masks.get(key)
     if (known !== undefined) return known.mask
     if (this.#masks.size >= MAX_SOURCES) return null
-    const { topic, hasNoSchemas = false, expectsRegistry = false } = this.#job
-    const source = { topics: origin === null ? [topic] : [topic, origin], part, schema, hasNoSchemas, expectsRegistry }
+    const { topic, declaredSubjects } = this.#job
+    const source = { topics: origin === null ? [topic] : [topic, origin], part, schema, declaredSubjects }
     const mask = this.#tools.masks.cached(source)
     this.#masks.set(key, { source, mask })
     return mask

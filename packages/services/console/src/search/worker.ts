@@ -7,7 +7,7 @@ import { Semaphore } from '@ottla/base'
 import { schemaValues } from '../records/schema-values.ts'
 import type { ServiceAddress } from '../service-address.ts'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
-import { loadMaskTools, Masking, type MaskTools } from './masking.ts'
+import { loadMaskTools, Masking, type MaskTools, needsMasks } from './masking.ts'
 import type { WorkerRequest, WorkerResponse } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { loadProtoDecoder, loadProtoFiles } from './proto-files.ts'
@@ -29,11 +29,9 @@ async function search(
   registry: ServiceAddress | null,
 ): Promise<SearchResult | RecordResult> {
   const known = (schemaTexts ??= new SchemaTexts(registry))
-  // Without a registry, there are no tags.
-  const masking =
-    job.isUnmasked === true || registry === null
-      ? null
-      : new Masking(await (maskToolsPromise ??= loadMaskTools(registry)), known, job)
+  const masking = needsMasks(job, registry !== null)
+    ? new Masking(await (maskToolsPromise ??= loadMaskTools(registry)), known, job)
+    : null
   const proto = job.proto && (await loadProtoDecoder(job.proto))
   const runPass = (): SearchResult | RecordResult =>
     'offset' in job ? findRecord(job, known, masking, proto) : searchBatches(job, { texts: known, proto }, masking)

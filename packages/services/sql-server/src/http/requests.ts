@@ -30,6 +30,7 @@ export async function withCall<T>(c: SqlContext, server: SqlServer, work: (call:
       environment: {
         kafka,
         registry: registry!,
+        isRegistryConfigured: server.options.isRegistryConfigured,
         producer,
         responseBudget: caller.responseBudget,
         cpu: server.cpuOf(caller.principal),
