@@ -68,6 +68,8 @@ const STORES: Readonly<Record<string, () => Promise<Store>>> = {
   },
 }
 
+const ENVELOPES = ['--key-format', 'envelope', '--value-format', 'envelope']
+
 let platform: Platform
 beforeAll(async () => {
   platform = await Platform.start(3)
@@ -111,7 +113,7 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
 
   /** Resolves to the connector's name. */
   async function copy(topic: string, table = topic, ...more: readonly string[]): Promise<string> {
-    const output = await platform.cli('connect', 'create', ...store.args(topic, table), '--topics', topic, ...more)
+    const output = await platform.cli('connect', 'create', ...store.args(topic, table), '--topics', topic, ...ENVELOPES, ...more)
     return /^ {2}connector (\S+)/m.exec(output)![1]!
   }
 
@@ -240,7 +242,7 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     const long = 'x'.repeat(64)
     for (const topic of [long, 'a-b', 'A.b']) await createTopic(topic, [1])
     const create = (topics: string): Promise<string> =>
-      platform.cli('connect', 'create', store.args('', '')[0]!, '--topics', topics)
+      platform.cli('connect', 'create', store.args('', '')[0]!, '--topics', topics, ...ENVELOPES)
     await expect(create(long)).rejects.toThrow('63 bytes')
     await expect(create('a-b,A.b')).rejects.toThrow('would overwrite each other')
     await copy(`${long},a-b,A.b`, 'x,y,z')
@@ -249,7 +251,7 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
 
   test.runIf(kind === 'postgres')('a sink that has seen only deletes still creates its table', async () => {
     await createTopic('sample', [1])
-    const plan = await platform.cli('connect', 'create', ...store.args('', 'late'), '--topics', 'sample', '--dry-run')
+    const plan = await platform.cli('connect', 'create', ...store.args('', 'late'), '--topics', 'sample', ...ENVELOPES, '--dry-run')
     const config = { ...(JSON.parse(plan) as { config: object }).config, topics: 'late', 'ottla.topic.id': '' }
     await createTopic('late', [])
     await send('late', [1, 2], true)

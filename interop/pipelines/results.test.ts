@@ -51,6 +51,8 @@ async function produce(
   await platform.kafka.producer().sendBatch(topic, records)
 }
 
+const ENVELOPES = ['--key-format', 'envelope', '--value-format', 'envelope']
+
 describe.each(databases)('into $dialect', (database) => {
   const { dialect, url } = database
   const copy = (topics: string, ...args: string[]): Promise<string> =>
@@ -117,7 +119,7 @@ describe.each(databases)('into $dialect', (database) => {
       [0, { n: 2 }],
       [null, { n: 3 }],
     ])
-    await copy(topic)
+    await copy(topic, ...ENVELOPES)
     await expectRows(`SELECT * FROM ${topic}`, ['0|2', '|3'])
     await produce(topic, fields, [[null, null]])
     await expectRows(`SELECT * FROM ${topic}`, ['0|2'])
@@ -146,7 +148,7 @@ describe.each(databases)('into $dialect', (database) => {
       [1, null],
       [2 ** 40, { price: 0.0049, name: 'teapot', seen: 1, weight: 0.1 + 0.2, n: null }],
     ])
-    await copy(topic, '--merge')
+    await copy(topic, ...ENVELOPES, '--merge')
     await expectRows(`SELECT * FROM ${topic}`, [
       '1099511627776|0.0049|teapot|1970-01-01 00:00:00.000001|0.30000000000000004||',
     ])

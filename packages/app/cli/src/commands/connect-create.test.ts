@@ -7,7 +7,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { Kafka, topic } from '@ottla/client'
 import { type LazyService, startConnect, startRegistry } from '@ottla/host'
 import { RegistryClient } from '@ottla/schema'
-import { avro } from '@ottla/schema/serdes'
+import { avro, json } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
@@ -77,15 +77,16 @@ it('a copy of a table also deletes rows, if the keys of the records are its prim
   const file = join(dir, 'copy.db')
   const database = new DatabaseSync(file)
   onTestFinished(() => database.close())
-  for (const [topic, keyOf, left] of [
-    ['fields', (id: number) => `{"id":${id}}`, [2, 3]],
-    ['plain', String, [2, 3]],
-    ['other', (id: number) => String(3 - id), [1, 2, 3]],
+  for (const [topic, keyOf, left, flags] of [
+    ['fields', (id: number) => `{"id":${id}}`, [2, 3], ['--key-format', 'json', '--key-fields', 'id']],
+    ['plain', String, [2, 3], ['--key-fields', 'id']],
+    ['other', (id: number) => String(3 - id), [1, 2, 3], ['--key-format', 'none']],
   ] as const) {
     database.exec(`PRAGMA busy_timeout = 30000; CREATE TABLE ${topic} (id INTEGER PRIMARY KEY)`)
     const row = (id: number) => ({ key: keyOf(id), value: `{"id":${id}}`, partition: 0 })
     await kafka.producer().sendBatch(topic, [row(1), row(2), { ...row(1), value: null }, row(3)])
-    const said = await output('connect', 'create', file, '--topics', topic)
+    expect((await run('connect', 'create', file, '--topics', topic)).err).toContain('add --key-fields id')
+    const said = await output('connect', 'create', file, '--topics', topic, ...flags)
     expect(said).toContain(topic === 'other' ? 'Deleted rows stay' : 'deletes the row')
     const ids = (): unknown[] =>
       database
@@ -104,7 +105,7 @@ it('a copy stops if its table is emptied by hand, but not if it is empty because
     database.exec(`CREATE TABLE ${name} (id INTEGER PRIMARY KEY CHECK (id > 0))`)
     await kafka.admin().topics.create({ name, partitions: 1, configs: { 'cleanup.policy': 'compact' } })
     for (const id of ids) await kafka.producer().send(name, { key: `{"id":${id}}`, value: `{"id":${id}}` })
-    await output('connect', 'create', file, '--topics', name, ...settings)
+    await output('connect', 'create', file, '--topics', name, '--key-format', 'json', ...settings)
     await expect.poll(() => database.prepare(`SELECT id FROM ${name}`).all(), WAIT).toEqual([{ id: 1 }])
   }
   await copy('tolerant', [-1, 1], 'errors.tolerance=all', 'consumer.override.max.poll.records=1')
@@ -138,6 +139,7 @@ it('names a record that does not fit the format, instead of choosing another for
   using database = new DatabaseSync(file)
   database.exec('CREATE TABLE rows (id INTEGER PRIMARY KEY)')
   const row = { key: '{"id":1}', value: '{"id":1}' }
+  const asJson = ['--key-format', 'json']
   const plan = async (name: string, odd: object, ...args: string[]): Promise<string> => {
     await kafka.admin().topics.create({ name, partitions: 1, configs: { 'cleanup.policy': 'compact' } })
     await kafka.producer().sendBatch(name, [row, { ...row, ...odd }])
@@ -156,10 +158,41 @@ it('names a record that does not fit the format, instead of choosing another for
   }
   expect(await plan('a', { value: Buffer.from('ö', 'latin1') })).toContain('offset 1 of a-0 is not valid UTF-8')
   expect(await plan('b', { value: '{"id":' })).toContain('value at offset 1 of b-0 is not a JSON object')
-  expect(await plan('c', { value: '{"id":' }, 'errors.tolerance=all')).toContain('"ottla.table.copy": "true"')
-  expect(await plan('d', { key: '2' })).toContain('key at offset 1 of d-0 is not a JSON object')
+  expect(await plan('c', { value: '{"id":' }, 'errors.tolerance=all', ...asJson)).toContain('"ottla.table.copy": "true"')
+  expect(await plan('d', { key: '2' }, ...asJson)).toContain('key at offset 1 of d-0 is not a JSON object')
+  expect(await plan('f', {})).toContain('Add --key-format json')
+  expect(await plan('g', { value: '{"schema":null,"payload":{"id":1}}' })).toContain('Add --value-format envelope')
+  expect(await plan('h', {}, ...asJson, '--key-fields', 'sku')).toContain('a key has the fields (id), not (sku)')
   await new RegistryClient(process.env['OTTLA_REGISTRY']!).register('e-value', 'AVRO', '"string"', true)
   expect(await plan('e', {})).toContain('offset 0 of e-0 has no schema id')
+})
+
+it('plans the same copy whatever the records contain, and keeps it when the command is repeated', async () => {
+  const { dir, kafka } = await start()
+  const file = join(dir, 'copy.db')
+  using database = new DatabaseSync(file, { timeout: WAIT.timeout })
+  database.exec('CREATE TABLE items (id INTEGER PRIMARY KEY, name TEXT)')
+  await kafka.admin().topics.create({ name: 'items', partitions: 1, configs: { 'cleanup.policy': 'compact' } })
+  const create = (...args: string[]) => output('connect', 'create', file, '--topics', 'items', '--omit-fields', ...args)
+  const declared = ['--key-format', 'json']
+  const whileEmpty = await create(...declared, '--dry-run')
+  await kafka.producer().send('items', { key: '{"id":1}', value: '{"name":"tea","early":1}' })
+  expect(await create(...declared, '--dry-run')).toBe(whileEmpty)
+  await create(...declared)
+  await kafka.producer().send('items', { key: '{"id":2}', value: '{"name":"cup","late":1}' })
+  await expect.poll(() => database.prepare('SELECT name FROM items').all(), WAIT).toEqual([{ name: 'tea' }, { name: 'cup' }])
+  expect(await create('--dry-run')).toBe(whileEmpty)
+})
+
+it('--omit-fields also covers the properties that a JSON Schema does not declare', async () => {
+  const { dir, kafka } = await start()
+  const file = join(dir, 'copy.db')
+  using database = new DatabaseSync(file, { timeout: WAIT.timeout })
+  database.exec('CREATE TABLE items (id INTEGER PRIMARY KEY)')
+  const value = json({ type: 'object', properties: { id: { type: 'integer' } } }, { registry: process.env['OTTLA_REGISTRY']! })
+  await kafka.producer().send(topic('items', { value }), { value: { id: 1, extra: true } })
+  await output('connect', 'create', file, '--topics', 'items', '--omit-fields')
+  await expect.poll(() => database.prepare('SELECT id FROM items').all(), WAIT).toEqual([{ id: 1 }])
 })
 
 it("hides a sink's error if a field was tagged after its records were written", async () => {

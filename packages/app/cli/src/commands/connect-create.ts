@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { HIDDEN, hidePasswords, isSecretName, parseJsonNumbers } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
 import type { ConnectorStatus } from '@ottla/client/connect-rest'
-import type { Plan } from '@ottla/connect'
+import type { Plan, TopicLayout } from '@ottla/connect'
 import { CliError, helpWithInvokedCommand, withInvokedCommand } from '@ottla/host/process'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { fetchDiagnostics, printWarnings, slotAdvice } from '../connect/connect-diagnostics.ts'
 import {
   addWorkerOptions,
@@ -22,7 +22,7 @@ import type { RegistryOption } from '../connection/registry-options.ts'
 import { readText } from '../input/text-file.ts'
 import { print } from '../output/print.ts'
 
-interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
+interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption, TopicLayout {
   readonly file?: string
   readonly tables: readonly string[]
   readonly topics: readonly string[]
@@ -59,13 +59,26 @@ export function addCreateCommand(parent: Command): void {
     .option('--changes', 'capture changes, including deletes, from the database log (PostgreSQL, MySQL, MariaDB)')
     .option('--merge', 'copy a table into a target that already has rows; rows whose keys are not in the topic remain')
     .option('--omit-fields', 'leave out the fields for which an existing table has no column')
+    .addOption(
+      new Option(
+        '--key-format <format>',
+        'for keys without a schema (default: string); none ignores keys and tombstones',
+      ).choices(['string', 'json', 'envelope', 'none']),
+    )
+    .addOption(
+      new Option(
+        '--value-format <format>',
+        'for values without a schema (default: json); an envelope has the fields schema and payload',
+      ).choices(['json', 'envelope']),
+    )
+    .option('--key-fields <names>', 'comma-separated columns that the keys contain, if no schema names them', parseNameList)
     .option('--name <name>', 'connector name (default: derived from the address)')
     .option('--dry-run', 'print the configuration as JSON without creating the connector')
     .option('-f, --file <file>', 'a JSON configuration file in the REST API format')
     .addHelpText(
       'after',
       `
-With --topics, the converters follow the topic's schemas. Without any, values are read as JSON or text.
+With --topics, the converters follow the topic's schemas. Without any, keys are read as strings, and values as JSON or text.
 
 Examples:
   ottla connect create postgres://shop@localhost/shop --tables orders
@@ -80,8 +93,9 @@ Examples:
     )
     .action(async (target: string, words: readonly string[], options: CreateOptions) => {
       const settings = Object.fromEntries(words.map(parseSetting))
-      if (options.merge === true && options.topics.length === 0) {
-        throw new CliError('--merge requires --topics', { exitCode: 2 })
+      const { merge, keyFormat, valueFormat, keyFields, topics } = options
+      if ((merge ?? keyFormat ?? valueFormat ?? keyFields) !== undefined && topics.length === 0) {
+        throw new CliError('--merge, --key-format, --value-format and --key-fields require --topics', { exitCode: 2 })
       }
       if (isAddress(target, settings, options)) await createFromAddress(target, settings, options)
       else await createNamed(target, settings, options)
@@ -129,7 +143,7 @@ async function createFromAddress(address: string, settings: Settings, options: C
   })
   const plans = found.map((plan, index) => {
     const name = options.name === undefined ? plan.name : options.name + (index === 0 ? '' : `-${index + 1}`)
-    return finalPlan({ ...plan, name }, connectors.get(name), settings)
+    return finalPlan({ ...plan, name }, connectors.get(name), settings, options.omitFields)
   })
   if (options.dryRun === true) {
     print(formatJson(plans))

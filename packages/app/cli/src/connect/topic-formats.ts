@@ -1,6 +1,6 @@
 /** Detects the record formats of a new sink's topics, for `ottla connect create`. */
 import { Kafka } from '@ottla/client'
-import { detectFormat, type QueryResult, type TopicFormat } from '@ottla/connect'
+import { detectFormat, type QueryResult, type TopicFormat, type TopicLayout } from '@ottla/connect'
 import { connectSchema, type Source } from '@ottla/sql'
 import { type ClusterOptions, probeBrokers, resolveCluster } from '../connection/cluster.ts'
 import { resolveRegistryConnection, resolveRegistryUrl } from '../connection/registry-address.ts'
@@ -8,7 +8,7 @@ import type { RegistryOption } from '../connection/registry-options.ts'
 import { findSqlServer } from '../sql/server-session.ts'
 import { callWorker, type WorkerOptions } from './connect-worker.ts'
 
-type Options = ClusterOptions & WorkerOptions & RegistryOption
+type Options = ClusterOptions & WorkerOptions & RegistryOption & TopicLayout & { readonly omitFields?: boolean }
 type ExpandedConnectors = Readonly<
   Record<string, { readonly info: { readonly config: Readonly<Record<string, string>> } }>
 >
@@ -39,6 +39,8 @@ export async function formatsOf(
     connectors: Object.values(all).map(({ info }) => info.config),
     queryResults: isWorkerCluster ? await fetchQueryResults(kafka, topics, options) : new Map<string, QueryResult>(),
     overrides,
+    layout: options,
+    omitFields: options.omitFields === true,
   }
   const formats = new Map<string, TopicFormat>()
   for (const topic of topics) {
@@ -55,7 +57,7 @@ export async function formatsOf(
       formats.set(topic, { ...format, topicId: await fetchTopicId(sources.kafka, topic) })
     } else {
       process.stderr.write(
-        `warning: the format of ${topic} is unknown, so the sink expects JSON or strings, and may ignore keys and deletes: ${why}\n`,
+        `warning: the format of ${topic} is unknown, so the sink expects JSON or strings, and may not apply deletes: ${why}\n`,
       )
     }
   }

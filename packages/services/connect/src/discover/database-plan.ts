@@ -72,7 +72,8 @@ async function planForTopics(
   if (tables.length > 0 && tables.length !== topics.length) {
     throw new ConfigError('specify one table for each topic, in the same order')
   }
-  const mayOmit = options.omitFields === true || FIELD_SETTINGS.some((name) => options.settings?.[name] !== undefined)
+  const choosesFields = FIELD_SETTINGS.some((name) => options.settings?.[name] !== undefined)
+  const omission = options.omitFields === true ? 'omit' : choosesFields ? 'settings' : 'refuse'
   const plans: Plan[] = []
   for (const [index, topic] of topics.entries()) {
     const format = rowFormatOf(topic, options)
@@ -92,8 +93,8 @@ async function planForTopics(
     const target = { ...table, dialect: location.kind, uniqueKeys: await listUniqueKeys(database, location.kind, name) }
     const { summary, settings } =
       format === null
-        ? chooseRecordStrategy(table, formats?.get(topic), mayOmit)
-        : chooseRowStrategy(target, format, mayOmit)
+        ? chooseRecordStrategy(table, formats?.get(topic), omission)
+        : chooseRowStrategy(target, format, omission)
     plans.push({
       name: safeName(`${topic}-to-${location.name}`),
       topics: [],

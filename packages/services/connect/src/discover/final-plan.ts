@@ -1,7 +1,7 @@
 /** Combines a plan with the connector that it updates, and with the user's settings. */
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
-import type { Plan } from './plan.ts'
+import { omissionProps, type Plan } from './plan.ts'
 
 const CONVERTER = /^(key|value)\.converter/
 /** What the source database knows a capture by. */
@@ -21,12 +21,13 @@ export function capturedTables(config: Props): readonly string[] {
  * The records that a source has written must stay readable beside its new ones, so an `existing` source decides their
  * format, whatever this release or this shell would choose. Throws a ConfigError.
  */
-export function finalPlan(plan: Plan, existing: Props | undefined, settings: Props): Plan {
+export function finalPlan(plan: Plan, existing: Props | undefined, settings: Props, omitFields = false): Plan {
   const isUpdate = existing !== undefined && plan.topics.length > 0 && haveSameClass(existing, plan.config)
   const base = isUpdate ? updatedSource(plan, existing, settings) : plan
   // Overriding a converter also discards its derived settings.
   const isKept = (name: string): boolean => settings[CONVERTER.exec(name)?.[0] ?? ''] === undefined
-  return { ...base, config: { ...filterProps(base.config, isKept), ...settings } }
+  const config = { ...filterProps(base.config, isKept), ...settings }
+  return { ...base, config: { ...config, ...(omitFields && omissionProps(config)), ...settings } }
 }
 
 function haveSameClass(existing: Props, planned: Props): boolean {

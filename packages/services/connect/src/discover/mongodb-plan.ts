@@ -89,7 +89,7 @@ function chooseDocumentStrategy(topic: string, options: PlanOptions): WriteStrat
   const isKeyedById = keyColumnsOf(rows).join() === '_id'
   if (rows.kind === 'table' && rows.valueFields.includes('_id') && !rows.keyFields.includes('_id')) {
     throw new ConfigError(
-      `cannot copy topic ${topic}: its key would overwrite its column _id. Rename the column in a query`,
+      `cannot copy topic ${topic}: its key would overwrite its column _id. Rename the column in a query, or if it is the key, add --key-fields _id`,
     )
   }
   const idFromKey = {

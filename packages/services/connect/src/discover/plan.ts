@@ -45,11 +45,17 @@ export interface TopicFormat {
    * captured table. Nothing is known about other `records`.
    */
   readonly kind: 'table' | 'stream' | 'records'
-  /** The key's fields. For a primitive key, its declared name or the value fields that equal it. Empty if unknown. */
+  /** The key's fields. For a primitive key, its declared name. Empty if unknown. */
   readonly keyFields: readonly string[]
-  /** False for a primitive key without a declared name. */
+  /** The fields of a schemaless key in the topic. They can only justify a refusal. */
+  readonly sampledKeyFields?: readonly string[]
+  /** True if a sample of the topic had one. */
+  readonly hasTombstones?: boolean
+  /** True if the user has chosen to ignore keys and tombstones. */
+  readonly ignoresKeys?: boolean
+  /** False for a primitive key, unless a query has named it. */
   readonly isKeyNamed: boolean
-  /** Empty if unknown. */
+  /** Empty if unknown. Without a schema they come from a sample, and may be incomplete. */
   readonly valueFields: readonly string[]
   /** Set if the topic is the result of a SQL query. `schemas` are settings of TableRow. */
   readonly query?: { readonly windowFields: readonly string[]; readonly schemas: Props }
@@ -80,6 +86,12 @@ export function hasSchemas(settings: Props = {}): boolean {
   return Object.entries(settings).some(
     ([name, value]) => name.endsWith('.schema.registry.url') || (name.endsWith('.schemas.enable') && value === 'true'),
   )
+}
+
+/** For `--omit-fields`: lets the value converter omit the properties that a JSON Schema does not declare. */
+export function omissionProps(settings: Props): Props {
+  const hasOption = settings['value.converter']?.endsWith('JsonSchemaConverter') === true
+  return hasOption ? { 'value.converter.ottla.omit.unknown.fields': 'true' } : {}
 }
 
 /** Sanitizes a string for use in a topic name. */

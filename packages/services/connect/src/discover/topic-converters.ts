@@ -7,6 +7,7 @@ import type { Props } from '../config/read.ts'
 import { isFields } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 import { JSON_CONVERTER, registryConverterProps, STRING_CONVERTER } from './plan.ts'
+import type { TopicLayout } from './topic-layout.ts'
 
 export type Part = 'key' | 'value'
 
@@ -28,10 +29,13 @@ export function converterSettings(part: Part, props: Props): Props {
 export const describeRecord = ({ topic, partition, offset }: ConsumerRecord): string =>
   `at offset ${offset} of ${topic}-${partition}`
 
-function unusableRecord(part: Part, record: ConsumerRecord, reason: string): ConfigError {
-  return new ConfigError(
-    `cannot choose a converter: the ${part} ${describeRecord(record)} ${reason}. To choose one yourself, add ${part}.converter=CLASS`,
-  )
+function unusableRecord(
+  part: Part,
+  record: ConsumerRecord,
+  reason: string,
+  remedy = `To choose one yourself, add ${part}.converter=CLASS`,
+): ConfigError {
+  return new ConfigError(`cannot choose a converter: the ${part} ${describeRecord(record)} ${reason}. ${remedy}`)
 }
 
 const registryOf = (sources: Declarations): RegistryClient =>
@@ -76,45 +80,42 @@ export async function declaredConverter(
   throw unusableRecord(part, bare, 'has no schema id, although the topic has schemas')
 }
 
-/** Sinks of rows read values as JSON, and the others as text. Throws if a value is neither. */
-export function schemalessValueConverter(records: readonly ConsumerRecord[]): Props {
+/** Sinks of rows read values as JSON, and the others as text. Throws if a record contradicts the format. */
+export function schemalessValueConverter(records: readonly ConsumerRecord[], { valueFormat }: TopicLayout): Props {
   const binary = records.find(({ value }) => decodeSchemaless(value!, 'text').kind !== 'text')
   if (binary !== undefined) throw unusableRecord('value', binary, 'is not valid UTF-8 text')
-  return haveEmbeddedSchemas('value', records) ? embeddedSchemaProps('value') : PLAIN_JSON_VALUES
+  checkEnvelopes('value', records, valueFormat)
+  return valueFormat === 'envelope' ? embeddedSchemaProps('value') : PLAIN_JSON_VALUES
 }
 
-/** null if the keys are binary. */
-export function schemalessKeyConverter(records: readonly ConsumerRecord[]): Props | null {
+/** Keys are strings by default. Returns null if they are binary, and throws if one contradicts the format. */
+export function schemalessKeyConverter(records: readonly ConsumerRecord[], { keyFormat }: TopicLayout): Props | null {
   const keyed = records.filter(({ key }) => key !== null)
   if (keyed.some(({ key }) => decodeSchemaless(key!, 'text').kind !== 'text')) return null
-  if (haveEmbeddedSchemas('key', keyed)) return embeddedSchemaProps('key')
-  const areObjects = allOrNone('key', keyed, ({ key }) => objectIn(key!) !== null, 'is not a JSON object')
-  return areObjects
-    ? { 'key.converter': JSON_CONVERTER, 'key.converter.schemas.enable': 'false' }
-    : { 'key.converter': STRING_CONVERTER }
+  checkEnvelopes('key', keyed, keyFormat)
+  if (keyFormat === 'envelope') return embeddedSchemaProps('key')
+  const isJson = keyFormat === 'json'
+  const odd = keyFormat === 'string' ? undefined : keyed.find(({ key }) => (objectIn(key!) !== null) !== isJson)
+  if (odd === undefined) {
+    return isJson
+      ? { 'key.converter': JSON_CONVERTER, 'key.converter.schemas.enable': 'false' }
+      : { 'key.converter': STRING_CONVERTER }
+  }
+  throw isJson
+    ? unusableRecord('key', odd, 'is not a JSON object', 'To read the keys as text, add --key-format string')
+    : unusableRecord('key', odd, 'is a JSON object', 'Add --key-format json to use its fields, or --key-format string')
 }
 
-/** JsonConverter's envelope, in which a record declares its own schema. */
-function haveEmbeddedSchemas(part: Part, records: readonly ConsumerRecord[]): boolean {
-  const namesOf = (record: ConsumerRecord): string =>
-    Object.keys(objectIn(record[part]!) ?? { other: 0 })
-      .sort()
-      .join()
-  const rows = records.filter((record) => namesOf(record) !== '')
-  return allOrNone(part, rows, (record) => namesOf(record) === 'payload,schema', 'has no embedded schema')
-}
-
-/** One odd record must not change how all others are read. Returns false without records. */
-function allOrNone(
-  part: Part,
-  records: readonly ConsumerRecord[],
-  test: (record: ConsumerRecord) => boolean,
-  reason: string,
-): boolean {
-  if (!records.some(test)) return false
-  const odd = records.find((record) => !test(record))
-  if (odd !== undefined) throw unusableRecord(part, odd, `${reason}, unlike others`)
-  return true
+function checkEnvelopes(part: Part, records: readonly ConsumerRecord[], format: string | undefined): void {
+  if (format !== undefined && format !== 'envelope') return
+  for (const record of records) {
+    const names = Object.keys(objectIn(record[part]!) ?? { other: 0 }).sort()
+    if (names.length === 0 || (names.join() === 'payload,schema') === (format === 'envelope')) continue
+    const flag = `--${part}-format`
+    throw format === 'envelope'
+      ? unusableRecord(part, record, 'has no embedded schema', `Specify the format with ${flag}`)
+      : unusableRecord(part, record, 'has an embedded schema', `Add ${flag} envelope to use it, or ${flag} json`)
+  }
 }
 
 function embeddedSchemaProps(part: Part): Props {

@@ -1,4 +1,4 @@
-/** Finds the converters for a topic: from its query, the registry or its source connector, and checks its records. */
+/** Finds the converters for a topic: from its query, the registry, the user or other connectors. Its records can refute them. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN, hidePasswords } from '@ottla/base'
@@ -11,8 +11,8 @@ import type { Data } from '../data/schema.ts'
 import { isFields } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 import { isChangeEvent } from '../transforms/debezium/envelope.ts'
-import { columnNamesOf } from '../transforms/table-row.ts'
-import { STRING_CONVERTER, type TopicFormat } from './plan.ts'
+import { columnNamesOf, haveSameNames } from '../transforms/table-row.ts'
+import { omissionProps, STRING_CONVERTER, type TopicFormat } from './plan.ts'
 import { formatFromQuery, type QueryResult } from './query-format.ts'
 import {
   converterSettings,
@@ -26,6 +26,7 @@ import {
   schemalessValueConverter,
   subjectConverter,
 } from './topic-converters.ts'
+import { capturesInto, declaredLayout, pollsInto, type TopicLayout } from './topic-layout.ts'
 
 export interface Sources extends Declarations {
   /** A client for the cluster of the worker. null if there is none. */
@@ -34,6 +35,15 @@ export interface Sources extends Declarations {
   readonly connectors: readonly Props[]
   /** By topic. */
   readonly queryResults: ReadonlyMap<string, QueryResult>
+  /** As the user has declared it. */
+  readonly layout: TopicLayout
+  readonly omitFields: boolean
+}
+
+interface Sample {
+  /** Without tombstones. */
+  readonly records: ConsumerRecord[]
+  hasTombstones: boolean
 }
 
 const SAMPLE_SIZE = 20
@@ -41,6 +51,8 @@ const READ_TIMEOUT_MS = 10_000
 const WINDOW_SUFFIX_BYTES = 8
 const BINARY_KEY_PROBLEM =
   'its keys are binary or windowed, and no schema describes them completely. If it is the result of a query, specify the SQL server with $OTTLA_SQL. Otherwise, add key.converter=CLASS'
+const CHANGE_EVENT_PROBLEM =
+  'its records look like change events. Add ottla.table.copy=true to apply them to a table, or ottla.table.copy=false to store them as they are'
 
 /** Resolves to null if the format cannot be detected. Throws a ConfigError if no converter supports the values. */
 export async function detectFormat(topic: string, sources: Sources): Promise<TopicFormat | null> {
@@ -49,17 +61,27 @@ export async function detectFormat(topic: string, sources: Sources): Promise<Top
   const result = queryResults.get(topic)
   if (result !== undefined) return formatFromQuery(result, registryUrl)
   const source = connectors.find((connector) => capturesInto(connector, topic))
-  const isTable = source !== undefined || (kafka !== null && (await isCompacted(kafka, topic)))
-  // After a TRUNCATE, the last records are all tombstones.
-  for (const side of ['last', 'first'] as const) {
-    const records = kafka === null ? [] : await sampleRecords(kafka, topic, side)
-    if (records.length > 0) return await formatFromRecords(records, sources, isTable)
-  }
-  return (
-    formatFromSource(source) ??
-    formatFromPoller(topic, connectors) ??
-    (await formatFromSubject(topic, sources, isTable))
-  )
+  const layout = declaredLayout(topic, sources.layout, connectors)
+  const isTable =
+    source !== undefined ||
+    sources.overrides['ottla.table.copy'] === 'true' ||
+    connectors.some((sink) => sink['topics'] === topic && sink['transforms.row.mode'] === 'table') ||
+    (kafka !== null && (await isCompacted(kafka, topic)))
+  const { records, hasTombstones } = await sampleTopic(kafka, topic)
+  const format =
+    records.length > 0
+      ? await formatFromRecords(records, { ...sources, layout }, isTable)
+      : (formatFromSource(source) ??
+        formatFromPoller(topic, connectors) ??
+        (await formatFromSubject(topic, { ...sources, layout }, isTable)) ??
+        formatFromLayout(topic, sources, isTable))
+  if (format === null) return null
+  return layout.keyFormat === 'none' ? withoutKeys(format) : { ...format, hasTombstones }
+}
+
+function withoutKeys(format: TopicFormat): TopicFormat {
+  const key = { 'key.converter': STRING_CONVERTER }
+  return { ...format, key, kind: 'records', keyFields: [], isKeyNamed: false, ignoresKeys: true }
 }
 
 /** The worker redacts secrets, so a sink that copied them would log in with the placeholder. */
@@ -69,13 +91,6 @@ function withoutRedactedSecrets(connector: Props, registryUrl: string): Props {
     url === hidePasswords(registryUrl) ? registryUrl : url.replaceAll(`${HIDDEN}@`, '')
   return Object.fromEntries(
     usable.map(([name, value]) => [name, name.endsWith('.schema.registry.url') ? restore(value) : value]),
-  )
-}
-
-function capturesInto(connector: Props, topic: string): boolean {
-  return (
-    /debezium|^(Postgres|MySql|MariaDb)/.test(connector['connector.class'] ?? '') &&
-    topic.startsWith(`${connector['topic.prefix']}.`)
   )
 }
 
@@ -94,9 +109,17 @@ function isInaccessible(error: unknown): boolean {
   return error instanceof KafkaError && /^(UNKNOWN_TOPIC_OR|TOPIC_AUTHORIZATION)/.test(error.code)
 }
 
-/** Some records of each partition, without tombstones. */
-async function sampleRecords(kafka: Kafka, topic: string, side: 'first' | 'last'): Promise<ConsumerRecord[]> {
-  const found: ConsumerRecord[] = []
+async function sampleTopic(kafka: Kafka | null, topic: string): Promise<Sample> {
+  if (kafka === null) return { records: [], hasTombstones: false }
+  const last = await sampleRecords(kafka, topic, 'last')
+  // After a TRUNCATE, the last records are all tombstones.
+  if (last.records.length > 0) return last
+  return { records: (await sampleRecords(kafka, topic, 'first')).records, hasTombstones: last.hasTombstones }
+}
+
+/** Some records of each partition. */
+async function sampleRecords(kafka: Kafka, topic: string, side: 'first' | 'last'): Promise<Sample> {
+  const found: Sample = { records: [], hasTombstones: false }
   try {
     const { offsets } = kafka.admin()
     const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
@@ -106,8 +129,9 @@ async function sampleRecords(kafka: Kafka, topic: string, side: 'first' | 'last'
     })
     const keep = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
       const withValues = records.filter(({ value }) => value !== null)
-      pushAll(found, withValues)
-      return found.length < SAMPLE_SIZE ? null : records.at(-1)!
+      pushAll(found.records, withValues)
+      found.hasTombstones ||= withValues.length < records.length
+      return found.records.length < SAMPLE_SIZE ? null : records.at(-1)!
     }
     await readRanges(kafka, ranges, keep, { signal: AbortSignal.timeout(READ_TIMEOUT_MS) })
   } catch (error) {
@@ -122,11 +146,12 @@ async function formatFromRecords(
   isTable: boolean,
 ): Promise<TopicFormat> {
   const { topic } = sample[0]!
-  const value = (await declaredConverter('value', sample, sources)) ?? schemalessValueConverter(sample)
+  const { layout, overrides } = sources
+  const value = (await declaredConverter('value', sample, sources)) ?? schemalessValueConverter(sample, layout)
   const isPlainJson = value === PLAIN_JSON_VALUES
   const records = isPlainJson ? sample.filter((record) => objectIn(record.value!) !== null) : sample
   const other = sample.find((record) => !records.includes(record))
-  if (other !== undefined && (records.length === 0 || sources.overrides['errors.tolerance'] !== 'all')) {
+  if (other !== undefined && (records.length === 0 || overrides['errors.tolerance'] !== 'all')) {
     const problem = `the value ${describeRecord(other)} is not a JSON object. To skip such records, add errors.tolerance=all and errors.deadletterqueue.topic.name=TOPIC`
     const key = { 'key.converter': STRING_CONVERTER }
     return { key, value, kind: 'records', keyFields: [], isKeyNamed: false, valueFields: [], problem }
@@ -140,17 +165,25 @@ async function formatFromRecords(
   }
   const keys = await read('key', key)
   const values = await read('value', value)
-  const hasRows = values.some((data) => isFields(data.value)) && (isTable || values.some(isChangeEvent))
-  const hasKeys = keys.some((data) => data.value !== null)
+  const events = values.filter(isChangeEvent)
+  const hasRows = values.some((data) => isFields(data.value)) && (isTable || events.some(({ schema }) => schema !== null))
+  const firstKey = keys.find((data) => data.value !== null)
   const isWindowed = await hasWindowSuffix(records[0]!, sampleConverter('key', key, sources), keys[0]!)
-  const problem = keyProblem ?? (isWindowed ? BINARY_KEY_PROBLEM : undefined)
+  const described = describeKey(firstKey, layout)
+  const usesKeys = layout.keyFormat !== 'none' && (hasRows || layout.keyFields !== undefined)
+  const isAmbiguous = !hasRows && events.length > 0 && overrides['ottla.table.copy'] === undefined
+  const problem = isAmbiguous
+    ? CHANGE_EVENT_PROBLEM
+    : usesKeys
+      ? (keyProblem ?? (isWindowed ? BINARY_KEY_PROBLEM : findKeyMismatch(described)))
+      : undefined
   return {
     key,
     value,
-    kind: !hasRows ? 'records' : hasKeys ? 'table' : 'stream',
-    ...keyFieldsOf(keys, values),
+    kind: !hasRows ? 'records' : firstKey === undefined ? 'stream' : 'table',
+    ...described,
     valueFields: [...new Set(values.flatMap(columnNamesOf))],
-    ...(hasRows && problem !== undefined && { problem }),
+    ...(problem !== undefined && { problem }),
   }
 }
 
@@ -160,8 +193,9 @@ async function chooseKeyConverter(
   sources: Sources,
 ): Promise<{ key: Props; keyProblem?: string }> {
   const unusable = (keyProblem: string) => ({ key: { 'key.converter': STRING_CONVERTER }, keyProblem })
+  if (sources.layout.keyFormat === 'none') return { key: { 'key.converter': STRING_CONVERTER } }
   try {
-    const key = (await declaredConverter('key', records, sources)) ?? schemalessKeyConverter(records)
+    const key = (await declaredConverter('key', records, sources)) ?? schemalessKeyConverter(records, sources.layout)
     return key === null ? unusable(BINARY_KEY_PROBLEM) : { key }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
@@ -170,8 +204,9 @@ async function chooseKeyConverter(
 }
 
 /** A detected converter has no registry login, so it decodes the samples with the user's. */
-function sampleConverter(part: Part, settings: Props, { registry, overrides }: Sources): Converter {
-  const converter = converterOf(settings[`${part}.converter`]!, `${part}.converter`, settings)
+function sampleConverter(part: Part, settings: Props, { registry, overrides, omitFields }: Sources): Converter {
+  const all = { ...settings, ...(omitFields && omissionProps(settings)), ...converterSettings(part, overrides) }
+  const converter = converterOf(settings[`${part}.converter`]!, `${part}.converter`, all)
   if (registry !== undefined && overrides[`${part}.converter`] === undefined) converter.useRegistry?.(registry)
   return converter
 }
@@ -191,13 +226,21 @@ async function hasWindowSuffix(
   }
 }
 
-function keyFieldsOf(keys: readonly Data[], values: readonly Data[]): Pick<TopicFormat, 'keyFields' | 'isKeyNamed'> {
-  const key = keys[0]!.value
-  const value = values[0]!.value
-  if (isFields(key)) return { keyFields: columnNamesOf(keys[0]!), isKeyNamed: true }
-  const isKey = (name: string): boolean =>
-    values.every(({ value: row }, index) => !isFields(row) || String(row[name]) === String(keys[index]!.value))
-  return { keyFields: key !== null && isFields(value) ? Object.keys(value).filter(isKey) : [], isKeyNamed: false }
+type KeyDescription = Pick<TopicFormat, 'keyFields' | 'isKeyNamed' | 'sampledKeyFields'>
+
+/** Only a schema or a declaration names the key columns. */
+function describeKey(key: Data | undefined, { keyFields = [] }: TopicLayout): KeyDescription {
+  if (key === undefined) return { keyFields: [], isKeyNamed: false }
+  if (!isFields(key.value)) return { keyFields, isKeyNamed: false }
+  const names = columnNamesOf(key)
+  return key.schema === null
+    ? { keyFields, isKeyNamed: true, sampledKeyFields: names }
+    : { keyFields: names, isKeyNamed: true }
+}
+
+function findKeyMismatch({ keyFields, sampledKeyFields = keyFields }: KeyDescription): string | undefined {
+  if (keyFields.length === 0 || haveSameNames(keyFields, sampledKeyFields)) return undefined
+  return `a key has the fields (${sampledKeyFields.join(', ')}), not (${keyFields.join(', ')}). Specify them with --key-fields`
 }
 
 /** A table's topic may still be empty, so derive the format from its source connector. */
@@ -223,9 +266,7 @@ function formatFromSource(source: Props | undefined): TopicFormat | null {
 
 /** A polled table has no deletes, so its values are all that a sink needs. */
 function formatFromPoller(topic: string, connectors: readonly Props[]): TopicFormat | null {
-  const pollsInto = ({ 'table.whitelist': tables, 'topic.prefix': prefix = '' }: Props): boolean =>
-    tables?.split(',').some((table) => topic === prefix + table.slice(table.lastIndexOf('.') + 1)) === true
-  const format = formatFromSource(connectors.find(pollsInto))
+  const format = formatFromSource(connectors.find((connector) => pollsInto(connector, topic)))
   return format && { ...format, kind: 'records', isKeyNamed: false }
 }
 
@@ -234,11 +275,25 @@ async function formatFromSubject(topic: string, sources: Sources, isTable: boole
   if (value === null) return null
   const key = await subjectConverter(topic, 'key', sources)
   return {
-    key: key ?? { 'key.converter': STRING_CONVERTER },
+    ...formatOfEmptyTopic(sources.layout, isTable),
     value,
+    ...(key !== null && { key, isKeyNamed: true }),
+  }
+}
+
+/** Without any declaration by the user, the format of an empty topic stays unknown. */
+function formatFromLayout(topic: string, { layout, connectors }: Sources, isTable: boolean): TopicFormat | null {
+  if ((layout.keyFormat ?? layout.valueFormat ?? layout.keyFields) === undefined) return null
+  return formatOfEmptyTopic(declaredLayout(topic, layout, connectors), isTable)
+}
+
+function formatOfEmptyTopic(layout: TopicLayout, isTable: boolean): TopicFormat {
+  return {
+    key: schemalessKeyConverter([], layout)!,
+    value: schemalessValueConverter([], layout),
     kind: isTable ? 'table' : 'records',
-    keyFields: [],
-    isKeyNamed: key !== null,
+    keyFields: layout.keyFields ?? [],
+    isKeyNamed: layout.keyFormat === 'json' || layout.keyFormat === 'envelope',
     valueFields: [],
   }
 }

@@ -1,7 +1,7 @@
 /** Chooses how a sink writes the records of a topic into a table. */
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
-import { haveSameNames, includesName } from '../transforms/table-row.ts'
+import { DEFAULT_KEY_COLUMN, haveSameNames, includesName } from '../transforms/table-row.ts'
 import { hasSchemas, PLAIN_JSON_PROPS, STRING_CONVERTER, type TopicFormat } from './plan.ts'
 import { describeRows, hasColumnTypes, keyColumnsOf, rowProps } from './rows.ts'
 import type { Table } from './tables.ts'
@@ -23,14 +23,19 @@ interface TargetTable extends Table {
   readonly uniqueKeys: readonly (readonly string[])[]
 }
 
+/** How fields without a column are treated. With `settings`, the user's own settings choose the fields. */
+type Omission = 'refuse' | 'omit' | 'settings'
+
 const primaryKeyOf = ({ columns }: Table): string[] => columns.filter(({ isKey }) => isKey).map(({ name }) => name)
 
 /** For a table or a stream. A `table` without columns does not exist yet. Throws a ConfigError. */
-export function chooseRowStrategy(table: TargetTable, given: TopicFormat, mayOmit: boolean): WriteStrategy {
+export function chooseRowStrategy(table: TargetTable, given: TopicFormat, omission: Omission): WriteStrategy {
   const isNew = table.columns.length === 0
   const isTable = given.kind === 'table'
   const format = isTable && !isNew ? matchPrimaryKey(table, given) : given
-  const omitted = isNew ? [] : fieldsWithoutColumn(table, format, mayOmit)
+  const missing = isNew ? [] : fieldsWithoutColumn(table, format, omission)
+  const omitted = hasColumnTypes(format) ? missing : []
+  const listsColumns = omission === 'omit' && !hasColumnTypes(format)
   const streamKey = isTable
     ? []
     : primaryKeyOf(table).flatMap((column) =>
@@ -42,6 +47,7 @@ export function chooseRowStrategy(table: TargetTable, given: TopicFormat, mayOmi
     ...(isTable ? checkOtherKeys(table, format) : []),
     ...(isNew ? ['The first row creates the table'] : []),
     ...(omitted.length > 0 ? [`Left out, because they have no column: ${omitted.join(', ')}`] : []),
+    ...(listsColumns ? ['Fields without a column are left out'] : []),
     ...(!isNew && hasColumnTypes(format)
       ? ['The sink adds and widens columns as needed, unless auto.evolve=false']
       : []),
@@ -52,6 +58,7 @@ export function chooseRowStrategy(table: TargetTable, given: TopicFormat, mayOmi
     'auto.create': String(isNew),
     'auto.evolve': String(hasColumnTypes(format)),
     'ottla.replica': 'true',
+    ...(listsColumns && columnListProps(table, format)),
     // SQL folds names to upper case, and PostgreSQL to lower case.
     ...(format.query !== undefined && table.name === table.name.toLowerCase() && { 'quote.sql.identifiers': 'never' }),
     ...rowProps(format, { exclude: omitted.join() }),
@@ -59,11 +66,18 @@ export function chooseRowStrategy(table: TargetTable, given: TopicFormat, mayOmi
   return { summary: summary.join('. '), settings }
 }
 
+/** The list is case-sensitive, unlike some databases, so it also has the spellings that records are known to use. */
+function columnListProps(table: Table, format: TopicFormat | undefined): Props {
+  const columns = table.columns.map(({ name }) => name)
+  const spellings = format?.valueFields.filter((name) => includesName(columns, name)) ?? []
+  return { 'fields.whitelist': [...new Set([...columns, ...spellings])].join() }
+}
+
 /** Throws a ConfigError unless the user has allowed the omission. */
-function fieldsWithoutColumn(table: Table, format: TopicFormat | undefined, mayOmit: boolean): readonly string[] {
+function fieldsWithoutColumn(table: Table, format: TopicFormat | undefined, omission: Omission): readonly string[] {
   const columns = table.columns.map(({ name }) => name)
   const missing = format?.valueFields.filter((name) => !includesName(columns, name)) ?? []
-  if (missing.length === 0 || mayOmit) return missing
+  if (missing.length === 0 || omission !== 'refuse') return missing
   throw new ConfigError(
     `table ${table.name} has no column for ${missing.join(', ')}. Add the columns, or leave these fields out with --omit-fields`,
   )
@@ -75,8 +89,11 @@ function matchPrimaryKey(table: TargetTable, format: TopicFormat): TopicFormat {
   const topicKey = keyColumnsOf(format)
   if (table.uniqueKeys.some((key) => haveSameNames(key, topicKey))) return format
   // The sink verifies these two guesses for each record.
-  if (topicKey.length === 0 && primaryKey.length > 0) return { ...format, keyFields: primaryKey }
-  if (!format.isKeyNamed && primaryKey.length === 1) {
+  const { sampledKeyFields = primaryKey } = format
+  if (topicKey.length === 0 && primaryKey.length > 0 && haveSameNames(primaryKey, sampledKeyFields)) {
+    return { ...format, keyFields: primaryKey }
+  }
+  if (!format.isKeyNamed && topicKey[0] === DEFAULT_KEY_COLUMN && primaryKey.length === 1) {
     return {
       ...format,
       keyFields: [format.valueFields.find((name) => includesName(primaryKey, name)) ?? primaryKey[0]!],
@@ -85,7 +102,7 @@ function matchPrimaryKey(table: TargetTable, format: TopicFormat): TopicFormat {
   if (primaryKey.length > 0 && haveSameNames(primaryKey, topicKey)) return format
   const actual = primaryKey.length === 0 ? 'no primary key' : `the primary key (${primaryKey.join(', ')})`
   throw new ConfigError(
-    `cannot apply updates and deletes to table ${table.name}: it has ${actual}, but the topic's rows are identified by (${topicKey.join(', ') || 'their source primary key'}). Change the primary key, or name a new table with --tables`,
+    `cannot apply updates and deletes to table ${table.name}: it has ${actual}, but the topic's rows are identified by (${topicKey.join(', ') || format.sampledKeyFields?.join(', ') || 'their source primary key'}). Change the primary key, name the columns of a unique constraint with --key-fields, or name a new table with --tables`,
   )
 }
 
@@ -106,40 +123,51 @@ function checkOtherKeys(table: TargetTable, format: TopicFormat): string[] {
 }
 
 /** For other topics, which require an existing table. */
-export function chooseRecordStrategy(table: Table, format: TopicFormat | undefined, mayOmit: boolean): WriteStrategy {
-  fieldsWithoutColumn(table, format, mayOmit)
+export function chooseRecordStrategy(table: Table, format: TopicFormat | undefined, omission: Omission): WriteStrategy {
+  fieldsWithoutColumn(table, format, omission)
+  const mayOmit = omission !== 'refuse'
   const keys = primaryKeyOf(table)
   const isKeyPrimitive = format?.isKeyNamed !== true
   const isInKey = keys.every((name) => format?.keyFields.includes(name))
   const deletes = isInKey && (isKeyPrimitive ? keys.length === 1 : keys.length > 0)
+  const skips = keys.length === 0 || format?.ignoresKeys === true
+  if (!deletes && !skips && format?.hasTombstones === true) {
+    throw new ConfigError(`cannot apply the tombstones of the topic to table ${table.name}. ${tombstoneAdvice(keys)}`)
+  }
   const steps: Record<string, Props> = {}
-  if (!deletes) {
+  if (skips) {
     steps['rows'] = { type: `${TRANSFORMS_PACKAGE}.Filter`, predicate: 'empty' }
   }
-  // The sampled keys may match this field by coincidence, so only tombstones rely on the record key.
-  else if (isKeyPrimitive) {
+  // A primitive key is text, and the value's field has the column's type.
+  else if (deletes && isKeyPrimitive) {
     steps['key'] = { type: `${TRANSFORMS_PACKAGE}.ValueToKey`, fields: keys[0]!, predicate: 'empty', negate: 'true' }
   }
   const mode = deletes ? { 'pk.mode': 'record_key', 'delete.enabled': 'true' } : { 'pk.mode': 'record_value' }
   const settings = {
-    ...(mayOmit && { 'fields.whitelist': table.columns.map(({ name }) => name).join(',') }),
+    ...(mayOmit && columnListProps(table, format)),
     'replace.null.with.default': 'false',
     ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),
     ...transformChainProps(steps),
-    ...(deletes && !isKeyPrimitive ? {} : TOMBSTONE_PREDICATE),
+    ...(Object.keys(steps).length === 0 ? {} : TOMBSTONE_PREDICATE),
     ...(deletes ? format!.key : { 'key.converter': STRING_CONVERTER }),
     ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON_PROPS),
   }
   const others = mayOmit ? 'Fields without a column are left out' : 'A field without a column stops the sink'
-  return { summary: `${summarize(keys, deletes)}. ${others}`, settings }
+  return { summary: `${summarize(keys, deletes, skips)}. ${others}`, settings }
 }
 
-function summarize(keys: readonly string[], deletes: boolean): string {
+function tombstoneAdvice(keys: readonly string[]): string {
+  return `If the record keys are its primary key, add --key-fields ${keys.join()}. To skip tombstones, add --key-format none`
+}
+
+function summarize(keys: readonly string[], deletes: boolean, skips: boolean): string {
   if (keys.length === 0) return 'a new row for each record. Deleted rows stay, because the table has no primary key'
   const names = keys.join(' and ')
   const tombstones = deletes
     ? `A record without a value deletes the row whose ${names} is in its key`
-    : `Deleted rows stay, because the keys of the records are not known to be ${names}`
+    : skips
+      ? 'Deleted rows stay'
+      : `A record without a value stops the sink. ${tombstoneAdvice(keys)}`
   return `a record replaces the row with the same ${names}. ${tombstones}`
 }
 
