@@ -113,7 +113,15 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
 
   /** Resolves to the connector's name. */
   async function copy(topic: string, table = topic, ...more: readonly string[]): Promise<string> {
-    const output = await platform.cli('connect', 'create', ...store.args(topic, table), '--topics', topic, ...ENVELOPES, ...more)
+    const output = await platform.cli(
+      'connect',
+      'create',
+      ...store.args(topic, table),
+      '--topics',
+      topic,
+      ...ENVELOPES,
+      ...more,
+    )
     return /^ {2}connector (\S+)/m.exec(output)![1]!
   }
 
@@ -251,7 +259,15 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
 
   test.runIf(kind === 'postgres')('a sink that has seen only deletes still creates its table', async () => {
     await createTopic('sample', [1])
-    const plan = await platform.cli('connect', 'create', ...store.args('', 'late'), '--topics', 'sample', ...ENVELOPES, '--dry-run')
+    const plan = await platform.cli(
+      'connect',
+      'create',
+      ...store.args('', 'late'),
+      '--topics',
+      'sample',
+      ...ENVELOPES,
+      '--dry-run',
+    )
     const config = { ...(JSON.parse(plan) as { config: object }).config, topics: 'late', 'ottla.topic.id': '' }
     await createTopic('late', [])
     await send('late', [1, 2], true)

@@ -22,7 +22,8 @@ export interface SchemaCheck {
 export async function checkSchemas(schemas: readonly DeclaredSchema[], client: RegistryClient): Promise<SchemaCheck[]> {
   const subjects = new Subjects(client)
   const checks: SchemaCheck[] = []
-  for (const declared of schemas) {
+  for (const given of schemas) {
+    const declared = await subjects.fit(given)
     const versions = await subjects.versions(declared.subject)
     const latest = versions.at(-1) ?? null
     const sameAs = await subjects.versionOf(declared)

@@ -3,7 +3,6 @@ export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'
 export { CAPTURE_TIME_HEADER, decodeCaptureTime, encodeCaptureTime } from './capture-time.ts'
 export { type CatalogEntry, NO_ENTRY, normalizeEntry, readCatalog, TopicCatalog, writeCatalog } from './catalog.ts'
 export { findDeclaredSubjects } from './declared-subjects.ts'
-export { RegistryFallback } from './registry-fallback.ts'
 export {
   checkHealth,
   controllersAmong,
@@ -48,6 +47,7 @@ export { type MirrorPartitionStatus, type MirrorSettings, type MirrorStatus } fr
 export { comparePartition } from './mirrors/verify.ts'
 export { wholeBatches } from './mirrors/whole-batches.ts'
 export { RECORD_OVERHEAD_BYTES, sizeOfRecord, sizeOfRecords } from './record-size.ts'
+export { RegistryFallback } from './registry-fallback.ts'
 export { type RemotePartition, RemoteUsage } from './remote-usage.ts'
 export { fetchRetention, isExpired, type Retention } from './retention.ts'
 export { prepareCompacted } from './store/compacted-topic.ts'

@@ -158,7 +158,9 @@ it('names a record that does not fit the format, instead of choosing another for
   }
   expect(await plan('a', { value: Buffer.from('ö', 'latin1') })).toContain('offset 1 of a-0 is not valid UTF-8')
   expect(await plan('b', { value: '{"id":' })).toContain('value at offset 1 of b-0 is not a JSON object')
-  expect(await plan('c', { value: '{"id":' }, 'errors.tolerance=all', ...asJson)).toContain('"ottla.table.copy": "true"')
+  expect(await plan('c', { value: '{"id":' }, 'errors.tolerance=all', ...asJson)).toContain(
+    '"ottla.table.copy": "true"',
+  )
   expect(await plan('d', { key: '2' }, ...asJson)).toContain('key at offset 1 of d-0 is not a JSON object')
   expect(await plan('f', {})).toContain('Add --key-format json')
   expect(await plan('g', { value: '{"schema":null,"payload":{"id":1}}' })).toContain('Add --value-format envelope')
@@ -180,7 +182,9 @@ it('plans the same copy whatever the records contain, and keeps it when the comm
   expect(await create(...declared, '--dry-run')).toBe(whileEmpty)
   await create(...declared)
   await kafka.producer().send('items', { key: '{"id":2}', value: '{"name":"cup","late":1}' })
-  await expect.poll(() => database.prepare('SELECT name FROM items').all(), WAIT).toEqual([{ name: 'tea' }, { name: 'cup' }])
+  await expect
+    .poll(() => database.prepare('SELECT name FROM items').all(), WAIT)
+    .toEqual([{ name: 'tea' }, { name: 'cup' }])
   expect(await create('--dry-run')).toBe(whileEmpty)
 })
 
@@ -189,7 +193,10 @@ it('--omit-fields also covers the properties that a JSON Schema does not declare
   const file = join(dir, 'copy.db')
   using database = new DatabaseSync(file, { timeout: WAIT.timeout })
   database.exec('CREATE TABLE items (id INTEGER PRIMARY KEY)')
-  const value = json({ type: 'object', properties: { id: { type: 'integer' } } }, { registry: process.env['OTTLA_REGISTRY']! })
+  const value = json(
+    { type: 'object', properties: { id: { type: 'integer' } } },
+    { registry: process.env['OTTLA_REGISTRY']! },
+  )
   await kafka.producer().send(topic('items', { value }), { value: { id: 1, extra: true } })
   await output('connect', 'create', file, '--topics', 'items', '--omit-fields')
   await expect.poll(() => database.prepare('SELECT id FROM items').all(), WAIT).toEqual([{ id: 1 }])

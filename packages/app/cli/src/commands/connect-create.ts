@@ -71,7 +71,11 @@ export function addCreateCommand(parent: Command): void {
         'for values without a schema (default: json); an envelope has the fields schema and payload',
       ).choices(['json', 'envelope']),
     )
-    .option('--key-fields <names>', 'comma-separated columns that the keys contain, if no schema names them', parseNameList)
+    .option(
+      '--key-fields <names>',
+      'comma-separated columns that the keys contain, if no schema names them',
+      parseNameList,
+    )
     .option('--name <name>', 'connector name (default: derived from the address)')
     .option('--dry-run', 'print the configuration as JSON without creating the connector')
     .option('-f, --file <file>', 'a JSON configuration file in the REST API format')

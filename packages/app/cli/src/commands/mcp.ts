@@ -107,7 +107,8 @@ async function serve(options: Options): Promise<void> {
   }
   const server: McpOptions = {
     console: webConsole,
-    sql: (text, call) => selectedRows({ kafka, registry: new RegistryClient(registry), isRegistryConfigured }, options, text, call),
+    sql: (text, call) =>
+      selectedRows({ kafka, registry: new RegistryClient(registry), isRegistryConfigured }, options, text, call),
     hasTags,
     controlResources: () => kafka.admin().cluster.controlResources(),
     version: VERSION,

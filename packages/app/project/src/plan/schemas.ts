@@ -1,6 +1,13 @@
 import { isManagedTopic } from '@ottla/base/system-topics'
 import { describeIncompatibility, findIncompatibilities } from '@ottla/registry/compatibility'
-import { contractChanges, RegistryClient, registerContract, SchemaError, type StoredVersion } from '@ottla/schema'
+import {
+  contractChanges,
+  RegistryClient,
+  registerContract,
+  SchemaError,
+  type StoredVersion,
+  schemaForSubject,
+} from '@ottla/schema'
 import type { Project } from '../read/project.ts'
 import type { DeclaredSchema, Level } from '../read/schemas.ts'
 import type { Draft } from './types.ts'
@@ -9,7 +16,7 @@ export async function planSchemas(project: Project, draft: Draft, keptTopics: Re
   const isPruned = draft.prune === true && project.sections.has('schemas')
   if (project.schemas.length === 0 && !isPruned) return
   const subjects = new Subjects(new RegistryClient(draft.registry ?? draft.registryUrl))
-  for (const declared of project.schemas) await planSubject(declared, subjects, draft)
+  for (const declared of project.schemas) await planSubject(await subjects.fit(declared), subjects, draft)
   if (!isPruned) return
   const { registry } = subjects
   const isKept = (subject: string): boolean => {
@@ -65,10 +72,16 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   if (details.length > 0) draft.changes.push({ action, kind: 'schema', name: subject, details, apply })
 }
 
-function adviceFor(reasons: string): string {
+function adviceFor(reasons: string, level: Level): string {
+  if (/^(FULL|FORWARD)/.test(level) && reasons.includes('PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL')) {
+    return (
+      '. Under this level, a JSON Schema that forbids unknown properties cannot gain any. ' +
+      'If your consumers ignore them, apply with `compatibility: BACKWARD` under `schemas`, then with the old level'
+    )
+  }
   if (!reasons.includes('PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL')) return ''
   return (
-    ". A JSON Schema can gain properties only if it forbade unknown ones, as valibot's `strictObject` does. " +
+    '. A JSON Schema can gain properties only if it forbade unknown ones. ' +
     'If no record has this property, apply with `compatibility: NONE` under `schemas`, then with the old level'
   )
 }
@@ -78,6 +91,13 @@ export class Subjects {
 
   constructor(registry: RegistryClient) {
     this.registry = registry
+  }
+
+  /** A Standard Schema gets the text that its serde would use in this registry. */
+  async fit(declared: DeclaredSchema): Promise<DeclaredSchema> {
+    const { subject, template, compatibility } = declared
+    if (template === undefined) return declared
+    return { ...declared, schema: await schemaForSubject(this.registry, subject, template, compatibility) }
   }
 
   async versions(subject: string): Promise<number[]> {
@@ -96,7 +116,7 @@ export class Subjects {
       compatibility ?? ownLevel ?? (await this.registry.request('globalConfig', 'GET', '/config')).compatibilityLevel
     const isNewLevel = compatibility !== undefined && compatibility !== ownLevel
     const reasons = await this.#problems(declared, versions, level, isNewLevel)
-    return reasons === null ? null : `(${level}): ${reasons}${adviceFor(reasons)}`
+    return reasons === null ? null : `(${level}): ${reasons}${adviceFor(reasons, level)}`
   }
 
   /** The request that registers a schema. null if one of its references is not registered yet. */

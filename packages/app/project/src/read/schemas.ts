@@ -1,7 +1,15 @@
 import { extname, resolve } from 'node:path'
 import { stringifyJson } from '@ottla/base'
 import { readTextFile } from '@ottla/io-node/text-files'
-import { type Contract, checkContract, formats, isObject, type NamedSchema, type Schema } from '@ottla/schema'
+import {
+  type Contract,
+  checkContract,
+  formats,
+  isObject,
+  type NamedSchema,
+  type Schema,
+  type SchemaDefinition,
+} from '@ottla/schema'
 import { messageOf } from '../error.ts'
 import type { Entry } from './entry.ts'
 
@@ -28,6 +36,7 @@ export interface DeclaredSchema {
   readonly subject: string
   readonly schemaType: string
   readonly schema: Schema
+  readonly template?: SchemaDefinition['template']
   readonly compatibility?: Level | undefined
   readonly contract?: Contract | undefined
   readonly references: readonly { readonly name: string; readonly to: DeclaredSchema }[]

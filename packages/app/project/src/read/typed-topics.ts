@@ -35,11 +35,11 @@ export async function loadTypedTopics(
       topics.set(topic.name, { location, name: topic.name })
       for (const part of ['key', 'value'] as const) {
         if (topic[part].definition === undefined) continue
-        const { schemaType, text, subject = `${topic.name}-${part}` } = topic[part].definition
+        const { schemaType, text, template, subject = `${topic.name}-${part}` } = topic[part].definition
         const schema = entry.attempt(() => formats[schemaType]!.parse(text, []))
         const other = schemas.get(subject)?.schema ?? schema
         if (other.identity !== schema.identity) entry.fail(`two typed topics have different schemas for ${subject}`)
-        schemas.set(subject, { location, subject, schemaType, schema, references: [] })
+        schemas.set(subject, { location, subject, schemaType, schema, template, references: [] })
       }
     }
   }

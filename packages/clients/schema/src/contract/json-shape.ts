@@ -3,6 +3,7 @@
  * value is visited once with all its tags.
  */
 import type { JsonDocument } from '../json/document.ts'
+import { DEFERRED_SCHEMA } from '../json/keywords.ts'
 import { matches } from '../json/pattern.ts'
 import { findViolation } from '../json/validate.ts'
 import { isObject, type JsonObject } from '../json-text.ts'
@@ -83,6 +84,7 @@ function expandSchemas(
     const conditional = [schema['then'], schema['else'], ...Object.values(objectOf(dependentSchemas))]
     const inner = [
       ...referred,
+      schema[DEFERRED_SCHEMA],
       ...listOf(allOf),
       ...chooseBranches(listOf(anyOf)),
       ...chooseBranches(listOf(oneOf)),

@@ -5,6 +5,7 @@ import { checkJsonSchemaSize } from '../size.ts'
 import { withBudget } from '../work.ts'
 import { findJsonSchemaIncompatibilities } from './compatibility.ts'
 import { JsonDocument } from './document.ts'
+import { DEFERRED_SCHEMA } from './keywords.ts'
 import { explainUncheckedKeyword } from './unchecked.ts'
 import { findViolation } from './validate.ts'
 import { type View, Views } from './view.ts'
@@ -13,11 +14,14 @@ export class JsonSchema implements Schema {
   readonly view: View
   readonly text: string
   readonly document: JsonDocument
+  /** The schema as other registries see it. */
+  readonly #comparedView: View
 
   constructor(document: JsonDocument) {
     this.document = document
     this.view = inDocument(document.root, () => new Views().buildAll(document))
     this.text = JSON.stringify(document.root)
+    this.#comparedView = this.text.includes(DEFERRED_SCHEMA) ? new Views(false).buildAll(document) : this.view
   }
 
   get normalized(): string {
@@ -47,7 +51,9 @@ export class JsonSchema implements Schema {
   }
 
   problemsReading(writer: Schema): readonly Problem[] {
-    return withBudget('the comparison', () => findJsonSchemaIncompatibilities(this.view, (writer as JsonSchema).view))
+    return withBudget('the comparison', () =>
+      findJsonSchemaIncompatibilities(this.#comparedView, (writer as JsonSchema).#comparedView),
+    )
   }
 }
 

@@ -4,6 +4,12 @@ import { isObject, type JsonObject, numberOf } from '../json-text.ts'
 /** 4, 6, 7, 2019 or 2020. null (no `$schema`) accepts the keywords of all drafts, with draft 7's `$ref`. */
 export type Draft = number | null
 
+/**
+ * An annotation with the schema of a property that was added to an open object. Compatibility checks ignore it, like
+ * any unknown keyword. Everything else applies it.
+ */
+export const DEFERRED_SCHEMA = 'ottla:schema'
+
 const DRAFTS: Readonly<Record<string, number>> = {
   'draft-04': 4,
   'draft-06': 6,
@@ -108,7 +114,7 @@ export function isOnlyReference(schema: JsonObject, draft: Draft): boolean {
 /** The schemas in the keywords of a schema, without its definitions. */
 export function innerSchemas(schema: JsonObject): JsonObject[] {
   return Object.entries(schema).flatMap(([name, value]) => {
-    const form = KEYWORDS.get(name)?.form ?? ''
+    const form = name === DEFERRED_SCHEMA ? 'a schema' : (KEYWORDS.get(name)?.form ?? '')
     if (!form.includes('schema')) return []
     return (form.startsWith('an object') && isObject(value) ? Object.values(value) : [value].flat()).filter(isObject)
   })

@@ -7,6 +7,7 @@ import { isObject, type JsonObject, numberOf } from '../json-text.ts'
 import { STEP_WORK, spendWork } from '../work.ts'
 import { failedAssertion } from './assertions.ts'
 import type { JsonDocument, ResolvedSchema, Resource } from './document.ts'
+import { DEFERRED_SCHEMA } from './keywords.ts'
 import { matches } from './pattern.ts'
 
 /** Nested `anyOf` can take exponential time, so brokers bound the work spent on untrusted records. */
@@ -65,6 +66,7 @@ class Validator {
     const evaluated: Evaluated = outer !== null || hasUnevaluated(keywords) ? new Set() : null
     const failure =
       this.#validateReferences(schema, keywords, value, path, evaluated) ??
+      (DEFERRED_SCHEMA in schema ? this.apply(schema[DEFERRED_SCHEMA], value, path, evaluated) : null) ??
       this.#validateCombinators(keywords, value, path, evaluated) ??
       this.#validateConditional(keywords, value, path, evaluated) ??
       this.#validateArray(keywords, value, path, evaluated, resource) ??

@@ -8,7 +8,7 @@ import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
 import { STEP_WORK, spendWork } from '../work.ts'
 import type { JsonDocument, ResolvedSchema } from './document.ts'
-import { isOnlyReference } from './keywords.ts'
+import { DEFERRED_SCHEMA, isOnlyReference } from './keywords.ts'
 import { findViolation } from './validate.ts'
 
 const TYPES = ['null', 'boolean', 'string', 'number', 'integer', 'object', 'array'] as const
@@ -92,6 +92,11 @@ const MAX_REFERENCES = 100
 
 export class Views {
   readonly #cache = new WeakMap<object, View>()
+  readonly #appliesDeferred: boolean
+
+  constructor(appliesDeferred = true) {
+    this.#appliesDeferred = appliesDeferred
+  }
 
   /** Eagerly visits all subschemas to surface errors. Throws SchemaError. */
   buildAll(document: JsonDocument): View {
@@ -107,6 +112,9 @@ export class Views {
   }
 
   of(document: JsonDocument, schema: unknown, references = 0): View {
+    if (this.#appliesDeferred && isObject(schema) && DEFERRED_SCHEMA in schema) {
+      return this.of(document, schema[DEFERRED_SCHEMA], references)
+    }
     if (schema === true) return ANYTHING
     if (schema === false) return NOTHING
     if (!isObject(schema)) {

@@ -5,10 +5,10 @@ import * as v from 'valibot'
 import { describe, expect, expectTypeOf, it } from 'vitest'
 import { z } from 'zod'
 import * as mini from 'zod/mini'
-import { jsonFormat } from '../json/json.ts'
+import { type JsonSchema, jsonFormat } from '../json/json.ts'
 import { json } from './json-serde.ts'
 import type { SchemaSerde } from './serde.ts'
-import { jsonSchemaOf, type StandardSchema } from './standard-schema.ts'
+import type { StandardSchema } from './standard-schema.ts'
 
 const registry = { url: 'memory:', isInMemory: true } as RegistryConnection
 const context = { topic: 'orders', part: 'value', registry } as const
@@ -19,7 +19,7 @@ async function exchange<T, Input>(serde: SchemaSerde<T, Input>, value: NoInfer<I
   return [bytes.toString('utf8', 5), await serde.deserialize(bytes, context)]
 }
 
-const registered = (schema: StandardSchema) => jsonFormat.parse(JSON.stringify(jsonSchemaOf(schema)), [])
+const registered = (schema: StandardSchema) => jsonFormat.parse(json(schema).definition.text, [])
 
 describe.each<[string, StandardSchema<{ id: string; total?: number | undefined }, { id: string; total: number }>]>([
   ['zod', z.object({ id: z.string().refine((id) => id !== 'x'), total: z.number().default(1) })],
@@ -49,7 +49,9 @@ describe.each<[string, StandardSchema<{ id: string; total?: number | undefined }
 ])('a schema of %s', (_name, schema) => {
   it('writes its defaults, and has a JSON Schema', async () => {
     expect(await exchange(json(schema), { id: 'a' })).toEqual(['{"id":"a","total":1}', { id: 'a', total: 1 }])
-    expect(jsonSchemaOf(schema)).toMatchObject({ properties: { id: { type: 'string' }, total: { type: 'number' } } })
+    expect(JSON.parse(registered(schema).text)).toMatchObject({
+      properties: { id: { type: 'string' }, total: { type: 'number' } },
+    })
   })
 
   it('checks writes and reads', async () => {
@@ -81,6 +83,23 @@ it('transforms a value only once, and not in a state store', async () => {
   ])
   const cents = json(z.number().transform((n) => n * 100))
   expect(() => cents.serialize(200, { ...context, isInternal: true })).toThrow('its schema transforms it')
+})
+
+it.each<[string, StandardSchema]>([
+  ['a transformed input', z.object({ list: z.array(z.object({ n: z.number().transform((n) => n + 1) }).nullable()) })],
+  [
+    'a transformed output',
+    z.object({ list: z.array(z.object({ n: z.number() }).transform((item) => ({ ...item, more: 1 }))) }),
+  ],
+  [
+    'an intersection',
+    z.intersection(z.object({ list: z.array(z.object({ n: z.number() })) }), z.object({ secret: z.number() })),
+  ],
+  ['a loose object', v.looseObject({ list: v.array(v.object({ n: v.number() })) })],
+  ['ArkType', type({ list: type({ n: 'number' }).array() })],
+])('writes a record that matches the JSON Schema of %s', async (_name, schema) => {
+  const [text] = await exchange(json(schema), { list: [{ n: 1, secret: 1 }], secret: 1 })
+  expect((registered(schema) as JsonSchema).violation(JSON.parse(text))).toBeNull()
 })
 
 it('reads a large number, and loses no digits with exactNumbers', async () => {

@@ -11,8 +11,10 @@ import {
 } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import { type JsonSchema, jsonFormat } from '../json/json.ts'
+import { stripUndeclared } from '../json/strip.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { decodeValue } from './decode.ts'
+import { fitTemplate } from './schema-template.ts'
 import {
   createSerde,
   type Format,
@@ -23,9 +25,10 @@ import {
 } from './serde.ts'
 import {
   isStandardSchema,
-  jsonSchemaOf,
+  mayTransform,
   parseForValidation,
   type StandardSchema,
+  templateOf,
   validatedJson,
   validateOrThrow,
 } from './standard-schema.ts'
@@ -77,11 +80,18 @@ export function json(schema: object | string, options: StandardSchemaOptions = {
   const { exactNumbers } = options
   if (!isStandardSchema(schema)) return createSerde(options, validatingFormat(parseJsonSchema(schema), exactNumbers))
   const parse = exactNumbers === true ? parseForValidation : jsonParserFor(exactNumbers)
+  const template = options.jsonSchema === undefined ? templateOf(schema) : undefined
+  const jsonSchema = parseJsonSchema(options.jsonSchema ?? fitTemplate(template!))
+  const strip =
+    template !== undefined && mayTransform(schema)
+      ? (text: string): string => stringifyJson(stripUndeclared(jsonSchema.view, parseJson(text)))
+      : null
   return createSerde(options, {
     schemaType: 'JSON',
-    schema: parseJsonSchema(options.jsonSchema ?? jsonSchemaOf(schema)),
+    schema: jsonSchema,
+    template,
     indexes: null,
-    encode: (value, context) => after(validatedJson(schema, value, context, parse), (text) => Buffer.from(text)),
+    encode: (value, context) => after(validatedJson(schema, value, context, parse, strip), (text) => Buffer.from(text)),
     decode: ({ data }) => validateOrThrow(schema, parse(data.toString())),
   })
 }

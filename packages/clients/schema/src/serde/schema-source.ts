@@ -3,10 +3,17 @@ import type { RegistryConnection } from '@ottla/base'
 import type { Contracts } from '../contract/contracts.ts'
 import { loadMigration, type Migration } from '../contract/migration.ts'
 import { type WriterVersion, writerVersion } from '../contract/writer-version.ts'
-import { SchemaError } from '../format.ts'
+import { type Schema, SchemaError } from '../format.ts'
 import type { SchemaName } from './frame.ts'
 import { type KnownSchema, RegistryClient } from './registry-client.ts'
+import type { SchemaTemplate } from './schema-template.ts'
+import { schemaForSubject } from './subject-schema.ts'
 import type { ProbeTarget } from './topic-probe.ts'
+
+export interface OwnSchema extends KnownSchema {
+  /** Set for a Standard Schema. `schema` is then only its form in a new subject. */
+  readonly template?: SchemaTemplate | undefined
+}
 
 export interface SchemaSource {
   /** null in memory, where schemas have no rules. */
@@ -16,7 +23,7 @@ export interface SchemaSource {
   /** null if a reader with the schema `own` needs no migration for the records of `writer`. */
   migration(subject: string, writer: KnownSchema, own: KnownSchema): Migration | null | Promise<Migration | null>
   /** The id with which a subject's records are written. With `register` false, the subject must have the schema. */
-  idOf(subject: string, own: KnownSchema, register: boolean): WriterVersion | Promise<WriterVersion>
+  idOf(subject: string, own: OwnSchema, register: boolean): WriterVersion | Promise<WriterVersion>
   /** The schema that a record of this subject names. */
   schema(name: SchemaName, subject: string, target: ProbeTarget): KnownSchema | Promise<KnownSchema>
   /** Caches the schemas of all versions of a subject. Returns undefined if that is done. */
@@ -47,6 +54,7 @@ class RegistrySource implements SchemaSource {
     Map<KnownSchema, Map<string, Migration | null | Promise<Migration | null>>>
   >()
   readonly #ids = new WeakMap<KnownSchema, Map<string, WriterVersion>>()
+  readonly #fitted = new WeakMap<OwnSchema, Map<string, Promise<Schema>>>()
   readonly #schemas = new Map<number | string, KnownSchema>()
   readonly #loaded = new Set<string>()
 
@@ -71,7 +79,7 @@ class RegistrySource implements SchemaSource {
     if (!byWriter.has(writer)) byWriter.set(writer, new Map())
     const bySubject = byWriter.get(writer)!
     if (!bySubject.has(subject)) {
-      const loading = loadMigration(this.#client, subject, writer, own)
+      const loading = this.#loadMigration(subject, writer, own)
       bySubject.set(subject, loading)
       loading.then(
         (found) => bySubject.set(subject, found),
@@ -81,7 +89,7 @@ class RegistrySource implements SchemaSource {
     return bySubject.get(subject) ?? null
   }
 
-  idOf(subject: string, own: KnownSchema, register: boolean): WriterVersion | Promise<WriterVersion> {
+  idOf(subject: string, own: OwnSchema, register: boolean): WriterVersion | Promise<WriterVersion> {
     return this.#ids.get(own)?.get(subject) ?? this.#register(subject, own, register)
   }
 
@@ -98,10 +106,29 @@ class RegistrySource implements SchemaSource {
     return this.#loaded.has(subject) ? undefined : this.#loadVersions(subject)
   }
 
-  async #register(subject: string, own: KnownSchema, register: boolean): Promise<WriterVersion> {
-    const registered = await writerVersion(this.#client, subject, own, register)
+  async #register(subject: string, own: OwnSchema, register: boolean): Promise<WriterVersion> {
+    const registered = await writerVersion(this.#client, subject, await this.#inSubject(subject, own), register)
     this.#ids.set(own, (this.#ids.get(own) ?? new Map<string, WriterVersion>()).set(subject, registered))
     return registered
+  }
+
+  /** Concurrent calls share a lookup, because a batch of records can wait for the same id. */
+  async #inSubject(subject: string, own: OwnSchema): Promise<KnownSchema> {
+    if (own.template === undefined) return own
+    const bySubject = this.#fitted.get(own) ?? new Map<string, Promise<Schema>>()
+    this.#fitted.set(own, bySubject)
+    if (!bySubject.has(subject)) {
+      const loading = schemaForSubject(this.#client, subject, own.template)
+      bySubject.set(
+        subject,
+        loading.finally(() => bySubject.delete(subject)),
+      )
+    }
+    return { schemaType: own.schemaType, schema: await bySubject.get(subject)! }
+  }
+
+  async #loadMigration(subject: string, writer: KnownSchema, own: OwnSchema): Promise<Migration | null> {
+    return await loadMigration(this.#client, subject, writer, await this.#inSubject(subject, own))
   }
 
   async #load(name: SchemaName): Promise<KnownSchema> {

@@ -11,7 +11,8 @@ import type { ProtobufSchema } from '../protobuf/protobuf.ts'
 import { type FramedValue, type Headers, messageAt, toFramedValue } from './decode.ts'
 import { encodeHeader, headerName, namedSchema, parseFrame, type RegisteredIds, withPrefix } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
-import { type SchemaSource, sourceOf } from './schema-source.ts'
+import { type OwnSchema, type SchemaSource, sourceOf } from './schema-source.ts'
+import type { SchemaTemplate } from './schema-template.ts'
 
 export interface SerdeOptions {
   /** The URL of a registry for this serde alone. Default: the `registry` of the client that uses the serde. */
@@ -91,9 +92,11 @@ export interface SchemaDefinition {
   readonly schemaType: string
   readonly text: string
   readonly subject: string | undefined
+  /** Set for a Standard Schema, whose text then depends on the subject's versions. */
+  readonly template?: SchemaTemplate | undefined
 }
 
-export interface Format extends KnownSchema {
+export interface Format extends OwnSchema {
   /** The path to the message, for Protobuf. */
   readonly indexes: readonly number[] | null
   readonly encode: (value: unknown, context: Context) => Buffer | Promise<Buffer>
@@ -127,7 +130,7 @@ export function createSerde<T, Input>(options: SerdeOptions, format: Format): Sc
     return subjectRules.then((found) => Promise.reject(redactError(error, found) as Error))
   }
   return {
-    definition: { schemaType: format.schemaType, text: format.schema.text, subject: options.subject },
+    definition: definitionOf(format, options),
     serialize: (value, context) =>
       after(
         recover(
@@ -168,6 +171,10 @@ export function createSerde<T, Input>(options: SerdeOptions, format: Format): Sc
       ) as Promise<void> | undefined
     },
   }
+}
+
+function definitionOf({ schemaType, schema, template }: Format, { subject }: SerdeOptions): SchemaDefinition {
+  return { schemaType, text: schema.text, subject, template }
 }
 
 const MAX_CACHED_TOPICS = 1000

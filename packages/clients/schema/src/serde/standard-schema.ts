@@ -2,7 +2,9 @@
 import { after, Decimal, mayLoseDigits, parseJson, stringifyJson } from '@ottla/base'
 import { toJsonSchema } from '@valibot/to-json-schema'
 import { SchemaError } from '../format.ts'
+import type { JsonObject } from '../json-text.ts'
 import { isPlainObject } from '../plain-object.ts'
+import { type SchemaTemplate, toTemplate } from './schema-template.ts'
 import { type Context } from './serde.ts'
 
 interface Issue {
@@ -37,8 +39,15 @@ const TARGET_DRAFT = 'draft-07'
 /** These libraries throw for a custom check unless they are told to leave it out. */
 const LIBRARY_OPTIONS: Readonly<Record<string, object>> = {
   arktype: { fallback: { predicate: ({ base }: { readonly base: object }) => base } },
-  valibot: { errorMode: 'ignore' },
+  valibot: {
+    errorMode: 'ignore',
+    // The converter does not distinguish a loose object from one that strips.
+    overrideSchema: ({ valibotSchema, jsonSchema }: Record<'valibotSchema' | 'jsonSchema', JsonObject>) =>
+      valibotSchema['type'] === 'loose_object' ? { ...jsonSchema, additionalProperties: true } : undefined,
+  },
 }
+/** Their objects strip unknown properties by default. */
+const STRIPPING_VENDORS = ['zod', 'valibot']
 
 function convertSchema(schema: StandardSchema, side: Side): object {
   const { vendor, jsonSchema } = schema['~standard'] as { readonly vendor: string; readonly jsonSchema?: Converters }
@@ -48,34 +57,29 @@ function convertSchema(schema: StandardSchema, side: Side): object {
   return toJsonSchema(schema as never, { target: TARGET_DRAFT, typeMode: side, ...libraryOptions })
 }
 
-/**
- * Prefers the output schema, which declares that unknown properties are stripped: the registry needs that to accept a
- * new optional property. If the schema transforms values, records match the input schema instead.
- */
-export function jsonSchemaOf(schema: StandardSchema): object {
-  let input: object
+/** Describes the input of the schema, which is what a record must match. Throws SchemaError. */
+export function templateOf(schema: StandardSchema): SchemaTemplate {
   try {
-    input = convertSchema(schema, 'input')
+    const input = JSON.parse(JSON.stringify(convertSchema(schema, 'input'))) as JsonObject
+    return toTemplate(input, STRIPPING_VENDORS.includes(schema['~standard'].vendor))
   } catch (error) {
     throw new SchemaError(
       'INVALID_SCHEMA',
       `the ${schema['~standard'].vendor} schema cannot be converted to JSON Schema: ${(error as Error).message}. Use only JSON types, for example z.iso.datetime() for a time, or pass the JSON Schema too: json(schema, { jsonSchema })`,
     )
   }
-  try {
-    const output = convertSchema(schema, 'output')
-    return shapeOf(output) === shapeOf(input) ? output : input
-  } catch {
-    return input
-  }
 }
 
-/** Ignores the differences caused by defaults and by stripping unknown properties. */
-function shapeOf(schema: object): string {
-  return JSON.stringify(schema, (name, value: unknown) => {
-    if ((name === 'required' && Array.isArray(value)) || (name === 'additionalProperties' && value === false)) return
-    return isPlainObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value
-  })
+/** Whether a transformation may leave undeclared properties in a record. zod fails to convert the output of one. */
+export function mayTransform(schema: StandardSchema): boolean {
+  const { vendor } = schema['~standard']
+  if (vendor !== 'zod') return STRIPPING_VENDORS.includes(vendor)
+  try {
+    convertSchema(schema, 'output')
+    return false
+  } catch {
+    return true
+  }
 }
 
 /** `z.number()` rejects a bigint, so a large integer is a number if JavaScript writes that number in the same way. */
@@ -109,21 +113,27 @@ function validate(schema: StandardSchema, value: unknown): Result<unknown> | Pro
 
 /**
  * Returns JSON from which a reader gets the output for this value. That is the output itself, with its defaults and
- * without unknown properties. If a transformation would change it again, it is the input.
+ * without unknown properties. If a transformation would change it again, it is the input. `strip` removes
+ * the properties that the JSON Schema does not declare.
  */
 export function validatedJson(
   schema: StandardSchema,
   value: unknown,
   context: Context,
   parse: (text: string) => unknown,
+  strip: ((text: string) => string) | null,
 ): string | Promise<string> {
   return after(validateOrThrow(schema, value), (output) => {
+    const ifRoundTrips = (text: string): string | null | Promise<string | null> =>
+      after(validate(schema, parse(text)), (read) => (!read.issues && isDeepEqual(read.value, output) ? text : null))
     const textIfRoundTrips = (written: unknown): string | null | Promise<string | null> => {
       const text = stringifyJson(written) as string | undefined
       if (text === undefined) return null
-      return after(validate(schema, parse(text)), (read) =>
-        !read.issues && isDeepEqual(read.value, output) ? text : null,
-      )
+      const stripped = strip?.(text) ?? text
+      // A preprocessing step may depend on an undeclared property.
+      return stripped === text
+        ? ifRoundTrips(text)
+        : after(ifRoundTrips(stripped), (kept) => kept ?? ifRoundTrips(text))
     }
     return after(textIfRoundTrips(output), (text) => {
       if (text !== null) return text

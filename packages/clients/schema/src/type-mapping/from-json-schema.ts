@@ -1,7 +1,7 @@
 import { groupBy, parseJson } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import type { JsonDocument } from '../json/document.ts'
-import { isOnlyReference } from '../json/keywords.ts'
+import { DEFERRED_SCHEMA, isOnlyReference } from '../json/keywords.ts'
 import { exactIntegerOf, isObject, type JsonObject, numberOf, sortedJson } from '../json-text.ts'
 import { STEP_WORK, spendWork, withBudget } from '../work.ts'
 import { LogicalType } from './connect-schema.ts'
@@ -102,6 +102,7 @@ class Mapper {
       spendWork(STEP_WORK)
       if (!isObject(schema) || seen.has(schema)) continue
       seen.add(schema)
+      if (DEFERRED_SCHEMA in schema) stack.push(schema[DEFERRED_SCHEMA])
       if (this.#inference === 'conservative' && 'allOf' in schema) return { parts: [], isNullable }
       const { $ref, allOf } = this.#inference === 'inline' ? {} : schema
       const branches = this.#branchesOf(schema)

@@ -30,7 +30,9 @@ it('restores a deleted topic into its live cluster, with the offsets of idle gro
   await site.pass(3000)
   await site.backUp()
   await expect(restore(site)).rejects.toThrow(`--at ${new Date(atMs).toISOString()}`)
-  expect((await restore(site, { atMs, allowReprocessing: true })).problems).toEqual([expect.stringMatching(/group busy.*orders-0 at 1/)])
+  expect((await restore(site, { atMs, allowReprocessing: true })).problems).toEqual([
+    expect.stringMatching(/group busy.*orders-0 at 1/),
+  ])
   await site.write('orders', ['c'])
   expect(await site.read(site.kafka, 'orders')).toEqual(['0:a', '1:b', '2:c'])
   const committed = await site.run(groups.committed('idle'))
@@ -106,7 +108,9 @@ it('refuses to make a Streams application or a SQL query count records again', a
   await site.run(topics.create('unknown-topology-reports'))
   await site.run(topics.delete('orders'))
 
-  await expect(restore(site)).rejects.toThrow(/queries java, newer, unknown; consumer groups plain\. .*--allow-reprocessing/)
+  await expect(restore(site)).rejects.toThrow(
+    /queries java, newer, unknown; consumer groups plain\. .*--allow-reprocessing/,
+  )
   await restore(site, { as: 'copy' })
   await restore(site, { allowReprocessing: true })
   expect(await site.run(groups.committed('java'))).toMatchObject([{ offset: 1 }])

@@ -44,7 +44,12 @@ export async function findAffectedApplications(
   const orphanedTopics = names.filter(
     (name) => topicPolicy(name).owner === 'Streams' && ![...current].some((id) => name.startsWith(`${id}-`)),
   )
-  return { readers: readers.sort(), gone, unaffected: [...current].filter((id) => !readers.includes(id)), orphanedTopics }
+  return {
+    readers: readers.sort(),
+    gone,
+    unaffected: [...current].filter((id) => !readers.includes(id)),
+    orphanedTopics,
+  }
 }
 
 /** Java's applications write no reports. An internal topic belongs to the longest group id that fits its name. */

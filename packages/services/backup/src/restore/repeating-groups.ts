@@ -20,7 +20,9 @@ export async function findRepeatingGroups(kafka: Kafka, plan: RestorePlan, topic
   const active = new Set(live.flatMap(({ groupId, state }) => (/^(Empty|Dead)$/.test(state) ? [] : groupId)))
   const repeats = ({ groupId, offsets }: SavedGroup): boolean => {
     const own = new Map(offsets.flatMap((saved) => (saved.topic === topic ? [[saved.partition, saved.offset]] : [])))
-    return own.size > 0 && (active.has(groupId) || cuts.some(({ log, offset }) => (own.get(log.partition) ?? 0) < offset))
+    return (
+      own.size > 0 && (active.has(groupId) || cuts.some(({ log, offset }) => (own.get(log.partition) ?? 0) < offset))
+    )
   }
   const known = new Set(plan.groups.flatMap(({ groupId, offsets }) => (offsets.length > 0 ? groupId : [])))
   const newer = live.filter(({ groupId }) => !known.has(groupId))

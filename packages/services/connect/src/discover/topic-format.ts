@@ -1,4 +1,4 @@
-/** Finds the converters for a topic: from its query, the registry, the user or other connectors. Its records can refute them. */
+/** Finds a topic's converters in its query, the registry, the options or other connectors, and checks its records. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN, hidePasswords } from '@ottla/base'
@@ -166,7 +166,8 @@ async function formatFromRecords(
   const keys = await read('key', key)
   const values = await read('value', value)
   const events = values.filter(isChangeEvent)
-  const hasRows = values.some((data) => isFields(data.value)) && (isTable || events.some(({ schema }) => schema !== null))
+  const hasRows =
+    values.some((data) => isFields(data.value)) && (isTable || events.some(({ schema }) => schema !== null))
   const firstKey = keys.find((data) => data.value !== null)
   const isWindowed = await hasWindowSuffix(records[0]!, sampleConverter('key', key, sources), keys[0]!)
   const described = describeKey(firstKey, layout)

@@ -105,7 +105,11 @@ it.each([
   await write(...kept.map((key) => record(key, { name: key }, text)), ...refused.map((key) => record(key, null, text)))
   // The helper cannot read an integer beyond 2^53.
   run('CREATE TABLE names AS SELECT 0 AS id, name FROM orders; DROP TABLE orders; ALTER TABLE names RENAME TO orders')
-  expect(rows().map(({ name }) => name).sort()).toEqual(kept.toSorted())
+  expect(
+    rows()
+      .map((row) => (row as { name: string }).name)
+      .sort(),
+  ).toEqual(kept.toSorted())
   expect(rejected).toHaveLength(refused.length)
 })
 

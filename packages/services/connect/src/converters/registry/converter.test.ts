@@ -358,7 +358,8 @@ it.each([
 })
 
 it('needs an option to cut a Protobuf timestamp to milliseconds', async () => {
-  const schema = 'syntax = "proto3"; import "google/protobuf/timestamp.proto"; message M { google.protobuf.Timestamp at = 1; }'
+  const schema =
+    'syntax = "proto3"; import "google/protobuf/timestamp.proto"; message M { google.protobuf.Timestamp at = 1; }'
   const { url } = await startRegistry({ schemaType: 'PROTOBUF', schema })
   const oneSecondAndOneNano = Buffer.from([0, 0, 0, 0, 1, 0, 10, 4, 8, 1, 16, 1])
   const read = async (settings = {}): Promise<unknown> =>

@@ -1,6 +1,13 @@
 /** Confluent's ProtobufConverter. */
 
-import { decodeValue, encodeProto, findLostNull, type KnownSchema, type ParsedProto, type ProtobufSchema } from '@ottla/schema'
+import {
+  decodeValue,
+  encodeProto,
+  findLostNull,
+  type KnownSchema,
+  type ParsedProto,
+  type ProtobufSchema,
+} from '@ottla/schema'
 import { type NullEncoding, toProtobufSchema } from '@ottla/schema/type-mapping'
 import { boolean } from '../../config/key.ts'
 import { type Config, readConfig } from '../../config/read.ts'
