@@ -125,6 +125,24 @@ export const orders = topic('orders', { key: avro('"string"'), value: avro('"int
   expect(await output('apply', '-f', project)).toBe('')
 })
 
+it('adds and removes the optional fields of a zod schema under FULL', async () => {
+  const projectWith = (fields: string): string =>
+    fileWith('topicsFrom: ./events.mjs\nschemas:\n  orders-value: { compatibility: FULL }\n', {
+      'events.mjs': `import { topic } from "${import.meta.resolve('@ottla/client')}"
+import { json } from "${import.meta.resolve('@ottla/schema/serdes')}"
+import { z } from "${import.meta.resolve('zod')}"
+export const orders = topic('orders', { value: json(z.object({ id: z.string().default(() => crypto.randomUUID()), ${fields} })) })`,
+    })
+  await using cluster = await startKafka({ project: projectWith('') })
+  use(cluster)
+  const applyWith = (fields: string): Promise<string> => output('apply', '-f', projectWith(fields), '--yes')
+  expect(await applyWith('')).toBe('')
+  expect(await applyWith('note: z.string().optional()')).toContain('a new version after 1')
+  expect(await applyWith('gift: z.boolean().optional()')).toContain('a new version after 2')
+  expect(await applyWith('')).toBe('')
+  await expect(applyWith('total: z.number()')).rejects.toThrow('is not compatible (FULL)')
+})
+
 it('notices a changed secret, and never shows it', async () => {
   await using cluster = await startKafka({ connect: true })
   use(cluster)
