@@ -1,7 +1,9 @@
 // Follows docs/integrate/logs.md with Debian's rsyslog and syslog-ng, on a secured broker that is killed on the way.
 // The files of the guide are included by a main configuration that reads a TCP port instead of the system's log.
+import { once } from 'node:events'
 import { appendFileSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { connect, type Socket } from 'node:net'
+import { createServer } from 'node:http'
+import { type AddressInfo, connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { codeBlocks, readManual } from '@ottla/testing/test-support'
@@ -89,7 +91,11 @@ test.each([
   await runOttla(['secure', 'init', address, '--dir', secure])
   appendFileSync(join(secure, 'server.properties'), `${brokerSettings}ottla.http.address=127.0.0.1:0\n`)
 
-  const noRegistry = `http://127.0.0.1:${await freePort()}`
+  // SQL refuses to run if a named registry is down, so this one reports that it has no subjects.
+  const empty = createServer((_, response) => response.writeHead(404).end()).listen(0, '127.0.0.1')
+  onTestFinished(() => empty.close().closeAllConnections())
+  await once(empty, 'listening')
+  const noRegistry = `http://127.0.0.1:${(empty.address() as AddressInfo).port}`
   const output = (): string => children.map((child) => child.output()).join('\n')
   const run = (command: string): Promise<string> => {
     const options = `--config ${secure}/client.properties${command.includes(' sql ') ? ' --no-server' : ''}`
