@@ -4,6 +4,7 @@ import { output, type Ran, removeScratch, run, scratchDir } from '@ottla/cli/tes
 import { Kafka } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterEach, expect, it, vi } from 'vitest'
+import { planProject, readProject } from './index.ts'
 
 afterEach(() => {
   vi.unstubAllEnvs()
@@ -141,6 +142,14 @@ export const orders = topic('orders', { value: json(z.object({ id: z.string().de
   expect(await applyWith('gift: z.boolean().optional()')).toContain('a new version after 2')
   expect(await applyWith('')).toBe('')
   await expect(applyWith('total: z.number()')).rejects.toThrow('is not compatible (FULL)')
+
+  await using kafka = new Kafka({ brokers: cluster.brokers })
+  const project = await readProject(projectWith('total: z.number()'), {})
+  const planForDev = () =>
+    planProject(project, { kafka, registryUrl: cluster.registryUrl, connectUrl: '' }, { isLocal: true })
+  await expect(planForDev()).rejects.toThrow('run: ottla schema delete orders-value')
+  await output('schema', 'delete', 'orders-value', '--yes')
+  expect((await planForDev()).changes).toMatchObject([{ action: 'create', name: 'orders-value' }])
 })
 
 it('notices a changed secret, and never shows it', async () => {

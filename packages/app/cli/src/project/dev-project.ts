@@ -27,10 +27,7 @@ export async function devProject({ project: given }: DevOptions): Promise<ApplyP
       return lines.map((line) => `  ${line}\n`).join('')
     } catch (error) {
       if (!(error instanceof ProjectError)) throw error
-      const discard = error.problems.some((problem) => /the schema of .+ is not compatible/.test(problem))
-        ? ' To discard the old schema, then run `ottla schema delete SUBJECT`. Its records stay in the topic.'
-        : ''
-      throw new ProjectError([...error.problems, `To start without the project file, add --no-project.${discard}`])
+      throw new ProjectError([...error.problems, 'To start without the project file, add --no-project.'])
     }
   }
 }

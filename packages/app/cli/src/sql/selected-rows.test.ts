@@ -10,7 +10,7 @@ it('ends a query that needs too much memory', async () => {
   await kafka.producer().sendBatch('notes', Array(30).fill({ value: '{"n":1}' }))
   const call = { limit: 1, signal: new AbortController().signal, checkTopic: () => {} }
   const query = "select lpad('', 10000000, 'a') as wide from notes order by n"
-  await expect(selectedRows({ kafka, registry: new RegistryClient('http://127.0.0.1:1') }, { X: [] }, query, call)).rejects.toThrow(
-    'exceeded its memory',
-  )
+  await expect(
+    selectedRows({ kafka, registry: new RegistryClient('http://127.0.0.1:1') }, { X: [] }, query, call),
+  ).rejects.toThrow('exceeded its memory')
 })

@@ -1,3 +1,4 @@
+import { shellQuote } from '@ottla/base/escape'
 import { isManagedTopic } from '@ottla/base/system-topics'
 import { describeIncompatibility, findIncompatibilities } from '@ottla/registry/compatibility'
 import {
@@ -50,7 +51,10 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   }
   if (found === null && latest !== undefined) {
     const refusal = await subjects.refusal(declared, versions, ownLevel)
-    if (refusal !== null) draft.problems.push(`${location}: the schema of ${subject} is not compatible ${refusal}`)
+    if (refusal !== null) {
+      const advice = draft.isLocal === true ? discardAdvice(subject) : ''
+      draft.problems.push(`${location}: the schema of ${subject} is not compatible ${refusal}${advice}`)
+    }
   }
   const changed = contract === undefined ? [] : contractChanges(contract, await registry.latestVersion(subject))
   const details = [
@@ -70,6 +74,10 @@ async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: 
   }
   const action = latest === undefined ? 'create' : 'update'
   if (details.length > 0) draft.changes.push({ action, kind: 'schema', name: subject, details, apply })
+}
+
+function discardAdvice(subject: string): string {
+  return `. To discard the old schema but keep its records, start without the project file and run: ottla schema delete ${shellQuote(subject)}`
 }
 
 function adviceFor(reasons: string, level: Level): string {

@@ -66,7 +66,6 @@ class Validator {
     const evaluated: Evaluated = outer !== null || hasUnevaluated(keywords) ? new Set() : null
     const failure =
       this.#validateReferences(schema, keywords, value, path, evaluated) ??
-      (DEFERRED_SCHEMA in schema ? this.apply(schema[DEFERRED_SCHEMA], value, path, evaluated) : null) ??
       this.#validateCombinators(keywords, value, path, evaluated) ??
       this.#validateConditional(keywords, value, path, evaluated) ??
       this.#validateArray(keywords, value, path, evaluated, resource) ??
@@ -106,7 +105,7 @@ class Validator {
       const failure = this.apply(this.#resolveReference(keyword, reference, schema), value, path, evaluated)
       if (failure !== null) return failure
     }
-    return null
+    return DEFERRED_SCHEMA in schema ? this.apply(schema[DEFERRED_SCHEMA], value, path, evaluated) : null
   }
 
   /** If a dynamic reference leads to a dynamic anchor, the outermost resource with the same anchor replaces it. */

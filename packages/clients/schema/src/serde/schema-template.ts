@@ -29,7 +29,8 @@ function mapSubschemas(schema: JsonObject, visitor: Visitor): Record<string, unk
 }
 
 const objectOf = (value: unknown): JsonObject => (isObject(value) ? value : {})
-const requiredOf = ({ required }: JsonObject): readonly string[] => (Array.isArray(required) ? required : [])
+const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
+const requiredOf = ({ required }: JsonObject): readonly string[] => listOf(required).map(String)
 const isEmpty = (schema: unknown): boolean => schema === true || (isObject(schema) && Object.keys(schema).length === 0)
 const isOpen = ({ additionalProperties = true }: JsonObject): boolean => isEmpty(additionalProperties)
 
@@ -99,12 +100,11 @@ export function fitTemplate(template: SchemaTemplate, previous: JsonObject = {},
 function counterpartOf(schema: JsonObject, previous: unknown, key: string | number | null): JsonObject | undefined {
   const signatureOf = ({ type, properties }: JsonObject): string =>
     sortedJson([type ?? null, Object.values(objectOf(properties)).flatMap((inner) => objectOf(inner)['const'] ?? [])])
-  const found =
-    typeof key === 'number' && Array.isArray(previous)
-      ? [previous[key], ...previous].find((branch) => isObject(branch) && signatureOf(branch) === signatureOf(schema))
-      : key === null
-        ? previous
-        : Object.hasOwn(objectOf(previous), key) && objectOf(previous)[key]
+  if (typeof key === 'number') {
+    const branches = listOf(previous)
+    return [branches[key], ...branches].filter(isObject).find((branch) => signatureOf(branch) === signatureOf(schema))
+  }
+  const found = key === null ? previous : Object.hasOwn(objectOf(previous), key) && objectOf(previous)[key]
   return isObject(found) ? found : undefined
 }
 

@@ -147,8 +147,7 @@ export function chooseRecordStrategy(table: Table, format: TopicFormat | undefin
     ...(mayOmit && columnListProps(table, format)),
     'replace.null.with.default': 'false',
     ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),
-    ...transformChainProps(steps),
-    ...(Object.keys(steps).length === 0 ? {} : TOMBSTONE_PREDICATE),
+    ...tombstoneChainProps(steps),
     ...(deletes ? format!.key : { 'key.converter': STRING_CONVERTER }),
     ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON_PROPS),
   }
@@ -171,9 +170,11 @@ function summarize(keys: readonly string[], deletes: boolean, skips: boolean): s
   return `a record replaces the row with the same ${names}. ${tombstones}`
 }
 
-function transformChainProps(steps: Readonly<Record<string, Props>>): Props {
+/** Each step depends on whether the record is a tombstone. */
+function tombstoneChainProps(steps: Readonly<Record<string, Props>>): Props {
   const settings = Object.entries(steps).flatMap(([step, own]) =>
     Object.entries(own).map(([name, value]) => [`transforms.${step}.${name}`, value] as const),
   )
-  return settings.length === 0 ? {} : { transforms: Object.keys(steps).join(','), ...Object.fromEntries(settings) }
+  if (settings.length === 0) return {}
+  return { transforms: Object.keys(steps).join(','), ...Object.fromEntries(settings), ...TOMBSTONE_PREDICATE }
 }

@@ -53,8 +53,9 @@ function withProtobufValues({ schema, read }: TypedReader, { logical }: DataType
       read: (parts) => decimalToText((parts as Fields)['value'] as Buffer, (parts as Numbers)['scale']!),
     }
   }
-  if (logical !== undefined)
+  if (logical !== undefined) {
     return { schema, read: (parts) => new Date(epochMs(logical.kind, parts as Numbers, mayRound)) }
+  }
   if (schema.type === 'map') return { schema: { ...schema, keys: { ...schema.keys!, optional: false } }, read }
   // An unknown enum value is decoded as its number.
   if (schema.type === 'string') return { schema, read: String }
