@@ -454,5 +454,9 @@ export const stages: readonly Stage[] = [
   interop('streams/kills', 110, {
     covers: ['packages/clients/streams/', 'packages/clients/streams-state/'],
   }),
+  interop('streams/life-cycle', 240, {
+    requiredBy: ['packages/clients/streams/src/manifest/', 'packages/clients/platform/src/applications/'],
+    covers: ['packages/clients/streams/'],
+  }),
   interop('streams/tools', 40, { covers: ['packages/cluster/coordinator/src/group/streams/'] }),
 ]

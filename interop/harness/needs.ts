@@ -160,6 +160,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'streams/java-exactly-once': ['kafka', 'kafka-streams', 'java-client', 'book'],
   'streams/java-handover': ['kafka', 'kafka-streams', 'book'],
   'streams/kills': [],
+  'streams/life-cycle': ['kafka'],
   'upgrade/programs': ['releases'],
   'upgrade/stored-data': ['releases', 'postgresql'],
   'streams/tools': ['kafka', 'kafka-streams', 'java-client'],
