@@ -87,6 +87,12 @@ export { decodeReplicaLogEnd, encodeReplicaLogEnd, type ReplicaLogEnd } from './
 export { DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
 export { requestsSafeShutdown, SAFE_SHUTDOWN_FIELD } from './safe-shutdown.ts'
 export { HIDDEN_TOPICS_TAG, SECURITY_CONTEXT_TAG } from './security-context.ts'
+export {
+  PartitionCountError,
+  streamsPartitionCounts,
+  streamsSourcesOf,
+  streamsTaskCount,
+} from './streams-partitions.ts'
 export { contains, type Field, type Struct } from './table/schema.ts'
 export {
   decodeTransactionReport,

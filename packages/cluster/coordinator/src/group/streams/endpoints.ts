@@ -7,9 +7,9 @@ import {
   type StreamsGroupHeartbeatResponseTopicPartition,
   type StreamsGroupMemberMetadataValue,
   type StreamsGroupTopologyValue,
+  streamsSourcesOf,
 } from '@ottla/protocol'
 import type { TopicResolver } from '../context.ts'
-import { sourcesOf } from './partition-counts.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import { groupBySubtopology, type TaskEpochs, type TaskKey } from './tasks.ts'
 
@@ -49,7 +49,7 @@ function partitionsOf(
 ): StreamsGroupHeartbeatResponseTopicPartition[] {
   return groupBySubtopology(tasks).flatMap(({ subtopologyId, partitions }) => {
     const subtopology = subtopologies.find((candidate) => candidate.subtopologyId === subtopologyId)
-    return (subtopology === undefined ? [] : sourcesOf(subtopology)).flatMap((topic) => {
+    return (subtopology === undefined ? [] : streamsSourcesOf(subtopology)).flatMap((topic) => {
       const existing = partitions.filter((partition) => partition < (topics.partitionCountOf(topic) ?? 0))
       return existing.length === 0
         ? []

@@ -10,12 +10,12 @@ import {
   ErrorCode,
   type OffsetCommitRequest,
   type StreamsGroupDescribeResponse,
+  streamsSourcesOf,
   type StreamsGroupTopologyValueTopicInfo as TopicInfo,
 } from '@ottla/protocol'
 import { describeMissingGroup } from '../admin.ts'
 import { FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH, type Group, type RetentionStart } from '../group.ts'
 import { type GroupRecord, streamsRecords } from '../records.ts'
-import { sourcesOf } from './partition-counts.ts'
 import { MemberState, NEW_MEMBER } from './reconcile.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import { groupBySubtopology, type TaskKey, type TaskKind, taskKey } from './tasks.ts'
@@ -167,7 +167,9 @@ export class StreamsGroup implements Group {
 
   /** The task that reads the partition. null if the application does not read the topic. */
   #taskOf(topic: string, partition: number): TaskKey | null {
-    const subtopology = this.#stored.topology?.subtopologies.find((candidate) => sourcesOf(candidate).includes(topic))
+    const subtopology = this.#stored.topology?.subtopologies.find((candidate) =>
+      streamsSourcesOf(candidate).includes(topic),
+    )
     return subtopology === undefined ? null : taskKey(subtopology.subtopologyId, partition)
   }
 }

@@ -1,8 +1,15 @@
 /** Compares the topology of a Streams application with the topics of the cluster. */
-import type { StreamsGroupTopologyValue, StreamsGroupTopologyValueTopicInfo as TopicInfo } from '@ottla/protocol'
+import {
+  ErrorCode,
+  PartitionCountError,
+  type StreamsGroupTopologyValue,
+  streamsPartitionCounts,
+  streamsTaskCount,
+  type StreamsGroupTopologyValueTopicInfo as TopicInfo,
+} from '@ottla/protocol'
 import type { TopicCatalog } from '../context.ts'
+import { GroupError } from '../group-error.ts'
 import { topicsHash } from '../topics-hash.ts'
-import { partitionCounts, taskCount } from './partition-counts.ts'
 import { TopicConfigurationError, TopologyStatus } from './status.ts'
 
 export interface ConfiguredTopology {
@@ -43,7 +50,7 @@ export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: 
         `Source topics ${summarizeTopics(missingSources)} are missing.`,
       )
     }
-    const counts = partitionCounts(subtopologies, existing)
+    const counts = streamsPartitionCounts(subtopologies, existing)
     const missing = [...internal.values()]
       .filter(({ name }) => existing(name) === null)
       .map((topic) => ({ ...topic, partitions: counts.get(topic.name)! }))
@@ -53,7 +60,7 @@ export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: 
       .toSorted((a, b) => (a.subtopologyId < b.subtopologyId ? -1 : 1))
       .map((subtopology) => {
         const isStateful = subtopology.stateChangelogTopics.length > 0
-        return [subtopology.subtopologyId, { taskCount: taskCount(subtopology, countOf), isStateful }] as const
+        return [subtopology.subtopologyId, { taskCount: streamsTaskCount(subtopology, countOf), isStateful }] as const
       })
     const problem =
       missing.length === 0
@@ -63,10 +70,17 @@ export function configure({ subtopologies }: StreamsGroupTopologyValue, topics: 
             `Internal topics are missing: ${summarizeTopics(missing.map(({ name }) => name))}`,
           )
     return { metadataHash, subtopologies: new Map(configured), partitionCounts: counts, missing, problem }
-  } catch (error) {
+  } catch (cause) {
+    const error = cause instanceof PartitionCountError ? toGroupProblem(cause) : cause
     if (!(error instanceof TopicConfigurationError)) throw error
     return { metadataHash, subtopologies: null, partitionCounts: new Map(), missing: [], problem: error }
   }
+}
+
+function toGroupProblem({ message, counts }: PartitionCountError): Error {
+  return counts.size === 0
+    ? new GroupError(ErrorCode.STREAMS_INVALID_TOPOLOGY, message)
+    : new TopicConfigurationError(TopologyStatus.INCORRECTLY_PARTITIONED_TOPICS, message)
 }
 
 function checkCount(topic: string, existing: number | null, expected: number): void {

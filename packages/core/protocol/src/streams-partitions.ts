@@ -1,18 +1,29 @@
-/** Decides how many partitions the internal topics of a Streams application need. */
+/**
+ * Decides how many partitions the internal topics of a Streams application need. Clients create these topics and
+ * brokers check them, so both must use this algorithm, which is also that of Java's.
+ */
 
 import { maxOf } from '@ottla/base/arrays'
-import { ErrorCode, type StreamsGroupTopologyValueSubtopology as Subtopology } from '@ottla/protocol'
-import { GroupError } from '../group-error.ts'
-import { TopicConfigurationError, TopologyStatus } from './status.ts'
+import type { StreamsGroupTopologyValueSubtopology as Subtopology } from './generated/index.ts'
+
+export class PartitionCountError extends Error {
+  override name = 'PartitionCountError'
+  /** The joined topics whose counts differ. Empty if the topology is invalid regardless of its topics. */
+  readonly counts: ReadonlyMap<string, number>
+
+  constructor(message: string, counts: ReadonlyMap<string, number> = new Map()) {
+    super(message)
+    this.counts = counts
+  }
+}
 
 type PartitionCountLookup = (topic: string) => number | null
 
 /**
  * Returns the number of partitions by topic, for repartition topics and changelog topics. `existing` returns the number
- * of partitions of a topic that exists. Throws TopicConfigurationError if topics cannot be read together, and
- * GroupError if the topology cannot work.
+ * of partitions of a topic that exists. Throws PartitionCountError.
  */
-export function partitionCounts(
+export function streamsPartitionCounts(
   subtopologies: readonly Subtopology[],
   existing: PartitionCountLookup,
 ): Map<string, number> {
@@ -22,19 +33,21 @@ export function partitionCounts(
     for (const topics of copartitionedTopics(subtopology)) alignCounts(topics, subtopologies, countOf, counts)
   }
   for (const subtopology of subtopologies) {
-    for (const { name } of subtopology.stateChangelogTopics) counts.set(name, taskCount(subtopology, countOf))
+    for (const { name } of subtopology.stateChangelogTopics) counts.set(name, streamsTaskCount(subtopology, countOf))
   }
   return counts
 }
 
 /** A subtopology has as many tasks as its largest source topic has partitions. */
-export function taskCount(subtopology: Subtopology, countOf: PartitionCountLookup): number {
-  const sources = sourcesOf(subtopology)
-  if (sources.length === 0) throw invalid(`No source topics found for subtopology ${subtopology.subtopologyId}`)
+export function streamsTaskCount(subtopology: Subtopology, countOf: PartitionCountLookup): number {
+  const sources = streamsSourcesOf(subtopology)
+  if (sources.length === 0) {
+    throw new PartitionCountError(`No source topics found for subtopology ${subtopology.subtopologyId}`)
+  }
   return maxOf(sources.map((topic) => countOf(topic) ?? 0))
 }
 
-export function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology): string[] {
+export function streamsSourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology): string[] {
   return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)]
 }
 
@@ -59,13 +72,13 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Part
       }
     }
     if (unresolved > 0 && unresolved === lastUnresolved) {
-      throw invalid(
+      throw new PartitionCountError(
         'Failed to compute number of partitions for all repartition topics. There may be loops in the topology that cannot be resolved.',
       )
     }
   }
   if (sources.some(({ name }) => !counts.has(name))) {
-    throw invalid(
+    throw new PartitionCountError(
       'Failed to compute number of partitions for all repartition topics, because a repartition source topic is never used as a sink topic.',
     )
   }
@@ -96,19 +109,21 @@ function alignCounts(
   const external = topics.filter((topic) => !internal.includes(topic))
   const referenceTopics = external.length > 0 ? external : internal.filter((topic) => fixed.has(topic))
   const distinctCounts = [...new Set(referenceTopics.map((topic) => countOf(topic) ?? 0))]
+  const mismatch = (message: string, involved: readonly string[]): PartitionCountError =>
+    new PartitionCountError(message, new Map(involved.map((topic) => [topic, countOf(topic) ?? 0])))
   if (distinctCounts.length > 1) {
     const list = referenceTopics.toSorted().map((topic) => `${topic}=${countOf(topic)}`)
-    throw new TopicConfigurationError(
-      TopologyStatus.INCORRECTLY_PARTITIONED_TOPICS,
+    throw mismatch(
       `Following topics do not have the same number of partitions: [{${list.join(', ')}}]`,
+      referenceTopics,
     )
   }
   const count = distinctCounts[0] ?? maxOf(internal.map((topic) => countOf(topic) ?? 0))
   for (const topic of internal) {
     if (fixed.has(topic) && countOf(topic) !== count) {
-      throw new TopicConfigurationError(
-        TopologyStatus.INCORRECTLY_PARTITIONED_TOPICS,
+      throw mismatch(
         `Number of partitions [${countOf(topic)}] of repartition topic [${topic}] doesn't match number of partitions [${count}] of the source topic.`,
+        [topic, ...external],
       )
     }
     counts.set(topic, count)
@@ -116,9 +131,7 @@ function alignCounts(
 }
 
 function throwInvalidTopicIndex(index: number): never {
-  throw invalid(`A copartition group references topic index ${index}, but the subtopology has fewer topics.`)
-}
-
-function invalid(message: string): GroupError {
-  return new GroupError(ErrorCode.STREAMS_INVALID_TOPOLOGY, message)
+  throw new PartitionCountError(
+    `A copartition group references topic index ${index}, but the subtopology has fewer topics.`,
+  )
 }
