@@ -102,7 +102,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'protocol', 'client', 'schema'),
     tests: below('testing'),
-    entryPoints: ['/copy-check', '/erasure', '/scan-sample'],
+    entryPoints: ['/copy-check', '/erasure', '/manifest', '/scan-sample'],
   },
   'service-kit': {
     level: 4,
@@ -123,7 +123,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   streams: {
     level: 4,
     pure: true,
-    imports: below('base', 'http-client', 'http', 'protocol', 'client', 'streams-state'),
+    imports: below('base', 'http-client', 'http', 'protocol', 'client', 'platform', 'streams-state'),
     tests: below('testing'),
     entryPoints: ['/testing'],
   },

@@ -44,6 +44,8 @@ export interface Serde<T> {
   prepare?(context: SerdeContext): Promise<void> | undefined
   /** Preloads whatever `deserialize` needs to decode these bytes synchronously. They may have trailing data. */
   prepareFor?(bytes: Buffer, context: SerdeContext): Promise<void> | undefined
+  /** @internal Names the encoding in the manifest of a Streams application, so it must not change. */
+  readonly format?: string
 }
 
 /** A serde's input type, which may be wider than its output: for example, fields with defaults are optional. */
@@ -102,12 +104,12 @@ export function topic<K = Buffer, V = Buffer, KeyInput = K, ValueInput = V>(
 
 /** A serde for bytes. It does not change them. */
 export function bytes(): Serde<Buffer> {
-  return { serialize: (value) => value, deserialize: (value) => Buffer.from(value) }
+  return { format: 'bytes', serialize: (value) => value, deserialize: (value) => Buffer.from(value) }
 }
 
 /** A serde for strings, which are encoded as UTF-8. */
 export function string(): Serde<string> {
-  return { serialize: (value) => value, deserialize: (value) => value.toString('utf8') }
+  return { format: 'string', serialize: (value) => value, deserialize: (value) => value.toString('utf8') }
 }
 
 const SCHEMA_PROPERTIES = ['~standard', '$schema', 'type', 'properties']
@@ -131,6 +133,7 @@ export function json(options: { readonly exactNumbers?: boolean } = {}): Serde<u
   const { exactNumbers = false } = options
   const parse = jsonParserFor(options.exactNumbers)
   return {
+    format: 'json',
     serialize: (value, context) => {
       const text = stringifyJson(value)
       if (context.isInternal === true) refuseChangedByJson(value, context.topic, exactNumbers)

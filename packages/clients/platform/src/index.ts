@@ -1,3 +1,21 @@
+export {
+  type Applications,
+  applicationsAmong,
+  findApplications,
+  type Impact,
+  ownersOfInternalTopics,
+} from './applications/applications.ts'
+export {
+  ADD_PARTITIONS_ADVICE,
+  impactOfAddingPartitions,
+  impactOfDeletingTopic,
+  planOffsetChange,
+  replayedTopics,
+} from './applications/changes.ts'
+export { couldBeInternal, ManifestStore, memberHosts, partTopic, reportTopic } from './applications/manifest.ts'
+export { executeRebuild, followRebuild } from './applications/rebuild.ts'
+export { isStart, planRebuild, type RebuildPlan, type RebuildSubject, subjectOf } from './applications/rebuild-plan.ts'
+export { parseReport, type StreamsReport } from './applications/reports.ts'
 export { type AuditQuery, findAuditTopic, type OffsetRange, readAudit, readUses } from './audit.ts'
 export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'
 export { CAPTURE_TIME_HEADER, decodeCaptureTime, encodeCaptureTime } from './capture-time.ts'
@@ -62,14 +80,6 @@ export {
   type StoredRecords,
   type WriteConflict,
 } from './stored-records.ts'
-export {
-  couldBeInternal,
-  lastReportedSteps,
-  parseReport,
-  reportingApplications,
-  reportTopic,
-  type StreamsReport,
-} from './streams-reports.ts'
 export {
   ledgerHandoverRecord,
   parseSchemaIdGap,

@@ -13,6 +13,8 @@ export type StreamsErrorCode =
   | 'MISSING_SOURCE_TOPIC'
   /** Joined or internal topics have the wrong number of partitions. */
   | 'PARTITION_COUNT_MISMATCH'
+  /** This version of the application, or the partitions of its inputs, do not match its state. */
+  | 'INCOMPATIBLE_CHANGE'
   /** A partition has no committed offset, and `offsetResetPolicy` is `none`. */
   | 'NO_OFFSET'
   /** The group contains members that cannot work with this application. */

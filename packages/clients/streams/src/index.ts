@@ -35,6 +35,8 @@ export type { KStream } from './dsl/stream.ts'
 export type { KTable } from './dsl/table.ts'
 export type { TimeWindowedKStream } from './dsl/time-windowed-stream.ts'
 export { ProcessingError, StreamsError } from './errors.ts'
+/** @internal */
+export { IncompatibleChangeError } from './manifest/differences.ts'
 export type {
   ForwardedRecord,
   ProcessingContext,

@@ -1,4 +1,4 @@
-import { assertOptions, option, stringifyJson, stringifyJsonNumbers } from '@ottla/base'
+import { assertOptions, crc32, option, stringifyJson, stringifyJsonNumbers } from '@ottla/base'
 import { type Encoded, json, type Serde, type SerdeContext } from '@ottla/client'
 import { KEY_WINDOW_BYTES, readKeyWindow, readLong } from '@ottla/client/windowed-key'
 import { type Awaitable, after } from './dsl/stream-steps.ts'
@@ -21,6 +21,7 @@ export function long(options: { readonly exactNumbers: boolean }): Serde<number 
 export function long(options: { readonly exactNumbers?: boolean } = {}): Serde<number | bigint> {
   assertOptions('`long`', options, { exactNumbers: option.boolean })
   return {
+    format: 'long',
     serialize: (value) => {
       const bytes = Buffer.allocUnsafe(8)
       writeLong(bytes, 0, value)
@@ -51,6 +52,7 @@ export function writeLong(bytes: Buffer, position: number, value: number | bigin
 
 /** The serde of keys if the application does not choose one: strings. */
 export const defaultKeySerde: Serde<unknown> = {
+  format: 'string',
   serialize: (value) => {
     if (typeof value === 'string') return value
     const given = stringifyJson(value) ?? String(value)
@@ -70,6 +72,7 @@ const exactJson = json<unknown>({ exactNumbers: true })
  * Internal topics preserve both the digits and the types of numbers.
  */
 export const defaultValueSerde: Serde<unknown> = {
+  format: 'json',
   deserialize: (bytes, context) => (context.isInternal === true ? exactJson : plainJson).deserialize(bytes, context),
   serialize: (value, context) => {
     const text = exactJson.serialize(value, context) as string
@@ -162,6 +165,16 @@ export class SessionWindowedSerde<K> implements Serde<Windowed<K>> {
 /** The serde of keys with a session window, as Java's `SessionWindowedSerde`. */
 export function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
   return new SessionWindowedSerde(key)
+}
+
+/** Names the encoding of a serde for the manifest. A key contains the id of its schema, so the schema counts too. */
+export function formatOf<T>(serde: Serde<T>, part: SerdeContext['part']): string {
+  if (serde instanceof WindowedSerde) return `windowed ${formatOf(serde.inner, part)}`
+  if (serde instanceof SessionWindowedSerde) return `session ${formatOf(serde.inner, part)}`
+  const { definition } = serde as { readonly definition?: { readonly schemaType: string; readonly text: string } }
+  if (definition?.text === undefined) return serde.format ?? 'custom'
+  const format = `${definition.schemaType} schema`
+  return part === 'key' ? `${format} ${crc32(Buffer.from(definition.text)).toString(16)}` : format
 }
 
 export function toBuffer(encoded: Encoded): Buffer {

@@ -121,7 +121,8 @@ const REDRIVE_HELPER = /\.(retry\.\d+|redriven)$/
 const KEY_TOPIC_VARIANTS = [/^_dek_registry_keys_/, /^_ottla_person_keys_/]
 
 /** The application id, `sql-SINK-CHECKSUM`, ends at the last checksum, because a sink's name can contain one too. */
-const SQL_INTERNAL_TOPIC = /^(sql-.{1,249}-[\da-f]{8})-(?:.{1,249}-(?:changelog|repartition|topic)|topology-reports)$/
+const SQL_INTERNAL_TOPIC =
+  /^(sql-.{1,249}-[\da-f]{8})-(?:.{1,249}-(?:changelog|repartition|topic)|topology-(?:reports|manifest))$/
 const SQL_GROUP = /^sql-.{1,249}-[\da-f]{8}$/
 /** Streams appends its process id and the number of the thread. */
 const SQL_TRANSACTIONAL_ID = /^sql-.{1,249}-[\da-f]{8}-[\w-]{22}-\d{1,10}$/
@@ -148,11 +149,15 @@ const POLICY_TABLE: readonly PolicyRow[] = [
   // Names derived from an application id, a group or a dead letter topic. They are copied like user topics.
   { topics: [/-changelog$/], owner: 'Streams', isChangelog: true, prune: 'keep', erase: 'report' },
   {
-    topics: [/-(repartition|topology-reports)$/, /-subscription-(registration|response)(-.*)?-topic$/i],
+    topics: [
+      /-(repartition|topology-reports|topology-manifest)$/,
+      /-subscription-(registration|response)(-.*)?-topic$/i,
+    ],
     owner: 'Streams',
     prune: 'keep',
   },
   { topics: [/-repartition$/], isPurged: true },
+  { topics: [/-topology-manifest$/], erase: 'skip' },
   { topics: [REDRIVE_HELPER], owner: 'consumers', prune: 'keep' },
 
   // Naming conventions, which cover configurable names and other vendors' topics. User topics can match too, so these

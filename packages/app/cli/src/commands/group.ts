@@ -17,6 +17,7 @@ import { throwIfIncomplete, UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
 import { POSITION_HELP, parseDurationMs, parsePosition } from '../input/offset-position.ts'
 import { confirm } from '../output/confirm.ts'
+import { ALLOW_INEXACT, checkImpact, type ImpactOptions } from '../output/impact.ts'
 import {
   addOutputOptions,
   formatDuration,
@@ -223,7 +224,7 @@ function isConsumerGroup({ protocolType }: { readonly protocolType: string }): b
   return ['consumer', 'streams', 'share', ''].includes(protocolType)
 }
 
-interface ResetOptions extends ClusterOptions {
+interface ResetOptions extends ClusterOptions, ImpactOptions {
   readonly topic: readonly string[]
   readonly to: string
   readonly dryRun?: boolean
@@ -234,12 +235,13 @@ function addResetCommand(command: Command): void {
   addClusterOptions(command.command('reset').alias('seek').description("resets a group's offsets").argument('<group>'))
     .option(
       '-t, --topic <name>',
-      'reset only this topic; may be repeated (default: all topics that the group has read)',
+      'reset only this topic; may be repeated (default: all that the group has read, except retry and repartition topics)',
       collect,
       [],
     )
     .requiredOption('--to <position>', `${POSITION_HELP}, or +N and -N records from the group's offset`)
     .option('--dry-run', 'show the changes without applying them')
+    .option(...ALLOW_INEXACT)
     .option('-y, --yes', 'do not ask for confirmation')
     .addHelpText(
       'after',
@@ -252,25 +254,23 @@ function addResetCommand(command: Command): void {
     })
 }
 
-async function reset(
-  kafka: Kafka,
-  groupId: string,
-  target: ResetTarget,
-  { topic: named, dryRun, yes }: ResetOptions,
-): Promise<void> {
+async function reset(kafka: Kafka, groupId: string, target: ResetTarget, options: ResetOptions): Promise<void> {
+  const { topic: named, dryRun, yes } = options
+  const { planOffsetChange, replayedTopics } = await import('@ottla/platform')
   const { groups } = kafka.admin()
   const committed = named.length > 0 ? [] : await groups.committed(groupId)
-  const topics = named.length > 0 ? named : [...new Set(committed.map((offset) => offset.topic))]
+  const topics = named.length > 0 ? named : replayedTopics(groupId, [...new Set(committed.map(({ topic }) => topic))])
   if (topics.length === 0) {
     throw new CliError(`group "${groupId}" has no committed offsets. Specify a topic with --topic`)
   }
   const plan = await withTopicSuggestions(kafka, async () => await groups.planReset(groupId, topics, target))
   printResetPlan(plan)
-  await warnOfStreamsState(kafka, groupId)
   const changes = plan.filter(({ before, offset }) => before !== offset)
+  const change = await planOffsetChange(kafka, groupId, changes)
+  checkImpact(change, options, `To replay from empty state, run: ottla streams reset ${shellQuote(groupId)}`)
   if (dryRun === true || changes.length === 0) return
   await confirm(`This moves group ${groupId}`, yes)
-  await groups.commit(groupId, changes)
+  await groups.commit(groupId, change.offsets)
   print(`group ${groupId} continues at these offsets\n`)
 }
 
@@ -291,7 +291,7 @@ async function warnOfStreamsState(kafka: Kafka, groupId: string): Promise<void> 
   const { couldBeInternal } = await import('@ottla/platform')
   if (!topics.some(({ name }) => couldBeInternal(name, groupId))) return
   printNote(
-    `warning: ${groupId} appears to be a Streams application. Its state is kept, so reprocessed records count twice. To start from empty state: ottla streams reset ${shellQuote(groupId)}`,
+    `warning: ${groupId} appears to be a Streams application. Its state is kept, and is useless without the offsets. To start from empty state: ottla streams reset ${shellQuote(groupId)}`,
   )
 }
 

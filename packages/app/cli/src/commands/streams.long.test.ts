@@ -69,7 +69,7 @@ it.each(['classic', 'streams'] as const)(
   },
 )
 
-it('does not guess the owner of a topic without a topology report', async () => {
+it('does not guess the owner of a topic without a manifest', async () => {
   const names = ['my-app-a-changelog', 'my-app-changelog', 'my-app-v2-a-changelog']
   await topics.create(names.map((name) => ({ name, partitions: 1, configs: CHANGELOG_CONFIGS })))
   await expect.poll(() => changelogsOf('my-')).toEqual(names)

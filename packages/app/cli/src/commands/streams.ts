@@ -1,39 +1,78 @@
-/** `ottla streams reset`: the counterpart of kafka-streams-application-reset. */
+/** `ottla streams`: recomputes applications and persistent queries. `reset` is kafka-streams-application-reset. */
 
-import { type Kafka, partial, type ResetTarget } from '@ottla/client'
+import type { Kafka, ResetTarget } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import {
+  executeRebuild,
+  findApplications,
+  followRebuild,
+  isStart,
+  ManifestStore,
+  memberHosts,
+  planRebuild,
+  type RebuildPlan,
+  type RebuildSubject,
+  subjectOf,
+} from '@ottla/platform'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
 import { collect } from '../input/collect.ts'
 import { POSITION_HELP, parsePosition } from '../input/offset-position.ts'
-import { confirm } from '../output/confirm.ts'
-import { print, printNote } from '../output/print.ts'
+import { type ConfirmOptions, confirmChange } from '../output/confirm.ts'
+import { ALLOW_INEXACT, checkImpact, type ImpactOptions } from '../output/impact.ts'
+import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../output/print.ts'
+import { Progress } from '../output/progress.ts'
 import { withTopicSuggestions } from '../output/suggest.ts'
-import { type ApplicationTopics, findApplicationTopics } from '../streams/application-topics.ts'
+import { type TopicOptions, undeclaredSubject } from '../streams/application-topics.ts'
 import { printResetPlan } from './group.ts'
 
-interface ResetOptions extends ClusterOptions {
-  readonly to: string
-  readonly inputTopic: readonly string[]
-  readonly intermediateTopic: readonly string[]
-  readonly internalTopic: readonly string[]
-  readonly keepTopic: readonly string[]
-  readonly dryRun?: boolean
-  readonly yes?: boolean
+interface RebuildOptions extends ClusterOptions, TopicOptions, ConfirmOptions, ImpactOptions {
+  readonly to?: string
+  readonly clearOutputs?: boolean
+  readonly registry?: string
+  /** Default: only if instances were running. */
+  readonly wait?: boolean
 }
 
-const RESET_HELP = `
-Stop all instances first. Output topics are not changed. Each topic option may be repeated.
+const REBUILD_HELP = `
+Running instances pause, and continue by themselves. To deploy an incompatible version, stop them first.
+The topic options are for applications without a manifest, and may be repeated.
 
 Example:
-  ottla streams reset order-counter --dry-run`
+  ottla streams rebuild order-counter --dry-run`
+
+const RESET_HELP = `
+Stop all instances first. Tables are always read from their start. Each topic option may be repeated.
+
+Example:
+  ottla streams reset order-counter --to @-1d --dry-run`
 
 export function streams(command: Command): void {
-  command.description('resets a Streams application')
-  addClusterOptions(command.command('reset').argument('<application-id>'))
-    .description("deletes an application's state and rewinds its input topics")
-    .option('--to <position>', POSITION_HELP, 'start')
-    .option('--input-topic <name>', 'an input topic for which the group has no committed offsets', collect, [])
+  command.description('lists, rebuilds and resets Streams applications and persistent queries')
+  addOutputOptions(addClusterOptions(command.command('ls').alias('list')))
+    .description('lists the applications and queries that have a manifest')
+    .addHelpText('after', '\nExample:\n  ottla streams ls -o json')
+    .action((options: ClusterOptions & OutputOptions) => withKafka(options, (kafka) => list(kafka, options)))
+  const rebuild = command
+    .command('rebuild')
+    .description("recomputes an application's state and results from its inputs")
+  addRebuildOptions(rebuild, true)
+    .option('--wait', 'show the progress even if no instance is running yet')
+    .option('--no-wait', 'exit as soon as the application may start')
+    .addHelpText('after', REBUILD_HELP)
+  const reset = command
+    .command('reset')
+    .description("deletes a stopped application's state, and replays its input from a position")
+  addRebuildOptions(reset.option('--to <position>', POSITION_HELP, 'start'), false).addHelpText('after', RESET_HELP)
+}
+
+function addRebuildOptions(command: Command, mayRun: boolean): Command {
+  return addClusterOptions(command.argument('<application-id>'))
+    .option('--clear-outputs', 'empty the output topics too, and rebuild the applications that read them')
+    .option(...ALLOW_INEXACT)
+    .option('-r, --registry <url>', 'Schema Registry URL, if the state has schemas (default: as for produce)')
+    .option('--input-topic <name>', 'an input that is read as a stream', collect, [])
+    .option('--table-topic <name>', 'an input that is read as a table', collect, [])
     .option(
       '--intermediate-topic <name>',
       'skip to the end of this topic, which the application writes and reads back',
@@ -44,83 +83,102 @@ export function streams(command: Command): void {
     .option('--keep-topic <name>', 'keep this topic even though it looks like an internal topic', collect, [])
     .option('--dry-run', 'show the changes without applying them')
     .option('-y, --yes', 'do not ask for confirmation')
-    .addHelpText('after', RESET_HELP)
-    .action(async (applicationId: string, options: ResetOptions) => {
-      const target = parsePosition(options.to, Date.now())
-      await withKafka(options, (kafka) =>
-        withTopicSuggestions(kafka, () => reset(kafka, applicationId, target, options)),
-      )
+    .action(async (id: string, options: RebuildOptions) => {
+      const from = parsePosition(options.to ?? 'start', Date.now())
+      await withKafka(options, (kafka) => withTopicSuggestions(kafka, () => run(kafka, id, { from, mayRun }, options)))
     })
 }
 
-async function reset(kafka: Kafka, applicationId: string, target: ResetTarget, options: ResetOptions): Promise<void> {
-  const { groups, topics } = kafka.admin()
-  await refuseWhileActive(kafka, applicationId)
-  const found = await findApplicationTopics(kafka, applicationId)
-  const internal = topicsToDelete(found, options)
-  const sources = new Set([...found.sources, ...options.inputTopic, ...options.intermediateTopic])
-  // A mistyped id can be a prefix of the ids of other applications, so topic names alone are no evidence.
-  if (sources.size === 0) {
+async function list(kafka: Kafka, { output }: OutputOptions): Promise<void> {
+  const { declared, undeclared } = await findApplications(kafka)
+  const rows = declared.map(({ id, manifest: { inputs, parts, outputs } }) => ({
+    application: id,
+    inputs: inputs.map(({ topic, roles }) => `${topic} (${roles.join(', ')})`),
+    stores: parts.flatMap(({ type, name }) => (type === 'store' ? name : [])),
+    outputs,
+  }))
+  printRows(rows, output, {
+    APPLICATION: (row) => row.application,
+    INPUTS: (row) => row.inputs,
+    STORES: (row) => row.stores,
+    OUTPUTS: (row) => row.outputs,
+  })
+  if (undeclared.length > 0) printNote(`Without a readable manifest: ${undeclared.map(({ id }) => id).join(', ')}`)
+}
+
+async function run(
+  kafka: Kafka,
+  id: string,
+  { from, mayRun }: { readonly from: ResetTarget; readonly mayRun: boolean },
+  options: RebuildOptions,
+): Promise<void> {
+  const { manifest } = await new ManifestStore(kafka, id).read()
+  const hosts = [...new Set(await memberHosts(kafka, id))]
+  if (hosts.length > 0 && !(mayRun && manifest !== null)) {
     throw new CliError(
-      `"${applicationId}" has no offsets. If they have expired, specify its input topics with --input-topic`,
-      {
-        exitCode: 3,
-      },
+      `cannot reset ${id}: it has active members on ${hosts.join(', ')}. Stop them, or wait for the session timeout of a killed instance`,
     )
   }
-  const plans = [...sources]
-    .filter((topic) => !internal.includes(topic))
-    .map((topic) => {
-      const isIntermediate =
-        options.intermediateTopic.includes(topic) ||
-        (found.sinks.includes(topic) && !options.inputTopic.includes(topic))
-      return groups.planReset(applicationId, topic, isIntermediate ? { to: 'end' } : target)
-    })
-  const plan = (await Promise.all(plans)).flat()
-  printResetPlan(plan)
-  for (const topic of found.candidates) print(`${internal.includes(topic) ? 'delete' : 'keep  '} ${topic}\n`)
-  if (options.dryRun === true) return
-  await confirm(`This deletes the state of ${applicationId} and moves its offsets`, options.yes)
-  // Commit first, because the coordinator refuses if a member has joined meanwhile. Commit unchanged offsets too,
-  // because that clears the watermarks in their metadata.
-  const stale = (await groups.committed(applicationId)).filter(({ topic }) => internal.includes(topic))
-  await groups.commit(applicationId, [
-    ...plan,
-    ...stale.map((partition) => ({ ...partition, offset: 0, metadata: '' })),
-  ])
-  try {
-    if (internal.length > 0) await topics.delete(internal)
-  } catch (error) {
-    printNote('The offsets are reset, but state remains. Run this command again before you start the application.')
-    throw error
+  const subject =
+    manifest === null
+      ? await undeclaredSubject(kafka, id, options, !isStart(from))
+      : withOverrides(subjectOf(id, manifest), options)
+  await kafka.admin().topics.describe([...options.inputTopic, ...options.tableTopic, ...options.intermediateTopic])
+  const clearsOutputs = options.clearOutputs === true
+  const plan = await planRebuild(kafka, subject, { from, clearsOutputs })
+  for (const application of plan.applications) {
+    if (plan.applications.length > 1) print(`${application.id}:\n`)
+    printResetPlan(application.offsets)
+    for (const topic of application.internalTopics) print(`delete ${topic}\n`)
   }
-  print(`${applicationId} is reset\n`)
-  printNote('A Java application must also delete its local state with KafkaStreams.cleanUp().')
-}
-
-async function refuseWhileActive(kafka: Kafka, applicationId: string): Promise<void> {
-  const { succeeded, failed } = await partial(kafka.admin().groups.describe(applicationId))
-  for (const error of failed.values()) {
-    if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
-  }
-  const hosts = new Set(succeeded[0]?.members.map(({ host }) => host))
-  if (hosts.size === 0) return
-  throw new CliError(
-    `cannot reset ${applicationId}: it has active members on ${[...hosts].join(', ')}. Stop them, or wait for the session timeout of a killed instance`,
+  // A running instance keeps its schemas, and would not register them again.
+  const hasSchemas =
+    hosts.length === 0 && manifest?.parts.some((part) => `${part.keyFormat} ${part.valueFormat}`.includes(' schema'))
+  const deleteSubjects = hasSchemas
+    ? await (await import('../streams/subjects.ts')).planSubjectDeletion(kafka, subject, options)
+    : async () => {}
+  checkImpact(
+    plan,
+    options,
+    plan.needsClearedOutputs ? 'With --clear-outputs, the applications downstream are rebuilt too' : '',
   )
+  const ids = plan.applications.map((application) => application.id).join(', ')
+  if (!(await confirmChange(`This deletes the state of ${ids} and moves the offsets`, options))) return
+  const wereRunning = await Promise.all(
+    plan.applications.map(async (application) => (await memberHosts(kafka, application.id)).length > 0),
+  )
+  await executeRebuild(kafka, plan, deleteSubjects).catch((error: unknown) => {
+    printNote('The command has not finished. Run it again before you start the application.')
+    throw error
+  })
+  if (manifest === null) printNote('A Java application must also delete its local state with KafkaStreams.cleanUp().')
+  for (const [index, application] of plan.applications.entries()) {
+    if (manifest !== null && mayRun && (options.wait ?? wereRunning[index])) await showProgress(kafka, application)
+    else print(`${application.id} is reset, and recomputes its results when it runs\n`)
+  }
 }
 
-function topicsToDelete({ candidates, internal, ambiguous }: ApplicationTopics, options: ResetOptions): string[] {
-  const { internalTopic, keepTopic, inputTopic, intermediateTopic } = options
-  const unknown = [...internalTopic, ...keepTopic].find((topic) => !candidates.includes(topic))
-  if (unknown !== undefined) {
-    throw new CliError(`${unknown} is not an internal topic of this application`, { exitCode: 2 })
+/** The topic options override the manifest where it cannot know, such as a table that a custom processor keeps. */
+function withOverrides(subject: RebuildSubject, options: TopicOptions): RebuildSubject {
+  const { inputTopic, tableTopic, intermediateTopic, keepTopic } = options
+  const own = keepTopic.find((topic) => subject.internalTopics.includes(topic))
+  if (own !== undefined) throw new CliError(`cannot keep ${own}: its records would be counted twice`, { exitCode: 2 })
+  return {
+    ...subject,
+    inputs: subject.inputs.map((input) => (tableTopic.includes(input.topic) ? { ...input, roles: ['table'] } : input)),
+    intermediateTopics: [
+      ...subject.intermediateTopics.filter((topic) => !inputTopic.includes(topic)),
+      ...intermediateTopic,
+    ],
   }
-  const kept = [...keepTopic, ...inputTopic, ...intermediateTopic]
-  const undecided = [...ambiguous].filter(([topic]) => !kept.includes(topic) && !internalTopic.includes(topic))
-  if (undecided.length > 0) {
-    const doubts = undecided.map(([topic, doubt]) => `${topic} ${doubt}`).join(', ')
-    throw new CliError(`${doubts}. Name each of these topics with --internal-topic or --keep-topic`)
-  }
-  return [...new Set([...internal, ...internalTopic])].filter((topic) => !kept.includes(topic))
+}
+
+async function showProgress(kafka: Kafka, application: RebuildPlan['applications'][number]): Promise<void> {
+  printNote(`${application.id} is recomputing its results, and continues if you interrupt this command.`)
+  const progress = new Progress(application.id, Number.POSITIVE_INFINITY)
+  await followRebuild(kafka, application, ({ done, total }) => {
+    progress.done = done
+    progress.revise(total)
+  }).finally(() => progress.end())
+  print(`${application.id} is rebuilt\n`)
 }

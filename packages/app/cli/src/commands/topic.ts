@@ -10,6 +10,7 @@ import { POSITION_HELP, parsePosition } from '../input/offset-position.ts'
 import { parsePartitionNumber } from '../input/partition.ts'
 import { parsePositiveInt } from '../input/positive-int.ts'
 import { confirm } from '../output/confirm.ts'
+import { ALLOW_INEXACT, checkImpact, type ImpactOptions } from '../output/impact.ts'
 import {
   addOutputOptions,
   escapeControls,
@@ -245,21 +246,27 @@ function addAddPartitionsCommand(command: Command): void {
   addClusterOptions(command.command('add-partitions').description('adds partitions to a topic').argument('<topic>'))
     .argument('<count>', 'number of partitions to add')
     .option('--dry-run', 'validate the request without applying it')
+    .option(...ALLOW_INEXACT)
     .addHelpText(
       'after',
       '\nExisting keys may map to different partitions afterwards.\n\nExample:\n  ottla topic add-partitions orders 3',
     )
-    .action(async (name: string, count: string, options: ClusterOptions & { readonly dryRun?: boolean }) => {
-      const more = parsePositiveInt('<count>', count)
-      await withKafka(options, async (kafka) => {
-        const { topics } = kafka.admin()
-        const [info] = await withTopicSuggestions(kafka, async () => await topics.describe(name))
-        const total = info!.partitions.length + more
-        const validateOnly = options.dryRun === true
-        await topics.addPartitions(name, total, { validateOnly })
-        print(`${name} ${validateOnly ? 'can have' : 'has'} ${total} partitions\n`)
-      })
-    })
+    .action(
+      async (name: string, count: string, options: ClusterOptions & ImpactOptions & { readonly dryRun?: boolean }) => {
+        const more = parsePositiveInt('<count>', count)
+        await withKafka(options, async (kafka) => {
+          const { topics } = kafka.admin()
+          const [info] = await withTopicSuggestions(kafka, async () => await topics.describe(name))
+          const total = info!.partitions.length + more
+          const validateOnly = options.dryRun === true
+          const { ADD_PARTITIONS_ADVICE, findApplications, impactOfAddingPartitions } = await import('@ottla/platform')
+          const impact = await impactOfAddingPartitions(kafka, await findApplications(kafka), name)
+          checkImpact(impact, options, ADD_PARTITIONS_ADVICE)
+          await topics.addPartitions(name, total, { validateOnly })
+          print(`${name} ${validateOnly ? 'can have' : 'has'} ${total} partitions\n`)
+        })
+      },
+    )
 }
 
 interface TrimOptions extends ClusterOptions {

@@ -27,7 +27,7 @@ export class Progress {
   }
 
   /** For work that grows while it runs. `outlook` replaces the time that the average rate would suggest. */
-  revise(total: number, outlook: string): void {
+  revise(total: number, outlook?: string): void {
     this.#total = total
     this.#outlook = outlook
   }

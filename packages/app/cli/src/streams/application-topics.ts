@@ -1,47 +1,80 @@
 /**
- * Finds the topics of a Streams application. Names alone cannot: `shop-eu-counts-changelog` may be the store `counts`
- * of the application `shop-eu`, or the store `eu-counts` of `shop`.
+ * Finds the topics of an application that has no manifest, such as one in Java. Names alone cannot:
+ * `shop-eu-counts-changelog` may be the store `counts` of `shop-eu`, or the store `eu-counts` of `shop`.
  */
 import { forEachConcurrently } from '@ottla/base'
 import { topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError, partial } from '@ottla/client'
-import { couldBeInternal, lastReportedSteps, reportingApplications } from '@ottla/platform'
+import { CliError } from '@ottla/host/process'
+import { applicationsAmong, couldBeInternal, type RebuildSubject } from '@ottla/platform'
 
 const CONCURRENT_OFFSET_REQUESTS = 16
 
-export interface ApplicationTopics {
-  /** The existing topics that are named like internal topics of this application. */
-  readonly candidates: readonly string[]
-  /** The candidates that belong to it. */
-  readonly internal: readonly string[]
-  /** The candidates whose owner is unknown, each with the reason for the doubt, such as `may belong to shop-eu`. */
-  readonly ambiguous: ReadonlyMap<string, string>
-  /** The existing topics that it reads, including internal ones. */
-  readonly sources: readonly string[]
-  /** Empty without a topology report. */
-  readonly sinks: readonly string[]
+/** What the user has declared instead of a manifest. */
+export interface TopicOptions {
+  readonly inputTopic: readonly string[]
+  readonly tableTopic: readonly string[]
+  readonly intermediateTopic: readonly string[]
+  readonly internalTopic: readonly string[]
+  readonly keepTopic: readonly string[]
 }
 
-export async function findApplicationTopics(kafka: Kafka, applicationId: string): Promise<ApplicationTopics> {
-  const { groups, topics } = kafka.admin()
-  const names = (await topics.list({ internal: true })).map(({ name }) => name)
-  const reporters = reportingApplications(names)
-  const candidates = names.filter((name) => couldBeInternal(name, applicationId))
-  const committed = (await groups.committed(applicationId)).map(({ topic }) => topic)
-  const steps = reporters.includes(applicationId) ? await lastReportedSteps(kafka, applicationId) : []
-  const topicsOf = (type: string): string[] => steps.flatMap((step) => (step.type === type ? step.topics : []))
-  const [reportedSources, sinks] = [topicsOf('source'), topicsOf('sink')]
-  const read = new Set([...committed, ...reportedSources])
-  const found = { candidates, sinks, sources: names.filter((name) => read.has(name)) }
-  // Stores are restored without the group, so a changelog that the group reads is an input, such as a CDC topic.
-  const deletable = candidates.filter((name) => !(topicPolicy(name).isChangelog && read.has(name)))
-  if (steps.length > 0) {
-    const changelogs = steps.flatMap(({ stores }) => stores.map((store) => `${applicationId}-${store}-changelog`))
-    const own = new Set([...changelogs, ...sinks.filter((topic) => reportedSources.includes(topic))])
-    return { ...found, internal: deletable.filter((name) => own.has(name)), ambiguous: new Map() }
+interface Candidates {
+  /** The existing topics that are named like internal topics of this application. */
+  readonly all: readonly string[]
+  /** Those that belong to it. */
+  readonly internal: readonly string[]
+  /** Those whose owner is unknown, each with the reason for the doubt, such as `may belong to shop-eu`. */
+  readonly ambiguous: ReadonlyMap<string, string>
+}
+
+/** `isPartial` is true if streams start later than tables do, so that each input needs a role. */
+export async function undeclaredSubject(
+  kafka: Kafka,
+  id: string,
+  options: TopicOptions,
+  isPartial: boolean,
+): Promise<RebuildSubject> {
+  const { inputTopic, tableTopic, intermediateTopic } = options
+  const names = (await kafka.admin().topics.list({ internal: true })).map(({ name }) => name)
+  const committed = (await kafka.admin().groups.committed(id)).map(({ topic }) => topic)
+  const internalTopics = topicsToDelete(await findCandidates(kafka, id, names, committed), options)
+  const named = [...inputTopic, ...tableTopic, ...intermediateTopic]
+  const sources = [...new Set([...names.filter((name) => committed.includes(name)), ...named])]
+  // A mistyped id can be a prefix of the ids of other applications, so topic names alone are no evidence.
+  if (sources.length === 0) {
+    const message = `"${id}" has no manifest and no offsets. If they have expired, specify its input topics with --input-topic`
+    throw new CliError(message, { exitCode: 3 })
   }
-  const otherGroups = (await groups.list()).map(({ groupId }) => groupId).filter((id) => id !== applicationId)
-  const others = [...reporters.filter((id) => id !== applicationId), ...otherGroups]
+  const inputs = sources.filter((topic) => !internalTopics.includes(topic))
+  const unnamed = inputs.filter((topic) => !named.includes(topic))
+  if (isPartial && inputs.length > 1 && unnamed.length > 0) {
+    throw new CliError(
+      `${id} has no manifest that says which inputs are tables, and a table must be read from its start. Name each of ${unnamed.join(', ')} with --input-topic or --table-topic`,
+    )
+  }
+  return {
+    id,
+    manifest: null,
+    inputs: inputs.map((topic) => ({ topic, roles: tableTopic.includes(topic) ? ['table'] : [], startOffsets: [] })),
+    intermediateTopics: intermediateTopic,
+    internalTopics,
+  }
+}
+
+async function findCandidates(
+  kafka: Kafka,
+  applicationId: string,
+  names: readonly string[],
+  committed: readonly string[],
+): Promise<Candidates> {
+  const all = names.filter((name) => couldBeInternal(name, applicationId))
+  // Stores are restored without the group, so a changelog that the group reads is an input, such as a CDC topic.
+  const deletable = all.filter((name) => !(topicPolicy(name).isChangelog && committed.includes(name)))
+  const otherGroups = (await kafka.admin().groups.list())
+    .map(({ groupId }) => groupId)
+    .filter((id) => id !== applicationId)
+  const others = [...applicationsAmong(names).filter((id) => id !== applicationId), ...otherGroups]
   const readers = await findReaders(kafka, deletable, otherGroups)
   const created = await createdByStreams(kafka, deletable)
   const ambiguous = new Map<string, string>()
@@ -50,7 +83,22 @@ export async function findApplicationTopics(kafka: Kafka, applicationId: string)
     if (other !== undefined) ambiguous.set(name, `may belong to ${other}`)
     else if (!created.has(name)) ambiguous.set(name, 'may be an output')
   }
-  return { ...found, internal: deletable.filter((name) => !ambiguous.has(name)), ambiguous }
+  return { all, internal: deletable.filter((name) => !ambiguous.has(name)), ambiguous }
+}
+
+function topicsToDelete({ all, internal, ambiguous }: Candidates, options: TopicOptions): string[] {
+  const { internalTopic, keepTopic, inputTopic, tableTopic, intermediateTopic } = options
+  const unknown = [...internalTopic, ...keepTopic].find((topic) => !all.includes(topic))
+  if (unknown !== undefined) {
+    throw new CliError(`${unknown} is not an internal topic of this application`, { exitCode: 2 })
+  }
+  const kept = [...keepTopic, ...inputTopic, ...tableTopic, ...intermediateTopic]
+  const undecided = [...ambiguous].filter(([topic]) => !kept.includes(topic) && !internalTopic.includes(topic))
+  if (undecided.length > 0) {
+    const doubts = undecided.map(([topic, doubt]) => `${topic} ${doubt}`).join(', ')
+    throw new CliError(`${doubts}. Name each of these topics with --internal-topic or --keep-topic`)
+  }
+  return [...new Set([...internal, ...internalTopic])].filter((topic) => !kept.includes(topic))
 }
 
 /** Ottla and Java both override the timestamp type of every internal topic, which other topics rarely do. */

@@ -1,9 +1,17 @@
 import { sleep } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { didYouMean } from '@ottla/base/similar'
 import { isManagedTopic, MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { KafkaError, PartialError, partial, type TopicInfo } from '@ottla/client'
 import { topicConfigs } from '@ottla/metadata'
-import { Mirrors } from '@ottla/platform'
+import {
+  ADD_PARTITIONS_ADVICE,
+  findApplications,
+  type Impact,
+  impactOfAddingPartitions,
+  impactOfDeletingTopic,
+  Mirrors,
+} from '@ottla/platform'
 import type { DeclaredTopic, Project } from '../read/project.ts'
 import type { Draft } from './types.ts'
 
@@ -41,11 +49,24 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
   const audit = isPruned ? await auditTopic(draft, brokers[0]!.id) : null
   for (const { name, isInternal } of existing.values()) {
     if (!isPruned || isInternal || isManagedTopic(name) || name === audit || mirrored.has(name)) kept.add(name)
-    if (kept.has(name)) continue
-    const apply = (): Promise<unknown> => admin.topics.delete(name)
+  }
+  await planDeletions(
+    [...existing.keys()].filter((name) => !kept.has(name)),
+    draft,
+  )
+  return kept
+}
+
+async function planDeletions(names: readonly string[], draft: Draft): Promise<void> {
+  if (names.length === 0) return
+  const { kafka } = draft
+  const applications = await findApplications(kafka)
+  for (const name of names) {
+    const impact = await impactOfDeletingTopic(kafka, applications, name)
+    addImpact(draft, impact, `cannot delete topic ${name}`, `Declare it, or run \`ottla topic delete ${name}\``)
+    const apply = (): Promise<unknown> => kafka.admin().topics.delete(name)
     draft.changes.push({ action: 'delete', kind: 'topic', name, details: ['with all its records'], apply })
   }
-  return kept
 }
 
 /** Maps each read-only mirror topic to its mirror, which would undo any changes to the topic. */
@@ -124,7 +145,7 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
   const change = async (part: object, validateOnly = false): Promise<void> =>
     await admin.configs.change(resource, part, { validateOnly })
   if (Object.keys(set).length + reset.length > 0) await change({ set, reset }, true)
-  if (partitions > count) await admin.topics.addPartitions(name, partitions, { validateOnly: true })
+  if (partitions > count) await checkAddedPartitions(topic, count, draft)
   const details = [
     ...(partitions > count ? [`partitions: ${count} -> ${partitions}`] : []),
     ...Object.entries(set).map(([key, value]) => `${key}: ${overrides.get(key) ?? 'default'} -> ${value}`),
@@ -137,6 +158,23 @@ async function planExisting(topic: DeclaredTopic, found: TopicInfo, maxReplicas:
   if (reset.length === 0) return
   const resets = reset.map((key) => `${key}: ${overrides.get(key)} -> default`)
   draft.changes.push({ action: 'delete', kind: 'config', name, details: resets, apply: () => change({ reset }) })
+}
+
+async function checkAddedPartitions(
+  { name, location, partitions }: DeclaredTopic,
+  count: number,
+  draft: Draft,
+): Promise<void> {
+  const { kafka } = draft
+  await kafka.admin().topics.addPartitions(name, partitions!, { validateOnly: true })
+  const impact = await impactOfAddingPartitions(kafka, await findApplications(kafka), name)
+  const anyway = `To add them anyway, run \`ottla topic add-partitions ${name} ${partitions! - count} --allow-inexact\``
+  addImpact(draft, impact, `${location}: cannot add partitions to topic ${name}`, `${ADD_PARTITIONS_ADVICE}. ${anyway}`)
+}
+
+function addImpact(draft: Draft, { effects, problems }: Impact, refusal: string, advice: string): void {
+  pushAll(draft.notes, effects)
+  if (problems.length > 0) draft.problems.push(`${refusal}, because ${problems.join(', and ')}. ${advice}`)
 }
 
 function configsOf({ configs }: DeclaredTopic, maxReplicas: number): Record<string, string> {

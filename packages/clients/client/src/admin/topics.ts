@@ -6,11 +6,12 @@ import {
   type CreateTopicsResponse,
   DeleteRecordsRequestType,
   DeleteTopicsRequestType,
+  ErrorCode,
   MetadataRequestType,
 } from '@ottla/protocol'
 import { checkOptions } from '../check-options.ts'
 import { callLeaders, type TopicPartition } from '../engine/call-leaders.ts'
-import { anyBroker, controller } from '../engine/destination.ts'
+import { anyBroker, broker, controller } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { type TopicInfo, topicInfo } from '../engine/metadata.ts'
 import { KafkaError } from '../errors.ts'
@@ -140,8 +141,8 @@ export class Topics {
     const [brokerId] = this.#engine.metadata.brokers.keys()
     const keys = ['num.partitions', 'default.replication.factor']
     const options = { keys, ...(signal && { signal }) }
-    const [broker] = await new Configs(this.#engine).describe({ type: 'broker', name: `${brokerId}` }, options)
-    const [partitions, replicas] = keys.map((key) => Number(broker!.entries.find(({ name }) => name === key)!.value))
+    const [described] = await new Configs(this.#engine).describe({ type: 'broker', name: `${brokerId}` }, options)
+    const [partitions, replicas] = keys.map((key) => Number(described!.entries.find(({ name }) => name === key)!.value))
     return topics.map((topic) =>
       usesDefaults(topic)
         ? {
@@ -177,6 +178,23 @@ export class Topics {
       outcomes.take(name, result, { request: 'DeleteTopics', topic: name }, () => name)
     }
     return outcomes.settle()
+  }
+
+  /** @internal Resolves when no broker lists these topics any more. Throws a KafkaError after the call timeout. */
+  async untilDeleted(names: readonly string[]): Promise<void> {
+    const topics = names.map((name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
+    const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: false })
+    await this.#engine.refresh()
+    const calls = Array.from(this.#engine.metadata.brokers.keys(), (id) =>
+      this.#engine.call(MetadataRequestType, body, broker(id), {
+        // A retriable code makes the engine ask again.
+        errorOf: (response) =>
+          response.topics.some(({ partitions }) => partitions.length > 0)
+            ? ErrorCode.REQUEST_TIMED_OUT
+            : ErrorCode.NONE,
+      }),
+    )
+    await Promise.all(calls)
   }
 
   /**

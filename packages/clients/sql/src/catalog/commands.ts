@@ -450,15 +450,17 @@ async function warnIfStreamOfRows({ kind, topic }: Source, create: Create, envir
   )
 }
 
-/** A new query never deletes the rows that another has left in its topic. Naming the topic allows a takeover. */
+/** A new query never deletes the records that another has left in its topic. Naming the topic allows a takeover. */
 async function checkEarlierRows(
-  { applicationId, sink: { kind, topic } }: PersistentQuery,
+  { applicationId, start, sink: { kind, topic } }: PersistentQuery,
   isTopicNamed: boolean,
   { kafka, runner = kafka, onProblem }: Environment,
 ): Promise<void> {
-  if (kind !== 'table' || (await runner.admin().groups.committed(applicationId)).length > 0) return
+  if (kind === 'stream' && start !== 'beginning') return
+  if ((await runner.admin().groups.committed(applicationId)).length > 0) return
   if ((await kafka.admin().offsets.list(topic, 'end')).every(({ offset }) => offset === 0)) return
-  const problem = `topic ${topic} already has records, which stay in the table unless this query replaces their keys`
+  const effect = kind === 'table' ? 'stay in the table unless this query replaces their keys' : 'this query may repeat'
+  const problem = `topic ${topic} already has records, which ${effect}`
   if (!isTopicNamed) throw new SqlError(`${problem}. Choose another name, or run \`ottla topic delete ${topic}\``)
   onProblem(problem)
 }

@@ -74,15 +74,33 @@ it('repartitions only misplaced records in a join by key, and delays only those 
   expect(await script.execute(parse(`explain ${query.id}`))).toMatchObject({ inspection: { executionPlan } })
 })
 
-it('explains how to continue after partitions were added to a source', async () => {
+it('keeps its state after partitions were added to a source', async () => {
   const { brokers, kafka, script } = await startScript({ clicks: 2 })
+  const ids = ['a', 'b', 'c', 'd', 'e', 'f']
+  const clicks = ids.map((key) => ({ key, value: '{"page":1}' }))
+  await kafka.producer().sendBatch('clicks', clicks)
   await script.run(`create stream clicks (id string key, page int) with (kafka_topic = 'clicks', value_format = 'json');
     create table counts as select id, count(*) as n from clicks group by id`)
   await script.close()
-  await kafka.admin().topics.addPartitions('clicks', 4)
+  await kafka.admin().topics.addPartitions('clicks', 5)
   const [query] = script.catalog.queries.values()
   const registry = new RegistryClient('http://127.0.0.1:1')
   await using newClient = new Kafka({ brokers })
+  await newClient.producer().sendBatch('clicks', clicks)
   const restarted = await RunningQuery.open(query!, { kafka: newClient, registry, onProblem: () => {} })
-  await expect(restarted.run()).rejects.toThrow(`terminate ${query!.id}`)
+  await Promise.race([restarted.run(), restarted.caughtUp()])
+  const rows = await Promise.all(ids.map((id) => restarted.rows([id])))
+  await restarted.close()
+  expect(rows.flat()).toMatchObject(ids.map(() => ({ value: { N: 2 } })))
+})
+
+it('refuses a new query that would repeat the records of a terminated one', async () => {
+  const { kafka, script } = await startScript({ clicks: 1 })
+  await kafka.producer().send('clicks', { key: 'a', value: '{"page":1}' })
+  const create = 'create or replace stream copies as select * from clicks'
+  await script.run(
+    `create stream clicks (id string key, page int) with (kafka_topic = 'clicks', value_format = 'json'); ${create}`,
+  )
+  await script.run('terminate all')
+  await expect(script.run(create)).rejects.toThrow('already has records, which this query may repeat')
 })

@@ -2,6 +2,7 @@ import type { CpuQuota } from '@ottla/base'
 import { SQL_PREFIX } from '@ottla/base/system-topics'
 import type { Kafka, Producer } from '@ottla/client'
 import type { ResponseBudget } from '@ottla/net'
+import { ManifestStore } from '@ottla/platform/manifest'
 import type { Mask, RegistryClient } from '@ottla/schema'
 import type { Catalog, PersistentQuery } from '../catalog/catalog.ts'
 import { type ProblemListener, SqlError } from '../errors.ts'
@@ -140,6 +141,9 @@ export async function commitStart(
 ): Promise<void> {
   const { groups } = runner.admin()
   if ((await groups.committed(applicationId)).length > 0) return
+  // New offsets would hide that the old ones have expired, and the stores would count records twice.
+  const { manifest, hasCommitted } = await new ManifestStore(runner, applicationId).read()
+  if (hasCommitted && manifest?.parts.some(({ type }) => type === 'store') === true) return
   const distinct = sources.filter(({ topic }, index) => sources.findIndex((source) => source.topic === topic) === index)
   const history = await Promise.all(
     distinct.map(async (source, index) =>

@@ -1,7 +1,7 @@
 import { sqlApplicationOf } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { hasContract } from '@ottla/schema'
-import { KafkaStreams, type KafkaStreamsOptions, ProcessingError, StreamsError } from '@ottla/streams'
+import { IncompatibleChangeError, KafkaStreams, type KafkaStreamsOptions, ProcessingError } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import type { Source } from '../catalog/source.ts'
 import { SqlError, StoppedAtRecordError } from '../errors.ts'
@@ -81,9 +81,10 @@ export class RunningQuery {
       await this.streams.run().finally(() => this.#ended.abort())
     } catch (error) {
       await this.close()
-      if (error instanceof StreamsError && error.code === 'PARTITION_COUNT_MISMATCH') {
+      if (error instanceof IncompatibleChangeError) {
+        const reasons = error.differences.map(({ description }) => description).join('; ')
         throw new SqlError(
-          `the partition count of a source has changed, so the state is no longer valid. To recompute the results, terminate ${this.query.id} and create the query again`,
+          `${this.query.id} cannot continue: ${reasons}. To recompute its results, run: ottla streams rebuild ${this.query.applicationId}`,
         )
       }
       if (!(error instanceof ProcessingError && error.cause instanceof SqlError)) throw error

@@ -80,7 +80,7 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
         })
       }
     return topics.get(source.topic)!.processValues(decode, {
-      name: `read-${sourceIndex}-${source.topic}`,
+      name: readStep(sourceIndex, source.topic),
       hasEventTime: (row) => hasEventTime(source, row as Row),
     })
   }
@@ -108,10 +108,17 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   const checkRetention = await createRetentionCheck(query, select, environment, onLoss)
   writeTo(sink, results.process(sinkEncoder(query, environment, onLoss, checkRetention), { name: 'write' }))
   const topology = builder.build()
+  for (const [index, { kind, topic: name }] of sources.entries()) {
+    if (kind === 'table') topology.tableSteps.add(readStep(index, name))
+  }
   if (storePartitioner) {
     topology.storePartitioners.set(RESULTS_STORE, (key, count) => storePartitioner(key.toString(), count))
   }
   return { topology, stored, explain, steps, timeSlice, hasWindows: select.window !== null, select }
+}
+
+function readStep(sourceIndex: number, topic: string): string {
+  return `read-${sourceIndex}-${topic}`
 }
 
 function writeTo(sink: Source, records: KStream<Buffer, Buffer>): void {

@@ -6,18 +6,20 @@ import { startKafka } from '@ottla/testing'
 import { createLossyTopic } from '@ottla/testing/test-support'
 import { expect, onTestFinished, test } from 'vitest'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
+import { grownInput } from '../manifest/differences.ts'
 
 const serdes = { key: string(), value: string() }
 const words = topic('words', serdes)
 const POLL = { timeout: 20_000 }
 
-test('a global table follows a new partition, and stops the application when its topic is recreated', async () => {
+test('a global table follows a new partition once that is accepted, and stops the application when its topic is recreated', async () => {
   await using server = await startKafka({ topics: ['words', 'input'] })
   await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
   const builder = new StreamsBuilder()
   builder.globalTable(words, { store: 'all' })
   builder.stream(topic('input', serdes)).forEach(() => {})
-  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app' })
+  const { id } = grownInput({ topic: 'words', roles: ['global'], stores: ['all'], keyedStores: ['all'] }, 1, 2)
+  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app', acceptChanges: [id] })
   let failure: unknown = null
   streams.run().catch((error: unknown) => (failure = error))
   const { topics } = kafka.admin()

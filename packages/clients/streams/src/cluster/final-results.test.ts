@@ -110,7 +110,7 @@ test('with at_least_once, suppress keeps a final result until the output topic h
       .groupByKey()
       .windowedBy(new TimeWindows({ sizeMs: 10, graceMs: 0 }))
       .count({ store: 'counts' })
-      .suppress(untilWindowCloses())
+      .suppress(untilWindowCloses({ name: 'final' }))
       .toStream()
       .map(({ key, window }, count) => [`${key}@${window.start}`, count])
       .peek((key) => found.push(`${output}: ${key}`))

@@ -1,5 +1,5 @@
-import { type Clock, type Logger, sleep } from '@ottla/base'
-import { KafkaError } from '@ottla/client'
+import { sleep } from '@ottla/base'
+import { type Kafka, KafkaError, partial } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 
 /** Longer than the default session timeout (45 s), after which dead members expire. */
@@ -8,15 +8,13 @@ const RETRY_BACKOFF_MS = 1000
 
 /** Waits for incompatible members, such as those with another group protocol, to leave the group. */
 export class IncompatibleMembers {
-  readonly #clock: Clock
-  readonly #logger: Logger
+  readonly #kafka: Kafka
   readonly #applicationId: string
   #firstRejectedAt = 0
   #lastRejectedAt = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Clock, logger: Logger, applicationId: string) {
-    this.#clock = clock
-    this.#logger = logger
+  constructor(kafka: Kafka, applicationId: string) {
+    this.#kafka = kafka
     this.#applicationId = applicationId
   }
 
@@ -24,25 +22,31 @@ export class IncompatibleMembers {
     return error instanceof KafkaError && error.code === 'INCONSISTENT_GROUP_PROTOCOL'
   }
 
-  /** Call after each refusal. Throws if the group has rejected this application for too long. */
+  /** Call after each refusal. Throws if members that do not run Streams have held the group for too long. */
   async wait(cause: unknown): Promise<void> {
     const applicationId = this.#applicationId
-    const now = this.#clock.monotonic()
+    const { clock, logger } = this.#kafka.engine.world
+    const now = clock.monotonic()
     if (now - this.#lastRejectedAt > TIMEOUT_MS) {
       this.#firstRejectedAt = now
-      this.#logger.log('warn', 'waiting for incompatible members to leave the group', {
+      logger.log('warn', 'waiting for incompatible members to leave the group', {
         applicationId,
-        reason: 'they use a different topology or group protocol',
-        limitMs: TIMEOUT_MS,
+        reason: 'they use another group protocol',
       })
-    } else if (now - this.#firstRejectedAt > TIMEOUT_MS) {
+    } else if (now - this.#firstRejectedAt > TIMEOUT_MS && (await this.#hasPlainConsumers())) {
       throw new StreamsError(
         'INCOMPATIBLE_GROUP',
-        `group "${applicationId}" has incompatible members: plain consumers, or an application with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
+        `group "${applicationId}" has members that are plain consumers. Stop them, or choose another applicationId`,
         { cause },
       )
     }
     this.#lastRejectedAt = now
-    await sleep(this.#clock, RETRY_BACKOFF_MS)
+    await sleep(clock, RETRY_BACKOFF_MS)
+  }
+
+  /** Instances with another `groupProtocol` leave whenever the deployment replaces them, however long that takes. */
+  async #hasPlainConsumers(): Promise<boolean> {
+    const { succeeded } = await partial(this.#kafka.admin().groups.describe(this.#applicationId))
+    return succeeded.some(({ type, assignor }) => type !== 'streams' && assignor !== '' && assignor !== 'stream')
   }
 }

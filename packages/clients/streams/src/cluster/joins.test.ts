@@ -71,6 +71,6 @@ test('says which topics cannot be joined', async () => {
     .to(named)
   const running = new KafkaStreams(builder.build(), { kafka, applicationId: 'joins' }).run()
   await expect(running).rejects.toThrow(
-    /^the application joins two topics, but "orders" has 2 partitions, and "customers" has 5 partitions/,
+    /^joined topics must have the same number of partitions, but "customers" has 5, and "orders" has 2/,
   )
 })

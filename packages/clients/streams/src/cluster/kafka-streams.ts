@@ -1,6 +1,7 @@
 import { type RegistryConnection, randomUuid, sleep } from '@ottla/base'
 import type { StateDir } from '@ottla/streams-state'
 import { findCause, isRegistryFailure, SchemaNotCachedError, StreamsError } from '../errors.ts'
+import { Deployment } from '../manifest/deployment.ts'
 import { type QueryHandler, queryHandler } from '../queries/handler.ts'
 import type { WindowRange } from '../queries/messages.ts'
 import { Queries, type StorePartitions } from '../queries/queries.ts'
@@ -12,10 +13,8 @@ import type { Window } from '../windows.ts'
 import { removeDeadMembers } from './dead-members.ts'
 import { GlobalStores } from './global-stores.ts'
 import { IncompatibleMembers } from './incompatible-members.ts'
-import { createInternalTopics } from './internal-topics.ts'
 import { checkOptions, groupProtocolOf, type KafkaStreamsOptions, planWatermarks } from './options.ts'
 import { SourcePatterns } from './patterns.ts'
-import { prepareStores } from './prepare-stores.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
 import { isRecoverable } from './retriable-errors.ts'
 import { retryingRegistry } from './retrying-registry.ts'
@@ -43,6 +42,7 @@ export class KafkaStreams {
   readonly #options: KafkaStreamsOptions
   readonly #registry: RegistryConnection | undefined
   readonly #queries: Queries
+  readonly #deployment: Deployment
   readonly #groupProtocol: 'auto' | 'streams' | 'classic'
   #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
@@ -68,6 +68,14 @@ export class KafkaStreams {
     this.#options = options
     const { kafka, applicationId } = options
     this.#registry = retryingRegistry(kafka, () => this.#isClosed)
+    this.#deployment = new Deployment({
+      kafka,
+      applicationId,
+      registry: this.#registry,
+      acceptChanges: options.acceptChanges ?? [],
+      deadLetterTopic: options.errorsDeadLetterQueueTopicName,
+      hasReports: options.reportIntervalMs !== 0,
+    })
     this.#queries = new Queries({
       kafka,
       registry: this.#registry,
@@ -209,6 +217,7 @@ export class KafkaStreams {
 
   async #stop(): Promise<void> {
     this.#isClosed = true
+    this.#deployment.close()
     for (const worker of this.#workers) worker.close()
     await this.#thread?.close()
   }
@@ -263,19 +272,16 @@ export class KafkaStreams {
       this.#options.commitIntervalMs ?? (isExactlyOnce || watermarks?.followsCommits === true ? 100 : 30_000)
     const { statestoreCacheMaxBytes = DEFAULT_CACHE_BYTES, numStreamThreads = 1 } = this.#options
     const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
-    const oldMembers = new IncompatibleMembers(clock, logger, applicationId)
+    const oldMembers = new IncompatibleMembers(kafka, applicationId)
     const transactionalId = isExactlyOnce ? `${applicationId}-${threadId}` : null
-    const { reportIntervalMs = 5000, errorsDeadLetterQueueTopicName: deadLetterTopic } = this.#options
+    const { reportIntervalMs = 5000 } = this.#options
     const patterns = new SourcePatterns(kafka, applicationId, this.#topology)
     const common = { applicationId, handlers: this.#options, metrics: this.#metrics, registry: this.#registry }
     while (!this.#isClosed) {
       try {
-        this.#topology = await patterns.resolve()
-        await createInternalTopics(kafka, applicationId, this.#topology, {
-          deadLetterTopic,
-          hasReports: reportIntervalMs > 0,
-        })
-        await prepareStores(applicationId, this.#topology, this.#registry)
+        const topology = await this.#deployment.prepare(() => patterns.resolve())
+        if (topology === null) return
+        this.#topology = topology
         this.#globals ??= await GlobalStores.open(
           kafka,
           { ...common, topology: this.#topology, logger, now: () => clock.now() },
@@ -286,6 +292,7 @@ export class KafkaStreams {
           kafka,
           topology: this.#topology,
           ...common,
+          deployment: this.#deployment,
           processId,
           threadId,
           groupProtocol: this.#groupProtocol,
@@ -312,7 +319,10 @@ export class KafkaStreams {
         const thread = this.#thread
         // Restart the stream thread to pick up the new topics.
         patterns.watch(() => void thread.close())
-        await thread.run().finally(() => patterns.stop())
+        await this.#deployment.watch(
+          () => thread.run().finally(() => patterns.stop()),
+          () => void thread.close(),
+        )
       } catch (error) {
         if (IncompatibleMembers.isRejection(error)) await oldMembers.wait(error)
         else await this.#recover(error)

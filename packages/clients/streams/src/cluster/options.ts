@@ -40,6 +40,11 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    */
   readonly applicationId: string
   /**
+   * The ids of incompatible changes to accept instead of rebuilding the state. The error that refuses a change gives
+   * its id, and says what accepting it means. An id applies to that change alone, so it can stay in the code.
+   */
+  readonly acceptChanges?: readonly string[]
+  /**
    * With `exactly_once_v2`, results, state and progress are stored together: after a failure, no record is missing or
    * counted twice. Read the results with `isolationLevel: 'read_committed'`. The default is `at_least_once`, which is
    * faster.
@@ -139,6 +144,7 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
 const OPTION_RULES: OptionRules<KafkaStreamsOptions> = {
   kafka: option.knownAs(option.object, 'brokers', 'bootstrap.servers', 'security.protocol', 'tls', 'ssl*', 'sasl*'),
   applicationId: option.string,
+  acceptChanges: option.arrayOf(option.string),
   processingGuarantee: option.oneOf('at_least_once', 'exactly_once_v2'),
   isolationLevel: option.oneOf('read_committed', 'read_uncommitted'),
   commitIntervalMs: option.number,

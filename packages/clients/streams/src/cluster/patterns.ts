@@ -1,9 +1,8 @@
 import type { Timer } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
+import { couldBeInternal, manifestTopic, reportTopic } from '@ottla/platform/manifest'
 import { StreamsError } from '../errors.ts'
-import { changelogTopic, topicName } from '../runtime/topic-names.ts'
 import type { Topology } from '../topology/topology.ts'
-import { reportTopic } from './reports.ts'
 
 /** How often to check for new topics if the client has no `metadataMaxAgeMs`. */
 const POLL_INTERVAL_MS = 30_000
@@ -61,13 +60,10 @@ export class SourcePatterns {
   async #matchTopics(): Promise<Topology> {
     const [applicationId, topology] = [this.#applicationId, this.#topology]
     if (!topology.hasPatterns) return topology
-    const internalTopics = [
-      reportTopic(applicationId),
-      ...Array.from(topology.internalTopics, (topic) => topicName(applicationId, topology, topic)),
-      ...Array.from(topology.stores.keys(), (store) => changelogTopic(applicationId, store)),
-    ]
+    const isOwn = (name: string): boolean =>
+      couldBeInternal(name, applicationId) || name === reportTopic(applicationId) || name.endsWith(manifestTopic(''))
     const all = await this.#kafka.engine.allTopics()
-    const names = all.flatMap(({ name, isInternal }) => (isInternal || internalTopics.includes(name) ? [] : name))
+    const names = all.flatMap(({ name, isInternal }) => (isInternal || isOwn(name) ? [] : name))
     return topology.withTopics(names.sort())
   }
 }

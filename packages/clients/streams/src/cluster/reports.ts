@@ -1,6 +1,7 @@
 // Each thread publishes its topology and metrics to a topic, so the console needs no connection to the application.
 import { coalescedMs, type Timer } from '@ottla/base'
 import type { ConsumerLag, Kafka, Producer } from '@ottla/client'
+import { reportTopic } from '@ottla/platform/manifest'
 import type { StepCounts } from '../runtime/task.ts'
 import { topicName } from '../runtime/topic-names.ts'
 import type { Topology, TopologyNode } from '../topology/topology.ts'
@@ -9,10 +10,6 @@ export const REPORT_CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'delete',
   'retention.ms': '3600000',
   'segment.ms': '3600000',
-}
-
-export function reportTopic(applicationId: string): string {
-  return `${applicationId}-topology-reports`
 }
 
 interface StepReport {

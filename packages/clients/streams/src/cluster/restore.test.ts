@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { KafkaStreams, StreamsBuilder, TimeWindows } from '../index.ts'
 import { Codecs } from '../state/store-codec.ts'
 import { windowKey } from '../state/window-store.ts'
+import { Topology } from '../topology/topology.ts'
 import { restore } from './restore.ts'
 import type { ChangelogPosition, SavedState } from './saved-state.ts'
 
@@ -27,6 +28,7 @@ test('waits for the end of a transaction that has written to the changelog', asy
       {
         kafka,
         applicationId: 'app',
+        topology: new Topology(),
         isolationLevel: 'read_committed',
         saved: saved as unknown as SavedState,
         metrics: { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 },
@@ -66,12 +68,16 @@ test('says what to change if the application no longer fits its changelogs', asy
     await using streams = new KafkaStreams(builder.build(), { kafka, applicationId })
     await streams.run()
   }
-  await expect(run('windows')).rejects.toThrow(/"windows-counts-changelog" do not match .* Rename the store/)
+  await expect(run('windows')).rejects.toThrow(
+    /"windows-counts-changelog" do not match .*ottla streams rebuild windows/,
+  )
   // The store had another format before.
   await kafka.producer().send('format-counts-changelog', { key: windowKey(Buffer.from('EU'), 0, 0), value: '7' })
   await kafka.producer().send('clicks', { key: 'EU', value: '1', timestamp: 5 })
-  await expect(run('format')).rejects.toThrow('If you have changed the format of the store, rename it')
-  await expect(run('wide')).rejects.toThrow(/has 2 partitions, but the application requires 1/)
+  await expect(run('format')).rejects.toThrow(
+    'If you have changed the format of the store, run `ottla streams rebuild`',
+  )
+  await expect(run('wide')).rejects.toThrow(/partition count of store "counts" changed from 2 to 1/)
 })
 
 test('decodes a large changelog a bounded batch at a time', async () => {
@@ -87,7 +93,7 @@ test('decodes a large changelog a bounded batch at a time', async () => {
   const stores = new Map([['rows', { restore: () => void batchStarts.add(metrics.restoredRecords) }]])
   await restore(
     { partition: 0, stores, tables: new Map(), codecs: new Codecs(undefined) },
-    { kafka, applicationId: 'app', isolationLevel: 'read_committed', saved: null, metrics },
+    { kafka, applicationId: 'app', topology: new Topology(), isolationLevel: 'read_committed', saved: null, metrics },
   )
   expect(metrics.restoredRecords).toBe(5000)
   expect(batchStarts.size).toBeGreaterThanOrEqual(5)

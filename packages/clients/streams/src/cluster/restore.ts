@@ -3,6 +3,7 @@ import { StreamsError } from '../errors.ts'
 import type { RawRecord } from '../record.ts'
 import type { StreamsMetrics, Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'
+import type { Topology } from '../topology/topology.ts'
 import { EVENT_TIME_HEADER, readTimeHeader } from '../watermarks/headers.ts'
 import type { ChangelogPosition, SavedState } from './saved-state.ts'
 
@@ -13,6 +14,7 @@ const MAX_BATCH_RECORDS = 1000
 export interface RestoreOptions {
   readonly kafka: Kafka
   readonly applicationId: string
+  readonly topology: Topology
   readonly isolationLevel: 'read_committed' | 'read_uncommitted'
   /** null: the state is only in memory. */
   readonly saved: SavedState | null
@@ -32,11 +34,11 @@ export async function restore(
   options: RestoreOptions,
   restoredOffsets: ReadonlyMap<string, ChangelogPosition> | null = null,
 ): Promise<Map<string, ChangelogPosition>> {
-  const { kafka, applicationId, isolationLevel, saved, signal } = options
+  const { kafka, applicationId, topology, isolationLevel, saved, signal } = options
   const { partition, stores, tables } = task
   if (stores.size === 0) return new Map()
   const names = [...stores.keys()]
-  const partitions = names.map((name) => ({ topic: changelogTopic(applicationId, name), partition }))
+  const partitions = names.map((name) => ({ topic: changelogTopic(applicationId, topology, name), partition }))
   const { offsets } = kafka.admin()
   // A commit returns before all partitions have its marker, so the last changes may still be invisible, and reading
   // must wait for them.
@@ -110,10 +112,12 @@ export async function followChangelogs(
 /** Keeps `offsets` up to date. */
 function changelogApplier(
   task: RestoredTask,
-  { applicationId, metrics, saved }: RestoreOptions,
+  { applicationId, topology, metrics, saved }: RestoreOptions,
   offsets: Map<string, ChangelogPosition>,
 ): (records: readonly ConsumerRecord[]) => Promise<null> {
-  const byTopic = new Map(Array.from(task.stores, ([name, store]) => [changelogTopic(applicationId, name), store]))
+  const byTopic = new Map(
+    Array.from(task.stores, ([name, store]) => [changelogTopic(applicationId, topology, name), store]),
+  )
   return async (records) => {
     const { topic, offset, leaderEpoch } = records.at(-1)!
     const store = byTopic.get(topic)!
@@ -122,7 +126,7 @@ function changelogApplier(
     } catch (cause) {
       throw new StreamsError(
         'RESTORE_FAILED',
-        `the records of changelog "${topic}" do not match their store. An earlier version of the application probably used another kind of store with this name. Rename the store, or use another \`applicationId\``,
+        `the records of changelog "${topic}" do not match their store. An earlier version of the application probably used another kind of store with this name. To recompute the state, run \`ottla streams rebuild ${applicationId}\``,
         { cause },
       )
     }

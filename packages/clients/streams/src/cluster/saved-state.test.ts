@@ -5,13 +5,14 @@ import type { StateDir } from '@ottla/streams-state'
 import { expect, it, vi } from 'vitest'
 import type { Task } from '../runtime/task.ts'
 import type { StoreBuilder } from '../state/store.ts'
+import { Topology } from '../topology/topology.ts'
 import { SavedState } from './saved-state.ts'
 
 it('does not follow a slow save with another one at the next commit', async () => {
   const clock = new SimClock()
   const write = vi.fn<StateDir['write']>(() => sleep(clock, 2000).then(() => []))
   const slowDir = { write, maxChangedBytes: 1000, diskBytes: 0 } as unknown as StateDir
-  const state = new SavedState({ engine: { world: { clock } } } as unknown as Kafka, 'app', slowDir)
+  const state = new SavedState({ engine: { world: { clock } } } as unknown as Kafka, 'app', new Topology(), slowDir)
   for (let commit = 0; commit < 200; commit++) {
     await clock.drive(state.save([], [], false))
     await clock.runFor(100)
@@ -29,7 +30,7 @@ it.for([
   const task = { partition: 0, tables: new Map([['s', table]]) } as unknown as Task
   const write = vi.fn<StateDir['write']>(async () => [])
   const dir = { write, table: () => table, maxChangedBytes: 1000, diskBytes } as unknown as StateDir
-  const state = new SavedState({ engine: { world: { clock } } } as unknown as Kafka, 'app', dir)
+  const state = new SavedState({ engine: { world: { clock } } } as unknown as Kafka, 'app', new Topology(), dir)
   state.open({ name: 's' } as StoreBuilder, 0)
   for (let commit = 0; commit < 600; commit++) {
     table.updatedBytes += 1000
@@ -54,7 +55,7 @@ it.for([
     recover,
     table: () => ({ checkpoint: { topicId: 'a', offset: 5, savedAt: 0 }, clear }),
   } as unknown as StateDir
-  const state = new SavedState(kafka, 'app', dir)
+  const state = new SavedState(kafka, 'app', new Topology(), dir)
   const table = state.open({ name: 's' } as StoreBuilder, 0)
   expect(await state.restoreOffset(table, 'app-s-changelog', { partition: 0, from: 0, to: endOffset })).toBe(expected)
   expect(recover).toHaveBeenCalledWith(table)

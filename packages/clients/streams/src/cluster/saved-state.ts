@@ -3,8 +3,9 @@ import type { LogPosition } from '@ottla/client/log-position'
 import type { StateDir, StateTable, TableCheckpoint } from '@ottla/streams-state'
 import { StreamsError } from '../errors.ts'
 import type { Task } from '../runtime/task.ts'
-import { changelogTopic } from '../runtime/topic-names.ts'
+import { changelogTopic, storedPart } from '../runtime/topic-names.ts'
 import type { StoreBuilder } from '../state/store.ts'
+import type { Topology } from '../topology/topology.ts'
 import { taskId } from './member-info.ts'
 
 /** Disk writes take milliseconds, so they are less frequent than commits. */
@@ -36,6 +37,7 @@ interface Range {
 export class SavedState {
   readonly #kafka: Kafka
   readonly #applicationId: string
+  readonly #topology: Topology
   readonly #dir: StateDir
   /** The next offset of each changelog partition. null: not known, because the broker did not return it. */
   readonly #offsets = new Map<string, ChangelogPosition | null>()
@@ -46,27 +48,26 @@ export class SavedState {
   #earliestSaveAt = 0
   #latestSaveAt = 0
 
-  constructor(kafka: Kafka, applicationId: string, dir: StateDir) {
+  constructor(kafka: Kafka, applicationId: string, topology: Topology, dir: StateDir) {
     this.#kafka = kafka
     this.#applicationId = applicationId
+    this.#topology = topology
     this.#dir = dir
   }
 
   open(store: StoreBuilder, partition: number): StateTable {
     const { name } = store
     // Drop any offset left by an earlier task, so that the table is not checkpointed before it is restored.
-    this.#offsets.delete(`${changelogTopic(this.#applicationId, name)}/${partition}`)
-    this.#stores.set(changelogTopic(this.#applicationId, name), store)
-    return this.#dir.table(`${name}/${partition}`)
+    this.#offsets.delete(`${this.#changelogOf(name)}/${partition}`)
+    this.#stores.set(this.#changelogOf(name), store)
+    return this.#dir.table(this.#tableOf(name, partition))
   }
 
   /** Returns the sum of the changelog offsets for each task of a sub-topology whose stores are all on disk. */
   offsetSums(subTopology: number, stores: readonly StoreBuilder[]): [id: string, sum: number][] {
-    const changelogs = stores.map(({ name }) =>
-      this.#kafka.engine.metadata.topic(changelogTopic(this.#applicationId, name)),
-    )
+    const changelogs = stores.map(({ name }) => this.#kafka.engine.metadata.topic(this.#changelogOf(name)))
     return (changelogs[0]?.partitions ?? []).flatMap((_, partition) => {
-      const checkpoints = stores.map(({ name }) => this.#dir.checkpointOf(`${name}/${partition}`))
+      const checkpoints = stores.map(({ name }) => this.#dir.checkpointOf(this.#tableOf(name, partition)))
       if (
         checkpoints.some((checkpoint, index) => checkpoint === null || checkpoint.topicId !== changelogs[index]?.id)
       ) {
@@ -188,7 +189,7 @@ export class SavedState {
     const savedAt = this.#kafka.engine.world.clock.now()
     return tasks.flatMap(({ tables, partition }) =>
       Array.from(tables).flatMap(([store, table]) => {
-        const topic = changelogTopic(this.#applicationId, store)
+        const topic = this.#changelogOf(store)
         const position = this.#offsets.get(`${topic}/${partition}`) ?? null
         const { layout } = this.#stores.get(topic)!
         return position === null
@@ -196,6 +197,14 @@ export class SavedState {
           : { table, checkpoint: { topicId: this.#topicIdOf(topic), ...position, savedAt, layout } }
       }),
     )
+  }
+
+  #changelogOf(store: string): string {
+    return changelogTopic(this.#applicationId, this.#topology, store)
+  }
+
+  #tableOf(store: string, partition: number): string {
+    return `${storedPart(this.#topology, 'store', store).storedName}/${partition}`
   }
 
   #topicIdOf(topic: string): string {

@@ -6,6 +6,7 @@ import { StateDir } from '@ottla/streams-state'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Task } from '../runtime/task.ts'
 import type { StoreBuilder } from '../state/store.ts'
+import { Topology } from '../topology/topology.ts'
 import { SavedState } from './saved-state.ts'
 
 test('a standby is not checkpointed before it is restored, even if this member owned the task before', async () => {
@@ -19,7 +20,7 @@ test('a standby is not checkpointed before it is restored, even if this member o
   const kafka = {
     engine: { world: { clock }, metadata: { topic: () => ({ id: 'a', partitions: [] }) } },
   } as unknown as Kafka
-  const saved = new SavedState(kafka, 'app', dir)
+  const saved = new SavedState(kafka, 'app', new Topology(), dir)
   const builder = { name: 's', topicConfigs: {} } as StoreBuilder
   const [key, value] = ['k', Buffer.from('v')]
   const open = () => {

@@ -11,13 +11,14 @@ import type {
 } from '@ottla/client'
 import { Spans } from '@ottla/client/internal'
 import type { StateDir } from '@ottla/streams-state'
+import type { Deployment } from '../manifest/deployment.ts'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
 import { TableHistory } from '../runtime/table-history.ts'
 import { type StepCounts, type StreamsMetrics, Task } from '../runtime/task.ts'
 import { sourceTopics, topicName } from '../runtime/topic-names.ts'
 import { KeyValueStore } from '../state/key-value-store.ts'
 import type { CacheBudget } from '../state/record-cache.ts'
-import type { SubTopology } from '../topology/sub-topologies.ts'
+import { type SubTopology, storesOf } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
 import { StreamTimeMembers } from '../watermarks/stream-time-members.ts'
 import { WatermarkTracker } from '../watermarks/watermark-tracker.ts'
@@ -25,7 +26,6 @@ import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
 import type { GlobalStores } from './global-stores.ts'
 import type { GroupProgress } from './group-progress.ts'
-import { storesOf } from './internal-topics.ts'
 import { ACTIVE_TASK_OFFSET_SUM, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 import { resetOffsets } from './offset-reset.ts'
@@ -39,7 +39,7 @@ import { type RestoreOptions, restore } from './restore.ts'
 import { isRebalancing } from './retriable-errors.ts'
 import { SavedState } from './saved-state.ts'
 import { Standbys } from './standbys.ts'
-import { parseEndpoint, subtopologiesOf } from './streams-group.ts'
+import { parseEndpoint } from './streams-group.ts'
 import { TableBarrier } from './table-barrier.ts'
 import type { SubTopologyTasks } from './task-assignor.ts'
 import type { TaskPool } from './task-pool.ts'
@@ -50,6 +50,7 @@ export interface ThreadOptions {
   readonly registry: RegistryConnection | undefined
   readonly topology: Topology
   readonly applicationId: string
+  readonly deployment: Deployment
   readonly processId: string
   readonly threadId: string
   readonly groupProtocol: 'auto' | 'streams' | 'classic'
@@ -155,11 +156,12 @@ export class StreamThread {
         joinWaitMs: options.watermarks?.joinWaitMs,
       })
     this.#producer = createProducer(options)
-    this.#savedState = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
+    this.#savedState = options.stateDir && new SavedState(kafka, applicationId, topology, options.stateDir)
     const { metrics } = options
     this.#restoreOptions = {
       kafka,
       applicationId,
+      topology,
       // Earlier runs may have used transactions.
       isolationLevel: 'read_committed',
       saved: this.#savedState,
@@ -239,7 +241,7 @@ export class StreamThread {
 
   #createConsumer(): Consumer {
     const options = this.#options
-    const { kafka, topology, applicationId, sessionTimeoutMs } = options
+    const { kafka, deployment, applicationId, sessionTimeoutMs } = options
     const member = { ...options, subTopologies: this.#subTopologies, offsetSums: () => this.#offsetSums() }
     return kafka.consumer({
       groupId: applicationId,
@@ -258,7 +260,8 @@ export class StreamThread {
       isolationLevel: options.isolationLevel,
       groupProtocol: options.groupProtocol === 'streams' ? 'consumer' : options.groupProtocol,
       streamsGroup: {
-        subtopologies: subtopologiesOf(applicationId, topology),
+        subtopologies: deployment.subtopologies,
+        onIncorrectlyPartitioned: (reason) => deployment.onRejected(reason),
         processId: options.processId,
         userEndpoint: parseEndpoint(options.applicationServer),
         onStandbyTasks: (tasks) =>
@@ -471,6 +474,8 @@ export class StreamThread {
   async #onAssigned(partitions: readonly TopicPartition[]): Promise<void> {
     const waiting = this.#options.waitingTopics?.() ?? []
     this.#consumer.pause(partitions.filter(({ topic }) => this.#options.isPaused || waiting.includes(topic)))
+    // The deployment then closes this thread.
+    if (partitions.length > 0 && !(await this.#options.deployment.isCurrent())) return
     // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs
     // would wait for its timeout.
     await this.#mutex.runExclusive(() => this.#ensureTransaction())
@@ -552,10 +557,8 @@ export class StreamThread {
     const hasRows = (key: Buffer | null): boolean => key === null || stores.every((store) => task.hasRow(store, key))
     const lookupKey = lineage?.lookupKeyOf(topic)
     if (lookupKey === undefined) return hasRows
-    return (key) => {
-      const partitionCount = this.#options.kafka.engine.metadata.topic(topic)?.partitions.length
-      return partitionCount !== undefined && hasRows(lookupKey(key, task.partition, partitionCount))
-    }
+    const { partitions } = this.#options.topology.storedParts.store.get(stores[0]!)!
+    return (key) => hasRows(lookupKey(key, task.partition, partitions))
   }
 
   async #openTask(part: SubTopology, partition: number, partitions: readonly TopicPartition[]): Promise<void> {

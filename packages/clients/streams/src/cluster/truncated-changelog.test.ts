@@ -4,6 +4,7 @@ import { createLossyTopic } from '@ottla/testing/test-support'
 import { expect, test } from 'vitest'
 import type { Task } from '../runtime/task.ts'
 import { Codecs } from '../state/store-codec.ts'
+import { Topology } from '../topology/topology.ts'
 import { type RestoreOptions, restore } from './restore.ts'
 import { Standbys } from './standbys.ts'
 
@@ -20,6 +21,7 @@ test('state with truncated records is neither promoted nor continued', { tags: '
   const options: RestoreOptions = {
     kafka,
     applicationId: 'app',
+    topology: new Topology(),
     isolationLevel: 'read_committed',
     saved: null,
     metrics,

@@ -2,7 +2,7 @@ import { readVarint, sizeOfVarint, writeVarint } from '@ottla/base'
 import type { Serde } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { markHandled } from '../runtime/ordered-calls.ts'
-import { encodeMaybeAsync } from '../serdes.ts'
+import { encodeMaybeAsync, formatOf } from '../serdes.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { bothOf, type Change } from './table-steps.ts'
 
@@ -16,6 +16,7 @@ export function changeSerde<V>(inner: Serde<V>): Serde<Change<V>> {
   const changeOf = (left: Awaitable<V | null>, right: Awaitable<V | null>): Awaitable<Change<V>> =>
     after(bothOf(left, right), ([newValue, oldValue]) => ({ newValue, oldValue }))
   return {
+    format: `changes of ${formatOf(inner, 'value')}`,
     serialize: ({ newValue, oldValue }, context) =>
       after(
         bothOf(markHandled(encodeMaybeAsync(inner, newValue, context)), encodeMaybeAsync(inner, oldValue, context)),

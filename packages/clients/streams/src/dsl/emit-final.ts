@@ -31,20 +31,21 @@ export function emitFinal(
   return (context) => {
     const step = aggregate({ ...context, forward: () => {} })
     const store = context.store(storeName)
+    const storedName = context.storedNameOf(storeName)
     let streamTime = -1
     // After a failure, the results since the last commit are forwarded again. So their windows must stay, even while
     // the store is restored.
     allowExpiry(store, -1)
-    context.offsetMetadata.onCommit(() => allowExpiry(store, context.offsetMetadata.get(storeName) ?? -1))
+    context.offsetMetadata.onCommit(() => allowExpiry(store, context.offsetMetadata.get(storedName) ?? -1))
     function* emitClosed(time: number, { headers, origin }: Pick<StreamRecord, 'headers' | 'origin'>): Emission {
       const closeTime = time - graceMs
-      const last = context.offsetMetadata.get(storeName) ?? -1
+      const last = context.offsetMetadata.get(storedName) ?? -1
       if (closeTime <= last) return
       for (const { key, value, timestamp } of findClosed(store, last, closeTime)) {
         context.forward({ key, value: { newValue: value, oldValue: null }, timestamp, headers, origin })
         yield false
       }
-      context.offsetMetadata.set(storeName, closeTime)
+      context.offsetMetadata.set(storedName, closeTime)
     }
     const watermark = context.watermarkOf(storeName)
     if (watermark !== undefined) {

@@ -44,6 +44,7 @@ export class Graph {
   readonly #newStream: NewStream
   #nodes: GraphNode[] = []
   #nextNameIndex = 0
+  readonly #namedStores = new Set<string>()
 
   /** `newStream` is injected to avoid an import cycle between KTable and KStream. */
   constructor(defaults: Partial<KeyValueSerdes<unknown, unknown>>, newStream: NewStream) {
@@ -59,6 +60,7 @@ export class Graph {
 
   /** Returns a store name. A chosen name does not consume a name index. */
   storeName(prefix: string, chosen?: string): string {
+    if (chosen !== undefined) this.#namedStores.add(chosen)
     return chosen ?? this.name(`${prefix}STATE-STORE-`)
   }
 
@@ -77,6 +79,7 @@ export class Graph {
   }
 
   write(topology: Topology): void {
+    for (const name of this.#namedStores) topology.namedStores.add(name)
     const sourceByTopics = new Map<string, GraphNode>()
     const replaced = new Map<GraphNode, GraphNode>()
     for (const node of this.#nodes) {

@@ -47,11 +47,12 @@ export function joinStreams<K, L, R>(
   const suffixShared = emitsUnmatched.right ? '-outer-shared-join' : '-left-shared-join'
   const merge = graph.name('KSTREAM-MERGE-', named('-merge'))
   const { beforeMs, afterMs, graceMs, hasGrace, isEager } = windows
-  const retentionMs = beforeMs + afterMs + graceMs
+  const kind = `a join window from ${-beforeMs} to ${afterMs} ms`
+  const storeOptions = { kind, retentionMs: beforeMs + afterMs + graceMs }
   const storeName = (generated: string, suffix: string): string =>
     `${store === undefined ? generated : store + suffix}-store`
-  const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.serdes, retentionMs)
-  const rightStore = joinStore(storeName(generatedRight, suffixRight), right.serdes, retentionMs)
+  const leftStore = joinStore(storeName(generatedLeft, suffixLeft), left.serdes, storeOptions)
+  const rightStore = joinStore(storeName(generatedRight, suffixRight), right.serdes, storeOptions)
   const countsUnmatched = onUnmatched !== undefined
   const bufferedValue = countsUnmatched && { value: NO_VALUE }
   const unmatched =
@@ -85,7 +86,8 @@ export function joinStreams<K, L, R>(
         .addStep({ name: merge, supplier: ({ forward }) => forward, parents: [joinLeft, joinRight] })
         .copartition(merge)
       if (unmatched === null) return
-      topology.addStateStore(unmatched, joinLeft, joinRight)
+      const contents = { ...unmatched.contents, isOptional: countsUnmatched }
+      topology.addStateStore({ ...unmatched, contents }, joinLeft, joinRight)
       if (!countsUnmatched) topology.outputDelays.set(merge, Math.max(beforeMs, afterMs) + graceMs)
     },
   })

@@ -59,7 +59,8 @@ export function repartitionNode<K, V>(
           partitioner: partitioner as Partitioner | undefined,
         })
         .addSource({ name: source, topics: [topic], key, value })
-      if (keepsLocalRecords) topology.addStep({ name: merge, supplier: passThrough, parents: [filter, source] })
+      if (!keepsLocalRecords) return
+      topology.addStep({ name: merge, supplier: passThrough, parents: [filter, source] }).localRoutes.set(merge, source)
     },
   }
 }

@@ -37,7 +37,7 @@ export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V
     parents: parent === null ? [] : [parent],
     write: (topology, parents) => {
       const after = writeSource === undefined ? parents : [writeSource(topology)]
-      topology.addStep({ name, supplier: tableSource(state), parents: after })
+      topology.addStep({ name, supplier: tableSource(state), parents: after }).tableSteps.add(name)
       if (state.store !== null) topology.addStateStore(builder, name)
     },
   })

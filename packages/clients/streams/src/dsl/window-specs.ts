@@ -7,7 +7,14 @@ import { withCache } from '../state/record-cache.ts'
 import { type SessionStore, sessionStore } from '../state/session-store.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { type WindowStore, windowStore } from '../state/window-store.ts'
-import { type EmitStrategy, type SessionWindows, SlidingWindows, type TimeWindows, type Windowed } from '../windows.ts'
+import {
+  type EmitStrategy,
+  type SessionWindows,
+  SlidingWindows,
+  type TimeWindows,
+  UnlimitedWindows,
+  type Windowed,
+} from '../windows.ts'
 import { type Aggregation, aggregateWindows } from './aggregate.ts'
 import { aggregateSessions, type SessionAggregation } from './aggregate-sessions.ts'
 import { aggregateSliding } from './aggregate-sliding.ts'
@@ -42,6 +49,13 @@ function retentionOf(store: string, requestedMs: number | undefined, minimumMs: 
   )
 }
 
+function kindOf(windows: TimeWindows | SlidingWindows): string {
+  if (windows instanceof SlidingWindows) return `sliding windows of ${windows.timeDifferenceMs} ms`
+  if (windows instanceof UnlimitedWindows) return `an unlimited window from ${windows.startMs}`
+  const { sizeMs, advanceMs } = windows
+  return advanceMs === sizeMs ? `windows of ${sizeMs} ms` : `windows of ${sizeMs} ms every ${advanceMs} ms`
+}
+
 function isPresent(value: unknown): boolean {
   return value !== null && value !== undefined
 }
@@ -62,7 +76,7 @@ export function timeWindowSpec<K, V, A>(
   const byTime = emit === 'onWindowClose'
   return {
     serdes: { key: new WindowedSerde(key, sizeMs), value },
-    store: withCache(windowStore(store, { key, value }, { sizeMs, retentionMs, byTime }), {
+    store: withCache(windowStore(store, { key, value }, { kind: kindOf(windows), sizeMs, retentionMs, byTime }), {
       caching: caching && !(byTime && isSliding),
     }),
     view: windowView(store),
@@ -91,12 +105,15 @@ export function sessionWindowSpec<K, V, A>(
   { key, value }: KeyValueSerdes<K, A>,
   { emit, retentionMs: requestedMs, caching = true }: WindowSpecOptions,
 ): WindowSpec<K, A, SessionAggregation<K, V, A>> {
+  const kind = `sessions with a gap of ${windows.gapMs} ms`
   const closesAfterMs = windows.gapMs + windows.graceMs
   const retentionMs = retentionOf(store, requestedMs, closesAfterMs)
   const byTime = emit === 'onWindowClose'
   return {
     serdes: { key: new SessionWindowedSerde(key), value },
-    store: withCache(sessionStore(store, { key, value }, { retentionMs, byTime }), { caching: caching && !byTime }),
+    store: withCache(sessionStore(store, { key, value }, { kind, retentionMs, byTime }), {
+      caching: caching && !byTime,
+    }),
     view: sessionView(store),
     timing: { graceMs: closesAfterMs, spanMs: 0, isEndInclusive: true },
     step: (aggregation) => aggregateSessions(store, windows, aggregation),

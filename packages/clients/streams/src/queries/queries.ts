@@ -64,9 +64,9 @@ export class Queries {
   }
 
   #contextOf(store: string, part: SerdeContext['part']): SerdeContext {
-    const { applicationId } = this.#options
+    const { applicationId, topology } = this.#options
     const registry = this.#isGlobal(store) ? GLOBAL_STORE_REGISTRY : this.#options.registry
-    return { topic: changelogTopic(applicationId, store), part, registry, isInternal: true }
+    return { topic: changelogTopic(applicationId, topology(), store), part, registry, isInternal: true }
   }
 
   #isGlobal(store: string): boolean {
@@ -113,10 +113,13 @@ export class Queries {
   }
 
   async #partitionCount(store: string): Promise<number> {
-    const { kafka, applicationId } = this.#options
+    const { kafka, applicationId, topology } = this.#options
     // Global stores are fully replicated.
     if (this.#isGlobal(store)) return 1
-    const [changelog] = await kafka.engine.topics([changelogTopic(applicationId, store)])
+    const stored = topology().storedParts.store.get(store)
+    if (stored !== undefined) return stored.partitions
+    // The instance has not compared its topology with the manifest yet.
+    const [changelog] = await kafka.engine.topics([changelogTopic(applicationId, topology(), store)])
     return changelog!.partitions.length
   }
 

@@ -28,6 +28,8 @@ export interface ProcessorContext {
   readonly headersChanged: (before: StreamRecord['headers'], after: StreamRecord['headers']) => void
   /** Returns a store of this processor. */
   readonly store: <S extends StateStore>(name: string) => S
+  /** The name of a store that stays the same in later versions of the topology. */
+  readonly storedNameOf: (store: string) => string
   /** Synchronous codecs for an internal topic. Call before the first record. */
   readonly codecOf: (topic: string) => CodecOf
   /** Runs a callback after the stores are restored, before the first record. Standby tasks skip it. */

@@ -29,7 +29,7 @@ import { PlaintextGuard } from './plaintext-guard.ts'
 import type { ProcessorContext, Step } from './processor.ts'
 import { Punctuations } from './punctuations.ts'
 import { TaskSpans } from './task-spans.ts'
-import { changelogTopic, sourceTopics, topicName } from './topic-names.ts'
+import { changelogTopic, sourceTopics, storedPart, topicName } from './topic-names.ts'
 
 /** The number of records that may wait for async functions. */
 export const MAX_PENDING_CALLS = 1000
@@ -315,7 +315,7 @@ export class Task {
   #openStore(name: string): void {
     if (this.stores.has(name) || this.#options.globalStores.has(name)) return
     const { topology, applicationId, partition, send, openTable, cache: budget } = this.#options
-    const topic = changelogTopic(applicationId, name)
+    const topic = changelogTopic(applicationId, topology, name)
     const { onStateChange } = this.#options
     const inMemory = (): MemoryTable => (onStateChange ? new MeasuredTable(onStateChange) : new MemoryTable())
     const table = openTable?.(name)
@@ -421,6 +421,7 @@ export class Task {
           : calls.call(record, ...this.#spans.call(record.origin, run, use)),
       headersChanged: (before, after) => this.#guard.headersChanged(before, after),
       store: <S extends StateStore>(name: string) => (this.stores.get(name) ?? this.#globalStore(name)) as S,
+      storedNameOf: (name) => storedPart(this.#options.topology, 'store', name).storedName,
       partitionCount: (topic) =>
         this.#options.partitionCount(topicName(this.#options.applicationId, this.#options.topology, topic)),
       codecOf: (topic) => this.codecs.of(topicName(this.#options.applicationId, this.#options.topology, topic)),

@@ -1,7 +1,7 @@
 import type { RawRecord, StreamRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
 import { decodeBuffered, encodeBuffered } from './buffered-value.ts'
-import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
+import { type Changelog, contentsOf, type Serialized, type StateStore, type StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { PersistentNumber, type Table } from './table.ts'
 
@@ -88,6 +88,7 @@ export function graceBuffer<K, V>(
 ): StoreBuilder<GraceBuffer<K, V>> {
   return {
     name,
+    contents: contentsOf('grace buffer', serdes),
     layout: 'grace',
     topicConfigs: { 'cleanup.policy': 'compact' },
     create: (codecOf, log, table) => new GraceBuffer(serdes, graceMs, codecOf, log, table),

@@ -1,6 +1,6 @@
 import type { RawRecord, StreamRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong } from '../serdes.ts'
-import type { Changelog, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
+import { type Changelog, contentsOf, type StateStore, type StoreBuilder, type ValueAndTimestamp } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { PersistentNumber, type Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.ts'
@@ -50,10 +50,11 @@ export class JoinStore<K, V> implements StateStore {
 export function joinStore<K, V>(
   name: string,
   serdes: KeyValueSerdes<K, V>,
-  retentionMs: number,
+  { kind, retentionMs }: { readonly kind: string; readonly retentionMs: number },
 ): StoreBuilder<JoinStore<K, V>> {
   return {
     name,
+    contents: contentsOf(kind, serdes),
     layout: layoutOf('join', { retentionMs }),
     topicConfigs: { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs + DAY_MS) },
     create: (codecOf, log, table, _cache, watermark) =>

@@ -2,7 +2,15 @@ import type { RawRecord } from '../record.ts'
 import type { StoreHistory } from '../runtime/table-history.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
-import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
+import {
+  type Changelog,
+  contentsOf,
+  type Entry,
+  type StateStore,
+  type StoreBuilder,
+  type Stored,
+  type ValueAndTimestamp,
+} from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { KEY_UPPER_BOUND, prefixUpperBound, type Table } from './table.ts'
 
@@ -135,6 +143,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
 export function keyValueStore<K, V>(name: string, serdes: KeyValueSerdes<K, V>): StoreBuilder<KeyValueStore<K, V>> {
   return {
     name,
+    contents: contentsOf('key-value', serdes),
     serdes: serdes as unknown as KeyValueSerdes<unknown, unknown>,
     restoreOnlyWrites: true,
     topicConfigs: { 'cleanup.policy': 'compact' },

@@ -2,7 +2,7 @@ import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, withTimes } from '../serdes.ts'
 import type { Window, Windowed } from '../windows.ts'
 import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
-import type { Changelog, Entry, StateStore, StoreBuilder, Stored } from './store.ts'
+import { type Changelog, contentsOf, type Entry, type StateStore, type StoreBuilder, type Stored } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { PersistentNumber, type Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, type TimedRow, TimedTable } from './timed-table.ts'
@@ -121,10 +121,11 @@ export class SessionStore<K, V> implements StateStore, CachingStore<V> {
 export function sessionStore<K, V>(
   name: string,
   serdes: KeyValueSerdes<K, V>,
-  options: TimedOptions,
+  { kind, ...options }: TimedOptions & { readonly kind: string },
 ): StoreBuilder<SessionStore<K, V>> {
   return {
     name,
+    contents: contentsOf(kind, serdes),
     serdes: serdes as unknown as KeyValueSerdes<unknown, unknown>,
     hasWindows: true,
     layout: layoutOf('sessions v2', options),

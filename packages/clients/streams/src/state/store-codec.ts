@@ -134,7 +134,7 @@ export class StoreCodec<K, V> {
       const reason = cause instanceof Error ? cause.message : String(cause)
       throw new StreamsError(
         'SERIALIZATION_FAILED',
-        `a value of "${this.#keyContext.topic}" does not match its store (${reason}). If you have changed the format of the store, rename it, or use another \`applicationId\``,
+        `a value of "${this.#keyContext.topic}" does not match its store (${reason}). If you have changed the format of the store, run \`ottla streams rebuild\`, or use another \`applicationId\``,
         { cause },
       )
     }

@@ -1,6 +1,6 @@
 import type { RecordHeaders } from '@ottla/client'
 import type { RawRecord } from '../record.ts'
-import type { KeyValueSerdes } from '../serdes.ts'
+import { formatOf, type KeyValueSerdes } from '../serdes.ts'
 import type { Watermark } from '../watermarks/watermark.ts'
 import type { Window } from '../windows.ts'
 import type { StoreCache } from './record-cache.ts'
@@ -30,10 +30,25 @@ export interface Serialized {
 /** Receives each change of a store. A null value deletes the key. `timestamp` null is the current time. */
 export type Changelog = (key: Buffer, value: Buffer | null, timestamp: number | null, headers?: RecordHeaders) => void
 
+/** What the bytes of a changelog mean. The manifest records it, so the texts must not change. */
+export interface StoreContents {
+  readonly kind: string
+  readonly keyFormat: string
+  readonly valueFormat: string
+  /** True if the store only serves metrics. */
+  readonly isOptional?: boolean
+}
+
+export function contentsOf<K, V>(kind: string, { key, value }: KeyValueSerdes<K, V>): StoreContents {
+  return { kind, keyFormat: formatOf(key, 'key'), valueFormat: formatOf(value, 'value') }
+}
+
 export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
   /** A type-level marker with no runtime value. */
   readonly '~store'?: S
+  /** @internal */
+  readonly contents: StoreContents
   /** @internal Set if queries can read the store. */
   readonly serdes?: KeyValueSerdes<unknown, unknown>
   /** @internal True if the store has a value for each key and window. */

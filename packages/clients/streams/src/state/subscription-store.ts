@@ -2,7 +2,7 @@ import { bytes } from '@ottla/client'
 import type { Subscription } from '../dsl/subscription.ts'
 import type { RawRecord, StreamRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
-import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
+import { type Changelog, contentsOf, type Serialized, type StateStore, type StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { lengthPrefixedKey, prefixUpperBound, type Table } from './table.ts'
 
@@ -67,6 +67,7 @@ export function subscriptionStore<F, K>(
 ): StoreBuilder<SubscriptionStore<F, K>> {
   return {
     name,
+    contents: contentsOf('subscriptions', { key: foreign.key, value: primary.key }),
     topicConfigs: { 'cleanup.policy': 'compact' },
     create: (codecOf, log, table) => new SubscriptionStore(foreign, primary, codecOf, log, table),
   }

@@ -2,7 +2,7 @@ import type { Change } from '../dsl/table-steps.ts'
 import type { RawRecord, StreamRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { type BufferedValue, decodeBuffered, encodeBuffered, flattenHeaders } from './buffered-value.ts'
-import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
+import { type Changelog, contentsOf, type Serialized, type StateStore, type StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { encodeTimeKey, NO_BYTES, PersistentNumber, prefixUpperBound, type Table, TIME_LENGTH } from './table.ts'
 
@@ -136,6 +136,7 @@ function sizeOf(id: string, { prior, oldValue, newValue, headers, origin }: Buff
 export function suppressBuffer<K, V>(name: string, serdes: KeyValueSerdes<K, V>): StoreBuilder<SuppressBuffer<K, V>> {
   return {
     name,
+    contents: contentsOf('suppression buffer', serdes),
     layout: 'suppress',
     topicConfigs: { 'cleanup.policy': 'compact' },
     create: (codecOf, log, table) => new SuppressBuffer(serdes, codecOf, log, table),

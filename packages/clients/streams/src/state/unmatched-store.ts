@@ -1,6 +1,6 @@
 import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong } from '../serdes.ts'
-import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
+import { type Changelog, contentsOf, type Serialized, type StateStore, type StoreBuilder } from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { KEY_UPPER_BOUND, type Table } from './table.ts'
 
@@ -164,6 +164,7 @@ export function unmatchedStore<K, L, R>(
 ): StoreBuilder<UnmatchedStore<K, L, R>> {
   return {
     name,
+    contents: contentsOf('unmatched records', left),
     topicConfigs: { 'cleanup.policy': 'compact' },
     create: (codecOf, log, table) => new UnmatchedStore(left, right, waitMs, codecOf, log, table),
   }

@@ -2,7 +2,15 @@ import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
 import type { Windowed } from '../windows.ts'
 import type { CachingStore, RecordContext, StoreCache } from './record-cache.ts'
-import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
+import {
+  type Changelog,
+  contentsOf,
+  type Entry,
+  type StateStore,
+  type StoreBuilder,
+  type Stored,
+  type ValueAndTimestamp,
+} from './store.ts'
 import type { CodecOf, StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.ts'
@@ -142,12 +150,13 @@ export class WindowStore<K, V> implements StateStore, CachingStore<V> {
 export function windowStore<K, V>(
   name: string,
   serdes: KeyValueSerdes<K, V>,
-  options: WindowOptions,
+  { kind, ...options }: WindowOptions & { readonly kind: string },
 ): StoreBuilder<WindowStore<K, V>> {
   const hasEnd = options.retentionMs < Number.MAX_SAFE_INTEGER
   const retention = hasEnd ? String(options.retentionMs + DAY_MS) : UNLIMITED_RETENTION
   return {
     name,
+    contents: contentsOf(kind, serdes),
     serdes: serdes as unknown as KeyValueSerdes<unknown, unknown>,
     hasWindows: true,
     layout: layoutOf('windows', options),

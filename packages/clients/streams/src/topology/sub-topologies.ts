@@ -1,3 +1,4 @@
+import type { StoreBuilder } from '../state/store.ts'
 import type { Topology, TopologyNode } from './topology.ts'
 
 export interface SubTopology {
@@ -42,4 +43,9 @@ export function subTopologiesOf(topology: Topology): SubTopology[] {
       isGlobal: nodes.some((node) => node.type === 'source' && topology.globalStores.has(node.topics[0]!)),
     }
   })
+}
+
+export function storesOf(topology: Topology, { nodes }: SubTopology): StoreBuilder[] {
+  const names = new Set(nodes.flatMap((node) => (node.type === 'processor' ? [...node.stores] : [])))
+  return Array.from(names, (name) => topology.storeOf(name))
 }

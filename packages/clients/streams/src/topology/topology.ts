@@ -1,4 +1,5 @@
 import type { Serde } from '@ottla/client'
+import type { ManifestPart } from '@ottla/platform/manifest'
 import { StreamsError } from '../errors.ts'
 import { type Processor, processorStep } from '../processing.ts'
 import type { StreamRecord } from '../record.ts'
@@ -125,6 +126,22 @@ export class Topology {
   readonly storePartitioners: Map<string, (key: Buffer, count: number) => number> = new Map()
   /** @internal See `ProcessorOptions.hasEventTime`. */
   readonly timestampAssigners: Map<string, (value: unknown) => boolean> = new Map()
+  /** @internal The processors with which each store was added. They write it, whereas others only read it. */
+  readonly storeOwners: Map<string, Set<string>> = new Map()
+  /** @internal The store names that the application has chosen. */
+  readonly namedStores: Set<string> = new Set()
+  /** @internal The processors that keep only the last record of each key. */
+  readonly tableSteps: Set<string> = new Set()
+  /**
+   * @internal The processors that also receive the records that skip a repartition topic, because they are in the right
+   * partition already. Each maps to the source of that topic.
+   */
+  readonly localRoutes: Map<string, string> = new Map()
+  /** @internal How the stores and repartition topics are stored, by name. Empty without a cluster. */
+  readonly storedParts: Record<ManifestPart['type'], ReadonlyMap<string, ManifestPart>> = {
+    store: new Map(),
+    repartition: new Map(),
+  }
 
   /** @internal */
   get hasPatterns(): boolean {
@@ -142,6 +159,20 @@ export class Topology {
       nodes.set(node.name, { ...node, topics: [...node.topics, ...found] })
     }
     return Object.assign(new Topology(), this, { nodes })
+  }
+
+  /** @internal Returns a copy that is stored as the manifest says. */
+  withStoredParts(parts: readonly ManifestPart[]): Topology {
+    const byName = (type: ManifestPart['type']): Map<string, ManifestPart> =>
+      new Map(parts.flatMap((part) => (part.type === type ? [[part.name, part]] : [])))
+    const storedParts = { store: byName('store'), repartition: byName('repartition') }
+    return Object.assign(new Topology(), this, { storedParts })
+  }
+
+  /** @internal The parents whose partitioning the node relies on. */
+  partitioningParents({ name, parents }: TopologyNode): TopologyNode[] {
+    const source = this.localRoutes.get(name)
+    return (source === undefined ? parents : [source]).map((parent) => this.nodes.get(parent)!)
   }
 
   /**
@@ -213,7 +244,10 @@ export class Topology {
       throw new StreamsError('INVALID_TOPOLOGY', `duplicate store name "${store.name}": rename one of the stores`)
     }
     this.stores.set(store.name, store)
-    for (const name of processors) this.connectStores(name, [store.name])
+    for (const name of processors) {
+      this.connectStores(name, [store.name])
+      this.storeOwners.set(store.name, new Set(this.storeOwners.get(store.name)).add(name))
+    }
     return this
   }
 

@@ -1,5 +1,6 @@
 import { cancelRestore, createBackup, restoreTopic } from '@ottla/backup'
 import { KafkaError } from '@ottla/client'
+import { type Manifest, ManifestStore } from '@ottla/platform/manifest'
 import { expect, it, vi } from 'vitest'
 import { Site } from './backup.test-support.ts'
 
@@ -89,10 +90,10 @@ it('reports schema ids that it cannot check, and missing encryption keys', async
   expect(problems).toEqual([expect.stringContaining('lacks encryption keys')])
 })
 
-const reportOf = (topic: string): string => {
-  const counts = { records: 0, rate: 0, dropped: 0, lag: 0 }
-  const source = { name: 'source', type: 'source', parents: [], topics: [topic], stores: [], ...counts }
-  return JSON.stringify({ version: 1, intervalMs: 5000, tasks: [], steps: [source] })
+function manifestOf(topic: string): Manifest {
+  const input = { topic, topicId: '', roles: [], partitions: 1, startOffsets: [], stores: [], keyedStores: [] }
+  const empty = { outputs: [], hasDynamicOutputs: false, parts: [], retired: [], isReset: false }
+  return { version: 1, layout: '', inputs: [input], ...empty }
 }
 
 it('refuses to make a Streams application or a SQL query count records again', async () => {
@@ -103,8 +104,8 @@ it('refuses to make a Streams application or a SQL query count records again', a
   for (const group of ['java', 'plain']) await site.run(groups.commit(group, { ...ORDERS, offset: 1 }))
   await site.run(groups.commit('elsewhere', { topic: 'other', partition: 0, offset: 1 }))
   await site.backUp()
-  await site.write('newer-topology-reports', [reportOf('orders')])
-  await site.write('unrelated-topology-reports', [reportOf('other')])
+  await site.run(new ManifestStore(site.kafka, 'newer').write('manifest', manifestOf('orders')))
+  await site.run(new ManifestStore(site.kafka, 'unrelated').write('manifest', manifestOf('other')))
   await site.run(topics.create('unknown-topology-reports'))
   await site.run(topics.delete('orders'))
 

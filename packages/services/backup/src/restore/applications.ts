@@ -4,7 +4,7 @@
  */
 import { topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { couldBeInternal, lastReportedSteps, reportingApplications } from '@ottla/platform'
+import { applicationsAmong, findApplications, ownersOfInternalTopics } from '@ottla/platform'
 import type { RestorePlan } from './plan.ts'
 
 interface AffectedApplications {
@@ -32,13 +32,11 @@ export async function findAffectedApplications(
     plan.groups.map(({ groupId, offsets }) => [groupId, offsets.map((offset) => offset.topic)]),
   )
   const hasRead = (id: string): boolean => savedInputs.get(id)?.includes(topic) === true
-  const reporters = reportingApplications(names)
-  const readers: string[] = []
-  for (const id of current) {
-    const steps = reporters.includes(id) ? await lastReportedSteps(kafka, id) : []
-    const isSource = steps.some((step) => step.type === 'source' && step.topics.includes(topic))
-    if (hasRead(id) || isSource || (steps.length === 0 && !savedInputs.has(id))) readers.push(id)
-  }
+  const { declared } = await findApplications(kafka)
+  const readers = [...current].filter((id) => {
+    const inputs = declared.find((application) => application.id === id)?.manifest.inputs
+    return hasRead(id) || (inputs?.some((input) => input.topic === topic) ?? !savedInputs.has(id))
+  })
   const savedNames = plan.topics.map(({ name }) => name)
   const gone = [...applicationsOf(savedNames, groupIds)].filter((id) => hasRead(id) && !current.has(id))
   const orphanedTopics = names.filter(
@@ -52,12 +50,6 @@ export async function findAffectedApplications(
   }
 }
 
-/** Java's applications write no reports. An internal topic belongs to the longest group id that fits its name. */
 function applicationsOf(topics: readonly string[], groupIds: readonly string[]): Set<string> {
-  const reporters = reportingApplications(topics)
-  const longestFirst = [...reporters, ...groupIds].sort((a, b) => b.length - a.length)
-  return new Set([
-    ...reporters,
-    ...topics.flatMap((name) => longestFirst.find((id) => couldBeInternal(name, id)) ?? []),
-  ])
+  return new Set([...applicationsAmong(topics), ...ownersOfInternalTopics(topics, groupIds)])
 }

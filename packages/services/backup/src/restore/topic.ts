@@ -93,7 +93,7 @@ async function checkReprocessing(
   }).flatMap(([kind, names]) => (names.length === 0 ? [] : `${kind} ${formatNames(names)}`))
   if (suspects.length === 0) return gone
   throw new BackupError(
-    `cannot restore, because these may process the records of ${topic} twice: ${suspects.join('; ')}. Choose another name with --as, or stop them and add --allow-reprocessing. Drop a query with its results beforehand, and reset an application afterwards with: ottla streams reset APPLICATION`,
+    `cannot restore, because these may process the records of ${topic} twice: ${suspects.join('; ')}. Choose another name with --as, or stop them and add --allow-reprocessing. Afterwards, recompute each application and query with: ottla streams rebuild APPLICATION`,
   )
 }
 

@@ -1,7 +1,7 @@
 import { minOf } from '@ottla/base/arrays'
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
-import { reportTopic } from '@ottla/platform'
+import { planOffsetChange, replayedTopics, reportTopic } from '@ottla/platform'
 import * as v from 'valibot'
 import type { GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
 import { integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
@@ -12,6 +12,7 @@ import { CHART_BUCKETS } from '../watch/history.ts'
 import type { ClusterSnapshot, GroupState } from '../watch/snapshot.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 import { nullIfUnavailable } from './cluster.ts'
+import { refuseInexact } from './impact.ts'
 import { unmaskedRecords } from './records.ts'
 import { groupRow, groupRows } from './rows.ts'
 import { deliveriesOf, sumByDeliveryCount, withRecordsInFlight } from './share-work.ts'
@@ -111,12 +112,11 @@ export const groupRoutes: readonly Route[] = [
       const group = decodeGroupSegment(call.path['group']!)
       const { offsets } = validateInput(NewOffsets, call.body)
       await checkPlanIsCurrent(call, group, offsets)
+      const change = await planOffsetChange(call.kafka, group, offsets)
+      refuseInexact(change, 'To replay from empty state, use `ottla streams reset`')
       call.watcher.moving.add(group)
       try {
-        await call.kafka.admin().groups.commit(
-          group,
-          offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset })),
-        )
+        await call.kafka.admin().groups.commit(group, change.offsets)
         return await completeChange(call, 'positions moved', { group, partitions: offsets.length })
       } finally {
         call.watcher.moving.delete(group)
@@ -133,7 +133,8 @@ async function planReset(call: Call): Promise<PlannedOffset[]> {
   if (partition === null ? fields.to === 'skip' : topics.length !== 1) {
     throw new ApiError(400, 'INVALID_REQUEST', 'Choose one topic and one of its partitions')
   }
-  const selection = partition === null ? topics : [{ topic: topics[0]!, partition }]
+  const replayed = topics.length > 1 ? replayedTopics(group, topics) : topics
+  const selection = partition === null ? replayed : [{ topic: topics[0]!, partition }]
   if (fields.to === 'skip') {
     const [current] = await groups.planReset(group, selection, { shift: 0 })
     return [{ ...current!, offset: await offsetAfterNextRecord(call, current!) }]

@@ -1,4 +1,5 @@
 import { jsonObject, validateInput } from '@ottla/http'
+import { ADD_PARTITIONS_ADVICE, findApplications, impactOfAddingPartitions } from '@ottla/platform'
 import * as v from 'valibot'
 import type { PartitionRow, TopicList, TopicLoad, TopicPage } from '../api-types.ts'
 import { integerField, optionalInteger, stringMap } from '../http/fields.ts'
@@ -6,6 +7,7 @@ import { ApiError, type Call, type Route } from '../http/route.ts'
 import { CHART_BUCKETS } from '../watch/history.ts'
 import { type ClusterSnapshot, fetchOffsets, type TopicState } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
+import { refuseInexact } from './impact.ts'
 import { groupRow, topicRow, topicRows } from './rows.ts'
 
 const OFFSETS_TIMEOUT_MS = 500
@@ -75,6 +77,11 @@ export const topicRoutes: readonly Route[] = [
     run: async (call) => {
       const topic = call.path['topic']!
       const { partitions } = validateInput(AddPartitionsBody, call.body)
+      const impact = await impactOfAddingPartitions(call.kafka, await findApplications(call.kafka), topic)
+      refuseInexact(
+        impact,
+        `${ADD_PARTITIONS_ADVICE}. To add them anyway, use \`ottla topic add-partitions --allow-inexact\``,
+      )
       await call.kafka.admin().topics.addPartitions(topic, partitions)
       return await completeChange(call, 'partitions added', { topic, partitions })
     },

@@ -20,7 +20,13 @@ test('a member gets its tasks even if the response with them is lost', async () 
     unknownTags: null,
   }
   const options = { rebalanceTimeoutMs: 60_000, clientRack: '' } as MembershipOptions
-  const group = { subtopologies: [subtopology], processId: 'one', userEndpoint: null, onStandbyTasks: () => {} }
+  const group = {
+    subtopologies: [subtopology],
+    processId: 'one',
+    userEndpoint: null,
+    onIncorrectlyPartitioned: () => {},
+    onStandbyTasks: () => {},
+  }
   const heartbeats = new StreamsHeartbeats(kafka.engine, options, group)
   const sendRequest: SendToCoordinator = (type, request) => kafka.engine.call(type, request, groupCoordinator('app'))
   const identity = { groupId: 'app', memberId: 'member', generationId: 0, groupInstanceId: null }

@@ -30,6 +30,8 @@ export interface StreamsGroupOptions {
   readonly processId: string
   /** Where the other members can send queries. */
   readonly userEndpoint: { readonly host: string; readonly port: number } | null
+  /** Called while the partition counts of the topics do not match `subtopologies`. The group then assigns no tasks. */
+  readonly onIncorrectlyPartitioned: (reason: string) => void
   /** Called whenever this member's standby tasks change. */
   readonly onStandbyTasks: (tasks: readonly { readonly subtopologyId: string; readonly partition: number }[]) => void
 }
@@ -38,8 +40,9 @@ export async function servesStreamsProtocol(engine: Engine, groupId: string): Pr
   return (await engine.connect(groupCoordinator(groupId))).versionFor(requestType) !== null
 }
 
-/** Statuses that permanently prevent an assignment: stale topology, incorrectly partitioned topics, and shutdown. */
-const FATAL_STATUSES: ReadonlySet<number> = new Set([0, 2, 4])
+/** Statuses that permanently prevent an assignment: stale topology, and shutdown. */
+const FATAL_STATUSES: ReadonlySet<number> = new Set([0, 4])
+const INCORRECTLY_PARTITIONED_STATUS = 2
 /** The heartbeat interval while the group is not ready or a new member has no tasks. */
 const FAST_HEARTBEAT_MS = 200
 const MAX_FAST_HEARTBEATS = 25
@@ -93,6 +96,8 @@ export class StreamsHeartbeats implements Heartbeats {
     if (fatal !== undefined) {
       throw new KafkaError('INVALID_ARGUMENT', `group "${identity.groupId}" cannot assign tasks: ${fatal.statusDetail}`)
     }
+    const mismatch = response.status?.find(({ statusCode }) => statusCode === INCORRECTLY_PARTITIONED_STATUS)
+    if (mismatch !== undefined) this.#group.onIncorrectlyPartitioned(mismatch.statusDetail)
     const assigned =
       response.activeTasks === null && this.#mayHaveMissedAssignment
         ? await describeAssignment(identity, sendRequest)

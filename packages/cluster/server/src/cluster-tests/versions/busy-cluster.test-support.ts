@@ -95,7 +95,13 @@ export class BusyCluster {
     const subtopologies = [
       protocol.createStreamsGroupHeartbeatRequestSubtopology({ subtopologyId: '0', sourceTopics: ['t'] }),
     ]
-    const streamsGroup = { subtopologies, processId: 'p', userEndpoint: null, onStandbyTasks: () => {} }
+    const streamsGroup = {
+      subtopologies,
+      processId: 'p',
+      userEndpoint: null,
+      onIncorrectlyPartitioned: () => {},
+      onStandbyTasks: () => {},
+    }
     const kinds = { classic: { groupProtocol: 'classic' }, consumer: {}, streams: { streamsGroup } } as const
     for (const [groupId, options] of Object.entries(kinds)) {
       const consumer = root.consumer({ groupId, topics: ['t'], autoOffsetReset: 'earliest', ...options })

@@ -1,0 +1,187 @@
+/**
+ * What a Streams application or SQL query declares about itself, in a compacted topic of its own. The application
+ * compares each new version with it, and tools read it to learn what a change would affect.
+ */
+import { topicPolicy } from '@ottla/base/system-topics'
+import { type AdminCallOptions, type Kafka, KafkaError, partial } from '@ottla/client'
+import * as v from 'valibot'
+import { TopicStore } from '../store/topic-store.ts'
+
+export interface ManifestInput {
+  readonly topic: string
+  readonly topicId: string
+  /** A `stream` counts each record. For a `table`, or a `global` one, only the last record of a key matters. */
+  readonly roles: readonly ('stream' | 'table' | 'global')[]
+  /** The partition count when the application first read it. If there are more now, keys have moved. */
+  readonly partitions: number
+  /** Where its partitions began when the state was empty. A rebuild needs all records from there on. */
+  readonly startOffsets: readonly number[]
+  /** The stores that its records reach. */
+  readonly stores: readonly string[]
+  /** The stores that rely on its partitioning, because no repartition topic lies in between. */
+  readonly keyedStores: readonly string[]
+}
+
+/** A store or a repartition topic. */
+export interface ManifestPart {
+  readonly type: 'store' | 'repartition'
+  /** Its name in the topology that was recorded last. */
+  readonly name: string
+  /** A generated name changes when steps are added, so it does not identify the part. */
+  readonly isGenerated: boolean
+  /** The name from which its topic is derived. It never changes. */
+  readonly storedName: string
+  /** For example `key-value`, or `tumbling windows of 60000 ms`. */
+  readonly kind: string
+  readonly keyFormat: string
+  readonly valueFormat: string
+  /** The number of partitions over which its keys are spread. */
+  readonly partitions: number
+  /** The topics from which it receives records directly: inputs, patterns, or the names of repartition topics. */
+  readonly sources: readonly string[]
+  /** The inputs or patterns upstream of it. */
+  readonly inputs: readonly string[]
+  /** The outputs downstream of it. */
+  readonly outputs: readonly string[]
+  /** The names that the application has given to upstream steps. */
+  readonly labels: readonly string[]
+  /** The number of repartition topics upstream of it. */
+  readonly depth: number
+  /** A checksum of the steps before and after it. */
+  readonly path: string
+  readonly configs: Readonly<Record<string, string>>
+}
+
+export interface Manifest {
+  readonly version: 1
+  /** A checksum of the tasks and internal topics. Instances can share a group only if theirs are equal. */
+  readonly layout: string
+  readonly inputs: readonly ManifestInput[]
+  readonly outputs: readonly string[]
+  /** True if a function chooses topics, which `outputs` therefore lacks. */
+  readonly hasDynamicOutputs: boolean
+  readonly parts: readonly ManifestPart[]
+  /** The parts that later versions have dropped. Their topics stay until a rebuild. */
+  readonly retired: readonly PartName[]
+  /** True from a rebuild until the next start. The parts then have no topics. */
+  readonly isReset: boolean
+}
+
+export type PartName = Pick<ManifestPart, 'type' | 'storedName'>
+
+/** The entries of the topic. They are separate, because applications and tools write them independently. */
+export interface ManifestEntries {
+  readonly manifest: Manifest | null
+  /** While it is set, all instances stay out of the group. */
+  readonly isRebuilding: boolean
+  /** Set once the group has had offsets, so that their loss cannot pass for a first start. */
+  readonly hasCommitted: boolean
+}
+
+const texts = v.array(v.string())
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
+const topicName = v.pipe(v.string(), v.regex(/^[\w.-]+$/))
+const partName = { type: v.picklist(['store', 'repartition']), storedName: topicName }
+
+const ManifestSchema: v.GenericSchema<Manifest> = v.object({
+  version: v.literal(1),
+  layout: v.string(),
+  inputs: v.array(
+    v.object({
+      topic: topicName,
+      topicId: v.string(),
+      roles: v.array(v.picklist(['stream', 'table', 'global'])),
+      partitions: count,
+      startOffsets: v.array(count),
+      stores: texts,
+      keyedStores: texts,
+    }),
+  ),
+  outputs: v.array(topicName),
+  hasDynamicOutputs: v.boolean(),
+  parts: v.array(
+    v.object({
+      ...partName,
+      name: v.string(),
+      isGenerated: v.boolean(),
+      kind: v.string(),
+      keyFormat: v.string(),
+      valueFormat: v.string(),
+      partitions: count,
+      sources: texts,
+      inputs: texts,
+      outputs: texts,
+      labels: texts,
+      depth: count,
+      path: v.string(),
+      configs: v.record(v.string(), v.string()),
+    }),
+  ),
+  retired: v.array(v.object(partName)),
+  isReset: v.boolean(),
+})
+
+/** The topic of one application's manifest. The first write creates it. */
+export class ManifestStore {
+  readonly #topic: string
+  readonly #store: TopicStore<unknown>
+
+  constructor(kafka: Kafka, applicationId: string) {
+    this.#topic = manifestTopic(applicationId)
+    // The store would skip an entry that `parse` rejects, and an older manifest would then pass for the current one.
+    this.#store = new TopicStore(kafka, {
+      topic: this.#topic,
+      partition: 0,
+      replicationFactor: -1,
+      parse: (json) => json,
+    })
+  }
+
+  /** Rejects with a KafkaError, also if the manifest is invalid. */
+  async read(options: AdminCallOptions = {}): Promise<ManifestEntries> {
+    const entries = await this.#store.read(options)
+    const { success, output } = v.safeParse(v.nullish(ManifestSchema, null), entries.get('manifest'))
+    if (!success) {
+      const message = `the manifest in topic ${this.#topic} is invalid, or a later version of Ottla has written it`
+      throw new KafkaError('INVALID_RECORD', message, { topic: this.#topic })
+    }
+    return { manifest: output, isRebuilding: entries.has('isRebuilding'), hasCommitted: entries.has('hasCommitted') }
+  }
+
+  async write<K extends keyof ManifestEntries>(name: K, value: ManifestEntries[K]): Promise<void> {
+    await this.#store.write(name, value === false ? null : value)
+  }
+}
+
+export function manifestTopic(applicationId: string): string {
+  return `${applicationId}-topology-manifest`
+}
+
+export function reportTopic(applicationId: string): string {
+  return `${applicationId}-topology-reports`
+}
+
+/** Always begins with the application id, so a manifest cannot claim an unrelated topic as its own. */
+export function partTopic(applicationId: string, { type, storedName }: PartName): string {
+  return `${applicationId}-${storedName}${type === 'store' ? '-changelog' : ''}`
+}
+
+/** True if the name fits a changelog, repartition or subscription topic of this application. */
+export function couldBeInternal(topic: string, applicationId: string): boolean {
+  const prefix = `${applicationId}-`
+  return (
+    topic.startsWith(prefix) &&
+    !topic.endsWith(reportTopic('')) &&
+    !topic.endsWith(manifestTopic('')) &&
+    topicPolicy(topic.slice(prefix.length)).owner === 'Streams'
+  )
+}
+
+/** The hosts of the group's members, one for each. Empty if the group does not exist. */
+export async function memberHosts(kafka: Kafka, groupId: string): Promise<string[]> {
+  const { succeeded, failed } = await partial(kafka.admin().groups.describe(groupId))
+  for (const error of failed.values()) {
+    if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
+  }
+  return succeeded[0]?.members.map(({ host }) => host) ?? []
+}

@@ -1,0 +1,202 @@
+/** Plans the recomputation of an application from its inputs, and of those that depend on its outputs. */
+import type { Kafka, PlannedOffset, ResetTarget } from '@ottla/client'
+import {
+  type Applications,
+  combine,
+  findApplications,
+  type Impact,
+  impactOfRepeats,
+  readersOf,
+  storeNames,
+  undeclaredReaders,
+} from './applications.ts'
+import { type Manifest, type ManifestInput, partTopic } from './manifest.ts'
+
+/** What a rebuild needs to know. For an application without a manifest, the user supplies it. */
+export interface RebuildSubject {
+  readonly id: string
+  readonly manifest: Manifest | null
+  readonly inputs: readonly (Pick<ManifestInput, 'topic' | 'roles' | 'startOffsets'> & Partial<ManifestInput>)[]
+  /** The inputs that the application writes itself. It skips their old records, because it writes them again. */
+  readonly intermediateTopics: readonly string[]
+  readonly internalTopics: readonly string[]
+}
+
+export interface RebuildOptions {
+  /** Where streams start. Tables always start at their beginning. */
+  readonly from: ResetTarget
+  readonly clearsOutputs: boolean
+}
+
+export interface PlannedRebuild extends RebuildSubject {
+  readonly targets: ReadonlyMap<string, ResetTarget>
+  readonly offsets: readonly PlannedOffset[]
+}
+
+export interface RebuildPlan extends Impact {
+  /** The requested one comes first. */
+  readonly applications: readonly PlannedRebuild[]
+  /** The outputs whose records are deleted. */
+  readonly truncated: readonly string[]
+  /** The compacted outputs, whose keys get tombstones. */
+  readonly tombstoned: readonly string[]
+  /** True if keeping the outputs is a problem for an application downstream. */
+  readonly needsClearedOutputs: boolean
+}
+
+const START: ResetTarget = { to: 'start' }
+
+export function subjectOf(id: string, manifest: Manifest): RebuildSubject {
+  const inputs = manifest.inputs.filter(({ roles }) => !roles.includes('global'))
+  return {
+    id,
+    manifest,
+    inputs,
+    intermediateTopics: inputs.map(({ topic }) => topic).filter((topic) => manifest.outputs.includes(topic)),
+    internalTopics: [...manifest.parts, ...manifest.retired].map((part) => partTopic(id, part)),
+  }
+}
+
+export function isStart(target: ResetTarget): boolean {
+  return 'to' in target && target.to === 'start'
+}
+
+/** Changes nothing. */
+export async function planRebuild(
+  kafka: Kafka,
+  subject: RebuildSubject,
+  options: RebuildOptions,
+): Promise<RebuildPlan> {
+  const all = await findApplications(kafka)
+  const existing = new Set((await kafka.admin().topics.list({ internal: true })).map(({ name }) => name))
+  const outputsOf = ({ manifest }: RebuildSubject): string[] =>
+    manifest?.outputs.filter((topic) => existing.has(topic)) ?? []
+  const subjects = [subject]
+  const [truncated, tombstoned] = [new Set<string>(), new Set<string>()]
+  // The iteration also visits the applications that it adds.
+  for (const writer of options.clearsOutputs ? subjects : []) {
+    for (const topic of outputsOf(writer)) {
+      const isTable = await isCompacted(kafka, topic)
+      ;(isTable ? tombstoned : truncated).add(topic)
+      for (const { id, manifest } of isTable ? [] : await readersOf(kafka, all, topic)) {
+        if (!subjects.some((known) => known.id === id)) subjects.push(subjectOf(id, manifest))
+      }
+    }
+  }
+  const applications: PlannedRebuild[] = []
+  const impacts: Impact[] = []
+  for (const { inputs, internalTopics, ...rest } of subjects) {
+    const present = {
+      ...rest,
+      inputs: inputs.filter(({ topic }) => existing.has(topic)),
+      internalTopics: internalTopics.filter((topic) => existing.has(topic)),
+    }
+    const from = rest.id === subject.id ? options.from : START
+    const planned = await planOffsets(kafka, present, from)
+    applications.push(planned)
+    const problems = inputs.flatMap(({ topic }) =>
+      existing.has(topic) ? [] : `input ${topic} of ${rest.id} no longer exists`,
+    )
+    impacts.push({ effects: [], problems }, await checkInputs(kafka, planned, truncated))
+  }
+  const cleared = { truncated: [...truncated], tombstoned: [...tombstoned] }
+  const isRepeated = applications[0]!.offsets.some(({ before, offset }) => before !== null && offset < before)
+  const kept = options.clearsOutputs || !isRepeated ? [] : outputsOf(subject)
+  const downstream = await checkOutputs(kafka, all, subjects, { ...cleared, kept })
+  const needsClearedOutputs = kept.length > 0 && downstream.problems.length > 0
+  return { applications, ...cleared, needsClearedOutputs, ...combine([...impacts, downstream]) }
+}
+
+async function planOffsets(kafka: Kafka, subject: RebuildSubject, from: ResetTarget): Promise<PlannedRebuild> {
+  const targets = new Map(
+    subject.inputs.map(({ topic, roles }): [string, ResetTarget] => {
+      if (subject.intermediateTopics.includes(topic)) return [topic, { to: 'end' }]
+      return [topic, roles.includes('table') ? START : from]
+    }),
+  )
+  return { ...subject, targets, offsets: await resolveTargets(kafka, subject.id, targets) }
+}
+
+export async function resolveTargets(
+  kafka: Kafka,
+  groupId: string,
+  targets: ReadonlyMap<string, ResetTarget>,
+): Promise<PlannedOffset[]> {
+  const { groups } = kafka.admin()
+  return (await Promise.all(Array.from(targets, ([topic, target]) => groups.planReset(groupId, topic, target)))).flat()
+}
+
+async function checkInputs(kafka: Kafka, plan: PlannedRebuild, truncated: ReadonlySet<string>): Promise<Impact> {
+  const { id, inputs, intermediateTopics, targets, offsets } = plan
+  const effects: string[] = []
+  const problems: string[] = []
+  for (const { topic, roles, startOffsets, stores, keyedStores = [], partitions } of inputs) {
+    if (intermediateTopics.includes(topic) || truncated.has(topic) || stores?.length === 0) continue
+    const starts = offsets.filter((offset) => offset.topic === topic)
+    if (keyedStores.length > 0 && starts.length !== partitions) {
+      effects.push(
+        `${topic} has had partitions added, so ${id} starts only if it repartitions the topic before its ${storeNames(keyedStores)}`,
+      )
+    }
+    if (!isStart(targets.get(topic)!)) {
+      effects.push(`the results of ${id} will cover only the replayed records of ${topic}`)
+      continue
+    }
+    const policy = await cleanupPolicy(kafka, topic)
+    const removed = starts.reduce(
+      (sum, { partition, offset }) => sum + Math.max(0, offset - (startOffsets[partition] ?? 0)),
+      0,
+    )
+    if (removed > 0 && policy.includes('delete')) {
+      problems.push(
+        `about ${removed} records of ${topic} have expired or were deleted, so the results of ${id} would lack them`,
+      )
+    } else if (policy.includes('compact') && roles.includes('stream')) {
+      problems.push(
+        `${id} reads ${topic} as a stream, but compaction may have removed all but the last record of a key`,
+      )
+    }
+  }
+  return { effects, problems }
+}
+
+async function checkOutputs(
+  kafka: Kafka,
+  all: Applications,
+  subjects: readonly RebuildSubject[],
+  { truncated, tombstoned, kept }: Readonly<Record<'truncated' | 'tombstoned' | 'kept', readonly string[]>>,
+): Promise<Impact> {
+  const ids = subjects.map(({ id }) => id)
+  const cleared = [...truncated, ...tombstoned]
+  const effects = [
+    ...kept.map((topic) => `${topic} keeps its records, and receives the results again`),
+    ...truncated.map((topic) => `all records of ${topic} are deleted`),
+    ...tombstoned.map((topic) => `every key of ${topic} is deleted, until the rebuild writes it again`),
+    ...subjects.flatMap(({ id, manifest }) =>
+      manifest === null || manifest.hasDynamicOutputs
+        ? `${id} has outputs that are not known. They keep their records, and receive the results again`
+        : [],
+    ),
+  ]
+  const problems = all.declared.flatMap(({ id, manifest }) =>
+    manifest.outputs.flatMap((topic) =>
+      cleared.includes(topic) && !ids.includes(id)
+        ? `${id} also writes to ${topic}, and its results would be deleted`
+        : [],
+    ),
+  )
+  return combine([
+    { effects, problems },
+    ...truncated.map((topic) => undeclaredReaders(all, topic, ids)),
+    await impactOfRepeats(kafka, all, [...kept, ...tombstoned], ids),
+  ])
+}
+
+async function isCompacted(kafka: Kafka, topic: string): Promise<boolean> {
+  return (await cleanupPolicy(kafka, topic)).includes('compact')
+}
+
+async function cleanupPolicy(kafka: Kafka, name: string): Promise<string> {
+  const [described] = await kafka.admin().configs.describe({ type: 'topic', name }, { keys: ['cleanup.policy'] })
+  return described!.entries[0]!.value ?? ''
+}

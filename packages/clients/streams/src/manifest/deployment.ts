@@ -1,0 +1,213 @@
+// Keeps one instance in agreement with the manifest of its application.
+//
+// Instances with the same layout share the group. One with another layout waits until the group is empty, and then
+// records its own manifest, so no record is ever processed by a version that lacks one of the stores. Each instance
+// checks the manifest again before it opens tasks, which catches a version that was recorded in between.
+import { coalescedMs, type RegistryConnection, sleep } from '@ottla/base'
+import { type Kafka, partial, type TopicInfo } from '@ottla/client'
+import { type ManifestEntries, ManifestStore, partTopic, reportTopic } from '@ottla/platform/manifest'
+import { createInternalTopics } from '../cluster/internal-topics.ts'
+import { prepareStores } from '../cluster/prepare-stores.ts'
+import { REPORT_CONFIGS } from '../cluster/reports.ts'
+import { describeInputs } from '../cluster/source-topics.ts'
+import { forgetGroupTopology } from '../cluster/streams-group.ts'
+import { StreamsError } from '../errors.ts'
+import type { Topology } from '../topology/topology.ts'
+import { ClusterState } from './cluster-state.ts'
+import { IncompatibleChangeError } from './differences.ts'
+import { type DeploymentPlan, planDeployment } from './plan.ts'
+
+const RETRY_BACKOFF_MS = 1000
+const POLL_INTERVAL_MS = 5000
+const WARNING_INTERVAL_MS = 60_000
+/** A rebuild holds the instances only while it waits for them to stop, and deletes their topics. */
+const REBUILD_TIMEOUT_MS = 300_000
+const MAX_REJECTIONS = 10
+
+export interface DeploymentOptions {
+  readonly kafka: Kafka
+  readonly applicationId: string
+  readonly registry: RegistryConnection | undefined
+  readonly acceptChanges: readonly string[]
+  readonly deadLetterTopic: string | undefined
+  readonly hasReports: boolean
+}
+
+interface Running {
+  readonly plan: DeploymentPlan
+  readonly inputs: ReadonlyMap<string, TopicInfo>
+}
+
+export class Deployment {
+  readonly #options: DeploymentOptions
+  readonly #store: ManifestStore
+  readonly #closed = new AbortController()
+  #running: Running | null = null
+  /** null once it has been called. */
+  #onOutdated: (() => void) | null = null
+  /** The broker's reasons, since the application last ran for a while. */
+  #rejections: string[] = []
+
+  constructor(options: DeploymentOptions) {
+    this.#options = options
+    this.#store = new ManifestStore(options.kafka, options.applicationId)
+  }
+
+  /** The topology for a streams group, once `prepare` has resolved. */
+  get subtopologies(): DeploymentPlan['subtopologies'] {
+    return this.#running!.plan.subtopologies
+  }
+
+  /**
+   * Resolves to the topology with its stored names when this version may join the group, or to null after `close`.
+   * Rejects with StreamsError if it does not match the state.
+   */
+  async prepare(resolveTopology: () => Promise<Topology>): Promise<Topology | null> {
+    const { kafka, applicationId } = this.#options
+    const { clock, logger } = kafka.engine.world
+    const { signal } = this.#closed
+    if (this.#rejections.length >= MAX_REJECTIONS) {
+      throw new StreamsError('PARTITION_COUNT_MISMATCH', `the group cannot assign tasks: ${this.#rejections.at(-1)}`)
+    }
+    if (this.#rejections.length > 1) await sleep(clock, RETRY_BACKOFF_MS, signal)
+    let [warnedAt, notRebuildingAt] = [Number.NEGATIVE_INFINITY, clock.monotonic()]
+    let refusal = ''
+    while (!signal.aborted) {
+      const outcome = await this.#tryToStart(resolveTopology).catch(async (error: unknown) => {
+        // A broker may not know yet of the topics that another instance has just created.
+        if (!(error instanceof IncompatibleChangeError) || error.message === refusal) throw error
+        refusal = error.message
+        await sleep(clock, RETRY_BACKOFF_MS, signal)
+        return 'nothing' as const
+      })
+      if (typeof outcome === 'object') return (this.#running = outcome).plan.topology
+      if (outcome === 'nothing') continue
+      const now = clock.monotonic()
+      if (outcome !== 'a rebuild') notRebuildingAt = now
+      if (now - notRebuildingAt > REBUILD_TIMEOUT_MS) {
+        const message = `a rebuild was interrupted. To finish it, run \`ottla streams rebuild ${applicationId}\``
+        throw new StreamsError('INCOMPATIBLE_CHANGE', message)
+      }
+      if (now - warnedAt >= WARNING_INTERVAL_MS) {
+        warnedAt = now
+        logger.log('warn', `the application is waiting for ${outcome}`, { applicationId })
+      }
+      await sleep(clock, RETRY_BACKOFF_MS, signal)
+    }
+    return null
+  }
+
+  /** Awaits `work`, and meanwhile calls `onOutdated` if the instance must leave the group and call `prepare` again. */
+  async watch(work: () => Promise<void>, onOutdated: () => void): Promise<void> {
+    const ended = new AbortController()
+    this.#onOutdated = () => {
+      this.#onOutdated = null
+      onOutdated()
+    }
+    const polling = this.#poll(ended.signal)
+    try {
+      await work()
+    } finally {
+      ended.abort()
+      await polling
+    }
+  }
+
+  /** False if the manifest or the partitions of an input have changed since `prepare`. */
+  async isCurrent(signal?: AbortSignal): Promise<boolean> {
+    const { plan, inputs } = this.#running!
+    const options = { ...(signal && { signal }) }
+    const [{ manifest, isRebuilding }, { succeeded }] = await Promise.all([
+      this.#store.read(options),
+      partial(this.#options.kafka.admin().topics.describe([...inputs.keys()], options)),
+    ])
+    const isReplaced = manifest !== null && (manifest.isReset || manifest.layout !== plan.manifest.layout)
+    const hasGrown = succeeded.some(({ name, partitions }) => partitions.length > inputs.get(name)!.partitions.length)
+    if (!isRebuilding && !isReplaced && !hasGrown) return true
+    this.#onOutdated?.()
+    return false
+  }
+
+  /** Call when the broker finds that the topics do not match the group's topology, as it does once an input grows. */
+  onRejected(reason: string): void {
+    if (this.#onOutdated === null) return
+    this.#rejections.push(reason)
+    this.#onOutdated()
+  }
+
+  close(): void {
+    this.#closed.abort()
+  }
+
+  /** Resolves to what it has to wait for, unless it can start. */
+  async #tryToStart(resolveTopology: () => Promise<Topology>) {
+    const { kafka, applicationId, registry, acceptChanges, deadLetterTopic, hasReports } = this.#options
+    const recorded = await this.#store.read()
+    if (recorded.isRebuilding) return 'a rebuild'
+    const topology = await resolveTopology()
+    const inputs = await describeInputs(kafka, topology, deadLetterTopic)
+    const cluster = new ClusterState(kafka, applicationId)
+    const plan = await planDeployment({ applicationId, topology, inputs, recorded, cluster, acceptChanges })
+    await prepareStores(applicationId, plan.topology, registry)
+    const previous = recorded.manifest
+    const isNewLayout = previous !== null && previous.layout !== plan.manifest.layout
+    if (isNewLayout && !previous.isReset && (await cluster.hasMembers())) {
+      return 'the instances of another version to stop'
+    }
+    const reports = { name: reportTopic(applicationId), partitions: 1, configs: REPORT_CONFIGS, changedConfigs: {} }
+    // Topics come first, because a recorded store without a changelog counts as lost.
+    await createInternalTopics(kafka, applicationId, [...plan.topics, ...(hasReports ? [reports] : [])])
+    if (isSameJson(previous, plan.manifest)) return { plan, inputs }
+    if (isNewLayout) await forgetGroupTopology(kafka, applicationId)
+    if (!(await this.#isStill(recorded))) return 'nothing'
+    await this.#store.write('manifest', plan.manifest)
+    for (const part of plan.manifest.retired.slice(previous?.isReset === false ? previous.retired.length : 0)) {
+      const message = 'the application no longer uses an internal topic, which you may delete'
+      kafka.engine.world.logger.log('warn', message, { applicationId, topic: partTopic(applicationId, part) })
+    }
+    return { plan, inputs }
+  }
+
+  async #isStill({ manifest }: ManifestEntries): Promise<boolean> {
+    const current = await this.#store.read()
+    return !current.isRebuilding && isSameJson(current.manifest, manifest)
+  }
+
+  async #poll(signal: AbortSignal): Promise<void> {
+    const { kafka, applicationId } = this.#options
+    const { clock, logger } = kafka.engine.world
+    for (let hasCommitted = false; ; ) {
+      await sleep(clock, coalescedMs(clock, POLL_INTERVAL_MS), signal)
+      if (signal.aborted) return
+      try {
+        if (!(await this.isCurrent(signal))) return
+        this.#rejections = []
+        hasCommitted ||= await this.#recordFirstCommit(signal)
+      } catch (error) {
+        // The next poll tries again, and the consumer reports an outage.
+        if (!signal.aborted) logger.log('info', 'failed to read the manifest', { applicationId, reason: String(error) })
+      }
+    }
+  }
+
+  /** Resolves to false if the group has no offsets yet. */
+  async #recordFirstCommit(signal: AbortSignal): Promise<boolean> {
+    const { kafka, applicationId } = this.#options
+    const { manifest, hasCommitted } = await this.#store.read({ signal })
+    if (hasCommitted || manifest === null) return true
+    if ((await kafka.admin().groups.committed(applicationId, { isShareGroup: false, signal })).length === 0) {
+      return false
+    }
+    await this.#store.write('hasCommitted', true)
+    return true
+  }
+}
+
+/** Ignores the order of properties, which parsing does not keep. */
+function isSameJson(left: unknown, right: unknown): boolean {
+  const ordered = (_key: string, value: unknown): unknown =>
+    value === null || typeof value !== 'object' || Array.isArray(value)
+      ? value
+      : Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+  return JSON.stringify(left, ordered) === JSON.stringify(right, ordered)
+}
