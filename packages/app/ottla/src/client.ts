@@ -144,6 +144,7 @@ export {
   type SharedRecord,
   type ShareRunOptions,
   type StartOffset,
+  type StreamsHealth,
   type Subscription,
   string,
   type Tokens,

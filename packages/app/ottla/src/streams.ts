@@ -43,6 +43,7 @@ export {
   type SlidingWindowsOptions,
   type SourceOptions,
   type StepOptions,
+  type StepRetryOptions,
   type StoreOptions,
   type StreamRecord,
   StreamsBuilder,

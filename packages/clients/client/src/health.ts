@@ -8,9 +8,9 @@ import type { BrokerInfo } from './engine/metadata.ts'
 /** The result of `Kafka.health`. It can be serialized as JSON. */
 export interface Health {
   /**
-   * - `up`: every broker responds, and no consumer has a problem.
-   * - `degraded`: some brokers do not respond, or a consumer is `joining` or `stalled`. The client keeps trying.
-   * - `down`: no broker responds, a consumer has `failed`, or the client is closed.
+   * - `up`: every broker responds, and no consumer or Streams application has a problem.
+   * - `degraded`: some brokers do not respond, or one of those is `joining` or `stalled`. The client keeps trying.
+   * - `down`: no broker responds, one of those has `failed`, or the client is closed.
    */
   readonly status: 'up' | 'degraded' | 'down'
   /** Why the status is not `up`. Otherwise null. */
@@ -19,6 +19,8 @@ export interface Health {
   readonly brokers: readonly BrokerHealth[]
   /** The consumers and share consumers that are not closed. */
   readonly consumers: readonly ConsumerHealth[]
+  /** The Streams applications that have been started, and not closed. */
+  readonly streams: readonly StreamsHealth[]
 }
 
 export interface BrokerHealth {
@@ -46,6 +48,25 @@ export interface ConsumerHealth {
   readonly reason: string | null
 }
 
+export interface StreamsHealth {
+  readonly applicationId: string
+  /**
+   * - `idle`: the application has not called `run` yet.
+   * - `waiting`: it is preparing to join its group, or waits for the instances of another version to leave it. This is
+   *   healthy, because a rolling deployment stops those only once the new instance is ready.
+   * - `joining`: it is rebalancing or restoring state.
+   * - `running`: it is working normally, possibly without any tasks.
+   * - `stalled`: a partition cannot be fetched, it is recovering from an outage, or a call has run for a minute.
+   * - `failed`: `run` has rejected.
+   * - `stopped`: the application has closed it.
+   */
+  readonly state: 'idle' | 'waiting' | 'joining' | 'running' | 'stalled' | 'failed' | 'stopped'
+  /** Why the application is `stalled` or has `failed`. Otherwise null. */
+  readonly reason: string | null
+}
+
+type Members = Pick<Health, 'consumers' | 'streams'>
+
 export interface HealthOptions {
   /** A broker that does not respond within this time, in ms, counts as unreachable. Default 2 s. */
   readonly timeoutMs?: number
@@ -59,13 +80,13 @@ const DEFAULT_TIMEOUT_MS = 2000
  */
 export class HealthCheck {
   readonly #engine: Engine
-  readonly #consumers: () => ConsumerHealth[]
+  readonly #members: () => Members
   /** The probes in flight by broker id, so that frequent checks do not pile up behind an unresponsive broker. */
   readonly #probes = new Map<number, Promise<unknown>>()
 
-  constructor(engine: Engine, consumers: () => ConsumerHealth[]) {
+  constructor(engine: Engine, members: () => Members) {
     this.#engine = engine
-    this.#consumers = consumers
+    this.#members = members
   }
 
   async run({ timeoutMs = DEFAULT_TIMEOUT_MS }: HealthOptions): Promise<Health> {
@@ -76,15 +97,15 @@ export class HealthCheck {
         await deadline.within(engine.refresh([]), () => engine.problem('Metadata'))
       }
     } catch (error) {
-      return { status: 'down', reason: (error as Error).message, brokers: [], consumers: this.#consumers() }
+      return { status: 'down', reason: (error as Error).message, brokers: [], ...this.#members() }
     }
     const brokers = await Promise.all(
       Array.from(engine.metadata.brokers.values(), (broker) => this.#probe(broker, deadline)),
     )
     // The broker may have moved or left the cluster, which the next check should know.
     if (brokers.some(({ isReachable }) => !isReachable)) engine.refresh([]).catch(() => {})
-    const consumers = this.#consumers()
-    return { ...summarize(brokers, consumers), brokers, consumers }
+    const members = this.#members()
+    return { ...summarize(brokers, members), brokers, ...members }
   }
 
   async #probe(info: BrokerInfo, deadline: Deadline): Promise<BrokerHealth> {
@@ -110,16 +131,20 @@ export class HealthCheck {
 
 function summarize(
   brokers: readonly BrokerHealth[],
-  consumers: readonly ConsumerHealth[],
+  { consumers, streams }: Members,
 ): Pick<Health, 'status' | 'reason'> {
   const unreachable = brokers.filter(({ isReachable }) => !isReachable)
   if (unreachable.length === brokers.length) {
     return { status: 'down', reason: unreachable[0]?.reason ?? 'the cluster lists no brokers' }
   }
-  const failed = consumers.find(({ state }) => state === 'failed')
-  if (failed !== undefined) return { status: 'down', reason: `a consumer failed: ${failed.reason}` }
+  const all = [
+    ...consumers.map((consumer) => ({ ...consumer, name: 'a consumer' })),
+    ...streams.map((application) => ({ ...application, name: `application "${application.applicationId}"` })),
+  ]
+  const failed = all.find(({ state }) => state === 'failed')
+  if (failed !== undefined) return { status: 'down', reason: `${failed.name} failed: ${failed.reason}` }
   if (unreachable.length > 0) return { status: 'degraded', reason: unreachable[0]!.reason }
-  const waiting = consumers.find(({ state }) => state === 'joining' || state === 'stalled')
+  const waiting = all.find(({ state }) => state === 'joining' || state === 'stalled')
   if (waiting === undefined) return { status: 'up', reason: null }
-  return { status: 'degraded', reason: waiting.reason ?? 'a consumer is waiting for its partitions' }
+  return { status: 'degraded', reason: waiting.reason ?? `${waiting.name} is waiting for its partitions` }
 }

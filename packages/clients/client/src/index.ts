@@ -84,7 +84,7 @@ export {
   type KafkaErrorDetails,
   NonRetriableError,
 } from './errors.ts'
-export type { BrokerHealth, ConsumerHealth, Health, HealthOptions } from './health.ts'
+export type { BrokerHealth, ConsumerHealth, Health, HealthOptions, StreamsHealth } from './health.ts'
 export { Kafka, type KafkaOptions } from './kafka.ts'
 export type { LogIdentity } from './log-position.ts'
 export type { LevelLogger } from './logger.ts'

@@ -17,7 +17,7 @@ import type { ConsumerOptions, RecordOf, Subscription } from './consumer/options
 import { Engine } from './engine/engine.ts'
 import type { ConnectionOptions, EngineOptions } from './engine/options.ts'
 import { KafkaError, kafkaJsUsageError } from './errors.ts'
-import { type ConsumerHealth, type Health, HealthCheck, type HealthOptions } from './health.ts'
+import { type ConsumerHealth, type Health, HealthCheck, type HealthOptions, type StreamsHealth } from './health.ts'
 import { isLevelLogger, type LevelLogger } from './logger.ts'
 import type { ClientMetrics } from './metrics.ts'
 import { nodeWorld } from './node-world.ts'
@@ -90,6 +90,16 @@ const CLIENT_OPTIONS: OptionRules<KafkaOptions & EngineOptions> = {
   retryPolicy: option.internal,
 }
 
+interface AnyConsumer {
+  close(): Promise<void>
+  health(): ConsumerHealth
+}
+
+interface StreamsApplication {
+  close(options: { readonly timeoutMs?: number }): Promise<void>
+  health(): StreamsHealth
+}
+
 /**
  * A client for one cluster. Its producers, consumers and admin share their connections. It connects when it sends the
  * first request.
@@ -111,7 +121,9 @@ export class Kafka {
   /** @internal For other packages of Ottla that send their own requests. */
   readonly engine: Engine
   readonly #producers = new Set<Producer>()
-  readonly #consumers = new Set<{ close(): Promise<void>; health(): ConsumerHealth }>()
+  readonly #consumers = new Set<AnyConsumer>()
+  /** @internal The running Streams applications add and remove themselves. */
+  readonly applications: Set<StreamsApplication> = new Set()
   readonly #healthCheck: HealthCheck
 
   /** Throws a KafkaError INVALID_ARGUMENT for an unknown option, or a value of the wrong type. */
@@ -146,7 +158,10 @@ export class Kafka {
           }
     // A client derived from another one shares its network, and so inherits `isPlaintext` instead of receiving `tls`.
     this.engine = new Engine({ isPlaintext: tls === false, ...engineOptions, ...authenticate, ...schemas }, clientWorld)
-    this.#healthCheck = new HealthCheck(this.engine, () => Array.from(this.#consumers, (consumer) => consumer.health()))
+    this.#healthCheck = new HealthCheck(this.engine, () => ({
+      consumers: this.#ownConsumers().map((consumer) => consumer.health()),
+      streams: Array.from(this.applications, (application) => application.health()),
+    }))
   }
 
   /**
@@ -209,7 +224,8 @@ export class Kafka {
 
   /**
    * Sends a small request to every broker, connecting if necessary, and reports the results with the state of each
-   * consumer. It needs no ACLs, resolves within `timeoutMs`, and rejects only for an invalid option.
+   * consumer and Streams application. It needs no ACLs, resolves within `timeoutMs`, and rejects only for an invalid
+   * option.
    */
   async health(options: HealthOptions = {}): Promise<Health> {
     checkOptions('`health`', options, { timeoutMs: option.number })
@@ -222,8 +238,8 @@ export class Kafka {
   }
 
   /**
-   * Closes all consumers, then the producers after they have sent their records, and then the connections. If one of
-   * them fails, it closes the rest and rejects with the first error.
+   * Closes all Streams applications and consumers, then the producers after they have sent their records, and then the
+   * connections. If one of them fails, it closes the rest and rejects with the first error.
    *
    * During an outage, consumers try for 10 s to commit and for 2 s to leave, and producers for 30 s to send buffered
    * records. `timeoutMs` limits the whole call, including the wait for handlers. Unacknowledged records then fail with
@@ -237,7 +253,7 @@ export class Kafka {
   async close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     checkOptions('`close`', options, { timeoutMs: option.number })
     const deadline = options.timeoutMs === undefined ? null : this.engine.deadline(options.timeoutMs)
-    const closing = Promise.allSettled(Array.from(this.#consumers, (consumer) => consumer.close()))
+    const closing = this.#closeReaders(options)
     const consumers = await (deadline?.within(closing) ?? closing).catch(() => {
       const message = 'a consumer did not close in time, so its last records may be processed again'
       this.engine.world.logger.log('warn', message, options)
@@ -249,6 +265,24 @@ export class Kafka {
     for (const result of [...consumers, ...producers]) {
       if (result.status === 'rejected') throw result.reason
     }
+  }
+
+  /** An application needs its own consumers until its last commit, including those that have no group. */
+  async #closeReaders(options: { readonly timeoutMs?: number }): Promise<PromiseSettledResult<void>[]> {
+    const closeAll = (): Promise<void>[] => Array.from(this.#consumers, (consumer) => consumer.close())
+    if (this.applications.size === 0) return await Promise.allSettled(closeAll())
+    const others = this.#ownConsumers().filter((consumer) => consumer.health().groupId !== null)
+    const first = await Promise.allSettled([
+      ...Array.from(this.applications, (application) => application.close(options)),
+      ...others.map((consumer) => consumer.close()),
+    ])
+    return [...first, ...(await Promise.allSettled(closeAll()))]
+  }
+
+  /** Omits the group members of applications, which report on them, and may recover from their failures. */
+  #ownConsumers(): AnyConsumer[] {
+    const groups = new Set<string | null>(Array.from(this.applications, (each) => each.health().applicationId))
+    return [...this.#consumers].filter((consumer) => !groups.has(consumer.health().groupId))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

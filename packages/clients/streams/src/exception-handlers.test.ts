@@ -42,10 +42,12 @@ test.each(works)('skips bad records of %s, and writes them to the dead letter to
     ['d', 3],
   ])
   const [negative, broken] = await driver.createOutputTopic(failed).readRecordsToList()
-  expect(negative).toMatchObject({ key: 'b', value: '-1', timestamp: 2 })
+  expect(negative).toMatchObject({ key: 'b', value: '-1' })
   const headers = Object.fromEntries(Object.entries(negative!.headers).map(([name, value]) => [name, String(value)]))
   expect(headers).toEqual({
     from: 'shop',
+    '__dlq.errors.group': 'test',
+    '__dlq.errors.timestamp': '2',
     '__streams.errors.exception': 'RangeError',
     '__streams.errors.message': '-1 is negative',
     '__streams.errors.stacktrace': expect.stringContaining('rootOf') as string,
@@ -53,7 +55,7 @@ test.each(works)('skips bad records of %s, and writes them to the dead letter to
     '__streams.errors.partition': '0',
     '__streams.errors.offset': '1',
   })
-  expect(broken).toMatchObject({ key: 'c', value: '{', timestamp: 3 })
+  expect(broken).toMatchObject({ key: 'c', value: '{' })
   expect(driver.droppedRecords).toBe(2)
 })
 

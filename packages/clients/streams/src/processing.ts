@@ -2,8 +2,8 @@
 import type { RecordHeaders } from '@ottla/client'
 import type { Awaitable } from './dsl/stream-steps.ts'
 import { StreamsError } from './errors.ts'
-import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord } from './record.ts'
-import { identityOf } from './runtime/ordered-calls.ts'
+import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord, TIMER } from './record.ts'
+import { type CallOptions, type CallSubject, identityOf, isPromise } from './runtime/ordered-calls.ts'
 import type { ProcessorContext, ProcessorSupplier } from './runtime/processor.ts'
 import type { Cancellable } from './runtime/punctuations.ts'
 import type { KeyValueStore } from './state/key-value-store.ts'
@@ -54,17 +54,54 @@ export interface ProcessorStore<K, V> {
 
 const NO_RECORD: StreamRecord = { key: null, value: null, timestamp: 0, headers: NO_HEADERS, origin: PUNCTUATOR_ORIGIN }
 
+/** The processor may use any part of its state, so its calls must not overlap. */
+const SERIAL: CallOptions = { order: 'serial' }
+
+/** For each step whose attempt is in progress, the functions that undo its writes. */
+const undoLogs = new WeakMap<ProcessorContext, (() => void)[]>()
+
+/** Makes a failed attempt leave the step's stores as they were. Attempts of one step must not overlap. */
+export function atomically<T>(context: ProcessorContext, run: () => Awaitable<T>): () => Awaitable<T> {
+  if (!context.survivesFailures) return run
+  return () => {
+    const undoLog: (() => void)[] = []
+    undoLogs.set(context, undoLog)
+    const keep = (result: T): T => {
+      undoLogs.delete(context)
+      return result
+    }
+    const rollBack = (error: unknown): never => {
+      undoLogs.delete(context)
+      for (const undo of undoLog.reverse()) undo()
+      throw error
+    }
+    try {
+      const result = run()
+      return isPromise(result) ? result.then(keep, rollBack) : keep(result)
+    } catch (error) {
+      return rollBack(error)
+    }
+  }
+}
+
 /** Adapts a processor to a step. With `keepsKey`, it cannot change keys. */
 export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, keepsKey: boolean): ProcessorSupplier {
   return (context) => {
     let current: StreamRecord = NO_RECORD
-    // The same key for all calls: the processor may use any part of its state, so its calls must not overlap.
-    const runSerially = (record: StreamRecord, run: () => Awaitable<void>): void => {
+    /** The output of the current attempt, if it must wait until the attempt has succeeded. */
+    let held: Parameters<ProcessorContext['forward']>[] | null = null
+    const release = (): void => {
+      const output = held
+      held = null
+      for (const [record, to] of output ?? []) context.forward(record, to)
+    }
+    const runSerially = (record: StreamRecord, run: () => Awaitable<void>, subject: CallSubject = record): void => {
       const start = (): Awaitable<void> => {
         current = record
+        held = context.survivesFailures ? [] : null
         return run()
       }
-      context.call({ key: null, origin: record.origin }, start, () => {})
+      context.call(subject, atomically(context, start), release, SERIAL)
     }
     const processingContext: ProcessingContext<K2, V2> = {
       forward: ({ key, value, timestamp = current.timestamp, headers = current.headers }, to) => {
@@ -76,7 +113,9 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
         }
         if (headers !== current.headers) context.headersChanged(current.headers, headers)
         const origin = timestamp < current.timestamp ? context.backdate(current.origin) : current.origin
-        context.forward({ key, value, timestamp, headers, origin }, to)
+        const record = { key, value, timestamp, headers, origin }
+        if (held === null) context.forward(record, to)
+        else held.push([record, to])
       },
       getStateStore: (store) => openProcessorStore(context, store, () => current),
       schedule: (intervalMs, type, punctuator) => {
@@ -84,7 +123,7 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
           throw new StreamsError('INVALID_USAGE', `the timer interval must be greater than 0, but is ${intervalMs} ms`)
         }
         return context.schedule(type, intervalMs, (timestamp) =>
-          runSerially({ ...NO_RECORD, timestamp }, () => punctuator(timestamp)),
+          runSerially({ ...NO_RECORD, timestamp }, () => punctuator(timestamp), TIMER),
         )
       },
       currentStreamTimeMs: context.streamTime,
@@ -138,7 +177,10 @@ function openProcessorStore<K, V>(
   const put = (key: K, value: V | null): void => {
     const { timestamp, origin } = current()
     store.checkDerivedKey(key, origin.record?.key ?? null)
+    const undoLog = undoLogs.get(context)
+    const old = undoLog && store.get(key)
     store.put(key, value, timestamp)
+    undoLog?.push(() => store.put(key, old?.value ?? null, old?.timestamp ?? timestamp))
   }
   return {
     get: (key) => store.get(key)?.value ?? null,

@@ -17,6 +17,9 @@ export const BACKDATED = -2
 /** The origin of records emitted by a punctuator. */
 export const PUNCTUATOR_ORIGIN: Origin = { topic: '', partition: -1, offset: -1 }
 
+/** Stands in for the record when a punctuator runs. */
+export const TIMER: Pick<StreamRecord, 'key' | 'origin'> = { key: null, origin: PUNCTUATOR_ORIGIN }
+
 /** A record between two steps of a topology. */
 export interface StreamRecord<K = unknown, V = unknown> {
   readonly key: K

@@ -3,7 +3,7 @@ import { connectRegistry } from '@ottla/http-client'
 import { type Awaitable, after } from './dsl/stream-steps.ts'
 import { StreamsError } from './errors.ts'
 import type { InputRecord, OutputRecord, RawRecord, StreamRecord } from './record.ts'
-import type { ExceptionHandlers } from './runtime/exception-handlers.ts'
+import { checkRetry, type ExceptionHandlers } from './runtime/exception-handlers.ts'
 import { GlobalStore } from './runtime/global-store.ts'
 import { markHandled } from './runtime/ordered-calls.ts'
 import { type StreamsMetrics, Task } from './runtime/task.ts'
@@ -60,6 +60,7 @@ export class TopologyRunner {
     const { applicationId = 'local', now, logger = silentLogger } = options
     const { statestoreCacheMaxBytes: maxBytes = 0 } = options
     checkCacheBytes(maxBytes)
+    checkRetry(options)
     this.#options = options
     const registry =
       typeof options.registry === 'string' ? connectRegistry({ url: options.registry }) : options.registry

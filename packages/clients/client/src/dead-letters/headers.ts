@@ -16,6 +16,20 @@ export const HEADER = {
   redrivenFrom: '__dlq.errors.redriven.from',
 } as const
 
+/** The headers of Kafka Streams (KIP-1034). Only Ottla writes the last two. */
+export const STREAMS_HEADER = {
+  exception: '__streams.errors.exception',
+  message: '__streams.errors.message',
+  stacktrace: '__streams.errors.stacktrace',
+  topic: '__streams.errors.topic',
+  partition: '__streams.errors.partition',
+  offset: '__streams.errors.offset',
+  /** What the failed step received, if a redrive must resume there. */
+  stepInput: '__streams.errors.step.input',
+  /** Why the record cannot be redriven to its application. */
+  problem: '__streams.errors.redrive.problem',
+} as const
+
 interface Header {
   readonly key: string
   /** Bytes on the server, a string in the console UI. */
@@ -27,8 +41,8 @@ const HEADER_CONVENTIONS = [
   { prefix: '__dlq.errors.', topic: '__dlq.errors.topic', reasons: ['__dlq.errors.message'] },
   {
     prefix: '__streams.errors.',
-    topic: '__streams.errors.topic',
-    reasons: ['__streams.errors.message', '__streams.errors.exception'],
+    topic: STREAMS_HEADER.topic,
+    reasons: [STREAMS_HEADER.message, STREAMS_HEADER.exception],
   },
   {
     prefix: '__connect.errors.',
@@ -54,7 +68,7 @@ const decoder = new TextDecoder()
 
 /** The failure details from a dead letter's headers. Any producer can forge them. */
 export interface Failure {
-  /** The group that failed. null if not recorded, as with Connect and Streams. */
+  /** The group that failed. null if not recorded, as with Connect and Java's Kafka Streams. */
   readonly group: string | null
   /** The original topic. null if not recorded. */
   readonly origin: string | null
@@ -94,9 +108,9 @@ export function originalPartitionOf(headers: readonly Header[]): number | null {
   return value.reduce((partition, byte) => partition * 256 + byte, 0)
 }
 
-/** True for a header with the text of an error, which may contain values of the record. */
+/** True for a header that may contain values of the record, such as the text of an error. */
 export function quotesRecord({ key }: Header): boolean {
-  if (key === '__rule.exception') return true
+  if (key === '__rule.exception' || key === STREAMS_HEADER.stepInput) return true
   return /(?:message|stacktrace)$/.test(key) && HEADER_CONVENTIONS.some(({ prefix }) => key.startsWith(prefix))
 }
 

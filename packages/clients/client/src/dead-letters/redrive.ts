@@ -9,7 +9,7 @@ import type { Engine } from '../engine/engine.ts'
 import { fetchControlResources } from '../engine/security-context.ts'
 import { KafkaError } from '../errors.ts'
 import type { ProducerRecord } from '../producer/record.ts'
-import { HEADER, originalPartitionOf, redriveTopicOf, withoutFailureHeaders } from './headers.ts'
+import { HEADER, originalPartitionOf, redriveTopicOf, STREAMS_HEADER, withoutFailureHeaders } from './headers.ts'
 import type { Ledger, OffsetSpan } from './ledger.ts'
 import type { DeadLetter, DeadLetterSource } from './read.ts'
 import { type Move, RedriveWriter } from './writer.ts'
@@ -153,7 +153,12 @@ function targetOf(
     return { topic: toOriginal, record: partition === undefined ? record : { ...record, partition } }
   }
   if (group === null) {
-    return `They name no group, like the dead letters of Connect, Streams and Spring. ${TO_ORIGINAL_ADVICE}`
+    return `They name no group, like the dead letters of Connect, Spring and Java's Kafka Streams. ${TO_ORIGINAL_ADVICE}`
+  }
+  const streamsProblem = headers.find(({ key }) => key === STREAMS_HEADER.problem)?.value
+  if (streamsProblem) {
+    const reason = Buffer.from(streamsProblem.subarray(0, 200)).toString()
+    return `Streams cannot resume them, because ${reason}. From their original topic, earlier steps would process them again`
   }
   const topic = redriveTopicOf(group)
   if (!topics.has(topic)) {

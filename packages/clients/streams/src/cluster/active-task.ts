@@ -19,6 +19,8 @@ export class ActiveTask {
   readonly id: string
   readonly task: Task
   readonly inputs: readonly RecordQueue[]
+  /** The redriven dead letters that are due. See `Redrives`. */
+  readonly redrives: (() => void)[] = []
   readonly #committed = new Map<RecordQueue, OffsetAndMetadata>()
   /** The inputs found without lag during the current call of `process`, which no fetch can interrupt. */
   readonly #drained = new Set<RecordQueue>()
@@ -32,7 +34,7 @@ export class ActiveTask {
 
   /** True if there are records that could be processed later. */
   get isWaiting(): boolean {
-    return this.inputs.some(({ head }) => head !== null)
+    return this.redrives.length > 0 || this.inputs.some(({ head }) => head !== null)
   }
 
   /** Processes up to `limit` records, and fewer if they are slow. Returns their number. */
@@ -42,6 +44,10 @@ export class ActiveTask {
     for (; count < limit && !this.task.isFull; count++) {
       if (count % 4 === 3 && clock.monotonic() > now + TIME_SLICE_MS) break
       if (mayProcess?.() === false) break
+      if (this.redrives.length > 0) {
+        this.redrives.shift()!()
+        continue
+      }
       const input = this.#nextInput(consumer, now)
       if (input === null) break
       this.task.process(input.take())

@@ -26,6 +26,7 @@ test('an application waits for members with another assignor, and says so once',
   const running = streams.run()
   const waits = () => messages.filter((message) => message.includes('incompatible members'))
   await vi.waitFor(() => expect(waits()).toHaveLength(1))
+  expect(await kafka.health()).toMatchObject({ status: 'up', streams: [{ state: 'waiting' }] })
   await kafka.producer().send(input, { key: 'a', value: 7 })
   await old.close()
   await reading

@@ -1,10 +1,12 @@
 import { type RegistryConnection, randomUuid, sleep } from '@ottla/base'
+import type { StreamsHealth } from '@ottla/client'
 import type { StateDir } from '@ottla/streams-state'
 import { findCause, isRegistryFailure, SchemaNotCachedError, StreamsError } from '../errors.ts'
 import { Deployment } from '../manifest/deployment.ts'
 import { type QueryHandler, queryHandler } from '../queries/handler.ts'
 import type { WindowRange } from '../queries/messages.ts'
 import { Queries, type StorePartitions } from '../queries/queries.ts'
+import { CallLimits } from '../runtime/call-limits.ts'
 import type { StreamsMetrics } from '../runtime/task.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
@@ -43,6 +45,7 @@ export class KafkaStreams {
   readonly #registry: RegistryConnection | undefined
   readonly #queries: Queries
   readonly #deployment: Deployment
+  readonly #callLimits: CallLimits
   readonly #groupProtocol: 'auto' | 'streams' | 'classic'
   #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
@@ -53,6 +56,9 @@ export class KafkaStreams {
   #stateDir: StateDir | null = null
   #running: Promise<void> | null = null
   #isClosed = false
+  #failure: Error | null = null
+  /** Why the last thread has ended. A rejection explains the state until the next one has joined the group. */
+  #setback: unknown = null
 
   /** Throws StreamsError if an option is unknown or has a wrong value. */
   constructor(topology: Topology, options: KafkaStreamsOptions) {
@@ -66,6 +72,7 @@ export class KafkaStreams {
     this.#groupProtocol = groupProtocolOf(topology, options)
     this.#topology = topology
     this.#options = options
+    this.#callLimits = new CallLimits(options.maxConcurrentCalls)
     const { kafka, applicationId } = options
     this.#registry = retryingRegistry(kafka, () => this.#isClosed)
     this.#deployment = new Deployment({
@@ -100,29 +107,52 @@ export class KafkaStreams {
     }
   }
 
+  /** Returns the current state without sending a request. `Kafka.health` includes it. */
+  health(): StreamsHealth {
+    const { applicationId } = this.#options
+    if (this.#failure !== null) return { applicationId, state: 'failed', reason: this.#failure.message }
+    if (this.#isClosed) return { applicationId, state: 'stopped', reason: null }
+    if (this.#running === null) return { applicationId, state: 'idle', reason: null }
+    const health = this.#thread?.health() ?? null
+    const setback = this.#setback
+    if (health !== null && (setback === null || health.state !== 'joining' || this.#thread!.hasJoined)) {
+      return { applicationId, ...health }
+    }
+    if (setback === null || IncompatibleMembers.isRejection(setback)) {
+      return { applicationId, state: 'waiting', reason: null }
+    }
+    return { applicationId, state: 'stalled', reason: (setback as Error).message }
+  }
+
   /**
-   * Processes records until `close`. Rejects with a ProcessingError if a step fails, and with a StreamsError or a
-   * KafkaError if the cluster cannot run this topology. If only a broker fails, the work continues as soon as possible.
+   * Processes records until `close` or `kafka.close`. Rejects with a ProcessingError if a step fails, and with a
+   * StreamsError or a KafkaError if the cluster cannot run this topology. If only a broker fails, the work continues as
+   * soon as possible.
    *
    * @example
    * await using app = new KafkaStreams(builder.build(), { kafka, applicationId: 'revenue' })
    * await app.run()
    */
   run(): Promise<void> {
-    this.#running ??= this.#run()
+    if (this.#running === null && !this.#isClosed) this.#options.kafka.applications.add(this)
+    this.#running ??= this.#run().catch((error: Error) => {
+      this.#failure = error
+      throw error
+    })
     return this.#running
   }
 
   /**
    * Finishes the current records, commits, and lets other processes take over. It does not close `kafka`, which keeps
-   * the process alive.
+   * the process alive. Async steps get `timeoutMs` (default 60 s) to finish, after which nothing more is committed.
    */
-  async close(): Promise<void> {
-    await this.#stop()
+  async close({ timeoutMs }: { readonly timeoutMs?: number } = {}): Promise<void> {
+    await this.#stop(timeoutMs)
     // The caller of `run` gets its error.
     await this.#running?.catch(() => {})
     await this.#globals?.close()
     await this.#stateDir?.close()
+    this.#options.kafka.applications.delete(this)
   }
 
   /** @internal The disk space of the state, including the temporary files of this thread's restores. */
@@ -215,11 +245,11 @@ export class KafkaStreams {
     )
   }
 
-  async #stop(): Promise<void> {
+  async #stop(timeoutMs?: number): Promise<void> {
     this.#isClosed = true
     this.#deployment.close()
     for (const worker of this.#workers) worker.close()
-    await this.#thread?.close()
+    await this.#thread?.close(timeoutMs)
   }
 
   async #run(): Promise<void> {
@@ -304,15 +334,8 @@ export class KafkaStreams {
           flushesWhenIdle: !isExactlyOnce && this.#options.commitIntervalMs === undefined,
           purgeIntervalMs,
           watermarks,
-          sessionTimeoutMs: this.#options.sessionTimeoutMs,
-          transactionTimeoutMs: this.#options.transactionTimeoutMs,
-          applicationServer: this.#options.applicationServer,
-          numStandbyReplicas: this.#options.numStandbyReplicas ?? 0,
-          waitingTopics: this.#options.waitingTopics,
-          taskPool: this.#options.taskPool,
-          isPaused: this.#options.isPaused === true,
-          mayProcess: this.#options.mayProcess,
-          onStateChange: this.#options.onStateChange,
+          ...passedOn(this.#options),
+          callLimits: this.#callLimits,
           globals: this.#globals,
           stateDir: this.#stateDir,
         })
@@ -323,7 +346,9 @@ export class KafkaStreams {
           () => thread.run().finally(() => patterns.stop()),
           () => void thread.close(),
         )
+        this.#setback = null
       } catch (error) {
+        this.#setback = error
         if (IncompatibleMembers.isRejection(error)) await oldMembers.wait(error)
         else await this.#recover(error)
       }
@@ -346,6 +371,22 @@ export class KafkaStreams {
       reason: (error as Error).message,
     })
     await sleep(clock, RETRY_BACKOFF_MS)
+    this.#setback = null
+  }
+}
+
+/** The options that a thread takes as they are. */
+function passedOn(options: KafkaStreamsOptions) {
+  return {
+    sessionTimeoutMs: options.sessionTimeoutMs,
+    transactionTimeoutMs: options.transactionTimeoutMs,
+    applicationServer: options.applicationServer,
+    numStandbyReplicas: options.numStandbyReplicas ?? 0,
+    waitingTopics: options.waitingTopics,
+    taskPool: options.taskPool,
+    isPaused: options.isPaused === true,
+    mayProcess: options.mayProcess,
+    onStateChange: options.onStateChange,
   }
 }
 

@@ -1,7 +1,7 @@
 import { type OptionRules, option, optionsProblem } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
-import { type ExceptionHandlers, HANDLER_OPTIONS } from '../runtime/exception-handlers.ts'
+import { checkRetry, type ExceptionHandlers, HANDLER_OPTIONS } from '../runtime/exception-handlers.ts'
 import { checkCacheBytes } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 import { usesEventTime } from '../watermarks/task-watermarks.ts'
@@ -90,6 +90,11 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    * `streams.num.standby.replicas` and `streams.session.timeout.ms`.
    */
   readonly groupProtocol?: 'auto' | 'streams' | 'classic'
+  /**
+   * The most calls of one step's async function that run at the same time, across the tasks of a thread. Default 100.
+   * `mapValuesInBatches` has its own `concurrency`.
+   */
+  readonly maxConcurrentCalls?: number
   /** The number of threads that run tasks in this process. Default 1. More than one requires `threadModule`. */
   readonly numStreamThreads?: number
   /**
@@ -107,7 +112,7 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly sessionTimeoutMs?: number
   /**
    * With `exactly_once_v2`: the broker aborts a transaction after this time, in ms. If a process dies, the others wait
-   * for that. It must be longer than `commitIntervalMs`. Default 60 s.
+   * for that. It must be longer than `commitIntervalMs`, but not than an async call. Default 60 s.
    */
   readonly transactionTimeoutMs?: number
   /** The time after which processed records are deleted from repartition topics, in ms. Default 30 s. */
@@ -154,6 +159,7 @@ const OPTION_RULES: OptionRules<KafkaStreamsOptions> = {
   askServer: option.function,
   groupProtocol: option.oneOf('auto', 'streams', 'classic'),
   numStreamThreads: option.knownAs(option.number, 'threads'),
+  maxConcurrentCalls: option.knownAs(option.number, 'concurrency'),
   threadModule: option.url,
   numStandbyReplicas: option.number,
   sessionTimeoutMs: option.number,
@@ -190,6 +196,10 @@ export function checkOptions(options: KafkaStreamsOptions): void {
   if (options.isolationLevel === 'read_uncommitted' && options.processingGuarantee === 'exactly_once_v2') {
     throw new StreamsError('INVALID_CONFIG', '`exactly_once_v2` requires `read_committed`: omit `isolationLevel`')
   }
+  if (!((options.maxConcurrentCalls ?? 1) >= 1)) {
+    throw new StreamsError('INVALID_CONFIG', '`maxConcurrentCalls` must be at least 1')
+  }
+  checkRetry(options)
   if (typeof options.watermarks === 'object') checkWatermarks(options.watermarks)
   if (!Number.isInteger(numStreamThreads) || numStreamThreads < 1) {
     throw new StreamsError(

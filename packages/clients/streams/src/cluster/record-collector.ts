@@ -14,6 +14,7 @@ export class RecordCollector {
   readonly #sending = new Set<Promise<void>>()
   #earlierSends: Promise<void> = Promise.resolve()
   #unconfirmed = 0
+  #unsent = 0
   #error: unknown = null
 
   constructor(producer: Producer, onStored: (results: readonly RecordMetadata[]) => void = () => {}) {
@@ -25,7 +26,13 @@ export class RecordCollector {
     return this.#records.size === 0
   }
 
+  /** True if so many records are waiting that they should be sent now. */
+  get isFull(): boolean {
+    return this.#unsent > MAX_UNACKED_RECORDS
+  }
+
   add(record: OutputRecord): void {
+    this.#unsent++
     const waiting = this.#records.get(record.topic)
     if (waiting === undefined) this.#records.set(record.topic, [record])
     else waiting.push(record)
@@ -38,7 +45,7 @@ export class RecordCollector {
       const canSkip = transaction === null && waiting.some(({ refused }) => refused !== undefined)
       for (const group of canSkip ? waiting.map((record) => [record]) : [waiting]) this.#send(transaction, topic, group)
     }
-    this.#records.clear()
+    this.clear()
     if (this.#unconfirmed > MAX_UNACKED_RECORDS) await this.#producer.flush()
     this.#throwIfFailed()
   }
@@ -57,6 +64,7 @@ export class RecordCollector {
   /** Discards records that are not sent yet. */
   clear(): void {
     this.#records.clear()
+    this.#unsent = 0
   }
 
   #send(transaction: Transaction | null, topic: string, group: readonly OutputRecord[]): void {

@@ -92,8 +92,6 @@ export class RecordQueue {
   /** Returns unprocessed records to the consumer if the partition is revoked or the consumer stops. */
   releaseIfStale(): void {
     if (this.#batch?.isStale === true) this.close()
-    // Loading a table can take longer than `maxPollIntervalMs`.
-    else this.#batch?.touch()
   }
 
   close(): void {

@@ -1,4 +1,4 @@
-import { type Clock, coalescedMs, idleBackoffMs, Mutex, type RegistryConnection } from '@ottla/base'
+import { type Clock, coalescedMs, idleBackoffMs, Mutex, type RegistryConnection, sleep } from '@ottla/base'
 import { minOf } from '@ottla/base/arrays'
 import type {
   Consumer,
@@ -6,12 +6,14 @@ import type {
   OffsetAndMetadata,
   Producer,
   RecordBatch,
+  StreamsHealth,
   TopicPartition,
   Transaction,
 } from '@ottla/client'
 import { Spans } from '@ottla/client/internal'
 import type { StateDir } from '@ottla/streams-state'
 import type { Deployment } from '../manifest/deployment.ts'
+import type { CallLimits } from '../runtime/call-limits.ts'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
 import { TableHistory } from '../runtime/table-history.ts'
 import { type StepCounts, type StreamsMetrics, Task } from '../runtime/task.ts'
@@ -33,6 +35,7 @@ import type { WatermarkPlan } from './options.ts'
 import { PoolMember } from './pool-member.ts'
 import { RecordCollector } from './record-collector.ts'
 import { RecordQueue } from './record-queue.ts'
+import { Redrives } from './redrives.ts'
 import { RepartitionPurge } from './repartition-purge.ts'
 import { Reports } from './reports.ts'
 import { type RestoreOptions, restore } from './restore.ts'
@@ -63,6 +66,7 @@ export interface ThreadOptions {
   /** Flushes the record cache when idle, without waiting for a commit. Never set with exactly-once. */
   readonly flushesWhenIdle: boolean
   readonly purgeIntervalMs: number
+  readonly callLimits: CallLimits
   readonly watermarks: WatermarkPlan | undefined
   readonly sessionTimeoutMs: number | undefined
   readonly transactionTimeoutMs: number | undefined
@@ -91,9 +95,17 @@ const IDLE_FLUSH_MS = 100
 /** One watermark can close the windows of a whole backlog. Emitting them at once could time out every transaction. */
 const MAX_FINAL_RESULTS_PER_COMMIT = 10_000
 
+/** The group's rebalance timeout, after which this member could not commit anyway. */
+const CLOSE_TIMEOUT_MS = 60_000
+const STALL_TIMEOUT_MS = 60_000
+/** Ends the thread without a commit, and without failing `run`. */
+const ABANDONED = new Error('the application did not close in time, so its last records will be processed again')
+
 /** One group member and its tasks. `#mutex` serializes processing, commits and assignment changes. */
 export class StreamThread {
   readonly tasks: Map<string, ActiveTask> = new Map()
+  /** True once the group has given this member an assignment. */
+  hasJoined = false
   readonly #options: ThreadOptions
   readonly #clock: Clock
   readonly #consumer: Consumer
@@ -114,6 +126,7 @@ export class StreamThread {
   readonly #progress: GroupProgress | undefined
   readonly #tableBarrier: TableBarrier | undefined
   readonly #tableHistory: TableHistory
+  readonly #redrives: Redrives | undefined
   readonly #stopped = new AbortController()
   readonly #closing = new AbortController()
   #tracker: WatermarkTracker | undefined
@@ -155,6 +168,11 @@ export class StreamThread {
         clock: this.#clock,
         joinWaitMs: options.watermarks?.joinWaitMs,
       })
+    const { errorsDeadLetterQueueTopicName: deadLetterTopic } = options.handlers
+    this.#redrives =
+      deadLetterTopic === undefined
+        ? undefined
+        : new Redrives({ ...options, deadLetterTopic, subTopologies: this.#subTopologies, tasks: this.tasks })
     this.#producer = createProducer(options)
     this.#savedState = options.stateDir && new SavedState(kafka, applicationId, topology, options.stateDir)
     const { metrics } = options
@@ -207,6 +225,7 @@ export class StreamThread {
       this.#tracker = new WatermarkTracker(world, this.#progress!, this.#inputs, idleTimeoutMs, maxDelayMs, others)
       this.#watch(this.#tracker.run(this.#stopped.signal, () => this.#wake()))
     }
+    if (this.#redrives !== undefined) this.#watch(this.#redrives.run(this.#stopped.signal, () => this.#wake()))
     reading.catch((error: unknown) => this.#fail(error))
     try {
       // Fence a dead predecessor without waiting for tasks: the member that has inherited them cannot finish its
@@ -227,16 +246,33 @@ export class StreamThread {
     for (const id of this.#stateBytes.keys()) this.#releaseState(id)
     await this.#reports.close()
     await this.#producer.close()
-    if (this.#error !== null) throw this.#error as Error
+    if (this.#error === ABANDONED) this.#options.kafka.engine.world.logger.log('warn', ABANDONED.message)
+    else if (this.#error !== null) throw this.#error as Error
   }
 
-  /** Commits and leaves the group. */
-  async close(): Promise<void> {
+  /** Commits and leaves the group. After `timeoutMs`, it stops waiting for async functions. */
+  async close(timeoutMs: number = CLOSE_TIMEOUT_MS): Promise<void> {
     this.#closing.abort()
+    void sleep(this.#clock, Math.min(timeoutMs, CLOSE_TIMEOUT_MS), this.#stopped.signal).then(() => {
+      if (this.#stopped.signal.aborted) return
+      this.#fail(ABANDONED)
+      for (const { task } of this.tasks.values()) task.stop(ABANDONED)
+    })
     // The `run` loop continues meanwhile, because it must release unprocessed records.
     await this.#consumer.close()
     this.#isClosed = true
     this.#wake()
+  }
+
+  /** Returns null once the thread is ending. */
+  health(): Pick<StreamsHealth, 'state' | 'reason'> | null {
+    const { state, reason } = this.#consumer.health()
+    if (this.#error !== null || state === 'failed' || state === 'stopped') return null
+    const stalled = [...this.tasks.values()].find(({ task }) => task.stalledMs > STALL_TIMEOUT_MS)
+    if (stalled !== undefined) {
+      return { state: 'stalled', reason: `an async step of task ${stalled.id} has not returned for a minute` }
+    }
+    return { state: state === 'idle' ? 'joining' : state, reason }
   }
 
   #createConsumer(): Consumer {
@@ -249,6 +285,8 @@ export class StreamThread {
       autoOffsetReset: 'earliest',
       autoCommit: false,
       isTraced: false,
+      // Loading a table or a call may take any time. `health` reports a call that does not return.
+      maxPollIntervalMs: Infinity,
       backsOffWhenIdle: true,
       // Otherwise blocked streams could fill the buffer, and the tables that they wait for would never load.
       fetchesWhenFull: this.#progress?.lineage.hasTableLookups === true,
@@ -321,12 +359,21 @@ export class StreamThread {
       task.process(MAX_RECORDS_PER_TASK, this.#consumer, now, this.#clock, this.#options.mayProcess),
     )
     if (counts.every((count) => count === 0)) this.#flushIfIdle(now)
-    await this.#recordCollector.send(this.#transaction)
+    await this.#sendEarly()
     // Commit early if the write buffer is full, because only committed state is persisted.
     const isFull = this.#savedState?.isFull(tasks.map(({ task }) => task)) === true
-    this.#isCommitted = now >= this.#nextCommitAt || isFull
+    this.#isCommitted = now >= this.#nextCommitAt || isFull || this.#recordCollector.isFull
     if (this.#isCommitted) await this.#commit()
     return counts.reduce((sum, count) => sum + count, 0)
+  }
+
+  /**
+   * The broker times a transaction from its first record, and a commit waits for all async calls, however long they
+   * take. An application that makes such calls therefore keeps its output until the commit.
+   */
+  async #sendEarly(): Promise<void> {
+    const { transactionalId, callLimits } = this.#options
+    if (transactionalId === null || !callLimits.hasAsyncSteps) await this.#recordCollector.send(this.#transaction)
   }
 
   get #wantsIdleFlush(): boolean {
@@ -414,7 +461,7 @@ export class StreamThread {
       this.#options.mayProcess?.()
       if (++results % MAX_RECORDS_PER_TASK !== 0) return
       await this.#ensureTransaction()
-      await this.#recordCollector.send(this.#transaction)
+      await this.#sendEarly()
       await new Promise<void>((resolve) => this.#clock.defer(resolve))
     }
     for (const active of this.tasks.values()) {
@@ -472,6 +519,7 @@ export class StreamThread {
   }
 
   async #onAssigned(partitions: readonly TopicPartition[]): Promise<void> {
+    this.hasJoined = true
     const waiting = this.#options.waitingTopics?.() ?? []
     this.#consumer.pause(partitions.filter(({ topic }) => this.#options.isPaused || waiting.includes(topic)))
     // The deployment then closes this thread.
@@ -544,6 +592,7 @@ export class StreamThread {
       watermarks: this.#tracksTime
         ? { lineage: this.#progress!.lineage, accountsForLoss: this.#options.watermarks!.upstream !== undefined }
         : undefined,
+      callLimits: this.#options.callLimits,
       defersStart: true,
       wake: () => this.#wake(),
     })
@@ -567,6 +616,7 @@ export class StreamThread {
     const task = standby?.task ?? this.#newTask(part, partition)
     await task.codecs.prepare()
     await this.#readCommittedTimes(task)
+    await this.#redrives?.open(task)
     try {
       await restore(task, this.#restoreOptions, standby?.offsets)
     } catch (error) {
@@ -593,7 +643,7 @@ export class StreamThread {
 
   /** Loads the timestamps up to which final results were emitted. The stores retain all later windows. */
   async #readCommittedTimes({ topics, partition, offsetMetadata, watermarks }: Task): Promise<void> {
-    if (!this.#options.topology.needsOffsetMetadata && watermarks === undefined) return
+    if (!this.#options.topology.needsOffsetMetadata && watermarks === undefined && this.#redrives === undefined) return
     const { metadata } = this.#options.kafka.engine
     const inputs = topics.filter((topic) => partition < (metadata.topic(topic)?.partitions.length ?? 0))
     const committed = await this.#consumer.committed(inputs.map((topic) => ({ topic, partition })))
@@ -604,7 +654,7 @@ export class StreamThread {
   }
 
   async #onRevoked(partitions: readonly TopicPartition[]): Promise<void> {
-    if (this.#error === null) await this.#commit(true)
+    if (this.#error === null) await this.#commit(true).catch((error: unknown) => this.#fail(error))
     this.#closeTasks(this.#tasksWith(partitions))
   }
 

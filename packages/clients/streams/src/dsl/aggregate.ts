@@ -88,7 +88,11 @@ export function aggregateWindows<K, V, A>(
       put: store.put.bind(store),
     })
     const timeOf = latenessClock(context.watermarkOf(storeName), windows.hasGrace)
-    const update = (record: StreamRecord<K, V>, window: Window): void => {
+    const isHopping = windows.advanceMs < windows.sizeMs
+    const update = (record: StreamRecord<K, V>, window: Window, streamTime: number): void => {
+      if (window.end <= streamTime - windows.graceMs) {
+        return context.dropLate(record, 'its window is closed', windows.hasGrace)
+      }
       const { key, value, timestamp } = record
       let stored: ValueAndTimestamp<A> | null
       let oldValue: A | null
@@ -97,18 +101,19 @@ export function aggregateWindows<K, V, A>(
         oldValue = stored === null ? initial() : stored.value
         return next(key, value, oldValue)
       }
-      context.call(record, run, (newValue) => {
+      const use = (newValue: A | null): void => {
         const newest = Math.max(timestamp, stored?.timestamp ?? timestamp)
         state.put(key, window.start, newValue, newValue === null ? timestamp : newest, record)
         forward({ ...record, key: { key, window }, value: { newValue, oldValue }, timestamp: newest })
-      })
+      }
+      return context.call(record, run, use, isHopping ? { part: window } : undefined)
     }
+    context.onRedrivenPart((record, window: Window) => update(record as StreamRecord<K, V>, window, timeOf(record)))
     return (record) => {
       if (record.key === null || record.key === undefined) return context.drop(record, 'its key is null')
       const streamTime = timeOf(record)
       for (const window of windows.windowsFor(record.timestamp)) {
-        if (window.end > streamTime - windows.graceMs) update(record as StreamRecord<K, V>, window)
-        else context.dropLate(record, 'its window is closed', windows.hasGrace)
+        update(record as StreamRecord<K, V>, window, streamTime)
       }
       return undefined
     }

@@ -5,7 +5,7 @@
 import type { Clock, Timer } from '@ottla/base'
 import { StreamsError } from '../errors.ts'
 import { identityOf } from '../runtime/ordered-calls.ts'
-import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
+import { type ProcessorContext, type ProcessorSupplier, repeatable } from '../runtime/processor.ts'
 import { MAX_PENDING_CALLS } from '../runtime/task.ts'
 import type { BatchOptions } from './options.ts'
 import type { Awaitable } from './stream-steps.ts'
@@ -39,16 +39,17 @@ export function batchStep(mapper: BatchMapper, options: Partial<Limits>): Proces
     }
   }
   const batcher = new Batcher(mapper, limits)
-  return (task) => {
+  return repeatable((task) => {
     task.limitPending(() => batcher.maxPendingPerTask)
     return (record) =>
       task.call(
-        // With the real key, a batch could have only one record of each key.
-        { key: Symbol(), origin: record.origin },
+        record,
         () => batcher.add(task, record.key, record.value),
         (value) => task.forward({ ...record, value }),
+        // Otherwise a batch could have only one record of each key.
+        { order: 'none' },
       )
-  }
+  })
 }
 
 /** The calls of one step, for all its tasks. */

@@ -1,4 +1,5 @@
 // Tables whose values come from those of one other table: `filter`, `mapValues` and `transformValues`.
+import { atomically } from '../processing.ts'
 import { NO_HEADERS, PUNCTUATOR_ORIGIN, type StreamRecord } from '../record.ts'
 import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
@@ -74,14 +75,16 @@ function derivedStep<K, V, V2>(
         after(derive({ ...record, value: change.newValue }), (newValue) =>
           bothOf<V2 | null, V2 | null>(newValue, needsOld ? derive({ ...record, value: change.oldValue }) : null),
         )
-      context.call(isExclusive ? { ...record, key: null } : record, run, ([newValue, derived]) => {
+      const use = ([newValue, derived]: [V2 | null, V2 | null]): void => {
         const oldValue = state.oldValues && store !== null ? (store.get(key)?.value ?? null) : derived
         if (state.skipsDeletes && state.oldValues && newValue === null && oldValue === null) return
         const result = store?.update(key, newValue, timestamp, record)
         if (result === 'refused') return context.drop(record, 'it is older than the history of its table')
         const isOlder = result === undefined ? change.isOlder : result === 'older'
         return forward({ ...record, value: { newValue, oldValue, isOlder } })
-      })
+      }
+      if (isExclusive) context.call(record, atomically(context, run), use, { order: 'serial' })
+      else context.call(record, run, use)
     }
   }
 }

@@ -147,7 +147,9 @@ function findMatches<K, L, R>(search: JoinSideOptions<K, L, R>): ProcessorSuppli
         record,
         () => joiner(left as L | null, right as R | null, record.key as K),
         (value) => context.forward({ ...record, value }),
+        { part: [left, right] },
       )
+    context.onRedrivenPart((record, [left, right]: [unknown, unknown]) => join(record, left, right))
     const emitUnmatched = (record: StreamRecord, isLeft: boolean, value: unknown): void => {
       if (onUnmatched === undefined) return isLeft ? join(record, value, null) : join(record, null, value)
       context.countUnmatched()

@@ -1,5 +1,5 @@
 import type { StreamRecord } from '../record.ts'
-import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
+import { type ProcessorContext, type ProcessorSupplier, repeatable } from '../runtime/processor.ts'
 import type { GraceBuffer } from '../state/grace-buffer.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 import { VersionedStore } from '../state/versioned-store.ts'
@@ -27,7 +27,7 @@ export function joinTable<K, V, G, T>(
   isLeft: boolean,
   { bufferName, transactionTime, ...options }: LookupOptions = {},
 ): ProcessorSupplier {
-  return (context) => {
+  const supplier: ProcessorSupplier = (context) => {
     const lookUp = openLookup(context, view, options)
     const buffer = bufferName === undefined ? null : context.store<GraceBuffer<K, V>>(bufferName)
     const joinNow = (record: StreamRecord<K, V>, tableKey: G): void => {
@@ -76,6 +76,7 @@ export function joinTable<K, V, G, T>(
       }
     }
   }
+  return bufferName === undefined ? repeatable(supplier) : supplier
 }
 
 type Match<T> = ValueAndTimestamp<T> | 'late' | null

@@ -1,4 +1,4 @@
-import type { ProcessorSupplier } from '../runtime/processor.ts'
+import { type ProcessorSupplier, repeatable } from '../runtime/processor.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { Partitioner } from '../topology/topology.ts'
 import type { Graph, GraphNode } from './graph.ts'
@@ -66,8 +66,6 @@ export function repartitionNode<K, V>(
 }
 
 /** Drops null keys early, because the downstream steps would drop them anyway. */
-const dropNullKeys: ProcessorSupplier =
-  ({ forward }) =>
-  (record) => {
-    if (record.key !== null && record.key !== undefined) forward(record)
-  }
+const dropNullKeys: ProcessorSupplier = repeatable(({ forward }) => (record) => {
+  if (record.key !== null && record.key !== undefined) forward(record)
+})

@@ -1,5 +1,5 @@
 import type { StreamRecord } from '../record.ts'
-import type { ProcessorSupplier } from '../runtime/processor.ts'
+import { type ProcessorSupplier, repeatable } from '../runtime/processor.ts'
 import type { Awaitable } from './stream-steps.ts'
 
 /** A branch predicate. `true` is the default branch. */
@@ -16,7 +16,8 @@ export function split<K, V>(branches: readonly (readonly [string, Branch<K, V>])
     }
     return undefined
   }
-  return ({ call, forward }) =>
+  const supplier: ProcessorSupplier =
+    ({ call, forward }) =>
     (record) => {
       const { key, value } = record as StreamRecord<K, V>
       call(
@@ -27,4 +28,5 @@ export function split<K, V>(branches: readonly (readonly [string, Branch<K, V>])
         },
       )
     }
+  return repeatable(supplier, 'one')
 }

@@ -2,7 +2,7 @@
 
 import { type Awaitable, after } from '@ottla/base'
 import type { StreamRecord } from '../record.ts'
-import type { ProcessorSupplier, Step } from '../runtime/processor.ts'
+import { type ProcessorSupplier, repeatable, type Step } from '../runtime/processor.ts'
 
 export { type Awaitable, after }
 
@@ -32,13 +32,15 @@ export function filter<K, V>(
   predicate: (key: K, value: V) => Awaitable<boolean>,
   expected: boolean,
 ): ProcessorSupplier {
-  return statelessProcessor(predicate, (result, record, forward) => {
-    if (Boolean(result) === expected) forward(record)
-  })
+  return repeatable(
+    statelessProcessor(predicate, (result, record, forward) => {
+      if (Boolean(result) === expected) forward(record)
+    }),
+  )
 }
 
 export function map<K, V>(mapper: (key: K, value: V) => Awaitable<readonly [unknown, unknown]>): ProcessorSupplier {
-  return statelessProcessor(mapper, ([key, value], record, forward) => forward({ ...record, key, value }))
+  return repeatable(statelessProcessor(mapper, ([key, value], record, forward) => forward({ ...record, key, value })))
 }
 
 export function flatMap<K, V>(
@@ -50,9 +52,11 @@ export function flatMap<K, V>(
 }
 
 export function mapValues<K, V>(mapper: (value: V, key: K) => unknown): ProcessorSupplier {
-  return statelessProcessor(
-    (key: K, value: V) => mapper(value, key),
-    (value, record, forward) => forward({ ...record, value }),
+  return repeatable(
+    statelessProcessor(
+      (key: K, value: V) => mapper(value, key),
+      (value, record, forward) => forward({ ...record, value }),
+    ),
   )
 }
 
@@ -72,11 +76,11 @@ function toArray<T>(items: Iterable<T>): readonly T[] {
 
 /** Calls the function, and then passes the record on. */
 export function peek<K, V>(action: (key: K, value: V) => unknown): ProcessorSupplier {
-  return statelessProcessor(action, (_result, record, forward) => forward(record))
+  return repeatable(statelessProcessor(action, (_result, record, forward) => forward(record)))
 }
 
-export const passThrough: ProcessorSupplier = ({ forward }) => forward
+export const passThrough: ProcessorSupplier = repeatable(({ forward }) => forward)
 
 export function selectKey<K, V>(selector: (key: K, value: V) => unknown): ProcessorSupplier {
-  return statelessProcessor(selector, (key, record, forward) => forward({ ...record, key }))
+  return repeatable(statelessProcessor(selector, (key, record, forward) => forward({ ...record, key })))
 }

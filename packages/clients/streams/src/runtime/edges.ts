@@ -84,7 +84,7 @@ export interface SinkOutput {
   readonly partitionCount: (topic: string) => Awaitable<number>
   readonly topicContextOf: (topic: string) => TopicContext
   /** Called if a broker rejects a record. Undefined: the application must always stop. */
-  readonly refused: ((origin: Origin, error: unknown) => void) | undefined
+  readonly refused: ((record: StreamRecord, error: unknown) => void) | undefined
 }
 
 export function sinkStep(node: SinkNode, context: ProcessorContext, output: SinkOutput): Step {
@@ -97,7 +97,7 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
     key: Buffer | null,
     value: Buffer | null,
   ): Awaitable<OutputRecord[]> => {
-    const { timestamp, headers, origin } = record
+    const { timestamp, headers } = record
     const written: OutputRecord = {
       topic,
       partition: undefined,
@@ -105,7 +105,7 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
       value,
       timestamp,
       headers,
-      refused: refused && ((error) => refused(origin, error)),
+      refused: refused && ((error) => refused(record, error)),
     }
     if (partitioner === undefined && windowed === null) return [written]
     return after(partitionCount(topic), (count) => {

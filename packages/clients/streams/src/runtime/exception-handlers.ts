@@ -1,9 +1,8 @@
-import { type OptionRules, option } from '@ottla/base'
-import type { RecordHeaders } from '@ottla/client'
-import { abbreviateError } from '@ottla/client/dead-letter-headers'
-import { ProcessingError } from '../errors.ts'
-import type { Origin, OutputRecord, StreamRecord } from '../record.ts'
+import { type OptionRules, option, optionsProblem } from '@ottla/base'
+import { ProcessingError, StreamsError } from '../errors.ts'
+import type { StreamRecord } from '../record.ts'
 import type { TopologyNode } from '../topology/topology.ts'
+import type { StepRetryOptions } from './retries.ts'
 
 /**
  * `continue` skips the record, and `fail` stops the application. A function can decide for each error. `error.cause` is
@@ -17,7 +16,13 @@ export interface ExceptionHandlers {
   readonly onLateRecord?: ((record: StreamRecord, reason: string) => void) | undefined
   /** Decides what happens to input that cannot be deserialized. */
   readonly deserializationExceptionHandler?: ExceptionHandler | undefined
-  /** Decides what happens when application code throws. */
+  /**
+   * Calls a function of the application again if it throws, up to `attempts` times in all. The wait starts at
+   * `backoffMs` (100 ms), and doubles up to `maxBackoffMs` (5 s). Later records of the task wait for the result. A
+   * `NonRetriableError` is not retried. Default: one attempt.
+   */
+  readonly retry?: StepRetryOptions | undefined
+  /** Decides what happens when application code throws, after the last attempt. */
   readonly processingExceptionHandler?: ExceptionHandler | undefined
   /**
    * Decides what happens to output that cannot be written, for example because it is too large. With `exactly_once_v2`,
@@ -26,7 +31,7 @@ export interface ExceptionHandlers {
   readonly productionExceptionHandler?: ExceptionHandler | undefined
   /**
    * The dead letter topic. For each record that is skipped after an error, it gets the input record, with the error in
-   * the headers.
+   * the headers. `ottla dlq redrive` returns such records to this application alone.
    */
   readonly errorsDeadLetterQueueTopicName?: string | undefined
   /**
@@ -44,8 +49,33 @@ export const HANDLER_OPTIONS: OptionRules<ExceptionHandlers> = {
   processingExceptionHandler: HANDLER_RULE,
   productionExceptionHandler: HANDLER_RULE,
   errorsDeadLetterQueueTopicName: option.string,
+  retry: option.object,
   onLateRecord: option.function,
   allowPlaintext: option.arrayOf(option.string),
+}
+
+/** Throws an error that says what to change. */
+export function checkRetry({ retry = {} }: ExceptionHandlers): void {
+  const fail = (message: string): never => {
+    throw new StreamsError('INVALID_CONFIG', message)
+  }
+  if ('deadLetterTopic' in retry) {
+    fail(
+      "`retry` has no `deadLetterTopic`: set `errorsDeadLetterQueueTopicName` and `processingExceptionHandler: 'continue'`",
+    )
+  }
+  const rules = {
+    attempts: option.knownAs(option.number, 'retries'),
+    backoffMs: option.number,
+    maxBackoffMs: option.number,
+  }
+  const problem = optionsProblem('`retry`', retry, rules)
+  if (problem !== null) fail(problem)
+  const { attempts = 1, backoffMs = 0, maxBackoffMs = 0 } = retry
+  if (!(attempts >= 1 && Math.floor(attempts) === attempts)) fail('`retry.attempts` must be a positive integer')
+  if (![backoffMs, maxBackoffMs].every((ms) => ms >= 0 && ms < 2 ** 31)) {
+    fail('`retry.backoffMs` and `retry.maxBackoffMs` must be between 0 and 24 days')
+  }
 }
 
 const HANDLER_BY_NODE_TYPE = {
@@ -64,26 +94,4 @@ export function withoutDetails({ step, origin, cause }: ProcessingError): Proces
   const hidden = new Error('the details are hidden, because the input has encrypted data')
   if (cause instanceof Error) hidden.name = cause.name
   return new ProcessingError(step, origin, hidden)
-}
-
-/** Returns the input record for the dead letter topic. The headers match Java's (KIP-1034). */
-export function deadLetter(topic: string, origin: Origin, { cause }: ProcessingError): OutputRecord {
-  const { key, value, timestamp, headers } = origin.record ?? {
-    key: null,
-    value: null,
-    timestamp: undefined,
-    headers: {},
-  }
-  const error = cause instanceof Error ? cause : new Error(String(cause))
-  const errorHeaders = {
-    exception: error.name,
-    message: abbreviateError(error.message),
-    stacktrace: abbreviateError(error.stack ?? ''),
-    topic: origin.topic,
-    partition: String(origin.partition),
-    offset: String(origin.offset),
-  }
-  const all: Record<string, RecordHeaders[string]> = { ...headers }
-  for (const [name, text] of Object.entries(errorHeaders)) all[`__streams.errors.${name}`] = Buffer.from(text)
-  return { topic, partition: undefined, key, value, timestamp, headers: all, refused: undefined }
 }

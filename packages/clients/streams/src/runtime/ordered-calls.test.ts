@@ -1,21 +1,27 @@
 import { expect, test } from 'vitest'
-import type { Origin } from '../record.ts'
+import { CallLimit } from './call-limits.ts'
 import { OrderedCalls } from './ordered-calls.ts'
 
 const origin = { topic: 'orders', partition: 0, offset: 5 }
 
-function setUp() {
+function setUp(limit?: CallLimit) {
   const results: string[] = []
   const errors: unknown[] = []
   let open = 0
   const owner = {
     began: () => open++,
     ended: () => open--,
-    failed: (_origin: Origin, error: unknown) => errors.push(error) === 0,
+    failed: (_subject: unknown, error: unknown) => {
+      throw error
+    },
+    stop: (error: unknown) => void errors.push(error),
+    hasEnded: () => false,
+    now: () => 0,
   }
-  const calls = new OrderedCalls(owner)
+  const calls = new OrderedCalls(owner, limit)
   const started = new Map<string, PromiseWithResolvers<string>>()
   return {
+    calls,
     results,
     errors,
     started,
@@ -26,7 +32,7 @@ function setUp() {
         () => result,
         (value) => results.push(value),
       ),
-    later: (key: string, name: string) =>
+    later: (key: string | null, name: string) =>
       calls.call(
         { key, origin },
         () => {
@@ -78,4 +84,30 @@ test('after a failure no later result is used', async () => {
   await settled()
   expect(results).toEqual([])
   expect(errors).toEqual([new Error('no response')])
+})
+
+test('calls without a key run concurrently, within a limit that tasks share', async () => {
+  const limit = new CallLimit(2)
+  const [one, other] = [setUp(limit), setUp(limit)]
+  for (const name of ['1', '2', '3']) one.later(null, name)
+  other.now('a', 'a1')
+  expect([[...one.started.keys()], other.results]).toEqual([['1', '2'], []])
+  one.started.get('2')!.resolve('2')
+  await settled()
+  expect([[...one.started.keys()], other.results]).toEqual([['1', '2', '3'], []])
+  one.started.get('1')!.resolve('1')
+  await settled()
+  expect([one.results, other.results]).toEqual([['1', '2'], ['a1']])
+})
+
+test('queues only about a second of calls behind a key', () => {
+  const limit = new CallLimit(10)
+  const { calls, later } = setUp(limit)
+  later('a', 'a1')
+  later('a', 'a2')
+  expect(calls.isBacklogged).toBe(true)
+  limit.durationMs = 600
+  expect(calls.isBacklogged).toBe(false)
+  later('a', 'a3')
+  expect(calls.isBacklogged).toBe(true)
 })

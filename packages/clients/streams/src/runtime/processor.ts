@@ -4,6 +4,7 @@ import type { StateStore } from '../state/store.ts'
 import type { CodecOf } from '../state/store-codec.ts'
 import type { Watermark } from '../watermarks/watermark.ts'
 import type { OffsetMetadata } from './offset-metadata.ts'
+import type { CallOptions, CallSubject } from './ordered-calls.ts'
 import type { Cancellable } from './punctuations.ts'
 
 /** Handles one record in one step of a topology. */
@@ -12,18 +13,40 @@ export type Step = (record: StreamRecord) => void
 /** Creates the function that handles the records of one step. Each task calls it once. */
 export type ProcessorSupplier = (context: ProcessorContext) => Step
 
+/** Whether a step passes a record to `all` its children, or chooses `one`. */
+type Forwarding = 'all' | 'one'
+
+const repeatableSteps = new WeakMap<ProcessorSupplier, Forwarding>()
+
+/** Declares that a step changes no state, and forwards at most one record for each. A redrive may then repeat it. */
+export function repeatable(supplier: ProcessorSupplier, forwarding: Forwarding = 'all'): ProcessorSupplier {
+  repeatableSteps.set(supplier, forwarding)
+  return supplier
+}
+
+/** Undefined if the step is not `repeatable`. */
+export function forwardingOf(supplier: ProcessorSupplier): Forwarding | undefined {
+  return repeatableSteps.get(supplier)
+}
+
 export interface ProcessorContext {
   /** Passes a record to all child steps, or to the one with this name. */
   readonly forward: (record: StreamRecord, to?: string) => void
   /**
    * Calls a possibly async user function for a record, then `use` with its result. Calls run concurrently across keys
-   * and sequentially within a key. `use` receives the results in record order.
+   * and sequentially within a key. `use` receives the results in record order. `run` may be retried, so only `use`
+   * should have effects.
    */
   readonly call: <T>(
-    record: Pick<StreamRecord, 'key' | 'origin'>,
+    record: CallSubject,
     run: () => T | Promise<T>,
     use: (result: T) => void,
+    options?: CallOptions,
   ) => void
+  /** For a step that makes several calls for one record: repeats only the one whose dead letter is redriven. */
+  readonly onRedrivenPart: (repeat: (record: StreamRecord, part: never) => void) => void
+  /** True if the task can continue after a function has thrown, so that the failed call must leave no effects. */
+  readonly survivesFailures: boolean
   /** Call before forwarding headers that application code has chosen. */
   readonly headersChanged: (before: StreamRecord['headers'], after: StreamRecord['headers']) => void
   /** Returns a store of this processor. */

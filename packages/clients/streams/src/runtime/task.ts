@@ -9,8 +9,9 @@ import {
   NO_HEADERS,
   type Origin,
   type OutputRecord,
-  PUNCTUATOR_ORIGIN,
+  type RawRecord,
   type StreamRecord,
+  TIMER,
 } from '../record.ts'
 import { KeyValueStore } from '../state/key-value-store.ts'
 import { type CacheBudget, StoreCache } from '../state/record-cache.ts'
@@ -21,13 +22,16 @@ import type { SubTopology } from '../topology/sub-topologies.ts'
 import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
 import { EVENT_TIME_HEADER, withTimeHeader } from '../watermarks/headers.ts'
 import { expiresByEventTime, TaskWatermarks, type WatermarkSettings } from '../watermarks/task-watermarks.ts'
+import { CallLimits } from './call-limits.ts'
+import { deadLetter, type Redriven, returnedLetter, type StepFailure } from './dead-letters.ts'
 import { createRecordReader, originOf, sinkStep, sourceStep, type TopicContext } from './edges.ts'
-import { canContinue, deadLetter, type ExceptionHandlers, withoutDetails } from './exception-handlers.ts'
+import { canContinue, type ExceptionHandlers, withoutDetails } from './exception-handlers.ts'
 import { OffsetMetadata } from './offset-metadata.ts'
-import { type CallOwner, isPromise, OrderedCalls } from './ordered-calls.ts'
+import { type CallOwner, type CallSubject, isPromise, OrderedCalls } from './ordered-calls.ts'
 import { PlaintextGuard } from './plaintext-guard.ts'
 import type { ProcessorContext, Step } from './processor.ts'
 import { Punctuations } from './punctuations.ts'
+import { type Retrier, retrierOf } from './retries.ts'
 import { TaskSpans } from './task-spans.ts'
 import { changelogTopic, sourceTopics, storedPart, topicName } from './topic-names.ts'
 
@@ -70,6 +74,8 @@ export interface TaskOptions {
   readonly defersStart?: boolean
   /** Called when an async function has ended. */
   readonly wake?: () => void
+  /** Tasks may share these. */
+  readonly callLimits?: CallLimits
   /** Omit to disable tracing. */
   readonly spans?: Spans
   /** Omit to use stream time, as Java does. */
@@ -121,6 +127,9 @@ export class Task {
   readonly #sources = new Map<string, Source>()
   readonly #patterns: { readonly node: SourceNode; readonly context: ProcessorContext }[] = []
   readonly #calls = new Map<string, OrderedCalls>()
+  readonly #callLimits: CallLimits
+  readonly #retrier: Retrier | undefined
+  readonly #partRepeaters = new Map<string, (record: StreamRecord, part: never) => void>()
   /** In the order of the topology. */
   readonly #caches: StoreCache[] = []
   readonly #counts: Map<string, StepCounts>
@@ -131,9 +140,11 @@ export class Task {
   #streamTime = -1
   #lastLateRecord: StreamRecord | null = null
   #pendingCalls = 0
+  /** When a call last ended, or the first pending one began, on the monotonic clock. */
+  #progressAt = 0
   #error: Error | null = null
   readonly #idleWaiters: (() => void)[] = []
-  readonly #pendingLimits: (() => number)[] = []
+  readonly #fullnessTests: (() => boolean)[] = []
   readonly #batchEndCallbacks: (() => void)[] = []
   readonly #startCallbacks: (() => void)[] = []
 
@@ -148,6 +159,9 @@ export class Task {
     )
     this.watermarks = options.watermarks && new TaskWatermarks(topology, options.watermarks, this.offsetMetadata)
     this.#counts = options.counts ?? new Map<string, StepCounts>()
+    this.#callLimits = options.callLimits ?? new CallLimits()
+    const { clock, handlers } = options
+    this.#retrier = retrierOf(handlers.retry ?? {}, { clock, hasEnded: () => this.#hasEnded })
     for (const node of options.nodes) {
       if (node.type === 'processor') {
         for (const name of node.stores) this.#openStore(name)
@@ -171,12 +185,25 @@ export class Task {
   get isFull(): boolean {
     return (
       this.#pendingCalls > 0 &&
-      (this.#pendingCalls >= MAX_PENDING_CALLS || this.#pendingLimits.some((limit) => this.#pendingCalls >= limit()))
+      (this.#pendingCalls >= MAX_PENDING_CALLS || this.#fullnessTests.some((isFull) => isFull()))
     )
   }
 
   get hasPendingCalls(): boolean {
     return this.#pendingCalls > 0
+  }
+
+  /** For how long the pending calls have made no progress, in ms. */
+  get stalledMs(): number {
+    return this.#pendingCalls === 0 ? 0 : this.#monotonic() - this.#progressAt
+  }
+
+  get #hasEnded(): boolean {
+    return this.#error !== null || this.#options.hasMoved?.() === true
+  }
+
+  #monotonic(): number {
+    return this.#options.clock?.monotonic() ?? 0
   }
 
   /** The topics that the sources have named. */
@@ -237,13 +264,41 @@ export class Task {
     this.#streamTimePunctuations.run(this.#streamTime)
   }
 
+  /** Like `process`, for a dead letter of this task. */
+  redrive({ input, stepInput }: Redriven): void {
+    if (stepInput === null) return this.process(input)
+    const { step, key, value, timestamp, headers, part } = stepInput
+    const record = { key, value, timestamp, headers, origin: originOf(input) }
+    const repeat = part === undefined ? this.#steps.get(step) : this.#partRepeaters.get(step)
+    try {
+      repeat!(record, part as never)
+    } catch (error) {
+      this.#handleError({ node: this.#options.topology.nodes.get(step)!, subject: record, part }, error)
+    }
+  }
+
+  /** Writes a redriven record back to the dead letter topic. */
+  refuseRedrive(record: RawRecord, reason: string): void {
+    const { handlers, logger, send } = this.#options
+    logger.log('warn', 'returned a redriven record to the dead letter topic', { reason })
+    send(returnedLetter(handlers.errorsDeadLetterQueueTopicName!, record, reason))
+  }
+
+  /** Fails the task, without waiting for its async functions. */
+  stop(error: Error): void {
+    this.#error ??= error
+    this.#wake()
+    this.#options.wake?.()
+  }
+
   /** Writes the mini-batches to their stores. */
   endBatch(): void {
     for (const run of this.#batchEndCallbacks) run()
   }
 
-  /** Runs the due wall-clock punctuators. Returns the next due time, or null. */
+  /** Runs the due wall-clock punctuators. Returns the next due time, or null. Throws if a call has failed. */
   punctuate(): number | null {
+    if (this.#error !== null) throw this.#error
     this.#wallClockPunctuations.run(this.#options.now())
     return this.#wallClockPunctuations.next
   }
@@ -274,7 +329,7 @@ export class Task {
    */
   async advanceWatermarks(pause: () => Awaitable<void>, isOverBudget?: () => boolean): Promise<void> {
     await this.drain()
-    for (const results of this.watermarks!.advance(this.#options.clock?.monotonic() ?? 0)) {
+    for (const results of this.watermarks!.advance(this.#monotonic())) {
       for (const isConsistent of results) {
         if (this.isFull) await this.finishCalls()
         await pause()
@@ -351,7 +406,7 @@ export class Task {
       return
     }
     const step = node.type === 'sink' ? this.#sink(node, context) : node.supplier(context)
-    const guarded = this.#withErrorHandler(node, step, ({ origin }: StreamRecord) => origin, this.#countsOf(node))
+    const guarded = this.#withErrorHandler(node, step, (record: StreamRecord) => record, this.#countsOf(node))
     this.#steps.set(node.name, guarded)
   }
 
@@ -359,7 +414,12 @@ export class Task {
     const step = sourceStep(node, this.#topicContextOf(topic), context, (time) => this.#advanceStreamTime(time))
     const read = node.timestampExtractor && createRecordReader(node, this.#topicContextOf(topic))
     this.#sources.set(topic, {
-      process: this.#withErrorHandler(node, step, originOf, this.#countsOf(node)),
+      process: this.#withErrorHandler(
+        node,
+        step,
+        (input) => ({ key: input.key, origin: originOf(input) }),
+        this.#countsOf(node),
+      ),
       forward: context.forward,
       read,
     })
@@ -384,7 +444,9 @@ export class Task {
     const { topology, applicationId, handlers, partitionCount } = this.#options
     const send = (record: OutputRecord): void => this.#options.send(this.#spans?.adopt(record) ?? record)
     const canSkip = (handlers.productionExceptionHandler ?? 'fail') !== 'fail'
-    const refused = canSkip ? (origin: Origin, error: unknown) => this.#handleError(node, origin, error) : undefined
+    const refused = canSkip
+      ? (subject: StreamRecord, error: unknown) => this.#handleError({ node, subject }, error)
+      : undefined
     const topic = typeof node.topic === 'string' ? topicName(applicationId, topology, node.topic) : node.topic
     return sinkStep(node, context, {
       topic,
@@ -398,8 +460,6 @@ export class Task {
   #contextOf(node: TopologyNode): ProcessorContext {
     const children = this.#options.nodes.filter(({ parents }) => parents.includes(node.name))
     const next = children.map(({ name }) => this.#steps.get(name)!)
-    const calls = new OrderedCalls(this.#ownerOf(node))
-    this.#calls.set(node.name, calls)
     const forward: ProcessorContext['forward'] = (record, to) => {
       if (to !== undefined) {
         this.#steps.get(to)!(record)
@@ -415,10 +475,10 @@ export class Task {
     }
     return {
       forward: observe ? observeAndForward : forward,
-      call: (record, run, use) =>
-        this.#spans === null
-          ? calls.call(record, run, use)
-          : calls.call(record, ...this.#spans.call(record.origin, run, use)),
+      call: this.#callerOf(node),
+      onRedrivenPart: (repeat) => void this.#partRepeaters.set(node.name, repeat),
+      survivesFailures:
+        this.#retrier !== undefined || (this.#options.handlers.processingExceptionHandler ?? 'fail') !== 'fail',
       headersChanged: (before, after) => this.#guard.headersChanged(before, after),
       store: <S extends StateStore>(name: string) => (this.stores.get(name) ?? this.#globalStore(name)) as S,
       storedNameOf: (name) => storedPart(this.#options.topology, 'store', name).storedName,
@@ -428,7 +488,7 @@ export class Task {
       onStart: (run) => void this.#startCallbacks.push(run),
       onBatchEnd: (run) => void this.#batchEndCallbacks.push(run),
       schedule: (type, intervalMs, run) => {
-        const punctuate = this.#withErrorHandler(node, run, () => PUNCTUATOR_ORIGIN, { records: 0 })
+        const punctuate = this.#withErrorHandler(node, run, () => TIMER, { records: 0 })
         if (type === 'STREAM_TIME') return this.#streamTimePunctuations.schedule(0, intervalMs, punctuate)
         return this.#wallClockPunctuations.schedule(this.#options.now() + intervalMs, intervalMs, punctuate)
       },
@@ -436,8 +496,8 @@ export class Task {
       offsetMetadata: this.offsetMetadata,
       now: this.#options.now,
       clock: this.#options.clock,
-      hasEnded: () => this.#error !== null || this.#options.hasMoved?.() === true,
-      limitPending: (limit) => void this.#pendingLimits.push(limit),
+      hasEnded: () => this.#hasEnded,
+      limitPending: (limit) => void this.#fullnessTests.push(() => this.#pendingCalls >= limit()),
       drop,
       countUnmatched: () => void this.#options.metrics.unmatchedRecords++,
       backdate: (origin) => this.watermarks?.backdate(origin) ?? origin,
@@ -453,34 +513,53 @@ export class Task {
     return store
   }
 
+  /** Sources and sinks call only serdes, which have their own limits and retries. */
+  #callerOf(node: TopologyNode): ProcessorContext['call'] {
+    const isProcessor = node.type === 'processor'
+    const calls = new OrderedCalls(this.#ownerOf(node), isProcessor ? this.#callLimits.of(node.name) : undefined)
+    const retrier = isProcessor ? this.#retrier : undefined
+    this.#calls.set(node.name, calls)
+    this.#fullnessTests.push(() => calls.isBacklogged)
+    return (subject, run, use, options) => {
+      if (this.#spans === null) return calls.call(subject, retrier?.(run) ?? run, use, options)
+      const [tracedRun, tracedUse] = this.#spans.call(subject.origin, run, use)
+      return calls.call(subject, retrier?.(tracedRun) ?? tracedRun, tracedUse, options)
+    }
+  }
+
   #ownerOf(node: TopologyNode): CallOwner {
     return {
-      began: () => this.#pendingCalls++,
+      began: () => {
+        if (this.#pendingCalls++ === 0) this.#progressAt = this.#monotonic()
+        if (node.type === 'processor') this.#callLimits.hasAsyncSteps = true
+      },
       ended: () => {
+        this.#progressAt = this.#monotonic()
         if (--this.#pendingCalls === 0) this.#wake()
         this.#options.wake?.()
       },
-      failed: (origin, error) => {
-        try {
-          this.#handleError(node, origin, error)
-          return true
-        } catch (failure) {
-          this.#error ??= failure as Error
-          this.#wake()
-          this.#options.wake?.()
-          return false
-        }
+      failed: (subject, error, part) => {
+        // Its attempts may have been cut short, and the record will be processed again.
+        if (this.#hasEnded) throw error
+        this.#handleError({ node, subject, part }, error)
       },
+      stop: (error) => this.stop(error as Error),
+      hasEnded: () => this.#hasEnded,
+      now: () => this.#monotonic(),
     }
   }
 
   /**
    * Applies the exception handler: skips the failed record, or throws an error naming the step and the input record.
    */
-  #handleError(node: TopologyNode, origin: Origin, cause: unknown): void {
+  #handleError(failure: StepFailure, cause: unknown): void {
     // A downstream step's handler has already decided to fail.
     if (cause instanceof ProcessingError) throw cause
     const { handlers, send } = this.#options
+    const {
+      node,
+      subject: { origin },
+    } = failure
     const error = new ProcessingError(node.name, origin, cause)
     const reported = this.#guard.hasDecrypted ? withoutDetails(error) : error
     this.#spans?.fail(origin, reported.cause)
@@ -488,7 +567,7 @@ export class Task {
     this.#drop(node, origin, reported.message)
     const topic = handlers.errorsDeadLetterQueueTopicName
     if (topic === undefined) return
-    const letter = deadLetter(topic, origin, reported)
+    const letter = deadLetter(topic, this.#options, failure, reported, this.#guard.hasDecrypted)
     send(this.#spans?.adopt(letter, origin) ?? letter)
   }
 
@@ -519,7 +598,7 @@ export class Task {
   #withErrorHandler<R>(
     node: TopologyNode,
     step: (record: R) => void,
-    origin: (record: R) => Origin,
+    subjectOf: (record: R) => CallSubject,
     counts: { records: number },
   ): (record: R) => void {
     return (record) => {
@@ -527,7 +606,7 @@ export class Task {
       try {
         step(record)
       } catch (error) {
-        this.#handleError(node, origin(record), error)
+        this.#handleError({ node, subject: subjectOf(record) }, error)
       }
     }
   }

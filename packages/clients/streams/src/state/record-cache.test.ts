@@ -2,7 +2,7 @@ import { json, Kafka, string, topic } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, test, vi } from 'vitest'
 import { KafkaStreams, type KStream, StreamsBuilder } from '../index.ts'
-import { MAX_PENDING_CALLS } from '../runtime/task.ts'
+import { DEFAULT_MAX_CONCURRENT_CALLS } from '../runtime/call-limits.ts'
 import { TopologyTestDriver, type TopologyTestDriverOptions } from '../testing.ts'
 import type { KeyValueStore } from './key-value-store.ts'
 
@@ -101,11 +101,11 @@ test('a commit flushes through async steps into later caches, and limits the ope
   const { found, send, commit } = drive((builder) =>
     count(builder).mapValues(slow).toTable({ store: 'later' }).toStream(),
   )
-  const keys = Array.from({ length: MAX_PENDING_CALLS + 500 }, (_, n) => `k${n}`)
+  const keys = Array.from({ length: 1500 }, (_, n) => `k${n}`)
   await send(keys)
   await commit()
   expect(found).toEqual(keys.map((key) => `${key}=1`))
-  expect(most).toBe(MAX_PENDING_CALLS)
+  expect(most).toBe(DEFAULT_MAX_CONCURRENT_CALLS)
 })
 
 async function start(options: object, build = (builder: StreamsBuilder) => count(builder).to(counts)) {

@@ -1,34 +1,9 @@
-import { json, Kafka, string, topic } from '@ottla/client'
-import { startKafka } from '@ottla/testing'
-import { expect, it, onTestFinished } from 'vitest'
-import {
-  JoinWindows,
-  KafkaStreams,
-  type KafkaStreamsOptions,
-  StreamsBuilder,
-  TimeWindows,
-  untilWindowCloses,
-} from '../index.ts'
+import { json, string, topic } from '@ottla/client'
+import { expect, it } from 'vitest'
+import { orders, prices, range, setUp, WAIT } from '../cluster/cluster.test-support.ts'
+import { JoinWindows, TimeWindows, untilWindowCloses } from '../index.ts'
 
-const orders = topic('orders', { key: string(), value: json<number>() })
-const prices = topic('prices', { key: string(), value: json<number>() })
 const BEGIN = Math.floor(Date.now() / 3_600_000 - 24) * 3_600_000
-const WAIT = { timeout: 30_000 }
-const range = (length: number): number[] => Array.from({ length }, (_, n) => n)
-
-async function setUp(partitions = 3) {
-  const server = await startKafka({ topics: [orders, prices].map(({ name }) => ({ name, partitions })) })
-  const kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
-  onTestFinished(() => kafka.close().then(() => server.stop()))
-  const builder = new StreamsBuilder()
-  const start = (options: Partial<KafkaStreamsOptions> = {}) => {
-    const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app', ...options })
-    onTestFinished(() => streams.close())
-    const error = streams.run().catch((error: Error) => error)
-    return { streams, error, caughtUp: () => streams.caughtUp(AbortSignal.timeout(WAIT.timeout), 'records') }
-  }
-  return { kafka, producer: kafka.producer(), builder, start }
-}
 
 it.for([10_000, undefined])('counts a whole backlog in its windows, with graceMs %s', async (graceMs) => {
   const { producer, builder, start } = await setUp()
