@@ -22,7 +22,7 @@ function resultSerde<T>(types: Readonly<Record<string, string>>): Serde<T> {
 }
 
 const builder = new StreamsBuilder()
-let orders = builder.stream<string, Order>(`orders-${format}`, { value: serdeOf(EVENT) })
+let orders = builder.stream<string, Order>(`orders-${format}`, { value: serdeOf(EVENT) }).skipTombstones()
 if (query === 'count') {
   const counts = orders.groupByKey().count().toStream()
   counts.mapValues((n) => ({ n })).to(output, { value: resultSerde({ n: 'long' }) })

@@ -16,7 +16,8 @@ function build(name: string, seen: () => void): StreamsBuilder {
   const builder = new StreamsBuilder({ value: string() })
   const [kind, format] = name.split('-')
   const add = <V>(suffix: string, value: Serde<V>, joiner: (one: V, other: V) => V): void => {
-    const input = (topic: string): KStream<string, V> => builder.stream<string, V>(topic + suffix, { value }).peek(seen)
+    const input = (topic: string): KStream<string, V | null> =>
+      builder.stream<string, V>(topic + suffix, { value }).peek(seen)
     const left = input('left')
     if (kind === 'count') {
       left.groupByKey().count().toStream().to('out')
@@ -37,7 +38,7 @@ function build(name: string, seen: () => void): StreamsBuilder {
     builder
       .stream<string, string>('many')
       .peek(seen)
-      .filter((_key, value) => value[0]! < '5')
+      .filter((_key, value) => value![0]! < '5')
       .to('out')
   } else if (format === 'json') {
     add('-json', json<{ note: string }>(), (one, { note }) => ({ ...one, note }))

@@ -25,6 +25,7 @@ export function findFraud(): Topology {
   })
   builder
     .stream(payments)
+    .skipTombstones()
     .groupByKey()
     .windowedBy(new SessionWindows({ gapMs: 60_000 }))
     .aggregate(

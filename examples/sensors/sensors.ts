@@ -20,6 +20,7 @@ export function watchTemperatures(): Topology {
   const builder = new StreamsBuilder()
   builder
     .stream(temperatures)
+    .skipTombstones()
     .groupByKey()
     // A new window begins every two seconds. Measurements may come a second late.
     .windowedBy(new TimeWindows({ sizeMs: 10_000, advanceMs: 2_000, graceMs: 1_000 }))

@@ -28,6 +28,7 @@ export async function sortTickets(embed: Embed): Promise<Topology> {
   const builder = new StreamsBuilder()
   builder
     .stream(tickets)
+    .skipTombstones()
     .mapValuesInBatches(
       async (texts) => (await embed(texts)).map((vector, at) => ({ text: texts[at]!, team: nearest(vector) })),
       { maxBatchSize: 32, timeoutMs: 20_000 },

@@ -27,7 +27,7 @@ function wordCount(): Topology {
   const builder = new StreamsBuilder({ value: string() })
   builder
     .stream(lines)
-    .flatMapValues(wordsOf)
+    .flatMapValues((line) => wordsOf(line!))
     .filter((_key, word) => word !== '')
     .groupBy((_key, word) => word)
     .count()

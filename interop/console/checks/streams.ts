@@ -11,7 +11,7 @@ export async function readTopology(page: Page, bootstrap: string): Promise<void>
   const builder = new StreamsBuilder()
   builder
     .stream(words)
-    .filter((_, word) => word.length > 1, { name: 'only-long' })
+    .filter((_, word) => word!.length > 1, { name: 'only-long' })
     .forEach(() => {}, { name: 'use-them' })
   const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'long-words', reportIntervalMs: 1000 })
   const running = streams.run()

@@ -14,7 +14,7 @@ import { counts, out, text, words } from './topologies.ts'
 const wordTopic = topic('words', text)
 const more = topic('more', text)
 const withStart = ({ key, window }: Windowed<string>): string => `${key}@${window.start}`
-const byKey: TopicNameExtractor<string, string> = (key, _value, { origin }) =>
+const byKey: TopicNameExtractor<string, string | null> = (key, _value, { origin }) =>
   origin.topic + (key === 'a' ? '-a' : '-rest')
 
 const addBefore: ValueTransformer<string, string, string> = (context) => {

@@ -1,4 +1,4 @@
-// The same topologies as in `harness/java/Topologies.java`.
+// The same topologies as in `harness/java/Topologies.java`. Java's `groupBy` keeps tombstones, like `selectKey` here.
 import { string, type Topic, topic } from '@ottla/client'
 import {
   JoinWindows,
@@ -22,7 +22,9 @@ const numbers = { key: string(), value: long() }
 export const out: Topic<string, string> = topic('out', text)
 export const counts: Topic<string, number> = topic('out', numbers)
 
-export const words = (builder: StreamsBuilder): KStream<string, string> => builder.stream(topic('words', text))
+/** Typed as in Java, although the input has tombstones. */
+export const words = (builder: StreamsBuilder): KStream<string, string> =>
+  builder.stream(topic('words', text)) as KStream<string, string>
 
 export const topologies: Readonly<Record<string, (builder: StreamsBuilder) => void>> = {
   stateless: (builder) =>
@@ -103,7 +105,8 @@ export const topologies: Readonly<Record<string, (builder: StreamsBuilder) => vo
       .to(topic('out', { key: windowed(string(), { sizeMs: 100 }), value: long() })),
   'hopping windows': (builder) =>
     words(builder)
-      .groupBy(() => 'all')
+      .selectKey(() => 'all')
+      .groupByKey()
       .windowedBy(new TimeWindows({ sizeMs: 100, advanceMs: 30 }))
       .reduce((one, other) => one + other, { store: 'joined' })
       .toStream()
@@ -118,7 +121,8 @@ export const topologies: Readonly<Record<string, (builder: StreamsBuilder) => vo
       .to(topic('out', { key: windowed(string(), { sizeMs: 60 }), value: long() })),
   'sliding windows with values': (builder) =>
     words(builder)
-      .groupBy(() => 'all')
+      .selectKey(() => 'all')
+      .groupByKey()
       .windowedBy(new SlidingWindows({ timeDifferenceMs: 100, graceMs: 20 }))
       .reduce((one, other) => (one.length > 40 ? (null as never) : one + other.slice(0, 2)), { store: 'joined' })
       .toStream()
@@ -332,7 +336,7 @@ export const topologies: Readonly<Record<string, (builder: StreamsBuilder) => vo
       )
       .to(out),
   'named join with new keys': (builder) => {
-    const letterOf = (_key: string, value: string): string => value?.slice(0, 1) ?? (null as never)
+    const letterOf = (_key: string, value: string | null): string => value?.slice(0, 1) ?? (null as never)
     const more = builder.stream(topic('more', text)).selectKey(letterOf)
     words(builder)
       .selectKey(letterOf)
@@ -359,7 +363,7 @@ export const topologies: Readonly<Record<string, (builder: StreamsBuilder) => vo
       )
       .to(out),
   'named outer join with new keys': (builder) => {
-    const letterOf = (_key: string, value: string): string => value?.slice(0, 1) ?? (null as never)
+    const letterOf = (_key: string, value: string | null): string => value?.slice(0, 1) ?? (null as never)
     const more = builder.stream(topic('more', text)).selectKey(letterOf)
     const letters = words(builder).selectKey(letterOf)
     const windows = new JoinWindows({ beforeMs: 10 })
@@ -446,11 +450,15 @@ export const topologies: Readonly<Record<string, (builder: StreamsBuilder) => vo
       .aggregate(() => '', { value: string() })
       .toStream()
       .to(out)
-    const letterOf = (_key: string, value: string): string => value?.slice(0, 1) ?? (null as never)
+    const letterOf = (_key: string, value: string | null): string => value?.slice(0, 1) ?? (null as never)
     words(builder)
-      .groupBy(letterOf)
+      .selectKey(letterOf)
+      .groupByKey()
       .cogroup((_key, _value, all: string) => `${all}+`)
-      .cogroup(more.groupBy(letterOf, { name: 'more-letters' }), (_key, _value, all) => `${all}-`)
+      .cogroup(
+        more.selectKey(letterOf, { name: 'more-letters' }).groupByKey({ name: 'more-letters' }),
+        (_key, _value, all) => `${all}-`,
+      )
       .aggregate(() => '', { name: 'lines', value: string() })
       .toStream()
       .to(topic('lines', text))

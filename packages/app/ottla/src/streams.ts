@@ -65,6 +65,7 @@ export {
   TopologyRunner,
   type TopologyRunnerOptions,
   UnlimitedWindows,
+  type UpsertTable,
   untilTimeLimit,
   untilWindowCloses,
   type ValueOptions,

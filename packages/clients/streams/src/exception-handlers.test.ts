@@ -16,7 +16,7 @@ function rootOf(value: number): number {
 
 function topology(work: (value: number) => number | Promise<number>) {
   const builder = new StreamsBuilder()
-  builder.stream(numbers).mapValues(work, { name: 'root' }).to(roots)
+  builder.stream(numbers).skipTombstones().mapValues(work, { name: 'root' }).to(roots)
   return builder.build()
 }
 
@@ -67,6 +67,7 @@ test('skips output that the broker refuses', async () => {
   const builder = new StreamsBuilder()
   builder
     .stream(numbers)
+    .skipTombstones()
     .mapValues((value) => 'x'.repeat(value))
     .to(topic('roots', { key: string(), value: string() }))
   builder.stream(failed).forEach((_key, value) => values.push(value))

@@ -32,7 +32,7 @@ export type {
 export type { SessionWindowedKStream } from './dsl/session-windowed-stream.ts'
 export type { Branch } from './dsl/split.ts'
 export type { KStream } from './dsl/stream.ts'
-export type { KTable } from './dsl/table.ts'
+export type { KTable, UpsertTable } from './dsl/table.ts'
 export type { TimeWindowedKStream } from './dsl/time-windowed-stream.ts'
 export { ProcessingError, StreamsError } from './errors.ts'
 /** @internal */

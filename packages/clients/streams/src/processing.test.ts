@@ -25,6 +25,7 @@ test('an async processor handles one record at a time', async () => {
   }
   builder
     .stream(clicks)
+    .skipTombstones()
     .process(count, { stores: [counts], key: string(), value: long() })
     .to(totals)
   const driver = new TopologyTestDriver(builder.build())
@@ -40,7 +41,7 @@ test('an async processor handles one record at a time', async () => {
 test('says what is wrong with a processor', async () => {
   const use = (processor: Processor<string, string, string, string>): TopologyTestDriver => {
     const builder = new StreamsBuilder()
-    builder.stream(clicks).processValues(processor, { name: 'mine' })
+    builder.stream(clicks).skipTombstones().processValues(processor, { name: 'mine' })
     return new TopologyTestDriver(builder.build())
   }
   const withoutStore = use((context) => () => void context.getStateStore('counts'))
@@ -69,6 +70,7 @@ test('timers run without new records, and their results are part of transactions
   }
   builder
     .stream(clicks)
+    .skipTombstones()
     .process(count, { stores: [counts], key: string(), value: long() })
     .to(totals)
   const options = { kafka, applicationId: 'timers', processingGuarantee: 'exactly_once_v2' } as const
@@ -101,7 +103,10 @@ test('a processor starts when its store is restored, and its timers run without 
     return () => {}
   }
   const builder = new StreamsBuilder()
-  builder.stream(clicks).process(look, { stores: [counts] })
+  builder
+    .stream(clicks)
+    .skipTombstones()
+    .process(look, { stores: [counts] })
   await using streams = new KafkaStreams(builder.build(), {
     kafka,
     applicationId: 'starts',

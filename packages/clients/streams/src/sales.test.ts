@@ -15,7 +15,7 @@ function salesByRegion(): StreamsBuilder {
   const builder = new StreamsBuilder()
   builder
     .stream(orders)
-    .map((_id, order) => [order.region, order.total])
+    .map((_id, order) => [order!.region, order!.total])
     .groupByKey({ name: 'region' })
     .windowedBy(new TimeWindows({ sizeMs: 60_000, graceMs: 10_000 }))
     .reduce((sum, total) => sum + total, { store: 'sales' })
@@ -91,7 +91,7 @@ test('describes the topology with the words of Java', () => {
 
 test('names the step and the record if a function fails', async () => {
   const builder = new StreamsBuilder()
-  builder.stream(orders).mapValues((order) => order.region.toUpperCase(), { name: 'shout' })
+  builder.stream(orders).mapValues((order) => order!.region.toUpperCase(), { name: 'shout' })
   const input = new TopologyTestDriver(builder.build()).createInputTopic(orders)
   await input.pipeInput('1', { region: 'EU', total: 5 })
   await expect(input.pipeInput('2', {} as Order)).rejects.toThrow(

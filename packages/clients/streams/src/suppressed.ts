@@ -30,7 +30,10 @@ export interface TimeLimitOptions extends SuppressedOptions {
  * One final result for each window, after its grace period. This uses event time: without new records, no window
  * closes. If more results wait than `maxRecords` or `maxBytes` allow, the application stops.
  */
-export function untilWindowCloses({ name, ...limits }: SuppressedOptions = {}): Suppressed<Windowed<unknown>> {
+export function untilWindowCloses({
+  name,
+  ...limits
+}: SuppressedOptions = {}): Suppressed<Windowed<unknown>> & { readonly waitMs: null } {
   return { ...limits, name, timeOf: ({ window }) => window.end, waitMs: null, whenFull: 'fail' }
 }
 

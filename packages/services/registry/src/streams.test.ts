@@ -95,7 +95,7 @@ function shop(format: Format) {
   const both = (one: Sale | null, other: { text: string } | null): string => `${one?.total} ${other?.text}`
   const add = (one: Sale, other: Sale): Sale => ({ shop: one.shop, total: one.total + other.total })
   const [sales, notes] = [builder.stream(topics.sales), builder.stream(topics.notes)]
-  const grouped = sales.groupByKey()
+  const grouped = sales.skipTombstones().groupByKey()
   const sums = grouped.reduce(add, { store: 'sums' })
   const versions = notes.toTable({ store: 'versions', historyRetentionMs: 1000 })
   show('reduce', sums.toStream())

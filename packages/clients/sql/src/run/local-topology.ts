@@ -13,7 +13,7 @@ const NO_HEADERS = Object.freeze({})
 const topicOf = (sourceIndex: number): string => `source-${sourceIndex}`
 
 export function localRows(builder: StreamsBuilder, sourceIndex: number): KStream<string, Row> {
-  return builder.stream(topicOf(sourceIndex))
+  return builder.stream(topicOf(sourceIndex)) as KStream<string, Row>
 }
 
 /**

@@ -59,7 +59,7 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   const readContexts = await withQuota(cpu, () => readContextsOf(select, sources, reader, onLoss))
   const steps = new RecordSteps(cpu)
   const timeSlice = new TimeSlice(environment.kafka.engine.world.clock, cpu)
-  const topics = new Map<string, KStream<string, Buffer>>()
+  const topics = new Map<string, KStream<string, Buffer | null>>()
   const read = (builder: StreamsBuilder, sourceIndex: number): KStream<string, Row> => {
     const source = sources[sourceIndex]!
     const timeOf = inputTimer(source, query, select, environment, onLoss)
@@ -67,7 +67,7 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
     if (!topics.has(source.topic)) {
       topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytesSerde, value: bytes() })))
     }
-    const decode: Processor<string, Buffer, string, Row> =
+    const decode: Processor<string, Buffer | null, string, Row> =
       (context) =>
       ({ key, value, timestamp, origin: { partition, offset, record: input }, headers }) => {
         const record = { topic: source.topic, partition, offset, key: input!.key, value, timestamp, headers }

@@ -19,7 +19,7 @@ test('an application waits for members with another assignor, and says so once',
   const reading = old.run({ eachRecord: () => {} })
   await vi.waitFor(() => expect(old.assignment).toHaveLength(1))
 
-  const values: number[] = []
+  const values: unknown[] = []
   const builder = new StreamsBuilder()
   builder.stream(input).forEach((_key, value) => values.push(value))
   await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'sums' })

@@ -15,6 +15,7 @@ const JOINS: Readonly<Record<string, (builder: StreamsBuilder) => void>> = {
   'a stream and a table': (builder) =>
     builder
       .stream(orders)
+      .skipTombstones()
       .selectKey((_id, order) => order.customer)
       .leftJoin(builder.table(customers), (_order, name) => name ?? 'unknown', { name: 'add-name' })
       .to(named),

@@ -53,7 +53,7 @@ test('begins where the source says, if there is no committed offset', async () =
   await using server = await startKafka({ topics: ['events'] })
   await using kafka = new Kafka({ brokers: server.brokers })
   await kafka.producer().sendBatch('events', [{ value: 'old', timestamp: Date.now() - 7_200_000 }, { value: 'new' }])
-  const values: string[] = []
+  const values: unknown[] = []
   const start = (applicationId: string, offsetResetPolicy: 'none' | { byDurationMs: number }): KafkaStreams => {
     const builder = new StreamsBuilder()
     builder.stream(topic('events', text), { offsetResetPolicy }).forEach((_key, value) => values.push(value))

@@ -13,6 +13,7 @@ function words(mapper: BatchMapper<string, string, string>, options: BatchOption
   const builder = new StreamsBuilder({ key: string(), value: string() })
   builder
     .stream(input)
+    .skipTombstones()
     .flatMap((_key, line) => line.split(' ').map((word) => [word[0] === '-' ? null! : word[0]!, word] as const))
     .mapValuesInBatches(mapper, options)
     .to(output)
@@ -89,6 +90,7 @@ it('with exactly-once, a failure in the middle loses and repeats nothing, and co
     }
     builder
       .stream(input)
+      .skipTombstones()
       .peek(() => ahead++)
       .mapValuesInBatches(mapper, { maxBatchSize: 8, concurrency: 2 })
       .to(output)

@@ -37,19 +37,19 @@ export class StreamsBuilder {
   }
 
   /**
-   * Reads one or more topics. A record without a key has the key null, and a deleted one has the value null. With a
+   * Reads one or more topics. A record without a key has the key null, and a tombstone has the value null. With a
    * pattern, it reads all topics whose whole names match, including those that are created later. Throws StreamsError
    * if the list is empty. Several streams may read the same topics with the same options. For any other overlap,
    * `build` throws.
    *
    * @example
    * const orders = builder.stream<string, Order>('orders')
-   * orders.filter((_id, order) => order.total > 1000).to('large-orders')
+   * orders.skipTombstones().filter((_id, order) => order.total > 1000).to('large-orders')
    */
   stream<K = string, V = unknown>(
     topics: Source<K, V> | readonly Source<K, V>[] | RegExp,
     options: SourceOptions<K, V> = {},
-  ): KStream<K, V> {
+  ): KStream<K, V | null> {
     const pattern = topics instanceof RegExp ? topics : undefined
     const sources = (pattern === undefined ? [topics].flat() : []) as readonly Source<K, V>[]
     if (sources.length === 0 && pattern === undefined) {
@@ -67,7 +67,7 @@ export class StreamsBuilder {
         topology.addSource({ ...sourceOf(name, names, serdes, options), pattern })
       },
     })
-    return new KStream(this.#graph, node, serdes)
+    return new KStream<K, V | null>(this.#graph, node, serdes)
   }
 
   /**
@@ -112,7 +112,7 @@ export class StreamsBuilder {
   addGlobalStore<K = string, V = unknown>(
     store: StoreBuilder,
     topic: Source<K, V>,
-    processor: Processor<K, V, never, never>,
+    processor: Processor<K, V | null, never, never>,
     options: StepOptions = {},
   ): this {
     const { source, name } = this.#tableOf(topic, { ...options, store: store.name })

@@ -1,3 +1,4 @@
+import type { Serde } from '@ottla/client'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { tableStore } from '../state/table-store.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
@@ -8,11 +9,11 @@ import type { Graph, GraphNode } from './graph.ts'
 import type { StoreOptions, TableOptions } from './options.ts'
 import { SessionWindowedKStream } from './session-windowed-stream.ts'
 import type { Awaitable } from './stream-steps.ts'
-import type { KTable } from './table.ts'
+import type { UpsertTable } from './table.ts'
 import { storeView } from './table-view.ts'
 import { TimeWindowedKStream } from './time-windowed-stream.ts'
 
-/** The records of each key, ready to be counted or combined. */
+/** The records of each key, ready to be counted or combined. As in Java, only aggregations by window see tombstones. */
 export class KGroupedStream<K, V> {
   readonly #graph: Graph
   readonly #aggregates: Aggregates<K, V>
@@ -24,14 +25,18 @@ export class KGroupedStream<K, V> {
   }
 
   /** Counts the records of each key. */
-  count(options: StoreOptions<number> = {}): KTable<K, number> {
+  count(options: StoreOptions<number> = {}): UpsertTable<K, number> {
     return this.#table('KSTREAM-AGGREGATE-', countAggregation, this.#aggregates.forCount(options))
   }
 
   /** Combines the values of each key. The first value of a key is its first result. */
-  reduce(reducer: (aggregate: V, value: V) => Awaitable<V>, options: StoreOptions<V> = {}): KTable<K, V> {
-    const value = options.value ?? this.#aggregates.serdes.value
-    return this.#table('KSTREAM-REDUCE-', reduceAggregation<K, V>(reducer), { ...options, value })
+  reduce(
+    reducer: (aggregate: NonNullable<V>, value: NonNullable<V>) => Awaitable<NonNullable<V>>,
+    options: StoreOptions<NonNullable<V>> = {},
+  ): UpsertTable<K, NonNullable<V>> {
+    const value = options.value ?? (this.#aggregates.serdes.value as Serde<NonNullable<V>>)
+    const reduction = reduceAggregation<K, NonNullable<V>>(reducer) as Aggregation<K, V, NonNullable<V>>
+    return this.#table('KSTREAM-REDUCE-', reduction, { ...options, value })
   }
 
   /**
@@ -45,9 +50,9 @@ export class KGroupedStream<K, V> {
    */
   aggregate<A>(
     initializer: () => A,
-    aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,
+    aggregator: (key: K, value: NonNullable<V>, aggregate: A) => Awaitable<A>,
     options: TableOptions<A> = {},
-  ): KTable<K, A> {
+  ): UpsertTable<K, A> {
     const aggregation = {
       initial: initializer,
       next: aggregator as Aggregation<K, V, A>['next'],
@@ -82,11 +87,11 @@ export class KGroupedStream<K, V> {
       : new TimeWindowedKStream(this.#aggregates, windows)
   }
 
-  #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: TableOptions<A>): KTable<K, A> {
+  #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: TableOptions<A>): UpsertTable<K, A> {
     return this.#aggregates.table(prefix, options, (store, value) => {
       const serdes = { key: this.#aggregates.serdes.key, value }
       const supplier = aggregate(store, aggregation)
       return { serdes, store: tableStore(store, serdes, options), supplier, view: storeView(store) }
-    })
+    }) as UpsertTable<K, A>
   }
 }

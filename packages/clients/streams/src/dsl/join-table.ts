@@ -4,7 +4,7 @@ import type { GraceBuffer } from '../state/grace-buffer.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 import { VersionedStore } from '../state/versioned-store.ts'
 import type { TableJoinOptions } from './options.ts'
-import { type Awaitable, after } from './stream-steps.ts'
+import { type Awaitable, after, isPresent } from './stream-steps.ts'
 import type { TableView } from './table-view.ts'
 
 interface LookupOptions
@@ -65,9 +65,10 @@ export function joinTable<K, V, G, T>(
     }
     return (untyped) => {
       const record = untyped as StreamRecord<K, V>
-      const tableKey = selector(record.key, record.value)
-      const hasKey = tableKey !== null && tableKey !== undefined
-      if (record.value === null || record.value === undefined || !(hasKey || isLeft)) {
+      const hasValue = isPresent(record.value)
+      const tableKey = (hasValue ? selector(record.key, record.value) : null) as G
+      const hasKey = isPresent(tableKey)
+      if (!hasValue || !(hasKey || isLeft)) {
         context.drop(record, 'its key or value is null')
       } else if (hasKey && buffer?.put(record) === true) {
         for (const due of buffer.takeDue()) joinDue(due)

@@ -26,7 +26,7 @@ export class SessionWindowedKStream<K, V> {
 
   /**
    * With `onWindowClose`, each window has only one result, after its grace period. This needs no second store, as
-   * `suppress` does. This uses stream time: without new records, no window closes.
+   * `suppress` does. This uses event time: without new records, no window closes.
    */
   emitStrategy(strategy: EmitStrategy): SessionWindowedKStream<K, V> {
     return new SessionWindowedKStream(this.#aggregates, this.#windows, strategy)

@@ -84,3 +84,20 @@ export const passThrough: ProcessorSupplier = repeatable(({ forward }) => forwar
 export function selectKey<K, V>(selector: (key: K, value: V) => unknown): ProcessorSupplier {
   return repeatable(statelessProcessor(selector, (key, record, forward) => forward({ ...record, key })))
 }
+
+export function isPresent(value: unknown): boolean {
+  return value !== null && value !== undefined
+}
+
+export const skipTombstones: ProcessorSupplier = repeatable(({ forward }) => (record) => {
+  if (isPresent(record.value)) forward(record)
+})
+
+/** Like `selectKey`, but drops tombstones. */
+export function selectGroup<K, V>(selector: (key: K, value: V) => unknown): ProcessorSupplier {
+  const supplier = selectKey(selector)
+  return repeatable((context) => {
+    const step = supplier(context)
+    return (record) => (isPresent(record.value) ? step(record) : context.drop(record, 'its value is null'))
+  })
+}

@@ -1,4 +1,4 @@
-import type { Topic, TypedTopic } from '@ottla/client'
+import type { Serde, Topic, TypedTopic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { type Processor, processorStep } from '../processing.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
@@ -56,6 +56,7 @@ export class KStream<K, V> {
    */
   readonly #isRekeyed: boolean
   #repartition: GraphNode | null = null
+  #withoutTombstones: GraphNode | null = null
 
   /** @internal */
   constructor(graph: Graph, node: GraphNode, serdes: KeyValueSerdes<K, V>, isRekeyed = false) {
@@ -65,7 +66,17 @@ export class KStream<K, V> {
     this.#isRekeyed = isRekeyed
   }
 
+  /** Omits the records whose value is null. Unlike `filter`, it changes no generated name. */
+  skipTombstones(): KStream<K, NonNullable<V>> {
+    this.#withoutTombstones ??= this.#add(`${this.#node.name}-values`, steps.skipTombstones, this.#node)
+    const serdes = this.#serdes as KeyValueSerdes<K, NonNullable<V>>
+    return new KStream(this.#graph, this.#withoutTombstones, serdes, this.#isRekeyed)
+  }
+
+  /** Keeps the records that pass a type guard, such as `(key, value) => value !== null`. */
+  filter<V2 extends V>(predicate: (key: K, value: V) => value is V2, options?: StepOptions): KStream<K, V2>
   /** Keeps the records for which the function returns true. */
+  filter(predicate: (key: K, value: V) => Awaitable<boolean>, options?: StepOptions): KStream<K, V>
   filter(predicate: (key: K, value: V) => Awaitable<boolean>, options: StepOptions = {}): KStream<K, V> {
     return this.#chain('KSTREAM-FILTER-', options, steps.filter(predicate, true), this.#serdes)
   }
@@ -143,10 +154,10 @@ export class KStream<K, V> {
   }
 
   /** Returns the records of both streams. */
-  merge(other: KStream<K, V>, options: StepOptions = {}): KStream<K, V> {
+  merge<O extends V | null>(other: KStream<K, O>, options: StepOptions = {}): KStream<K, V | O> {
     const name = this.#graph.name('KSTREAM-MERGE-', options.name)
     const node = this.#add(name, steps.passThrough, this.#node, other.#node)
-    return new KStream(this.#graph, node, this.#serdes, this.#isRekeyed || other.#isRekeyed)
+    return new KStream<K, V | O>(this.#graph, node, this.#serdes, this.#isRekeyed || other.#isRekeyed)
   }
 
   /**
@@ -175,7 +186,7 @@ export class KStream<K, V> {
    * record.
    */
   to(
-    topic: string | Topic<K, V> | TypedTopic<unknown, unknown, K, V> | TopicNameExtractor<K, V>,
+    topic: string | Topic<K, V> | TypedTopic<unknown, unknown, K, NonNullable<V>> | TopicNameExtractor<K, V>,
     options: SinkOptions<K, V> = {},
   ): void {
     const name = this.#graph.name('KSTREAM-SINK-', options.name)
@@ -211,10 +222,10 @@ export class KStream<K, V> {
   }
 
   /** Keeps the latest value of each key. A null value deletes the key. */
-  toTable(options: TableOptions<V> = {}): KTable<K, V> {
+  toTable(options: TableOptions<NonNullable<V>> = {}): KTable<K, NonNullable<V>> {
     const name = this.#graph.name('KSTREAM-TOTABLE-', options.name)
     const store = this.#graph.storeName('KSTREAM-TOTABLE-', options.store)
-    const serdes = { key: this.#serdes.key, value: options.value ?? this.#serdes.value }
+    const serdes = this.#presentSerdes(this.#serdes.key, options)
     let parent = this.#node
     if (this.#isRekeyed) parent = this.#graph.add(repartitionNode(this.#graph, parent, name, serdes))
     const parts = sourceTable(this.#graph, {
@@ -230,15 +241,17 @@ export class KStream<K, V> {
 
   /**
    * Adds the table's current value of the same key to each record. Omits records whose key is not in the table.
+   * All joins drop tombstones.
    *
    * @example
    * orders
+   *   .skipTombstones()
    *   .selectKey((_id, order) => order.customerId)
    *   .join(customers, (order, customer) => ({ ...order, name: customer.name }))
    */
   join<T, V2>(
     table: KTable<K, T>,
-    joiner: (value: V, tableValue: T, key: K) => Awaitable<V2>,
+    joiner: (value: NonNullable<V>, tableValue: T, key: K) => Awaitable<V2>,
     options?: TableJoinOptions<V2>,
   ): KStream<K, V2>
   /**
@@ -249,8 +262,8 @@ export class KStream<K, V> {
    */
   join<G, T, V2>(
     table: GlobalKTable<G, T>,
-    selector: (key: K, value: V) => G,
-    joiner: (value: V, tableValue: T, key: K) => Awaitable<V2>,
+    selector: (key: K, value: NonNullable<V>) => G,
+    joiner: (value: NonNullable<V>, tableValue: T, key: K) => Awaitable<V2>,
     options?: ValueOptions<V2>,
   ): KStream<K, V2>
   /**
@@ -262,7 +275,7 @@ export class KStream<K, V> {
    */
   join<O, V2>(
     other: KStream<K, O>,
-    joiner: (value: V, otherValue: O, key: K) => Awaitable<V2>,
+    joiner: (value: NonNullable<V>, otherValue: NonNullable<O>, key: K) => Awaitable<V2>,
     windows: JoinWindows,
     options?: StoreOptions<V2>,
   ): KStream<K, V2>
@@ -273,14 +286,14 @@ export class KStream<K, V> {
   /** Like `join`, but keeps all records. If the key is not in the table, its value is null. */
   leftJoin<T, V2>(
     table: KTable<K, T>,
-    joiner: (value: V, tableValue: T | null, key: K) => Awaitable<V2>,
+    joiner: (value: NonNullable<V>, tableValue: T | null, key: K) => Awaitable<V2>,
     options?: TableJoinOptions<V2>,
   ): KStream<K, V2>
   /** Like `join`, but keeps all records. If the key is not in the table, its value is null. */
   leftJoin<G, T, V2>(
     table: GlobalKTable<G, T>,
-    selector: (key: K, value: V) => G,
-    joiner: (value: V, tableValue: T | null, key: K) => Awaitable<V2>,
+    selector: (key: K, value: NonNullable<V>) => G,
+    joiner: (value: NonNullable<V>, tableValue: T | null, key: K) => Awaitable<V2>,
     options?: ValueOptions<V2>,
   ): KStream<K, V2>
   /**
@@ -289,7 +302,7 @@ export class KStream<K, V> {
    */
   leftJoin<O, V2>(
     other: KStream<K, O>,
-    joiner: (value: V, otherValue: O | null, key: K) => Awaitable<V2>,
+    joiner: (value: NonNullable<V>, otherValue: NonNullable<O> | null, key: K) => Awaitable<V2>,
     windows: JoinWindows,
     options?: StoreOptions<V2>,
   ): KStream<K, V2>
@@ -300,7 +313,7 @@ export class KStream<K, V> {
   /** Like `leftJoin`, but keeps all records of both streams. */
   outerJoin<O, V2>(
     other: KStream<K, O>,
-    joiner: (value: V | null, otherValue: O | null, key: K) => Awaitable<V2>,
+    joiner: (value: NonNullable<V> | null, otherValue: NonNullable<O> | null, key: K) => Awaitable<V2>,
     windows: JoinWindows,
     options: StoreOptions<V2> = {},
   ): KStream<K, V2> {
@@ -338,14 +351,14 @@ export class KStream<K, V> {
     return new KGroupedStream(this.#graph, this.#node, serdes, { isRekeyed: this.#isRekeyed, name: options.name })
   }
 
-  /** Groups the records by a new key. */
+  /** Groups the records by a new key. It drops tombstones, which delete only their own key. */
   groupBy<K2>(
-    selector: (key: K, value: V) => Awaitable<K2>,
-    options: KeyValueOptions<K2, V> = {},
-  ): KGroupedStream<K2, V> {
+    selector: (key: K, value: NonNullable<V>) => Awaitable<K2>,
+    options: KeyValueOptions<K2, NonNullable<V>> = {},
+  ): KGroupedStream<K2, NonNullable<V>> {
     const name = this.#graph.name('KSTREAM-KEY-SELECT-', options.name)
-    const node = this.#add(name, steps.selectKey(selector), this.#node)
-    const serdes = { key: this.#rekeyedSerdes(options).key, value: options.value ?? this.#serdes.value }
+    const node = this.#add(name, steps.selectGroup(selector), this.#node)
+    const serdes = this.#presentSerdes(this.#rekeyedSerdes(options).key, options)
     return new KGroupedStream(this.#graph, node, serdes, { isRekeyed: true, name: options.name })
   }
 
@@ -390,7 +403,7 @@ export class KStream<K, V> {
 
   #joinStream<O, V2>(
     other: KStream<K, O>,
-    joiner: Joiner<V, O, K, V2>,
+    joiner: Joiner<NonNullable<V>, NonNullable<O>, K, V2>,
     windows: JoinWindows,
     options: StreamJoinOptions<V2>,
     emitsUnmatched: typeof INNER_JOIN,
@@ -398,7 +411,12 @@ export class KStream<K, V> {
     const { name, store, onUnmatched } = options
     const left = { node: this.#repartitionForJoin(name && `${name}-left`), serdes: this.#serdes }
     const right = { node: other.#repartitionForJoin(name && `${name}-right`), serdes: other.#serdes }
-    const node = joinStreams(this.#graph, left, right, joiner, windows, { name, store, emitsUnmatched, onUnmatched })
+    const node = joinStreams(this.#graph, left, right, joiner as Joiner<V, O, K, V2>, windows, {
+      name,
+      store,
+      emitsUnmatched,
+      onUnmatched,
+    })
     return new KStream(this.#graph, node, { key: this.#serdes.key, value: this.#serdesOrDefaults(options).value })
   }
 
@@ -486,6 +504,10 @@ export class KStream<K, V> {
 
   #resolveSerdes({ key = this.#serdes.key, value = this.#serdes.value }: KeyValueOptions<K, V>): KeyValueSerdes<K, V> {
     return { key, value }
+  }
+
+  #presentSerdes<K2>(key: Serde<K2>, { value }: ValueOptions<NonNullable<V>>): KeyValueSerdes<K2, NonNullable<V>> {
+    return { key, value: value ?? (this.#serdes.value as Serde<NonNullable<V>>) }
   }
 
   #rekeyedSerdes<K2>(options: KeyOptions<K2>): KeyValueSerdes<K2, V> {

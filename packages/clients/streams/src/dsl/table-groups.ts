@@ -3,7 +3,7 @@ import type { StreamRecord } from '../record.ts'
 import { identityOf } from '../runtime/ordered-calls.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
-import { type Awaitable, after } from './stream-steps.ts'
+import { type Awaitable, after, isPresent } from './stream-steps.ts'
 import { bothOf, type Change, createForwarder } from './table-steps.ts'
 
 export interface ChangeAggregation<K, V, A> {
@@ -39,10 +39,6 @@ export function regroup<K, V, K2, V2>(selector: (key: K, value: V) => Awaitable<
         },
       )
     }
-}
-
-function isPresent(key: unknown): boolean {
-  return key !== null && key !== undefined
 }
 
 /** Takes the old value out of the result of its group, and adds the new one. */

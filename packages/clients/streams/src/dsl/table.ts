@@ -26,6 +26,14 @@ import { regroup } from './table-groups.ts'
 import { type TableStep, tableToStream } from './table-steps.ts'
 import { storeView, type TableView } from './table-view.ts'
 
+/** A table that deletes no keys, such as a count, so its stream has no tombstones. */
+export type UpsertTable<K, V> = {
+  toStream<K2>(mapper: (key: K, value: V) => Awaitable<K2>, options?: KeyOptions<K2>): KStream<K2, V>
+  toStream(options?: StepOptions): KStream<K, V>
+  mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options?: TableOptions<V2>): UpsertTable<K, V2>
+  suppress(suppressed: Suppressed<K>): UpsertTable<K, V>
+} & KTable<K, V>
+
 /**
  * The latest value of each key. Every change of a value flows to downstream steps. The errors are those of `KStream`.
  */
@@ -54,9 +62,9 @@ export class KTable<K, V> {
   }
 
   /** Returns the changes as records with new keys. */
-  toStream<K2>(mapper: (key: K, value: V) => Awaitable<K2>, options?: KeyOptions<K2>): KStream<K2, V>
+  toStream<K2>(mapper: (key: K, value: V | null) => Awaitable<K2>, options?: KeyOptions<K2>): KStream<K2, V | null>
   /** Returns the changes as records. If a key is deleted, its value is null. */
-  toStream(options?: StepOptions): KStream<K, V>
+  toStream(options?: StepOptions): KStream<K, V | null>
   toStream<K2>(first: StepOptions | ((key: K, value: V) => Awaitable<K2>) = {}, second: KeyOptions<K2> = {}): unknown {
     const { name } = typeof first === 'function' ? second : first
     const node = this.#add(this.#graph.name('KTABLE-TOSTREAM-', name), tableToStream())
@@ -126,7 +134,10 @@ export class KTable<K, V> {
    * `untilTimeLimit(ms)`, a key has at most one result in this time. Throws StreamsError for a versioned table, and for
    * `untilWindowCloses` without windows.
    */
-  suppress(suppressed: Suppressed<K>): KTable<K, V> {
+  suppress(suppressed: Suppressed<K> & { readonly waitMs: null }): UpsertTable<K, V>
+  /** Limits the rate of results, which can include deletions. */
+  suppress(suppressed: Suppressed<K>): KTable<K, V>
+  suppress(suppressed: Suppressed<K>): unknown {
     if (this.isVersioned) {
       throw new StreamsError(
         'INVALID_TOPOLOGY',

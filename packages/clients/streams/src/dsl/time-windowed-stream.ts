@@ -11,7 +11,7 @@ import type { Aggregates } from './aggregates.ts'
 import { emitFinal } from './emit-final.ts'
 import type { WindowStoreOptions } from './options.ts'
 import type { Awaitable } from './stream-steps.ts'
-import type { KTable } from './table.ts'
+import type { UpsertTable } from './table.ts'
 import { timeWindowSpec } from './window-specs.ts'
 
 /** The records of each key and window. */
@@ -33,7 +33,7 @@ export class TimeWindowedKStream<K, V> {
 
   /**
    * With `onWindowClose`, each window has only one result, after its grace period. This needs no second store, as
-   * `suppress` does. This uses stream time: without new records, no window closes. Throws StreamsError for
+   * `suppress` does. This uses event time: without new records, no window closes. Throws StreamsError for
    * `onWindowClose` with `UnlimitedWindows`.
    */
   emitStrategy(strategy: EmitStrategy): TimeWindowedKStream<K, V> {
@@ -47,7 +47,7 @@ export class TimeWindowedKStream<K, V> {
   }
 
   /** Counts the records of each key in each window. */
-  count(options: WindowStoreOptions<number> = {}): KTable<Windowed<K>, number> {
+  count(options: WindowStoreOptions<number> = {}): UpsertTable<Windowed<K>, number> {
     return this.#table('KSTREAM-AGGREGATE-', countAggregation, this.#aggregates.forCount(options))
   }
 
@@ -55,7 +55,7 @@ export class TimeWindowedKStream<K, V> {
   reduce(
     reducer: (aggregate: V, value: V) => Awaitable<V>,
     options: WindowStoreOptions<V> = {},
-  ): KTable<Windowed<K>, V> {
+  ): UpsertTable<Windowed<K>, V> {
     const value = options.value ?? this.#aggregates.serdes.value
     return this.#table('KSTREAM-REDUCE-', reduceAggregation<K, V>(reducer), { ...options, value })
   }
@@ -65,7 +65,7 @@ export class TimeWindowedKStream<K, V> {
     initializer: () => A,
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,
     options: WindowStoreOptions<A> = {},
-  ): KTable<Windowed<K>, A> {
+  ): UpsertTable<Windowed<K>, A> {
     const aggregation = {
       initial: initializer,
       next: aggregator as Aggregation<K, V, A>['next'],
@@ -74,7 +74,11 @@ export class TimeWindowedKStream<K, V> {
     return this.#table('KSTREAM-AGGREGATE-', aggregation, options)
   }
 
-  #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: WindowStoreOptions<A>): KTable<Windowed<K>, A> {
+  #table<A>(
+    prefix: string,
+    aggregation: Aggregation<K, V, A>,
+    options: WindowStoreOptions<A>,
+  ): UpsertTable<Windowed<K>, A> {
     const { key } = this.#aggregates.serdes
     const specOptions = { ...options, emit: this.#emit }
     return this.#aggregates.table(prefix, options, (store, value) => {
@@ -82,6 +86,6 @@ export class TimeWindowedKStream<K, V> {
       const supplier = step(aggregation)
       if (this.#emit === 'onWindowUpdate') return { ...spec, supplier }
       return { ...spec, supplier: emitFinal(store, supplier, closing), emitsFinal: true }
-    })
+    }) as UpsertTable<Windowed<K>, A>
   }
 }

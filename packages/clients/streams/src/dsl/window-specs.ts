@@ -20,6 +20,7 @@ import { aggregateSessions, type SessionAggregation } from './aggregate-sessions
 import { aggregateSliding } from './aggregate-sliding.ts'
 import type { WindowCloser } from './emit-final.ts'
 import type { WindowTiming } from './graph.ts'
+import { isPresent } from './stream-steps.ts'
 import { sessionView, type TableView, windowView } from './table-view.ts'
 
 /** `G` is the kind of aggregation. */
@@ -54,10 +55,6 @@ function kindOf(windows: TimeWindows | SlidingWindows): string {
   if (windows instanceof UnlimitedWindows) return `an unlimited window from ${windows.startMs}`
   const { sizeMs, advanceMs } = windows
   return advanceMs === sizeMs ? `windows of ${sizeMs} ms` : `windows of ${sizeMs} ms every ${advanceMs} ms`
-}
-
-function isPresent(value: unknown): boolean {
-  return value !== null && value !== undefined
 }
 
 export function timeWindowSpec<K, V, A>(

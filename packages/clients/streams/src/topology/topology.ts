@@ -29,7 +29,7 @@ export interface ConsumedOptions<K = unknown, V = unknown> {
    * Returns the time of a record in ms since the epoch, for example from its value. A negative time drops the record.
    * Default: its time in the topic.
    */
-  readonly timestampExtractor?: ((record: StreamRecord<K, V>) => number) | undefined
+  readonly timestampExtractor?: ((record: StreamRecord<K, V | null>) => number) | undefined
   /** Default `earliest`. */
   readonly offsetResetPolicy?: OffsetResetPolicy | undefined
 }
