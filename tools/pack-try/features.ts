@@ -140,11 +140,6 @@ const OPTIONS: Record<keyof StartKafkaOptions, Feature> = {
   },
 }
 
-async function* wrap<T>(source: AsyncIterable<T>, awaitsFirst: boolean): AsyncGenerator<T> {
-  if (awaitsFirst) await Promise.resolve()
-  for await (const item of source) yield item
-}
-
 async function client(): Promise<void> {
   const orders = topic('orders', { key: string(), value: json<{ codec: string }>() })
   await using cluster = await startKafka({ topics: [orders] })
@@ -163,15 +158,10 @@ async function client(): Promise<void> {
   for (const groupProtocol of ['classic', 'consumer'] as const) {
     const groupId = groupProtocol
     const consumer = kafka.consumer({ groupId, groupProtocol, topics: [orders], autoOffsetReset: 'earliest' })
-    assert.throws(() => Readable.from(consumer), /consumer\.stream/)
-    assert.throws(() => ReadableStream.from(consumer), /consumer\.stream/)
-    for (const awaitsFirst of [false, true]) {
-      let writes = 0
-      const sink = new WritableStream<unknown>({ write: () => assert.ok(++writes < 2, 'the stream has read ahead') })
-      await assert.rejects(ReadableStream.from(wrap(consumer, awaitsFirst)).pipeTo(sink), /consumer\.stream/)
-    }
+    await assert.rejects(Readable.from(consumer).toArray(), /consumer\.stream/)
+    await assert.rejects(ReadableStream.from(consumer).pipeTo(new WritableStream()), /consumer\.stream/)
     const received: unknown[] = []
-    for await (const { value } of wrap(consumer, true)) {
+    for await (const { value } of consumer) {
       if (received.push(value?.codec) === sent.length) consumer.stop()
     }
     await consumer.close()

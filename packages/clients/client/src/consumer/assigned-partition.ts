@@ -3,10 +3,12 @@ import { batchLastOffset, batchLeaderEpoch, batchMagic, ErrorCode, lastOffsetOf,
 import { KafkaError } from '../errors.ts'
 import { BatchReader, type Chunk } from './batch-reader.ts'
 import type { OnOversizedBatch, StartOffset } from './options.ts'
+import { PartitionProgress } from './partition-progress.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /**
- * A partition that this consumer reads, with its offsets and its fetched records.
+ * A partition that this consumer reads, with its fetch state and its fetched records. `progress` owns what the
+ * application has done with them.
  *
  *     processed <= position <= fetchOffset
  *     │            │           └ the next Fetch begins here
@@ -18,6 +20,7 @@ export class AssignedPartition {
   readonly partition: number
   /** See `keyOf`. */
   readonly key: string
+  readonly progress: PartitionProgress = new PartitionProgress(() => this.onChange?.(this))
   readonly #reader: BatchReader
   readonly #onOversizedBatch: OnOversizedBatch | null
   #chunks: Chunk[] = []
@@ -31,7 +34,6 @@ export class AssignedPartition {
   #corruption = { offset: -1, times: 0 }
   #paused = false
   #postponed = false
-  #hasActiveBatch = false
   #isDeliverySuspended = false
   #isUnsubscribed = false
 
@@ -66,24 +68,6 @@ export class AssignedPartition {
   preferredReplica = -1
   preferredUntil = 0
 
-  /** The number of records in progress plus outstanding `Feed.retain` calls. */
-  busy = 0
-  /** Changes whenever the application receives or resolves records, or calls `touch`. */
-  activity = 0
-  /** Changes on seek and on removal, which invalidates previously delivered records. */
-  version = 0
-  /** The last `version` before the partition was removed. -1 while it is assigned. */
-  removedAtVersion = -1
-  /** The offsets that were in progress after the latest delivery. `endOffset` follows the last record. */
-  readonly delivered = { startOffset: -1, lastOffset: -1, endOffset: -1 }
-
-  /** All records before this offset are processed. -1 while the start is unknown. */
-  processed = -1
-  /** The leader epoch of the last processed record. */
-  processedEpoch = -1
-  /** The timestamp of the last processed record, in ms since the epoch. */
-  processedTimestamp = -1
-  committed = -1
   highWatermark = -1
   lastStableOffset = -1
   logStartOffset = -1
@@ -126,16 +110,6 @@ export class AssignedPartition {
     this.onChange?.(this)
   }
 
-  /** True while a batch of this partition is being processed. To keep the order, no other batch is delivered. */
-  get hasActiveBatch(): boolean {
-    return this.#hasActiveBatch
-  }
-
-  set hasActiveBatch(hasActiveBatch: boolean) {
-    this.#hasActiveBatch = hasActiveBatch
-    this.onChange?.(this)
-  }
-
   /**
    * True while delivery is suspended: during revocation or shutdown, or while the application may still `seek` a newly
    * assigned partition.
@@ -161,11 +135,6 @@ export class AssignedPartition {
     return this.#requeued.length > 0 ? this.#requeued[0]!.offset : this.#reader.position
   }
 
-  /** True while the application processes records of this partition. */
-  get isInUse(): boolean {
-    return this.hasActiveBatch || this.busy > 0
-  }
-
   get bufferedBytes(): number {
     return this.#bufferedBytes
   }
@@ -185,19 +154,17 @@ export class AssignedPartition {
   }
 
   get isDeliverable(): boolean {
-    return this.hasRecords && !this.#paused && !this.#postponed && !this.#hasActiveBatch && !this.isDeliverySuspended
+    return this.hasRecords && !this.#paused && !this.#postponed && this.progress.canDeliver && !this.isDeliverySuspended
   }
 
   /** Repositions the partition, discarding fetched records and invalidating those in progress. */
   seek(start: StartOffset | 'reset', leaderEpoch = -1): void {
-    this.version++
+    this.progress.seek(typeof start === 'number' ? start : -1, leaderEpoch)
     this.hasSerdeOutage = false
     this.outOfRange = -1
     this.#postponed = false
     this.#requeued = []
     this.start = typeof start === 'number' ? null : start
-    this.processed = typeof start === 'number' ? start : -1
-    this.processedEpoch = leaderEpoch
     this.#fetchFrom(typeof start === 'number' ? start : null, leaderEpoch)
     this.onChange?.(this)
   }
@@ -289,15 +256,6 @@ export class AssignedPartition {
   requeue(records: readonly ConsumerRecord[]): void {
     this.#requeued = [...records, ...this.#requeued]
     this.onChange?.(this)
-  }
-
-  /** Marks all records below `offset` as processed. */
-  resolve(offset: number, leaderEpoch: number, timestamp: number): void {
-    this.activity++
-    this.hasSerdeOutage = false
-    this.processed = offset
-    this.processedEpoch = leaderEpoch
-    this.processedTimestamp = timestamp
   }
 
   /**

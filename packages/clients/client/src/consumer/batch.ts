@@ -1,5 +1,7 @@
+import { KafkaError } from '../errors.ts'
 import type { LogIdentity } from '../log-position.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
+import type { InFlightCount } from './partition-progress.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /** Records of one partition, in order. Until the batch is processed, no other batch of this partition is delivered. */
@@ -37,6 +39,7 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   readonly raw: readonly ConsumerRecord[]
   readonly highWatermark: number
   readonly #version: number
+  readonly #lastOffset: number
   /**
    * The offset of the next batch. Markers of transactions and deleted records may be between the last record and this
    * offset.
@@ -50,8 +53,9 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   constructor(from: AssignedPartition, log: LogIdentity, raw: readonly ConsumerRecord[], records: readonly R[]) {
     this.from = from
     this.log = log
-    this.#version = from.version
-    this.#nextOffset = from.position
+    this.#version = from.progress.version
+    this.#lastOffset = raw.at(-1)!.offset
+    this.#nextOffset = Math.max(from.position, this.#lastOffset + 1)
     this.highWatermark = from.highWatermark
     this.raw = raw
     this.records = records
@@ -73,19 +77,28 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
 
   /** True after a seek or the partition's removal, when progress in this batch is irrelevant. */
   get isInvalidated(): boolean {
-    return this.from.version !== this.#version
+    return !this.from.progress.isCurrent(this.#version)
   }
 
   touch(): void {
-    this.from.activity++
+    this.from.progress.touch()
   }
 
   resolve(record: ConsumerRecord<unknown, unknown>): void {
-    this.resolvedOffset = record.offset
-    // Progress is tracked after removal, in case the partition is reassigned to this consumer. See `GroupStarts`.
-    if (this.isInvalidated && this.from.removedAtVersion !== this.#version) return
-    const next =
-      record.offset === this.raw.at(-1)!.offset ? Math.max(this.#nextOffset, record.offset + 1) : record.offset + 1
-    this.from.resolve(next, record.leaderEpoch, record.timestamp)
+    const { offset } = record
+    if (!(offset <= this.#lastOffset)) {
+      throw new KafkaError('INVALID_ARGUMENT', '`batch.resolve` requires a record of this batch')
+    }
+    if (offset > this.resolvedOffset) this.resolvedOffset = offset
+    this.from.progress.acknowledge(this.#version, record, this.#offsetAfter(offset))
+  }
+
+  /** For a record that may finish out of order. Returns the idempotent function that acknowledges it. */
+  track(raw: ConsumerRecord, count: InFlightCount): () => void {
+    return this.from.progress.track(raw, this.#offsetAfter(raw.offset), count)
+  }
+
+  #offsetAfter(offset: number): number {
+    return offset === this.#lastOffset ? this.#nextOffset : offset + 1
   }
 }

@@ -10,9 +10,11 @@ import type { ConsumerMetrics } from '../metrics.ts'
 import { TOPICS_RULE } from '../option-names.ts'
 import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
+import { refuseAdapters, refuseInterop } from './adapter-guards.ts'
 import { AssignedPartition, keyOf } from './assigned-partition.ts'
 import { Feed } from './feed.ts'
 import { Fetcher } from './fetcher.ts'
+import type { SendOffsets } from './group/commit-queue.ts'
 import type { OffsetAndMetadata } from './group/group-offsets.ts'
 import { GroupSession } from './group/group-session.ts'
 import { type ConsumerGroupMetadata } from './group/membership.ts'
@@ -27,7 +29,7 @@ import {
   type Subscription,
 } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
-import { type IteratorHost, isCalledByStreamAdapter, RecordIterator, streamAdapterError } from './record-iterator.ts'
+import { type IteratorHost, RecordIterator } from './record-iterator.ts'
 import { RecordStream, type StreamOptions, type StreamRecord } from './record-stream.ts'
 import { retryPolicyOf } from './retry.ts'
 import { type RunOptions, run } from './run.ts'
@@ -65,6 +67,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   /** The number of runs and loops in progress. */
   #readers = 0
   #hasExclusiveReader = false
+  /** How often the iterator method was looked up since the last microtask. See `refuseAdapters`. */
+  #iteratorLookups = 0
   #stream: Pick<RecordStream<R>, 'handOver' | 'close'> | null = null
   /** The error that ended the last run or loop. */
   #failure: Error | null = null
@@ -91,6 +95,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       group === null
         ? null
         : new GroupSession(engine, group, this.#settings, this.#fetcher, this.#feed, options.rewindGuard)
+    if (group !== null) refuseInterop(this)
     this.#subscriber = new Subscriber(
       {
         engine,
@@ -146,8 +151,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * still on its way to the handler, or back from it.
    */
   resolvedPosition(partition: TopicPartition): number | null {
-    const { hasActiveBatch, processed, position } = this.#requirePartition(partition)
-    const offset = hasActiveBatch ? processed : position
+    const { progress, position } = this.#requirePartition(partition)
+    const offset = progress.hasActiveBatch ? progress.processed : position
     return offset < 0 ? null : offset
   }
 
@@ -273,6 +278,11 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     return this.#requireGroup().commit(offsets)
   }
 
+  /** @internal See `CommitQueue.inTurn`. */
+  commitInTurn(work: (send: SendOffsets) => Promise<void>): Promise<void> {
+    return this.#requireGroup().commits.inTurn(work)
+  }
+
   /**
    * Returns the committed offsets of the group. null for partitions without one. Throws a KafkaError INVALID_ARGUMENT
    * without a `groupId`.
@@ -307,7 +317,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       'fetch-latency-max': maxMs,
       'fetch-throttle-time-max': throttleMaxMs,
       'assigned-partitions': partitions.size,
-      'commit-total': this.#group?.commitCount ?? 0,
+      'commit-total': this.#group?.commits.count ?? 0,
     }
   }
 
@@ -460,18 +470,18 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   /**
    * Use it as `for await (const record of consumer)`. A record counts as processed when the loop requests the next one.
    * In a group, the record at which a loop exits is delivered again unless you commit it, and adapters that read ahead,
-   * such as `Readable.from`, are refused with a KafkaError INVALID_ARGUMENT. Use `stream` instead. They are recognized
-   * by the call stack, also around a generator, unless it awaits and discards 1,000 records before its first `yield`.
+   * such as `Readable.from`, `pipeline` and RxJS's `from`, are refused with a KafkaError INVALID_ARGUMENT. Use `stream`
+   * instead, and also in place of a generator or `Array.fromAsync`, which cannot be told from a loop.
    */
-  [Symbol.asyncIterator](): AsyncIterableIterator<R, undefined> {
-    const rejectsStreamAdapters = this.#group !== null
-    if (rejectsStreamAdapters && isCalledByStreamAdapter()) throw streamAdapterError()
-    this.#endStream()
-    return new RecordIterator({
-      ...this.#iteratorHost(false),
-      rejectsStreamAdapters,
-      onInterrupted: this.#group?.interrupted.add,
-    })
+  get [Symbol.asyncIterator](): () => AsyncIterableIterator<R, undefined> {
+    if (this.#iteratorLookups++ === 0) void Promise.resolve().then(() => (this.#iteratorLookups = 0))
+    return () => {
+      const wasProbed = this.#iteratorLookups > 1
+      this.#iteratorLookups = 0
+      this.#endStream()
+      const iterator = new RecordIterator({ ...this.#iteratorHost(false), onInterrupted: this.#group?.interrupted.add })
+      return this.#group === null ? iterator : refuseAdapters(iterator, wasProbed, (error) => this.#fail(error))
+    }
   }
 
   /**
@@ -479,8 +489,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * record counts as processed only when you call its `acknowledge`. A later stream, run or loop replaces this stream,
    * and receives its unacknowledged records.
    *
-   * If no record has ever been acknowledged, a stream that has reached `maxUnacknowledged` fails after 10 s. A
-   * rebalance or `close` waits up to 5 s for acknowledgements, and the remaining records are redelivered.
+   * A stream that has never acknowledged a record, or has reached `maxUnacknowledged`, fails after `maxPollIntervalMs`
+   * without an acknowledgement, or after 10 s if both are true. A rebalance or `close` waits up to 5 s for
+   * acknowledgements, and the remaining records are redelivered.
    *
    * @example
    * await consumer.stream().pipeTo(new WritableStream({ write: (record) => save(record).then(record.acknowledge) }))
@@ -488,7 +499,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   stream(options: StreamOptions = {}): ReadableStream<StreamRecord<R>> {
     checkOptions('`stream`', options, STREAM_OPTIONS)
     this.#endStream()
-    const stream = new RecordStream(this.#engine.world, this.#iteratorHost(true), this.#group !== null, options)
+    const timeoutMs = this.#group?.settings.maxPollIntervalMs ?? null
+    const stream = new RecordStream(this.#engine.world, this.#iteratorHost(true), timeoutMs, options)
     this.#stream = stream
     return stream.readable
   }

@@ -18,7 +18,7 @@ import { Batch } from './batch.ts'
 import { type DeserializedRecords, deserialize, OUTAGE_BACKOFF_MS } from './deserialize.ts'
 import type { Fetcher } from './fetcher.ts'
 import type { OffsetAndMetadata } from './group/group-offsets.ts'
-import { InFlightRecords } from './in-flight-records.ts'
+import type { InFlightCount } from './partition-progress.ts'
 import type { ConsumerRecord } from './record.ts'
 import type { RetryPolicy } from './retry.ts'
 
@@ -50,8 +50,8 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   #recordsSinceYield = 0
   #yieldAt = 0
   consumedRecords = 0
-  /** Empty unless the reader can finish records out of order. Every resolution must then go through it. */
-  readonly inFlight: InFlightRecords = new InFlightRecords()
+  /** 0 unless the reader can finish records out of order. */
+  readonly inFlight: InFlightCount = { records: 0 }
   /** True while a stream is open. */
   awaitsAcknowledgements = false
   /** The delivered records of retry topics, in order. Processed ones are removed at the next delivery. */
@@ -83,6 +83,11 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   /** The time since `stop`, in ms. 0 before it. */
   get stoppedForMs(): number {
     return this.#stopped ? this.#clock.monotonic() - this.#stoppedAtMs : 0
+  }
+
+  /** The first unprocessed record in flight of each partition. */
+  get oldestInFlight(): ConsumerRecord[] {
+    return [...this.#fetcher.partitions.values()].flatMap(({ progress }) => progress.oldestInFlight ?? [])
   }
 
   /** A partition discards its fetched records when its topic id changes, so the id always describes them. */
@@ -131,6 +136,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     while (!this.#stopped && !isCancelled()) {
       const batch = await (this.#cpu?.run(poll) ?? poll())
       if (batch === null) continue
+      batch.from.hasSerdeOutage = false
       if (this.retry?.owns(batch.topic) === true) {
         const earlier = this.#unprocessedRetries().filter(
           (entry) => entry.batch.from !== batch.from || entry.raw.offset < batch.raw[0]!.offset,
@@ -147,15 +153,15 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const partition = batch.from
     this.consumedRecords += done
     if (!batch.isInvalidated && done < batch.raw.length) partition.requeue(batch.raw.slice(done))
-    partition.hasActiveBatch = false
+    partition.progress.release()
     this.wake()
   }
 
   /** Makes `settle` wait for work that outlasts a batch, until the returned function is called. */
   retain(partition: AssignedPartition): () => void {
-    partition.busy++
+    const release = partition.progress.retain()
     return () => {
-      partition.busy--
+      release()
       this.wake()
     }
   }
@@ -175,12 +181,13 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     return offsets
       .flatMap((requested) => this.#inRetryTopic(requested))
       .flatMap((commit) => {
-        const partition = this.#fetcher.partitions.get(keyOf(commit.topic, commit.partition))
-        if (partition === undefined || !this.inFlight.hasUnprocessedBefore(partition, commit.offset)) return commit
-        if (isTransactional) return this.inFlight.hasUnprocessedBefore(partition, commit.offset - 1) ? [] : commit
-        this.inFlight.markProcessed(partition, commit.offset)
+        const progress = this.#fetcher.partitions.get(keyOf(commit.topic, commit.partition))?.progress
+        const unprocessed = progress?.oldestInFlight?.offset ?? Infinity
+        if (progress === undefined || unprocessed >= commit.offset) return commit
+        if (isTransactional) return unprocessed < commit.offset - 1 ? [] : commit
+        progress.acknowledgeInFlight(commit.offset - 1)
         this.wake()
-        return { ...commit, offset: partition.processed, leaderEpoch: partition.processedEpoch }
+        return { ...commit, offset: progress.processed, leaderEpoch: progress.processedEpoch }
       })
   }
 
@@ -199,12 +206,14 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   #unprocessedRetries(): { readonly batch: Batch<R>; readonly raw: ConsumerRecord }[] {
-    return this.#retried.filter(({ batch, raw }) => !batch.isInvalidated && raw.offset >= batch.from.processed)
+    return this.#retried.filter(({ batch, raw }) => !batch.isInvalidated && raw.offset >= batch.from.progress.processed)
   }
 
   redeliverInFlight(): void {
-    this.inFlight.rewind()
-    this.#fetcher.wake()
+    for (const partition of this.#fetcher.partitions.values()) {
+      const { oldestInFlight } = partition.progress
+      if (oldestInFlight !== null) this.rewind(partition, oldestInFlight.offset)
+    }
   }
 
   /** Delivers the records from `offset` on again. */
@@ -219,10 +228,10 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
    */
   async settle(partitions: readonly AssignedPartition[], timeoutMs: number): Promise<boolean> {
     for (const partition of partitions) partition.isDeliverySuspended = true
-    const inUse = partitions.filter(({ isInUse }) => isInUse)
-    const isBusy = (): boolean => inUse.some(({ isInUse }) => isInUse)
+    const inUse = partitions.filter(({ progress }) => progress.isInUse)
+    const isBusy = (): boolean => inUse.some(({ progress }) => progress.isInUse)
     const isUnacknowledged = (): boolean =>
-      this.awaitsAcknowledgements && partitions.some((partition) => this.inFlight.has(partition))
+      this.awaitsAcknowledgements && partitions.some(({ progress }) => !progress.isRevoked && progress.oldestInFlight !== null)
     await Promise.all([
       this.#waitWhile(isBusy, timeoutMs),
       this.#waitWhile(isUnacknowledged, Math.min(timeoutMs, ACKNOWLEDGEMENT_TIMEOUT_MS)),
@@ -241,24 +250,21 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
 
   /** Returns null if nothing that was fetched is deliverable. */
   #read(partition: AssignedPartition, limit: number): Promise<Batch<R> | null> | null {
-    const { position: before } = partition
-    const isProcessed = partition.processed === before
+    const { position: before, progress } = partition
+    const { version } = progress
     const raw = this.#takeDue(partition, partition.read(limit))
     this.#fetcher.wake()
+    // `onOversizedBatch` may have moved the partition.
+    if (!progress.isCurrent(version)) return null
     if (raw.length === 0) {
-      const { version } = partition
-      if (partition.position > before) this.onSkipped?.(partition, before)
+      if (partition.position <= before) return null
+      this.onSkipped?.(partition, before)
       // Skip offsets such as transaction markers, or the group would always lag by one.
-      if (isProcessed && partition.version === version) partition.processed = partition.position
+      if (progress.isCurrent(version)) progress.skip(before, partition.position)
       return null
     }
     this.#recordsSinceYield += raw.length
-    partition.delivered.startOffset = Math.min(partition.processed, raw[0]!.offset)
-    partition.delivered.lastOffset = raw.at(-1)!.offset
-    partition.delivered.endOffset = partition.position
-    partition.hasActiveBatch = true
-    // New records are no progress while the handler of an earlier one hangs.
-    if (partition.busy === 0) partition.activity++
+    progress.deliver(raw, partition.position)
     return this.#deserialize(partition, raw)
   }
 
@@ -274,22 +280,23 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     if (typedTopic === undefined && originError === null) {
       return new Batch<R>(partition, log, raw, originals as readonly unknown[] as R[])
     }
-    const { version } = partition
+    const { progress } = partition
+    const { version } = progress
     let result =
       originError === null
         ? deserialize(typedTopic!, originals, this.#registry, this.spans.decrypted.observer)
         : { records: [], error: originError }
     if (result instanceof Promise) result = await result
     const { records, error } = result as DeserializedRecords & { readonly records: R[] }
-    if (partition.version === version) {
+    if (progress.isCurrent(version)) {
       if (error === null) return new Batch<R>(partition, log, raw, records)
       partition.requeue(raw.slice(records.length))
       if (records.length > 0) return new Batch<R>(partition, log, raw.slice(0, records.length), records)
     }
     try {
-      if (error !== null && partition.version === version) await this.#handleUnreadable(partition, error)
+      if (error !== null && progress.isCurrent(version)) await this.#handleUnreadable(partition, error)
     } finally {
-      partition.hasActiveBatch = false
+      progress.release()
       this.wake()
     }
     return null
@@ -306,22 +313,21 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
       if (!this.#stopped) this.#postpone(partition, this.#clock.now() + OUTAGE_BACKOFF_MS)
       return
     }
-    const { version } = partition
+    const { progress } = partition
+    const { version } = progress
     const [unreadable] = partition.read(1)
     const span = this.spans.process(this.retry.original(unreadable!))
     span?.fail(error)
     try {
       await this.retry.routeFailure(unreadable!, error, false, span)
     } catch (failure) {
-      if (partition.version === version) partition.requeue([unreadable!])
+      if (progress.isCurrent(version)) partition.requeue([unreadable!])
       throw failure
     }
-    if (partition.version !== version) return
-    const markProcessed = this.inFlight.add(
-      new Batch<R>(partition, this.logOf(partition), [unreadable!], []),
-      unreadable!,
-    )
-    markProcessed()
+    if (!progress.isCurrent(version)) return
+    partition.hasSerdeOutage = false
+    const acknowledge = new Batch<R>(partition, this.logOf(partition), [unreadable!], []).track(unreadable!, this.inFlight)
+    acknowledge()
   }
 
   /**

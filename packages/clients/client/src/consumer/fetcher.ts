@@ -135,7 +135,6 @@ export class Fetcher {
   }
 
   remove(partition: AssignedPartition): void {
-    partition.removedAtVersion = partition.version++
     this.#untrack(partition.key)
     // The freed memory may let other partitions continue.
     this.wake()
@@ -157,6 +156,7 @@ export class Fetcher {
     const partition = this.#partitions.get(key)
     if (partition === undefined) return
     this.#partitions.delete(key)
+    partition.progress.revoke()
     partition.onChange = null
     partition.fetchGeneration++
     for (const set of [this.#ready, this.#unpositioned, this.#toResolve]) set.delete(partition)
@@ -240,7 +240,7 @@ export class Fetcher {
       const message = 'a topic was deleted and recreated; consuming it from the beginning'
       this.#engine.world.logger.log('warn', message, { topic, partition, from: position })
       assigned.topicId = id
-      assigned.committed = -1
+      assigned.progress.markCommitted(-1)
       assigned.preferredReplica = -1
       assigned.seek('earliest')
       this.#reportReset({ topic, partition, offset: position, reason: 'recreated' })
@@ -522,7 +522,7 @@ export class Fetcher {
   ): void {
     const { topic, partition, position } = assigned
     // Only prefetched records were lost. Seeking to `endOffset` would skip the buffered records before it.
-    if (endOffset >= position && assigned.processedEpoch <= epoch) {
+    if (endOffset >= position && assigned.progress.processedEpoch <= epoch) {
       assigned.refetch()
       return
     }
@@ -560,7 +560,7 @@ export class Fetcher {
       errorCode === ErrorCode.CORRUPT_MESSAGE &&
       !fromFollower &&
       !partition.hasRecords &&
-      !partition.hasActiveBatch
+      !partition.progress.hasActiveBatch
     ) {
       const error = partition.countCorruptFetch('the broker reports that its data is damaged or missing')
       if (error !== null) this.fail(error)

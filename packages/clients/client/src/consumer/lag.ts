@@ -27,7 +27,8 @@ export function lagOf(
   now: number,
   isStale: boolean,
 ): ConsumerLag {
-  const { topic, partition, processed, processedTimestamp, lastStableOffset, highWatermark } = assigned
+  const { topic, partition, lastStableOffset, highWatermark } = assigned
+  const { processed, processedTimestamp } = assigned.progress
   const end = settings.isolationLevel === 'read_committed' ? lastStableOffset : highWatermark
   if (end < 0 || processed < 0) return { topic, partition, records: null, ageMs: null, isStale: true }
   const records = Math.max(0, end - processed)

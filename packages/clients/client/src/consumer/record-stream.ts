@@ -25,6 +25,7 @@ const DEFAULT_MAX_UNACKNOWLEDGED = 10_000
 const OVERDUE_CHECK_INTERVAL_MS = 30_000
 /** A sink that collects records has this long for its first acknowledgement, once the stream is full. */
 const FIRST_ACKNOWLEDGEMENT_TIMEOUT_MS = 10_000
+const ADVICE = 'Call `acknowledge()` on every record of the stream, including those that you filter out'
 
 /** Streams buffer records between their stages, so only the sink knows when a record is processed. */
 export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
@@ -33,17 +34,19 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
   readonly #feed: Feed<R>
   readonly #iterator: RecordIterator<R>
   readonly #maxUnacknowledged: number
-  readonly #hasGroup: boolean
+  /** The group's `maxPollIntervalMs`. null without a group, where acknowledgements are optional. */
+  readonly #timeoutMs: number | null
   #controller!: ReadableStreamDefaultController<StreamRecord<R>>
   #overdueTimer: Timer | null = null
   #isCancelled = false
   #hasDelivered = false
-  #hasAcknowledged = false
+  #hasWarned = false
+  #acknowledgements = 0
 
-  constructor(world: ClientWorld, host: IteratorHost<R>, hasGroup: boolean, options: StreamOptions) {
+  constructor(world: ClientWorld, host: IteratorHost<R>, timeoutMs: number | null, options: StreamOptions) {
     this.#world = world
     this.#feed = host.feed
-    this.#hasGroup = hasGroup
+    this.#timeoutMs = timeoutMs
     this.#maxUnacknowledged = options.maxUnacknowledged ?? DEFAULT_MAX_UNACKNOWLEDGED
     this.#iterator = new RecordIterator({ ...host, track: (batch, index) => this.#track(batch, index) })
     this.#feed.awaitsAcknowledgements = true
@@ -72,9 +75,13 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
     this.#overdueTimer?.cancel()
   }
 
+  get #isFull(): boolean {
+    return this.#feed.inFlight.records >= this.#maxUnacknowledged
+  }
+
   async #pull(): Promise<void> {
     let deadline: Timer | undefined
-    while (this.#feed.inFlight.hasAtLeast(this.#maxUnacknowledged) && !this.#feed.stopped && !this.#isCancelled) {
+    while (this.#isFull && !this.#feed.stopped && !this.#isCancelled) {
       this.#iterator.releaseBatch()
       deadline ??= this.#world.clock.schedule(FIRST_ACKNOWLEDGEMENT_TIMEOUT_MS, () => this.#failIfNeverAcknowledged())
       await this.#feed.awaitChange()
@@ -91,8 +98,12 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   #failIfNeverAcknowledged(): void {
-    if (this.#hasAcknowledged || this.#isCancelled) return
-    const message = `the stream has delivered ${this.#maxUnacknowledged} records, and none was acknowledged or committed. Call \`acknowledge()\` on every record. If your sink collects more records first, raise \`maxUnacknowledged\``
+    if (this.#acknowledgements > 0) return
+    this.#fail(`the stream has delivered ${this.#maxUnacknowledged} records, and none was acknowledged or committed. Call \`acknowledge()\` on every record. If your sink collects more records first, raise \`maxUnacknowledged\``)
+  }
+
+  #fail(message: string): void {
+    if (this.#isCancelled) return
     this.#controller.error(new KafkaError('INVALID_ARGUMENT', message))
     this.#cancel()
     this.#feed.wake()
@@ -108,29 +119,43 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
 
   #track(batch: Batch<R>, index: number): StreamRecord<R> {
     this.#hasDelivered = true
-    const markProcessed = this.#feed.inFlight.add(batch, batch.raw[index]!)
-    if (!this.#hasGroup) markProcessed()
-    else if (this.#overdueTimer === null) this.#watchOldest()
+    const markProcessed = batch.track(batch.raw[index]!, this.#feed.inFlight)
+    if (this.#timeoutMs === null) markProcessed()
+    else if (this.#overdueTimer === null) this.#watchOldest(this.#timeoutMs, 0)
     const acknowledge = (): void => {
-      this.#hasAcknowledged = true
+      this.#acknowledgements++
       markProcessed()
       this.#feed.wake()
     }
     return { ...batch.records[index]!, acknowledge }
   }
 
-  /** Warns only once, because a sink may collect large batches on purpose. */
-  #watchOldest(): void {
-    const watched = new Set(this.#feed.inFlight.oldest)
+  /**
+   * Fails a stream that has made no progress for `timeoutMs`, if it has never acknowledged a record or cannot deliver
+   * more. Other streams only get one warning, because a sink may collect large batches on purpose.
+   */
+  #watchOldest(timeoutMs: number, stalledMs: number): void {
+    const watched = this.#feed.oldestInFlight
+    const acknowledgements = this.#acknowledgements
     this.#overdueTimer = null
-    if (watched.size === 0) return
-    this.#overdueTimer = this.#world.clock.schedule(OVERDUE_CHECK_INTERVAL_MS, () => {
-      const overdue = this.#feed.inFlight.oldest.find((record) => watched.has(record))
-      if (overdue === undefined) return this.#watchOldest()
+    if (watched.length === 0) return
+    const intervalMs = Math.min(OVERDUE_CHECK_INTERVAL_MS, timeoutMs)
+    this.#overdueTimer = this.#world.clock.schedule(intervalMs, () => {
+      const oldest = new Set(this.#feed.oldestInFlight)
+      const overdue = watched.find((record) => oldest.has(record))
+      if (overdue === undefined) return this.#watchOldest(timeoutMs, 0)
       const { topic, partition, offset } = overdue
-      const message =
-        'commits are waiting for an unacknowledged record. Call `acknowledge()` on every record of the stream, including those that you filter out'
-      this.#world.logger.log('warn', message, { topic, partition, offset })
+      const isStalled = acknowledgements === this.#acknowledgements && watched.every((record) => oldest.has(record))
+      if (isStalled && stalledMs + intervalMs >= timeoutMs && (acknowledgements === 0 || this.#isFull)) {
+        return this.#fail(
+          `the stream has acknowledged no record for ${timeoutMs} ms, and commits are waiting for offset ${offset} of topic "${topic}" partition ${partition}. ` +
+            `${ADVICE}. If your sink needs more time, raise \`maxPollIntervalMs\``,
+        )
+      }
+      const warning = `commits are waiting for an unacknowledged record. ${ADVICE}`
+      if (!this.#hasWarned) this.#world.logger.log('warn', warning, { topic, partition, offset })
+      this.#hasWarned = true
+      this.#watchOldest(timeoutMs, isStalled ? stalledMs + intervalMs : 0)
     })
   }
 }

@@ -51,7 +51,6 @@ export class KeyedRun<R extends AnyRecord> {
   }
 
   async #dispatch(batch: Batch<R>): Promise<void> {
-    this.#feed.inFlight.dropInvalidated()
     let next = 0
     while (next < batch.records.length && !batch.isStale && !this.#hasFailed()) {
       const key = keyOf(batch, next)
@@ -62,9 +61,9 @@ export class KeyedRun<R extends AnyRecord> {
         continue
       }
       const raw = batch.raw[next]!
-      const started = { batch, raw, record: batch.records[next++]!, markProcessed: this.#feed.inFlight.add(batch, raw) }
+      const acknowledge = batch.track(raw, this.#feed.inFlight)
+      const started = { batch, raw, record: batch.records[next++]!, acknowledge, release: this.#feed.retain(batch.from) }
       this.#pendingCount++
-      batch.from.busy++
       if (queue !== undefined) {
         queue.push(started)
       } else {
@@ -82,15 +81,14 @@ export class KeyedRun<R extends AnyRecord> {
       try {
         if (!this.#hasFailed() && !batch.isInvalidated && this.#feed.stoppedForMs < DRAIN_TIMEOUT_MS) {
           const result = await this.#feed.process(batch, next.raw, next.record, this.#eachRecord)
-          if (result !== INTERRUPTED) next.markProcessed()
-          else if (!batch.isInvalidated) this.#feed.rewind(batch.from, batch.from.processed)
+          if (result !== INTERRUPTED) next.acknowledge()
+          else if (!batch.isInvalidated) this.#feed.rewind(batch.from, batch.from.progress.processed)
         }
       } catch (error) {
         this.#fail(error)
       }
       this.#pendingCount--
-      batch.from.busy--
-      this.#feed.wake()
+      next.release()
       this.#wake()
     }
     this.#keyQueues.delete(key)
@@ -108,7 +106,8 @@ interface PendingRecord<R extends AnyRecord> {
   readonly batch: Batch<R>
   readonly record: R
   readonly raw: ConsumerRecord
-  readonly markProcessed: () => void
+  readonly acknowledge: () => void
+  readonly release: () => void
 }
 
 /** Records without a key are unordered, so each gets a unique queue key. */

@@ -18,8 +18,8 @@ export async function resolveOffsets(
   settings: FetchSettings,
 ): Promise<AssignedPartition[]> {
   const requested = partitions.map((assigned) => {
-    const { topic, partition, version } = assigned
-    return { assigned, topic, partition, version, timestamp: timestampOf(assigned, settings) }
+    const { topic, partition, progress } = assigned
+    return { assigned, topic, partition, version: progress.version, timestamp: timestampOf(assigned, settings) }
   })
   const found = await listOffsets(engine, requested, settings.isolationLevel)
   // There is no record with this time or a later one, so begin with the next new record.
@@ -33,7 +33,7 @@ export async function resolveOffsets(
   const failed: AssignedPartition[] = []
   for (const [i, entry] of requested.entries()) {
     const result = endOf.get(entry) ?? found[i]!
-    if (entry.assigned.version !== entry.version) continue
+    if (!entry.assigned.progress.isCurrent(entry.version)) continue
     if (isFound(result)) seekToResolved(engine, entry.assigned, result.offset)
     else if (result.retriable) failed.push(entry.assigned)
     else throw result

@@ -61,11 +61,12 @@ export class GroupStarts {
     const { checkCrcs, maxHeaders, onOversizedBatch } = this.#settings
     const assigned = new AssignedPartition(topic, partition, 'reset', checkCrcs, maxHeaders, onOversizedBatch)
     assigned.topicId = this.#engine.metadata.topic(topic)?.id ?? ZERO_UUID
-    assigned.committed = committed?.offset ?? -1
+    assigned.progress.markCommitted(committed?.offset ?? -1)
+    const lost = former?.topicId === assigned.topicId ? former.progress : null
     // Nobody has committed since this member lost the partition, so it continues after what it has processed. Otherwise
     // a record that always outlasts the session would be delivered forever.
-    if (former?.topicId === assigned.topicId && former.committed === assigned.committed && former.processed >= 0) {
-      assigned.seek(former.processed, former.processedEpoch)
+    if (lost?.committed === assigned.progress.committed && lost.processed >= 0) {
+      assigned.seek(lost.processed, lost.processedEpoch)
     } else if (committed !== null) {
       assigned.seek(committed.offset, committed.leaderEpoch)
     } else if (this.#isNew(assigned) && resetPolicyOf(this.#settings, topic) === 'latest') {

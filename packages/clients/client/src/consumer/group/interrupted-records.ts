@@ -22,7 +22,7 @@ export class InterruptedRecords {
   /** Call once the record is requeued. */
   readonly add = (batch: AnyBatch, record: ConsumerRecord): void => {
     this.#batches.set(record, batch)
-    this.skipCommitted([{ topic: batch.topic, partition: batch.partition, offset: batch.from.committed }])
+    this.skipCommitted([{ topic: batch.topic, partition: batch.partition, offset: batch.from.progress.committed }])
   }
 
   skipCommitted(commits: readonly (OffsetAndMetadata | null)[]): void {

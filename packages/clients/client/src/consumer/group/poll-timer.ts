@@ -39,8 +39,8 @@ export class PollTimer {
     this.#busy = new Map()
     this.start()
     for (const partition of this.#partitions.values()) {
-      if (!partition.hasActiveBatch && partition.busy === 0) continue
-      const { activity } = partition
+      const { isInUse, activity } = partition.progress
+      if (!isInUse) continue
       const known = before.get(partition)
       const since = known?.activity === activity ? known.since : now
       this.#busy.set(partition, { activity, since })

@@ -2,7 +2,7 @@
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { AssignedPartition } from '../../consumer/assigned-partition.ts'
-import { GroupSession } from '../../consumer/group/group-session.ts'
+import { CommitQueue } from '../../consumer/group/commit-queue.ts'
 import { Kafka, logLevel } from '../../kafkajs.ts'
 
 const PARTITIONS = [0, 1, 2]
@@ -82,11 +82,15 @@ it('does not overwrite a seek that precedes `stop`', async () => {
   const stopped = Promise.withResolvers<void>()
   // Rewinds and stops while the commit of the first batch is in flight, and no batch is running.
   consumer.on(consumer.events.START_BATCH_PROCESS, ({ payload }) => void started.push(payload.partition))
-  vi.spyOn(GroupSession.prototype, 'commit').mockImplementationOnce(function (this: GroupSession, offsets) {
-    const inFlight = this.commit(offsets)
-    consumer.seek({ topic, partition: started[0]!, offset: '0' })
-    stopped.resolve(consumer.stop())
-    return inFlight
+  vi.spyOn(CommitQueue.prototype, 'inTurn').mockImplementationOnce(function (this: CommitQueue, work) {
+    return this.inTurn((send) =>
+      work((offsets) => {
+        const inFlight = send(offsets)
+        consumer.seek({ topic, partition: started[0]!, offset: '0' })
+        stopped.resolve(consumer.stop())
+        return inFlight
+      }),
+    )
   })
   await consumer.run({ eachMessage: async () => {} })
   await stopped.promise
@@ -98,7 +102,9 @@ it('does not overwrite a seek that precedes `stop`', async () => {
 it('does not repeat a failed commit in a recreated topic', { tags: 'long' }, async () => {
   const topic = 'recreated'
   const { admin, consumer, commits, createTopic } = await setUp(topic, 5)
-  vi.spyOn(GroupSession.prototype, 'commit').mockRejectedValueOnce(new Error('the commit failed'))
+  vi.spyOn(CommitQueue.prototype, 'inTurn').mockImplementationOnce(function (this: CommitQueue, work) {
+    return this.inTurn(() => work(() => Promise.reject(new Error('the commit failed'))))
+  })
   const seek = vi.spyOn(AssignedPartition.prototype, 'seek')
   let batches = 0
   await consumer.run({

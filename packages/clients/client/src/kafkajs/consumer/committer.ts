@@ -1,6 +1,6 @@
-import { drained, Mutex } from '@ottla/base'
 import type { AssignedPartition } from '../../consumer/assigned-partition.ts'
 import type { Consumer } from '../../consumer/consumer.ts'
+import type { SendOffsets } from '../../consumer/group/commit-queue.ts'
 import { isNotMember, type OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
 import type { OffsetToCommit } from '../../producer/transactions.ts'
 import type { Logger } from '../types/client.ts'
@@ -14,18 +14,19 @@ interface CommitterContext {
   readonly consumer: Consumer
   readonly progress: Progress
   readonly logger: Logger
-  /** Commits, emits COMMIT_OFFSETS, and returns the offsets that were not skipped. */
-  send(offsets: readonly OffsetAndMetadata[]): Promise<readonly OffsetAndMetadata[]>
+  /** Throws if the run has ended. */
+  assertRunning(): void
+  /** Emits COMMIT_OFFSETS. */
+  onCommitted(offsets: readonly OffsetAndMetadata[]): void
 }
 
 /**
- * Makes all commits of one run. The native automatic commits are off, because their timer and their final commit would
- * overwrite offsets that the application has committed itself.
+ * Chooses the offsets of one run, for the native consumer's commit queue. The native automatic commits are off, because
+ * their timer and their final commit would overwrite offsets that the application has committed itself.
  */
 export class Committer {
   readonly #context: CommitterContext
   readonly #config: ConsumerRunConfig
-  readonly #background = new Mutex()
   /** The progress of finished batches, queued for the next background commit. */
   readonly #queued: PartitionProgress[] = []
   /** Partitions whose new position has not been recorded yet. */
@@ -90,7 +91,7 @@ export class Committer {
         for (const track of tracks) progress.commitFailed(track)
       })
     }
-    this.#whileRetained(partitions, () => this.#background.runExclusive(commit))
+    this.#whileRetained(partitions, commit)
   }
 
   fetchBegan(): void {
@@ -107,8 +108,7 @@ export class Committer {
 
   /** Commits the resolved offsets of all partitions. */
   async commit(): Promise<void> {
-    await drained(this.#background)
-    await this.#send(this.#context.progress.uncommitted())
+    await this.#commitInTurn(() => this.#context.progress.uncommitted())
     this.#context.progress.restartInterval()
   }
 
@@ -119,9 +119,11 @@ export class Committer {
 
   /** Commits offsets that the application has chosen. */
   async commitExplicitly(offsets: readonly OffsetAndMetadata[]): Promise<void> {
+    this.#context.assertRunning()
     const fetchCycle = this.#fetchCycle
-    await drained(this.#background)
-    this.committedExplicitly(await this.#context.send(offsets), fetchCycle)
+    const sent = await this.#context.consumer.commitOffsets(offsets)
+    if (sent.length > 0) this.#context.onCommitted(sent)
+    this.committedExplicitly(sent, fetchCycle)
     this.#context.progress.restartInterval()
   }
 
@@ -145,15 +147,15 @@ export class Committer {
   commitInBackground(track: PartitionProgress): void {
     if (!isUncommitted(track)) return
     this.#queued.push(track)
-    const commitQueued = (): Promise<void> => this.#send([...new Set(this.#queued.splice(0))].filter(isUncommitted))
-    this.#whileRetained([track.assigned], () => this.#background.runExclusive(commitQueued))
+    const takeQueued = (): PartitionProgress[] => [...new Set(this.#queued.splice(0))].filter(isUncommitted)
+    this.#whileRetained([track.assigned], () => this.#commitInTurn(takeQueued))
   }
 
   /** A rebalance commits all resolved offsets. `stop` commits only what a failed commit or a handler left behind. */
   async commitOutstanding(isRebalance: boolean): Promise<void> {
     if (!this.#config.autoCommit) return
     const { progress, logger } = this.#context
-    await this.#send(progress.uncommitted().filter(({ awaitsCommit }) => isRebalance || awaitsCommit)).catch(
+    await this.#commitInTurn(() => progress.uncommitted().filter(({ awaitsCommit }) => isRebalance || awaitsCommit)).catch(
       (error: unknown) =>
         logger.warn('Failed to commit offsets, so some messages will be processed again', { error: String(error) }),
     )
@@ -174,17 +176,23 @@ export class Committer {
     work().then(releaseAll, releaseAll)
   }
 
-  async #send(tracks: readonly PartitionProgress[]): Promise<void> {
+  #commitInTurn(select: () => readonly PartitionProgress[]): Promise<void> {
+    return this.#context.consumer.commitInTurn((send) => this.#send(select(), send))
+  }
+
+  async #send(tracks: readonly PartitionProgress[], send: SendOffsets): Promise<void> {
     if (tracks.length === 0) return
+    this.#context.assertRunning()
     const positions = tracks.map(positionOf)
     try {
-      await this.#context.send(positions)
+      await send(positions)
     } catch (error) {
       // The next owner of the partitions begins at the last commit.
       if (!isNotMember(error)) throw error
       this.#context.logger.warn('Offsets were not committed, because the group is rebalancing')
       return
     }
+    this.#context.onCommitted(positions)
     for (const [index, track] of tracks.entries()) this.#context.progress.committed(track, positions[index]!.offset)
   }
 }

@@ -53,7 +53,7 @@ export class Handler {
     const track = this.#active.get(assigned)
     if (track !== undefined) {
       track.pendingSeek = start
-    } else if (assigned.removedAtVersion < 0) {
+    } else if (!assigned.progress.isRevoked) {
       this.#context.consumer.seek(assigned, start)
       this.#context.committer.repositioned([assigned])
     }
@@ -140,7 +140,7 @@ export class Handler {
     const { assigned, next } = track
     if (!isCurrent(track) || next === assigned.position) return
     this.#context.consumer.seek(assigned, next)
-    track.version = assigned.version
+    track.version = assigned.progress.version
   }
 
   async #eachMessage(batch: Batch, { messages }: KafkaJsBatch, track: PartitionProgress): Promise<void> {
@@ -197,7 +197,7 @@ export class Handler {
 
   /** Applications also resolve offsets after `eachBatch` has returned, typically while the partition is paused. */
   #resolve(assigned: AssignedPartition, offset: number): void {
-    if (assigned.removedAtVersion >= 0 || assigned.start !== null) return
+    if (assigned.progress.isRevoked || assigned.start !== null) return
     const active = this.#active.get(assigned)
     const track = active ?? this.#track(assigned)
     this.#context.progress.resolve(track, Math.max(-1, offset))
@@ -212,8 +212,8 @@ export class Handler {
     throw protocolError(ErrorCode.REBALANCE_IN_PROGRESS)
   }
 
-  #isRebalancing({ isDeliverySuspended, removedAtVersion }: AssignedPartition): boolean {
-    return this.#context.isRunning() && (isDeliverySuspended || removedAtVersion >= 0)
+  #isRebalancing({ isDeliverySuspended, progress }: AssignedPartition): boolean {
+    return this.#context.isRunning() && (isDeliverySuspended || progress.isRevoked)
   }
 
   #logFailure({ assigned: { topic, partition }, next }: PartitionProgress, error: unknown): void {

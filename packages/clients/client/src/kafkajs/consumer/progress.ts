@@ -21,9 +21,11 @@ export interface PartitionProgress {
   pendingSeek: StartOffset | null
 }
 
+const UNKNOWN_RECORD = { offset: -1, leaderEpoch: -1, timestamp: -1 }
+
 /** False once the partition is removed or repositioned: by `seek`, truncation or the recreation of its topic. */
 export function isCurrent({ assigned, version, pendingSeek }: PartitionProgress): boolean {
-  return assigned.version === version && pendingSeek === null
+  return assigned.progress.isCurrent(version) && pendingSeek === null
 }
 
 export function isUncommitted(track: PartitionProgress): boolean {
@@ -49,8 +51,9 @@ export class Progress {
     const known = this.#byPartition.get(assigned.key)
     if (known?.assigned === assigned && isCurrent(known)) return known
     this.forget(assigned)
-    const { topicId, version, processed: next } = assigned
-    const initial = assigned.committed >= 0 ? assigned.committed : next
+    const { topicId, progress } = assigned
+    const { version, processed: next } = progress
+    const initial = progress.committed >= 0 ? progress.committed : next
     const committed = known?.assigned === assigned ? known.committed : initial
     const track = { assigned, topicId, version, next, committed, awaitsCommit: false, pendingSeek: null }
     this.#byPartition.set(assigned.key, track)
@@ -69,12 +72,14 @@ export class Progress {
 
   resolve(track: PartitionProgress, offset: number): void {
     track.next = offset + 1
-    // The native consumer continues there if it loses the partition and gets it back.
-    const isLost = track.assigned.removedAtVersion === track.version && track.pendingSeek === null
-    if (isCurrent(track) || isLost) track.assigned.processed = track.next
+    const { progress } = track.assigned
+    // The native consumer continues there if it loses the partition and gets it back. KafkaJS allows any offset.
+    if (track.pendingSeek === null && progress.hasActiveBatch) {
+      progress.acknowledge(track.version, UNKNOWN_RECORD, Math.min(track.next, progress.latestBatch.endOffset))
+    }
     if (isCurrent(track)) this.#changed.add(track)
     // Without progress there will be no commit to clear the flag.
-    track.awaitsCommit = track.next !== track.committed && (track.awaitsCommit || track.assigned.hasActiveBatch)
+    track.awaitsCommit = track.next !== track.committed && (track.awaitsCommit || progress.hasActiveBatch)
   }
 
   /**

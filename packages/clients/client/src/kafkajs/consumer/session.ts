@@ -199,16 +199,6 @@ export class Session {
     if (groupId === this.#options.groupId) this.#run?.committer.committedExplicitly(offsets)
   }
 
-  async #commitAs(
-    consumer: EngineConsumer,
-    offsets: readonly OffsetAndMetadata[],
-  ): Promise<readonly OffsetAndMetadata[]> {
-    this.#assertNotReplaced(consumer)
-    const sent = await consumer.commitOffsets(offsets)
-    if (sent.length > 0) this.#emit('COMMIT_OFFSETS', { ...this.#memberFields(consumer), ...offsetsOf(sent) })
-    return sent
-  }
-
   /** Emits the events that KafkaJS has before requests. */
   handleRequest(apiKey: number, address: Address): void {
     if (apiKey === ApiKey.Fetch) this.#fetchEvents?.began(address)
@@ -320,14 +310,14 @@ export class Session {
     this.#progress.restartInterval()
     for (const partition of partitions.map((position) => consumer.assigned(position))) {
       const previous = this.#uncommittedPositions.get(partition.key)
-      if (previous?.topicId === partition.topicId && partition.committed < 0) consumer.seek(partition, previous.offset)
+      if (previous?.topicId === partition.topicId && partition.progress.committed < 0) consumer.seek(partition, previous.offset)
     }
     this.#uncommittedPositions.clear()
     // Unless the end is committed as the start, the next owner would skip the messages that arrive in between.
     committer.repositioned(
       partitions.map((position) => consumer.assigned(position)),
-      ({ topic, committed }) =>
-        committed < 0 && this.#subscriptions.startOf(topic) === 'latest' ? 'assignedAtEnd' : 'assigned',
+      ({ topic, progress }) =>
+        progress.committed < 0 && this.#subscriptions.startOf(topic) === 'latest' ? 'assignedAtEnd' : 'assigned',
     )
     for (const position of partitions) {
       const name = `${position.topic}/${position.partition}`
@@ -377,7 +367,7 @@ export class Session {
     committer.reset()
     for (const position of partitions) {
       const track = this.#progress.forget(position)
-      if (track === undefined || track.next < 0 || track.assigned.committed >= 0) continue
+      if (track === undefined || track.next < 0 || track.assigned.progress.committed >= 0) continue
       if (this.#subscriptions.startOf(position.topic) === 'latest') {
         this.#uncommittedPositions.set(track.assigned.key, { topicId: track.topicId, offset: track.next })
       }
@@ -406,7 +396,11 @@ export class Session {
     const { engine, world, logger } = this.#client
     if (config.autoCommit) consumer.keepLostProgress()
     const shared = { consumer, logger, progress: this.#progress }
-    const committer = new Committer(config, { ...shared, send: (offsets) => this.#commitAs(consumer, offsets) })
+    const committer = new Committer(config, {
+      ...shared,
+      assertRunning: () => this.#assertNotReplaced(consumer),
+      onCommitted: (offsets) => this.#emit('COMMIT_OFFSETS', { ...this.#memberFields(consumer), ...offsetsOf(offsets) }),
+    })
     const handler = new Handler(config, {
       ...shared,
       committer,

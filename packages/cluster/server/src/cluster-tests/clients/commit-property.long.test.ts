@@ -180,10 +180,12 @@ it.for(Object.keys(INTERFACES))('%s commits all processed records, and no others
 })
 
 describe('a planted bug is caught', () => {
-  const { resolve } = Batch.prototype as { resolve: Batch<never>['resolve'] }
-  const resolvesWholeBatch = () =>
-    vi.spyOn(Batch.prototype, 'resolve').mockImplementation(function (this: Batch<never>) {
-      resolve.call(this, this.raw.at(-1)!)
+  const { track } = Batch.prototype as { track: Batch<never>['track'] }
+  const acknowledgesAtOnce = () =>
+    vi.spyOn(Batch.prototype, 'track').mockImplementation(function (this: Batch<never>, raw, count) {
+      const acknowledge = track.call(this, raw, count)
+      acknowledge()
+      return acknowledge
     })
   const { release } = Feed.prototype as { release: Feed<never>['release'] }
   const skipsFailedRecord = () =>
@@ -199,8 +201,8 @@ describe('a planted bug is caught', () => {
     ['loop', 'skips a failed record', skipsFailedRecord],
     ['eachBatch', 'skips a failed record', skipsFailedRecord],
     ['eachRecord', 'does not await its handler', ignoresResult],
-    ['eachRecord by key', 'commits past a slower key', resolvesWholeBatch],
-    ['Node stream', 'commits what it has read ahead', resolvesWholeBatch],
+    ['eachRecord by key', 'commits past a slower key', acknowledgesAtOnce],
+    ['Node stream', 'commits what it has read ahead', acknowledgesAtOnce],
   ] as const)('%s %s', async ([name, , plant]) => {
     const spy = plant()
     onTestFinished(() => spy.mockRestore())

@@ -1,6 +1,6 @@
-import { Readable, Writable } from 'node:stream'
+import { Duplex, Readable, Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import type { Consumer, ConsumerOptions } from '@ottla/client'
+import type { Consumer, ConsumerOptions, StreamRecord } from '@ottla/client'
 import { describe, expect, it } from 'vitest'
 import { Scene } from './scene.test-support.ts'
 
@@ -28,56 +28,62 @@ describe('an iterator', () => {
 
   it.for<[string, (consumer: Consumer) => Promise<unknown>]>([
     ['Readable.from', async (consumer) => await pipeline(Readable.from(consumer), sink())],
-    ['Readable.from with a generator', async (consumer) => await pipeline(Readable.from(mapped(consumer)), sink())],
+    [
+      'an operator of Readable.from',
+      async (consumer) => await Readable.from(consumer).forEach(() => Promise.reject(new Error('was read'))),
+    ],
+    ['Duplex.from', async (consumer) => await pipeline(Duplex.from(consumer), sink())],
     ['pipeline', async (consumer) => await pipeline(consumer, sink())],
     ['pipeline with a generator', async (consumer) => await pipeline(consumer, mapped, sink())],
     [
       'ReadableStream.from',
       async (consumer) => await ReadableStream.from<unknown>(consumer).pipeTo(Writable.toWeb(sink())),
     ],
-    [
-      'ReadableStream.from with a generator',
-      async (consumer) => await ReadableStream.from(mapped(consumer)).pipeTo(Writable.toWeb(sink())),
-    ],
   ])('is refused to %s, which reads ahead, only in a group', async ([, pipe]) => {
     // With few records, `pipeline` would wait for the next one before it reports the error of the sink.
     const { clock, kafka, consumer } = await setUp({}, Array<string>(100).fill('a'))
     await expect(clock.drive(pipe(consumer))).rejects.toThrow('consumer.stream()')
+    expect(await clock.drive(firstOffset(consumer))).toBe(0)
     await expect(
       clock.drive(pipe(kafka.consumer({ topics: ['orders'], autoOffsetReset: 'earliest' }))),
     ).rejects.toThrow('was read')
   })
 
-  it.for([0, 6])('commits nothing for a stream around a generator that awaits first, and %i others', async (depth) => {
-    const { scene, clock, consumer } = await setUp()
-    async function* delayed(source: AsyncIterable<unknown>): AsyncGenerator<unknown> {
-      await Promise.resolve()
-      for await (const record of source) yield record
-    }
-    let source = delayed(consumer)
-    for (let level = 0; level < depth; level++) source = delayed(source)
-    const stalled = new TransformStream({}, {}, { highWaterMark: 10 })
-    const outcome = ReadableStream.from(source).pipeTo(stalled.writable).catch(String)
-    await clock.runFor(10_000)
-    expect((await scene.committed('g')) ?? 0).toBe(0)
-    expect(await outcome).toContain('consumer.stream()')
-    expect(await clock.drive(firstOffset(consumer))).toBe(0)
+  it('is refused through the observable protocol, only in a group', async () => {
+    const { kafka, consumer } = await setUp()
+    expect(Reflect.get(consumer, '@@observable')).toThrow('consumer.stream()')
+    expect('@@observable' in kafka.consumer()).toBe(false)
   })
 
-  it.for(['Node', 'web'])('commits no match of a selective filter that a %s stream has buffered', async (kind) => {
-    const firstMatch = 2500
-    const { scene, clock, consumer } = await setUp({}, Array<string>(3000).fill('a'))
-    async function* matches(): AsyncGenerator<unknown> {
-      await Promise.resolve()
-      for await (const record of consumer) {
-        if (record.offset >= firstMatch) yield record
-      }
-    }
-    const source = kind === 'web' ? ReadableStream.from(matches()) : Readable.toWeb(Readable.from(matches()))
-    const outcome = source.pipeTo(new TransformStream({}, {}, { highWaterMark: 10 }).writable).catch(String)
-    await clock.runFor(10_000)
-    expect((await scene.committed('g')) ?? 0).toBeLessThanOrEqual(firstMatch)
-    expect(await outcome).toContain('consumer.stream()')
+  const firstOf = async (source: AsyncIterable<unknown>): Promise<unknown> => {
+    for await (const item of source) return item
+    return null
+  }
+
+  it.for<[string, (consumer: Consumer) => Promise<unknown>]>([
+    ['after a feature test', async (consumer) => typeof consumer[Symbol.asyncIterator] === 'function' && firstOf(consumer)],
+    ['in a generator', (consumer) => firstOf(mapped(consumer))],
+    [
+      'that a stream has started',
+      async (consumer) => {
+        async function* started(): AsyncGenerator<unknown> {
+          yield await firstOf(consumer)
+        }
+        return (await Readable.from(started()).toArray())[0]
+      },
+    ],
+    [
+      'that is written by hand, and starts late',
+      async (consumer) => {
+        const iterator = consumer[Symbol.asyncIterator]()
+        await consumer.committed()
+        const { value, done } = await iterator.next()
+        return done === true ? null : value
+      },
+    ],
+  ])('accepts a loop %s', async ([, loop]) => {
+    const { clock, consumer } = await setUp()
+    expect(await clock.drive(loop(consumer))).toBeInstanceOf(Object)
   })
 
   it('refuses overlapping requests, and takes no record after it has returned', async () => {
@@ -133,6 +139,20 @@ describe('a stream', () => {
     expect(await Promise.race([failure, Promise.resolve('still waiting')])).toContain('Call `acknowledge()`')
   })
 
+  it('fails after `maxPollIntervalMs` without any acknowledgement, also far below its limit', async () => {
+    const { clock, consumer } = await setUp({ maxPollIntervalMs: 100_000 })
+    const failure = consumer.stream().pipeTo(new WritableStream()).catch(String)
+    expect(await Promise.race([failure, clock.runFor(95_000)])).toBeUndefined()
+    expect(await Promise.race([failure, clock.runFor(35_000)])).toContain('no record for 100000 ms')
+  })
+
+  it('fails once a forgotten record has stopped it for `maxPollIntervalMs`', async () => {
+    const { clock, consumer } = await setUp({ maxPollIntervalMs: 20_000 })
+    const sink = new WritableStream<StreamRecord>({ write: (record) => void (record.offset > 0 && record.acknowledge()) })
+    const failure = consumer.stream({ maxUnacknowledged: 2 }).pipeTo(sink).catch(String)
+    expect(await Promise.race([failure, clock.runFor(60_000)])).toContain('offset 0 of topic "orders"')
+  })
+
   it('commits the acknowledgements that arrive while the consumer closes', async () => {
     const { scene, clock, consumer } = await setUp()
     const write = ({ acknowledge }: { acknowledge: () => void }): void => void clock.schedule(2000, acknowledge)
@@ -171,6 +191,32 @@ it.for(['partition', 'key'] as const)(
     expect(offsets).toEqual([0, 1, 2])
   },
 )
+
+it('concurrent commits share requests, keep their order, and precede the close', async () => {
+  const { scene, clock, consumer } = await setUp({ autoCommit: false }, Array<string>(200).fill('a'))
+  const commits: Promise<void>[] = []
+  const run = consumer.run(async (record) => {
+    commits.push(consumer.commit(record))
+    if (record.offset === 199) void consumer.close()
+  })
+  await clock.drive(run.then(() => Promise.all([consumer.close(), ...commits])))
+  expect(await scene.committed('g')).toBe(200)
+  expect(consumer.metrics()['commit-total']).toBeLessThan(10)
+})
+
+it('a batch neither moves back nor resolves a record that it does not contain', async () => {
+  const { scene, clock, consumer } = await setUp()
+  const run = consumer.run({
+    maxBatchRecords: 2,
+    eachBatch: (batch) => {
+      for (const record of batch.records.toReversed()) batch.resolve(record)
+      batch.resolve({ ...batch.records[0]!, offset: 2 })
+    },
+  })
+  await expect(clock.drive(run)).rejects.toMatchObject(INVALID)
+  await clock.drive(consumer.close())
+  expect(await scene.committed('g')).toBe(2)
+})
 
 it('a run that is ordered by key shares its consumer with no other reader', async () => {
   const { clock, consumer } = await setUp()
