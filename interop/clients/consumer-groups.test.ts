@@ -1,11 +1,19 @@
 // Tests Ottla's consumers with Apache Kafka: groups with both protocols, also together with other clients.
 
-import { type AssignorName, type Consumer, type ConsumerOptions, Kafka } from '@ottla/client'
+import { join } from 'node:path'
+import {
+  type AssignorName,
+  type Consumer,
+  type ConsumerOptions,
+  type ConsumerRecord,
+  Kafka,
+  readRanges,
+} from '@ottla/client'
 import { afterAll, expect, test } from 'vitest'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
 import { version } from '../harness/options.ts'
-import { until } from '../harness/process.ts'
+import { type Child, killChild, sleep, startChild, stopChild, until } from '../harness/process.ts'
 import { since } from '../harness/since.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 
@@ -13,7 +21,11 @@ const PARTITIONS = 6
 const LIMIT_MS = 40_000
 const SESSION_MS = 10_000
 
-const target = await freshKafka(version, { 'group.share.min.record.lock.duration.ms': '1000' })
+const target = await freshKafka(version, {
+  'group.share.min.record.lock.duration.ms': '1000',
+  'group.consumer.min.session.timeout.ms': '6000',
+  'group.consumer.min.heartbeat.interval.ms': '500',
+})
 const kafka = new Kafka({ brokers: [target.bootstrap], logger: 'error' })
 
 type Assignor = 'range' | 'cooperative-sticky'
@@ -163,6 +175,63 @@ async function killedBroker(topic: string, groupProtocol: 'consumer' | 'classic'
   await Promise.all(seats.map((seat) => seat.leave()))
 }
 
+/** One member is killed, and another is frozen until the group has given its partitions away. */
+async function exactlyOnce(topic: string, protocol: 'consumer' | 'classic'): Promise<void> {
+  const { configs, deadLetters, offsets } = kafka.admin()
+  for (const name of [topic, `${topic}.out`]) await createTopic(name)
+  const set = { 'consumer.session.timeout.ms': '6000', 'consumer.heartbeat.interval.ms': '500' }
+  if (protocol === 'consumer') await configs.change({ type: 'group', name: topic }, { set })
+  const ids = Array.from({ length: 1500 }, (_, id) => id)
+  await send(topic, 0, ids.length)
+  const members: Child[] = []
+  const startMember = async (): Promise<Child> => {
+    const member = startChild(process.execPath, [
+      join(import.meta.dirname, 'exactly-once-member.ts'),
+      target.bootstrap,
+      topic,
+      protocol,
+    ])
+    members.push(member)
+    await until(
+      'a member works',
+      LIMIT_MS,
+      () => member.output().split('\n').length > 100 || undefined,
+      () => member.output(),
+    )
+    return member
+  }
+  const idsIn = async (name: string): Promise<number[]> => {
+    const found: number[] = []
+    const collect = async (records: readonly ConsumerRecord[]): Promise<null> => {
+      for (const { value } of records) found.push(Number(value))
+      return null
+    }
+    await readRanges(kafka, await offsets.ranges(name), collect, { isolationLevel: 'read_committed' })
+    return found.sort((a, b) => a - b)
+  }
+  try {
+    await killChild(await startMember())
+    const zombie = await startMember()
+    zombie.process.kill('SIGSTOP')
+    await startMember()
+    zombie.process.kill('SIGCONT')
+    const count = async (): Promise<number> =>
+      (await idsIn(`${topic}.out`)).length + (await idsIn(`${topic}.dead`)).length
+    await until(
+      'all records are committed',
+      LIMIT_MS,
+      async () => (await sleep(1000).then(count)) >= ids.length || undefined,
+    )
+    expect(await Promise.all(members.slice(1).map((member) => stopChild(member))), zombie.output()).toEqual([0, 0])
+  } finally {
+    await Promise.all(members.map(killChild))
+  }
+  const fails = (id: number): boolean => id === 0 || id % 10 === 9
+  expect(await idsIn(`${topic}.out`)).toEqual(ids.filter((id) => !fails(id)))
+  expect(await idsIn(`${topic}.dead`)).toEqual(ids.filter(fails))
+  expect(await deadLetters.redrive(`${topic}.dead`)).toMatchObject({ redriven: ids.filter(fails).length })
+}
+
 async function committedOnly(): Promise<void> {
   await createTopic('tx')
   const producer = kafka.producer({ transactionalId: 'consumer-test' })
@@ -286,6 +355,14 @@ afterAll(async () => {
 })
 
 test('records of aborted transactions are left out', committedOnly)
+test(
+  'exactly-once with a killed member and a zombie, classic protocol',
+  since(2.5, () => exactlyOnce('exact-classic', 'classic')),
+)
+test(
+  'exactly-once with a killed member and a zombie, new protocol',
+  since(4, () => exactlyOnce('exact-new', 'consumer')),
+)
 test('a share group (KIP-932)', since(4.2, shared))
 test('a share consumer changes its topics', since(4.2, resubscribed))
 test('slow consumers of a share group keep their records (KIP-1222)', since(4.2, renewed))

@@ -7,6 +7,12 @@ const SECTIONS = [
   { title: 'Consumer options', entry: 'client', type: 'ConsumerOptions', call: 'kafka.consumer()' },
   { title: 'Handler options', entry: 'client', type: 'RunOptions', call: 'consumer.run()' },
   { title: 'Retry options', entry: 'client', type: 'RetryOptions', call: 'kafka.consumer({ retry })' },
+  {
+    title: 'Exactly-once options',
+    entry: 'client',
+    type: 'ExactlyOnceOptions',
+    call: 'kafka.consumer({ exactlyOnce })',
+  },
   { title: 'Share consumer options', entry: 'client', type: 'ShareConsumerOptions', call: 'kafka.shareConsumer()' },
   { title: 'Streams options', entry: 'streams', type: 'KafkaStreamsOptions', call: 'new KafkaStreams()' },
   { title: 'Test cluster options', entry: 'testing', type: 'StartKafkaOptions', call: 'startKafka()' },

@@ -212,6 +212,17 @@ const examples: readonly Example[] = [
   {
     page: 'recipes.md',
     heading: 'Consume, transform and produce exactly once',
+    start: `await seed({ value: null }, { value: 'a book' })
+      await cluster.createTopics('bills')
+      void cluster.waitForRecords('bills', { timeout: '60s' }).then(() => console.log('billed'))`,
+    end: `await kafka.close()
+      console.log(await stored('bills'), await stored('orders.dead'), await committed('billing'))`,
+    prints: [['billed'], [['bill for a book'], ['null'], 2]],
+    sigtermAfter: [1],
+  },
+  {
+    page: 'recipes.md',
+    heading: 'Manage the transactions yourself',
     start: `await seed({ value: 'a book' }, { value: 'a lamp' })
       await cluster.createTopics('bills')
       void cluster.waitForRecords('bills', { timeout: '60s' }).then(() => console.log('billed'))`,

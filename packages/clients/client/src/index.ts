@@ -52,6 +52,8 @@ export type { NewPassword, ScramCredential, ScramUser, Users } from './admin/use
 export { type ClientPropertiesOptions, readClientProperties } from './client-properties.ts'
 export type { RecordBatch } from './consumer/batch.ts'
 export { type Assignment, Consumer } from './consumer/consumer.ts'
+export type { ExactlyOnceOptions } from './consumer/exactly-once/options.ts'
+export type { Output } from './consumer/exactly-once/output.ts'
 export type { GroupMemberInfo, MemberAssignment, PartitionAssignor } from './consumer/group/assignor.ts'
 export type { OffsetAndMetadata } from './consumer/group/group-offsets.ts'
 export type { ConsumerGroupMetadata } from './consumer/group/membership.ts'

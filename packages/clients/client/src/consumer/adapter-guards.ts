@@ -16,7 +16,7 @@ function adapterError(): KafkaError {
 
 /**
  * Claims the protocols that adapters prefer to async iteration: the observable interop of RxJS and similar libraries,
- * and `pipe` with `on`, by which `pipeline`, `compose` and `Duplex.from` recognize a stream.
+ * and `pipe` with `on`, by which `pipeline` and `Duplex.from` recognize a stream.
  */
 export function refuseInterop(consumer: object): void {
   // A polyfill may have defined the symbol since this module was loaded.
@@ -36,7 +36,11 @@ export function refuseInterop(consumer: object): void {
  * - `ReadableStream.from` looks up `next`, and calls it later.
  * - `Readable.from` tests for the iterator method before it calls it (`wasProbed`), and then reads `value` first.
  */
-export function refuseAdapters<R>(iterator: Iterator<R>, wasProbed: boolean, fail: (error: Error) => never): Iterator<R> {
+export function refuseAdapters<R>(
+  iterator: Iterator<R>,
+  wasProbed: boolean,
+  fail: (error: Error) => never,
+): Iterator<R> {
   let state: 'new' | 'deferred' | 'started' = 'new'
   const refuse = (): never => {
     void iterator.return!()

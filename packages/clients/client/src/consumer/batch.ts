@@ -1,7 +1,7 @@
 import { KafkaError } from '../errors.ts'
 import type { LogIdentity } from '../log-position.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
-import type { InFlightCount } from './partition-progress.ts'
+import type { InFlightCount, StagedOutput } from './partition-progress.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /** Records of one partition, in order. Until the batch is processed, no other batch of this partition is delivered. */
@@ -96,6 +96,10 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   /** For a record that may finish out of order. Returns the idempotent function that acknowledges it. */
   track(raw: ConsumerRecord, count: InFlightCount): () => void {
     return this.from.progress.track(raw, this.#offsetAfter(raw.offset), count)
+  }
+
+  stage(output: StagedOutput): void {
+    this.from.progress.stage(this.#version, output)
   }
 
   #offsetAfter(offset: number): number {

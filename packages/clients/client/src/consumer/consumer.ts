@@ -12,6 +12,8 @@ import type { Topic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { refuseAdapters, refuseInterop } from './adapter-guards.ts'
 import { AssignedPartition, keyOf } from './assigned-partition.ts'
+import { exactlyOnceError, withExactlyOnceDefaults } from './exactly-once/options.ts'
+import { OutputCommitter } from './exactly-once/output-committer.ts'
 import { Feed } from './feed.ts'
 import { Fetcher } from './fetcher.ts'
 import type { SendOffsets } from './group/commit-queue.ts'
@@ -76,7 +78,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   readonly #onClosed: () => void
 
   /** @internal */
-  constructor(engine: Engine, options: ConsumerOptions<Subscription>, onClosed: () => void = () => {}) {
+  constructor(engine: Engine, given: ConsumerOptions<Subscription>, onClosed: () => void = () => {}) {
+    const options = withExactlyOnceDefaults(given)
     this.#onClosed = onClosed
     this.#engine = engine
     const retry = retryPolicyOf(engine, options)
@@ -88,9 +91,13 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     }
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())
     const spans = new Spans(engine, options.groupId, options.isTraced)
-    this.#feed = new Feed<R>(engine, this.#fetcher, this.#typedTopics, retry, spans)
-    this.#feed.onSkipped = options.onSkipped
     const group = resolveGroupSettings(options)
+    const transactions = options.exactlyOnce === true ? {} : options.exactlyOnce
+    const outputs = transactions
+      ? new OutputCommitter(engine, this.#fetcher, group!, transactions, () => this.commit())
+      : null
+    this.#feed = new Feed<R>(engine, this.#fetcher, this.#typedTopics, retry, outputs, spans)
+    this.#feed.onSkipped = options.onSkipped
     this.#group =
       group === null
         ? null
@@ -219,6 +226,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    */
   assign(partitions: readonly Assignment[]): void {
     if (this.#hasCalledSubscribe) throw mixedAssignmentError()
+    this.#refuseIfExactlyOnce('`assign`, because only a group can fence a zombie. Use `topics`')
     this.#hasManualAssignment = true
     const requested = new Map<string, Assignment>()
     const resumed: TopicPartition[] = []
@@ -263,6 +271,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    */
   async commit(what?: ConsumerRecord<unknown, unknown> | readonly OffsetAndMetadata[]): Promise<void> {
     const group = this.#requireGroup()
+    if (what !== undefined) this.#refuseIfExactlyOnce('commits of chosen offsets. Call `commit()` without an argument')
     if (what === undefined) {
       await group.commitAllProcessed()
     } else if (Array.isArray(what)) {
@@ -339,6 +348,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     if (this.#readers === 0) {
       return 'a consumer loop exited through `break` or an exception without closing its consumer'
     }
+    const commitFailure = this.#feed.outputs?.failure ?? null
+    if (commitFailure !== null) return `the output cannot be committed: ${commitFailure.message}`
     if (this.#group?.hasPollTimedOut === true) return 'a handler has exceeded `maxPollIntervalMs`'
     const cutoff = fetchCutoff(this.#settings, this.#engine.world.clock.monotonic())
     for (const assigned of this.#fetcher.partitions.values()) {
@@ -415,7 +426,13 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   async run(handler: RunOptions<R> | ((record: R) => unknown)): Promise<void> {
     const options = typeof handler === 'function' ? { eachRecord: handler } : handler
     checkOptions('`run`', options, RUN_OPTIONS)
-    if ((options.eachRecord === undefined) === (options.eachBatch === undefined)) {
+    if (options.eachRecord !== undefined || options.eachBatch !== undefined || options.transform === undefined) {
+      this.#refuseIfExactlyOnce(OTHER_READERS)
+    }
+    if (options.transform !== undefined && this.#feed.outputs === null) {
+      throw new KafkaError('INVALID_ARGUMENT', '`transform` requires the consumer option `exactlyOnce: true`')
+    }
+    if (options.transform === undefined && (options.eachRecord === undefined) === (options.eachBatch === undefined)) {
       throw new KafkaError('INVALID_ARGUMENT', '`run` requires either `eachRecord` or `eachBatch`')
     }
     if (options.maxBatchRecords !== undefined && options.eachBatch === undefined) {
@@ -437,6 +454,10 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     }
   }
 
+  #refuseIfExactlyOnce(what: string): void {
+    if (this.#feed.outputs !== null) throw exactlyOnceError(`does not support ${what}`)
+  }
+
   /** A reader that finishes records out of order is exclusive, because another one would commit past its gaps. */
   #addReader(isExclusive: boolean): void {
     if (this.#readers > 0 && (isExclusive || this.#hasExclusiveReader) && !this.#feed.stopped) {
@@ -454,6 +475,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   #iteratorHost(isExclusive: boolean): IteratorHost<R> {
+    this.#refuseIfExactlyOnce(OTHER_READERS)
     return {
       feed: this.#feed,
       begin: () => this.#ensureStarted(),
@@ -533,6 +555,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       if (this.#group !== null) await this.#group.close()
       else if (this.#isRunning) await this.#feed.settle([...this.#fetcher.partitions.values()], CLOSE_TIMEOUT_MS)
     } finally {
+      await this.#feed.outputs?.close()
       await this.#feed.retry?.close()
       this.#fetcher.close()
       await this.#fetcher.closeSessions()
@@ -585,5 +608,6 @@ function mixedAssignmentError(): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', 'a consumer can use either `subscribe` or `assign`, but not both')
 }
 
+const OTHER_READERS = 'this way to read records. Use `run({ transform: (record, output) => ... })`'
 let nextConsumerId = 0
 const CLOSE_TIMEOUT_MS = 30_000

@@ -1,26 +1,23 @@
-import {
-  type Clock,
-  type CpuQuota,
-  type Logger,
-  type RegistryConnection,
-  readFailureCause,
-  scheduleAt,
-  settledWithin,
-  type Timer,
-} from '@ottla/base'
+import { type Clock, type CpuQuota, readFailureCause, scheduleAt, settledWithin, type Timer } from '@ottla/base'
 import type { Engine } from '../engine/engine.ts'
 import type { KafkaError } from '../errors.ts'
 import type { LogIdentity } from '../log-position.ts'
+import type { AddressedRecord } from '../producer/record.ts'
 import type { Topic } from '../topic.ts'
 import type { Spans } from '../tracing/spans.ts'
 import { type AssignedPartition, keyOf } from './assigned-partition.ts'
 import { Batch } from './batch.ts'
 import { type DeserializedRecords, deserialize, OUTAGE_BACKOFF_MS } from './deserialize.ts'
+import { collectOutput, type Output } from './exactly-once/output.ts'
+import type { OutputCommitter } from './exactly-once/output-committer.ts'
 import type { Fetcher } from './fetcher.ts'
 import type { OffsetAndMetadata } from './group/group-offsets.ts'
 import type { InFlightCount } from './partition-progress.ts'
 import type { ConsumerRecord } from './record.ts'
-import type { RetryPolicy } from './retry.ts'
+import { INTERRUPTED, type Park, type RetryPolicy } from './retry.ts'
+
+/** `eachRecord`, or `transform`, which alone receives `output`. */
+export type RecordHandler<R> = (record: R, output: Output) => unknown
 
 /** The maximum batch size when records are delivered individually. */
 export const MAX_POLL_RECORDS = 500
@@ -33,15 +30,15 @@ const ACKNOWLEDGEMENT_TIMEOUT_MS = 5000
  * here.
  */
 export class Feed<R extends ConsumerRecord<unknown, unknown>> {
+  readonly #engine: Engine
   readonly #clock: Clock
-  readonly #metadata: Engine['metadata']
-  readonly #logger: Logger
   readonly #cpu: CpuQuota | null
-  readonly #registry: RegistryConnection | undefined
   readonly #fetcher: Fetcher
   readonly #typedTopics: ReadonlyMap<string, Topic<unknown, unknown>>
   /** The handling of records whose processing fails. null if such a failure stops the consumer. */
   readonly retry: RetryPolicy | null
+  /** null unless the consumer is exactly-once. */
+  readonly outputs: OutputCommitter | null
   readonly spans: Spans
   #waiters: (() => void)[] = []
   readonly #timers = new Set<Timer>()
@@ -63,15 +60,15 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     fetcher: Fetcher,
     typedTopics: ReadonlyMap<string, Topic<unknown, unknown>>,
     retry: RetryPolicy | null,
+    outputs: OutputCommitter | null,
     spans: Spans,
   ) {
+    this.outputs = outputs
     this.retry = retry
     this.spans = spans
     this.#clock = engine.world.clock
-    this.#metadata = engine.metadata
-    this.#logger = engine.world.logger
+    this.#engine = engine
     this.#cpu = engine.cpu
-    this.#registry = engine.options.registry
     this.#fetcher = fetcher
     this.#typedTopics = typedTopics
   }
@@ -92,7 +89,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
 
   /** A partition discards its fetched records when its topic id changes, so the id always describes them. */
   logOf({ topicId, partition }: AssignedPartition): LogIdentity {
-    return { clusterId: this.#metadata.clusterId, topicId, partition }
+    return { clusterId: this.#engine.metadata.clusterId, topicId, partition }
   }
 
   /** Call when there are new records, when a partition is free again, or after an error. */
@@ -167,10 +164,47 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   /** Calls the handler with one record. Returns a promise unless it completed synchronously. */
-  process(batch: Batch<R>, raw: ConsumerRecord, record: R, call: (record: R) => unknown): unknown {
-    if (this.retry !== null) return this.retry.process(raw, record, call, this.spans, () => batch.isStale)
-    const span = this.spans.process(record)
+  process(batch: Batch<R>, raw: ConsumerRecord, record: R, handler: RecordHandler<R>): unknown {
+    if (this.outputs !== null) return this.#transform(this.outputs, batch, raw, record, handler)
+    return this.#attempt(batch, raw, record, handler as (record: R) => unknown)
+  }
+
+  #attempt(batch: Batch<R>, raw: ConsumerRecord, record: R, call: (record: R) => unknown): unknown {
+    const { retry, spans } = this
+    if (retry !== null) return retry.process(raw, record, call, spans, () => batch.isStale, this.#parker(batch, raw))
+    const span = spans.process(record)
     return span === null ? call(record) : span.around(() => call(record))
+  }
+
+  async #transform(
+    outputs: OutputCommitter,
+    batch: Batch<R>,
+    raw: ConsumerRecord,
+    record: R,
+    transform: RecordHandler<R>,
+  ): Promise<unknown> {
+    if (outputs.isFull && !(await outputs.makeRoom(() => batch.isStale))) return INTERRUPTED
+    return await this.#attempt(batch, raw, record, async (delivered) => {
+      const records = await collectOutput(this.#engine, (output) => transform(delivered, output))
+      if (records.length === 0) return
+      const park = (error: Error): Promise<AddressedRecord> => {
+        const failure = {
+          error,
+          isRetriable: false,
+          span: null,
+          attempt: delivered.attempt,
+          decrypted: this.spans.decrypted,
+        }
+        return this.retry?.routeFailure(raw, failure, () => {}) ?? Promise.reject(error)
+      }
+      outputs.stage(batch, { offset: raw.offset, records, park })
+    })
+  }
+
+  #parker(batch: Batch<R>, { offset }: ConsumerRecord): Park {
+    const { outputs } = this
+    if (outputs === null) return this.retry!.write
+    return (parked) => outputs.stage(batch, { offset, records: [parked], park: null })
   }
 
   /**
@@ -231,7 +265,8 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const inUse = partitions.filter(({ progress }) => progress.isInUse)
     const isBusy = (): boolean => inUse.some(({ progress }) => progress.isInUse)
     const isUnacknowledged = (): boolean =>
-      this.awaitsAcknowledgements && partitions.some(({ progress }) => !progress.isRevoked && progress.oldestInFlight !== null)
+      this.awaitsAcknowledgements &&
+      partitions.some(({ progress }) => !progress.isRevoked && progress.oldestInFlight !== null)
     await Promise.all([
       this.#waitWhile(isBusy, timeoutMs),
       this.#waitWhile(isUnacknowledged, Math.min(timeoutMs, ACKNOWLEDGEMENT_TIMEOUT_MS)),
@@ -284,7 +319,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const { version } = progress
     let result =
       originError === null
-        ? deserialize(typedTopic!, originals, this.#registry, this.spans.decrypted.observer)
+        ? deserialize(typedTopic!, originals, this.#engine.options.registry, this.spans.decrypted.observer)
         : { records: [], error: originError }
     if (result instanceof Promise) result = await result
     const { records, error } = result as DeserializedRecords & { readonly records: R[] }
@@ -309,24 +344,31 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     if (cause === 'outage') {
       partition.hasSerdeOutage = true
       const reason = this.spans.decrypted.redact(error.topic ?? partition.topic, error).message
-      this.#logger.log('warn', 'failed to deserialize a record; retrying', { topic: partition.topic, reason })
+      this.#engine.world.logger.log('warn', 'failed to deserialize a record; retrying', {
+        topic: partition.topic,
+        reason,
+      })
       if (!this.#stopped) this.#postpone(partition, this.#clock.now() + OUTAGE_BACKOFF_MS)
       return
     }
-    const { progress } = partition
-    const { version } = progress
-    const [unreadable] = partition.read(1)
-    const span = this.spans.process(this.retry.original(unreadable!))
+    if (this.outputs?.isFull === true) {
+      // The record stays queued for the next delivery.
+      await this.outputs.makeRoom(() => partition.isDeliverySuspended || partition.progress.isRevoked)
+      return
+    }
+    const unreadable = partition.read(1)[0]!
+    const batch = new Batch<R>(partition, this.logOf(partition), [unreadable], [])
+    const span = this.spans.process(this.retry.original(unreadable))
     span?.fail(error)
     try {
-      await this.retry.routeFailure(unreadable!, error, false, span)
+      await this.retry.routeFailure(unreadable, { error, isRetriable: false, span }, this.#parker(batch, unreadable))
     } catch (failure) {
-      if (progress.isCurrent(version)) partition.requeue([unreadable!])
+      if (!batch.isInvalidated) partition.requeue([unreadable])
       throw failure
     }
-    if (!progress.isCurrent(version)) return
+    if (batch.isInvalidated) return
     partition.hasSerdeOutage = false
-    const acknowledge = new Batch<R>(partition, this.logOf(partition), [unreadable!], []).track(unreadable!, this.inFlight)
+    const acknowledge = batch.track(unreadable, this.inFlight)
     acknowledge()
   }
 

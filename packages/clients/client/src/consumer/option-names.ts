@@ -21,6 +21,7 @@ export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
     'fromBeginning',
   ),
   retry: option.object,
+  exactlyOnce: knownAs(anyOf(option.boolean, option.object), 'transactionalId', 'processing.guarantee'),
   isolationLevel: knownAs(oneOf('read_committed', 'read_uncommitted'), 'readUncommitted'),
   autoCommit: knownAs(option.boolean, 'enable.auto.commit'),
   autoCommitIntervalMs: option.number,
@@ -61,6 +62,7 @@ export const CONSUMER_OPTIONS: OptionRules<ConsumerOptions> = {
 export const RUN_OPTIONS: OptionRules<RunOptions<never>> = {
   eachRecord: EACH_RECORD_RULE,
   eachBatch: option.function,
+  transform: option.function,
   maxBatchRecords: {
     expected: 'a positive integer',
     accepts: (value) => AT_LEAST_ONE.accepts(value) && (Number.isInteger(value) || value === Infinity),

@@ -3,6 +3,7 @@ import { requireSync } from '../callbacks.ts'
 import { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
+import type { ExactlyOnceOptions } from './exactly-once/options.ts'
 import type { GroupOptions } from './group/options.ts'
 import type { RewindGuard } from './group/rewind-guard.ts'
 import type { ConsumerRecord } from './record.ts'
@@ -145,10 +146,13 @@ export type RecordOf<S> = S extends Topic<infer K, infer V> ? ConsumerRecord<K, 
 export interface ConsumerOptions<S extends Subscription = string> extends FetchOptions, GroupOptions {
   /** The topics to read, until `subscribe` replaces them. To read single partitions, use `assign` instead. */
   readonly topics?: readonly S[]
-  /** Lets the broker create missing topics, if its configuration allows that. Default true. */
+  /**
+   * Lets the broker create missing topics, if its configuration allows that, and the consumer those of `retry`. Default
+   * true.
+   */
   readonly allowAutoTopicCreation?: boolean
   /**
-   * The handling of records that cannot be read or whose `eachRecord` fails. By default, `run` rejects, and the record
+   * The handling of records that cannot be read or whose handler fails. By default, `run` rejects, and the record
    * is redelivered next time. If you remove it or its `deadLetterTopic` while records wait for a retry or a redrive,
    * the consumer refuses to start and names the topics, and a running one logs an error every 5 min. `retry: {}`
    * finishes the waiting retries. The check sees only topics that the user may describe, so remove their ACLs last.
@@ -156,6 +160,11 @@ export interface ConsumerOptions<S extends Subscription = string> extends FetchO
    * no serde for a waiting record, moves it to the dead letter topic, or fails if there is none.
    */
   readonly retry?: RetryOptions
+  /**
+   * Commits the output of `run({ transform })`, any retry or dead letter record, and the offsets in one transaction. It
+   * implies `read_committed`, and an `autoCommitIntervalMs` of 100 ms. Requires Apache Kafka 2.5 or later.
+   */
+  readonly exactlyOnce?: boolean | ExactlyOnceOptions
   /** When this signal aborts, the consumer stops, as after `stop`. */
   readonly signal?: AbortSignal
   /** @internal false if the owner of the consumer creates the spans, or if the records are not the application's. */

@@ -1,4 +1,5 @@
 import { assert } from '@ottla/base'
+import type { AddressedRecord } from '../producer/record.ts'
 import type { ConsumerRecord } from './record.ts'
 
 type RecordPosition = Pick<ConsumerRecord, 'offset' | 'leaderEpoch' | 'timestamp'>
@@ -6,6 +7,14 @@ type RecordPosition = Pick<ConsumerRecord, 'offset' | 'leaderEpoch' | 'timestamp
 /** The number of records in flight, over all partitions of a consumer. */
 export interface InFlightCount {
   records: number
+}
+
+/** What an exactly-once consumer writes for the record at `offset`, in the transaction that commits that record. */
+export interface StagedOutput {
+  readonly offset: number
+  readonly records: readonly AddressedRecord[]
+  /** Returns the dead letter that replaces rejected records, or throws. null if `records` already park the input. */
+  readonly park: ((error: Error) => Promise<AddressedRecord>) | null
 }
 
 interface InFlightRecord {
@@ -20,6 +29,7 @@ interface InFlightRecord {
  * - Between two seeks, `processed` only advances, and never passes a record that is undelivered or in flight.
  * - At most one batch is being processed.
  * - A seek invalidates all earlier deliveries, so their acknowledgements have no effect.
+ * - The output of a record can be committed exactly when the record can.
  * - After `revoke`, nothing is delivered or repositioned. Acknowledgements still count, because a member that gets a
  *   lost partition back continues after them. See `GroupStarts`.
  */
@@ -41,6 +51,9 @@ export class PartitionProgress {
   /** Records that can finish in any order, in the order of delivery. The first one is unprocessed. */
   #inFlight: InFlightRecord[] = []
   #inFlightCount: InFlightCount = { records: 0 }
+  /** The output of unprocessed records, by offset. */
+  readonly #staged = new Map<number, StagedOutput>()
+  #outputs: StagedOutput[] = []
 
   constructor(onDeliverableChange: () => void) {
     this.#onDeliverableChange = onDeliverableChange
@@ -77,6 +90,11 @@ export class PartitionProgress {
 
   get needsCommit(): boolean {
     return !this.#isRevoked && this.#processed >= 0 && this.#processed !== this.#committed
+  }
+
+  /** The uncommitted output of processed records, in order. A seek keeps it. */
+  get outputs(): readonly StagedOutput[] {
+    return this.#outputs
   }
 
   /** The offsets that were in progress after the latest delivery. `endOffset` follows the last record. */
@@ -157,6 +175,13 @@ export class PartitionProgress {
     if (entry !== undefined) this.#finish(entry)
   }
 
+  /** Call before the record is acknowledged. */
+  stage(version: number, output: StagedOutput): void {
+    if (!this.isCurrent(version)) return
+    assert(output.offset >= this.#processed, 'output was staged for a record that may be committed without it')
+    this.#staged.set(output.offset, output)
+  }
+
   /** Passes offsets without records, such as transaction markers, unless an earlier record is unprocessed. */
   skip(fromOffset: number, toOffset: number): void {
     assert(fromOffset <= toOffset, 'a partition skipped backward')
@@ -173,6 +198,7 @@ export class PartitionProgress {
     this.#deliveredEnd = offset
     this.#inFlightCount.records -= this.#inFlight.length
     this.#inFlight = []
+    this.#staged.clear()
   }
 
   revoke(): void {
@@ -181,8 +207,16 @@ export class PartitionProgress {
     this.#inFlightCount = { records: this.#inFlight.length }
   }
 
-  markCommitted(offset: number): void {
+  /** The commit has included the first `outputCount` of `outputs`. */
+  markCommitted(offset: number, outputCount = 0): void {
+    assert(outputCount <= this.#outputs.length, 'output was committed twice')
     this.#committed = offset
+    if (outputCount > 0) this.#outputs = this.#outputs.slice(outputCount)
+  }
+
+  /** The caller must then seek back to the first of these records. */
+  discardOutputs(): void {
+    this.#outputs = []
   }
 
   touch(): void {
@@ -221,5 +255,9 @@ export class PartitionProgress {
     this.#processed = nextOffset
     this.#processedEpoch = record.leaderEpoch
     this.#processedTimestamp = record.timestamp
+    const output = this.#staged.size === 0 ? undefined : this.#staged.get(record.offset)
+    if (output === undefined) return
+    this.#staged.delete(record.offset)
+    this.#outputs.push(output)
   }
 }

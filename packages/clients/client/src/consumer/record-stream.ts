@@ -99,7 +99,9 @@ export class RecordStream<R extends ConsumerRecord<unknown, unknown>> {
 
   #failIfNeverAcknowledged(): void {
     if (this.#acknowledgements > 0) return
-    this.#fail(`the stream has delivered ${this.#maxUnacknowledged} records, and none was acknowledged or committed. Call \`acknowledge()\` on every record. If your sink collects more records first, raise \`maxUnacknowledged\``)
+    this.#fail(
+      `the stream has delivered ${this.#maxUnacknowledged} records, and none was acknowledged or committed. Call \`acknowledge()\` on every record. If your sink collects more records first, raise \`maxUnacknowledged\``,
+    )
   }
 
   #fail(message: string): void {

@@ -4,9 +4,11 @@ import { partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import { checkOptions } from '../check-options.ts'
 import { abbreviateError, HEADER, redriveTopicOf } from '../dead-letters/headers.ts'
+import { createParkingTopic, writeParked } from '../dead-letters/parking.ts'
 import type { Engine } from '../engine/engine.ts'
 import { isNonRetriable, KafkaError, toError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
+import type { AddressedRecord } from '../producer/record.ts'
 import type { DecryptedTopics } from '../tracing/decrypted-topics.ts'
 import type { OpenSpan, Spans } from '../tracing/spans.ts'
 import { type ConsumerOptions, type FetchOptions, includesTopic, type Subscription } from './options.ts'
@@ -50,6 +52,21 @@ const RETRY_OPTIONS: OptionRules<RetryOptions> = {
   deadLetterTopic: { ...option.string, expected: 'the name of a topic' },
 }
 
+/** An attempt to process a record. */
+interface Failure {
+  readonly error: unknown
+  /** If false, another attempt is useless, so the record goes to the dead letter topic. */
+  readonly isRetriable: boolean
+  /** The record stays in the trace of this span. */
+  readonly span: OpenSpan | null
+  /** These two are absent if the record never reached the handler. */
+  readonly attempt?: number
+  readonly decrypted?: DecryptedTopics
+}
+
+/** Stores a record for a retry or dead letter topic, or adds it to a transaction. */
+export type Park = (record: AddressedRecord) => unknown
+
 /** Moves failed records to retry topics and to the dead letter topic. */
 export class RetryPolicy {
   readonly #engine: Engine
@@ -63,9 +80,19 @@ export class RetryPolicy {
   readonly #otherDelayByTopic = new Map<string, number>()
   /** null if there is no dead letter topic. */
   readonly #redriveTopic: string | null
+  readonly #createsTopics: boolean
+  /** The subscribed topics, whose records the retry topics must fit. */
+  #sources: readonly string[] = []
   #hasWarned = false
 
-  constructor(engine: Engine, groupId: string, options: RetryOptions, subscription: readonly Subscription[]) {
+  constructor(
+    engine: Engine,
+    groupId: string,
+    options: RetryOptions,
+    subscription: readonly Subscription[],
+    createsTopics: boolean,
+  ) {
+    this.#createsTopics = createsTopics
     this.#engine = engine
     this.#groupId = groupId
     this.#options = options
@@ -89,8 +116,21 @@ export class RetryPolicy {
     return topic === this.#options.deadLetterTopic
   }
 
+  /** Returns the retry topics to read along with `sources`, and creates those that are missing. */
+  async resolveTopics(sources: readonly string[]): Promise<string[]> {
+    this.#sources = sources.filter((topic) => !this.owns(topic))
+    for (const topic of this.topics) await this.#createIfMissing(topic, this.#sources)
+    return [...this.topics, ...(await this.#otherTopics()), ...(await this.#redriveTopics())]
+  }
+
+  /** After a failure, the broker may still create the topic on first use, and otherwise that use reports the error. */
+  async #createIfMissing(topic: string, sources: readonly string[]): Promise<void> {
+    if (!this.#createsTopics || this.#engine.metadata.topic(topic) !== null) return
+    await createParkingTopic(this.#engine, topic, sources).catch(() => {})
+  }
+
   /** The existing retry topics that the group has read with other `delaysMs`. Records may still be waiting there. */
-  async otherTopics(): Promise<string[]> {
+  async #otherTopics(): Promise<string[]> {
     const prefix = `${this.#groupId}.retry.`
     for (const { topic } of await fetchCommittedOffsets(this.#engine, this.#groupId, {})) {
       const delay = topic.startsWith(prefix) ? topic.slice(prefix.length) : ''
@@ -120,18 +160,16 @@ export class RetryPolicy {
   }
 
   /**
-   * Returns the topic for redriven records, and creates it if `create` is true. Returns nothing if it cannot be used:
-   * the group can still work, and a redrive rejects its dead letters.
+   * Returns the topic for redriven records. Returns nothing if it cannot be used: the group can still work, and a
+   * redrive rejects its dead letters.
    */
-  async redriveTopics(create: boolean): Promise<string[]> {
+  async #redriveTopics(): Promise<string[]> {
     const name = this.#redriveTopic
     if (name === null) return []
-    const topics = new Topics(this.#engine)
-    let problem = (await partial(topics.describe(name))).failed.get(name)
-    if (problem?.code === 'UNKNOWN_TOPIC_OR_PARTITION' && create) {
-      problem = (await partial(topics.create(name))).failed.get(name)
-    }
-    if (problem === undefined || problem.code === 'TOPIC_ALREADY_EXISTS') return [name]
+    const problem = this.#createsTopics
+      ? await createParkingTopic(this.#engine, name, this.#sources)
+      : ((await partial(new Topics(this.#engine).describe(name))).failed.get(name) ?? null)
+    if (problem === null) return [name]
     const remedy = TOPIC_NAME.test(name)
       ? `Create topic "${name}", and allow the group to read it`
       : `Choose another \`groupId\`, because "${name}" is not a valid topic name`
@@ -201,6 +239,7 @@ export class RetryPolicy {
     call: (record: R) => unknown,
     spans: Spans,
     isStale: () => boolean,
+    park: Park,
   ): Promise<typeof INTERRUPTED | null> {
     const { attempts = 1 } = this.#options
     for (let failed = 0; ; failed++) {
@@ -213,7 +252,7 @@ export class RetryPolicy {
       } catch (error) {
         const isRetriable = !isNonRetriable(error)
         if (!isRetriable || failed + 1 >= attempts) {
-          await this.routeFailure(raw, error, isRetriable, span, attempt, spans.decrypted)
+          await this.routeFailure(raw, { error, isRetriable, span, attempt, decrypted: spans.decrypted }, park)
           return null
         }
         if (isStale()) return INTERRUPTED
@@ -222,20 +261,9 @@ export class RetryPolicy {
     }
   }
 
-  /**
-   * Moves a record to the next retry topic, or to the dead letter topic. If `isRetriable` is false, another attempt is
-   * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic. The record
-   * stays in the trace of `span`, the failed attempt. `attempt` and `decrypted` are absent if the record never
-   * reached the handler.
-   */
-  async routeFailure(
-    raw: ConsumerRecord,
-    error: unknown,
-    isRetriable: boolean,
-    span: OpenSpan | null,
-    attempt?: number,
-    decrypted?: DecryptedTopics,
-  ): Promise<void> {
+  /** Moves a record to the next retry topic, or to the dead letter topic. Throws its error if there is none. */
+  async routeFailure(raw: ConsumerRecord, failure: Failure, park: Park): Promise<AddressedRecord> {
+    const { error, isRetriable, span, attempt, decrypted } = failure
     const next = isRetriable ? this.#topicAfter(raw.topic) : undefined
     const to = next ?? this.#options.deadLetterTopic
     if (to === undefined) throw error
@@ -255,13 +283,18 @@ export class RetryPolicy {
     }
     const record = { key: raw.key, value: raw.value, headers }
     span?.adopt(record)
-    await this.#producer.send(to, record).catch((failure: unknown) => {
-      // The size limit applies after compression, so the original may have fitted only because it was compressed.
-      if (!(failure instanceof KafkaError && failure.code === 'MESSAGE_TOO_LARGE')) throw failure
-      return this.#producer.send(to, record, { compression: 'gzip' })
-    })
+    await this.#createIfMissing(to, this.#sources.length > 0 ? this.#sources : [raw.topic])
+    const parked = { topic: to, record }
+    await park(parked)
     this.#engine.world.logger.log('warn', 'failed to process a record', { topic, partition, offset, to, reason })
+    return parked
   }
+
+  /** The `Park` of a consumer without transactions. */
+  readonly write: Park = (parked) =>
+    writeParked(this.#engine, [parked], (compression) =>
+      this.#producer.send(parked.topic, parked.record, { compression }),
+    )
 
   close(): Promise<void> {
     return this.#producer.close()
@@ -277,7 +310,8 @@ export function retryPolicyOf(engine: Engine, options: ConsumerOptions<Subscript
   if (retry === undefined) return null
   checkOptions('`retry`', retry, RETRY_OPTIONS)
   if (groupId === undefined || !autoCommit) {
-    const message = '`retry` requires a `groupId`, and commits offsets itself: omit `autoCommit: false`'
+    const message =
+      '`retry` requires a `groupId`, and commits offsets itself: omit `autoCommit: false`. For transactions, set `exactlyOnce`'
     throw new KafkaError('INVALID_ARGUMENT', message)
   }
   if (retry.deadLetterTopic !== undefined && options.isolationLevel === 'read_uncommitted') {
@@ -294,5 +328,5 @@ export function retryPolicyOf(engine: Engine, options: ConsumerOptions<Subscript
       '".", "_" and "-". Choose another `groupId`'
     throw new KafkaError('INVALID_ARGUMENT', message)
   }
-  return new RetryPolicy(engine, groupId, retry, topics)
+  return new RetryPolicy(engine, groupId, retry, topics, options.allowAutoTopicCreation ?? true)
 }

@@ -1,5 +1,5 @@
 import type { Batch } from './batch.ts'
-import { type Feed, MAX_POLL_RECORDS } from './feed.ts'
+import { type Feed, MAX_POLL_RECORDS, type RecordHandler } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
 import { INTERRUPTED } from './retry.ts'
 
@@ -13,7 +13,7 @@ const DRAIN_TIMEOUT_MS = 5000
 /** Calls `eachRecord` concurrently across keys, and sequentially within a key. */
 export class KeyedRun<R extends AnyRecord> {
   readonly #feed: Feed<R>
-  readonly #eachRecord: (record: R) => unknown
+  readonly #eachRecord: RecordHandler<R>
   readonly #concurrency: number
   readonly #hasFailed: () => boolean
   readonly #fail: (error: unknown) => void
@@ -24,7 +24,7 @@ export class KeyedRun<R extends AnyRecord> {
 
   constructor(
     feed: Feed<R>,
-    eachRecord: (record: R) => unknown,
+    eachRecord: RecordHandler<R>,
     concurrency: number,
     hasFailed: () => boolean,
     fail: (error: unknown) => void,
@@ -62,7 +62,13 @@ export class KeyedRun<R extends AnyRecord> {
       }
       const raw = batch.raw[next]!
       const acknowledge = batch.track(raw, this.#feed.inFlight)
-      const started = { batch, raw, record: batch.records[next++]!, acknowledge, release: this.#feed.retain(batch.from) }
+      const started = {
+        batch,
+        raw,
+        record: batch.records[next++]!,
+        acknowledge,
+        release: this.#feed.retain(batch.from),
+      }
       this.#pendingCount++
       if (queue !== undefined) {
         queue.push(started)

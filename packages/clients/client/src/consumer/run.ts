@@ -1,13 +1,14 @@
 import { isThenable } from '../callbacks.ts'
 import type { Batch, RecordBatch } from './batch.ts'
-import { type Feed, MAX_POLL_RECORDS } from './feed.ts'
+import type { Output } from './exactly-once/output.ts'
+import { type Feed, MAX_POLL_RECORDS, type RecordHandler } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
 import { INTERRUPTED } from './retry.ts'
 import { KeyedRun } from './run-by-key.ts'
 
 type AnyRecord = ConsumerRecord<unknown, unknown>
 
-/** Options of `Consumer.run`. Set either `eachRecord` or `eachBatch`. */
+/** Options of `Consumer.run`. Set one of `eachRecord`, `eachBatch` and `transform`. */
 export interface RunOptions<R extends AnyRecord> {
   /** Called with each record. It counts as processed when the promise resolves. */
   readonly eachRecord?: (record: R) => unknown
@@ -17,6 +18,11 @@ export interface RunOptions<R extends AnyRecord> {
    * `batch.isStale` is true, only resolved records count. Other records are redelivered.
    */
   readonly eachBatch?: (batch: RecordBatch<R>) => unknown
+  /**
+   * Replaces `eachRecord` in a consumer with `exactlyOnce`. What it sends to `output` is committed together with the
+   * record's offset. If it throws, or `seek` interrupts it, that output is discarded.
+   */
+  readonly transform?: (record: R, output: Output) => unknown
   /** If false, only records that are resolved with `batch.resolve` count as processed. Default true. */
   readonly autoResolve?: boolean
   /**
@@ -39,7 +45,8 @@ export interface RunOptions<R extends AnyRecord> {
  * Failed records are not resolved, so the next run begins with them.
  */
 export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOptions<R>): Promise<void> {
-  const { eachRecord, eachBatch, concurrency = 1, orderedBy = 'partition', maxBatchRecords = Infinity } = options
+  const eachRecord = options.transform ?? options.eachRecord
+  const { eachBatch, concurrency = 1, orderedBy = 'partition', maxBatchRecords = Infinity } = options
   const failures: unknown[] = []
   const hasFailed = (): boolean => failures.length > 0
   const fail = (error: unknown): void => {
@@ -73,7 +80,7 @@ export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOption
 async function processRecords<R extends AnyRecord>(
   feed: Feed<R>,
   batch: Batch<R>,
-  eachRecord: (record: R) => unknown,
+  eachRecord: RecordHandler<R>,
   isCancelled: () => boolean,
 ): Promise<void> {
   const { records } = batch

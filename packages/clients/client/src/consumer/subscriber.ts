@@ -103,19 +103,15 @@ export class Subscriber {
 
   /** Returns the names of all topics that a group reads, with pattern matches and retry topics. */
   async #resolve(topics: readonly Subscription[]): Promise<string[]> {
-    const { engine, feed, allowAutoTopicCreation } = this.#host
+    const { engine, feed } = this.#host
     const patterns = topics.filter((topic) => topic instanceof RegExp)
-    const names = new Set([
-      ...topics.flatMap((topic) => (topic instanceof RegExp ? [] : nameOf(topic))),
-      ...(feed.retry?.topics ?? []),
-      ...((await feed.retry?.otherTopics()) ?? []),
-      ...((await feed.retry?.redriveTopics(allowAutoTopicCreation)) ?? []),
-    ])
+    const names = new Set(topics.flatMap((topic) => (topic instanceof RegExp ? [] : nameOf(topic))))
     await this.#requireTopics([...names])
     const all = patterns.length === 0 ? [] : await engine.allTopics()
     for (const { name, isInternal } of all) {
       if (!isInternal && feed.retry?.isDeadLetterTopic(name) !== true && includesTopic(patterns, name)) names.add(name)
     }
+    for (const name of await this.#requireTopics((await feed.retry?.resolveTopics([...names])) ?? [])) names.add(name)
     return [...names].sort()
   }
 

@@ -8,7 +8,7 @@ import { requireSync } from '../callbacks.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchControlResources } from '../engine/security-context.ts'
 import { KafkaError } from '../errors.ts'
-import type { ProducerRecord } from '../producer/record.ts'
+import { type ProducerRecord, sizeOfRecord } from '../producer/record.ts'
 import { HEADER, originalPartitionOf, redriveTopicOf, STREAMS_HEADER, withoutFailureHeaders } from './headers.ts'
 import type { Ledger, OffsetSpan } from './ledger.ts'
 import type { DeadLetter, DeadLetterSource } from './read.ts'
@@ -94,7 +94,7 @@ export async function redrive(
         continue
       }
       moves.push({ partition: letter.partition, offset: letter.offset, span, to })
-      bytes += sizeOf(letter)
+      bytes += sizeOfRecord(to.record)
       if (moves.length >= size || bytes >= MAX_TRANSACTION_BYTES) await flush()
     }
     if (moves.length > 0) await flush()
@@ -106,10 +106,6 @@ function isSelected(letter: DeadLetter, { group, filter }: RedriveOptions): bool
   return (
     (group === undefined || letter.group === group) && (filter === undefined || requireSync('filter', filter(letter)))
   )
-}
-
-function sizeOf(letter: DeadLetter): number {
-  return [letter, ...letter.headers].reduce((sum, { key, value }) => sum + (key?.length ?? 0) + (value?.length ?? 0), 0)
 }
 
 /** Yields each record with the offsets up to the next one, so the spans of all records cover the whole range. */

@@ -9,9 +9,11 @@ import type { AdminCallOptions } from '../admin/partial.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
-import type { ProducerRecord } from '../producer/record.ts'
+import type { AddressedRecord, ProducerRecord, RecordOptions } from '../producer/record.ts'
 import type { Transaction } from '../producer/transaction.ts'
+import { HEADER } from './headers.ts'
 import type { Ledger, OffsetSpan } from './ledger.ts'
+import { writeParked } from './parking.ts'
 
 /** A dead letter to redrive. */
 export interface Move {
@@ -20,7 +22,7 @@ export interface Move {
   /** Includes adjacent offsets without records, such as transaction markers, so they do not count as waiting. */
   readonly span: OffsetSpan
   /** null only marks the dead letter as redriven. */
-  readonly to: { readonly topic: string; readonly record: ProducerRecord } | null
+  readonly to: AddressedRecord | null
 }
 
 /** Consumers with `read_committed` wait this long behind the open transaction of a killed redrive. */
@@ -43,7 +45,6 @@ export class RedriveWriter {
   #producer: Producer | null = null
   /** The offset after the last entry of this writer. */
   #writtenEndOffset = 0
-  #compression: 'none' | 'gzip' = 'none'
 
   constructor(engine: Engine, ledger: Ledger, logRanges: readonly OffsetRange[], options: AdminCallOptions) {
     this.#engine = engine
@@ -53,17 +54,18 @@ export class RedriveWriter {
   }
 
   /** Commits the ordered moves of one partition. Resolves to those that no concurrent redrive committed first. */
-  async commit(moves: readonly Move[]): Promise<readonly Move[]> {
+  commit(moves: readonly Move[]): Promise<readonly Move[]> {
+    // The limit of an original topic is the user's, so only those of retry topics are raised.
+    const parked = moves.flatMap(({ to }) => (to?.record.headers?.[HEADER.redrivenFrom] === undefined ? [] : to))
+    return writeParked(this.#engine, parked, (compression) => this.#commit(moves, { compression }))
+  }
+
+  async #commit(moves: readonly Move[], options: RecordOptions): Promise<readonly Move[]> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#attempt(moves)
+        return await this.#attempt(moves, options)
       } catch (error) {
         await this.#closeProducer()
-        // The size limit applies after compression, so a dead letter may have fitted only because it was compressed.
-        if (error instanceof KafkaError && error.code === 'MESSAGE_TOO_LARGE' && this.#compression === 'none') {
-          this.#compression = 'gzip'
-          continue
-        }
         if (!(error instanceof KafkaError) || !FENCED_ERRORS.has(error.code) || attempt >= MAX_ATTEMPTS) throw error
         await this.#untilQuiet()
       }
@@ -77,7 +79,7 @@ export class RedriveWriter {
     if (this.#options.signal?.aborted !== true) await this.#ledger.readTo(this.#writtenEndOffset)
   }
 
-  async #attempt(moves: readonly Move[]): Promise<readonly Move[]> {
+  async #attempt(moves: readonly Move[], options: RecordOptions): Promise<readonly Move[]> {
     const ledger = this.#ledger
     const isFirst = this.#producer === null
     if (isFirst) await ledger.create()
@@ -85,14 +87,13 @@ export class RedriveWriter {
       transactionalId: ledger.name,
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
       allowAutoTopicCreation: false,
-      compression: this.#compression,
       // A redriven record stays in the trace of its failure.
       traced: 'none',
     })
     const { left, end } = await this.#producer.transact(async (transaction) => {
       // Earlier writers are fenced now, so the ledger is complete. It stays so until this one is fenced.
       if (isFirst) await this.#catchUp()
-      return await this.#write(transaction, moves, isFirst ? ledger.tombstones(this.#logRanges) : [])
+      return await this.#write(transaction, moves, isFirst ? ledger.tombstones(this.#logRanges) : [], options)
     })
     this.#writtenEndOffset = Math.max(this.#writtenEndOffset, end)
     return left
@@ -102,13 +103,14 @@ export class RedriveWriter {
     transaction: Transaction,
     moves: readonly Move[],
     tombstones: readonly ProducerRecord[],
+    options: RecordOptions,
   ): Promise<{ readonly left: readonly Move[]; readonly end: number }> {
     const ledger = this.#ledger
     const left = moves.filter((move) => !ledger.has(move))
     if (left.length === 0) return { left, end: 0 }
     const spans = left.map(({ span }) => span)
     const entries = transaction.sendBatch(ledger.name, [...tombstones, ledger.entryOf(left[0]!, spans)])
-    const records = left.flatMap(({ to }) => (to === null ? [] : transaction.send(to.topic, to.record)))
+    const records = left.flatMap(({ to }) => (to === null ? [] : transaction.send(to.topic, to.record, options)))
     const [written] = await Promise.all([entries, ...records])
     return { left, end: Number(written.at(-1)!.offset) + 1 }
   }

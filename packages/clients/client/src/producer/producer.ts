@@ -1,13 +1,13 @@
 import { type EncryptionObserver, option, settledWithin, untilAborted } from '@ottla/base'
 import { checkOptions } from '../check-options.ts'
-import { NO_HEADERS } from '../consumer/record.ts'
 import { abortedError } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError, kafkaJsUsageError, toError } from '../errors.ts'
 import type { ProducerMetrics } from '../metrics.ts'
-import type { Encoded, Serde, SerdeContext, Topic, TypedTopic } from '../topic.ts'
+import type { Encoded, Topic, TypedTopic } from '../topic.ts'
 import { Spans } from '../tracing/spans.ts'
 import { Accumulator } from './accumulator.ts'
+import { encodeRecords } from './encode.ts'
 import type { ProducerOptions, ProducerSettings } from './options.ts'
 import { PendingSend, type RecordMetadata } from './pending-send.ts'
 import { type ProducerRecord, type RecordOptions, SEND_OPTIONS, type SendOptions } from './record.ts'
@@ -287,7 +287,7 @@ export class Producer {
       this.#sender.recordCounts,
       this.#settings.atomicSends,
     )
-    const encoded = this.#encode(topic, records, encryption)
+    const encoded = encodeRecords(this.#engine, topic, records, encryption)
     if (Array.isArray(encoded)) queue.add({ records: encoded, pendingSend })
     else this.#addWhenSerialized(queue, encoded as Promise<QueuedRecord[]>, pendingSend)
     return pendingSend.promise
@@ -308,39 +308,6 @@ export class Producer {
       (error: unknown) => queue.withdraw(pending, toError(error)),
     )
   }
-
-  #encode<K, V>(
-    topic: string | Topic<K, V>,
-    records: readonly ProducerRecord<K, V>[],
-    encryption: EncryptionObserver | undefined,
-  ): QueuedRecord[] | Promise<QueuedRecord[]> {
-    const now = this.#engine.world.clock.now()
-    const context = { registry: this.#engine.options.registry, encryption }
-    const encodedRecords: QueuedRecord[] = []
-    const pendingSerializations: (() => Promise<unknown>)[] = []
-    for (const record of records) {
-      const { timestamp = now } = record
-      const partition = Number(record.partition ?? -1)
-      if (!Number.isInteger(partition)) {
-        throw invalidArgument(`\`partition\` must be an integer, but is ${record.partition}.`)
-      }
-      if (typeof timestamp !== 'bigint' && !Number.isFinite(timestamp)) {
-        throw invalidArgument(`\`timestamp\` must be a number of ms since 1970, but is ${String(timestamp)}.`)
-      }
-      const headers = record.headers === undefined || record.headers === NO_HEADERS ? [] : headersOf(record.headers)
-      const key = encode(topic, 'key', record.key ?? null, headers, context)
-      const value = encode(topic, 'value', record.value, headers, context)
-      const encoded = { key, value, headers, partition, timestamp }
-      encodedRecords.push(encoded as QueuedRecord)
-      if (key instanceof Promise) pendingSerializations.push(async () => Object.assign(encoded, { key: await key }))
-      if (value instanceof Promise) {
-        pendingSerializations.push(async () => Object.assign(encoded, { value: await value }))
-      }
-    }
-    return pendingSerializations.length === 0
-      ? encodedRecords
-      : Promise.all(pendingSerializations.map((finish) => finish())).then(() => encodedRecords)
-  }
 }
 
 function invalidArgument(message: string): KafkaError {
@@ -348,62 +315,3 @@ function invalidArgument(message: string): KafkaError {
 }
 
 const DEFAULT_CLOSE_TIMEOUT_MS = 30_000
-
-type HeaderList = (readonly [string, Encoded | null])[]
-
-function encode<K, V>(
-  topic: string | Topic<K, V>,
-  part: SerdeContext['part'],
-  value: K | V | null,
-  headers: HeaderList,
-  { registry, encryption }: Pick<SerdeContext, 'registry' | 'encryption'>,
-): Encoded | null | Promise<Encoded | null> {
-  if (value === null) return null
-  if (value === undefined) throw invalidArgument('a record requires a `value`. For a tombstone, use `value: null`.')
-  if (typeof topic === 'string') {
-    if (isEncoded(value)) return value
-    throw notEncodedError(
-      `the ${part} for topic "${topic}"`,
-      value,
-      ' Convert it, or send it to a typed topic with a serde.',
-    )
-  }
-  const result = (topic[part] as Serde<K | V>).serialize(value, {
-    topic: topic.name,
-    part,
-    registry,
-    encryption,
-    addHeader: (name, headerValue) => void headers.push(encodeHeader(name, headerValue)),
-  })
-  if (isEncoded(result)) return result
-  const check = (bytes: unknown): Encoded | null => {
-    if (bytes === null || isEncoded(bytes)) return bytes
-    throw notEncodedError(`the serialized ${part} for topic "${topic.name}"`, bytes)
-  }
-  if (typeof (result as Promise<unknown> | undefined)?.then !== 'function') return check(result)
-  const later = Promise.resolve(result).then(check)
-  // Avoids an unhandled rejection if a later record of the same call throws.
-  later.catch(() => {})
-  return later
-}
-
-/** Checked early, because a wrong type would fail the other records of its batch. */
-function isEncoded(value: unknown): value is Encoded {
-  // `instanceof` would reject the bytes of another realm, such as those of Jest.
-  return typeof value === 'string' || (ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1)
-}
-
-function notEncodedError(what: string, value: unknown, advice = ''): KafkaError {
-  return invalidArgument(`${what} must be a string, a Uint8Array or null, but has type ${typeof value}.${advice}`)
-}
-
-function encodeHeader(name: string, value: unknown): HeaderList[number] {
-  if (value === null || isEncoded(value)) return [name, value]
-  throw notEncodedError(`header "${name}"`, value)
-}
-
-function headersOf(headers: NonNullable<ProducerRecord['headers']>): HeaderList {
-  return Object.entries(headers).flatMap(([name, value]) =>
-    Array.isArray(value) ? value.map((headerValue) => encodeHeader(name, headerValue)) : [encodeHeader(name, value)],
-  )
-}

@@ -16,6 +16,26 @@ export interface ProducerRecord<K = Encoded, V = Encoded> {
   readonly timestamp?: number | bigint
 }
 
+/** A serialized record with its destination. */
+export interface AddressedRecord {
+  readonly topic: string
+  readonly record: ProducerRecord
+}
+
+/** The most that the lengths of a header's name and value take. */
+const HEADER_OVERHEAD_BYTES = 10
+
+/** The bytes of the key, the value and the headers, before compression. */
+export function sizeOfRecord({ key, value, headers = {} }: ProducerRecord): number {
+  let bytes = Buffer.byteLength(key ?? '') + Buffer.byteLength(value ?? '')
+  for (const [name, values] of Object.entries(headers)) {
+    for (const header of [values].flat()) {
+      bytes += HEADER_OVERHEAD_BYTES + Buffer.byteLength(name) + Buffer.byteLength(header ?? '')
+    }
+  }
+  return bytes
+}
+
 /** Options for the records of one call. */
 export interface RecordOptions {
   /** Default: the compression of the producer. */

@@ -225,6 +225,12 @@ export function adoptByHeaders(record: object): void {
   contexts.set(record, ROOT_CONTEXT)
 }
 
+/** Lets a record that is sent later continue the trace that is active now. */
+export function adoptActiveSpan(record: object): void {
+  const active = openTelemetry()?.context?.active()
+  if (active !== undefined) contexts.set(record, active)
+}
+
 function positionAttributes({
   partition,
   offset,

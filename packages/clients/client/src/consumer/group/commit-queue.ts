@@ -4,9 +4,10 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { KafkaError } from '../../errors.ts'
 import { type AssignedPartition, keyOf } from '../assigned-partition.ts'
+import type { CommitTurn, OutputCommitter } from '../exactly-once/output-committer.ts'
 import type { CloseTimeouts } from './close-timeouts.ts'
 import { commitOffsets, fetchCommitted, type OffsetAndMetadata } from './group-offsets.ts'
-import type { ConsumerGroupMetadata } from './membership.ts'
+import { type ConsumerGroupMetadata, transactionalCommitters } from './membership.ts'
 import type { RewindGuard } from './rewind-guard.ts'
 
 /** What a member was and owned when it chose its offsets. */
@@ -23,6 +24,7 @@ interface CommitHost {
   readonly partitions: ReadonlyMap<string, AssignedPartition>
   readonly closeTimeouts: CloseTimeouts
   readonly rewindGuard: RewindGuard
+  readonly outputs: OutputCommitter | null
   claim(): Claim
   /** Settles when the coordinator accepts commits again. */
   awaitGeneration(): Promise<void>
@@ -47,7 +49,8 @@ export class CommitQueue {
   readonly #host: CommitHost
   readonly #turns = new Mutex()
   /** The last entry, while it has not started and later commits can share its request. */
-  #shared: { readonly claim: Claim; readonly offsets: Map<string, OffsetAndMetadata>; done: Promise<void> } | null = null
+  #shared: { readonly claim: Claim; readonly offsets: Map<string, OffsetAndMetadata>; done: Promise<void> } | null =
+    null
   #count = 0
 
   constructor(host: CommitHost) {
@@ -77,8 +80,10 @@ export class CommitQueue {
     })
   }
 
-  /** Commits what is processed when its turn comes. */
+  /** Commits what is processed when its turn comes, together with the output of an exactly-once consumer. */
   commitProcessed(partitions: readonly AssignedPartition[]): Promise<void> {
+    const { outputs } = this.#host
+    if (outputs !== null) return this.#enqueue(() => outputs.commit(partitions, this.#transactionTurn))
     return this.inTurn(
       (send) => send(partitions.filter(({ progress }) => progress.needsCommit).map(processedOffsetOf)),
       { timeoutMs: COMMIT_TIMEOUT_MS },
@@ -103,6 +108,19 @@ export class CommitQueue {
   /** Waits up to `timeoutMs` for the commits that were requested so far. */
   drain(timeoutMs: number): Promise<void> {
     return settledWithin(this.#host.engine.world.clock, timeoutMs, drained(this.#turns))
+  }
+
+  readonly #transactionTurn: CommitTurn = {
+    annotate: (offset) => this.#host.annotate(offset),
+    onCommitted: () => void this.#count++,
+    groupMetadata: () => {
+      const claim = this.#host.claim()
+      const metadata = { ...claim.identity }
+      transactionalCommitters.set(metadata, (offsets, send) =>
+        this.#sendAsOwner(claim, offsets, (identity) => send(identity, offsets)),
+      )
+      return metadata
+    },
   }
 
   #enqueue<T>(work: () => Promise<T>): Promise<T> {

@@ -5,6 +5,8 @@ import type { Engine } from '../../engine/engine.ts'
 import { DEFAULT_METADATA_MAX_AGE_MS } from '../../engine/options.ts'
 import { isOutage, KafkaError, toError } from '../../errors.ts'
 import { type AssignedPartition, keyOf } from '../assigned-partition.ts'
+import { exactlyOnceError } from '../exactly-once/options.ts'
+import { COMMIT_BACKOFF_MS } from '../exactly-once/output-committer.ts'
 import type { Feed } from '../feed.ts'
 import type { Fetcher } from '../fetcher.ts'
 import { type FetchSettings, resetPolicyOf } from '../options.ts'
@@ -46,7 +48,7 @@ export class GroupSession implements Assignee {
   #joinTimer: Timer | null = null
   /** Revoked partitions whose records are still being processed. */
   #revokedInProgress: { readonly partition: AssignedPartition; readonly identity: ConsumerGroupMetadata }[] = []
-  /** Counts assignments, and remembers which one has added each partition. */
+  /** Counts assignments, and remembers which one has added each partition that starts at a committed offset. */
   #assignmentVersion = 0
   readonly #assignedAtVersion = new WeakMap<AssignedPartition, number>()
   #commitTimer: Timer | null = null
@@ -82,6 +84,7 @@ export class GroupSession implements Assignee {
       partitions: fetcher.partitions,
       closeTimeouts: this.#closeTimeouts,
       rewindGuard: this.#rewindGuard,
+      outputs: feed.outputs,
       claim: () => this.#claim(),
       awaitGeneration: () => this.#awaitGeneration(),
       annotate: (offset) => this.#withRetryMetadata(offset),
@@ -90,7 +93,7 @@ export class GroupSession implements Assignee {
       clock,
       commits: this.commits,
       partitions: fetcher.partitions,
-      mayUseTransactions: !settings.autoCommit,
+      mayUseTransactions: this.#mayUseTransactions,
       committed: (partitions, timeoutMs) => engine.deadline(timeoutMs).within(this.committed(partitions)),
       onError: (error) =>
         this.#log('info', 'failed to refresh the offsets of quiet partitions', toError(error).message),
@@ -99,6 +102,11 @@ export class GroupSession implements Assignee {
     this.#pollTimer = new PollTimer(clock, settings.maxPollIntervalMs, fetcher.partitions, (partition) => {
       this.#onPollTimeout(partition).catch((error: unknown) => this.failed(error as Error))
     })
+  }
+
+  /** If so, a processed record is not final: its transaction may still abort. */
+  get #mayUseTransactions(): boolean {
+    return !this.settings.autoCommit || this.#feed.outputs !== null
   }
 
   get identity(): ConsumerGroupMetadata {
@@ -116,6 +124,7 @@ export class GroupSession implements Assignee {
     const claim = former === undefined ? this.#claim() : { identity: former, holds: () => false }
     const metadata = { ...claim.identity }
     transactionalCommitters.set(metadata, async (requested, send) => {
+      if (this.#feed.outputs !== null) throw exactlyOnceError('commits offsets itself. Send records to `output`')
       const offsets = this.#feed.committable(requested, true)
       if (offsets.length > 0) await this.commits.addToTransaction(claim, offsets, (identity) => send(identity, offsets))
     })
@@ -253,7 +262,8 @@ export class GroupSession implements Assignee {
       await membership.leave(`processing ${topic}-${partition} exceeded maxPollIntervalMs`)
     }
     while (!this.#isClosing && (await this.#feed.settle(removed, SETTLE_TIMEOUT_MS)));
-    if ((this.#state as MemberState) === stalled && !this.#feed.stopped) this.#start(membership instanceof ConsumerMember)
+    const isStillStalled = (this.#state as MemberState) === stalled
+    if (isStillStalled && !this.#feed.stopped) this.#start(membership instanceof ConsumerMember)
   }
 
   /** Commits all processed records, and leaves the group. */
@@ -411,8 +421,7 @@ export class GroupSession implements Assignee {
 
   async #drop(partitions: readonly TopicPartition[], identity: ConsumerGroupMetadata): Promise<void> {
     const removed = this.#findAssigned(partitions)
-    // Without `autoCommit`, a processed record is not final: it may be part of a transaction that is now aborted.
-    if (this.settings.autoCommit || this.keepsLostProgress) {
+    if (!this.#mayUseTransactions || this.keepsLostProgress) {
       this.#starts.rememberLost(removed, this.settings.maxPollIntervalMs + SETTLE_TIMEOUT_MS)
     }
     this.#remove(removed, identity)
@@ -484,12 +493,16 @@ export class GroupSession implements Assignee {
   }
 
   #claim(): Claim {
+    const { membership } = this.#state
     const version = this.#assignmentVersion
     const isHeld = ({ topic, partition }: TopicPartition): boolean => {
       const assigned = this.#fetcher.partitions.get(keyOf(topic, partition))
-      return assigned !== undefined && (this.#assignedAtVersion.get(assigned) ?? Infinity) <= version
+      return assigned !== undefined && (this.#assignedAtVersion.get(assigned) ?? 0) <= version
     }
-    return { identity: this.identity, holds: (partitions) => this.#state.membership !== null && partitions.every(isHeld) }
+    return {
+      identity: this.identity,
+      holds: (partitions) => this.#state.membership === membership && partitions.every(isHeld),
+    }
   }
 
   /** A classic generation is incomplete for a whole session if the group's leader dies during the rebalance. */
@@ -498,15 +511,15 @@ export class GroupSession implements Assignee {
     if (pending !== undefined) await settledWithin(this.#engine.world.clock, this.settings.rebalanceTimeoutMs, pending)
   }
 
-  startAutoCommit(): void {
+  startAutoCommit(minDelayMs = 0): void {
     const { autoCommit, autoCommitIntervalMs } = this.settings
     if (!autoCommit || this.#isClosing || this.#commitTimer !== null) return
     // A consumer that uses `assign` has no membership, so its offsets would expire even while it runs.
     if (this.#state.kind === 'idle') this.#refresher.start()
-    this.#commitTimer = this.#engine.world.clock.schedule(autoCommitIntervalMs, () => {
+    this.#commitTimer = this.#engine.world.clock.schedule(Math.max(autoCommitIntervalMs, minDelayMs), () => {
       void this.#tryCommit([...this.#fetcher.partitions.values()]).then(() => {
         this.#commitTimer = null
-        this.startAutoCommit()
+        this.startAutoCommit(this.#feed.outputs?.failure ? COMMIT_BACKOFF_MS : 0)
       })
     })
   }

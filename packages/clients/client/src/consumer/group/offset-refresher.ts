@@ -65,9 +65,9 @@ export class OffsetRefresher {
       })
       await send(offsets)
     }
-    await this.#whileHeld(quiet, () => commits.inTurn(recommit, { timeoutMs: REFRESH_TIMEOUT_MS, isRefresh: true })).catch(
-      (error: unknown) => this.#host.onError(error),
-    )
+    await this.#whileHeld(quiet, () =>
+      commits.inTurn(recommit, { timeoutMs: REFRESH_TIMEOUT_MS, isRefresh: true }),
+    ).catch((error: unknown) => this.#host.onError(error))
   }
 
   /**
@@ -77,7 +77,9 @@ export class OffsetRefresher {
   initialize(partitions: readonly AssignedPartition[], lookup: Promise<unknown>): Promise<void> {
     const commitStarts = async (send: SendOffsets): Promise<void> => {
       const stored = await this.#host.committed(partitions, COMMIT_TIMEOUT_MS)
-      await send(partitions.filter(({ progress }, i) => stored[i] === null && progress.needsCommit).map(processedOffsetOf))
+      await send(
+        partitions.filter(({ progress }, i) => stored[i] === null && progress.needsCommit).map(processedOffsetOf),
+      )
     }
     return this.#whileHeld(this.#host.mayUseTransactions ? partitions : [], async () => {
       // One partition without a leader must not leave the others without an offset.

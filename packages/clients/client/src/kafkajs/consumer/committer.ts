@@ -155,9 +155,10 @@ export class Committer {
   async commitOutstanding(isRebalance: boolean): Promise<void> {
     if (!this.#config.autoCommit) return
     const { progress, logger } = this.#context
-    await this.#commitInTurn(() => progress.uncommitted().filter(({ awaitsCommit }) => isRebalance || awaitsCommit)).catch(
-      (error: unknown) =>
-        logger.warn('Failed to commit offsets, so some messages will be processed again', { error: String(error) }),
+    await this.#commitInTurn(() =>
+      progress.uncommitted().filter(({ awaitsCommit }) => isRebalance || awaitsCommit),
+    ).catch((error: unknown) =>
+      logger.warn('Failed to commit offsets, so some messages will be processed again', { error: String(error) }),
     )
   }
 

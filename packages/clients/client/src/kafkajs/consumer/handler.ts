@@ -25,6 +25,8 @@ interface HandlerContext {
   readonly spans: Spans
   readonly clock: Clock
   readonly logger: Logger
+  /** Resolves if the failed message is now a dead letter, and otherwise rejects. */
+  park(partitionKey: string, record: ConsumerRecord, error: unknown): Promise<void>
   isRunning(): boolean
   emit(event: keyof ConsumerEvents, payload: object): void
   /** Pauses a partition. Returns the function that resumes it. */
@@ -155,7 +157,15 @@ export class Handler {
       if (batch.isStale || !isCurrent(track)) return
       const payload = { ...common, message: messages[index]! }
       const span = this.#context.spans.process(record)
-      await (span === null ? this.#config.eachMessage!(payload) : span.around(() => this.#config.eachMessage!(payload)))
+      try {
+        await (span === null
+          ? this.#config.eachMessage!(payload)
+          : span.around(() => this.#config.eachMessage!(payload)))
+      } catch (error) {
+        // A shutdown or a rebalance may have caused the failure, and the message is delivered again anyway.
+        if (batch.isStale || !isCurrent(track)) throw error
+        await this.#context.park(batch.from.key, record, error)
+      }
       batch.touch()
       this.#context.progress.resolve(track, record.offset)
       if (this.#config.autoCommit) await this.#context.committer.commitIfDue()

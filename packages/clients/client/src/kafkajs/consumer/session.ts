@@ -26,6 +26,7 @@ import type { ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types
 import type { TopicPartitionOffset, TopicPartitions } from '../types/offsets.ts'
 import { Committer } from './committer.ts'
 import { finalError, isRestartable, requiresRejoin } from './crash.ts'
+import { DeadLetters } from './dead-letters.ts'
 import { FetchEvents } from './fetch-events.ts'
 import { Handler } from './handler.ts'
 import { engineOptions } from './options.ts'
@@ -42,6 +43,7 @@ interface Run {
   readonly consumer: EngineConsumer
   readonly committer: Committer
   readonly handler: Handler
+  readonly deadLetters: DeadLetters | null
   /** Replaced by each join. */
   retryCounts: RetryCounts
   hasJoined: boolean
@@ -126,6 +128,9 @@ export class Session {
       this.#client.logger.warn('consumer#run was called, but the consumer is already running', { groupId })
       return
     }
+    if (this.#options.deadLetterTopic !== undefined && !config.eachMessage) {
+      throw new KafkaJSNonRetriableError('`deadLetterTopic` requires `eachMessage`')
+    }
     this.#hasHandler = Boolean(config.eachMessage ?? config.eachBatch)
     if (!this.#hasHandler) {
       const message =
@@ -153,6 +158,7 @@ export class Session {
       .close()
       .finally(() => {
         if (this.#run?.consumer !== consumer) return
+        this.#run.deadLetters?.close().catch(() => {})
         this.#run = null
         this.#commitListeners.delete(this.#onTransactionCommitted)
       })
@@ -310,7 +316,9 @@ export class Session {
     this.#progress.restartInterval()
     for (const partition of partitions.map((position) => consumer.assigned(position))) {
       const previous = this.#uncommittedPositions.get(partition.key)
-      if (previous?.topicId === partition.topicId && partition.progress.committed < 0) consumer.seek(partition, previous.offset)
+      if (previous?.topicId === partition.topicId && partition.progress.committed < 0) {
+        consumer.seek(partition, previous.offset)
+      }
     }
     this.#uncommittedPositions.clear()
     // Unless the end is committed as the start, the next owner would skip the messages that arrive in between.
@@ -399,13 +407,30 @@ export class Session {
     const committer = new Committer(config, {
       ...shared,
       assertRunning: () => this.#assertNotReplaced(consumer),
-      onCommitted: (offsets) => this.#emit('COMMIT_OFFSETS', { ...this.#memberFields(consumer), ...offsetsOf(offsets) }),
+      onCommitted: (offsets) =>
+        this.#emit('COMMIT_OFFSETS', { ...this.#memberFields(consumer), ...offsetsOf(offsets) }),
     })
+    const { groupId, deadLetterTopic, allowAutoTopicCreation } = this.#options
+    const deadLetters =
+      deadLetterTopic === undefined
+        ? null
+        : new DeadLetters(
+            engine,
+            groupId,
+            deadLetterTopic,
+            this.#handlerRetry.retries,
+            coerceFlag(allowAutoTopicCreation, true),
+          )
     const handler = new Handler(config, {
       ...shared,
       committer,
+      park: async (key, record, error) => {
+        if (deadLetters === null) throw error
+        await deadLetters.handleFailure(key, record, error)
+        run.retryCounts.succeeded(key)
+      },
       isRunning: () => this.#consumer === consumer,
-      spans: new Spans(engine, this.#options.groupId),
+      spans: new Spans(engine, groupId),
       clock: world.clock,
       emit: (event, payload) => this.#emit(event, payload),
       pause: (topic, partition) => {
@@ -417,7 +442,8 @@ export class Session {
         return () => setPaused(false)
       },
     })
-    return { consumer, committer, handler, retryCounts: new RetryCounts(), hasJoined: false }
+    const run: Run = { consumer, committer, handler, deadLetters, retryCounts: new RetryCounts(), hasJoined: false }
+    return run
   }
 
   /** Runs the consumer until `stop`, or until the application's handler has failed as often as `retry` allows. */

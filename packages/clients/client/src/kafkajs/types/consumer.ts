@@ -24,6 +24,8 @@ import type { IHeaders } from './producer.ts'
 /** Times are in ms. */
 export interface ConsumerConfig {
   groupId: string
+  /** Not in KafkaJS. Receives a message whose `eachMessage` would otherwise crash the consumer. */
+  deadLetterTopic?: string
   /** Default: `PartitionAssigners.roundRobin`. */
   partitionAssigners?: PartitionAssigner[]
   /** Default 300 000. */

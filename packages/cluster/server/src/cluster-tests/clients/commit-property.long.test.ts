@@ -195,7 +195,7 @@ describe('a planted bug is caught', () => {
   const ignoresResult = () =>
     vi
       .spyOn(Feed.prototype, 'process')
-      .mockImplementation((_batch, _raw, record, call) => void Promise.allSettled([call(record)]))
+      .mockImplementation((_batch, _raw, record, call) => void Promise.allSettled([call(record, undefined as never)]))
 
   it.for([
     ['loop', 'skips a failed record', skipsFailedRecord],

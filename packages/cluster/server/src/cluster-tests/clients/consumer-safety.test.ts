@@ -61,7 +61,10 @@ describe('an iterator', () => {
   }
 
   it.for<[string, (consumer: Consumer) => Promise<unknown>]>([
-    ['after a feature test', async (consumer) => typeof consumer[Symbol.asyncIterator] === 'function' && firstOf(consumer)],
+    [
+      'after a feature test',
+      async (consumer) => typeof consumer[Symbol.asyncIterator] === 'function' && firstOf(consumer),
+    ],
     ['in a generator', (consumer) => firstOf(mapped(consumer))],
     [
       'that a stream has started',
@@ -69,7 +72,7 @@ describe('an iterator', () => {
         async function* started(): AsyncGenerator<unknown> {
           yield await firstOf(consumer)
         }
-        return (await Readable.from(started()).toArray())[0]
+        return (await Readable.from(started()).toArray())[0] as unknown
       },
     ],
     [
@@ -148,7 +151,9 @@ describe('a stream', () => {
 
   it('fails once a forgotten record has stopped it for `maxPollIntervalMs`', async () => {
     const { clock, consumer } = await setUp({ maxPollIntervalMs: 20_000 })
-    const sink = new WritableStream<StreamRecord>({ write: (record) => void (record.offset > 0 && record.acknowledge()) })
+    const sink = new WritableStream<StreamRecord>({
+      write: (record) => void (record.offset > 0 && record.acknowledge()),
+    })
     const failure = consumer.stream({ maxUnacknowledged: 2 }).pipeTo(sink).catch(String)
     expect(await Promise.race([failure, clock.runFor(60_000)])).toContain('offset 0 of topic "orders"')
   })

@@ -58,6 +58,26 @@ it.each(['shop:billing', 'g'.repeat(240)])(
   },
 )
 
+it('a KafkaJS consumer parks each message that has exhausted its retries, instead of crashing', async () => {
+  const { scene, clock } = await setUp(['a', 'bad', 'bad', 'bug', 'b'])
+  const consumer = scene.kafkaJs().consumer({ groupId: 'g', retry: { retries: 2 }, deadLetterTopic: 'dead' })
+  const events: string[] = []
+  consumer.on(consumer.events.CRASH, () => events.push('crash'))
+  await clock.drive(consumer.subscribe({ topics: ['orders'], fromBeginning: true }))
+  void consumer.run({
+    eachMessage: async ({ message: { offset, value } }) => {
+      events.push(offset)
+      if (String(value) === 'bug') throw new TypeError('a programming error')
+      if (String(value) === 'bad') await fail()
+    },
+  })
+  await clock.runFor(30_000)
+  expect([events.join(''), await scene.committed('g')]).toEqual(['011122234', 5])
+  const { deadLetters } = scene.outside.admin()
+  const redriven = await clock.drive(deadLetters.redrive('dead', { toOriginal: 'orders', dryRun: true }))
+  expect(redriven).toMatchObject({ redriven: 3 })
+})
+
 it('keeps its dead letter topic out of a pattern', async () => {
   const { scene, clock, member, endOf } = await setUp()
   await scene.create('orders.dead')

@@ -1,6 +1,6 @@
 /** A cluster in the simulated world, with clients whose process can be paused and whose warnings are kept. */
 import type { Logger } from '@ottla/base'
-import type { Kafka, KafkaOptions } from '@ottla/client'
+import type { ConsumerRecord, Kafka, KafkaOptions } from '@ottla/client'
 import { Kafka as KafkaJs, logLevel } from '@ottla/client/kafkajs'
 import { nodeCryptography } from '@ottla/io-node'
 import { ProcessClock, type SimClock, SimRandom } from '@ottla/io-sim'
@@ -79,6 +79,20 @@ export class Scene {
     const records = values.map((value) => ({ value, partition }))
     await this.clock.drive(kafka.producer().sendBatch(name, records))
     await this.clock.drive(kafka.close())
+  }
+
+  /** Returns the records that the topic has now. */
+  async read(
+    name: string,
+    isolationLevel: 'read_committed' | 'read_uncommitted' = 'read_committed',
+  ): Promise<ConsumerRecord[]> {
+    const consumer = this.outside.consumer({ topics: [name], autoOffsetReset: 'earliest', isolationLevel })
+    const records: ConsumerRecord[] = []
+    const run = consumer.run((record) => records.push(record))
+    do await Promise.race([run, this.clock.runFor(200)])
+    while (consumer.assignment.length === 0 || consumer.lag().some((lag) => lag.records !== 0))
+    await this.clock.drive(consumer.close())
+    return records
   }
 
   async committed(groupId: string): Promise<number | undefined> {
