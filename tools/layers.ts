@@ -354,6 +354,6 @@ export const clientInternalImporters: Readonly<Record<string, number>> = {
   'service-kit': 2,
   sql: 1,
   'sql-server': 1,
-  streams: 5,
+  streams: 6,
   testing: 1,
 }

@@ -52,9 +52,7 @@ export async function writeParked<T>(
   } catch (error) {
     if (!isTooLarge(error) || parked.length === 0) throw error
   }
-  const largest = new Map<string, number>()
-  for (const { topic, record } of parked) largest.set(topic, Math.max(largest.get(topic) ?? 0, sizeOfRecord(record)))
-  for (const [topic, bytes] of largest) await raiseLimit(engine, topic, bytes + HEADER_ROOM_BYTES)
+  await makeRoomFor(engine, parked)
   const deadline = engine.deadline(PROPAGATION_TIMEOUT_MS)
   for (;;) {
     try {
@@ -63,6 +61,13 @@ export async function writeParked<T>(
       if (!isTooLarge(error) || !(await deadline.backOff())) throw error
     }
   }
+}
+
+/** Raises the limits of the topics as far as these records need. */
+export async function makeRoomFor(engine: Engine, parked: readonly AddressedRecord[]): Promise<void> {
+  const largest = new Map<string, number>()
+  for (const { topic, record } of parked) largest.set(topic, Math.max(largest.get(topic) ?? 0, sizeOfRecord(record)))
+  for (const [topic, bytes] of largest) await raiseLimit(engine, topic, bytes + HEADER_ROOM_BYTES)
 }
 
 async function raiseLimit(engine: Engine, topic: string, bytes: number): Promise<void> {

@@ -12,6 +12,7 @@ import type { KeyValueStore } from '../state/key-value-store.ts'
 import { DEFAULT_CACHE_BYTES } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 import type { Window } from '../windows.ts'
+import { DeadLetterTopic } from './dead-letter-topic.ts'
 import { removeDeadMembers } from './dead-members.ts'
 import { GlobalStores } from './global-stores.ts'
 import { IncompatibleMembers } from './incompatible-members.ts'
@@ -46,6 +47,7 @@ export class KafkaStreams {
   readonly #queries: Queries
   readonly #deployment: Deployment
   readonly #callLimits: CallLimits
+  readonly #deadLetterTopic: DeadLetterTopic | undefined
   readonly #groupProtocol: 'auto' | 'streams' | 'classic'
   #metrics: StreamsMetrics = { droppedRecords: 0, lateRecords: 0, unmatchedRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
@@ -73,14 +75,15 @@ export class KafkaStreams {
     this.#topology = topology
     this.#options = options
     this.#callLimits = new CallLimits(options.maxConcurrentCalls)
-    const { kafka, applicationId } = options
+    const { kafka, applicationId, errorsDeadLetterQueueTopicName: parkingTopic } = options
+    this.#deadLetterTopic = parkingTopic === undefined ? undefined : new DeadLetterTopic(kafka, parkingTopic, topology)
     this.#registry = retryingRegistry(kafka, () => this.#isClosed)
     this.#deployment = new Deployment({
       kafka,
       applicationId,
       registry: this.#registry,
       acceptChanges: options.acceptChanges ?? [],
-      deadLetterTopic: options.errorsDeadLetterQueueTopicName,
+      deadLetterTopic: parkingTopic,
       hasReports: options.reportIntervalMs !== 0,
     })
     this.#queries = new Queries({
@@ -269,6 +272,7 @@ export class KafkaStreams {
       this.#metrics = role.metrics
       return await this.#runThread(role.processId, role.number)
     }
+    await this.#deadLetterTopic?.create()
     const newId = randomUuid(kafka.engine.world.random)
     const processId = this.#stateDir?.processId(newId) ?? newId
     if (processId !== newId) await removeDeadMembers(kafka, applicationId, processId)
@@ -336,6 +340,7 @@ export class KafkaStreams {
           watermarks,
           ...passedOn(this.#options),
           callLimits: this.#callLimits,
+          deadLetterTopic: this.#deadLetterTopic,
           globals: this.#globals,
           stateDir: this.#stateDir,
         })

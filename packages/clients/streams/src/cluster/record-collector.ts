@@ -1,5 +1,6 @@
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata, type Transaction } from '@ottla/client'
 import type { OutputRecord } from '../record.ts'
+import type { DeadLetterTopic } from './dead-letter-topic.ts'
 
 /** Backpressure: processing pauses above this many unacknowledged records. */
 const MAX_UNACKED_RECORDS = 50_000
@@ -10,6 +11,7 @@ const RECORD_ERRORS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_T
 export class RecordCollector {
   readonly #producer: Producer
   readonly #onStored: (results: readonly RecordMetadata[]) => void
+  readonly #deadLetterTopic: DeadLetterTopic | undefined
   readonly #records = new Map<string, OutputRecord[]>()
   readonly #sending = new Set<Promise<void>>()
   #earlierSends: Promise<void> = Promise.resolve()
@@ -17,7 +19,12 @@ export class RecordCollector {
   #unsent = 0
   #error: unknown = null
 
-  constructor(producer: Producer, onStored: (results: readonly RecordMetadata[]) => void = () => {}) {
+  constructor(
+    producer: Producer,
+    onStored: (results: readonly RecordMetadata[]) => void = () => {},
+    deadLetterTopic?: DeadLetterTopic,
+  ) {
+    this.#deadLetterTopic = deadLetterTopic
     this.#producer = producer
     this.#onStored = onStored
   }
@@ -43,10 +50,13 @@ export class RecordCollector {
     for (const [topic, waiting] of this.#records) {
       // A producer error does not identify the failed record, so skippable records are sent individually.
       const canSkip = transaction === null && waiting.some(({ refused }) => refused !== undefined)
-      for (const group of canSkip ? waiting.map((record) => [record]) : [waiting]) this.#send(transaction, topic, group)
+      const groups = canSkip || topic === this.#deadLetterTopic?.name ? waiting.map((record) => [record]) : [waiting]
+      for (const group of groups) this.#send(transaction, topic, group)
     }
     this.clear()
     if (this.#unconfirmed > MAX_UNACKED_RECORDS) await this.#producer.flush()
+    // The error of a dead letter may still be to come.
+    if (this.#error !== null) await Promise.all(this.#sending)
     this.#throwIfFailed()
   }
 
@@ -70,7 +80,11 @@ export class RecordCollector {
   #send(transaction: Transaction | null, topic: string, group: readonly OutputRecord[]): void {
     this.#unconfirmed += group.length
     const earlierSends = this.#earlierSends
-    const sent = (transaction ?? this.#producer).sendBatch(topic, group as readonly ProducerRecord[]).then(
+    const stored =
+      topic === this.#deadLetterTopic?.name
+        ? this.#deadLetterTopic.send(this.#producer, transaction, group[0]!).then((result) => [result])
+        : (transaction ?? this.#producer).sendBatch(topic, group as readonly ProducerRecord[])
+    const sent = stored.then(
       // A send waits for all its partitions, so a later one can finish first. Offsets must not be reported backwards.
       (results) => earlierSends.then(() => this.#onStored(results)),
       (error: unknown) => this.#handleSendError(error, transaction === null ? group[0]!.refused : undefined),
@@ -86,6 +100,10 @@ export class RecordCollector {
   #handleSendError(error: unknown, refused: OutputRecord['refused']): void {
     // The group has given the tasks to other members, so the thread has aborted its transaction.
     if (error instanceof KafkaError && error.code === 'ABORTED') return
+    // `DeadLetterTopic` has removed the cause, with which the transaction's other records have failed meanwhile.
+    if (error instanceof KafkaError && error.code === 'TRANSACTION_ABORTABLE' && error.cause === this.#error) {
+      this.#error = error
+    }
     try {
       if (refused === undefined || !(error instanceof KafkaError && RECORD_ERRORS.has(error.code))) throw error
       refused(error)

@@ -1,4 +1,5 @@
-import { json, type Kafka, NonRetriableError, string } from '@ottla/client'
+import { randomBytes } from 'node:crypto'
+import { bytes, json, type Kafka, NonRetriableError, string } from '@ottla/client'
 import { expect, it } from 'vitest'
 import { JoinWindows, keyValueStore, StreamsBuilder, TimeWindows } from '../index.ts'
 import { orders, prices, range, setUp, WAIT } from './cluster.test-support.ts'
@@ -164,3 +165,30 @@ it('keeps the dead letters that it cannot resume', async () => {
   for await (const { reason } of deadLetters.read('failed')) reasons.push(reason)
   expect(reasons.at(-1)).toContain('no longer exists')
 })
+
+it.for(['at_least_once', 'exactly_once_v2'] as const)(
+  'parks and redrives a large record, with %s',
+  async (processingGuarantee) => {
+    const { kafka, producer, builder, start } = await setUp(1)
+    await kafka.admin().topics.create({ name: 'scans', partitions: 1, configs: { 'max.message.bytes': '2100000' } })
+    const service = outage()
+    const sizes: number[] = []
+    const scans = builder.stream('scans', { value: bytes() }).skipTombstones()
+    // Beside another branch, the letter holds the step's input too, so it exceeds the limit of the input topic.
+    scans.mapValues(() => 1).to(prices)
+    scans.forEach((_key, scan) => scan.length > 1 && sizes.push(service.call(scan.length)))
+    await producer.sendBatch('scans', [
+      { value: 'small' },
+      { value: randomBytes(2_000_000) },
+      ...range(20_000).map(() => ({ value: '.' })),
+    ])
+    const { error } = start({ ...PARKING, processingGuarantee })
+    await Promise.race([
+      expect.poll(() => waiting(kafka).catch(() => 0), WAIT).toBe(2),
+      error.then((cause) => expect.fail(String(cause))),
+    ])
+    service.isUp = true
+    await kafka.admin().deadLetters.redrive('failed')
+    await expect.poll(() => sizes.toSorted((a, b) => a - b), WAIT).toEqual([5, 2_000_000])
+  },
+)

@@ -5,13 +5,14 @@
  */
 import { sleep } from '@ottla/base'
 import { minOf, pushAll } from '@ottla/base/arrays'
-import { type ConsumerRecord, type Kafka, KafkaError, type PartitionOffset, partial, readRanges } from '@ottla/client'
+import { type ConsumerRecord, type Kafka, KafkaError, type PartitionOffset, readRanges } from '@ottla/client'
 import { redriveTopicOf } from '@ottla/client/dead-letter-headers'
 import { type Redriven, readRedriven } from '../runtime/dead-letters.ts'
 import type { Task } from '../runtime/task.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
 import type { ActiveTask } from './active-task.ts'
+import type { DeadLetterTopic } from './dead-letter-topic.ts'
 import { taskId } from './member-info.ts'
 
 const POLL_INTERVAL_MS = 1000
@@ -23,7 +24,7 @@ export interface RedriveOptions {
   readonly kafka: Kafka
   readonly applicationId: string
   readonly topology: Topology
-  readonly deadLetterTopic: string
+  readonly deadLetterTopic: DeadLetterTopic
   readonly subTopologies: readonly (SubTopology & { readonly topics: readonly string[] })[]
   /** A live view. */
   readonly tasks: ReadonlyMap<string, ActiveTask>
@@ -44,8 +45,9 @@ export class Redrives {
    * originals of the earlier redrives itself, so it skips those.
    */
   async open({ offsetMetadata }: Task): Promise<void> {
-    if (!(await (this.#isAvailable ??= this.#prepareTopics()))) return
-    for (const { partition, offset } of await this.#list('end')) {
+    const isAvailable = await (this.#isAvailable ??= this.#prepareTopic())
+    // If the topic is created later, all its records are new.
+    for (const { partition, offset } of isAvailable ? await this.#list('end') : [{ partition: 0, offset: 0 }]) {
       const committed = offsetMetadata.get(positionKey(partition))
       if (committed === undefined) offsetMetadata.set(positionKey(partition), offset)
     }
@@ -73,12 +75,11 @@ export class Redrives {
     return this.#options.kafka.admin().offsets.list(this.#topic, position, { isolation: 'committed' })
   }
 
-  async #prepareTopics(): Promise<boolean> {
-    const { kafka, applicationId } = this.#options
-    const { topics } = kafka.admin()
-    if ((await partial(topics.describe(this.#topic))).failed.size === 0) return true
-    const problem = (await partial(topics.create({ name: this.#topic, partitions: 1 }))).failed.get(this.#topic)
-    if (problem === undefined || problem.code === 'TOPIC_ALREADY_EXISTS') return true
+  async #prepareTopic(): Promise<boolean> {
+    const { kafka, applicationId, deadLetterTopic } = this.#options
+    const problem = await deadLetterTopic.createRedriveTopic(applicationId)
+    if (problem === null) return true
+    if (problem.retriable && problem.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw problem
     const message = `dead letters cannot be redriven to this application. Create topic "${this.#topic}", and allow it to read it`
     kafka.engine.world.logger.log('warn', message, { applicationId, reason: problem.message })
     return false
@@ -127,7 +128,7 @@ export class Redrives {
   /** The first task receives the records that belong to none, with the reason. */
   #route(record: ConsumerRecord): { readonly owner: string; readonly redriven: Redriven | string } {
     const { kafka, topology, deadLetterTopic, subTopologies } = this.#options
-    const redriven = readRedriven(record, topology, deadLetterTopic)
+    const redriven = readRedriven(record, topology, deadLetterTopic.name)
     const firstTask = taskId(subTopologies[0]!.id, 0)
     if (typeof redriven === 'string') return { owner: firstTask, redriven }
     const { input, stepInput } = redriven

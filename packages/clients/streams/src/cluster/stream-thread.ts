@@ -26,6 +26,7 @@ import { StreamTimeMembers } from '../watermarks/stream-time-members.ts'
 import { WatermarkTracker } from '../watermarks/watermark-tracker.ts'
 import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
+import type { DeadLetterTopic } from './dead-letter-topic.ts'
 import type { GlobalStores } from './global-stores.ts'
 import type { GroupProgress } from './group-progress.ts'
 import { ACTIVE_TASK_OFFSET_SUM, taskId } from './member-info.ts'
@@ -66,6 +67,7 @@ export interface ThreadOptions {
   /** Flushes the record cache when idle, without waiting for a commit. Never set with exactly-once. */
   readonly flushesWhenIdle: boolean
   readonly purgeIntervalMs: number
+  readonly deadLetterTopic: DeadLetterTopic | undefined
   readonly callLimits: CallLimits
   readonly watermarks: WatermarkPlan | undefined
   readonly sessionTimeoutMs: number | undefined
@@ -168,7 +170,7 @@ export class StreamThread {
         clock: this.#clock,
         joinWaitMs: options.watermarks?.joinWaitMs,
       })
-    const { errorsDeadLetterQueueTopicName: deadLetterTopic } = options.handlers
+    const { deadLetterTopic } = options
     this.#redrives =
       deadLetterTopic === undefined
         ? undefined
@@ -192,7 +194,11 @@ export class StreamThread {
       onDiscarded: (id) => this.#releaseState(id),
       readCommittedTimes: (task) => this.#readCommittedTimes(task),
     })
-    this.#recordCollector = new RecordCollector(this.#producer, (results) => this.#savedState?.stored(results))
+    this.#recordCollector = new RecordCollector(
+      this.#producer,
+      (results) => this.#savedState?.stored(results),
+      deadLetterTopic,
+    )
     const repartitions = Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name))
     this.#purge = new RepartitionPurge(kafka, new Set(repartitions), options.purgeIntervalMs)
     this.#nextCommitAt = this.#clock.monotonic() + options.commitIntervalMs
