@@ -2,7 +2,7 @@ import { drained, Mutex, settledWithin, sleep, ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
-import { KafkaError } from '../../errors.ts'
+import { brokerError, KafkaError } from '../../errors.ts'
 import { type AssignedPartition, keyOf } from '../assigned-partition.ts'
 import type { CommitTurn, OutputCommitter } from '../exactly-once/output-committer.ts'
 import type { CloseTimeouts } from './close-timeouts.ts'
@@ -115,6 +115,10 @@ export class CommitQueue {
     onCommitted: () => void this.#count++,
     groupMetadata: () => {
       const claim = this.#host.claim()
+      // The group cannot fence a transaction that names no member.
+      if (claim.identity.memberId === '') {
+        throw brokerError(ErrorCode.UNKNOWN_MEMBER_ID, null, { request: 'the commit' })
+      }
       const metadata = { ...claim.identity }
       transactionalCommitters.set(metadata, (offsets, send) =>
         this.#sendAsOwner(claim, offsets, (identity) => send(identity, offsets)),
