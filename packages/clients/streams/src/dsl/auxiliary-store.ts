@@ -23,7 +23,8 @@ export interface Auxiliary {
 }
 
 export function auxiliaryStore({ store }: Auxiliary): StoreBuilder {
-  return keyValueStore(store, { key: string(), value: string() })
+  const builder = keyValueStore(store, { key: string(), value: string() })
+  return { ...builder, contents: { ...builder.contents, mayBeMissing: true } }
 }
 
 export function withAuxiliary(

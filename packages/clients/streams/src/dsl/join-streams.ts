@@ -86,7 +86,7 @@ export function joinStreams<K, L, R>(
         .addStep({ name: merge, supplier: ({ forward }) => forward, parents: [joinLeft, joinRight] })
         .copartition(merge)
       if (unmatched === null) return
-      const contents = { ...unmatched.contents, isOptional: countsUnmatched }
+      const contents = { ...unmatched.contents, mayBeMissing: countsUnmatched }
       topology.addStateStore({ ...unmatched, contents }, joinLeft, joinRight)
       if (!countsUnmatched) topology.outputDelays.set(merge, Math.max(beforeMs, afterMs) + graceMs)
     },

@@ -9,8 +9,8 @@ export interface DeclaredPart extends Omit<ManifestPart, 'storedName' | 'partiti
   /** `sources` and `inputs`, with the topics that match their patterns now. */
   readonly sourceTopics: readonly string[]
   readonly inputTopics: readonly string[]
-  /** True if it can start empty without changing any result. */
-  readonly isOptional: boolean
+  /** See `StoreContents`. */
+  readonly mayBeMissing: boolean
 }
 
 export type DeclaredInput = Pick<ManifestInput, 'topic' | 'roles' | 'stores' | 'keyedStores'>
@@ -44,12 +44,12 @@ export function declarationOf(topology: Topology): Declaration {
     ...Array.from(topology.internalTopics, (topic) => {
       const sinks = flow.sinksOf(topic)
       const formats = { keyFormat: formatOf(sinks[0]!.key, 'key'), valueFormat: formatOf(sinks[0]!.value, 'value') }
-      const contents = { kind: 'repartition', ...formats, isOptional: false, configs: REPARTITION_CONFIGS }
+      const contents = { kind: 'repartition', ...formats, mayBeMissing: false, configs: REPARTITION_CONFIGS }
       return { type: 'repartition', ...flow.position(topic, sinks), ...contents } as const
     }),
     ...stores.map((name) => {
       const store = topology.storeOf(name)
-      const contents = { isOptional: false, ...store.contents, configs: changelogConfigs(store) }
+      const contents = { mayBeMissing: false, ...store.contents, configs: changelogConfigs(store) }
       return { type: 'store', ...flow.position(name, flow.writersOf(name)), ...contents } as const
     }),
   ]

@@ -193,7 +193,8 @@ class Planner {
     const old = this.#matches.get(part)
     const topic = old && partTopic(applicationId, old)
     if (topic === undefined || (await cluster.partitionCount(topic)) === null) {
-      if (!part.isOptional && !this.#previous.isFresh && (await cluster.hasProgress(part.inputTopics))) {
+      const isExpected = part.mayBeMissing && this.#request.recorded.manifest === null
+      if (!isExpected && !this.#previous.isFresh && (await cluster.hasProgress(part.inputTopics))) {
         const matched = [...this.#matches.values()]
         const candidates = this.#previous.parts.filter(
           (p) => p.type === 'store' && p.isGenerated && !matched.includes(p),
@@ -256,7 +257,7 @@ class Planner {
     }
     const parts: ManifestPart[] = []
     for (const part of this.#declaration.parts) {
-      const { sourceTopics: _sources, inputTopics: _inputs, isOptional: _isOptional, ...declared } = part
+      const { sourceTopics: _sources, inputTopics: _inputs, mayBeMissing: _mayBeMissing, ...declared } = part
       const storedName = continued.get(part)?.storedName ?? (await freeName(part))
       parts.push({ ...declared, storedName, partitions: keyPartitions(part, this.#partitions.topics) })
     }

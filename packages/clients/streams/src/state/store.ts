@@ -35,8 +35,8 @@ export interface StoreContents {
   readonly kind: string
   readonly keyFormat: string
   readonly valueFormat: string
-  /** True if the store only serves metrics. */
-  readonly isOptional?: boolean
+  /** True if earlier releases ran the same step without this store, which then starts empty. */
+  readonly mayBeMissing?: boolean
 }
 
 export function contentsOf<K, V>(kind: string, { key, value }: KeyValueSerdes<K, V>): StoreContents {
