@@ -150,7 +150,7 @@ export const stages: readonly Stage[] = [
     covers: ['packages/clients/client/src/engine/', 'packages/clients/client/src/producer/'],
   }),
   interop('clients/bundlers', 70, { covers: BUNDLING }),
-  interop('clients/consumer-groups', 120, { requiredBy: [...CLIENT, 'packages/cluster/coordinator/'] }),
+  interop('clients/consumer-groups', 165, { requiredBy: [...CLIENT, 'packages/cluster/coordinator/'] }),
   interop('clients/flink-spark', 150, { covers: TRANSACTIONS }),
   interop('clients/frameworks', 90, {
     covers: KAFKAJS,
