@@ -71,7 +71,7 @@ const SERDE_RULE = { expected: 'a serde', accepts: () => true }
 /** An ignored serde would skip the validation and encryption of its schema. */
 const TOPIC_OPTIONS = {
   key: option.knownAs(SERDE_RULE, 'key*'),
-  value: option.knownAs(SERDE_RULE, 'value*', 'schema', 'serde', 'serialize', 'deserialize'),
+  value: option.knownAs(SERDE_RULE, 'value*', 'schema', 'serde', 'format', 'serialize', 'deserialize'),
   // Another typed topic can supply the serdes.
   name: option.internal,
 }
