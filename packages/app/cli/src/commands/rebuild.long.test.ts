@@ -173,6 +173,25 @@ it('says beforehand that input has expired, and finishes an interrupted rebuild'
   await waiting.expectCount('a', 1)
 })
 
+it('does not clear the outputs of a stateless application whose input has expired', async () => {
+  await create('copy.in', 'a')
+  await create('copy.out', '')
+  const copier = start('copy', (builder) => builder.stream(numbers('copy.in')).to(numbers('copy.out')))
+  await copier.caughtUp()
+  await topics.deleteRecords(await offsets.list('copy.in', 'end'))
+  expect((await run('streams', 'rebuild', 'copy', '--clear-outputs', '--dry-run')).err).toContain('have expired')
+})
+
+it('knows that an application without offsets repeats its output too', async () => {
+  await create('forgot.in', 'a')
+  await create('forgot.mid', '')
+  const copier = start('forgot', (builder) => builder.stream(numbers('forgot.in')).to(numbers('forgot.mid')))
+  await start('forgot-count', counting('forgot.mid')).expectCount('a', 1)
+  await copier.streams.close()
+  await groups.delete('forgot')
+  expect((await run('streams', 'rebuild', 'forgot', '--dry-run')).err).toContain('forgot-count would count')
+})
+
 it('lets a store start over with an incompatible schema', async () => {
   await create('schema.in', 'a')
   const storing = (type: 'int' | 'string', value: unknown) => (builder: StreamsBuilder) => {

@@ -97,10 +97,10 @@ export async function planRebuild(
     const problems = inputs.flatMap(({ topic }) =>
       existing.has(topic) ? [] : `input ${topic} of ${rest.id} no longer exists`,
     )
-    impacts.push({ effects: [], problems }, await checkInputs(kafka, planned, truncated))
+    impacts.push({ effects: [], problems }, await checkInputs(kafka, planned, truncated, options))
   }
   const cleared = { truncated: [...truncated], tombstoned: [...tombstoned] }
-  const isRepeated = applications[0]!.offsets.some(({ before, offset }) => before !== null && offset < before)
+  const isRepeated = applications[0]!.offsets.some(({ before, offset }) => before === null || offset < before)
   const kept = options.clearsOutputs || !isRepeated ? [] : outputsOf(subject)
   const downstream = await checkOutputs(kafka, all, subjects, { ...cleared, kept })
   const needsClearedOutputs = kept.length > 0 && downstream.problems.length > 0
@@ -126,12 +126,18 @@ export async function resolveTargets(
   return (await Promise.all(Array.from(targets, ([topic, target]) => groups.planReset(groupId, topic, target)))).flat()
 }
 
-async function checkInputs(kafka: Kafka, plan: PlannedRebuild, truncated: ReadonlySet<string>): Promise<Impact> {
+async function checkInputs(
+  kafka: Kafka,
+  plan: PlannedRebuild,
+  truncated: ReadonlySet<string>,
+  { clearsOutputs }: RebuildOptions,
+): Promise<Impact> {
   const { id, inputs, intermediateTopics, targets, offsets } = plan
   const effects: string[] = []
   const problems: string[] = []
   for (const { topic, roles, startOffsets, stores, keyedStores = [], partitions } of inputs) {
-    if (intermediateTopics.includes(topic) || truncated.has(topic) || stores?.length === 0) continue
+    const losesNothing = stores?.length === 0 && !clearsOutputs
+    if (losesNothing || intermediateTopics.includes(topic) || truncated.has(topic)) continue
     const starts = offsets.filter((offset) => offset.topic === topic)
     if (keyedStores.length > 0 && starts.length !== partitions) {
       effects.push(

@@ -83,9 +83,10 @@ export class RunningQuery {
       await this.close()
       if (error instanceof IncompatibleChangeError) {
         const reasons = error.differences.map(({ description }) => description).join('; ')
-        throw new SqlError(
-          `${this.query.id} cannot continue: ${reasons}. To recompute its results, run: ottla streams rebuild ${this.query.applicationId}`,
-        )
+        const advice = error.differences.some(({ survivesRebuild }) => survivesRebuild)
+          ? 'Copy the source to a new topic with `ottla copy`, and create the query again on that'
+          : `To recompute its results, run: ottla streams rebuild ${this.query.applicationId}`
+        throw new SqlError(`${this.query.id} cannot continue: ${reasons}. ${advice}`)
       }
       if (!(error instanceof ProcessingError && error.cause instanceof SqlError)) throw error
       const advice = error.cause instanceof LossError ? ', and then resume the query or rerun its script' : ''

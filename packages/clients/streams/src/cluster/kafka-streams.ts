@@ -313,7 +313,7 @@ export class KafkaStreams {
     const common = { applicationId, handlers: this.#options, metrics: this.#metrics, registry: this.#registry }
     while (!this.#isClosed) {
       try {
-        const topology = await this.#deployment.prepare(() => patterns.resolve())
+        const topology = await this.#deployment.prepare((recordedTopics) => patterns.resolve(recordedTopics))
         if (topology === null) return
         this.#topology = topology
         this.#globals ??= await GlobalStores.open(

@@ -1,7 +1,8 @@
 import type { Timer } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import { couldBeInternal, manifestTopic, reportTopic } from '@ottla/platform/manifest'
+import { manifestTopic, reportTopic } from '@ottla/platform/manifest'
 import { StreamsError } from '../errors.ts'
+import { changelogTopic, topicName } from '../runtime/topic-names.ts'
 import type { Topology } from '../topology/topology.ts'
 
 /** How often to check for new topics if the client has no `metadataMaxAgeMs`. */
@@ -12,6 +13,7 @@ export class SourcePatterns {
   readonly #kafka: Kafka
   readonly #applicationId: string
   readonly #topology: Topology
+  #recordedTopics: readonly string[] = []
   #resolvedTopicsJson = ''
   #timer: Timer | null = null
 
@@ -21,8 +23,9 @@ export class SourcePatterns {
     this.#topology = topology
   }
 
-  /** Resolves to the topology with the topics that exist now. */
-  async resolve(): Promise<Topology> {
+  /** Resolves to the topology with the topics that exist now. `recordedTopics` are internal ones. */
+  async resolve(recordedTopics: readonly string[]): Promise<Topology> {
+    this.#recordedTopics = recordedTopics
     const topology = await this.#matchTopics()
     const empty = [...topology.nodes.values()].find((node) => node.type === 'source' && node.topics.length === 0)
     if (empty?.type === 'source') {
@@ -60,8 +63,13 @@ export class SourcePatterns {
   async #matchTopics(): Promise<Topology> {
     const [applicationId, topology] = [this.#applicationId, this.#topology]
     if (!topology.hasPatterns) return topology
-    const isOwn = (name: string): boolean =>
-      couldBeInternal(name, applicationId) || name === reportTopic(applicationId) || name.endsWith(manifestTopic(''))
+    const own = new Set([
+      reportTopic(applicationId),
+      ...this.#recordedTopics,
+      ...Array.from(topology.internalTopics, (topic) => topicName(applicationId, topology, topic)),
+      ...Array.from(topology.stores.keys(), (store) => changelogTopic(applicationId, topology, store)),
+    ])
+    const isOwn = (name: string): boolean => own.has(name) || name.endsWith(manifestTopic(''))
     const all = await this.#kafka.engine.allTopics()
     const names = all.flatMap(({ name, isInternal }) => (isInternal || isOwn(name) ? [] : name))
     return topology.withTopics(names.sort())

@@ -197,8 +197,8 @@ test('an application without a manifest adopts its state, unless its generated n
 test('lost offsets and a lost changelog are refused', async () => {
   const { start, run } = await application('lost')
   await run(direct('counts'), 'counts', 1)
+  await run(direct('counts'), 'counts', 2)
   const offsets = await groups.committed('lost')
-  await new ManifestStore(kafka, 'lost').write('hasCommitted', true)
   await groups.delete('lost')
   expect(await start(direct('counts')).ended).toContain('offsets have expired or were deleted')
   await groups.commit('lost', offsets)
@@ -254,4 +254,31 @@ test('a longer retention reaches the changelog', async () => {
     await expect.poll(async () => (await describe())[0]!.entries[0]!.value, POLL).toBe(String(86_400_000 + retentionMs))
     await streams.close()
   }
+})
+
+test('a pattern skips the topics of its application, but not an input that is named like them', async () => {
+  const { start } = await application('pattern')
+  await topics.create('pattern-db-changelog')
+  await kafka.producer().sendBatch(
+    'pattern-db-changelog',
+    KEYS.map((key) => ({ key, value: '1' })),
+  )
+  const counting: Build = (_input, builder) =>
+    builder
+      .stream(/pattern-.*/)
+      .groupBy((key) => key)
+      .count()
+  const filtered: Build = (_input, builder) =>
+    builder
+      .stream(/pattern-.*/)
+      .filter(() => true)
+      .groupBy((key) => key)
+      .count()
+  for (const [index, build] of [counting, filtered].entries()) {
+    const { streams } = start(build)
+    await expectCounts(streams, `KSTREAM-AGGREGATE-STATE-STORE-000000000${3 + index}`, 1)
+    await streams.close()
+  }
+  const { manifest } = await new ManifestStore(kafka, 'pattern').read()
+  expect(manifest!.inputs.map((input) => input.topic)).toEqual(['pattern.in', 'pattern-db-changelog'])
 })

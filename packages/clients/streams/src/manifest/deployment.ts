@@ -33,6 +33,9 @@ export interface DeploymentOptions {
   readonly hasReports: boolean
 }
 
+/** Receives the internal topics that the manifest has recorded, which no pattern may match. */
+type ResolveTopology = (recordedTopics: readonly string[]) => Promise<Topology>
+
 interface Running {
   readonly plan: DeploymentPlan
   readonly inputs: ReadonlyMap<string, TopicInfo>
@@ -62,7 +65,7 @@ export class Deployment {
    * Resolves to the topology with its stored names when this version may join the group, or to null after `close`.
    * Rejects with StreamsError if it does not match the state.
    */
-  async prepare(resolveTopology: () => Promise<Topology>): Promise<Topology | null> {
+  async prepare(resolveTopology: ResolveTopology): Promise<Topology | null> {
     const { kafka, applicationId } = this.#options
     const { clock, logger } = kafka.engine.world
     const { signal } = this.#closed
@@ -140,11 +143,12 @@ export class Deployment {
   }
 
   /** Resolves to what it has to wait for, unless it can start. */
-  async #tryToStart(resolveTopology: () => Promise<Topology>) {
+  async #tryToStart(resolveTopology: ResolveTopology) {
     const { kafka, applicationId, registry, acceptChanges, deadLetterTopic, hasReports } = this.#options
     const recorded = await this.#store.read()
     if (recorded.isRebuilding) return 'a rebuild'
-    const topology = await resolveTopology()
+    const recordedParts = [...(recorded.manifest?.parts ?? []), ...(recorded.manifest?.retired ?? [])]
+    const topology = await resolveTopology(recordedParts.map((part) => partTopic(applicationId, part)))
     const inputs = await describeInputs(kafka, topology, deadLetterTopic)
     const cluster = new ClusterState(kafka, applicationId)
     const plan = await planDeployment({ applicationId, topology, inputs, recorded, cluster, acceptChanges })
@@ -176,17 +180,15 @@ export class Deployment {
   async #poll(signal: AbortSignal): Promise<void> {
     const { kafka, applicationId } = this.#options
     const { clock, logger } = kafka.engine.world
-    for (let hasCommitted = false; ; ) {
+    // The next poll tries again, and the consumer reports an outage.
+    const ignore = (error: unknown): null => {
+      if (!signal.aborted) logger.log('info', 'failed to read the manifest', { applicationId, reason: String(error) })
+      return null
+    }
+    for (let hasCommitted = false; ; this.#rejections = []) {
+      hasCommitted ||= (await this.#recordFirstCommit(signal).catch(ignore)) === true
       await sleep(clock, coalescedMs(clock, POLL_INTERVAL_MS), signal)
-      if (signal.aborted) return
-      try {
-        if (!(await this.isCurrent(signal))) return
-        this.#rejections = []
-        hasCommitted ||= await this.#recordFirstCommit(signal)
-      } catch (error) {
-        // The next poll tries again, and the consumer reports an outage.
-        if (!signal.aborted) logger.log('info', 'failed to read the manifest', { applicationId, reason: String(error) })
-      }
+      if (signal.aborted || (await this.isCurrent(signal).catch(ignore)) === false) return
     }
   }
 

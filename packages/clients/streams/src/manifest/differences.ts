@@ -14,6 +14,8 @@ export interface Difference {
   readonly startsEmpty?: boolean
   /** A change of the code that avoids the difference. */
   readonly advice?: string
+  /** True if the cause lies in the inputs, so that a rebuild alone would not help. */
+  readonly survivesRebuild?: boolean
 }
 
 /** A version of an application would compute wrong results from the existing state. */
@@ -70,6 +72,7 @@ export function grownInput({ topic, keyedStores }: DeclaredInput, before: number
     `topic "${topic}" went from ${before} to ${now} partitions, so its keys no longer match those of store ${list(keyedStores)}`,
     {
       outcome: 'continue with some keys in two partitions',
+      survivesRebuild: true,
       advice: `A rebuild alone cannot undo that. First read the topic with \`stream(...).repartition()\`, or copy it to a new one`,
     },
   )
@@ -80,7 +83,7 @@ export function unevenSources({ name }: DeclaredPart, counts: readonly (readonly
   return difference(
     name,
     `store "${name}" would split a key across tasks, because its topics have different partition counts: ${topics}`,
-    { outcome: 'run it anyway', advice: 'Add `repartition()` before its step' },
+    { outcome: 'run it anyway', survivesRebuild: true, advice: 'Add `repartition()` before its step' },
   )
 }
 
