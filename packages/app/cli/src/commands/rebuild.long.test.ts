@@ -64,9 +64,9 @@ it('replays a stream from a time, but its table from the start', async () => {
   const first = start('replay', build)
   await first.expectCount('a', 3)
   await first.streams.close()
-  expect(await output('streams', 'reset', 'replay', '--to', '@-1h', '--yes')).toContain(
-    'only the replayed records of replay.orders',
-  )
+  const reset = ['streams', 'reset', 'replay', '--to', '@-1h', '--yes']
+  expect((await run(...reset)).err).toContain('lack about 1 earlier records of replay.orders')
+  await output(...reset, '--allow-inexact')
   await start('replay', build).expectCount('a', 2)
 })
 
@@ -96,7 +96,9 @@ it('refuses partitions that would split keys, in add-partitions and in apply', a
   expect((await run('topic', 'add-partitions', 'grow-keyed-counts-changelog', '1')).err).toContain('internal topic')
   await output('topic', 'add-partitions', 'grow.in', '1', '--allow-inexact')
   expect(await keyed.ended).toContain('went from 2 to 3 partitions')
-  expect(await output('streams', 'rebuild', 'grow-keyed', '--yes')).toContain('starts only if it repartitions')
+  expect(await output('streams', 'rebuild', 'grow-keyed', '--yes')).toContain(
+    'starts only if its store counts no longer relies',
+  )
   expect(await start('grow-keyed', counting('grow.in')).ended).toContain('went from 2 to 3 partitions')
   await send('grow.in', 'ab')
   const repartitioned = start('grow-keyed', (builder) =>
@@ -127,6 +129,7 @@ it('does not take an application without a manifest for unaffected', async () =>
     'java.in',
     '--table-topic',
     'java.table',
+    '--allow-inexact',
   )
   expect((await groups.committed('java')).filter(({ offset }) => offset > 0)).toMatchObject([{ topic: 'java.in' }])
 })
@@ -190,6 +193,33 @@ it('knows that an application without offsets repeats its output too', async () 
   await copier.streams.close()
   await groups.delete('forgot')
   expect((await run('streams', 'rebuild', 'forgot', '--dry-run')).err).toContain('forgot-count would count')
+})
+
+it('names the consumer groups that would process the results again', async () => {
+  await create('bill.in', 'a')
+  await create('bill.out', '')
+  const copier = start('bill', (builder) => builder.stream(numbers('bill.in')).to(numbers('bill.out')))
+  await copier.caughtUp()
+  await groups.commit('biller', await offsets.list('bill.out', 'end'))
+  for (const flags of [[], ['--clear-outputs']]) {
+    expect((await run('streams', 'rebuild', 'bill', '--yes', ...flags)).err).toContain('the results again: biller')
+  }
+  await output('streams', 'rebuild', 'bill', '--dry-run', '--allow-reprocessing')
+})
+
+it('refuses to add partitions, and then to rebuild, if a store may need the order of a key', async () => {
+  await create('order.in', 'a')
+  const last = start('order', (builder) =>
+    builder
+      .stream(numbers('order.in'))
+      .repartition()
+      .groupByKey()
+      .reduce((_, next) => next, { store: 'counts' }),
+  )
+  await last.expectCount('a', 1)
+  expect((await run('topic', 'add-partitions', 'order.in', '1')).err).toContain('out of order')
+  await output('topic', 'add-partitions', 'order.in', '1', '--allow-inexact')
+  expect((await run('streams', 'rebuild', 'order', '--yes')).err).toContain('out of order')
 })
 
 it('lets a store start over with an incompatible schema', async () => {

@@ -29,6 +29,7 @@ import { printResetPlan } from './group.ts'
 interface RebuildOptions extends ClusterOptions, TopicOptions, ConfirmOptions, ImpactOptions {
   readonly to?: string
   readonly clearOutputs?: boolean
+  readonly allowReprocessing?: boolean
   readonly registry?: string
   /** Default: only if instances were running. */
   readonly wait?: boolean
@@ -69,6 +70,7 @@ export function streams(command: Command): void {
 function addRebuildOptions(command: Command, mayRun: boolean): Command {
   return addClusterOptions(command.argument('<application-id>'))
     .option('--clear-outputs', 'empty the output topics too, and rebuild the applications that read them')
+    .option('--allow-reprocessing', 'continue even if consumer groups will process the results again')
     .option(...ALLOW_INEXACT)
     .option('-r, --registry <url>', 'Schema Registry URL, if the state has schemas (default: as for produce)')
     .option('--input-topic <name>', 'an input that is read as a stream', collect, [])
@@ -142,6 +144,7 @@ async function run(
     options,
     plan.needsClearedOutputs ? 'With --clear-outputs, the applications downstream are rebuilt too' : '',
   )
+  checkRepeatingGroups(plan, options)
   const ids = plan.applications.map((application) => application.id).join(', ')
   if (!(await confirmChange(`This deletes the state of ${ids} and moves the offsets`, options))) return
   const wereRunning = await Promise.all(
@@ -156,6 +159,15 @@ async function run(
     if (manifest !== null && mayRun && (options.wait ?? wereRunning[index])) await showProgress(kafka, application)
     else print(`${application.id} is reset, and recomputes its results when it runs\n`)
   }
+}
+
+function checkRepeatingGroups({ repeatingGroups }: RebuildPlan, { allowReprocessing }: RebuildOptions): void {
+  if (repeatingGroups.length === 0) return
+  const effect = `these consumer groups would process the results again: ${repeatingGroups.join(', ')}`
+  if (allowReprocessing === true) return printNote(`warning: ${effect}`)
+  throw new CliError(
+    `nothing was changed, because ${effect}. If they tolerate that, add --allow-reprocessing. Otherwise, compute the results under another application id, with other outputs`,
+  )
 }
 
 /** The topic options override the manifest where it cannot know, such as a table that a custom processor keeps. */

@@ -101,13 +101,16 @@ export function undeclaredReaders({ undeclared }: Applications, topic: string, e
   }
 }
 
-/** The impact on other applications if these topics receive their records again. `except` are being rebuilt. */
+/**
+ * The impact on other applications if these topics receive their records again. `except` are being rebuilt.
+ * The result's `topics` include the outputs to which the repeats spread.
+ */
 export async function impactOfRepeats(
   kafka: Kafka,
   applications: Applications,
   repeated: readonly string[],
   except: readonly string[],
-): Promise<Impact> {
+): Promise<Impact & { readonly topics: readonly string[] }> {
   const impacts: Impact[] = []
   const topics = new Set(repeated)
   // The iteration also visits the topics that it adds.
@@ -130,7 +133,7 @@ export async function impactOfRepeats(
       for (const output of manifest.outputs) topics.add(output)
     }
   }
-  return combine(impacts)
+  return { ...combine(impacts), topics: [...topics] }
 }
 
 export function combine(impacts: readonly Impact[]): Impact {

@@ -14,8 +14,7 @@ import {
 import { couldBeInternal, manifestTopic, partTopic } from './manifest.ts'
 
 /** The way to more partitions that keeps every result exact. */
-export const ADD_PARTITIONS_ADVICE =
-  'Deploy a version that calls repartition() before that state, or copy the topic to a larger one with `ottla copy` and rebuild on that'
+export const ADD_PARTITIONS_ADVICE = 'Copy the topic to a larger one with `ottla copy`, and rebuild on that'
 
 export async function impactOfAddingPartitions(
   kafka: Kafka,
@@ -32,10 +31,14 @@ export async function impactOfAddingPartitions(
     }
   }
   for (const { id, manifest } of await readersOf(kafka, applications, topic)) {
-    const { stores, keyedStores } = manifest.inputs.find((input) => input.topic === topic)!
+    const { stores, keyedStores, orderedStores } = manifest.inputs.find((input) => input.topic === topic)!
     if (keyedStores.length > 0) {
       problems.push(
         `${id} would stop, because the keys of ${topic} would move away from its ${storeNames(keyedStores)}`,
+      )
+    } else if (orderedStores.length > 0) {
+      problems.push(
+        `${id} keeps its ${storeNames(orderedStores)}, but may receive the records of a moved key out of order`,
       )
     } else {
       effects.push(

@@ -18,8 +18,10 @@ export interface ManifestInput {
   readonly startOffsets: readonly number[]
   /** The stores that its records reach. */
   readonly stores: readonly string[]
-  /** The stores that rely on its partitioning, because no repartition topic lies in between. */
+  /** The stores that go wrong if its keys move to other partitions. */
   readonly keyedStores: readonly string[]
+  /** The other stores that may rely on the order of a key's records, which is lost when the key moves. */
+  readonly orderedStores: readonly string[]
 }
 
 /** A store or a repartition topic. */
@@ -49,6 +51,8 @@ export interface ManifestPart {
   readonly depth: number
   /** A checksum of the steps before and after it. */
   readonly path: string
+  /** For a repartition topic: how many steps of each kind or name lie on either side of it. */
+  readonly steps: Readonly<Record<'before' | 'after', Readonly<Record<string, number>>>> | null
   readonly configs: Readonly<Record<string, string>>
 }
 
@@ -95,6 +99,7 @@ const ManifestSchema: v.GenericSchema<Manifest> = v.object({
       startOffsets: v.array(count),
       stores: texts,
       keyedStores: texts,
+      orderedStores: texts,
     }),
   ),
   outputs: v.array(topicName),
@@ -114,6 +119,7 @@ const ManifestSchema: v.GenericSchema<Manifest> = v.object({
       labels: texts,
       depth: count,
       path: v.string(),
+      steps: v.nullable(v.object({ before: v.record(v.string(), count), after: v.record(v.string(), count) })),
       configs: v.record(v.string(), v.string()),
     }),
   ),

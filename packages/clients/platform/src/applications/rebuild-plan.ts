@@ -1,5 +1,6 @@
 /** Plans the recomputation of an application from its inputs, and of those that depend on its outputs. */
 import type { Kafka, PlannedOffset, ResetTarget } from '@ottla/client'
+import { readersOfTopics } from '../topic-readers.ts'
 import {
   type Applications,
   combine,
@@ -42,6 +43,8 @@ export interface RebuildPlan extends Impact {
   readonly tombstoned: readonly string[]
   /** True if keeping the outputs is a problem for an application downstream. */
   readonly needsClearedOutputs: boolean
+  /** The consumer groups that would process results again. Only their owners know whether that does harm. */
+  readonly repeatingGroups: readonly string[]
 }
 
 const START: ResetTarget = { to: 'start' }
@@ -104,7 +107,13 @@ export async function planRebuild(
   const kept = options.clearsOutputs || !isRepeated ? [] : outputsOf(subject)
   const downstream = await checkOutputs(kafka, all, subjects, { ...cleared, kept })
   const needsClearedOutputs = kept.length > 0 && downstream.problems.length > 0
-  return { applications, ...cleared, needsClearedOutputs, ...combine([...impacts, downstream]) }
+  return {
+    applications,
+    ...cleared,
+    needsClearedOutputs,
+    repeatingGroups: downstream.groups,
+    ...combine([...impacts, downstream]),
+  }
 }
 
 async function planOffsets(kafka: Kafka, subject: RebuildSubject, from: ResetTarget): Promise<PlannedRebuild> {
@@ -135,25 +144,30 @@ async function checkInputs(
   const { id, inputs, intermediateTopics, targets, offsets } = plan
   const effects: string[] = []
   const problems: string[] = []
-  for (const { topic, roles, startOffsets, stores, keyedStores = [], partitions } of inputs) {
+  for (const { topic, roles, startOffsets, stores, keyedStores = [], orderedStores = [], partitions } of inputs) {
     const losesNothing = stores?.length === 0 && !clearsOutputs
     if (losesNothing || intermediateTopics.includes(topic) || truncated.has(topic)) continue
     const starts = offsets.filter((offset) => offset.topic === topic)
     if (keyedStores.length > 0 && starts.length !== partitions) {
       effects.push(
-        `${topic} has had partitions added, so ${id} starts only if it repartitions the topic before its ${storeNames(keyedStores)}`,
+        `${topic} has had partitions added, so ${id} starts only if its ${storeNames(keyedStores)} no longer relies on them`,
       )
     }
-    if (!isStart(targets.get(topic)!)) {
-      effects.push(`the results of ${id} will cover only the replayed records of ${topic}`)
-      continue
+    if (orderedStores.length > 0 && starts.length !== partitions) {
+      problems.push(
+        `${topic} has had partitions added, so ${id} may replay a key's records out of order into its ${storeNames(orderedStores)}`,
+      )
     }
     const policy = await cleanupPolicy(kafka, topic)
     const removed = starts.reduce(
       (sum, { partition, offset }) => sum + Math.max(0, offset - (startOffsets[partition] ?? 0)),
       0,
     )
-    if (removed > 0 && policy.includes('delete')) {
+    if (removed > 0 && !isStart(targets.get(topic)!)) {
+      problems.push(
+        `${id} would overwrite totals and windows with results that lack about ${removed} earlier records of ${topic}`,
+      )
+    } else if (removed > 0 && policy.includes('delete')) {
       problems.push(
         `about ${removed} records of ${topic} have expired or were deleted, so the results of ${id} would lack them`,
       )
@@ -171,7 +185,7 @@ async function checkOutputs(
   all: Applications,
   subjects: readonly RebuildSubject[],
   { truncated, tombstoned, kept }: Readonly<Record<'truncated' | 'tombstoned' | 'kept', readonly string[]>>,
-): Promise<Impact> {
+): Promise<Impact & { readonly groups: readonly string[] }> {
   const ids = subjects.map(({ id }) => id)
   const cleared = [...truncated, ...tombstoned]
   const effects = [
@@ -191,11 +205,15 @@ async function checkOutputs(
         : [],
     ),
   )
-  return combine([
-    { effects, problems },
-    ...truncated.map((topic) => undeclaredReaders(all, topic, ids)),
-    await impactOfRepeats(kafka, all, [...kept, ...tombstoned], ids),
-  ])
+  const repeats = await impactOfRepeats(kafka, all, [...kept, ...tombstoned], ids)
+  const written = [...truncated, ...repeats.topics]
+  const readers = written.length === 0 ? null : await readersOfTopics(kafka)
+  const applicationIds = [...all.declared, ...all.undeclared].map(({ id }) => id)
+  const groups = written.flatMap((topic) => readers?.get(topic) ?? []).map(({ group }) => group)
+  return {
+    ...combine([{ effects, problems }, ...truncated.map((topic) => undeclaredReaders(all, topic, ids)), repeats]),
+    groups: [...new Set(groups)].filter((group) => !applicationIds.includes(group)),
+  }
 }
 
 async function isCompacted(kafka: Kafka, topic: string): Promise<boolean> {

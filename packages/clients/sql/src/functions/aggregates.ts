@@ -26,6 +26,8 @@ export interface Aggregate {
   readonly acceptsNull?: boolean
   /** If true, `add` and `remove` receive `stores`. */
   readonly needsStore?: boolean
+  /** True if the result depends on the order of the values. */
+  readonly needsOrder?: boolean
   readonly initial: () => Value
   /** Must not mutate `state`, which earlier results may share. */
   readonly add: (state: Value, value: Value, stores?: Stores) => Value

@@ -38,7 +38,11 @@ const byOffsetAggregate =
     const acceptsNull = options.at(-1) === false
     const [count, ...others] = typeof options.at(-1) === 'boolean' ? options.slice(0, -1) : options
     const size = count === undefined ? 1 : countOf(others.length > 0 ? null : count)
-    const aggregate = { ...listAggregate((all) => (isLatest ? all.slice(-size) : all.slice(0, size))), acceptsNull }
+    const aggregate = {
+      ...listAggregate((all) => (isLatest ? all.slice(-size) : all.slice(0, size))),
+      acceptsNull,
+      needsOrder: true,
+    }
     if (count !== undefined) return { ...aggregate, type: arrayOf(type) }
     return { ...aggregate, type, result: (state) => (state as Items)[0] ?? null }
   }
@@ -120,6 +124,7 @@ export const listAggregates: Readonly<Record<string, readonly [AggregateFactory,
   collect_list: [
     (type) => ({
       ...listAggregate((all) => all.slice(0, MAX_ITEMS)),
+      needsOrder: true,
       type: arrayOf(type),
       acceptsNull: true,
       remove: (state, value) => {

@@ -94,6 +94,10 @@ export class Grouping {
     return this.#aggregates.some(({ aggregate }) => aggregate.needsStore === true)
   }
 
+  get order(): 'required' | 'ignored' {
+    return this.#aggregates.some(({ aggregate }) => aggregate.needsOrder === true) ? 'required' : 'ignored'
+  }
+
   contribution(rows: Rows): Contribution {
     return {
       values: this.#groupKeys.map((key) => detachedCopy(key.evaluate(rows))),

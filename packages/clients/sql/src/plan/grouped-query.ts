@@ -101,7 +101,11 @@ export function planAggregation(
   }
   const groups = groupStream(relation.stream, contribution, partitioner, context)
   const auxiliary = grouping.needsStore ? distinctStore(window) : undefined
-  if (window === null) return table(groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, value, auxiliary }))
+  if (window === null) {
+    return table(
+      groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, value, auxiliary, order: grouping.order }),
+    )
+  }
   const graceMs = graceOf(window, emit)
   const states = aggregateWindows(groups, window, graceMs, { initial, add: change('add'), grouping, value, auxiliary })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)
@@ -218,7 +222,13 @@ function aggregateWindows(
   const { type, sizeMs, advanceMs, retentionMs } = window
   // Pull queries find a final window for at least a day.
   const defaultRetentionMs = Math.max(sizeMs + graceMs, window.graceMs === null ? DAY_MS : 0)
-  const options = { ...STORE_OPTIONS, value, auxiliary, retentionMs: retentionMs ?? defaultRetentionMs }
+  const options = {
+    ...STORE_OPTIONS,
+    value,
+    auxiliary,
+    order: grouping.order,
+    retentionMs: retentionMs ?? defaultRetentionMs,
+  }
   const merge = (_key: string, left: GroupState, right: GroupState): GroupState => grouping.merge(left, right)
   return type === 'session'
     ? groups.windowedBy(new SessionWindows({ gapMs: sizeMs, graceMs })).aggregate(initial, add, merge, options)

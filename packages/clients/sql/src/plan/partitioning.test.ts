@@ -1,4 +1,5 @@
 import { Kafka, partitionOfKey } from '@ottla/client'
+import { findApplications, impactOfAddingPartitions } from '@ottla/platform'
 import { RegistryClient } from '@ottla/schema'
 import { expect, it } from 'vitest'
 import { parse } from '../language/statements.ts'
@@ -92,6 +93,16 @@ it('keeps its state after partitions were added to a source', async () => {
   const rows = await Promise.all(ids.map((id) => restarted.rows([id])))
   await restarted.close()
   expect(rows.flat()).toMatchObject(ids.map(() => ({ value: { N: 2 } })))
+})
+
+it('declares that latest_by_offset needs the order of a key, and that a count does not', async () => {
+  const { kafka, script } = await startScript({ clicks: 2 })
+  await kafka.producer().send('clicks', { key: 'a', value: '{"page":1}' })
+  await script.run(`create stream clicks (id string key, page int) with (kafka_topic = 'clicks', value_format = 'json');
+    create table counts as select id, count(*) as n from clicks group by id;
+    create table pages as select id, latest_by_offset(page) as page from clicks group by id`)
+  const { problems } = await impactOfAddingPartitions(kafka, await findApplications(kafka), 'clicks')
+  expect(problems).toEqual([expect.stringMatching(/^sql-PAGES-.* out of order$/)])
 })
 
 it('refuses a new query that would repeat the records of a terminated one', async () => {

@@ -18,7 +18,7 @@ test('a global table follows a new partition once that is accepted, and stops th
   const builder = new StreamsBuilder()
   builder.globalTable(words, { store: 'all' })
   builder.stream(topic('input', serdes)).forEach(() => {})
-  const { id } = grownInput({ topic: 'words', roles: ['global'], stores: ['all'], keyedStores: ['all'] }, 1, 2)
+  const { id } = grownInput({ topic: 'words', keyedStores: ['all'] }, 1, 2)
   await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app', acceptChanges: [id] })
   let failure: unknown = null
   streams.run().catch((error: unknown) => (failure = error))

@@ -41,7 +41,7 @@ export class Aggregates<K, V> {
   forCount(options: StoreOptions<number>): StoreOptions<number> {
     // Java consumes a name index if a serde is set without a store name.
     if (options.value !== undefined && options.store === undefined) this.#graph.storeName('')
-    return { ...options, value: options.value ?? long() }
+    return { ...options, value: options.value ?? long(), order: 'ignored' }
   }
 
   table<K2, A>(
@@ -65,9 +65,11 @@ export class Aggregates<K, V> {
       parents: [this.source(storeName)],
       timing,
       write: (topology, parents) => {
-        const { auxiliary } = options
+        const { auxiliary, order } = options
         const step = auxiliary === undefined ? supplier : withAuxiliary(supplier, storeName, auxiliary)
-        topology.addStep({ name, supplier: step, parents }).addStateStore(store, name)
+        topology
+          .addStep({ name, supplier: step, parents })
+          .addStateStore({ ...store, contents: { ...store.contents, order } }, name)
         if (auxiliary !== undefined) topology.addStateStore(auxiliaryStore(auxiliary), name)
         topology.needsOffsetMetadata ||= emitsFinal
         if (emitsFinal) topology.outputDelays.set(name, timing!.graceMs + timing!.spanMs)

@@ -64,6 +64,8 @@ export interface StoreOptions<V> extends ValueOptions<V> {
   readonly isEmpty?: (result: never) => boolean
   /** @internal Only for aggregations. */
   readonly auxiliary?: Auxiliary | undefined
+  /** @internal See `StoreContents`. */
+  readonly order?: 'required' | 'ignored' | undefined
   /**
    * @internal For `aggregate` over a stream, without windows or with time windows. Keys must be primitives, the
    * aggregator must not mutate its state, and no other step may read the store.

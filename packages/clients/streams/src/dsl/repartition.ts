@@ -17,6 +17,7 @@ export function repartitionNode<K, V>(
   base: string,
   serdes: KeyValueSerdes<K, V>,
   { numberOfPartitions, partitioner, keepsLocalRecords = false }: RepartitionOptions<K, V> = {},
+  keepsKeys = false,
 ): GraphNode {
   const topic = base.endsWith(SUFFIX) ? base : base + SUFFIX
   // Java generates these names even if it does not use them.
@@ -59,6 +60,7 @@ export function repartitionNode<K, V>(
           partitioner: partitioner as Partitioner | undefined,
         })
         .addSource({ name: source, topics: [topic], key, value })
+      if (keepsKeys) topology.keyPreservingTopics.add(topic)
       if (!keepsLocalRecords) return
       topology.addStep({ name: merge, supplier: passThrough, parents: [filter, source] }).localRoutes.set(merge, source)
     },

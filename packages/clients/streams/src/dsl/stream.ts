@@ -216,7 +216,7 @@ export class KStream<K, V> {
     const serdes = this.#resolveSerdes(options)
     return new KStream(
       this.#graph,
-      this.#graph.add(repartitionNode(this.#graph, this.#node, name, serdes, options)),
+      this.#graph.add(repartitionNode(this.#graph, this.#node, name, serdes, options, !this.#isRekeyed)),
       serdes,
     )
   }

@@ -1,5 +1,5 @@
 // Derives from a topology what its manifest declares. Nothing here depends on the cluster.
-import { crc32 } from '@ottla/base'
+import { crc32, groupBy } from '@ottla/base'
 import type { ManifestInput, ManifestPart } from '@ottla/platform/manifest'
 import { formatOf } from '../serdes.ts'
 import { changelogConfigs, REPARTITION_CONFIGS } from '../topology/topic-configs.ts'
@@ -13,7 +13,7 @@ export interface DeclaredPart extends Omit<ManifestPart, 'storedName' | 'partiti
   readonly mayBeMissing: boolean
 }
 
-export type DeclaredInput = Pick<ManifestInput, 'topic' | 'roles' | 'stores' | 'keyedStores'>
+export type DeclaredInput = Pick<ManifestInput, 'topic' | 'roles' | 'stores' | 'keyedStores' | 'orderedStores'>
 
 export interface Declaration {
   readonly inputs: readonly DeclaredInput[]
@@ -45,12 +45,18 @@ export function declarationOf(topology: Topology): Declaration {
       const sinks = flow.sinksOf(topic)
       const formats = { keyFormat: formatOf(sinks[0]!.key, 'key'), valueFormat: formatOf(sinks[0]!.value, 'value') }
       const contents = { kind: 'repartition', ...formats, mayBeMissing: false, configs: REPARTITION_CONFIGS }
-      return { type: 'repartition', ...flow.position(topic, sinks), ...contents } as const
+      return {
+        type: 'repartition',
+        ...flow.position(topic, sinks),
+        ...contents,
+        steps: flow.stepsAround(sinks),
+      } as const
     }),
     ...stores.map((name) => {
       const store = topology.storeOf(name)
-      const contents = { mayBeMissing: false, ...store.contents, configs: changelogConfigs(store) }
-      return { type: 'store', ...flow.position(name, flow.writersOf(name)), ...contents } as const
+      const { kind, keyFormat, valueFormat, mayBeMissing = false } = store.contents
+      const contents = { kind, keyFormat, valueFormat, mayBeMissing, configs: changelogConfigs(store) }
+      return { type: 'store', ...flow.position(name, flow.writersOf(name)), ...contents, steps: null } as const
     }),
   ]
   const inputs = flow.sources
@@ -58,13 +64,17 @@ export function declarationOf(topology: Topology): Declaration {
     .filter(({ topic }) => !topology.internalTopics.has(topic))
     .map(({ source, topic }): DeclaredInput => {
       const global = topology.globalStores.get(topic)
-      if (global !== undefined) return { topic, roles: ['global'], stores: [global], keyedStores: [global] }
-      return {
-        topic,
-        roles: flow.rolesOf(source),
-        stores: stores.filter((name) => flow.upstream(flow.writersOf(name)).has(source)),
-        keyedStores: stores.filter((name) => flow.withinTask(flow.usersOf(name)).has(source)),
+      if (global !== undefined) {
+        return { topic, roles: ['global'], stores: [global], keyedStores: [global], orderedStores: [] }
       }
+      const reached = stores.filter((name) => flow.upstream(flow.writersOf(name)).has(source))
+      const ordered = reached.filter((name) => flow.needsKeyOrder(name))
+      // A table is certain to go wrong if its updates overtake each other, whereas a sum is not.
+      const isTable = (name: string): boolean => flow.writersOf(name).some((node) => topology.tableSteps.has(node.name))
+      const isKeyed = (name: string): boolean =>
+        flow.withinTask(flow.usersOf(name)).has(source) || (ordered.includes(name) && isTable(name))
+      const [keyedStores, orderedStores] = [stores.filter(isKeyed), ordered.filter((name) => !isKeyed(name))]
+      return { topic, roles: flow.rolesOf(source), stores: reached, keyedStores, orderedStores }
     })
   const nodes = [...topology.nodes.values()]
   const hasDynamicOutputs = nodes.some((node) => node.type === 'sink' && typeof node.topic !== 'string')
@@ -125,6 +135,30 @@ class Flow {
       (node.type === 'processor' && [...node.stores].some((store) => this.writersOf(store).includes(node)))
     const ends = [...reachable([source], (node) => (isEnd(node) ? [] : this.#after(node)))].filter(isEnd)
     return sorted(ends.map(({ name }) => (tableSteps.has(name) ? 'table' : 'stream')))
+  }
+
+  /** True if the store may rely on the order that an input's partition gives to each key, across a repartition topic. */
+  needsKeyOrder(name: string): boolean {
+    const { contents, serdes } = this.#topology.storeOf(name)
+    if (contents.order !== undefined) return contents.order === 'required'
+    const { keyPreservingTopics } = this.#topology
+    const keepsOrder = (node: TopologyNode): boolean =>
+      node.type === 'source' && keyPreservingTopics.has(node.topics[0]!)
+    // Only tables, aggregations and the stores of processors have serdes.
+    return serdes !== undefined && [...this.withinTask(this.writersOf(name))].some(keepsOrder)
+  }
+
+  stepsAround(sinks: readonly TopologyNode[]): ManifestPart['steps'] {
+    const counts = (nodes: Iterable<TopologyNode>): Record<string, number> => {
+      const steps = [...nodes].filter(({ type }) => type === 'processor')
+      return Object.fromEntries(
+        Array.from(
+          groupBy(steps, ({ name }) => stemOf(name)),
+          ([stem, all]) => [stem, all.length],
+        ),
+      )
+    }
+    return { before: counts(this.upstream(sinks)), after: counts(reachable(sinks, (node) => this.#after(node))) }
   }
 
   /** Where a part lies, in terms that stay the same when generated names change. */

@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises'
 import { json, Kafka, string, topic } from '@ottla/client'
 import { ManifestStore } from '@ottla/platform/manifest'
 import { startKafka } from '@ottla/testing'
@@ -223,6 +224,21 @@ test('a repartition topic cannot be removed while it has unprocessed records', a
   await first.streams.close()
   await kafka.producer().send('drained-spread-repartition', { key: 'waiting', value: '1' })
   expect(await start((input) => input.forEach(() => {})).ended).toContain('waiting in "drained-spread-repartition"')
+})
+
+test('a step cannot move across a repartition topic while the old version runs', async () => {
+  const { start, send } = await application('moved')
+  const toCents = (input: KStream<string, number>) => input.mapValues((value) => value * 100)
+  const before: Build = (input, builder) => direct('counts')(toCents(input).repartition({ name: 'r' }), builder)
+  const after: Build = (input, builder) => direct('counts')(toCents(input.repartition({ name: 'r' })), builder)
+  const old = start(before)
+  await send()
+  await expectCounts(old.streams, 'counts', 1)
+  expect(await Promise.race([start(after).ended, setTimeout(20_000, 'it runs')])).toContain(
+    'waiting in "moved-r-repartition"',
+  )
+  await old.streams.close()
+  await expectCounts(start(after).streams, 'counts', 1)
 })
 
 test('a join with a smaller table starts in a streams group', async () => {

@@ -49,8 +49,9 @@ function list(names: readonly string[]): string {
 }
 
 /** `candidates` are the unnamed stores of the recorded version that nothing continues. */
-export function addedStore({ name, inputs }: DeclaredPart, candidates: readonly ManifestPart[]): Difference {
-  const names = candidates.map(({ storedName }) => `\`{ store: '${storedName}' }\``).join(' or ')
+export function addedStore({ name, kind, inputs }: DeclaredPart, candidates: readonly ManifestPart[]): Difference {
+  const similar = candidates.filter((old) => old.kind === kind && old.inputs.some((input) => inputs.includes(input)))
+  const names = similar.map(({ storedName }) => `\`{ store: '${storedName}' }\``).join(' or ')
   return difference(name, `store "${name}" is new, and would miss the processed records of ${list(inputs)}`, {
     ...START_EMPTY,
     ...(names !== '' && { advice: `If it continues an unnamed store, give it that store's name: ${names}` }),
@@ -66,14 +67,18 @@ export function lostOffsets(applicationId: string): Difference {
   return difference(applicationId, description, { outcome: null })
 }
 
-export function grownInput({ topic, keyedStores }: DeclaredInput, before: number, now: number): Difference {
+export function grownInput(
+  { topic, keyedStores }: Pick<DeclaredInput, 'topic' | 'keyedStores'>,
+  before: number,
+  now: number,
+): Difference {
   return difference(
     topic,
     `topic "${topic}" went from ${before} to ${now} partitions, so its keys no longer match those of store ${list(keyedStores)}`,
     {
       outcome: 'continue with some keys in two partitions',
       survivesRebuild: true,
-      advice: `A rebuild alone cannot undo that. First read the topic with \`stream(...).repartition()\`, or copy it to a new one`,
+      advice: `A rebuild alone cannot undo that. First copy the topic to a new one with \`ottla copy\`, and read that. If the order of a key's records does not matter, \`repartition()\` is enough`,
     },
   )
 }
@@ -88,14 +93,19 @@ export function unevenSources({ name }: DeclaredPart, counts: readonly (readonly
 }
 
 export function undrainedTopic({ name }: ManifestPart, topic: string): Difference {
-  return difference(name, `this version cannot read the records that may be waiting in "${topic}"`, {
+  return difference(name, `this version would lose or misread the records that may be waiting in "${topic}"`, {
     outcome: 'start anyway',
     advice: 'Stop the previous version at a moment when it has no lag',
   })
 }
 
-export function haveSameFormats(part: DeclaredPart, old: ManifestPart): boolean {
-  return part.keyFormat === old.keyFormat && part.valueFormat === old.valueFormat
+/** False if the formats of a repartition topic differ, or if a step has moved across it and would run twice or never. */
+export function canReadRecords(part: DeclaredPart, old: ManifestPart): boolean {
+  const change = (side: 'before' | 'after', step: string): number =>
+    (part.steps![side][step] ?? 0) - (old.steps?.[side][step] ?? 0)
+  const steps = Object.keys({ ...part.steps!.before, ...part.steps!.after })
+  const hasMovedStep = steps.some((step) => change('before', step) * change('after', step) < 0)
+  return !hasMovedStep && part.keyFormat === old.keyFormat && part.valueFormat === old.valueFormat
 }
 
 /** `part` names its sources as the recorded version does. `isMoved` is true if an input's growth explains its count. */

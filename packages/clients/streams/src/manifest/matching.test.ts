@@ -108,10 +108,20 @@ test('declares the role of each input, and the stores that depend on its partiti
     .stream('prices')
     .selectKey((key) => key)
     .toTable({ store: 'prices' })
-  expect(declarationOf(builder.build()).inputs).toEqual([
+  expect(declarationOf(builder.build()).inputs).toMatchObject([
     { topic: 'orders', roles: ['stream'], stores: ['counts'], keyedStores: ['customers'] },
     { topic: 'customers', roles: ['table'], stores: ['customers'], keyedStores: ['customers'] },
     { topic: 'rates', roles: ['global'], stores: ['rates'], keyedStores: ['rates'] },
     { topic: 'prices', roles: ['table'], stores: ['prices'], keyedStores: [] },
   ])
+})
+
+test('declares which stores need the order of a key across a repartition topic', () => {
+  const builder = new StreamsBuilder()
+  const spread = builder.stream('orders').repartition()
+  spread.groupByKey().count({ store: 'count' })
+  spread.groupByKey().reduce((_, next) => next, { store: 'last' })
+  spread.toTable({ store: 'table' })
+  spread.groupBy((_key, value) => value).reduce((_, next) => next, { store: 'regrouped' })
+  expect(declarationOf(builder.build()).inputs).toMatchObject([{ keyedStores: ['table'], orderedStores: ['last'] }])
 })

@@ -179,7 +179,7 @@ class Planner {
   async #checkRepartition(part: DeclaredPart): Promise<boolean> {
     const old = this.#matches.get(part)
     if (old?.partitions !== this.#partitions.topics.get(part.name)) return false
-    if (!differences.haveSameFormats(part, old!)) await this.#checkDrained(old!)
+    if (!differences.canReadRecords(part, old!)) await this.#checkDrained(old!)
     return true
   }
 

@@ -35,6 +35,8 @@ export interface StoreContents {
   readonly kind: string
   readonly keyFormat: string
   readonly valueFormat: string
+  /** Whether the order of a key's records matters. By default it does if the application's own function keeps it. */
+  readonly order?: 'required' | 'ignored' | undefined
   /** True if earlier releases ran the same step without this store, which then starts empty. */
   readonly mayBeMissing?: boolean
 }

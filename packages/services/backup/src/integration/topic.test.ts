@@ -91,7 +91,16 @@ it('reports schema ids that it cannot check, and missing encryption keys', async
 })
 
 function manifestOf(topic: string): Manifest {
-  const input = { topic, topicId: '', roles: [], partitions: 1, startOffsets: [], stores: [], keyedStores: [] }
+  const input = {
+    topic,
+    topicId: '',
+    roles: [],
+    partitions: 1,
+    startOffsets: [],
+    stores: [],
+    keyedStores: [],
+    orderedStores: [],
+  }
   const empty = { outputs: [], hasDynamicOutputs: false, parts: [], retired: [], isReset: false }
   return { version: 1, layout: '', inputs: [input], ...empty }
 }
