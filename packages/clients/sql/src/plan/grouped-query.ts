@@ -101,11 +101,8 @@ export function planAggregation(
   }
   const groups = groupStream(relation.stream, contribution, partitioner, context)
   const auxiliary = grouping.needsStore ? distinctStore(window) : undefined
-  if (window === null) {
-    return table(
-      groups.aggregate(initial, change('add'), { ...STORE_OPTIONS, value, auxiliary, order: grouping.order }),
-    )
-  }
+  const options = { ...STORE_OPTIONS, value, auxiliary, order: grouping.order }
+  if (window === null) return table(groups.aggregate(initial, change('add'), options))
   const graceMs = graceOf(window, emit)
   const states = aggregateWindows(groups, window, graceMs, { initial, add: change('add'), grouping, value, auxiliary })
   const results = (emit === 'final' ? states.suppress(untilWindowCloses({ name: 'final' })) : states)

@@ -137,7 +137,7 @@ class Flow {
     return sorted(ends.map(({ name }) => (tableSteps.has(name) ? 'table' : 'stream')))
   }
 
-  /** True if the store may rely on the order that an input's partition gives to each key, across a repartition topic. */
+  /** True if the store may rely on the order of each key's records in an input, across a repartition topic. */
   needsKeyOrder(name: string): boolean {
     const { contents, serdes } = this.#topology.storeOf(name)
     if (contents.order !== undefined) return contents.order === 'required'

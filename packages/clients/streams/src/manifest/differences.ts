@@ -99,7 +99,7 @@ export function undrainedTopic({ name }: ManifestPart, topic: string): Differenc
   })
 }
 
-/** False if the formats of a repartition topic differ, or if a step has moved across it and would run twice or never. */
+/** False if the formats of a repartition topic differ, or if a step has moved across it and may run twice. */
 export function canReadRecords(part: DeclaredPart, old: ManifestPart): boolean {
   const change = (side: 'before' | 'after', step: string): number =>
     (part.steps![side][step] ?? 0) - (old.steps?.[side][step] ?? 0)

@@ -130,7 +130,7 @@ export class Topology {
   readonly storeOwners: Map<string, Set<string>> = new Map()
   /** @internal The store names that the application has chosen. */
   readonly namedStores: Set<string> = new Set()
-  /** @internal The repartition topics whose keys are those of their source, so that each key's records stay in order. */
+  /** @internal The repartition topics whose keys are those of their source, so each key's records stay in order. */
   readonly keyPreservingTopics: Set<string> = new Set()
   /** @internal The processors that keep only the last record of each key. */
   readonly tableSteps: Set<string> = new Set()
