@@ -65,6 +65,7 @@ export { type MirrorPartitionStatus, type MirrorSettings, type MirrorStatus } fr
 export { comparePartition } from './mirrors/verify.ts'
 export { wholeBatches } from './mirrors/whole-batches.ts'
 export { RECORD_OVERHEAD_BYTES, sizeOfRecord, sizeOfRecords } from './record-size.ts'
+/** @internal Its types would pull the whole schema package into those of `ottla/mirroring`. */
 export { RegistryFallback } from './registry-fallback.ts'
 export { type RemotePartition, RemoteUsage } from './remote-usage.ts'
 export { fetchRetention, isExpired, type Retention } from './retention.ts'

@@ -20,12 +20,12 @@ export const WATERMARKS_MARKER = 'watermarks:'
 const STRAGGLER_WAIT_MS = 5000
 
 /** True if a task's results depend on how event time advances. */
-export function usesEventTime({ stores, outputDelays }: Topology): boolean {
-  return outputDelays.size > 0 || [...stores.values()].some(expiresByEventTime)
+export function usesEventTime(topology: Topology): boolean {
+  return topology.outputDelays.size > 0 || [...topology.stores.values()].some(expiresByEventTime)
 }
 
-export function expiresByEventTime({ isVersioned, topicConfigs }: StoreBuilder): boolean {
-  return isVersioned === true || 'retention.ms' in topicConfigs
+export function expiresByEventTime(store: StoreBuilder): boolean {
+  return store.isVersioned === true || 'retention.ms' in store.topicConfigs
 }
 
 /** The `PartitionClock.idleTime` in one input's committed metadata, or -1. In a self-join, that of the slower side. */
