@@ -27,8 +27,10 @@ export type StreamsErrorCode =
   | 'SERIALIZATION_FAILED'
   /** A schema is still being fetched. Retry the call. */
   | 'SCHEMA_NOT_LOADED'
-  /** A record has missed its window, and no `graceMs` allows dropping it. It is the `cause` of a `ProcessingError`. */
+  /** A record has missed its window, and may not be dropped. It is the `cause` of a `ProcessingError`. */
   | 'LATE_RECORD'
+  /** A join needs an earlier value of an unversioned table, which is lost. It is the `cause` of a `ProcessingError`. */
+  | 'TABLE_HISTORY_LOST'
   /** The buffer of `suppress` reached its limit. */
   | 'BUFFER_FULL'
   /** An asynchronous batch exceeded `timeoutMs`. */
@@ -82,10 +84,12 @@ export function isRegistryFailure(error: unknown): boolean {
   return findCause(error, (cause) => cause instanceof SchemaNotCachedError || isOfRegistry(cause)) !== undefined
 }
 
+const FATAL_CODES: readonly StreamsErrorCode[] = ['PLAINTEXT_STATE', 'TABLE_HISTORY_LOST', 'RESTORE_FAILED']
+
 /** True if no exception handler may skip the record, because the next one would fail in the same way. */
 export function isFatal(error: unknown): boolean {
-  const isPlaintext = (cause: Error): boolean => cause instanceof StreamsError && cause.code === 'PLAINTEXT_STATE'
-  return isRegistryFailure(error) || findCause(error, isPlaintext) !== undefined
+  const hasFatalCode = (cause: Error): boolean => cause instanceof StreamsError && FATAL_CODES.includes(cause.code)
+  return isRegistryFailure(error) || findCause(error, hasFatalCode) !== undefined
 }
 
 /** A step has failed. Names the step and the input record, so that you can look at it. */

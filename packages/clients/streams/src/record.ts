@@ -9,6 +9,8 @@ export interface Origin {
   readonly record?: RawRecord
   /** @internal With watermarks, for an out-of-order record: the newest timestamp before it in its source partition. */
   readonly partitionTime?: number
+  /** @internal True if the input record is, or comes from, a redriven dead letter. */
+  readonly isRedriven?: boolean
 }
 
 /** The `partitionTime` of a record that a processor has moved back in time, which watermarks cannot account for. */

@@ -123,6 +123,7 @@ export class DeadLetters {
       perSecond: option.number,
       dryRun: option.knownAs(option.boolean, 'validateOnly'),
       onProgress: option.function,
+      marksOnly: option.internal,
       source: option.internal,
     })
     const { signal, totalTimeoutMs } = options

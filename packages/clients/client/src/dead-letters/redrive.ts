@@ -31,6 +31,8 @@ export interface RedriveOptions extends AdminCallOptions {
   readonly dryRun?: boolean
   /** Called after each transaction, with the result so far. */
   readonly onProgress?: (result: RedriveResult) => unknown
+  /** @internal Only records the dead letters as redriven, because their originals are processed again. */
+  readonly marksOnly?: boolean
   /** @internal */
   readonly source?: DeadLetterSource
 }
@@ -78,7 +80,9 @@ export async function redrive(
     const flush = async (): Promise<void> => {
       call.signal?.throwIfAborted()
       const committed = dryRun ? moves : await writer.commit(moves)
-      for (const { to } of committed) counts.moved(to!.topic)
+      for (const { to } of committed) {
+        if (to !== null) counts.moved(to.topic)
+      }
       await options.onProgress?.(counts.result)
       if (perSecond < Infinity && !dryRun) await sleep(engine.world.clock, (committed.length / perSecond) * 1000)
       moves = []
@@ -94,12 +98,16 @@ export async function redrive(
         continue
       }
       moves.push({ partition: letter.partition, offset: letter.offset, span, to })
-      bytes += sizeOfRecord(to.record)
+      bytes += sizeOfTarget(to)
       if (moves.length >= size || bytes >= MAX_TRANSACTION_BYTES) await flush()
     }
     if (moves.length > 0) await flush()
   }
   return counts.result
+}
+
+function sizeOfTarget(to: Move['to']): number {
+  return to === null ? 0 : sizeOfRecord(to.record)
 }
 
 function isSelected(letter: DeadLetter, { group, filter }: RedriveOptions): boolean {
@@ -131,9 +139,10 @@ async function* withSpans(
 function targetOf(
   letter: DeadLetter,
   from: string,
-  { toOriginal }: RedriveOptions,
+  { toOriginal, marksOnly }: RedriveOptions,
   topics: ReadonlyMap<string, number>,
-): NonNullable<Move['to']> | string {
+): Move['to'] | string {
+  if (marksOnly === true) return null
   const { group, origin, headers, problem } = letter
   if (problem !== undefined) return problem
   if (toOriginal !== undefined) {

@@ -64,6 +64,8 @@ export interface Manifest {
   readonly outputs: readonly string[]
   /** True if a function chooses topics, which `outputs` therefore lacks. */
   readonly hasDynamicOutputs: boolean
+  /** The dead letter topics of this and all earlier versions. */
+  readonly deadLetterTopics?: readonly string[]
   readonly parts: readonly ManifestPart[]
   /** The parts that later versions have dropped. Their topics stay until a rebuild. */
   readonly retired: readonly PartName[]
@@ -104,6 +106,7 @@ const ManifestSchema: v.GenericSchema<Manifest> = v.object({
   ),
   outputs: v.array(topicName),
   hasDynamicOutputs: v.boolean(),
+  deadLetterTopics: v.exactOptional(texts),
   parts: v.array(
     v.object({
       ...partName,

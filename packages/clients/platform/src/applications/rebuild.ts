@@ -6,6 +6,7 @@ import { sleep } from '@ottla/base'
 import { type ConsumerRecord, type Kafka, KafkaError, partial, readRanges } from '@ottla/client'
 import { ManifestStore, memberHosts, partTopic } from './manifest.ts'
 import { type PlannedRebuild, type RebuildPlan, resolveTargets } from './rebuild-plan.ts'
+import { markReplayedLetters } from './replayed-letters.ts'
 
 const POLL_INTERVAL_MS = 500
 /** Longer than the default session timeout, after which a killed instance leaves its group. */
@@ -61,15 +62,15 @@ async function untilStopped(kafka: Kafka, groupId: string): Promise<void> {
   }
 }
 
-async function resetState(kafka: Kafka, { id, targets, internalTopics }: PlannedRebuild): Promise<void> {
+async function resetState(kafka: Kafka, application: PlannedRebuild): Promise<void> {
+  const { id, targets, internalTopics } = application
   const { groups, topics } = kafka.admin()
   // Commit first, because the coordinator refuses if a member has joined meanwhile. Commit unchanged offsets too,
   // because that clears the watermarks in their metadata.
   const stale = (await groups.committed(id)).filter(({ topic }) => internalTopics.includes(topic))
-  await groups.commit(id, [
-    ...(await resolveTargets(kafka, id, targets)),
-    ...stale.map((partition) => ({ ...partition, offset: 0, metadata: '' })),
-  ])
+  const starts = await resolveTargets(kafka, id, targets)
+  await groups.commit(id, [...starts, ...stale.map((partition) => ({ ...partition, offset: 0, metadata: '' }))])
+  await markReplayedLetters(kafka, application, starts)
   if (internalTopics.length === 0) return
   const { failed } = await partial(topics.delete(internalTopics))
   for (const error of failed.values()) {

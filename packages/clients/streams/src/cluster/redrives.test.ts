@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { bytes, json, type Kafka, NonRetriableError, string } from '@ottla/client'
+import { executeRebuild, ManifestStore, planRebuild, subjectOf } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { JoinWindows, keyValueStore, StreamsBuilder, TimeWindows } from '../index.ts'
 import { orders, prices, range, setUp, WAIT } from './cluster.test-support.ts'
@@ -192,3 +193,60 @@ it.for(['at_least_once', 'exactly_once_v2'] as const)(
     await expect.poll(() => sizes.toSorted((a, b) => a - b), WAIT).toEqual([5, 2_000_000])
   },
 )
+
+it('parks a redriven record again if it has missed its window, even with graceMs', async () => {
+  const { kafka, producer, builder, start } = await setUp(1)
+  const service = outage()
+  builder
+    .stream(orders)
+    .mapValues((value) => (value === 0 ? service.call(value) : value))
+    .groupBy(() => 'all')
+    .windowedBy(new TimeWindows({ sizeMs: 10, graceMs: 10 }))
+    .count()
+  const begin = Date.now() - 60_000
+  await producer.sendBatch(
+    orders,
+    [0, 500].map((value) => ({ key: 'a', value, timestamp: begin + value })),
+  )
+  await start(PARKING).caughtUp()
+  await expect.poll(() => waiting(kafka)).toBe(1)
+  service.isUp = true
+  const { deadLetters } = kafka.admin()
+  for (const redriven of [0, 1]) {
+    await deadLetters.redrive('failed')
+    await expect.poll(() => waiting(kafka), { timeout: 8000 }).toBe(1)
+    expect(await deadLetters.summarize('failed')).toMatchObject([{ waiting: 1, redriven }, { redriven: 1 }])
+  }
+  const reasons = []
+  for await (const { reason } of deadLetters.read('failed')) reasons.push(reason)
+  expect(reasons.at(-1)).toContain('500 ms late')
+})
+
+it.for([
+  ['all input', { to: 'start' }, 0],
+  ['the last record', { offset: 2 }, 1],
+] as const)('does not redrive what a rebuild from %s has replayed', async ([, from, left]) => {
+  const { kafka, producer, builder, start } = await setUp(1)
+  const service = outage()
+  builder
+    .stream(orders)
+    .mapValues((value) => (value === 10 ? value : service.call(value)))
+    .groupBy(() => 'all')
+    .reduce((sum, value) => sum + value, { store: 'sums' })
+  await producer.sendBatch(
+    orders,
+    [1, 10, 100].map((value) => ({ key: 'a', value })),
+  )
+  const first = start(PARKING)
+  await first.caughtUp()
+  await first.streams.close()
+  service.isUp = true
+  const { manifest } = await new ManifestStore(kafka, 'app').read()
+  const plan = await planRebuild(kafka, subjectOf('app', manifest!), { from, clearsOutputs: false })
+  await executeRebuild(kafka, plan, async () => {})
+  const { streams, caughtUp } = start(PARKING)
+  await caughtUp()
+  expect(await waiting(kafka)).toBe(left)
+  expect(await kafka.admin().deadLetters.redrive('failed')).toMatchObject({ redriven: left })
+  await expect.poll(() => streams.store('sums').get('all'), WAIT).toBe(left === 0 ? 111 : 101)
+})

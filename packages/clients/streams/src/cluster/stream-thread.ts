@@ -18,7 +18,6 @@ import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
 import { TableHistory } from '../runtime/table-history.ts'
 import { type StepCounts, type StreamsMetrics, Task } from '../runtime/task.ts'
 import { sourceTopics, topicName } from '../runtime/topic-names.ts'
-import { KeyValueStore } from '../state/key-value-store.ts'
 import type { CacheBudget } from '../state/record-cache.ts'
 import { type SubTopology, storesOf } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
@@ -32,6 +31,7 @@ import type { GroupProgress } from './group-progress.ts'
 import { ACTIVE_TASK_OFFSET_SUM, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 import { resetOffsets } from './offset-reset.ts'
+import { openHistory } from './open-history.ts'
 import type { WatermarkPlan } from './options.ts'
 import { PoolMember } from './pool-member.ts'
 import { RecordCollector } from './record-collector.ts'
@@ -159,7 +159,7 @@ export class StreamThread {
       hasState: storesOf(topology, part).length > 0,
     }))
     this.#progress = options.watermarks && progressOf(kafka, options, options.watermarks.upstream)
-    this.#tableHistory = new TableHistory(kafka.engine.world.logger)
+    this.#tableHistory = new TableHistory(applicationId)
     this.#tableBarrier =
       this.#progress &&
       new TableBarrier({
@@ -623,8 +623,9 @@ export class StreamThread {
     await task.codecs.prepare()
     await this.#readCommittedTimes(task)
     await this.#redrives?.open(task)
+    let ends: Awaited<ReturnType<typeof restore>>
     try {
-      await restore(task, this.#restoreOptions, standby?.offsets)
+      ends = await restore(task, this.#restoreOptions, standby?.offsets)
     } catch (error) {
       if (this.#closing.signal.aborted) return
       throw error
@@ -632,9 +633,10 @@ export class StreamThread {
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
     const inputs = partitions.map(({ topic }) => new RecordQueue(topic, partition, this.#matchTest(task, topic)))
     const { writers, lineage } = this.#progress ?? {}
-    for (const [name, store] of task.stores) {
-      const isJoined = store instanceof KeyValueStore && lineage?.plainStores.has(name) === true
-      if (isJoined) store.history = this.#tableHistory.of(name, partition)
+    if (lineage !== undefined) {
+      // A closing thread still finishes the joins that wait for the history.
+      const options = { ...this.#restoreOptions, signal: this.#stopped.signal }
+      openHistory(this.#tableHistory, lineage.plainStores, { id, task, ends }, options)
     }
     for (const input of inputs) {
       if (lineage?.isMerged(input.topic) === true) input.mergedTables = lineage.tablesOf(input.topic)
@@ -649,7 +651,8 @@ export class StreamThread {
 
   /** Loads the timestamps up to which final results were emitted. The stores retain all later windows. */
   async #readCommittedTimes({ topics, partition, offsetMetadata, watermarks }: Task): Promise<void> {
-    if (!this.#options.topology.needsOffsetMetadata && watermarks === undefined && this.#redrives === undefined) return
+    const hasOwnTimes = this.#progress !== undefined || this.#redrives !== undefined
+    if (!this.#options.topology.needsOffsetMetadata && !hasOwnTimes) return
     const { metadata } = this.#options.kafka.engine
     const inputs = topics.filter((topic) => partition < (metadata.topic(topic)?.partitions.length ?? 0))
     const committed = await this.#consumer.committed(inputs.map((topic) => ({ topic, partition })))
@@ -695,6 +698,7 @@ export class StreamThread {
         this.#inputs.delete(`${input.topic}/${input.partition}`)
       }
       this.tasks.delete(id)
+      this.#tableHistory.close(id)
       this.#releaseState(id)
       this.#standbys.deactivate(id)
     }

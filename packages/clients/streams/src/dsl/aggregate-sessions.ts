@@ -46,7 +46,7 @@ export function aggregateSessions<K, V, A>(
         return result instanceof Promise ? result.then(update) : update(result)
       }
       return context.call(record, run, (update) => {
-        if (update === null) context.dropLate(record, 'its session is closed', hasGrace)
+        if (update === null) context.dropLate(record, 'its session is closed', hasGrace, streamTime)
         else replaceSessions(forward, store, record as StreamRecord<K, V>, update)
       })
     }

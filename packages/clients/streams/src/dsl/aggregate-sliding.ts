@@ -39,7 +39,9 @@ export function aggregateSliding<K, V, A>(
       }
       const streamTime = timeOf(record)
       const closeTime = streamTime - graceMs
-      if (timestamp + timeDifferenceMs < closeTime) return context.dropLate(record, 'its window is closed', hasGrace)
+      if (timestamp + timeDifferenceMs < closeTime) {
+        return context.dropLate(record, 'its window is closed', hasGrace, streamTime)
+      }
       const isLate = ({ start, isAdding }: WindowChange<A>): boolean => isAdding && start + timeDifferenceMs < closeTime
       const run = (): Awaitable<(readonly [WindowChange<A>, A | null])[]> => {
         const found = store.fetchRange(key, Math.max(0, timestamp - 2 * timeDifferenceMs), timestamp + 1)
@@ -53,7 +55,7 @@ export function aggregateSliding<K, V, A>(
       return context.call(record, run, (results) => {
         // This can fail the record, so it precedes all updates.
         for (const [change] of results) {
-          if (isLate(change)) context.dropLate(record, 'its window is closed', hasGrace)
+          if (isLate(change)) context.dropLate(record, 'its window is closed', hasGrace, streamTime)
         }
         for (const [change, newValue] of results) {
           if (isLate(change)) continue

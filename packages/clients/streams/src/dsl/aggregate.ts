@@ -91,7 +91,7 @@ export function aggregateWindows<K, V, A>(
     const isHopping = windows.advanceMs < windows.sizeMs
     const update = (record: StreamRecord<K, V>, window: Window, streamTime: number): void => {
       if (window.end <= streamTime - windows.graceMs) {
-        return context.dropLate(record, 'its window is closed', windows.hasGrace)
+        return context.dropLate(record, 'its window is closed', windows.hasGrace, streamTime)
       }
       const { key, value, timestamp } = record
       let stored: ValueAndTimestamp<A> | null

@@ -108,7 +108,7 @@ function windowStoreNode<K, V>(
     return (record) => {
       // Java joins such a record with whatever has not expired yet, which would depend on timing here.
       if (watermark !== undefined && record.timestamp + closesAfterMs < timeOf(record)) {
-        context.dropLate(record, 'its join window is closed', hasGrace)
+        context.dropLate(record, 'its join window is closed', hasGrace, timeOf(record))
         return
       }
       context.forward(record)

@@ -106,7 +106,7 @@ function openLookup<G, T>(
         if (record.timestamp < firstTime) return current
         if (record.timestamp >= versioned.historyStart) return firstVersion(key, record)
         if (current === null || !hasWatermarks) return null
-        context.dropLate(record, 'the history of its table has expired', true)
+        context.dropLate(record, 'the history of its table has expired', true, versioned.historyStart)
         return 'late'
       }),
     )

@@ -28,7 +28,7 @@ export interface TableView<K, V> {
 export function storeView<K, V>(store: string): TableView<K, V> {
   const open = (context: ProcessorContext, readMode?: ReadMode): ValueGetter<K, V> => {
     const values = context.store<KeyValueStore<K, V>>(store)
-    return (key, asOf) => (readMode === 'flushed' ? values.getFlushed(key, asOf) : values.get(key, asOf))
+    return (key, asOf) => (readMode === 'flushed' ? values.getFlushed(key, asOf) : values.getForJoin(key, asOf))
   }
   return { stores: [store], open }
 }

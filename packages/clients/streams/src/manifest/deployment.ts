@@ -151,7 +151,15 @@ export class Deployment {
     const topology = await resolveTopology(recordedParts.map((part) => partTopic(applicationId, part)))
     const inputs = await describeInputs(kafka, topology, deadLetterTopic)
     const cluster = new ClusterState(kafka, applicationId)
-    const plan = await planDeployment({ applicationId, topology, inputs, recorded, cluster, acceptChanges })
+    const plan = await planDeployment({
+      applicationId,
+      topology,
+      inputs,
+      recorded,
+      cluster,
+      acceptChanges,
+      deadLetterTopic,
+    })
     await prepareStores(applicationId, plan.topology, registry)
     const previous = recorded.manifest
     const isNewLayout = previous !== null && previous.layout !== plan.manifest.layout

@@ -24,6 +24,7 @@ export interface PlanRequest {
   readonly recorded: ManifestEntries
   readonly cluster: ClusterState
   readonly acceptChanges: readonly string[]
+  readonly deadLetterTopic?: string | undefined
 }
 
 export interface InternalTopic {
@@ -140,9 +141,21 @@ class Planner {
     const parts = await this.#nameParts(continued, retired)
     const { outputs, hasDynamicOutputs } = this.#declaration
     const { layout, ...running } = await this.#planTopics(parts, continued)
+    const { recorded, deadLetterTopic = [] } = this.#request
+    const deadLetterTopics = [...new Set([recorded.manifest?.deadLetterTopics ?? [], deadLetterTopic].flat())]
     return {
       ...running,
-      manifest: { version: 1, layout, inputs, outputs, hasDynamicOutputs, parts, retired, isReset: false },
+      manifest: {
+        ...(deadLetterTopics.length > 0 && { deadLetterTopics }),
+        version: 1,
+        layout,
+        inputs,
+        outputs,
+        hasDynamicOutputs,
+        parts,
+        retired,
+        isReset: false,
+      },
     }
   }
 

@@ -140,7 +140,8 @@ export function readRedriven(record: RawRecord, topology: Topology, deadLetterTo
   }
   const own = Object.entries(record.headers).filter(([name]) => !/^__(?:dlq|streams)\.errors\./.test(name))
   const { key, value } = record
-  return { input: { topic, partition, offset, key, value, timestamp, headers: Object.fromEntries(own) }, stepInput }
+  const headers = Object.fromEntries(own)
+  return { input: { topic, partition, offset, key, value, timestamp, headers, isRedriven: true }, stepInput }
 }
 
 function parseStepInput(text: string): StepInput | undefined {

@@ -7,7 +7,7 @@ import { StreamsError } from '../errors.ts'
 import type { InputRecord, Origin, OutputRecord, StreamRecord } from '../record.ts'
 import { encodeMaybeAsync, SessionWindowedSerde, toBuffer, WindowedSerde } from '../serdes.ts'
 import type { SinkNode, SourceNode } from '../topology/topology.ts'
-import { PARTITION_TIME_HEADER, withTimeHeader } from '../watermarks/headers.ts'
+import { PARTITION_TIME_HEADER, REDRIVEN_HEADER, withTimeHeader } from '../watermarks/headers.ts'
 import { isPromise, markHandled } from './ordered-calls.ts'
 import type { PlaintextGuard } from './plaintext-guard.ts'
 import type { ProcessorContext, Step } from './processor.ts'
@@ -18,7 +18,8 @@ export type TopicContext = Pick<SerdeContext, 'topic' | 'registry' | 'isInternal
 }
 
 export function originOf(input: InputRecord): Origin {
-  return { topic: input.topic, partition: input.partition, offset: input.offset, record: input }
+  const origin = { topic: input.topic, partition: input.partition, offset: input.offset, record: input }
+  return input.isRedriven === true ? { ...origin, isRedriven: true } : origin
 }
 
 /** Returns the topic's record deserializer, which also applies the source's timestamp extractor. */
@@ -71,10 +72,17 @@ export function sourceStep(
       context.forward(record)
     }
   }
-  return (input) => {
+  return (fetched) => {
+    const isRedriven = topicContext.isInternal === true && REDRIVEN_HEADER in fetched.headers
+    const input = isRedriven ? asRedriven(fetched) : fetched
     const origin = originOf(input)
     context.call({ key: input.key, origin }, () => read(input, origin), use)
   }
+}
+
+function asRedriven({ topic, partition, offset, key, value, timestamp, headers }: InputRecord): InputRecord {
+  const own = withTimeHeader(headers, REDRIVEN_HEADER, undefined)
+  return { topic, partition, offset, key, value, timestamp, headers: own, isRedriven: true }
 }
 
 export interface SinkOutput {
@@ -143,7 +151,9 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
         encryption.check({ topic, part: 'key' }, record.key)
         encryption.check({ topic, part: 'value' }, record.value)
         encryption.checkHeaders(topic, record.headers)
-        const headers = withTimeHeader(sent.headers, PARTITION_TIME_HEADER, record.origin.partitionTime)
+        const { partitionTime, isRedriven } = record.origin
+        const timed = withTimeHeader(sent.headers, PARTITION_TIME_HEADER, partitionTime)
+        const headers = withTimeHeader(timed, REDRIVEN_HEADER, isRedriven === true ? 1 : undefined)
         if (headers !== sent.headers) sent = { ...sent, headers }
       }
       return toOutputRecords(sent, topic, ...both)

@@ -80,8 +80,11 @@ export interface ProcessorContext {
   readonly watermarkOf: (store: string) => Watermark | undefined
   /** Returns the origin for a record that this step moves back in time. */
   readonly backdate: (origin: Origin) => Origin
-  /** Like `drop`, for a late record. With watermarks, it throws unless the application has accepted the loss. */
-  readonly dropLate: (record: StreamRecord, reason: string, hasGrace: boolean) => void
+  /**
+   * Like `drop`, for a record that is late at `eventTime`. It throws if the record is redriven, and with watermarks
+   * unless the application has accepted the loss.
+   */
+  readonly dropLate: (record: StreamRecord, reason: string, hasGrace: boolean, eventTime: number) => void
   /** Counts a record that an inner join omits. Joins also serve as filters, so it is not logged. */
   readonly countUnmatched: () => void
   /** Counts and logs a record that this step cannot use. */

@@ -501,7 +501,7 @@ export class Task {
       drop,
       countUnmatched: () => void this.#options.metrics.unmatchedRecords++,
       backdate: (origin) => this.watermarks?.backdate(origin) ?? origin,
-      dropLate: (record, reason, hasGrace) => this.#dropLate(node, record, reason, hasGrace),
+      dropLate: (...details) => this.#dropLate(node, ...details),
       watermarkOf: (store) => this.watermarks?.ofStore(store),
     }
   }
@@ -563,7 +563,8 @@ export class Task {
     const error = new ProcessingError(node.name, origin, cause)
     const reported = this.#guard.hasDecrypted ? withoutDetails(error) : error
     this.#spans?.fail(origin, reported.cause)
-    if (isFatal(cause) || !canContinue(handlers, node.type, error)) throw error
+    const isParkedAgain = cause instanceof StreamsError && cause.code === 'LATE_RECORD' && this.#canParkAgain(origin)
+    if (isFatal(cause) || !(isParkedAgain || canContinue(handlers, node.type, error))) throw error
     this.#drop(node, origin, reported.message)
     const topic = handlers.errorsDeadLetterQueueTopicName
     if (topic === undefined) return
@@ -578,14 +579,20 @@ export class Task {
     logger.log('warn', 'skipped a record', { reason, step: node.name, topic, partition, offset })
   }
 
-  #dropLate(node: TopologyNode, record: StreamRecord, reason: string, hasGrace: boolean): void {
-    const isBackdated = record.origin.partitionTime === BACKDATED
+  #dropLate(node: TopologyNode, record: StreamRecord, reason: string, hasGrace: boolean, eventTime: number): void {
+    const { partitionTime = -1 } = record.origin
+    const isBackdated = partitionTime === BACKDATED
     const { onLateRecord } = this.#options.handlers
-    if (this.watermarks !== undefined && onLateRecord === undefined && (isBackdated || !hasGrace)) {
+    const mayDrop = this.watermarks === undefined || onLateRecord !== undefined || (hasGrace && !isBackdated)
+    if (!mayDrop || this.#canParkAgain(record.origin)) {
+      // With a grace period, lateness is also judged by the time of the record's own partition.
+      const lateMs = Math.max(eventTime, partitionTime) - record.timestamp
       const advice = isBackdated
         ? 'A processor has set its timestamp, which watermarks cannot follow: use a `timestampExtractor`, or `watermarks: false`'
-        : 'Set `graceMs` to how long the window should wait. Later records are then dropped'
-      throw new StreamsError('LATE_RECORD', `the record is late, because ${reason}. ${advice}`)
+        : hasGrace
+          ? 'To include it, rebuild the application'
+          : 'Set `graceMs` to how long the window should wait. Later records are then dropped, unless they are redriven'
+      throw new StreamsError('LATE_RECORD', `the record is ${lateMs} ms late, and ${reason}. ${advice}`)
     }
     this.#drop(node, record.origin, reason)
     // A record can miss several overlapping windows.
@@ -593,6 +600,11 @@ export class Task {
     this.#lastLateRecord = record
     this.#options.metrics.lateRecords++
     onLateRecord?.(record, reason)
+  }
+
+  /** A redriven record that is late stays a dead letter, whatever the handlers say. */
+  #canParkAgain({ isRedriven }: Origin): boolean {
+    return isRedriven === true && this.#options.handlers.errorsDeadLetterQueueTopicName !== undefined
   }
 
   #withErrorHandler<R>(

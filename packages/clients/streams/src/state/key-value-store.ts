@@ -1,3 +1,4 @@
+import { type Awaitable, after } from '../dsl/stream-steps.ts'
 import type { RawRecord } from '../record.ts'
 import type { StoreHistory } from '../runtime/table-history.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
@@ -21,13 +22,15 @@ export type PutResult = 'newest' | 'older' | 'refused'
 export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   /** @internal */
   readonly cache: StoreCache | null
-  /** @internal Set while a stream joins this store. */
-  history: StoreHistory | null = null
+  /** @internal The timestamp of the newest tombstone that was restored. */
+  restoredDeletionTime = -1
   /** @internal */
   protected readonly table: Table
   /** @internal */
   protected readonly codec: StoreCodec<K, V>
   readonly #log: Changelog
+  /** Set while a stream joins this store. */
+  #history: StoreHistory | null = null
 
   /** @internal */
   constructor(serdes: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table, cache?: StoreCache) {
@@ -44,10 +47,23 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   }
 
   /** @internal */
-  getById(id: string, asOf?: number): Stored | null {
+  getById(id: string, _asOf?: number): Stored | null {
+    return this.table.get(id)
+  }
+
+  /** @internal From now on, the store logs every change itself, because the history is recovered from the changelog. */
+  keepHistory(history: StoreHistory): void {
+    this.#history = history
+    if (this.cache !== null) this.cache.logsChanges = false
+  }
+
+  /** @internal Like `get`, but also finds the values that were replaced while the store was ahead of its stream. */
+  getForJoin(key: K, asOf?: number): Awaitable<ValueAndTimestamp<V> | null> {
+    if (this.#history === null || asOf === undefined) return this.get(key, asOf)
+    const id = this.codec.idOf(key)
     const stored = this.table.get(id)
-    if (this.history === null || asOf === undefined || (stored !== null && stored.timestamp <= asOf)) return stored
-    return this.history.find(id, asOf) ?? stored
+    if (stored !== null && stored.timestamp <= asOf) return this.codec.read(stored)
+    return after(this.#history.find(id, asOf, stored), (found) => found && this.codec.read(found))
   }
 
   /** @internal Returns the value last forwarded downstream. The cache may hold a newer one. */
@@ -60,15 +76,19 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
   put(key: K, value: V | null, timestamp: number): PutResult {
     const bytes = this.codec.encodeKey(key)
     const stored = this.codec.encodeValue(value)
-    if (this.history !== null) this.#remember(bytes.toString('latin1'), timestamp)
+    if (this.#history !== null) {
+      const id = bytes.toString('latin1')
+      this.#logWithHistory(id, this.table.get(id), stored, timestamp)
+    }
     const result = this.set(bytes, stored, timestamp)
-    if (this.cache?.replace(bytes.toString('latin1'), stored, timestamp) !== true) this.#log(bytes, stored, timestamp)
+    const isCached = this.cache?.replace(bytes.toString('latin1'), stored, timestamp) === true
+    if (!isCached && this.#history === null) this.#log(bytes, stored, timestamp)
     return result
   }
 
-  #remember(id: string, replacedAt: number): void {
-    const old = this.table.get(id)
-    if (old !== null) this.history!.add(id, old, replacedAt)
+  #logWithHistory(id: string, old: Stored | null, value: Buffer | null, timestamp: number): void {
+    const headers = old === null ? undefined : this.#history!.replace(id, old, timestamp, value === null)
+    this.#log(Buffer.from(id, 'latin1'), value, timestamp, headers)
   }
 
   /** @internal Throws StreamsError if the key could expose decrypted data. One that Kafka already stores cannot. */
@@ -82,7 +102,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
     const id = this.codec.idOf(key)
     const stored = this.codec.encodeValue(value)
     const old = this.table.get(id)
-    if (old !== null) this.history?.add(id, old, timestamp)
+    if (this.#history !== null) this.#logWithHistory(id, old, stored, timestamp)
     this.table.set(id, stored, timestamp)
     this.cache.put(id, old, stored, timestamp, cause)
     return 'newest'
@@ -129,6 +149,7 @@ export class KeyValueStore<K, V> implements StateStore, CachingStore<V> {
 
   /** @internal */
   restore({ key, value, timestamp }: RawRecord): void {
+    if (value === null) this.restoredDeletionTime = Math.max(this.restoredDeletionTime, timestamp)
     if (key !== null) this.set(key, value, timestamp)
   }
 

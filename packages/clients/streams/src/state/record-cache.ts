@@ -44,6 +44,8 @@ interface DirtyEntry {
   topic: string
   partition: number
   offset: number
+  /** True if any of the changes was redriven. */
+  isRedriven: boolean
   bytes: number
   previous: DirtyEntry | null
   next: DirtyEntry | null
@@ -63,6 +65,8 @@ export interface CachingStore<V> {
 export class StoreCache {
   /** Called for each flushed change, after its changelog write. */
   listener: (key: Buffer, change: DirtyEntry, origin: Origin) => void = () => {}
+  /** False if the store writes its changelog itself. */
+  logsChanges = true
   readonly #pending = new Map<string, DirtyEntry>()
   /** The ends of the LRU list. */
   #oldest: DirtyEntry | null = null
@@ -121,6 +125,7 @@ export class StoreCache {
         topic,
         partition,
         offset,
+        isRedriven: false,
         bytes: 0,
         previous: null,
         next: null,
@@ -136,6 +141,7 @@ export class StoreCache {
     change.topic = topic
     change.partition = partition
     change.offset = offset
+    change.isRedriven ||= cause.origin.isRedriven === true
     change.bytes = bytes
     this.#append(change)
     // As in Java, the store that exceeds the budget flushes all of its changes.
@@ -158,8 +164,9 @@ export class StoreCache {
       // The key was added and deleted between flushes, so there is nothing to forward.
       if (change.value === null && change.old === null) continue
       const key = Buffer.from(change.id, 'latin1')
-      this.#log(key, change.value, change.timestamp)
-      this.listener(key, change, { topic: change.topic, partition: change.partition, offset: change.offset })
+      if (this.logsChanges) this.#log(key, change.value, change.timestamp)
+      const origin = { topic: change.topic, partition: change.partition, offset: change.offset }
+      this.listener(key, change, change.isRedriven ? { ...origin, isRedriven: true } : origin)
       if (this.#isTaskFull()) return
     }
   }

@@ -1,8 +1,10 @@
-/** The headers that an application with watermarks adds to the records of its internal topics. */
+/** The headers that an application adds to the records of its internal topics. */
 import type { RecordHeaders } from '@ottla/client'
 
 /** `Origin.partitionTime`, in a repartition topic. */
 export const PARTITION_TIME_HEADER = 'ottla.partition.time'
+/** `Origin.isRedriven`, in a repartition topic. Its value is 1. */
+export const REDRIVEN_HEADER = 'ottla.redriven'
 /** The timestamp of a change, in a changelog whose records carry wall-clock time. */
 export const EVENT_TIME_HEADER = 'ottla.event.time'
 
