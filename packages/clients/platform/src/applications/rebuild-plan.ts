@@ -192,6 +192,9 @@ async function checkOutputs(
     ...kept.map((topic) => `${topic} keeps its records, and receives the results again`),
     ...truncated.map((topic) => `all records of ${topic} are deleted`),
     ...tombstoned.map((topic) => `every key of ${topic} is deleted, until the rebuild writes it again`),
+    ...subjects
+      .flatMap(({ manifest }) => manifest?.deadLetterTopics ?? [])
+      .map((topic) => `the dead letters in ${topic} whose records are replayed no longer wait for a redrive`),
     ...subjects.flatMap(({ id, manifest }) =>
       manifest === null || manifest.hasDynamicOutputs
         ? `${id} has outputs that are not known. They keep their records, and receive the results again`
