@@ -17,6 +17,8 @@ export type StreamsErrorCode =
   | 'INCOMPATIBLE_CHANGE'
   /** A partition has no committed offset, and `offsetResetPolicy` is `none`. */
   | 'NO_OFFSET'
+  /** Input has expired or was deleted before it was processed, and its source has no `offsetResetPolicy`. */
+  | 'INPUT_LOST'
   /** The group contains members that cannot work with this application. */
   | 'INCOMPATIBLE_GROUP'
   /** The group leader could not assign tasks, or asked all members to stop. */

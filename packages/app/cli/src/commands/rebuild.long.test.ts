@@ -169,11 +169,44 @@ it('says beforehand that input has expired, and finishes an interrupted rebuild'
   expect((await run('streams', 'rebuild', 'expired', '--yes')).err).toContain(
     'about 2 records of expired.in have expired',
   )
-  await new ManifestStore(kafka, 'expired').write('isRebuilding', true)
+  const store = new ManifestStore(kafka, 'expired')
+  await store.write('rebuild', { root: 'upstream', clearsOutputs: true })
+  expect((await run('streams', 'rebuild', 'expired', '--yes')).err).toContain('rebuild upstream --clear-outputs')
+  await store.write('rebuild', { root: 'expired', clearsOutputs: false })
   await topics.delete('expired-counts-changelog')
   const waiting = start('expired', counting('expired.in'))
   expect(await output('streams', 'rebuild', 'expired', '--yes', '--allow-inexact', '--wait')).toContain('is rebuilt')
   await waiting.expectCount('a', 1)
+})
+
+it('stops at input that has expired unprocessed, until the user skips it', async () => {
+  await create('missed.in', 'a')
+  const first = start('missed', counting('missed.in'))
+  await first.expectCount('a', 1)
+  await first.streams.close()
+  await send('missed.in', 'a')
+  await topics.deleteRecords(await offsets.list('missed.in', 'end'))
+  await send('missed.in', 'a')
+  expect(await start('missed', counting('missed.in')).ended).toContain('no longer has offset 1')
+  const [, command] = /`ottla (.*)`/.exec(await start('missed', counting('missed.in')).ended)!
+  await output(...command!.split(' '), '--yes')
+  await start('missed', counting('missed.in')).expectCount('a', 2)
+})
+
+it('refuses to replay a join against a table that has been compacted', async () => {
+  await create('price.orders', 'a')
+  await create('price.table', 'aa', { compact: true })
+  const joiner = start('price', (builder) =>
+    builder.stream(numbers('price.orders')).join(builder.table(numbers('price.table')), () => 1),
+  )
+  await joiner.caughtUp()
+  await output('streams', 'rebuild', 'price', '--dry-run')
+  await output('topic', 'config', 'price.table', 'segment.ms=1', 'min.cleanable.dirty.ratio=0')
+  const plan = async (): Promise<string> => {
+    await send('price.table', 'a')
+    return (await run('streams', 'rebuild', 'price', '--dry-run')).err
+  }
+  await expect.poll(plan, { ...POLL, interval: 1000 }).toContain('compaction has removed earlier rows of price.table')
 })
 
 it('does not clear the outputs of a stateless application whose input has expired', async () => {

@@ -75,11 +75,22 @@ export interface Manifest {
 
 export type PartName = Pick<ManifestPart, 'type' | 'storedName'>
 
+/** The request that has begun a rebuild. Only the same request can finish it. */
+export interface PendingRebuild {
+  /** The application that the user has named, which may be upstream of this one. */
+  readonly root: string
+  readonly clearsOutputs: boolean
+}
+
+export function rebuildCommand({ root, clearsOutputs }: PendingRebuild): string {
+  return `\`ottla streams rebuild ${root}${clearsOutputs ? ' --clear-outputs' : ''}\``
+}
+
 /** The entries of the topic. They are separate, because applications and tools write them independently. */
 export interface ManifestEntries {
   readonly manifest: Manifest | null
   /** While it is set, all instances stay out of the group. */
-  readonly isRebuilding: boolean
+  readonly rebuild: PendingRebuild | null
   /** Set once the group has had offsets, so that their loss cannot pass for a first start. */
   readonly hasCommitted: boolean
 }
@@ -130,6 +141,11 @@ const ManifestSchema: v.GenericSchema<Manifest> = v.object({
   isReset: v.boolean(),
 })
 
+const EntriesSchema = v.object({
+  manifest: v.nullish(ManifestSchema, null),
+  rebuild: v.nullish(v.object({ root: topicName, clearsOutputs: v.boolean() }), null),
+})
+
 /** The topic of one application's manifest. The first write creates it. */
 export class ManifestStore {
   readonly #topic: string
@@ -149,12 +165,12 @@ export class ManifestStore {
   /** Rejects with a KafkaError, also if the manifest is invalid. */
   async read(options: AdminCallOptions = {}): Promise<ManifestEntries> {
     const entries = await this.#store.read(options)
-    const { success, output } = v.safeParse(v.nullish(ManifestSchema, null), entries.get('manifest'))
+    const { success, output } = v.safeParse(EntriesSchema, Object.fromEntries(entries))
     if (!success) {
       const message = `the manifest in topic ${this.#topic} is invalid, or a later version of Ottla has written it`
       throw new KafkaError('INVALID_RECORD', message, { topic: this.#topic })
     }
-    return { manifest: output, isRebuilding: entries.has('isRebuilding'), hasCommitted: entries.has('hasCommitted') }
+    return { ...output, hasCommitted: entries.has('hasCommitted') }
   }
 
   async write<K extends keyof ManifestEntries>(name: K, value: ManifestEntries[K]): Promise<void> {

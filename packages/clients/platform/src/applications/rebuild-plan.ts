@@ -11,7 +11,15 @@ import {
   storeNames,
   undeclaredReaders,
 } from './applications.ts'
-import { type Manifest, type ManifestInput, partTopic } from './manifest.ts'
+import { hasOffsetGaps } from './compaction.ts'
+import {
+  type Manifest,
+  type ManifestInput,
+  ManifestStore,
+  type PendingRebuild,
+  partTopic,
+  rebuildCommand,
+} from './manifest.ts'
 
 /** What a rebuild needs to know. For an application without a manifest, the user supplies it. */
 export interface RebuildSubject {
@@ -35,6 +43,7 @@ export interface PlannedRebuild extends RebuildSubject {
 }
 
 export interface RebuildPlan extends Impact {
+  readonly request: PendingRebuild
   /** The requested one comes first. */
   readonly applications: readonly PlannedRebuild[]
   /** The outputs whose records are deleted. */
@@ -87,7 +96,8 @@ export async function planRebuild(
     }
   }
   const applications: PlannedRebuild[] = []
-  const impacts: Impact[] = []
+  const request = { root: subject.id, clearsOutputs: options.clearsOutputs }
+  const impacts = [await checkInterrupted(kafka, request)]
   for (const { inputs, internalTopics, ...rest } of subjects) {
     const present = {
       ...rest,
@@ -108,12 +118,20 @@ export async function planRebuild(
   const downstream = await checkOutputs(kafka, all, subjects, { ...cleared, kept })
   const needsClearedOutputs = kept.length > 0 && downstream.problems.length > 0
   return {
+    request,
     applications,
     ...cleared,
     needsClearedOutputs,
     repeatingGroups: downstream.groups,
     ...combine([...impacts, downstream]),
   }
+}
+
+async function checkInterrupted(kafka: Kafka, { root, clearsOutputs }: PendingRebuild): Promise<Impact> {
+  const { rebuild } = await new ManifestStore(kafka, root).read()
+  const isFinishable = rebuild === null || (rebuild.root === root && (clearsOutputs || !rebuild.clearsOutputs))
+  const problems = isFinishable ? [] : [`a rebuild was interrupted, and only ${rebuildCommand(rebuild)} finishes it`]
+  return { effects: [], problems }
 }
 
 async function planOffsets(kafka: Kafka, subject: RebuildSubject, from: ResetTarget): Promise<PlannedRebuild> {
@@ -142,9 +160,11 @@ async function checkInputs(
   { clearsOutputs }: RebuildOptions,
 ): Promise<Impact> {
   const { id, inputs, intermediateTopics, targets, offsets } = plan
-  const effects: string[] = []
+  const effects = (plan.manifest?.inputs ?? []).flatMap(({ topic, roles }) =>
+    roles.includes('global') ? `${id} joins old records with the current rows of its global table ${topic}` : [],
+  )
   const problems: string[] = []
-  for (const { topic, roles, startOffsets, stores, keyedStores = [], orderedStores = [], partitions } of inputs) {
+  for (const { topic, startOffsets, stores, keyedStores = [], orderedStores = [], partitions } of inputs) {
     const losesNothing = stores?.length === 0 && !clearsOutputs
     if (losesNothing || intermediateTopics.includes(topic) || truncated.has(topic)) continue
     const starts = offsets.filter((offset) => offset.topic === topic)
@@ -171,13 +191,21 @@ async function checkInputs(
       problems.push(
         `about ${removed} records of ${topic} have expired or were deleted, so the results of ${id} would lack them`,
       )
-    } else if (policy.includes('compact') && roles.includes('stream')) {
-      problems.push(
-        `${id} reads ${topic} as a stream, but compaction may have removed all but the last record of a key`,
-      )
+    } else if (policy.includes('compact')) {
+      const problem = await checkCompacted(kafka, plan, topic)
+      if (problem !== null) problems.push(problem)
     }
   }
   return { effects, problems }
+}
+
+async function checkCompacted(kafka: Kafka, { id, inputs }: RebuildSubject, topic: string): Promise<string | null> {
+  const streams = inputs.filter(({ roles }) => roles.includes('stream'))
+  if (streams.some((input) => input.topic === topic)) {
+    return `${id} reads ${topic} as a stream, but compaction may have removed all but the last record of a key`
+  }
+  if (streams.length === 0 || !(await hasOffsetGaps(kafka, topic))) return null
+  return `compaction has removed earlier rows of ${topic}, so ${id} may join old records with other rows`
 }
 
 async function checkOutputs(
@@ -189,8 +217,10 @@ async function checkOutputs(
   const ids = subjects.map(({ id }) => id)
   const cleared = [...truncated, ...tombstoned]
   const effects = [
-    ...kept.map((topic) => `${topic} keeps its records, and receives the results again`),
-    ...truncated.map((topic) => `all records of ${topic} are deleted`),
+    ...kept.map(
+      (topic) => `${topic} keeps its records, even for keys without a new result, and receives the results again`,
+    ),
+    ...truncated.map((topic) => `all records of ${topic} are deleted, including those of other producers`),
     ...tombstoned.map((topic) => `every key of ${topic} is deleted, until the rebuild writes it again`),
     ...subjects
       .flatMap(({ manifest }) => manifest?.deadLetterTopics ?? [])

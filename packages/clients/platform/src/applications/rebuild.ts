@@ -1,5 +1,5 @@
 /**
- * Executes a rebuild. `isRebuilding` keeps all instances out of the group from before the first change until after the
+ * Executes a rebuild. Its marker keeps all instances out of the group from before the first change until after the
  * last, so none ever sees offsets and state that disagree, and an interrupted rebuild can simply be run again.
  */
 import { sleep } from '@ottla/base'
@@ -21,12 +21,12 @@ export async function executeRebuild(
   plan: RebuildPlan,
   whileStopped: () => Promise<void>,
 ): Promise<void> {
-  const { topics } = kafka.admin()
+  const { groups, topics } = kafka.admin()
   const declared = plan.applications.filter(({ manifest }) => manifest !== null)
   const stores = declared.map(({ id }) => new ManifestStore(kafka, id))
   const before = await Promise.all(stores.map((store) => store.read()))
   try {
-    for (const store of stores) await store.write('isRebuilding', true)
+    for (const store of stores) await store.write('rebuild', plan.request)
     for (const { id } of plan.applications) await untilStopped(kafka, id)
     for (const [index, store] of stores.entries()) {
       if (JSON.stringify((await store.read()).manifest) === JSON.stringify(declared[index]!.manifest)) continue
@@ -37,18 +37,25 @@ export async function executeRebuild(
     }
   } catch (error) {
     for (const [index, store] of stores.entries()) {
-      if (!before[index]!.isRebuilding) await store.write('isRebuilding', false).catch(() => {})
+      await store.write('rebuild', before[index]!.rebuild).catch(() => {})
     }
     throw error
   }
   for (const application of plan.applications) await resetState(kafka, application)
-  for (const topic of plan.truncated) await topics.deleteRecords(await kafka.admin().offsets.list(topic, 'end'))
+  for (const topic of plan.truncated) {
+    const ends = await kafka.admin().offsets.list(topic, 'end')
+    await topics.deleteRecords(ends)
+    // Otherwise its readers would take the deleted records for input that they have missed.
+    for (const { id, targets } of plan.applications) {
+      if (targets.has(topic)) await groups.commit(id, ends)
+    }
+  }
   for (const topic of plan.tombstoned) await deleteKeys(kafka, topic)
   await whileStopped()
   for (const [index, store] of stores.entries()) {
     await store.write('manifest', { ...declared[index]!.manifest!, isReset: true })
   }
-  for (const store of stores) await store.write('isRebuilding', false)
+  for (const store of stores.toReversed()) await store.write('rebuild', null)
 }
 
 async function untilStopped(kafka: Kafka, groupId: string): Promise<void> {

@@ -1,6 +1,22 @@
-import type { Consumer, TopicPartition } from '@ottla/client'
+import type { Consumer, PositionReset, TopicPartition } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
+import type { Topology } from '../topology/topology.ts'
+
+/** Returns the error for input that was deleted before it was processed, or null if its source allows a reset. */
+export function lostInputError(
+  { applicationId, topology }: { readonly applicationId: string; readonly topology: Topology },
+  { topic, partition, offset, reason }: PositionReset,
+): StreamsError | null {
+  if (reason !== 'out-of-range' || topology.internalTopics.has(topic)) return null
+  const nodes = topology.subTopologies().flatMap((part) => part.nodes)
+  const source = nodes.find((node) => node.type === 'source' && node.topics.includes(topic))
+  if (source?.type !== 'source' || (source.offsetResetPolicy ?? 'none') !== 'none') return null
+  return new StreamsError(
+    'INPUT_LOST',
+    `partition ${partition} of "${topic}" no longer has offset ${offset}, so the results would lack records. To continue without them, run \`ottla group reset ${applicationId} --topic ${topic} --to +0 --allow-inexact\``,
+  )
+}
 
 /** Applies the source's reset policy to partitions without a committed offset. `now` is in ms since the epoch. */
 export async function resetOffsets(

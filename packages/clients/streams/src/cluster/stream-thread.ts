@@ -30,7 +30,7 @@ import type { GlobalStores } from './global-stores.ts'
 import type { GroupProgress } from './group-progress.ts'
 import { ACTIVE_TASK_OFFSET_SUM, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
-import { resetOffsets } from './offset-reset.ts'
+import { lostInputError, resetOffsets } from './offset-reset.ts'
 import { openHistory } from './open-history.ts'
 import type { WatermarkPlan } from './options.ts'
 import { PoolMember } from './pool-member.ts'
@@ -319,6 +319,10 @@ export class StreamThread {
           onStandbyTasks: (tasks) => this.#standbys.assign(tasks),
         }),
       ],
+      onPositionReset: (reset) => {
+        const error = lostInputError(options, reset)
+        if (error !== null) this.#fail(error)
+      },
       onPartitionsAssigned: (partitions) => this.#onAssigned(partitions),
       onPartitionsRevoked: (partitions) => this.#mutex.runExclusive(() => this.#onRevoked(partitions)),
       onPartitionsLost: (partitions) => this.#mutex.runExclusive(() => this.#onLost(partitions)),

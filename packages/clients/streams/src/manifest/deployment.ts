@@ -5,7 +5,7 @@
 // checks the manifest again before it opens tasks, which catches a version that was recorded in between.
 import { coalescedMs, type RegistryConnection, sleep } from '@ottla/base'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
-import { type ManifestEntries, ManifestStore, partTopic, reportTopic } from '@ottla/platform/manifest'
+import { type ManifestEntries, ManifestStore, partTopic, rebuildCommand, reportTopic } from '@ottla/platform/manifest'
 import { createInternalTopics } from '../cluster/internal-topics.ts'
 import { prepareStores } from '../cluster/prepare-stores.ts'
 import { REPORT_CONFIGS } from '../cluster/reports.ts'
@@ -87,8 +87,9 @@ export class Deployment {
       if (outcome === 'nothing') continue
       const now = clock.monotonic()
       if (outcome !== 'a rebuild') notRebuildingAt = now
-      if (now - notRebuildingAt > REBUILD_TIMEOUT_MS) {
-        const message = `a rebuild was interrupted. To finish it, run \`ottla streams rebuild ${applicationId}\``
+      const rebuild = now - notRebuildingAt > REBUILD_TIMEOUT_MS ? (await this.#store.read()).rebuild : null
+      if (rebuild !== null) {
+        const message = `a rebuild was interrupted. To finish it, run ${rebuildCommand(rebuild)}`
         throw new StreamsError('INCOMPATIBLE_CHANGE', message)
       }
       if (now - warnedAt >= WARNING_INTERVAL_MS) {
@@ -120,13 +121,13 @@ export class Deployment {
   async isCurrent(signal?: AbortSignal): Promise<boolean> {
     const { plan, inputs } = this.#running!
     const options = { ...(signal && { signal }) }
-    const [{ manifest, isRebuilding }, { succeeded }] = await Promise.all([
+    const [{ manifest, rebuild }, { succeeded }] = await Promise.all([
       this.#store.read(options),
       partial(this.#options.kafka.admin().topics.describe([...inputs.keys()], options)),
     ])
     const isReplaced = manifest !== null && (manifest.isReset || manifest.layout !== plan.manifest.layout)
     const hasGrown = succeeded.some(({ name, partitions }) => partitions.length > inputs.get(name)!.partitions.length)
-    if (!isRebuilding && !isReplaced && !hasGrown) return true
+    if (rebuild === null && !isReplaced && !hasGrown) return true
     this.#onOutdated?.()
     return false
   }
@@ -146,7 +147,7 @@ export class Deployment {
   async #tryToStart(resolveTopology: ResolveTopology) {
     const { kafka, applicationId, registry, acceptChanges, deadLetterTopic, hasReports } = this.#options
     const recorded = await this.#store.read()
-    if (recorded.isRebuilding) return 'a rebuild'
+    if (recorded.rebuild !== null) return 'a rebuild'
     const recordedParts = [...(recorded.manifest?.parts ?? []), ...(recorded.manifest?.retired ?? [])]
     const topology = await resolveTopology(recordedParts.map((part) => partTopic(applicationId, part)))
     const inputs = await describeInputs(kafka, topology, deadLetterTopic)
@@ -182,7 +183,7 @@ export class Deployment {
 
   async #isStill({ manifest }: ManifestEntries): Promise<boolean> {
     const current = await this.#store.read()
-    return !current.isRebuilding && isSameJson(current.manifest, manifest)
+    return current.rebuild === null && isSameJson(current.manifest, manifest)
   }
 
   async #poll(signal: AbortSignal): Promise<void> {
