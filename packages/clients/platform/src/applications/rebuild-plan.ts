@@ -160,9 +160,7 @@ async function checkInputs(
   { clearsOutputs }: RebuildOptions,
 ): Promise<Impact> {
   const { id, inputs, intermediateTopics, targets, offsets } = plan
-  const effects = (plan.manifest?.inputs ?? []).flatMap(({ topic, roles }) =>
-    roles.includes('global') ? `${id} joins old records with the current rows of its global table ${topic}` : [],
-  )
+  const effects = globalTableEffects(plan)
   const problems: string[] = []
   for (const { topic, startOffsets, stores, keyedStores = [], orderedStores = [], partitions } of inputs) {
     const losesNothing = stores?.length === 0 && !clearsOutputs
@@ -197,6 +195,12 @@ async function checkInputs(
     }
   }
   return { effects, problems }
+}
+
+function globalTableEffects({ id, manifest }: RebuildSubject): string[] {
+  return (manifest?.inputs ?? []).flatMap(({ topic, roles }) =>
+    roles.includes('global') ? `${id} joins old records with the current rows of its global table ${topic}` : [],
+  )
 }
 
 async function checkCompacted(kafka: Kafka, { id, inputs }: RebuildSubject, topic: string): Promise<string | null> {
