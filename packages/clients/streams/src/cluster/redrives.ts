@@ -8,9 +8,11 @@ import { minOf, pushAll } from '@ottla/base/arrays'
 import { type ConsumerRecord, type Kafka, KafkaError, type PartitionOffset, readRanges } from '@ottla/client'
 import { redriveTopicOf } from '@ottla/client/dead-letter-headers'
 import { type Redriven, readRedriven } from '../runtime/dead-letters.ts'
+import { carriesTableUpdates } from '../runtime/table-updates.ts'
 import type { Task } from '../runtime/task.ts'
+import { topicName } from '../runtime/topic-names.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
-import type { Topology } from '../topology/topology.ts'
+import { matches, type Topology, type TopologyNode } from '../topology/topology.ts'
 import type { ActiveTask } from './active-task.ts'
 import type { DeadLetterTopic } from './dead-letter-topic.ts'
 import { taskId } from './member-info.ts'
@@ -127,7 +129,7 @@ export class Redrives {
 
   /** The first task receives the records that belong to none, with the reason. */
   #route(record: ConsumerRecord): { readonly owner: string; readonly redriven: Redriven | string } {
-    const { kafka, topology, deadLetterTopic, subTopologies } = this.#options
+    const { kafka, applicationId, topology, deadLetterTopic, subTopologies } = this.#options
     const redriven = readRedriven(record, topology, deadLetterTopic.name)
     const firstTask = taskId(subTopologies[0]!.id, 0)
     if (typeof redriven === 'string') return { owner: firstTask, redriven }
@@ -138,7 +140,17 @@ export class Redrives {
     )
     const hasPartition = (topic: string): boolean =>
       kafka.engine.metadata.topic(topic)?.partitions.some(({ index }) => index === partition) === true
-    if (part?.topics.some(hasPartition) === true) return { owner: taskId(part.id, partition), redriven }
-    return { owner: firstTask, redriven: `the application does not read partition ${partition} of "${input.topic}"` }
+    if (part?.topics.some(hasPartition) !== true) {
+      return { owner: firstTask, redriven: `the application does not read partition ${partition} of "${input.topic}"` }
+    }
+    const readsInput = (node: TopologyNode): boolean =>
+      node.type === 'source' &&
+      (matches(node, input.topic) ||
+        node.topics.some((topic) => topicName(applicationId, topology, topic) === input.topic))
+    const starts = part.nodes.filter((node) => (stepInput === null ? readsInput(node) : node.name === stepInput.step))
+    const owner = taskId(part.id, partition)
+    if (!starts.some((node) => carriesTableUpdates(topology, node))) return { owner, redriven }
+    const advice = `To include it, run \`ottla streams rebuild ${applicationId}\``
+    return { owner, redriven: `it is an update of a table, and could overwrite a newer one. ${advice}` }
   }
 }

@@ -64,6 +64,7 @@ export class Aggregates<K, V> {
       store: options.store,
       parents: [this.source(storeName)],
       timing,
+      emitsFinal,
       write: (topology, parents) => {
         const { auxiliary, order } = options
         const step = auxiliary === undefined ? supplier : withAuxiliary(supplier, storeName, auxiliary)

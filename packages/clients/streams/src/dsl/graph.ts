@@ -1,4 +1,5 @@
 import { StreamsError } from '../errors.ts'
+import { declareTable } from '../runtime/table-updates.ts'
 import { defaultKeySerde, defaultValueSerde, type KeyValueSerdes } from '../serdes.ts'
 import type { ConsumedOptions, Topology } from '../topology/topology.ts'
 import type { KStream } from './stream.ts'
@@ -20,6 +21,8 @@ export interface GraphNode {
   readonly write: (topology: Topology, parents: readonly string[], keepsNullKeys: boolean) => void
   /** Set for windowed aggregations. `suppress` needs it. */
   readonly timing?: WindowTiming | undefined
+  /** True for a table that emits only the final result of each window. */
+  readonly emitsFinal?: boolean
   /** The name that the application has chosen for the store of a table. */
   readonly store?: string | undefined
   /** True for left joins. */
@@ -41,6 +44,8 @@ export class Graph {
   readonly defaults: KeyValueSerdes<unknown, unknown>
   /** True if all records pass through one task, so that aggregations of streams need no repartition topic. */
   hasSingleTask = false
+  /** The operations whose result is a table. */
+  readonly tables: Set<GraphNode> = new Set()
   readonly #newStream: NewStream
   #nodes: GraphNode[] = []
   #nextNameIndex = 0
@@ -116,6 +121,9 @@ export class Graph {
       unwritten.delete(next)
       const parents = parentsOf(next).map(({ name }) => name)
       next.write(topology, parents, beforeLeftJoins.has(next))
+    }
+    for (const { name, emitsFinal = false } of this.tables) {
+      declareTable(topology.nodes.get(name)!, emitsFinal ? 'final' : 'changing')
     }
   }
 }

@@ -1,4 +1,6 @@
+import { StreamsError } from '../errors.ts'
 import type { StreamRecord } from '../record.ts'
+import { markHandled } from '../runtime/ordered-calls.ts'
 import { type ProcessorContext, type ProcessorSupplier, repeatable } from '../runtime/processor.ts'
 import type { GraceBuffer } from '../state/grace-buffer.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
@@ -91,7 +93,13 @@ function openLookup<G, T>(
 ): (key: G, record: StreamRecord) => Awaitable<Match<T>> {
   const get = view.open(context)
   const versioned = view.stores.map((name) => context.store(name)).find((store) => store instanceof VersionedStore)
-  if (versioned === undefined) return (key, { timestamp }) => get(key, timestamp)
+  if (versioned === undefined) {
+    return (key, { timestamp, origin }) => {
+      const found = get(key, timestamp)
+      if (origin.isRedriven !== true) return found
+      return markHandled(after(found, (row) => requireRowAsOf(row, timestamp, context.applicationId)))
+    }
+  }
   // Java does not count such a miss as a dropped record.
   const hasWatermarks = context.watermarkOf(view.stores[0]!) !== undefined
   const firstVersion = (key: G, { timestamp }: StreamRecord): Awaitable<Match<T>> => {
@@ -111,4 +119,18 @@ function openLookup<G, T>(
       }),
     )
   return (key, record) => after(get(key, record.timestamp), (found) => found ?? onMiss(key, record))
+}
+
+/** Replaced values are not kept for a redriven record, and a row that is missing may have been deleted since. */
+function requireRowAsOf<T>(
+  row: ValueAndTimestamp<T> | null,
+  time: number,
+  applicationId: string,
+): ValueAndTimestamp<T> {
+  if (row !== null && row.timestamp <= time) return row
+  throw new StreamsError(
+    'LATE_RECORD',
+    `the row that this redriven record joins ${row === null ? 'may have been deleted' : 'has changed'} since the ` +
+      `record's time, and its value of that time is not available. To include it, run \`ottla streams rebuild ${applicationId}\``,
+  )
 }

@@ -49,6 +49,7 @@ export class KTable<K, V> {
     this.#node = node
     this.#serdes = serdes
     this.#step = step
+    graph.tables.add(node)
   }
 
   /** The name of the table's store, for queries. null if the application has not chosen one. */
@@ -154,6 +155,7 @@ export class KTable<K, V> {
     const node = graph.add({
       name,
       parents: [this.#node],
+      emitsFinal: window !== null,
       write: (topology, parents) => {
         topology.addStep({ name, supplier, parents }).addStateStore(suppressBuffer(store, this.#serdes), name)
         topology.outputDelays.set(name, waitMs + (window?.spanMs ?? 0))

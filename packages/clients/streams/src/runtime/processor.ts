@@ -30,6 +30,7 @@ export function forwardingOf(supplier: ProcessorSupplier): Forwarding | undefine
 }
 
 export interface ProcessorContext {
+  readonly applicationId: string
   /** Passes a record to all child steps, or to the one with this name. */
   readonly forward: (record: StreamRecord, to?: string) => void
   /**

@@ -474,6 +474,7 @@ export class Task {
       if (observed !== null) forward(observed, to)
     }
     return {
+      applicationId: this.#options.applicationId,
       forward: observe ? observeAndForward : forward,
       call: this.#callerOf(node),
       onRedrivenPart: (repeat) => void this.#partRepeaters.set(node.name, repeat),
@@ -563,8 +564,9 @@ export class Task {
     const error = new ProcessingError(node.name, origin, cause)
     const reported = this.#guard.hasDecrypted ? withoutDetails(error) : error
     this.#spans?.fail(origin, reported.cause)
-    const isParkedAgain = cause instanceof StreamsError && cause.code === 'LATE_RECORD' && this.#canParkAgain(origin)
-    if (isFatal(cause) || !(isParkedAgain || canContinue(handlers, node.type, error))) throw error
+    const isLate = cause instanceof StreamsError && ['LATE_RECORD', 'TABLE_HISTORY_LOST'].includes(cause.code)
+    const isParkedAgain = isLate && this.#canParkAgain(origin)
+    if (!isParkedAgain && (isFatal(cause) || !canContinue(handlers, node.type, error))) throw error
     this.#drop(node, origin, reported.message)
     const topic = handlers.errorsDeadLetterQueueTopicName
     if (topic === undefined) return
