@@ -12,7 +12,14 @@ export {
   planOffsetChange,
   replayedTopics,
 } from './applications/changes.ts'
-export { couldBeInternal, ManifestStore, memberHosts, partTopic, reportTopic } from './applications/manifest.ts'
+export {
+  couldBeInternal,
+  ManifestStore,
+  memberHosts,
+  partTopic,
+  rebuildCommand,
+  reportTopic,
+} from './applications/manifest.ts'
 export { executeRebuild, followRebuild } from './applications/rebuild.ts'
 export { isStart, planRebuild, type RebuildPlan, type RebuildSubject, subjectOf } from './applications/rebuild-plan.ts'
 export { parseReport, type StreamsReport } from './applications/reports.ts'

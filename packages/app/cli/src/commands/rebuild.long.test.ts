@@ -137,12 +137,12 @@ it('does not take an application without a manifest for unaffected', async () =>
 it('rebuilds running applications together with those that count their output', async () => {
   await create('chain.in', 'aab')
   await create('chain.mid', '')
-  await create('chain.out', 'z', { compact: true })
+  await create('chain.out', '', { compact: true })
   start('chain-copy', (builder) => builder.stream(numbers('chain.in')).to(numbers('chain.mid')))
   const counter = start('chain-count', (builder) => counting('chain.mid')(builder).toStream().to(numbers('chain.out')))
   await counter.expectCount('a', 2)
   await counter.caughtUp()
-  expect(await output('streams', 'ls')).toMatch(/chain-count +chain.mid \(stream\) +counts +chain.out/)
+  expect(await output('streams', 'ls')).toMatch(/chain-count +chain.mid \(stream\) +1 +chain.out/)
   expect((await run('streams', 'rebuild', 'chain-copy', '--yes')).err).toMatch(
     /chain-count would count .* --clear-outputs/,
   )
@@ -154,9 +154,45 @@ it('rebuilds running applications together with those that count their output', 
     for (const { key, value } of records) latest.set(String(key), value && String(value))
     return null
   })
-  expect(Object.fromEntries(latest)).toEqual({ a: '2', b: '1', z: null })
+  expect(Object.fromEntries(latest)).toEqual({ a: '2', b: '1' })
   // The records that the rebuild has deleted are no loss.
-  await output('streams', 'rebuild', 'chain-count', '--dry-run')
+  await output('streams', 'rebuild', 'chain-count', '--dry-run', '--clear-outputs')
+})
+
+it.for(['plain', 'transactional'])('does not clear the records of another %s producer', async (id) => {
+  await create(`${id}.in`, 'a')
+  await create(`${id}.out`, '', { compact: true })
+  await start(id, (builder) => builder.stream(numbers(`${id}.in`)).to(numbers(`${id}.out`))).caughtUp()
+  if (id === 'plain') await send(`${id}.out`, 'z')
+  else {
+    await using producer = kafka.producer({ transactionalId: 'importer' })
+    await producer.transact((transaction) => transaction.send(numbers(`${id}.out`), { key: 'z', value: 1 }))
+  }
+  const rebuild = ['streams', 'rebuild', id, '--yes', '--clear-outputs']
+  expect((await run(...rebuild)).err).toMatch(/\.out has records that .* may not have written/)
+  await output(...rebuild, '--allow-inexact')
+  const latest = new Map<string, string | null>()
+  await readRanges(kafka, await offsets.ranges(`${id}.out`), async (records) => {
+    for (const { key, value } of records) latest.set(String(key), value && String(value))
+    return null
+  })
+  expect(Object.fromEntries(latest)).toEqual({ a: '1', z: null })
+})
+
+it('refuses to replay records that are older than a row of their global table', async () => {
+  await create('global.rates', 'a', { compact: true, ageMs: 2 * HOUR_MS })
+  await create('global.orders', 'a', { ageMs: HOUR_MS })
+  const joiner = start('global', (builder) =>
+    builder.stream(numbers('global.orders')).join(
+      builder.globalTable(numbers('global.rates')),
+      (key) => key,
+      () => 1,
+    ),
+  )
+  await joiner.caughtUp()
+  await output('streams', 'rebuild', 'global', '--dry-run')
+  await send('global.rates', 'a')
+  expect((await run('streams', 'rebuild', 'global', '--dry-run')).err).toContain('global.rates has changed since')
 })
 
 it('says beforehand that input has expired, and finishes an interrupted rebuild', async () => {
@@ -173,6 +209,7 @@ it('says beforehand that input has expired, and finishes an interrupted rebuild'
   await store.write('rebuild', { root: 'upstream', clearsOutputs: true })
   expect((await run('streams', 'rebuild', 'expired', '--yes')).err).toContain('rebuild upstream --clear-outputs')
   await store.write('rebuild', { root: 'expired', clearsOutputs: false })
+  expect((await run('streams', 'ls')).err).toContain('`ottla streams rebuild expired`')
   await topics.delete('expired-counts-changelog')
   const waiting = start('expired', counting('expired.in'))
   expect(await output('streams', 'rebuild', 'expired', '--yes', '--allow-inexact', '--wait')).toContain('is rebuilt')

@@ -12,6 +12,7 @@ import {
   planRebuild,
   type RebuildPlan,
   type RebuildSubject,
+  rebuildCommand,
   subjectOf,
 } from '@ottla/platform'
 import type { Command } from 'commander'
@@ -93,18 +94,23 @@ function addRebuildOptions(command: Command, mayRun: boolean): Command {
 
 async function list(kafka: Kafka, { output }: OutputOptions): Promise<void> {
   const { declared, undeclared } = await findApplications(kafka)
-  const rows = declared.map(({ id, manifest: { inputs, parts, outputs } }) => ({
+  const rows = declared.map(({ id, manifest: { inputs, parts, outputs }, rebuild }) => ({
     application: id,
     inputs: inputs.map(({ topic, roles }) => `${topic} (${roles.join(', ')})`),
     stores: parts.flatMap(({ type, name }) => (type === 'store' ? name : [])),
     outputs,
+    isRebuilding: rebuild !== null,
   }))
   printRows(rows, output, {
     APPLICATION: (row) => row.application,
     INPUTS: (row) => row.inputs,
-    STORES: (row) => row.stores,
+    STORES: (row) => row.stores.length,
     OUTPUTS: (row) => row.outputs,
   })
+  for (const { id, rebuild } of declared) {
+    if (rebuild === null) continue
+    printNote(`${id} is paused for a rebuild. If that was interrupted, run ${rebuildCommand(rebuild)}`)
+  }
   if (undeclared.length > 0) printNote(`Without a readable manifest: ${undeclared.map(({ id }) => id).join(', ')}`)
 }
 

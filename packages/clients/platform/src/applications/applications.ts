@@ -2,13 +2,22 @@
 import { forEachConcurrently } from '@ottla/base'
 import { isSqlGroup } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
-import { couldBeInternal, type Manifest, ManifestStore, manifestTopic, memberHosts, reportTopic } from './manifest.ts'
+import {
+  couldBeInternal,
+  type Manifest,
+  ManifestStore,
+  manifestTopic,
+  memberHosts,
+  type PendingRebuild,
+  reportTopic,
+} from './manifest.ts'
 
 const CONCURRENCY = 8
 
 export interface Application {
   readonly id: string
   readonly manifest: Manifest
+  readonly rebuild: PendingRebuild | null
 }
 
 /** A group that has internal topics but no readable manifest, such as a Java application. */
@@ -36,8 +45,8 @@ export async function findApplications(kafka: Kafka): Promise<Applications> {
   const names = (await topics.list({ internal: true })).map(({ name }) => name)
   const declared: Application[] = []
   await forEachConcurrently(ownersBySuffix(names, manifestTopic('')), CONCURRENCY, async (id) => {
-    const manifest = await unlessUnreadable(new ManifestStore(kafka, id).read())
-    if (manifest?.manifest != null) declared.push({ id, manifest: manifest.manifest })
+    const entries = await unlessUnreadable(new ManifestStore(kafka, id).read())
+    if (entries?.manifest != null) declared.push({ id, manifest: entries.manifest, rebuild: entries.rebuild })
   })
   const groupIds = (await groups.list()).map(({ groupId }) => groupId)
   const owners = new Set([...ownersOfInternalTopics(names, groupIds), ...groupIds.filter(isSqlGroup)])

@@ -1,4 +1,5 @@
 /** Plans the recomputation of an application from its inputs, and of those that depend on its outputs. */
+import { maxOf } from '@ottla/base/arrays'
 import type { Kafka, PlannedOffset, ResetTarget } from '@ottla/client'
 import { readersOfTopics } from '../topic-readers.ts'
 import {
@@ -20,6 +21,7 @@ import {
   partTopic,
   rebuildCommand,
 } from './manifest.ts'
+import { findOthersRecord } from './other-writers.ts'
 
 /** What a rebuild needs to know. For an application without a manifest, the user supplies it. */
 export interface RebuildSubject {
@@ -110,7 +112,11 @@ export async function planRebuild(
     const problems = inputs.flatMap(({ topic }) =>
       existing.has(topic) ? [] : `input ${topic} of ${rest.id} no longer exists`,
     )
-    impacts.push({ effects: [], problems }, await checkInputs(kafka, planned, truncated, options))
+    impacts.push(
+      { effects: [], problems },
+      await checkInputs(kafka, planned, truncated, options),
+      await checkGlobalTables(kafka, planned, existing),
+    )
   }
   const cleared = { truncated: [...truncated], tombstoned: [...tombstoned] }
   const isRepeated = applications[0]!.offsets.some(({ before, offset }) => before === null || offset < before)
@@ -160,7 +166,7 @@ async function checkInputs(
   { clearsOutputs }: RebuildOptions,
 ): Promise<Impact> {
   const { id, inputs, intermediateTopics, targets, offsets } = plan
-  const effects = globalTableEffects(plan)
+  const effects: string[] = []
   const problems: string[] = []
   for (const { topic, startOffsets, stores, keyedStores = [], orderedStores = [], partitions } of inputs) {
     const losesNothing = stores?.length === 0 && !clearsOutputs
@@ -197,10 +203,21 @@ async function checkInputs(
   return { effects, problems }
 }
 
-function globalTableEffects({ id, manifest }: RebuildSubject): string[] {
-  return (manifest?.inputs ?? []).flatMap(({ topic, roles }) =>
-    roles.includes('global') ? `${id} joins old records with the current rows of its global table ${topic}` : [],
-  )
+/** A global table has no history, so a replay is exact only if the table is older than all replayed records. */
+async function checkGlobalTables(kafka: Kafka, plan: PlannedRebuild, existing: ReadonlySet<string>): Promise<Impact> {
+  const { offsets } = kafka.admin()
+  const problems: string[] = []
+  for (const { topic, roles } of plan.manifest?.inputs ?? []) {
+    if (!roles.includes('global') || !existing.has(topic)) continue
+    const changedAt = maxOf((await offsets.list(topic, 'max-timestamp')).map(({ timestamp }) => timestamp ?? 0))
+    const newer = await offsets.list(plan.offsets, changedAt)
+    if (newer.some(({ offset }, index) => offset > plan.offsets[index]!.offset)) {
+      problems.push(
+        `global table ${topic} has changed since the oldest input of ${plan.id}, which would join its current rows`,
+      )
+    }
+  }
+  return { effects: [], problems }
 }
 
 async function checkCompacted(kafka: Kafka, { id, inputs }: RebuildSubject, topic: string): Promise<string | null> {
@@ -224,7 +241,7 @@ async function checkOutputs(
     ...kept.map(
       (topic) => `${topic} keeps its records, even for keys without a new result, and receives the results again`,
     ),
-    ...truncated.map((topic) => `all records of ${topic} are deleted, including those of other producers`),
+    ...truncated.map((topic) => `all records of ${topic} are deleted`),
     ...tombstoned.map((topic) => `every key of ${topic} is deleted, until the rebuild writes it again`),
     ...subjects
       .flatMap(({ manifest }) => manifest?.deadLetterTopics ?? [])
@@ -242,6 +259,13 @@ async function checkOutputs(
         : [],
     ),
   )
+  for (const topic of cleared) {
+    const record = await findOthersRecord(kafka, topic, ids)
+    if (record === null) continue
+    problems.push(
+      `${topic} has records that ${ids.join(' and ')} may not have written, such as ${record.partition}:${record.offset}. Unless they are results of at-least-once processing, they would be lost`,
+    )
+  }
   const repeats = await impactOfRepeats(kafka, all, [...kept, ...tombstoned], ids)
   const written = [...truncated, ...repeats.topics]
   const readers = written.length === 0 ? null : await readersOfTopics(kafka)
