@@ -137,6 +137,7 @@ it('the KafkaJS replacement does not connect to a TLS address in plaintext', asy
 it('checks the options of every admin call', async () => {
   type Method = (...args: object[]) => Promise<unknown> | AsyncGenerator
   const internal = [
+    'untilCreated',
     'untilDeleted',
     'partitionsOf',
     'lagOf',

@@ -182,14 +182,24 @@ export class Topics {
 
   /** @internal Resolves when no broker lists these topics any more. Throws a KafkaError after the call timeout. */
   async untilDeleted(names: readonly string[]): Promise<void> {
+    await this.#untilListed(names, false, {})
+  }
+
+  /** @internal Resolves when every broker lists these topics. Throws a KafkaError after the timeout. */
+  async untilCreated(names: readonly string[], options: AdminCallOptions): Promise<void> {
+    await this.#untilListed(names, true, options)
+  }
+
+  async #untilListed(names: readonly string[], isListed: boolean, options: AdminCallOptions): Promise<void> {
     const topics = names.map((name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: false })
     await this.#engine.refresh()
     const calls = Array.from(this.#engine.metadata.brokers.keys(), (id) =>
       this.#engine.call(MetadataRequestType, body, broker(id), {
+        ...options,
         // A retriable code makes the engine ask again.
         errorOf: (response) =>
-          response.topics.some(({ partitions }) => partitions.length > 0)
+          response.topics.some(({ partitions }) => partitions.length > 0 !== isListed)
             ? ErrorCode.REQUEST_TIMED_OUT
             : ErrorCode.NONE,
       }),

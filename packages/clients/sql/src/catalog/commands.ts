@@ -387,6 +387,8 @@ export function checksum(text: string): string {
   return (sum >>> 0).toString(16).padStart(8, '0')
 }
 
+const NEW_TOPIC_TIMEOUT_MS = 10_000
+
 /** Creates the topic of a source, or checks the existing one. */
 async function ensureTopic(
   source: Source,
@@ -417,6 +419,8 @@ async function ensureTopic(
       ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
     }
     await topics.create({ name, partitions, configs, ...(replicationFactor !== undefined && { replicationFactor }) })
+    // The next statement may ask any broker for the topic. One that is down must not fail this statement.
+    await topics.untilCreated([name], { totalTimeoutMs: NEW_TOPIC_TIMEOUT_MS }).catch(() => {})
     return
   }
   const settings =
