@@ -196,6 +196,10 @@ const ADVICE_BY_ERROR: ReadonlyMap<number, string> = new Map([
     ErrorCode.SECURITY_DISABLED,
     'To enable ACLs, set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users on every node, and restart the nodes.',
   ],
+  [
+    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+    'If this lasts, a broker is down, or the cluster has fewer brokers than `offsets.topic.replication.factor` or `transaction.state.log.replication.factor`.',
+  ],
   [ErrorCode.SASL_AUTHENTICATION_FAILED, 'Check user name, password and mechanism.'],
   [
     ErrorCode.NOT_ENOUGH_REPLICAS,

@@ -61,6 +61,8 @@ export class Engine {
   #discovery: Promise<void> | null = null
   /** Why the `brokers` function has not returned any addresses yet. */
   #discoveryError: Error | null = null
+  /** The last error code of each coordinator lookup in progress, which explains why a waiting call times out. */
+  readonly #lookupErrors = new Map<string, number>()
   readonly #closing = new AbortController()
   /** The topics for the next metadata request. */
   #pendingRefresh: PendingRefresh | null = null
@@ -97,8 +99,13 @@ export class Engine {
   ): Promise<R> {
     const deadline = this.deadline(options.totalTimeoutMs, options.signal)
     return await this.#withRetries(to, deadline, async () =>
-      deadline.within(this.attempt(type, body, to, options), () => this.problem(nameOf(type))),
+      deadline.within(this.attempt(type, body, to, options), () => this.problem(nameOf(type)) ?? this.#lookupError(to)),
     )
+  }
+
+  #lookupError(to: Destination): KafkaError | null {
+    const errorCode = to.kind === 'coordinator' ? this.#lookupErrors.get(`${to.type}:${to.key}`) : undefined
+    return errorCode ? brokerError(errorCode, null, { request: 'FindCoordinator' }) : null
   }
 
   /**
@@ -412,6 +419,12 @@ export class Engine {
   }
 
   async #findCoordinator(type: CoordinatorType, key: string): Promise<number> {
+    const name = `${type}:${key}`
+    const errorOf = (found: FindCoordinatorResponse): number => {
+      const { errorCode } = coordinatorOf(found)
+      this.#lookupErrors.set(name, errorCode)
+      return errorCode
+    }
     const response = await this.call(
       FindCoordinatorRequestType,
       (version) =>
@@ -419,8 +432,8 @@ export class Engine {
           version < 4 ? { key, keyType: type } : { coordinatorKeys: [key], keyType: type },
         ),
       anyBroker,
-      { errorOf: (found) => coordinatorOf(found).errorCode },
-    )
+      { errorOf },
+    ).finally(() => this.#lookupErrors.delete(name))
     const { nodeId } = coordinatorOf(response)
     // The metadata may not have this broker yet.
     if (!this.metadata.brokers.has(nodeId)) await this.refresh()
