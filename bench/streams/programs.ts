@@ -70,7 +70,8 @@ async function measure(name: string, records: number): Promise<number> {
   await using kafka = new Kafka({ brokers: [bootstrap], registry: process.env['REGISTRY']! })
   const applicationId = name === 'restore' ? name : `${name}-${run}`
   // Java has only stream time.
-  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId, stateDir, watermarks: false })
+  const options = { kafka, applicationId, stateDir, watermarks: false, processingGuarantee: 'at_least_once' } as const
+  await using streams = new KafkaStreams(builder.build(), options)
   const failed = streams.run().then(() => Number.NaN)
   return await Promise.race([name === 'restore' ? restoreSeconds(streams, records) : rate, failed])
 }

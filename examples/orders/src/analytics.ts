@@ -25,9 +25,5 @@ export function salesByProduct(): Topology {
 }
 
 export function analytics(kafka: Kafka): KafkaStreams {
-  return new KafkaStreams(salesByProduct(), {
-    kafka,
-    applicationId: 'analytics',
-    processingGuarantee: 'exactly_once_v2',
-  })
+  return new KafkaStreams(salesByProduct(), { kafka, applicationId: 'analytics' })
 }

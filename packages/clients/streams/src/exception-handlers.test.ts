@@ -59,7 +59,7 @@ test.each(works)('skips bad records of %s, and writes them to the dead letter to
   expect(driver.droppedRecords).toBe(2)
 })
 
-test('skips output that the broker refuses', async () => {
+test('with at-least-once, skips output that the broker refuses', async () => {
   await using server = await startKafka({ topics: ['numbers', 'failed'] })
   await using kafka = new Kafka({ brokers: server.brokers })
   await kafka.admin().topics.create({ name: 'roots', partitions: 1, configs: { 'max.message.bytes': '2000' } })
@@ -74,6 +74,7 @@ test('skips output that the broker refuses', async () => {
   await using streams = new KafkaStreams(builder.build(), {
     kafka,
     applicationId: 'sizes',
+    processingGuarantee: 'at_least_once',
     commitIntervalMs: 100,
     productionExceptionHandler: 'continue',
     errorsDeadLetterQueueTopicName: 'failed',

@@ -63,7 +63,11 @@ test.each(['a restart', 'a standby replica'])(
       .toStream()
       .forEach(({ key, window }, count) => found.push(`${key}@${window.start}: ${count}`))
     const start = (): KafkaStreams => {
-      const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app' })
+      const streams = new KafkaStreams(builder.build(), {
+        kafka,
+        applicationId: 'app',
+        processingGuarantee: 'at_least_once',
+      })
       void streams.run()
       return streams
     }
@@ -116,7 +120,12 @@ test('with at_least_once, suppress keeps a final result until the output topic h
       .peek((key) => found.push(`${output}: ${key}`))
       .to(output)
     // Each round commits, so the commit begins before the broker has answered for the result.
-    return new KafkaStreams(builder.build(), { kafka, applicationId: 'app', commitIntervalMs: 0 })
+    return new KafkaStreams(builder.build(), {
+      kafka,
+      applicationId: 'app',
+      processingGuarantee: 'at_least_once',
+      commitIntervalMs: 0,
+    })
   }
   const waitOptions = { timeout: 30_000 }
   const click = (timestamp: number) => kafka.producer().send(clicks, { key: 'a', value: 'x', timestamp })

@@ -15,6 +15,7 @@ import type { Window } from '../windows.ts'
 import { DeadLetterTopic } from './dead-letter-topic.ts'
 import { removeDeadMembers } from './dead-members.ts'
 import { GlobalStores } from './global-stores.ts'
+import { commitIntervalOf, isExactlyOnce, transactionTimeoutOf, withTransactionAdvice } from './guarantee.ts'
 import { IncompatibleMembers } from './incompatible-members.ts'
 import { checkOptions, groupProtocolOf, type KafkaStreamsOptions, planWatermarks } from './options.ts'
 import { SourcePatterns } from './patterns.ts'
@@ -59,7 +60,7 @@ export class KafkaStreams {
   #running: Promise<void> | null = null
   #isClosed = false
   #failure: Error | null = null
-  /** Why the last thread has ended. A rejection explains the state until the next one has joined the group. */
+  /** Why the last thread has ended. If it never joined the group, this explains the state until the next one has. */
   #setback: unknown = null
 
   /** Throws StreamsError if an option is unknown or has a wrong value. */
@@ -297,17 +298,15 @@ export class KafkaStreams {
   async #runThread(processId: string, threadNumber: number): Promise<void> {
     this.#processId = processId
     const threadId = `${processId}-${threadNumber}`
-    const { kafka, applicationId, processingGuarantee = 'at_least_once' } = this.#options
-    const { isolationLevel = 'read_committed' } = this.#options
+    const { kafka, applicationId, isolationLevel = 'read_committed' } = this.#options
     const watermarks = planWatermarks(this.#topology, this.#options)
     const { clock, logger } = kafka.engine.world
-    const isExactlyOnce = processingGuarantee === 'exactly_once_v2'
-    const commitIntervalMs =
-      this.#options.commitIntervalMs ?? (isExactlyOnce || watermarks?.followsCommits === true ? 100 : 30_000)
+    const isTransactional = isExactlyOnce(this.#options)
+    const commitIntervalMs = commitIntervalOf(this.#options, watermarks?.followsCommits === true)
     const { statestoreCacheMaxBytes = DEFAULT_CACHE_BYTES, numStreamThreads = 1 } = this.#options
     const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
     const oldMembers = new IncompatibleMembers(kafka, applicationId)
-    const transactionalId = isExactlyOnce ? `${applicationId}-${threadId}` : null
+    const transactionalId = isTransactional ? `${applicationId}-${threadId}` : null
     const { reportIntervalMs = 5000 } = this.#options
     const patterns = new SourcePatterns(kafka, applicationId, this.#topology)
     const common = { applicationId, handlers: this.#options, metrics: this.#metrics, registry: this.#registry }
@@ -335,7 +334,7 @@ export class KafkaStreams {
           isolationLevel,
           commitIntervalMs,
           cacheMaxBytes: Math.floor(statestoreCacheMaxBytes / numStreamThreads),
-          flushesWhenIdle: !isExactlyOnce && this.#options.commitIntervalMs === undefined,
+          flushesWhenIdle: !isTransactional && this.#options.commitIntervalMs === undefined,
           purgeIntervalMs,
           watermarks,
           ...passedOn(this.#options),
@@ -368,7 +367,7 @@ export class KafkaStreams {
       | SchemaNotCachedError
       | undefined
     if (notCached !== undefined) await notCached.loading
-    else if (!isRecoverable(error)) throw error
+    else if (!isRecoverable(error)) throw withTransactionAdvice(error, this.#options)
     const { kafka, applicationId } = this.#options
     const { clock, logger } = kafka.engine.world
     logger.log('warn', 'the application is resuming from its last commit', {
@@ -376,15 +375,15 @@ export class KafkaStreams {
       reason: (error as Error).message,
     })
     await sleep(clock, RETRY_BACKOFF_MS)
-    this.#setback = null
+    if (this.#thread?.hasJoined !== false) this.#setback = null
   }
 }
 
-/** The options that a thread takes as they are. */
+/** The options that are the same for every thread. */
 function passedOn(options: KafkaStreamsOptions) {
   return {
     sessionTimeoutMs: options.sessionTimeoutMs,
-    transactionTimeoutMs: options.transactionTimeoutMs,
+    transactionTimeoutMs: transactionTimeoutOf(options),
     applicationServer: options.applicationServer,
     numStandbyReplicas: options.numStandbyReplicas ?? 0,
     waitingTopics: options.waitingTopics,

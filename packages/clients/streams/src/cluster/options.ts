@@ -6,6 +6,7 @@ import { checkCacheBytes } from '../state/record-cache.ts'
 import type { Topology } from '../topology/topology.ts'
 import { usesEventTime } from '../watermarks/task-watermarks.ts'
 import type { Upstream } from '../watermarks/upstream.ts'
+import { isExactlyOnce } from './guarantee.ts'
 import type { TaskPool } from './task-pool.ts'
 
 export interface WatermarkOptions {
@@ -45,20 +46,20 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    */
   readonly acceptChanges?: readonly string[]
   /**
-   * With `exactly_once_v2`, results, state and progress are stored together: after a failure, no record is missing or
-   * counted twice. Read the results with `isolationLevel: 'read_committed'`. The default is `at_least_once`, which is
-   * faster.
+   * With the default, `exactly_once_v2`, results, state and progress are stored together: after a failure, no record is
+   * missing or counted twice. Read the results with `isolationLevel: 'read_committed'`. `at_least_once` needs no
+   * transactions, but its results can be wrong after a crash.
    */
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
   /**
    * With `read_uncommitted`, the application also processes the records of open and aborted transactions, which
-   * `exactly_once_v2` does not allow. Default `read_committed`.
+   * requires `at_least_once`. Default `read_committed`.
    */
   readonly isolationLevel?: 'read_committed' | 'read_uncommitted'
   /**
-   * The time between commits, in ms. Default 100 ms with `exactly_once_v2`, or if the topology uses `watermarks` for
-   * windows or joins of a stream, and otherwise 30 s. Each commit flushes the record cache. With `at_least_once` and
-   * the default, the cache is also flushed when all input is processed.
+   * The time between commits, in ms. Each commit flushes the record cache. Default 100 ms. With `at_least_once`, the
+   * default is 30 s unless the topology uses `watermarks` for windows or joins of a stream, and the cache is also
+   * flushed when all input is processed.
    */
   readonly commitIntervalMs?: number
   /**
@@ -112,7 +113,7 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly sessionTimeoutMs?: number
   /**
    * With `exactly_once_v2`: the broker aborts a transaction after this time, in ms. If a process dies, the others wait
-   * for that. It must be longer than `commitIntervalMs`, but not than an async call. Default 60 s.
+   * for that. `commitIntervalMs` is limited to half of it, but an async call may take longer. Default 60 s.
    */
   readonly transactionTimeoutMs?: number
   /** The time after which processed records are deleted from repartition topics, in ms. Default 30 s. */
@@ -193,8 +194,8 @@ export function checkOptions(options: KafkaStreamsOptions): void {
       `invalid applicationId "${applicationId}": use letters, digits, and the characters . _ -`,
     )
   }
-  if (options.isolationLevel === 'read_uncommitted' && options.processingGuarantee === 'exactly_once_v2') {
-    throw new StreamsError('INVALID_CONFIG', '`exactly_once_v2` requires `read_committed`: omit `isolationLevel`')
+  if (options.isolationLevel === 'read_uncommitted' && isExactlyOnce(options)) {
+    throw new StreamsError('INVALID_CONFIG', "`read_uncommitted` requires `processingGuarantee: 'at_least_once'`")
   }
   if (!((options.maxConcurrentCalls ?? 1) >= 1)) {
     throw new StreamsError('INVALID_CONFIG', '`maxConcurrentCalls` must be at least 1')

@@ -5,7 +5,7 @@ import type { DeadLetterTopic } from './dead-letter-topic.ts'
 /** Backpressure: processing pauses above this many unacknowledged records. */
 const MAX_UNACKED_RECORDS = 50_000
 /** Errors of a single record. The other records of its topic can be stored. */
-const RECORD_ERRORS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_TIMESTAMP', 'MESSAGE_TOO_LARGE'])
+export const RECORD_ERRORS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_TIMESTAMP', 'MESSAGE_TOO_LARGE'])
 
 /** Collects the output of all tasks and sends it in order. */
 export class RecordCollector {

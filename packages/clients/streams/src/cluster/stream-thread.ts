@@ -71,7 +71,7 @@ export interface ThreadOptions {
   readonly callLimits: CallLimits
   readonly watermarks: WatermarkPlan | undefined
   readonly sessionTimeoutMs: number | undefined
-  readonly transactionTimeoutMs: number | undefined
+  readonly transactionTimeoutMs: number
   readonly globals: GlobalStores
   /** null: the state is only in memory. */
   readonly stateDir: StateDir | null
@@ -106,8 +106,6 @@ const ABANDONED = new Error('the application did not close in time, so its last 
 /** One group member and its tasks. `#mutex` serializes processing, commits and assignment changes. */
 export class StreamThread {
   readonly tasks: Map<string, ActiveTask> = new Map()
-  /** True once the group has given this member an assignment. */
-  hasJoined = false
   readonly #options: ThreadOptions
   readonly #clock: Clock
   readonly #consumer: Consumer
@@ -145,6 +143,9 @@ export class StreamThread {
   #nextPunctuationAt = Number.POSITIVE_INFINITY
   #hasPendingWakeup = false
   #wakeUp: () => void = () => {}
+  #isAssigned = false
+  /** False until the transaction coordinator has accepted this thread's producer, if it uses transactions. */
+  #canProduce = false
   #isClosed = false
   #error: unknown = null
 
@@ -237,6 +238,7 @@ export class StreamThread {
       // Fence a dead predecessor without waiting for tasks: the member that has inherited them cannot finish its
       // restore, and so cannot hand any back, while the old transaction is open.
       await this.#mutex.runExclusive(() => this.#ensureTransaction())
+      this.#canProduce = true
       while (!this.#isClosed) {
         if ((await this.#mutex.runExclusive(() => this.#runOnce())) === 0) await this.#waitForWork()
         else await new Promise<void>((resolve) => this.#clock.defer(resolve))
@@ -270,10 +272,16 @@ export class StreamThread {
     this.#wake()
   }
 
+  /** True once this member has an assignment, and can process it. */
+  get hasJoined(): boolean {
+    return this.#isAssigned && this.#canProduce
+  }
+
   /** Returns null once the thread is ending. */
   health(): Pick<StreamsHealth, 'state' | 'reason'> | null {
     const { state, reason } = this.#consumer.health()
     if (this.#error !== null || state === 'failed' || state === 'stopped') return null
+    if (!this.#canProduce) return { state: 'joining', reason }
     const stalled = [...this.tasks.values()].find(({ task }) => task.stalledMs > STALL_TIMEOUT_MS)
     if (stalled !== undefined) {
       return { state: 'stalled', reason: `an async step of task ${stalled.id} has not returned for a minute` }
@@ -529,7 +537,7 @@ export class StreamThread {
   }
 
   async #onAssigned(partitions: readonly TopicPartition[]): Promise<void> {
-    this.hasJoined = true
+    this.#isAssigned = true
     const waiting = this.#options.waitingTopics?.() ?? []
     this.#consumer.pause(partitions.filter(({ topic }) => this.#options.isPaused || waiting.includes(topic)))
     // The deployment then closes this thread.
@@ -710,9 +718,8 @@ export class StreamThread {
 }
 
 function createProducer({ kafka, transactionalId, transactionTimeoutMs }: ThreadOptions): Producer {
-  const timeout = transactionTimeoutMs !== undefined && { transactionTimeoutMs }
   return kafka.producer({
     traced: 'adopted',
-    ...(transactionalId !== null && { transactionalId, lingerMs: TRANSACTION_LINGER_MS, ...timeout }),
+    ...(transactionalId !== null && { transactionalId, lingerMs: TRANSACTION_LINGER_MS, transactionTimeoutMs }),
   })
 }

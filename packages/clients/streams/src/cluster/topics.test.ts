@@ -46,7 +46,8 @@ test('reads topics by a pattern, chooses topics and partitions, and reports its 
   await vi.waitFor(() => expect(lines).toEqual(['[order]: a, book', '[order]: a, lamp']), waitOptions)
   await streams.close()
   await running
-  expect((await kafka.admin().offsets.list('copies-a', 'end')).map(({ offset }) => offset)).toEqual([2, 0, 2])
+  // Each record is followed by its transaction's marker.
+  expect((await kafka.admin().offsets.list('copies-a', 'end')).map(({ offset }) => offset)).toEqual([4, 0, 4])
 })
 
 test('begins where the source says, if there is no committed offset', async () => {

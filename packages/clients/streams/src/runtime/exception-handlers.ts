@@ -25,8 +25,8 @@ export interface ExceptionHandlers {
   /** Decides what happens when application code throws, after the last attempt. */
   readonly processingExceptionHandler?: ExceptionHandler | undefined
   /**
-   * Decides what happens to output that cannot be written, for example because it is too large. With `exactly_once_v2`,
-   * a record that the broker rejects ends the transaction and always stops the application.
+   * Decides what happens to output that cannot be written, for example because it is too large. A record that the
+   * broker rejects ends its transaction, so it stops the application unless that uses `at_least_once`.
    */
   readonly productionExceptionHandler?: ExceptionHandler | undefined
   /**

@@ -133,8 +133,8 @@ async function start(options: object, build = (builder: StreamsBuilder) => count
   }
 }
 
-test('with the defaults, a result does not wait for the commit', async () => {
-  await using app = await start({})
+test('with at-least-once, a result does not wait for the commit', async () => {
+  await using app = await start({ processingGuarantee: 'at_least_once' })
   expect(await app.first()).toBe(100)
   expect(await app.kafka.admin().groups.committed('app')).toEqual([])
 }, 60_000)

@@ -45,7 +45,7 @@ it.for([
   await billing.transact((transaction) => transaction.send(orders, { key: 'a', value: 2 }))
   const values: unknown[] = []
   builder.stream(orders).forEach((_key, value) => values.push(value))
-  start(isolationLevel && { isolationLevel })
+  start(isolationLevel && { isolationLevel, processingGuarantee: 'at_least_once' })
   await expect.poll(() => values.at(-1), WAIT).toBe(2)
   expect(values).toEqual(expected)
 })
