@@ -61,8 +61,17 @@ export class Cycle {
       await sleep(POLL_INTERVAL_MS)
       const problem = await findProblem()
       if (problem === '' && (await this.#isIdle(await groupIds())) && (await findProblem()) === '') return
-      if (performance.now() > deadline) throw new Error(problem || 'the results are right, but the lag remains')
+      if (performance.now() < deadline) continue
+      for (const groupId of await groupIds()) this.history.push(await this.#describe(groupId))
+      throw new Error(problem || 'the results are right, but the lag remains')
     }
+  }
+
+  /** Tells a stalled group from one that has lost records. */
+  async #describe(groupId: string): Promise<string> {
+    const { groups } = this.site.kafka.admin()
+    const lags = (await groups.lag(groupId)).map(({ topic, partition, lag }) => `${topic}-${partition}: ${lag}`)
+    return `lag of ${groupId}: ${lags.join(', ')}; commits: ${JSON.stringify(await groups.committed(groupId))}`
   }
 
   async #isIdle(groupIds: readonly string[]): Promise<boolean> {

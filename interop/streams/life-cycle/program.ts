@@ -1,6 +1,13 @@
 // Generated Streams programs, their changes, and the results of running each once over all input.
 import type { Random } from '@ottla/base'
-import { type KGroupedStream, type KStream, StreamsBuilder, TimeWindows, type Topology } from '@ottla/streams'
+import {
+  JoinWindows,
+  type KGroupedStream,
+  type KStream,
+  StreamsBuilder,
+  TimeWindows,
+  type Topology,
+} from '@ottla/streams'
 import { type Customer, type Order, pick, type Sale, type Shop } from './shop.ts'
 
 /** One aggregation, with an output topic of its own. */
@@ -9,8 +16,11 @@ export interface Branch {
   readonly hasRefunds: boolean
   /** The number of filters, which let every sale through. */
   readonly filters: number
-  /** `region` joins the customers. `customer` is the key of the input, so it needs no repartition topic. */
-  readonly groupBy: 'customer' | 'product' | 'region'
+  /**
+   * `customer` is the key of the input, so it needs no repartition topic. `region` joins the customers. `pair` joins
+   * the refunds of the same product at about the same time, and groups by product.
+   */
+  readonly groupBy: 'customer' | 'product' | 'region' | 'pair'
   readonly windowMs: number | null
   readonly aggregate: 'count' | 'sum'
   readonly isNamed: boolean
@@ -20,7 +30,8 @@ export type Program = readonly Branch[]
 
 const MAX_BRANCHES = 3
 const WINDOWS = [null, null, 60_000, 300_000]
-const KEYS = ['customer', 'product', 'product', 'region'] as const
+const KEYS = ['customer', 'product', 'product', 'region', 'pair'] as const
+const PAIR_MS = 10_000
 
 function generateBranch(random: Random, id: number): Branch {
   return {
@@ -96,6 +107,14 @@ export function topologyOf(program: Program, shop: Shop): Topology {
     const options = isNamed ? { name: `by-${groupBy}-${id}` } : {}
     if (groupBy === 'customer') return sales.groupByKey()
     if (groupBy === 'product') return sales.groupBy((_key, { product }) => product, options)
+    if (groupBy === 'pair') {
+      const byProduct = (stream: KStream<string, Order>) => stream.selectKey((_key, { product }) => product)
+      const refunds = byProduct(builder.stream(shop.topic<Order>('refunds')) as KStream<string, Order>)
+      const windows = new JoinWindows({ beforeMs: PAIR_MS, afterMs: PAIR_MS })
+      return byProduct(sales)
+        .join(refunds, (sale) => sale, windows)
+        .groupByKey() as KGroupedStream<string, Order>
+    }
     return sales
       .selectKey((_key, { customer }) => customer)
       .join(customers!, (order, { region }) => ({ ...order, region }))
@@ -137,11 +156,23 @@ function resultKey(branch: Branch, key: string, windowStart: number): string {
   return `${keyPrefix(branch)}${key}@${windowStart}`
 }
 
+/** A pair has the time of its later record. */
+function pairs(selected: readonly Sale[], sales: readonly Sale[]): Sale[] {
+  const refunds = sales.filter(({ input }) => input === 'refunds')
+  return selected.flatMap((sale) =>
+    refunds
+      .filter(({ product, timestamp }) => product === sale.product && Math.abs(timestamp - sale.timestamp) <= PAIR_MS)
+      .map(({ timestamp }) => ({ ...sale, timestamp: Math.max(timestamp, sale.timestamp) })),
+  )
+}
+
 export function expectedResults(branch: Branch, sales: readonly Sale[]): Map<string, number> {
   const { hasRefunds, groupBy, windowMs, aggregate } = branch
   const results = new Map<string, number>()
-  for (const sale of sales.filter(({ input }) => hasRefunds || input === 'orders')) {
-    const key = resultKey(branch, sale[groupBy], windowMs === null ? 0 : sale.timestamp - (sale.timestamp % windowMs))
+  const selected = sales.filter(({ input }) => hasRefunds || input === 'orders')
+  for (const sale of groupBy === 'pair' ? pairs(selected, sales) : selected) {
+    const group = sale[groupBy === 'pair' ? 'product' : groupBy]
+    const key = resultKey(branch, group, windowMs === null ? 0 : sale.timestamp - (sale.timestamp % windowMs))
     results.set(key, (results.get(key) ?? 0) + (aggregate === 'count' ? 1 : sale.amount))
   }
   return results

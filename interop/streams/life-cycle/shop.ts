@@ -32,12 +32,14 @@ export function pick<T>(random: Random, choices: readonly T[]): T {
 
 export class Shop {
   readonly sales: Sale[] = []
-  /** Later than all customers, and earlier than all sales. */
+  /** Later than each customer's first row, and earlier than all sales. */
   readonly openedAt: number = Date.now() - 3 * HOUR_MS
   readonly prefix: string
   readonly #kafka: Kafka
   readonly #random: Random
   readonly #producer: ReturnType<Kafka['producer']>
+  /** The current region of each customer. */
+  readonly #regions = Array.from({ length: CUSTOMERS }, (_, customer) => `r${customer % REGIONS}`)
 
   constructor(kafka: Kafka, prefix: string, random: Random) {
     this.prefix = prefix
@@ -60,7 +62,7 @@ export class Shop {
     await this.#kafka.admin().topics.create(topics)
     const customers = Array.from({ length: CUSTOMERS }, (_, n) => ({
       key: `c${n}`,
-      value: { region: regionOf(n) },
+      value: { region: this.#regions[n]! },
       timestamp: this.openedAt - HOUR_MS,
     }))
     await this.#producer.sendBatch(this.topic<Customer>('customers'), customers)
@@ -70,12 +72,13 @@ export class Shop {
   /** Sales are keyed by customer, and are in time order within each partition. */
   async sell(): Promise<void> {
     const random = this.#random
+    await this.#moveCustomer()
     const batch = Array.from({ length: SALES_PER_BATCH }, (_, index): Sale => {
       const customer = random.below(CUSTOMERS)
       return {
         input: random.below(4) === 0 ? 'refunds' : 'orders',
         customer: `c${customer}`,
-        region: regionOf(customer),
+        region: this.#regions[customer]!,
         product: `p${random.below(PRODUCTS)}`,
         amount: 1 + random.below(99),
         timestamp: this.openedAt + (this.sales.length + index + 1) * SALE_INTERVAL_MS,
@@ -100,6 +103,16 @@ export class Shop {
     await Promise.all(sends)
   }
 
+  /** The move happens after all sales so far, which must keep the old region even if they are processed later. */
+  async #moveCustomer(): Promise<void> {
+    const [customer, region] = [this.#random.below(CUSTOMERS), `r${this.#random.below(REGIONS)}`]
+    this.#regions[customer] = region
+    const table = this.topic<Customer>('customers')
+    const timestamp = this.openedAt + this.sales.length * SALE_INTERVAL_MS + 1
+    await this.#kafka.engine.refresh([table.name])
+    await this.#producer.send(table, { key: `c${customer}`, value: { region }, timestamp })
+  }
+
   /** All committed records of a topic, in the order of each partition. */
   async read(name: string): Promise<{ readonly key: Buffer | null; readonly value: Buffer | null }[]> {
     const found: { key: Buffer | null; value: Buffer | null }[] = []
@@ -119,10 +132,6 @@ export class Shop {
   close(): Promise<void> {
     return this.#producer.close()
   }
-}
-
-function regionOf(customer: number): string {
-  return `r${customer % REGIONS}`
 }
 
 /** Describes the first few keys whose results differ. Empty if none does. */

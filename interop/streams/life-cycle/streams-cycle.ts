@@ -17,7 +17,7 @@ import { differences, pick } from './shop.ts'
 /** How long an instance of a new version gets before an old one stops, as with a readiness probe. */
 const READINESS_MS = 2500
 const LIMIT_MS = 60_000
-/** The defaults would make each crash cost a minute. */
+/** With the defaults, which a third of the applications keep, each crash costs a minute. */
 const FAILOVER_MS = 12_000
 
 class Refusal extends Error {}
@@ -33,12 +33,8 @@ export class StreamsCycle {
     this.#cycle = cycle
     this.#program = generateProgram(random)
     const applicationId = `${shop.prefix}.app`
-    const exactlyOnce = {
-      applicationId,
-      processingGuarantee: 'exactly_once_v2',
-      transactionTimeoutMs: FAILOVER_MS,
-    } as const
-    this.#options = pick(random, [{ applicationId }, exactlyOnce, { ...exactlyOnce, sessionTimeoutMs: FAILOVER_MS }])
+    const quick = { applicationId, transactionTimeoutMs: FAILOVER_MS }
+    this.#options = pick(random, [{ applicationId }, quick, { ...quick, sessionTimeoutMs: FAILOVER_MS }])
   }
 
   async run(steps: number): Promise<void> {
@@ -47,7 +43,7 @@ export class StreamsCycle {
     cycle.note('Streams', `${await shop.open()} ${JSON.stringify([this.#options, this.#program])}`)
     const { topics, configs } = site.kafka.admin()
     await topics.create(OUTPUTS.map((name) => ({ name: shop.topic(name).name, partitions: 1 })))
-    if (this.#options.processingGuarantee !== undefined) {
+    if (this.#options.transactionTimeoutMs !== undefined) {
       const set = { 'streams.session.timeout.ms': String(FAILOVER_MS) }
       await configs.change({ type: 'group', name: this.#options.applicationId }, { set })
     }
@@ -100,7 +96,7 @@ export class StreamsCycle {
   #checkInstances(): void {
     const error = this.#instances.find((instance) => instance.error !== null)?.error
     if (error == null) return
-    const usesInputKeys = this.#program.some(({ groupBy }) => groupBy !== 'product')
+    const usesInputKeys = this.#program.some(({ groupBy }) => groupBy === 'customer' || groupBy === 'region')
     if (usesInputKeys && error.message.includes('repartition()')) throw new Refusal(error.message)
     throw error
   }
@@ -159,14 +155,10 @@ export class StreamsCycle {
     else await this.#instances.shift()!.stop()
   }
 
-  /** Only exactly-once processing promises exact results after a crash. */
   async #crash(): Promise<void> {
-    const isKilled = this.#options.processingGuarantee !== undefined
-    this.#cycle.note(isKilled ? 'crash' : 'restart')
+    this.#cycle.note('crash')
     await sleep(this.#cycle.random.below(200))
-    const instance = this.#instances.shift()!
-    if (isKilled) instance.kill()
-    else await instance.stop()
+    this.#instances.shift()!.kill()
     this.#instances.push(this.#start())
   }
 
