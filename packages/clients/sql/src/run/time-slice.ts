@@ -7,7 +7,8 @@ const TIME_SLICE_MS = 5
 export class TimeSlice {
   readonly #clock: Clock
   readonly #quota: CpuQuota | undefined
-  #endMs: number
+  /** null until the first work in a turn of the event loop, so that the time of other queries does not count. */
+  #endMs: number | null = null
   #undelivered = 0
   #isYielding = false
   #lastDelivery: Promise<unknown> = Promise.resolve()
@@ -15,11 +16,15 @@ export class TimeSlice {
   constructor(clock: Clock, quota?: CpuQuota) {
     this.#quota = quota
     this.#clock = clock
-    this.#endMs = clock.monotonic() + TIME_SLICE_MS
   }
 
   get isOver(): boolean {
-    return this.#clock.monotonic() > this.#endMs || this.#quota?.isExceeded === true
+    const nowMs = this.#clock.monotonic()
+    if (this.#endMs === null) {
+      this.#endMs = nowMs + TIME_SLICE_MS
+      this.#clock.defer(() => (this.#endMs = null))
+    }
+    return nowMs > this.#endMs || this.#quota?.isExceeded === true
   }
 
   /** True while a result of `inOrder` waits only for the next time slice. Further input would just queue up. */
@@ -30,7 +35,6 @@ export class TimeSlice {
   async pause(): Promise<void> {
     await new Promise<void>((resolve) => this.#clock.defer(resolve))
     await withQuota(this.#quota, () => {})
-    this.#endMs = this.#clock.monotonic() + TIME_SLICE_MS
   }
 
   /** Delivers concurrent results in call order, yielding between time slices. */
