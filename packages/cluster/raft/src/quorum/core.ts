@@ -27,6 +27,8 @@ export const KRAFT_VERSIONS = { min: 0, max: 1 } as const
 
 /** In fetch timeouts. See `Core.startupGraceUntilMs`. */
 const STARTUP_GRACE_FACTOR = 5
+/** See `Core.backoffFactor`. */
+const MAX_BACKOFF_FACTOR = 8
 
 export class Core {
   readonly options: QuorumOptions
@@ -47,6 +49,8 @@ export class Core {
   fullyReplicatedOffset: number
   /** True if an early election has failed and there was no contact with a leader since then. */
   earlyElectionFailed = false
+  /** The number of epochs that this node has entered since it last saw a leader commit a record. */
+  epochsWithoutCommit = 0
   /**
    * Until then, this node needs the pre-votes of all voters, so the most complete log wins after a restart of the whole
    * quorum. A majority is not enough if disks were restored from snapshots. Ends as soon as the quorum has a leader.
@@ -133,6 +137,14 @@ export class Core {
 
   voterPeer(id: number): Peer | null {
     return this.peerAt(id, voterOf(this.log.voters, id)?.endpoints ?? [])
+  }
+
+  /**
+   * Doubles with each failed election. It stretches the waits of a candidate and a new leader, because a voter's flush
+   * can outlast any fixed timeout. Failed pre-votes begin no epoch, so an outage of the majority does not raise it.
+   */
+  get backoffFactor(): number {
+    return Math.min(MAX_BACKOFF_FACTOR, 2 ** Math.max(0, this.epochsWithoutCommit - 1))
   }
 
   randomElectionTimeoutMs(): number {

@@ -72,6 +72,7 @@ function updateReplicaState(core: Core, leader: Leadership, { replica, fetchOffs
 export function advanceHighWatermark(core: Core, leader: Leadership): void {
   leader.replica(core.self).endOffset = core.log.flushedOffset
   if (!leader.advance()) return
+  core.epochsWithoutCommit = 0
   core.committed = Math.max(core.committed, leader.highWatermark)
   advanceFullyReplicated(core, minOf(Array.from(leader.voters.values(), ({ endOffset }) => endOffset)))
   for (const delayedFetch of leader.delayedFetches.splice(0)) respondToFetch(core, leader, delayedFetch)
@@ -162,6 +163,7 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Response
 }
 
 function updateFollowerHighWatermark(core: Core, { highWatermark, unknownTags }: FetchResponsePartitionData): void {
+  core.epochsWithoutCommit = 0
   core.committed = Math.max(core.committed, Math.min(highWatermark, core.log.endOffset))
   advanceFullyReplicated(core, decodeOffsetTag(unknownTags, FULLY_REPLICATED_OFFSET_TAG) ?? 0)
   if (core.catchUpOffset === Infinity) core.catchUpOffset = highWatermark

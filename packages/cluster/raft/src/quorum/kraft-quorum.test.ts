@@ -44,6 +44,53 @@ test('three nodes elect a leader and copy its records, and elect another one whe
   expect(nodes.leader!.id).toBe(second.id)
 })
 
+test.for([
+  [900, 'leader'],
+  [1500, 'leader'],
+  [4000, 'leader'],
+  [4000, 'follower'],
+] as const)('a voter with %i ms flushes sustains one leader after the %s dies', async ([flushMs, victim]) => {
+  for (const seed of [1, 2, 3]) {
+    const nodes = await threeNodes(seed)
+    await nodes.elect()
+    const first = nodes.leader!.id
+    const [slow, fast] = VOTERS.filter((id) => id !== first)
+    nodes.disk(slow!).latency = (operation) => (operation.startsWith('sync') ? flushMs : 1)
+    nodes.powerCut(victim === 'leader' ? first : fast!)
+    const writeFor = async (durationMs: number): Promise<void> => {
+      for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 500) {
+        nodes.leader?.quorum.term!.append([numbered(elapsedMs)], nodes.clock.now())
+        await nodes.clock.runFor(500)
+      }
+    }
+    await writeFor(20 * flushMs)
+    const term = nodes.leader?.quorum.term
+    expect(term, `seed ${seed}`).toBeDefined()
+    const { committedOffset } = term!
+    await writeFor(70_000)
+    expect(term!.ended, `seed ${seed}`).toBeNull()
+    expect(term!.committedOffset).toBeGreaterThan(committedOffset + 100)
+  }
+})
+
+test('the normal timeouts return once the slow voter has recovered', async () => {
+  const nodes = await threeNodes(1)
+  await nodes.elect()
+  const first = nodes.leader!.id
+  const slow = nodes.disk(VOTERS.find((id) => id !== first)!)
+  slow.latency = (operation) => (operation.startsWith('sync') ? 1500 : 1)
+  nodes.powerCut(first)
+  await nodes.elect()
+  slow.latency = () => 1
+  await nodes.clock.runFor(40_000)
+  const second = nodes.leader!.id
+  nodes.powerCut(nodes.running.find((id) => id !== second)!)
+  await nodes.clock.runFor(3100)
+  expect(nodes.leader).toBeNull()
+  await nodes.start(first)
+  expect(await nodes.elect()).toBeLessThan(5000)
+})
+
 test('a successor is elected immediately when the leader shuts down', async () => {
   const nodes = await threeNodes(2)
   await nodes.elect()

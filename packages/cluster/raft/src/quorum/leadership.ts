@@ -12,6 +12,8 @@ import { isSameVoter } from './voter-set.ts'
 const OBSERVER_SESSION_TIMEOUT_MS = 300_000
 /** An observer counts as caught up if it has fetched within this time and has reached the log end at least once. */
 const CAUGHT_UP_WINDOW_MS = 3_600_000
+/** A leader returns to the normal check-quorum timeout once a majority has fetched promptly for this long. */
+const BACKOFF_RESET_MS = 30_000
 
 export interface ReplicaState {
   readonly key: ReplicaKey
@@ -84,7 +86,11 @@ export class Leadership {
   resignReason: string | null = null
   /** The leader resigns at this time unless a majority has fetched. */
   checkQuorumAtMs: number
+  /** Stretches the check-quorum timeout, because the slow voter that delayed the election also fetches late. */
+  backoffFactor = 1
   beginQuorumEpochAtMs: number
+  #majorityContactMs: number
+  #lateMajorityContactMs: number
   readonly #fetchedVoters = new Set<number>()
 
   constructor(self: ReplicaKey, epochStartOffset: number, voters: VoterSet, reported: VoterSet, nowMs: number) {
@@ -93,6 +99,8 @@ export class Leadership {
     this.reportedVoters = reported
     this.checkQuorumAtMs = nowMs
     this.beginQuorumEpochAtMs = nowMs
+    this.#majorityContactMs = nowMs
+    this.#lateMajorityContactMs = nowMs
     this.setVoters(voters)
   }
 
@@ -141,7 +149,10 @@ export class Leadership {
     const needed = Math.floor(this.voters.size / 2) + 1 - (this.voters.has(this.self.id) ? 1 : 0)
     if (this.#fetchedVoters.size < needed) return
     this.#fetchedVoters.clear()
-    this.checkQuorumAtMs = nowMs + timeoutMs
+    if (nowMs - this.#majorityContactMs >= timeoutMs / 2) this.#lateMajorityContactMs = nowMs
+    else if (nowMs - this.#lateMajorityContactMs >= BACKOFF_RESET_MS) this.backoffFactor = 1
+    this.#majorityContactMs = nowMs
+    this.checkQuorumAtMs = nowMs + this.backoffFactor * timeoutMs
   }
 
   /**

@@ -37,8 +37,8 @@ export function startRole(core: Core, leaderId: number): void {
 export function becomeUnattached(core: Core, epoch: number, leaderId = -1): void {
   assert(epoch > core.epoch || core.role.name === 'Prospective', 'a node gives up its role only for a later epoch')
   const electionAtMs = unattachedUntilMs(core)
-  if (epoch > core.epoch) core.voted = null
-  transitionTo(core, epoch, { name: 'Unattached', leaderId, electionAtMs })
+  enterEpoch(core, epoch)
+  transitionTo(core, { name: 'Unattached', leaderId, electionAtMs })
 }
 
 /** Preserves a running election timeout. Otherwise a node that keeps raising the epoch could prevent every election. */
@@ -60,12 +60,13 @@ export function becomeFollower(
 ): void {
   assert(epoch > core.epoch || core.role.name !== 'Leader', 'an epoch has one leader')
   assert(leaderId !== core.options.nodeId, 'a node does not follow itself')
-  if (epoch > core.epoch) core.voted = null
-  const regularElectionAtMs = core.role.name === 'Prospective' ? core.role.regularElectionAtMs : null
+  const regularElectionAtMs =
+    core.role.name === 'Prospective' && epoch === core.epoch ? core.role.regularElectionAtMs : null
+  enterEpoch(core, epoch)
   const next = followerRole(core, leaderId, endpoints)
   // A failed early election does not delay the normal one.
-  if (regularElectionAtMs !== null && epoch === core.epoch) next.fetchDeadlineMs = regularElectionAtMs
-  transitionTo(core, epoch, next)
+  if (regularElectionAtMs !== null) next.fetchDeadlineMs = regularElectionAtMs
+  transitionTo(core, next)
 }
 
 function followerRole(core: Core, leaderId: number, leaderEndpoints: readonly ControllerEndpoint[]): Follower {
@@ -94,7 +95,7 @@ export function becomeProspective(core: Core, regularElectionAtMs: number | null
   const { leaderId, leaderEndpoints } = core
   const electionAtMs = core.nowMs + core.randomElectionTimeoutMs()
   const ballot = newBallot(core)
-  transitionTo(core, core.epoch, {
+  transitionTo(core, {
     name: 'Prospective',
     leaderId,
     leaderEndpoints,
@@ -107,14 +108,16 @@ export function becomeProspective(core: Core, regularElectionAtMs: number | null
 
 export function becomeCandidate(core: Core): void {
   assert(core.role.name === 'Prospective', 'a candidate knows that it could win')
+  enterEpoch(core, core.epoch + 1)
   core.voted = core.self
   const next = candidateRole(core)
-  transitionTo(core, core.epoch + 1, next)
+  transitionTo(core, next)
   if (next.ballot.isWon) becomeLeader(core)
 }
 
 function candidateRole(core: Core): Extract<Role, { name: 'Candidate' }> {
-  return { name: 'Candidate', ballot: newBallot(core), electionAtMs: core.nowMs + core.randomElectionTimeoutMs() }
+  const electionAtMs = core.nowMs + core.backoffFactor * core.randomElectionTimeoutMs()
+  return { name: 'Candidate', ballot: newBallot(core), electionAtMs }
 }
 
 function newBallot(core: Core): Ballot {
@@ -130,10 +133,11 @@ export function becomeLeader(core: Core): void {
   const voters = log.voters
   const reported = log.kraftVersion === 0 ? withVoter(voters, core.selfAsVoter) : voters
   const leadership = new Leadership(core.self, log.endOffset, voters, reported, core.nowMs)
-  leadership.checkQuorumAtMs = core.nowMs + checkQuorumTimeoutMs(options)
+  leadership.backoffFactor = core.backoffFactor
+  leadership.checkQuorumAtMs = core.nowMs + core.backoffFactor * checkQuorumTimeoutMs(options)
   core.voted = null
   core.startupGraceUntilMs = core.nowMs
-  transitionTo(core, core.epoch, leadership)
+  transitionTo(core, leadership)
   const granting = role.ballot.granting
   const records: ControlRecord[] = [
     { type: 'leaderChange', leaderId: options.nodeId, voters: voters.map(({ id }) => id), grantingVoters: granting },
@@ -151,7 +155,7 @@ export function becomeLeader(core: Core): void {
 export function becomeResigned(core: Core, reason: string): void {
   assert(core.role.name === 'Leader', 'only a leader resigns')
   core.logMessage('info', `resigned from epoch ${core.epoch}: ${reason}`)
-  transitionTo(core, core.epoch, resignedRole(core, core.role.successors()))
+  transitionTo(core, resignedRole(core, core.role.successors()))
 }
 
 function resignedRole(core: Core, successors: readonly ReplicaKey[]): Extract<Role, { name: 'Resigned' }> {
@@ -160,9 +164,15 @@ function resignedRole(core: Core, successors: readonly ReplicaKey[]): Extract<Ro
   return { name: 'Resigned', electionAtMs, unacked: new Set(others), unreachable: new Set(), successors }
 }
 
-function transitionTo(core: Core, epoch: number, next: Role): void {
-  const before = core.role
+function enterEpoch(core: Core, epoch: number): void {
+  if (epoch === core.epoch) return
   core.epoch = epoch
+  core.voted = null
+  core.epochsWithoutCommit++
+}
+
+function transitionTo(core: Core, next: Role): void {
+  const before = core.role
   core.role = next
   core.peers.forgetAll()
   if (before.name !== 'Leader') return
