@@ -1,5 +1,5 @@
 /** No client can fill the memory or the connections that others need. */
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import {
   FETCH,
   METADATA,
@@ -9,6 +9,7 @@ import {
   type TestClient,
   TestServer,
 } from './connection.test-support.ts'
+import { ServerConnection } from './server-connection.ts'
 
 const LIMITS = { maxFrameBytesTotal: 4_000_000, maxRequestBytes: 2_000_000 }
 const LARGE = request(PRODUCE, 1, Buffer.alloc(1_000_000))
@@ -147,4 +148,28 @@ it('a client cannot monopolize the connections by adding an unauthenticated one'
   expect([open(await connect(server, 1, () => 'alice')), open(eves)]).toEqual([1, 3])
   await connect(server, 10, (n) => `bot-${n}`)
   expect(open(eves)).toBe(3)
+})
+
+it.each([
+  ['one address', () => 'eve'],
+  ['many addresses', (n: number) => `host-${n}`],
+])('a new connection at the limit inspects only a few of the others (%s)', async (_, hostOf) => {
+  const server = await TestServer.start({}, { maxConnections: 1000, maxConnectionsPerIp: 1000 })
+  const clients = await connect(server, 1000, hostOf)
+  const idle = vi.spyOn(ServerConnection.prototype, 'idle', 'get')
+  const admitted = await connect(server, 1, () => 'alice')
+  const inspected = idle.mock.calls.length
+  idle.mockRestore()
+  expect([open(admitted), open(clients)]).toEqual([1, 999])
+  expect(inspected).toBeLessThan(200)
+})
+
+it('a client that retries at the limit replaces the only idle connection', async () => {
+  const server = await TestServer.start({}, { maxConnections: 300 })
+  server.handler.onRequest = () => {}
+  const clients = await connect(server, 300, (n) => `host-${n}`)
+  for (const client of clients.slice(0, -1)) client.send(request(FETCH, 0))
+  await server.clock.settle()
+  const attempts = await connect(server, 10, () => 'alice')
+  expect([open(attempts), open(clients), clients.at(-1)!.closed]).toEqual([1, 299, true])
 })

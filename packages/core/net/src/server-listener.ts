@@ -11,9 +11,10 @@ import {
   type Timer,
   type Transport,
 } from '@ottla/base'
+import { AuthenticatedConnections } from './authenticated.ts'
 import type { ReadBuffer } from './frame-reader.ts'
 import type { ConnectionLimits } from './limits.ts'
-import { largestClient, RequestMemory } from './request-memory.ts'
+import { RequestMemory } from './request-memory.ts'
 import { ResponseMemory } from './response-memory.ts'
 import { type CloseReason, type ConnectionHandler, type ConnectionHost, ServerConnection } from './server-connection.ts'
 import { UnauthenticatedConnections } from './unauthenticated.ts'
@@ -62,6 +63,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
   /** Connections whose TLS handshake is not complete. */
   readonly #handshakes = new Set<Transport>()
   readonly #unauthenticated: UnauthenticatedConnections
+  readonly #authenticated = new AuthenticatedConnections<ServerConnection<C>>()
   readonly #countByIp = new Map<string, number>()
   readonly #creationMeter: Meter
   readonly #closeMeter: Meter
@@ -147,10 +149,13 @@ export class ServerListener<C> implements ConnectionHost<C> {
 
   connectionAuthenticated(connection: ServerConnection<C>): void {
     this.#unauthenticated.delete(connection.transport)
+    // The client may have left while its credentials were being verified.
+    if (!connection.closed) this.#authenticated.add(connection)
   }
 
   connectionClosed(connection: ServerConnection<C>, reason: CloseReason): void {
     this.#connections.delete(connection)
+    this.#authenticated.delete(connection)
     this.memory.users.delete(connection)
     this.#recordClose(connection.transport, reason)
     if (this.#connections.size > 0) return
@@ -205,6 +210,8 @@ export class ServerListener<C> implements ConnectionHost<C> {
     this.memory.users.add(connection)
     if (connection.principal === null) {
       this.#unauthenticated.add(transport, deadline, (reason) => connection.close(reason))
+    } else {
+      this.#authenticated.add(connection)
     }
     return () => connection.start()
   }
@@ -252,13 +259,8 @@ export class ServerListener<C> implements ConnectionHost<C> {
     if (unauthenticated.countOf(ip) > 0 || unauthenticated.size >= Math.max(2, this.#maxConnections() / 10)) {
       return false
     }
-    const all = [...this.#connections].filter(({ principal }) => principal !== null)
-    const largest = largestClient(all, () => 1)
-    // A client with more than half of the connections can be evicted even while busy.
-    const isGreedy = largest.length > Math.max(1, all.length / 2) && largest[0]!.address !== ip
-    const candidates = [largest.filter(({ idle }) => idle), isGreedy ? largest : [], all.filter(({ idle }) => idle)]
-    const victim = candidates.find(({ length }) => length > 0)?.reduce((a, b) => (b.activeAt < a.activeAt ? b : a))
-    victim?.close({ kind: 'limit', detail: 'evicted the longest-idle connection to admit a new one' })
+    const victim = this.#authenticated.victimFor(ip)
+    victim?.close({ kind: 'limit', detail: 'evicted an idle connection to admit a new one' })
     return victim !== undefined
   }
 
