@@ -1,7 +1,7 @@
 /** One directory of `log.dirs`, with its lock, identity, checkpoints and clean shutdown marker. */
-import { type DiskLock, readWhole, replaceWhole, type Uuid } from '@ottla/base'
+import { type Disk, type DiskLock, readWhole, replaceWhole, type Uuid } from '@ottla/base'
 import type { CheckpointEntry, LogWorld } from '../types.ts'
-import { checkWalVersion } from '../wal/format.ts'
+import { checkWalVersion, WAL_DIR } from '../wal/format.ts'
 import { formatOffsetCheckpoint, parseOffsetCheckpoint } from './checkpoint-file.ts'
 import { LossLedger } from './loss-ledger.ts'
 import {
@@ -85,10 +85,7 @@ export class LogDir {
       await checkWalVersion(disk, path)
       await dir.losses.load()
       await dir.inventory.load()
-      if (marker !== null) {
-        await disk.remove(`${path}/${CLEAN_SHUTDOWN_FILE}`)
-        await disk.syncDir(path)
-      }
+      if (marker !== null) await removeCleanShutdown(disk, path)
       dir.#flushedEpoch = (dir.hasCrashed ? flushMarker : marker)?.brokerEpoch ?? -1
       dir.#hasFlushMarker = flushMarker !== null
       dir.#isCaseInsensitive = isCaseInsensitive
@@ -221,4 +218,19 @@ export class LogDir {
   async close(): Promise<void> {
     await this.#lock.release()
   }
+}
+
+/**
+ * A clean shutdown deletes the WAL, so one beside the marker is stale. The marker moves into it, because a startup that
+ * is interrupted before the recovery must not make it look like the WAL of a crash.
+ */
+async function removeCleanShutdown(disk: Disk, logDir: string): Promise<void> {
+  const [marker, walDir] = [`${logDir}/${CLEAN_SHUTDOWN_FILE}`, `${logDir}/${WAL_DIR}`]
+  if ((await disk.stat(walDir)) === null) {
+    await disk.remove(marker)
+  } else {
+    await disk.rename(marker, `${walDir}/${CLEAN_SHUTDOWN_FILE}`)
+    await disk.syncDir(walDir)
+  }
+  await disk.syncDir(logDir)
 }

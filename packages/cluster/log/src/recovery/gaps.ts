@@ -6,6 +6,7 @@
 import { readInt64 } from '@ottla/protocol'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 import {
+  DAMAGED_SUFFIX,
   INDEX_SUFFIX,
   LEADER_EPOCH_FILE,
   LOG_SUFFIX,
@@ -93,11 +94,42 @@ export async function restoreListedSegments(
 }
 
 async function covers(files: PartitionFiles, baseOffset: number, offset: number): Promise<boolean> {
+  const { fault, lastOffset } = await scanEndOf(files, baseOffset)
+  return fault !== null || lastOffset >= offset
+}
+
+async function scanEndOf(files: PartitionFiles, baseOffset: number): Promise<ScanEnd> {
   const segment = new Segment(baseOffset, 0)
   segment.size = (await files.disk.stat(segment.path(files.dir, LOG_SUFFIX)))?.size ?? 0
   segment.writtenSize = segment.size
-  const { fault, lastOffset } = await scanLastBatches(files, segment)
-  return fault !== null || lastOffset >= offset
+  return await scanLastBatches(files, segment)
+}
+
+/**
+ * A copy that is made in two passes retains segments that compaction has since merged into an earlier one. They would
+ * hide its records. They are unlisted, and the merged segment is listed and ends exactly where a later one begins.
+ */
+export async function setAsideMergedSegments(
+  files: PartitionFiles,
+  { inventory = [], world }: OpenLogOptions,
+): Promise<void> {
+  const listed = new Set(inventory.filter(({ isRequired }) => isRequired).map(({ baseOffset }) => baseOffset))
+  const bases = files.offsetsOf(LOG_SUFFIX)
+  for (const [index, base] of bases.entries()) {
+    const next = bases[index + 1]
+    if (!listed.has(base) || next === undefined || next === bases.at(-1) || listed.has(next)) continue
+    const { fault, lastOffset } = await scanEndOf(files, base)
+    const leftovers = bases.filter((other) => other > base && other <= lastOffset)
+    if (fault !== null || !bases.includes(lastOffset + 1) || leftovers.some((other) => listed.has(other))) continue
+    for (const leftover of leftovers) {
+      const name = segmentFileName(leftover, LOG_SUFFIX)
+      const keptAs = `${name}.${Math.round(world.clock.now())}${DAMAGED_SUFFIX}`
+      await files.rename(name, keptAs)
+      await files.removeSegment(leftover)
+      const message = 'set aside a leftover segment that compaction has replaced; the file can be deleted'
+      world.logger.log('warn', message, { file: files.path(keptAs) })
+    }
+  }
 }
 
 /**

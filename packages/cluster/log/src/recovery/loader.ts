@@ -16,7 +16,14 @@ import { Segment } from '../segment/segment.ts'
 import type { OpenLogOptions } from '../types.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
 import { type FoundSegments, findSegments } from './find-segments.ts'
-import { type Anomaly, findGaps, findUnconfirmedStart, restoreListedSegments, restoreStart } from './gaps.ts'
+import {
+  type Anomaly,
+  findGaps,
+  findUnconfirmedStart,
+  restoreListedSegments,
+  restoreStart,
+  setAsideMergedSegments,
+} from './gaps.ts'
 import { finishSwaps, removeLeftovers, removeOrphanedIndexes } from './interrupted-operations.ts'
 import { LastBatch } from './last-batch.ts'
 import { CorruptLogError, PartitionFiles } from './partition-files.ts'
@@ -48,6 +55,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   refuseIfSetAside(files)
   await finishSwaps(files)
   await removeLeftovers(files)
+  await setAsideMergedSegments(files, options)
   if (recoveryPoint > 0 && files.offsetsOf(LOG_SUFFIX).length === 0) {
     throw new CorruptLogError(`${files.dir} has no segments, but was flushed up to offset ${recoveryPoint}`)
   }

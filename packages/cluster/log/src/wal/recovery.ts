@@ -7,9 +7,12 @@
  */
 import { type Disk, forEachConcurrently, groupBy, readExisting } from '@ottla/base'
 import { pushAll } from '@ottla/base/arrays'
-import { batchSizeInBytes, lastOffsetOf } from '@ottla/protocol'
+import { batchLeaderEpoch, batchSizeInBytes, lastOffsetOf } from '@ottla/protocol'
 import type { LogDir } from '../directory/log-dir.ts'
+import { CLEAN_SHUTDOWN_FILE } from '../directory/meta-properties.ts'
 import { isNoSpace } from '../directory/no-space.ts'
+import { EpochRecovery } from '../recovery/epoch-recovery.ts'
+import { PartitionFiles } from '../recovery/partition-files.ts'
 import { CORRUPT_SUFFIX, LOG_SUFFIX, offsetOfFileName, segmentFileName } from '../segment/format.ts'
 import { type ScanEnd, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { LogWorld } from '../types.ts'
@@ -34,23 +37,20 @@ export interface WalRecoveryResult {
   readonly problems: readonly string[]
 }
 
-interface MarkedSegment {
+interface JournalTarget {
   readonly partition: string
   readonly dir: string
-  readonly markerName: string
-  readonly baseOffset: number
   /** null if the segment was deleted. Ends with `.corrupt` once it is set aside. */
   path: string | null
+}
+
+interface MarkedSegment extends JournalTarget {
+  readonly markerName: string
+  readonly baseOffset: number
   /** Retention creates the next segment before it deletes one, so a missing last segment was lost. */
   readonly isLast: boolean
   /** According to the WAL, this many bytes of the segment must be valid. */
   expectedSize: number
-}
-
-/** A segment whose marker is listed in the WAL, but is gone. */
-interface UnmarkedSegment {
-  readonly partition: string
-  readonly path: string
 }
 
 /**
@@ -132,20 +132,20 @@ async function findMarkedSegments(
   return segments
 }
 
-/** By marker id. The loader reports a segment that is gone too. */
+/** The segments whose marker is listed in the WAL, but is gone, by its id. The loader reports a missing segment. */
 async function findUnmarkedSegments(
   disk: Disk,
   walFiles: readonly { readonly name: string }[],
   partitionDirs: readonly string[],
   marked: ReadonlyMap<number, MarkedSegment>,
-): Promise<Map<number, UnmarkedSegment>> {
+): Promise<Map<number, JournalTarget>> {
   const dirs = new Map(partitionDirs.map((dir) => [partitionDigest(partitionOf(dir)), dir]))
-  const segments = new Map<number, UnmarkedSegment>()
+  const segments = new Map<number, JournalTarget>()
   for (const { id, baseOffset, digest } of walFiles.flatMap(({ name }) => parseReferenceFileName(name) ?? [])) {
     const dir = dirs.get(digest)
     if (dir === undefined || marked.has(id)) continue
     const path = `${dir}/${segmentFileName(baseOffset, LOG_SUFFIX)}`
-    if ((await disk.stat(path)) !== null) segments.set(id, { partition: partitionOf(dir), path })
+    if ((await disk.stat(path)) !== null) segments.set(id, { partition: partitionOf(dir), dir, path })
   }
   return segments
 }
@@ -158,8 +158,11 @@ class WalRecovery {
   readonly #world: Pick<LogWorld, 'disk' | 'logger'>
   readonly #dir: LogDir
   readonly #walDir: string
-  readonly #segments: ReadonlyMap<number, MarkedSegment>
-  readonly #unmarked: ReadonlyMap<number, UnmarkedSegment>
+  readonly #segments: Map<number, MarkedSegment>
+  /** Segments whose entries are compared but not replayed, because other records may be at the same positions. */
+  readonly #compared: Map<number, JournalTarget>
+  #logStartOffsets = new Map<string, number>()
+  #cleanedOffsets = new Map<string, number>()
   readonly #damagedFiles: string[] = []
   readonly #problems: string[] = []
   readonly #endOffsets = new Map<string, number>()
@@ -169,13 +172,13 @@ class WalRecovery {
     world: Pick<LogWorld, 'disk' | 'logger'>,
     dir: LogDir,
     segments: ReadonlyMap<number, MarkedSegment>,
-    unmarked: ReadonlyMap<number, UnmarkedSegment>,
+    unmarked: ReadonlyMap<number, JournalTarget>,
   ) {
     this.#world = world
     this.#dir = dir
     this.#walDir = `${dir.path}/${WAL_DIR}`
-    this.#segments = segments
-    this.#unmarked = unmarked
+    this.#segments = new Map(segments)
+    this.#compared = new Map(unmarked)
   }
 
   async run(hasWal: boolean): Promise<WalRecoveryResult> {
@@ -185,11 +188,24 @@ class WalRecovery {
     await disk.syncDir(path)
     const files = hasWal ? await disk.list(this.#walDir) : []
     const baseLsns = files.flatMap(({ name }) => offsetOfFileName(name, WAL_SUFFIX) ?? [])
-    if (this.#segments.size > 0) await this.#replay(baseLsns)
-    if (this.#unmarked.size > 0) {
-      for (const baseLsn of baseLsns) await this.#checkUnmarked(baseLsn)
+    const marked = [...this.#segments.values()]
+    if (marked.length > 0 && baseLsns.length === 0) {
+      await this.#report(`${this.#walDir} is missing or empty, but partitions depend on it`)
     }
-    await forEachConcurrently(this.#segments.values(), CONCURRENCY, async ({ dir, markerName }) => {
+    // It is a leftover of an earlier copy, or a broker has run without it since the crash.
+    const isStale = files.some(({ name }) => name === CLEAN_SHUTDOWN_FILE)
+    this.#logStartOffsets = await this.#dir.readCheckpoint('log-start-offset-checkpoint')
+    this.#cleanedOffsets = await this.#dir.readCheckpoint('cleaner-offset-checkpoint')
+    for (const [id, segment] of this.#segments) {
+      if (!isStale && !(await this.#isCompacted(segment))) continue
+      this.#segments.delete(id)
+      this.#compared.set(id, segment)
+    }
+    if (this.#segments.size > 0) await this.#replay(baseLsns)
+    if (this.#compared.size > 0) {
+      for (const baseLsn of baseLsns) await this.#compare(baseLsn, isStale)
+    }
+    await forEachConcurrently(marked, CONCURRENCY, async ({ dir, markerName }) => {
       await disk.remove(`${dir}/${markerName}`)
       await disk.syncDir(dir)
     })
@@ -197,20 +213,29 @@ class WalRecovery {
     await disk.removeDir(this.#walDir)
     await disk.syncDir(path)
     const fields = { dir: path, partitions: this.#endOffsets.size, bytes: this.#replayedBytes }
-    logger.log('info', 'replayed the write-ahead log', fields)
+    logger.log(
+      'info',
+      isStale ? 'removed a write-ahead log from before the last clean stop' : 'replayed the write-ahead log',
+      fields,
+    )
     return { endOffsets: this.#endOffsets, replayedBytes: this.#replayedBytes, problems: this.#problems }
   }
 
-  async #replay(baseLsns: readonly number[]): Promise<void> {
-    if (baseLsns.length === 0) await this.#report(`${this.#walDir} is missing or empty, but partitions depend on it`)
-    // A broker has run without this WAL since the crash, and may have put other records at the same positions.
-    if (this.#dir.cleanShutdown !== null) {
-      pushAll(
-        this.#damagedFiles,
-        baseLsns.map((lsn) => segmentFileName(lsn, WAL_SUFFIX)),
-      )
-      return await this.#report(`${this.#walDir} predates the last clean stop, so it is set aside without a replay`)
+  /**
+   * A segment is flushed and its marker removed before the next one receives a write, and long before compaction
+   * rewrites it. Such a marker is therefore a leftover of an earlier copy.
+   */
+  async #isCompacted({ partition, dir, baseOffset }: MarkedSegment): Promise<boolean> {
+    if (baseOffset >= (this.#cleanedOffsets.get(partition) ?? 0)) return false
+    const { disk } = this.#world
+    for (const { name } of await disk.list(dir)) {
+      const isLater = (offsetOfFileName(name, LOG_SUFFIX) ?? -1) > baseOffset
+      if (isLater && ((await disk.stat(`${dir}/${name}`))?.size ?? 0) > 0) return true
     }
+    return false
+  }
+
+  async #replay(baseLsns: readonly number[]): Promise<void> {
     for (const [i, baseLsn] of baseLsns.entries()) await this.#replayFile(baseLsn, baseLsns[i + 1] ?? null)
     if (this.#damagedFiles.length === 0) return
     await forEachConcurrently(this.#segments.values(), CONCURRENCY, (segment) => this.#verify(segment))
@@ -231,7 +256,7 @@ class WalRecovery {
       this.#damagedFiles.push(name)
       await this.#report(
         `${path} is damaged at position ${damage[0]?.position ?? end}; it is kept as ${this.#quarantinePath(name)}`,
-        hasGap ? [...this.#segments.values()] : this.#segmentsAffectedBy(damage),
+        hasGap ? [...this.#segments.values()] : affectedBy(damage, this.#segments),
       )
     }
     for (const entry of [...entries, ...faults.filter(wasFlushed).flatMap((fault) => fault.entry ?? [])]) {
@@ -255,30 +280,49 @@ class WalRecovery {
     segment.path = path
   }
 
-  /**
-   * An interrupted revocation or recovery leaves unmarked segments too, but these hold all their entries. The others
-   * are not replayed, because they may be copies with other records at the same positions.
-   */
-  async #checkUnmarked(baseLsn: number): Promise<void> {
+  /** An interrupted revocation or recovery leaves unmarked segments too, but these hold all their entries. */
+  async #compare(baseLsn: number, isStale: boolean): Promise<void> {
     const { disk } = this.#world
     const name = segmentFileName(baseLsn, WAL_SUFFIX)
-    const { entries } = decodeWalFile(await readExisting(disk, `${this.#walDir}/${name}`), baseLsn)
-    const incomplete: UnmarkedSegment[] = []
-    for (const [segment, ownEntries] of groupBy(entries, ({ markerId }) => this.#unmarked.get(markerId))) {
-      if (segment !== undefined && !(await contains(disk, segment.path, coalesce(ownEntries)))) incomplete.push(segment)
+    const { entries, faults } = decodeWalFile(await readExisting(disk, `${this.#walDir}/${name}`), baseLsn)
+    // The copy of a running broker's WAL may have incomplete entries. Damaged ones cannot be compared.
+    const damage = isStale ? faults.filter(({ isIncomplete }) => !isIncomplete) : []
+    const incomplete = new Set(affectedBy(damage, this.#compared))
+    for (const [segment, ownEntries] of groupBy(entries, ({ markerId }) => this.#compared.get(markerId))) {
+      if (segment !== undefined && !(await this.#isAccountedFor(segment, ownEntries))) incomplete.add(segment)
     }
-    if (incomplete.length === 0) return
+    if (incomplete.size === 0) return
     if (!this.#damagedFiles.includes(name)) this.#damagedFiles.push(name)
+    const cause = isStale
+      ? 'the write-ahead log predates the last clean stop'
+      : 'their .wal-marker file was deleted or is outdated'
     await this.#report(
-      `records could not be replayed because their .wal-marker file was deleted; they are kept in ${this.#quarantinePath(name)}`,
-      incomplete,
+      `records could not be replayed because ${cause}; they are kept in ${this.#quarantinePath(name)}`,
+      [...incomplete],
     )
   }
 
-  /** An entry's header has its own checksum, so an intact one reliably names the segment of a damaged payload. */
-  #segmentsAffectedBy(faults: readonly WalFault[]): MarkedSegment[] {
-    if (faults.some(({ entry }) => entry === null)) return [...this.#segments.values()]
-    return faults.flatMap(({ entry }) => this.#segments.get(entry!.markerId) ?? [])
+  /**
+   * True if each batch is stored, or was removed by retention or compaction. An offset and a leader epoch identify a
+   * record, so a compacted log that has this epoch at this offset did contain the batch.
+   */
+  async #isAccountedFor({ partition, dir, path }: JournalTarget, entries: readonly WalEntry[]): Promise<boolean> {
+    const { disk } = this.#world
+    const files = await PartitionFiles.in(disk, dir)
+    const { epochs, logStartOffset } = await EpochRecovery.load(files, this.#logStartOffsets.get(partition) ?? 0)
+    const cleanedOffset = this.#cleanedOffsets.get(partition) ?? 0
+    const remaining: WalEntry[] = []
+    for (const entry of entries) {
+      const batches = entry.chunks[0]!
+      for (let at = 0, length = 0; at < batches.length; at += length) {
+        length = batchSizeInBytes(batches, at)
+        const offset = lastOffsetOf(batches, at)
+        const isCompacted = offset < cleanedOffset && epochs.epochForOffset(offset) === batchLeaderEpoch(batches, at)
+        if (offset < logStartOffset || isCompacted) continue
+        remaining.push({ ...entry, position: entry.position + at, length, chunks: [batches.subarray(at, at + length)] })
+      }
+    }
+    return remaining.length === 0 || (path !== null && (await contains(disk, path, coalesce(remaining))))
   }
 
   /** Also writes bytes that the file seems to have: after a failed flush, they may exist only in the page cache. */
@@ -347,6 +391,12 @@ class WalRecovery {
   #quarantinePath(name: string): string {
     return `${this.#dir.path}/${name}${CORRUPT_SUFFIX}`
   }
+}
+
+/** An entry's header has its own checksum, so an intact one reliably names the segment of a damaged payload. */
+function affectedBy(faults: readonly WalFault[], segments: ReadonlyMap<number, JournalTarget>): JournalTarget[] {
+  if (faults.some(({ entry }) => entry === null)) return [...segments.values()]
+  return faults.flatMap(({ entry }) => segments.get(entry!.markerId) ?? [])
 }
 
 interface Range {
