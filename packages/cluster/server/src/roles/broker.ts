@@ -174,7 +174,7 @@ export class NodeBroker {
       previousBrokerEpoch: this.logs.flushMarkers.intactEpoch,
       recovery: recoveryReportOf(this.logs),
       registered: async () => {
-        if (await this.#assignments.registered()) await writeFlushMarkers(this.broker)
+        if (await this.#assignments.registered()) await this.logs.flushMarkers.write(this.broker.brokerEpoch)
       },
       offlineLogDirs: () => registered.filter((dir) => !dir.online).map(idOf),
       // Without other brokers, fencing would only stop the reads that still work.
@@ -189,13 +189,9 @@ export class NodeBroker {
     closers.add('cluster membership', () => this.#leave())
     this.logs.start(() => this.broker.brokerEpoch)
     void this.broker.replicas.waiting.openAll()
-    for (const publisher of [
-      { name: 'other brokers', onMetadataUpdate: () => void writeFlushMarkers(this.broker) },
-      { name: 'cordoned directories', onMetadataUpdate: () => lifecycle.reportCordonedDirs() },
-    ]) {
-      loader.addPublisher(publisher)
-      closers.add(publisher.name, () => loader.removePublisher(publisher))
-    }
+    const publisher = { name: 'cordoned directories', onMetadataUpdate: () => lifecycle.reportCordonedDirs() }
+    loader.addPublisher(publisher)
+    closers.add(publisher.name, () => loader.removePublisher(publisher))
     const selfFencing = new SelfFencing({
       broker: this.broker,
       lifecycle,
@@ -256,11 +252,6 @@ function recoveryReportOf(logs: LogManager): RecoveryReport | null {
     suspect,
     unreadable: corrupt.map(({ topic, partition }) => `${topic}-${partition}`),
   }
-}
-
-/** Flush markers matter only for elections between several replicas. A single node starts faster without them. */
-async function writeFlushMarkers({ metadata, replicas, brokerEpoch }: Broker): Promise<void> {
-  if (metadata.newest.cluster.brokers.size > 1) await replicas.logs.flushMarkers.write(brokerEpoch)
 }
 
 async function openLogs(
