@@ -25,6 +25,7 @@ export { DuplicateLogError } from './manager/log-loader.ts'
 export { LogManager } from './manager/log-manager.ts'
 export { MoveMarkers } from './manager/move-markers.ts'
 export { PartitionLog } from './partition-log.ts'
+export { MAX_PRODUCER_IDS_KEY } from './producer/producer-budget.ts'
 export {
   decodeProducerSnapshot,
   encodeProducerSnapshot,

@@ -530,6 +530,9 @@ export class PartitionLog {
   get producerCount(): number {
     return this.#log.producers.size
   }
+  get highestProducerId(): number {
+    return this.#log.producers.highestId
+  }
   get oldestOpenTransaction(): ProducerState['oldestOpenTransaction'] {
     return this.#log.producers.oldestOpenTransaction
   }

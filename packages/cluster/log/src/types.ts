@@ -15,6 +15,7 @@ import type { UnwrittenBudget } from './append/unwritten-budget.ts'
 import type { DiskSpaceGuard } from './directory/disk-space-guard.ts'
 import type { ListedSegment } from './directory/segment-inventory.ts'
 import type { TruncatedRecords } from './directory/truncated-records.ts'
+import type { ProducerBudget } from './producer/producer-budget.ts'
 import type { WriteAheadLog } from './wal/write-ahead-log.ts'
 
 /**
@@ -123,6 +124,8 @@ export interface SharedLimits {
   readonly tailBudget: TailBudget
   /** Default: no limit. */
   readonly unwrittenBudget?: UnwrittenBudget
+  /** Default: no limit. */
+  readonly producerBudget?: ProducerBudget
   /** Buffers for reads from files. Default: the log has its own. */
   readonly readBuffers?: BufferPool
   /** See `createWholeBatchPermits`. Default: the log has its own. */

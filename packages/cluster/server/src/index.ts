@@ -1,4 +1,11 @@
-export { NodeClock, NodeNetwork, type NodeNetworkOptions, NodeRandom, nodeCryptography } from '@ottla/io-node'
+export {
+  heapLimitBytes,
+  NodeClock,
+  NodeNetwork,
+  type NodeNetworkOptions,
+  NodeRandom,
+  nodeCryptography,
+} from '@ottla/io-node'
 export { NodeDisk } from '@ottla/io-node/disk'
 export { DEV_GROUPS, DEV_TIERING, type DevOptions, devProperties } from './config/dev-properties.ts'
 export { readFlag } from './config/flag.ts'

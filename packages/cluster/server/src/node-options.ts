@@ -54,6 +54,8 @@ export interface NodeWorld {
   readonly lagClock?: Pick<Clock, 'monotonic'> | undefined
   readonly random: Random
   readonly disk: Disk
+  /** The limit of the JavaScript heap, from which some default limits follow. Default: none. */
+  readonly heapBytes?: number | undefined
   readonly network: Network
   /** Absent if this world has no TLS and no SASL. */
   readonly security?: NodeSecurity

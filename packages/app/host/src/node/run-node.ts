@@ -16,6 +16,7 @@ import type { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import {
   addProcessMetrics,
+  heapLimitBytes,
   identifiesClients,
   KafkaNode,
   type KafkaNodeOptions,
@@ -127,6 +128,7 @@ export class RunningNode {
           clock: options.clock,
           random: new NodeRandom(),
           disk: options.disk,
+          heapBytes: heapLimitBytes(),
           objectStore: options.objectStore,
           network: new NodeNetwork({
             onAcceptError: (error) =>

@@ -237,8 +237,8 @@ function toPartitionResponse(index: number, result: AppendResult): ProduceRespon
   return {
     index,
     errorCode,
-    // Like Kafka, send a message only with per-record errors.
-    errorMessage: recordErrors.length > 0 ? errorMessage : null,
+    // Kafka's log sends a message only with per-record errors, and has no policies.
+    errorMessage: recordErrors.length > 0 || errorCode === ErrorCode.POLICY_VIOLATION ? errorMessage : null,
     baseOffset: result.baseOffset,
     logAppendTimeMs: result.logAppendTimeMs,
     logStartOffset: ERRORS_WITHOUT_LOG_START.has(errorCode) ? -1 : result.logStartOffset,

@@ -79,7 +79,8 @@ export class LogAppender {
       }
       const problem =
         log.producers.check(summary, options.origin, partitionLabel) ??
-        this.#checkFirstSequence(summary, options, partitionLabel)
+        this.#checkFirstSequence(summary, options, partitionLabel) ??
+        this.#admitProducer(summary, options)
       if (problem !== null) return this.#refusedBy(problem)
     }
     setLeaderEpoch(bytes, 0, options.leaderEpoch)
@@ -255,6 +256,13 @@ export class LogAppender {
       errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
       message: `The first batch of producer ${batch.producerId} in the new partition ${partitionLabel} has sequence number ${batch.firstSequence} instead of 0`,
     }
+  }
+
+  /** Followers and coordinators are never refused. */
+  #admitProducer({ producerId }: BatchSummary, { origin }: AppendOptions): ProducerRejection | null {
+    const { producers, options } = this.#log
+    if (origin !== 'client' || producers.has(producerId)) return null
+    return options.shared?.producerBudget?.admit(producerId) ?? null
   }
 
   #refusedBy(problem: ProducerRejection): AppendResult {

@@ -29,6 +29,8 @@ export interface LogManagerOptions {
   readonly world: LogWorld
   /** The memory for the newest records, which is also the budget for unwritten ones. */
   readonly tailBytes?: number
+  /** See `ProducerBudget`. Default: no limit. */
+  readonly maxProducerIds?: number
   /** Overrides limits of the write-ahead logs, so that tests reach them with little data. */
   readonly walLimits?: Partial<WalLimits> | undefined
   /** `log.retention.check.interval.ms` and the checkpoint intervals; Kafka's defaults. */

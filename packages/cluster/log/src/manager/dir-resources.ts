@@ -5,6 +5,7 @@ import { UnwrittenBudget } from '../append/unwritten-budget.ts'
 import { DiskSpaceGuard } from '../directory/disk-space-guard.ts'
 import type { LogDir } from '../directory/log-dir.ts'
 import { TruncatedRecords } from '../directory/truncated-records.ts'
+import { ProducerBudget } from '../producer/producer-budget.ts'
 import { createReadBufferPool, createWholeBatchPermits } from '../read/read-buffers.ts'
 import { MAX_CONCURRENT_FLUSHES, type OpenLogOptions, type SharedLimits } from '../types.ts'
 import { DEFAULT_WAL_LIMITS } from '../wal/limits.ts'
@@ -22,21 +23,22 @@ interface Resources {
   readonly truncatedRecords: TruncatedRecords
 }
 
-type Context = Pick<ManagerContext, 'options' | 'checkpoints' | 'onFailure'>
+type Context = Pick<ManagerContext, 'options' | 'logs' | 'checkpoints' | 'onFailure'>
 
 export class DirResources {
   /** Shared by all directories. */
-  readonly limits: Pick<SharedLimits, 'tailBudget' | 'readBuffers'>
+  readonly limits: Pick<SharedLimits, 'tailBudget' | 'readBuffers' | 'producerBudget'>
   readonly unwrittenBudgets: readonly UnwrittenBudget[]
   readonly #context: Context
   readonly #byDir: ReadonlyMap<LogDir, Resources>
 
   constructor(context: Context) {
-    const { dirs, tailBytes } = context.options
+    const { dirs, tailBytes, world, maxProducerIds = Infinity } = context.options
     this.#context = context
     this.limits = {
       tailBudget: new TailBudget(tailBytes ?? DEFAULT_TAIL_BYTES, { reusesChunks: true }),
       readBuffers: createReadBufferPool(),
+      producerBudget: new ProducerBudget(world, maxProducerIds, () => context.logs.all()),
     }
     this.#byDir = new Map(dirs.map((dir) => [dir, this.#create(dir)]))
     this.unwrittenBudgets = Array.from(this.#byDir.values(), ({ shared }) => shared.unwrittenBudget!)

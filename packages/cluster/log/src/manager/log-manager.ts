@@ -54,7 +54,7 @@ export class LogManager {
     const checkpoints = new OffsetCheckpoints(logs, onFailure)
     const flushMarkers = new FlushMarkers(dirs, onFailure)
     const losses = new DataLosses(world, dirs, logs, onFailure)
-    const resources = new DirResources({ options, checkpoints, onFailure })
+    const resources = new DirResources({ options, logs, checkpoints, onFailure })
     const moveMarkers = new MoveMarkers(world, dirs, onFailure)
     const context = { options, logs, checkpoints, resources, flushMarkers, moveMarkers, losses, onFailure }
     this.dirs = dirs

@@ -62,6 +62,12 @@ export class ProducerState {
   #ongoingTransactions = new Map<number, number>()
   /** Transactions that have ended, but whose marker is not below the high watermark yet. By first offset. */
   #unreplicated: CompletedTransaction[] = []
+  #highestId = -1
+
+  /** Includes producers that have been removed since. */
+  get highestId(): number {
+    return this.#highestId
+  }
 
   get size(): number {
     return this.#producers.size
@@ -293,6 +299,7 @@ export class ProducerState {
     if (producer === undefined) {
       producer = new Producer()
       this.#producers.set(producerId, producer)
+      this.#highestId = Math.max(this.#highestId, producerId)
     }
     return producer
   }

@@ -3,7 +3,7 @@
 import { type IpNetwork, isLoopback, parseIpNetwork } from '@ottla/base'
 import { EVICT_DISCONNECTED_KEY } from '@ottla/broker'
 import { MAX_BROKER_PARTITIONS_KEY, parseTopicPolicies, TOPIC_POLICY_PREFIX } from '@ottla/controller'
-import type { Durability } from '@ottla/log'
+import { type Durability, MAX_PRODUCER_IDS_KEY } from '@ottla/log'
 import {
   BALANCER_SETTING_KEYS,
   type BrokerConfig,
@@ -44,6 +44,8 @@ export interface NodeSettings {
   readonly safeShutdownTimeoutMs: number
   /** `ottla.max.broker.partitions`: the number of replicas above which a broker gets no new partitions. */
   readonly maxBrokerPartitions: number
+  /** `ottla.max.producer.ids`: the limit of producer ids, counted once per partition. null: it depends on the heap. */
+  readonly maxProducerIds: number | null
   /** `ottla.metrics.per.partition`: export the series that exist for every partition. */
   readonly hasPartitionSeries: boolean
   /** `ottla.scrub.bytes.per.second`: how fast the logs are read in the background to find damage. 0 means never. */
@@ -94,6 +96,7 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   EVICT_DISCONNECTED_KEY,
   SAFE_SHUTDOWN_KEY,
   MAX_BROKER_PARTITIONS_KEY,
+  MAX_PRODUCER_IDS_KEY,
   SCRUB_LIMIT_KEY,
   SEARCH_LIMIT_KEY,
   CONSOLE_READ_ONLY_KEY,
@@ -134,6 +137,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     slowDiskMs: slowDiskThresholdOf(config),
     safeShutdownTimeoutMs: safeShutdownTimeoutOf(config),
     maxBrokerPartitions: maxBrokerPartitionsOf(config),
+    maxProducerIds: maxProducerIdsOf(config),
     hasPartitionSeries: readFlag(config, PARTITION_SERIES_KEY, true),
     scrubBytesPerSecond: scrubLimitOf(config),
   }
@@ -153,6 +157,13 @@ function maxBrokerPartitionsOf({ properties }: BrokerConfig): number {
   const value = properties.get(MAX_BROKER_PARTITIONS_KEY)?.trim() ?? String(DEFAULT_MAX_BROKER_PARTITIONS)
   if (/^[1-9]\d{0,9}$/.test(value)) return Number(value)
   throw ConfigError.invalid(MAX_BROKER_PARTITIONS_KEY, value, 'expected a positive number of partitions')
+}
+
+function maxProducerIdsOf({ properties }: BrokerConfig): number | null {
+  const value = properties.get(MAX_PRODUCER_IDS_KEY)?.trim()
+  if (value === undefined) return null
+  if (/^[1-9]\d{0,9}$/.test(value)) return Number(value)
+  throw ConfigError.invalid(MAX_PRODUCER_IDS_KEY, value, 'expected a positive number of producer ids')
 }
 
 function scrubLimitOf({ properties }: BrokerConfig): number {

@@ -37,6 +37,8 @@ import { ReplicaCatchUp } from './replica-catch-up.ts'
 
 /** This many logs open within about 100 ms, so a small broker detects any corruption before it is ready. */
 const EAGERLY_OPENED_LOGS = 100
+/** An entry takes up to about 500 bytes, so the producer state gets a quarter of the heap. */
+const HEAP_BYTES_PER_PRODUCER_ID = 2048
 
 export class NodeBroker {
   readonly broker: Broker
@@ -284,6 +286,9 @@ async function openLogs(
     world: logWorldOf(options),
     ...(tailBytes === undefined ? {} : { tailBytes }),
     walLimits: options.walLimits,
+    maxProducerIds:
+      nodeSettingsOf(config).maxProducerIds ??
+      Math.floor((options.world.heapBytes ?? Infinity) / HEAP_BYTES_PER_PRODUCER_ID),
     retentionCheckIntervalMs: config.number('log.retention.check.interval.ms'),
     recoveryPointCheckpointIntervalMs: config.number('log.flush.offset.checkpoint.interval.ms'),
     logStartCheckpointIntervalMs: config.number('log.flush.start.offset.checkpoint.interval.ms'),
