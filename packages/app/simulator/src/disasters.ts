@@ -6,8 +6,9 @@ import { sleep } from '@ottla/base'
 import type { SimDisk, SimRandom } from '@ottla/io-sim'
 import { decodeWalFile, parseMarkerFileName } from '@ottla/log/simulation'
 import { nextBatch } from '@ottla/protocol'
-import { Canary } from './canary.ts'
+import { Canary, UnavailableError } from './canary.ts'
 import type { Cluster } from './cluster.ts'
+import { fillAllDisks } from './full-disks.ts'
 import type { NodeProcess } from './node-process.ts'
 import type { QuorumChecks } from './quorum/quorum-checks.ts'
 import type { ReplicaChecks } from './replication/replica-checks.ts'
@@ -18,6 +19,7 @@ import type { World } from './world.ts'
 const CRC_POSITION = 17
 /** Demoted replicas return after twelve fast flushes, and an idle disk is probed every ten seconds. */
 const SLOW_DISK_RECOVERY_MS = 120_000
+const ELECTION_TIMEOUT_MS = 120_000
 const SEGMENT_PATH_PATTERN = /^\/kafka\/(?!__cluster_metadata)([^/]+-\d+)\/\d{20}\.log$/
 
 export interface DisasterOptions {
@@ -30,6 +32,10 @@ export interface DisasterOptions {
   readonly crash: (node: NodeProcess) => void
   readonly restartNode: (node: NodeProcess) => Promise<void>
   readonly untilVoters: (nodes: readonly NodeProcess[]) => Promise<void>
+}
+
+export function hitsSeveralNodes(disaster: Disaster): boolean {
+  return disaster.startsWith('outage') || disaster === 'all-disks-full' || disaster === 'slow-voter'
 }
 
 /** Throws UnavailableError and NodeFailure. */
@@ -45,6 +51,8 @@ export async function inflictDisaster(
     await replicas.healed(world)
     if (disaster.startsWith('outage')) await injectOutage(disaster, canary, options)
     else if (disaster === 'long-slow-disk') await injectLongSlowDisk(victim, canary, options)
+    else if (disaster === 'all-disks-full') await fillAllDisks(canary, options)
+    else if (disaster === 'slow-voter') await injectSlowVoter(canary, options)
     else await injectLongFault(disaster, victim, canary, options)
     await canary.assertAvailable('after the fault')
   } finally {
@@ -83,6 +91,28 @@ async function injectLongSlowDisk(victim: NodeProcess, canary: Canary, options: 
     await options.restartNode(crashed)
   }
   await sleep(world.clock, SLOW_DISK_RECOVERY_MS)
+}
+
+/** The active controller crashes, so the election needs a voter that stores its vote slower than elections time out. */
+async function injectSlowVoter(canary: Canary, options: DisasterOptions): Promise<void> {
+  const { world, cluster, random } = options
+  await options.untilVoters(cluster.controllers)
+  const active = cluster.controllers.find(({ running }) => running?.isActiveController) ?? cluster.controllers[0]!
+  const slow = random.pick(cluster.controllers.filter((node) => node !== active))
+  const delayMs = random.pick([900, 1500])
+  const path = /__cluster_metadata/
+  const heal = slow.disk.faults.add({ operation: ['sync', 'syncDir'], path, delayMs, times: Infinity })
+  options.crash(active)
+  await canary.assertAvailable(`without controller ${active.id}, and with a slow disk on voter ${slow.id}`)
+  const deadline = world.clock.monotonic() + ELECTION_TIMEOUT_MS
+  while (!cluster.controllers.some(({ running }) => running?.isActiveController)) {
+    if (world.clock.monotonic() > deadline) {
+      throw new UnavailableError(`voter ${slow.id} is slow, and nobody is elected`)
+    }
+    await sleep(world.clock, 500)
+  }
+  heal()
+  await options.restartNode(active)
 }
 
 /** Returns the function that ends the fault. */

@@ -7,7 +7,7 @@ import type { PowerCutOptions, SimRandom } from '@ottla/io-sim'
 import { Admin } from './client/admin.ts'
 import { Client } from './client/client.ts'
 import type { Cluster } from './cluster.ts'
-import { inflictDisaster } from './disasters.ts'
+import { hitsSeveralNodes, inflictDisaster } from './disasters.ts'
 import type { History } from './history.ts'
 import type { NodeProcess } from './node-process.ts'
 import type { QuorumChecks } from './quorum/quorum-checks.ts'
@@ -78,7 +78,7 @@ export class Nemesis {
     if (fault === null) return
     this.#disaster = null
     const victim = this.#random.pick(this.#cluster.nodes)
-    const nodes = fault.startsWith('outage') ? this.#cluster.nodes.map(({ id }) => id) : [victim.id]
+    const nodes = hitsSeveralNodes(fault) ? this.#cluster.nodes.map(({ id }) => id) : [victim.id]
     const op = this.#history.begin('nemesis', { kind: 'fault', fault, nodes })
     await inflictDisaster(fault, victim, {
       world: this.#world,

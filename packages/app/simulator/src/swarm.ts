@@ -25,7 +25,7 @@ const SHORT_FAULTS = [
 ] as const
 
 /** See `disasters.ts`. */
-const DISASTERS = [
+const COMMON_DISASTERS = [
   'hanging-disk',
   'long-full-disk',
   'long-slow-disk',
@@ -35,7 +35,10 @@ const DISASTERS = [
   'outage-flipped-bit',
   'outage-lost-writes',
 ] as const
-export type Disaster = (typeof DISASTERS)[number]
+/** These run only on request. */
+const OTHER_DISASTERS = ['all-disks-full', 'slow-voter'] as const
+export type Disaster = (typeof COMMON_DISASTERS)[number] | (typeof OTHER_DISASTERS)[number]
+const DISASTERS: readonly Disaster[] = [...COMMON_DISASTERS, ...OTHER_DISASTERS]
 export type Fault = (typeof SHORT_FAULTS)[number] | 'reassign' | Disaster
 export const FAULTS: readonly Fault[] = [...SHORT_FAULTS, 'reassign', ...DISASTERS]
 
@@ -84,7 +87,7 @@ export function drawSwarm(seed: number): Swarm {
   const random = new SimRandom(seed).fork('swarm')
   const faults = new Set<Fault>(SHORT_FAULTS.filter(() => random.chance(0.6)))
   if (random.fork('reassign').chance(0.5)) faults.add('reassign')
-  const disaster = random.fork('disaster').pick(DISASTERS)
+  const disaster = random.fork('disaster').pick(COMMON_DISASTERS)
   if (random.fork('has disaster').chance(0.6)) faults.add(disaster)
   const shape = random.fork('shape').pick(['1', '1', '1', '3', '3+2', '3+3'] as const)
   const brokers = hostsOf(shape, 'broker').length
