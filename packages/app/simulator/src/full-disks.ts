@@ -3,12 +3,15 @@
  * what the brokers free after an operator has lowered the retention, deleted the records or deleted the topic.
  */
 import { sleep } from '@ottla/base'
-import type { Admin, Producer } from '@ottla/client'
+import type { Admin, NewTopic, Producer } from '@ottla/client'
 import { type Canary, UnavailableError } from './canary.ts'
 import { ClientProcess } from './client/client-process.ts'
 import type { DisasterOptions } from './disasters.ts'
 
 const TOPIC = 'ballast'
+/** Proves that there is space again: every broker must store its records. */
+const PROOF_TOPIC = 'refill'
+const PROOF_RECORDS = 10
 /** A broker reserves 1% of a small disk, which must hold the metadata that is written meanwhile. */
 const FREE_BYTES = 24_000_000
 const RECORD_BYTES = 400_000
@@ -49,8 +52,9 @@ export async function fillAllDisks(canary: Canary, options: DisasterOptions): Pr
     .map((_, index) => [...brokers.slice(index), ...brokers.slice(0, index)])
   const configs = { ...TOPIC_CONFIGS, 'min.insync.replicas': String(random.pick([world.minIsr, 2, brokers.length])) }
   try {
-    const exists = (): boolean => options.quorum.image.topics.topic(TOPIC) !== undefined
-    await repeatUntil(exists, 'creating it', () => admin.topics.create({ name: TOPIC, assignments, configs }), options)
+    await createTopic(admin, { name: TOPIC, assignments, configs }, options)
+    const proofConfigs = { ...TOPIC_CONFIGS, 'min.insync.replicas': String(brokers.length) }
+    await createTopic(admin, { name: PROOF_TOPIC, assignments: [brokers], configs: proofConfigs }, options)
     for (const { disk } of cluster.brokers) {
       disk.capacityBytes = disk.usedBytes + FREE_BYTES + random.below(random.pick([1, 4 * RECORD_BYTES]))
     }
@@ -61,13 +65,9 @@ export async function fillAllDisks(canary: Canary, options: DisasterOptions): Pr
       await options.restartNode(crashed)
     }
     const [remedy, apply] = random.pick(Object.entries(REMEDIES))
+    const isRefilled = refill(operator)
     // DeleteRecords stops at the high watermark, so it must be repeated for the records that commit only afterwards.
-    await repeatUntil(
-      () => isFreed(options),
-      remedy,
-      () => apply(admin, assignments.length),
-      options,
-    )
+    await repeatUntil(isRefilled, remedy, () => apply(admin, assignments.length), options)
     await canary.assertAvailable(`after ${remedy} on full disks`)
     await options.replicas.healed(world)
   } finally {
@@ -104,8 +104,22 @@ async function fill(partitions: number, { world, cluster, random }: DisasterOpti
   client.kill()
 }
 
-function isFreed({ cluster }: DisasterOptions): boolean {
-  return cluster.brokers.every(({ disk }) => disk.capacityBytes - disk.usedBytes > FREE_BYTES / 2)
+/** Writes with acks=all in the background. The returned function tells whether all records are acknowledged. */
+function refill({ kafka }: ClientProcess): () => boolean {
+  const producer = kafka.producer({ deliveryTimeoutMs: RECOVERY_TIMEOUT_MS })
+  let acknowledged = 0
+  const write = async (): Promise<void> => {
+    for (; acknowledged < PROOF_RECORDS; acknowledged++) {
+      await producer.send(PROOF_TOPIC, { value: Buffer.alloc(RECORD_BYTES) })
+    }
+  }
+  write().catch(() => {})
+  return () => acknowledged === PROOF_RECORDS
+}
+
+async function createTopic(admin: Admin, topic: NewTopic, options: DisasterOptions): Promise<void> {
+  const exists = (): boolean => options.quorum.image.topics.topic(topic.name) !== undefined
+  await repeatUntil(exists, `creating ${topic.name}`, () => admin.topics.create(topic), options)
 }
 
 async function repeatUntil(
@@ -119,7 +133,7 @@ async function repeatUntil(
   do {
     if (clock.monotonic() > deadline) {
       const free = cluster.brokers.map(({ disk }) => disk.capacityBytes - disk.usedBytes).join(', ')
-      throw new UnavailableError(`${TOPIC}: ${RECOVERY_TIMEOUT_MS} ms after ${what}, ${free} bytes are free${problem}`)
+      throw new UnavailableError(`no recovery ${RECOVERY_TIMEOUT_MS} ms after ${what}; free bytes: ${free}${problem}`)
     }
     await request().catch((error: Error) => {
       problem = ` (${error.message})`

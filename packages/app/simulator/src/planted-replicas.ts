@@ -140,6 +140,14 @@ export function plantIgnoresFullDisksBug(): () => void {
   }
 }
 
+export function plantIgnoresFullFollowersBug(): () => void {
+  return replaceMethod(InSyncReplicas.prototype, 'committedWithOfflineReplicas', () => -1)
+}
+
+export function plantCommitsWithoutCopiesBug(): () => void {
+  return replaceMethod(InSyncReplicas.prototype, 'committedWithOfflineReplicas', (ownEnd) => ownEnd)
+}
+
 export function plantSkipsLogComparisonBug(): () => void {
   return wrapMethod(
     PartitionControl.prototype,

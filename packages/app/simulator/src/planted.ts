@@ -32,8 +32,10 @@ import {
 } from './planted-quorums.ts'
 import {
   plantAppendsWithTooFewReplicasBug,
+  plantCommitsWithoutCopiesBug,
   plantIgnoresBrokerEpochsBug,
   plantIgnoresFullDisksBug,
+  plantIgnoresFullFollowersBug,
   plantKeepsClientsBug,
   plantOverlooksDifferencesBug,
   plantRemovesTombstonesEarlyBug,
@@ -234,6 +236,16 @@ export const PLANTED_BUGS: Readonly<Record<string, PlantedBug>> = {
   'full-disks-ignored': {
     swarm: { ...FAILOVERS_SWARM, faults: new Set(['long-full-disk']) },
     patch: plantIgnoresFullDisksBug,
+  },
+  /** Nothing is committed while the followers are full, so no replica may delete its active segment. */
+  'full-followers-ignored': {
+    swarm: { ...FAILOVERS_SWARM, faults: new Set(['all-disks-full']) },
+    patch: plantIgnoresFullFollowersBug,
+  },
+  /** A leader whose followers are full commits records that only it has. */
+  'committed-without-copies': {
+    swarm: { ...FAILOVERS_SWARM, faults: new Set(['all-disks-full']) },
+    patch: plantCommitsWithoutCopiesBug,
   },
   /** A former coordinator reports a commit as successful once its successor's records reach the same offset. */
   'other-leaders-trusted': {

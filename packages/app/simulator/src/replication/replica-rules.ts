@@ -11,7 +11,7 @@ export const REPLICA_RULES = {
   I7: 'after a crash, a broker stays eligible only with all committed records, and joins an ISR only after it has fetched again',
   I10: 'a follower removes only records that are not committed, and shows no others',
   I11: 'a fetch counts only if the follower has the records of the leader',
-  I12: 'acks=all succeeds only while min.insync.replicas are in the ISR',
+  I12: 'acks=all succeeds only while min.insync.replicas are in the ISR, and no record is committed with fewer copies',
   I13: 'the metadata of every broker is a prefix of the committed log',
   I14: 'the controller elects only replicas from the ISR or the ELR if there are any, and the new leader has every committed record',
   I15: 'every committed record is on some replica',

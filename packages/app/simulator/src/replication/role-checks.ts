@@ -134,7 +134,7 @@ export class RoleChecks {
     }
     const registration = this.#registrationOf(replica)
     if (registration === null) return
-    this.#checkMinIsr(partition)
+    if (!this.#hasEnoughReplicas(partition)) this.#checkCopies(replica, registration)
     const isComplete = log.endOffset >= committed.end && committed.matches(log, committed.end - 1)
     const text = (): string => `${nameOf(partition)} ends at ${log.endOffset} on the leader ${node.id}`
     this.#rules.must('I3', isComplete, () => `${text()}, but ${committed.end} is committed`)
@@ -177,14 +177,31 @@ export class RoleChecks {
   }
 
   #checkMinIsr(partition: Partition): void {
-    const { isr, replicas } = partition.registration
+    const text = (): string => `${nameOf(partition)} has the ISR ${partition.registration.isr.join()}`
+    this.#rules.must('I12', this.#hasEnoughReplicas(partition), text)
+  }
+
+  /** A leader has moved its high watermark although its ISR is too small. */
+  #checkCopies({ partition }: Replica, { replicas, elr }: Partition['registration']): void {
+    const end = partition.highWatermark
+    // A broker may have stopped since its fetch. `ReplicaChecks` examines its disk.
+    const lacking = replicas.filter((id) => (this.#replicaLogOn(id, partition)?.storedOffset ?? end) < end)
+    const text = (): string => `${nameOf(partition)} commits ${end}, which brokers ${lacking.join()} lack`
+    this.#rules.must('I12', replicas.length - lacking.length >= this.#minIsrOf(partition), text)
+    this.#rules.must('I2', !lacking.some((id) => elr.includes(id)), text)
+  }
+
+  #hasEnoughReplicas(partition: Partition): boolean {
+    return partition.registration.isr.length >= this.#minIsrOf(partition)
+  }
+
+  /** 0 if the partition's broker has stopped. */
+  #minIsrOf(partition: Partition): number {
     const node = this.#cluster.brokers.find(
       ({ running }) => running?.broker.replicas.get(...keyOf(partition)) === partition,
     )
-    if (node === undefined) return
-    const { minInsyncReplicas } = node.running!.broker.metadata.topicConfig(partition.topic)
-    const isEnough = isr.length >= Math.min(minInsyncReplicas, replicas.length)
-    this.#rules.must('I12', isEnough, () => `${nameOf(partition)} has the ISR ${isr.join()}`)
+    const configured = node?.running!.broker.metadata.topicConfig(partition.topic).minInsyncReplicas ?? 0
+    return Math.min(configured, partition.registration.replicas.length)
   }
 
   /** The controller's state of the partition. null if it names another leader or is older than this leader's. */
@@ -198,7 +215,7 @@ export class RoleChecks {
   #replicaLogOn(id: number, partition: Partition): PartitionLog | null {
     const node = this.#cluster.brokers.find((broker) => broker.id === id)
     const log = node?.running?.broker.replicas.get(...keyOf(partition))?.log ?? null
-    return log?.state === 'online' ? log : null
+    return log?.state === 'online' || log?.state === 'full' ? log : null
   }
 
   #findReplica(log: PartitionLog): Replica | null {

@@ -18,7 +18,7 @@ const FENCED: LeaderOffset = { errorCode: FENCED_LEADER_EPOCH, offset: -1 }
 
 describe('mayFetch', () => {
   const directory = 'ZuH1bTDpQdGRAxe4S5-sdw'
-  const log = { state: 'online', storedOffset: 10, endOffset: 10 } as const
+  const log = { state: 'online', damage: null, storedOffset: 10, endOffset: 10 } as const
   const ready = {
     brokerEpoch: 7,
     broker: { epoch: 7, directories: [directory] },
@@ -33,6 +33,7 @@ describe('mayFetch', () => {
     ['has no assigned directory yet', { directory: DIRECTORY_UNASSIGNED }],
     ['the controller knows to be incomplete', { directory: DIRECTORY_INCOMPLETE }],
     ['is offline only because its disk is slow', { directory: DIRECTORY_LOST, isDemoted: true }],
+    ['is offline only because its disk is full', { directory: DIRECTORY_LOST, log: { ...log, state: 'full' } }],
     ['has just finished its backoff', { notBeforeMs: 100 }],
   ])('allows a replica that %s', (_, changes) => {
     expect(mayFetch({ ...ready, ...changes }, 100)).toBe(true)
@@ -45,7 +46,8 @@ describe('mayFetch', () => {
     ['the controller places the replica on a replaced disk', { directory: 'b3RoZXItZGlyZWN0b3J5IQ' }],
     ['the replica is reported as lost', { directory: DIRECTORY_LOST }],
     ['a backoff lasts', { notBeforeMs: 101 }],
-    ['the disk is full', { log: { ...log, state: 'full' } }],
+    ['a new log waits for space', { log: { ...log, state: 'full', storedOffset: 0, endOffset: 0 } }],
+    ['a full log is damaged', { directory: DIRECTORY_LOST, log: { ...log, state: 'full', damage: 'a bad batch' } }],
     ['records are not flushed', { log: { ...log, storedOffset: 9 } }],
   ])('waits while %s', (_, changes) => {
     expect(mayFetch({ ...ready, ...changes }, 100)).toBe(false)

@@ -13,20 +13,26 @@ export interface FetchCandidate {
   readonly directory: Uuid
   /** True if the replica is intact, and is reported as offline only because its disk is slow. */
   readonly isDemoted: boolean
-  readonly log: Pick<PartitionLog, 'state' | 'storedOffset' | 'endOffset'>
+  readonly log: Pick<PartitionLog, 'state' | 'damage' | 'storedOffset' | 'endOffset'>
   /** The end of the backoff after an error, on the monotonic clock. */
   readonly notBeforeMs: number
 }
 
-/** A fetch also tells the leader that this replica has stored its whole log, and asks to join the ISR. */
+/**
+ * A fetch also tells the leader that this replica has stored its whole log, and asks to join the ISR. A full replica
+ * fetches too, because only the leader's high watermark and log start let it delete records.
+ */
 export function mayFetch(candidate: FetchCandidate, nowMs: number): boolean {
   const { brokerEpoch, broker, directory, isDemoted, log, notBeforeMs } = candidate
   // Without the epoch, the controller cannot notice that this broker has restarted, and could add it to the ISR
   // although it lost records (KIP-903).
   if (broker === undefined || broker.epoch !== brokerEpoch) return false
-  if (notBeforeMs > nowMs || log.state !== 'online') return false
+  // A log that was created on a full disk has no files that a response could change.
+  const isOnlyFull = log.state === 'full' && log.damage === null && log.endOffset > 0
+  if (notBeforeMs > nowMs || (log.state !== 'online' && !isOnlyFull)) return false
+  const isIntact = isDemoted || isOnlyFull
   // A new log stays empty until the controller knows that it is incomplete, or a crash would lose that fact.
-  if (!isDemoted && !awaitsCatchUp(directory) && !isOnlineDirectory(directory, broker.directories)) return false
+  if (!isIntact && !awaitsCatchUp(directory) && !isOnlineDirectory(directory, broker.directories)) return false
   // After a leader change, the last records from the old leader may not be stored yet. The new one must not count them.
   return log.storedOffset >= log.endOffset
 }

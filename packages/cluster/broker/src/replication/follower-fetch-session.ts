@@ -22,6 +22,8 @@ export interface PartitionFetchState {
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
   readonly logStartOffset: number
+  /** True if the replica has no room for records. A leader may send one batch anyway. */
+  readonly isFull?: boolean
   /** Only for a compacted partition. See `CLEANED_OFFSET_TAG`. */
   readonly cleanedOffset?: number | undefined
 }
@@ -82,7 +84,7 @@ export class FollowerFetchSession<P extends PartitionFetchState> {
               fetchOffset: partition.fetchOffset,
               lastFetchedEpoch: partition.lastFetchedEpoch,
               logStartOffset: partition.logStartOffset,
-              partitionMaxBytes: this.#partitionMaxBytes,
+              partitionMaxBytes: partition.isFull === true ? 0 : this.#partitionMaxBytes,
               unknownTags:
                 partition.cleanedOffset === undefined
                   ? null
@@ -119,6 +121,7 @@ function isSame(known: PartitionFetchState | undefined, state: PartitionFetchSta
     known.currentLeaderEpoch === state.currentLeaderEpoch &&
     known.lastFetchedEpoch === state.lastFetchedEpoch &&
     known.logStartOffset === state.logStartOffset &&
+    known.isFull === state.isFull &&
     known.cleanedOffset === state.cleanedOffset
   )
 }

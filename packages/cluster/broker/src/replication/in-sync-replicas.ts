@@ -7,6 +7,7 @@
  * it.
  */
 import { assert } from '@ottla/base'
+import { minOf } from '@ottla/base/arrays'
 import { DIRECTORY_LOST, directoryOf, type PartitionRegistration } from '@ottla/metadata'
 
 export interface ReplicationContext {
@@ -108,6 +109,24 @@ export class InSyncReplicas {
       if (end < smallest && this.isAwaited(id, leaderEnd)) smallest = end
     }
     return smallest
+  }
+
+  /**
+   * For an ISR below `minInsyncReplicas`: the offset below which records are still committed, or -1. Followers on
+   * full disks cannot join the ISR, and can delete only committed records, so they would otherwise wait for each other.
+   * A record qualifies if that many replicas have stored it, including every replica that could be elected.
+   */
+  committedWithOfflineReplicas(ownEnd: number, leaderEnd: number, minInsyncReplicas: number): number {
+    const { replicas, isr, elr } = this.#registration
+    const endOf = (id: number): number => (id === this.#brokerId ? ownEnd : this.followerEndOffset(id))
+    const ends = replicas.filter((id) => isr.includes(id) || this.#fetchesWhileOffline(id)).map(endOf)
+    const storedByEnough = ends.sort((a, b) => b - a)[minInsyncReplicas - 1] ?? -1
+    return Math.min(storedByEnough, minOf(elr.map(endOf)), this.highWatermarkCandidate(ownEnd, leaderEnd))
+  }
+
+  #fetchesWhileOffline(id: number): boolean {
+    if (directoryOf(this.#registration, id) !== DIRECTORY_LOST) return false
+    return this.msSinceFetch(id) <= this.#context.lagTimeMaxMs && this.#context.isEligible(id, this.brokerEpochOf(id))
   }
 
   /**

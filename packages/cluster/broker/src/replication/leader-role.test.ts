@@ -1,5 +1,6 @@
+import { DIRECTORY_INCOMPLETE, DIRECTORY_LOST, DIRECTORY_UNASSIGNED } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
-import { expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { ACKS_ALL } from './leader-role.ts'
 import { batch, EPOCH, lead, makeDisk, openLog, registration } from './partition.test-support.ts'
 
@@ -77,4 +78,63 @@ it('fails a request whose records were truncated', async () => {
   await clock.drive(log.truncateTo(1))
   role.followerFetched(2, 1)
   expect(done).toHaveBeenCalledExactlyOnceWith(ErrorCode.KAFKA_STORAGE_ERROR)
+})
+
+describe('below min.insync.replicas, with followers on full disks', () => {
+  interface Scene {
+    readonly elr?: number[]
+    readonly minIsr?: number
+    readonly directory?: string
+    readonly isLive?: boolean
+    /** The fetch offsets of brokers 2 and 3. */
+    readonly ends: readonly [number, number?]
+  }
+
+  /** The leader is alone in the ISR, and has stored four records from an earlier epoch. */
+  async function leadAlone({ elr = [], minIsr = 2, directory = DIRECTORY_LOST, isLive = true, ends }: Scene) {
+    const disk = makeDisk()
+    const log = await openLog(disk)
+    log.append(batch(['a', 'b', 'c', 'd']), { origin: 'client', leaderEpoch: EPOCH - 1 })
+    await disk.clock.drive(log.flush())
+    const state = { replicas, isr: [1], elr, directories: [DIRECTORY_UNASSIGNED, directory, directory] }
+    const now = () => disk.clock.monotonic()
+    const role = lead(
+      log,
+      state,
+      () => minIsr,
+      undefined,
+      now,
+      () => isLive,
+    ).partition.leaderRole!
+    for (const [index, end] of ends.entries()) role.followerFetched(2 + index, end!)
+    return { clock: disk.clock, log, role }
+  }
+
+  it.each<[string, Scene, number]>([
+    ['what a second replica has stored', { elr: [2], ends: [3, 1] }, 3],
+    ['the same without eligible leader replicas', { ends: [1, 3] }, 3],
+    ['only what every eligible leader has', { elr: [2], ends: [1, 3] }, 1],
+    ['nothing until every eligible leader has fetched', { elr: [3], ends: [3] }, 0],
+    ['only what min.insync.replicas have', { minIsr: 3, ends: [3, 2] }, 2],
+    ['nothing with too few copies', { minIsr: 3, ends: [3] }, 0],
+    ['nothing for fenced brokers', { isLive: false, ends: [3, 3] }, 0],
+    ['nothing for followers that can join the ISR', { directory: DIRECTORY_INCOMPLETE, ends: [3, 3] }, 0],
+  ])('commits %s', async (_, scene, highWatermark) => {
+    expect((await leadAlone(scene)).log.highWatermark).toBe(highWatermark)
+  })
+
+  it('does not count a follower that has stopped fetching', async () => {
+    const { clock, log, role } = await leadAlone({ minIsr: 3, ends: [3] })
+    await clock.runFor(30_001)
+    role.followerFetched(3, 3)
+    expect(log.highWatermark).toBe(0)
+  })
+
+  it('still acknowledges nothing with acks=all', async () => {
+    const { role } = await leadAlone({ ends: [3] })
+    const done = vi.fn()
+    role.whenAcknowledged(0, ACKS_ALL, done)
+    expect(done).toHaveBeenCalledExactlyOnceWith(ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND)
+    expect(role.append(batch(['e']), 'client', ACKS_ALL, null)).toBe(ErrorCode.NOT_ENOUGH_REPLICAS)
+  })
 })

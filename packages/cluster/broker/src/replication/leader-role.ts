@@ -4,7 +4,8 @@
  * get an error.
  *
  * The high watermark is the smallest log end of all replicas in the ISR. For this broker's own log, only stored records
- * count. While the ISR is smaller than `min.insync.replicas`, the high watermark does not move.
+ * count. While the ISR is smaller than `min.insync.replicas`, the high watermark moves only with the help of followers
+ * that fetch but cannot join it: see `InSyncReplicas.committedWithOfflineReplicas`.
  */
 
 import { minOf } from '@ottla/base/arrays'
@@ -238,7 +239,11 @@ export class LeaderRole {
   #hasEnoughReplicas(): boolean {
     const { isr, replicas } = this.#registration
     if (isr.length === replicas.length) return true
-    return isr.length >= Math.min(this.#options.minInsyncReplicas(), replicas.length)
+    return isr.length >= this.#requiredReplicas()
+  }
+
+  #requiredReplicas(): number {
+    return Math.min(this.#options.minInsyncReplicas(), this.#registration.replicas.length)
   }
 
   #beginEpoch(): void {
@@ -265,9 +270,12 @@ export class LeaderRole {
       this.#failWaiters(log.endOffset, ErrorCode.KAFKA_STORAGE_ERROR)
     }
     const before = log.highWatermark
-    if (this.#hasEnoughReplicas()) {
-      log.updateHighWatermark(this.isr.highWatermarkCandidate(log.storedOffset, log.writtenOffset))
-    }
+    const { storedOffset, writtenOffset } = log
+    log.updateHighWatermark(
+      this.#hasEnoughReplicas()
+        ? this.isr.highWatermarkCandidate(storedOffset, writtenOffset)
+        : this.isr.committedWithOfflineReplicas(storedOffset, writtenOffset, this.#requiredReplicas()),
+    )
     this.#awaitingCommit.completeTo(log.highWatermark - 1)
     if (log.highWatermark !== before) this.#options.moved()
   }

@@ -29,6 +29,7 @@ import {
   createListOffsetsRequestListOffsetsPartition,
   createListOffsetsRequestListOffsetsTopic,
   decodeOffsetTag,
+  EMPTY_BYTES,
   ErrorCode,
   errorInfo,
   type FetchRequest,
@@ -82,6 +83,8 @@ const EARLIEST = -2n
 const EARLIEST_LOCAL = -4n
 /** Doubles with each consecutive error, up to `replica.fetch.backoff.ms`. */
 const FIRST_BACKOFF_MS = 50
+/** The leader has records for a full replica, so it would answer each of its fetches at once. */
+const FULL_REPLICA_FETCH_INTERVAL_MS = 2000
 
 interface FollowedPartition {
   readonly catchUp: CatchUpEstimate
@@ -89,7 +92,7 @@ interface FollowedPartition {
   /** Stops listening to the log. */
   readonly unsubscribe: (() => void) | undefined
   failures: number
-  /** After an error, the partition is not fetched before this time. */
+  /** After an error or on a full disk, the partition is not fetched before this time. */
   notBeforeMs: number
 }
 
@@ -222,6 +225,7 @@ export class ReplicaFetcher {
       fetchOffset: log.endOffset,
       lastFetchedEpoch: log.latestEpoch,
       logStartOffset: log.logStartOffset,
+      isFull: log.state === 'full',
       cleanedOffset: log.config.cleanupCompact ? log.firstDirtyOffset : undefined,
     }
   }
@@ -313,18 +317,20 @@ export class ReplicaFetcher {
       this.#logTruncation(await role.truncate(action.diverging), requested.followed)
       return ErrorCode.NONE
     }
-    const bytes = action.records
-    const { quota, topicMetrics, brokerId } = this.#options
-    quota.copied(requested.followed.partition, brokerId, bytes.length)
-    topicMetrics.markReplicated('in', requested.followed.partition.registration, brokerId, bytes.length)
+    const { partition, catchUp } = requested.followed
+    const { quota, topicMetrics, brokerId, clock } = this.#options
+    const isFull = partition.log!.state === 'full'
+    if (isFull) requested.followed.notBeforeMs = clock.monotonic() + FULL_REPLICA_FETCH_INTERVAL_MS
+    const bytes = isFull ? EMPTY_BYTES : action.records
+    quota.copied(partition, brokerId, bytes.length)
+    topicMetrics.markReplicated('in', partition.registration, brokerId, bytes.length)
     if (role.needsFullTruncation(bytes, logStartOffset)) {
       await role.startAt(batchBaseOffset(bytes, 0))
       if (this.#isStale(requested)) return ErrorCode.FENCED_LEADER_EPOCH
     }
     const appendError = role.append(bytes, currentLeaderEpoch, highWatermark)
     if (appendError !== ErrorCode.NONE) return appendError
-    const { partition, catchUp } = requested.followed
-    catchUp.record(this.#options.clock.monotonic(), partition.log!.endOffset, highWatermark)
+    catchUp.record(clock.monotonic(), partition.log!.endOffset, highWatermark)
     role.minCleanedOffset = decodeOffsetTag(unknownTags, CLEANED_OFFSET_TAG) ?? 0
     await role.stored()
     await role.followLogStart(logStartOffset)

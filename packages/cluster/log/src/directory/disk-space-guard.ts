@@ -7,6 +7,8 @@ import { type Disk, DiskError } from '@ottla/base'
 /** A log on a full disk resumes once this many bytes are free, or `RESUME_FRACTION` of a small disk. */
 const RESUME_FREE_BYTES: number = 64 * 1024 * 1024
 const RESUME_FRACTION = 0.02
+const NEARLY_FULL_FREE_BYTES: number = 1024 * 1024 * 1024
+const NEARLY_FULL_FRACTION = 0.05
 /** The maximum number of bytes to write before checking the disk again, because other programs also write there. */
 const MAX_ALLOWANCE_BYTES: number = 256 * 1024 * 1024
 
@@ -19,6 +21,7 @@ export class DiskSpaceGuard {
   #pendingBytes = 0
   #refreshing: Promise<void> | null = null
   #usage = 0
+  #isNearlyFull = false
 
   /** Watches the free space of the file system that contains `path`. */
   constructor(disk: Disk, path: string) {
@@ -29,6 +32,11 @@ export class DiskSpaceGuard {
   /** The used fraction of the disk at the last check. 0 if unknown. */
   get usage(): number {
     return this.#usage
+  }
+
+  /** True if less than 1 GiB and less than 5% were free at the last check. */
+  get isNearlyFull(): boolean {
+    return this.#isNearlyFull
   }
 
   /** True if writes can proceed without another check of the disk. */
@@ -84,6 +92,7 @@ export class DiskSpaceGuard {
   async #spareBytes(): Promise<number> {
     const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
     this.#usage = totalBytes > 0 ? 1 - freeBytes / totalBytes : 0
+    this.#isNearlyFull = freeBytes < Math.min(NEARLY_FULL_FREE_BYTES, totalBytes * NEARLY_FULL_FRACTION)
     return freeBytes - reservedBytes(totalBytes) - this.#pendingBytes
   }
 }

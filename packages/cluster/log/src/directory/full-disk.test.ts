@@ -166,6 +166,38 @@ describe('a full disk', () => {
     expect([again.logStartOffset, again.endOffset]).toEqual([from, from + 20])
   })
 
+  it('regains space through DeleteRecords on another partition, which is idle', async () => {
+    const world = await formatted()
+    const manager = await start(world)
+    const [idle, busy] = [await create(world, manager), await create(world, manager, 1)]
+    await load(world, idle, 30)
+    world.sim.capacityBytes = world.sim.usedBytes + 200_000
+    await load(world, busy, 1000, () => busy.state === 'full')
+    expect(await world.clock.drive(idle.deleteRecordsTo(-1))).toBe(ErrorCode.NONE)
+    await world.clock.runFor(70_000)
+    expect([idle.sizeInBytes, busy.state]).toEqual([0, 'online'])
+  })
+
+  it('applies retention within seconds if the disk is nearly full, although no write has failed', async () => {
+    const world = await formatted()
+    const log = await create(world, await start(world, SMALL))
+    world.sim.capacityBytes = 100_000_000
+    world.sim.account(96_000_000)
+    expect(await load(world, log, 30)).toBe(30)
+    await world.clock.runFor(5000)
+    expect(log.logStartOffset).toBeGreaterThan(0)
+  })
+
+  it('shortens the copy of an uncommitted tail, so that it takes at most half of the last free space', async () => {
+    const world = await formatted()
+    const log = await create(world, await start(world))
+    await load(world, log, 10)
+    world.sim.capacityBytes = 10_000_000
+    world.sim.account(world.sim.capacityBytes - world.sim.usedBytes - 40_000)
+    await world.clock.drive(log.preserveFrom(1, { isTail: true }))
+    expect((await world.sim.space('/logs')).freeBytes).toBe(20_000)
+  })
+
   it('a new partition waits for space, logs that, and then stores records that survive a restart', async () => {
     const lines: string[] = []
     const logger: Logger = {

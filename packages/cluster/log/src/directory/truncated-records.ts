@@ -46,14 +46,18 @@ export class TruncatedRecords {
     return this.#copy(partition, '', suffixes, totalLength(suffixes))
   }
 
-  /** Evicts the oldest copies to make room. Of a tail beyond the whole budget, only the oldest records are kept. */
+  /**
+   * Evicts the oldest copies to make room. Of a tail beyond the whole budget or half of the free space, only the oldest
+   * records are kept: a full replica must be able to truncate before it can learn what to delete.
+   */
   keepTail(partition: PartitionName, suffixes: readonly SegmentSuffix[]): Promise<string> {
     const { disk, clock } = this.#world
     return this.#mutex.runExclusive(async () => {
       const { totalBytes } = await disk.space(this.#logDir)
       const budget = Math.min(MAX_TAIL_BYTES, Math.floor(totalBytes * MAX_TAIL_DISK_SHARE))
-      const bytes = Math.min(totalLength(suffixes), budget)
-      const tails = await this.#evict(budget - Math.max(bytes, MIN_COPY_BYTES))
+      const wantedBytes = Math.min(totalLength(suffixes), budget)
+      const tails = await this.#evict(budget - Math.max(wantedBytes, MIN_COPY_BYTES))
+      const bytes = Math.min(wantedBytes, Math.floor((await disk.space(this.#logDir)).freeBytes / 2))
       const path = await this.#copy(partition, 'tail', suffixes, bytes)
       tails.push({ path, bytes, modifiedMs: clock.now() })
       return path

@@ -70,8 +70,9 @@ export class DirResources {
 
   async checkFreeSpace(dir: LogDir): Promise<void> {
     const { spaceGuard } = this.of(dir)
-    // The choice between directories also needs the usage of idle ones.
-    if (dir.online && (spaceGuard.hasAllowance || this.#byDir.size > 1)) await spaceGuard.recheck()
+    // Retention and the choice between directories also need the usage of idle ones.
+    const isNeeded = spaceGuard.hasAllowance || spaceGuard.isNearlyFull || this.#byDir.size > 1
+    if (dir.online && isNeeded) await spaceGuard.recheck()
   }
 
   #create(dir: LogDir): Resources {

@@ -7,7 +7,7 @@ import type { ManagerContext } from './context.ts'
 import { UNLINKED_FILE_CHECK_INTERVAL_MS, UnlinkedFileMonitor } from './unlinked-file-monitor.ts'
 
 const DEFAULT_RETENTION_CHECK_MS = 300_000
-/** While a disk is full, retention runs at this interval in ms. Removing expired segments frees space for appends. */
+/** While a disk is full or nearly so, retention runs at this interval in ms. */
 const FULL_DISK_CHECK_MS = 5_000
 const FREE_SPACE_CHECK_MS = 1000
 const READ_BUFFER_EXPIRY_MS = 60_000
@@ -48,11 +48,7 @@ export class LogMaintenance {
       this.#runRetention(),
     )
     scheduler.every('read buffer expiry', READ_BUFFER_EXPIRY_MS, () => resources.limits.readBuffers?.clear())
-    scheduler.every('log retention on a full disk', FULL_DISK_CHECK_MS, async () => {
-      for (const { state } of logs.all()) {
-        if (state === 'full') return await this.#runRetention()
-      }
-    })
+    scheduler.every('log retention on a full disk', FULL_DISK_CHECK_MS, () => this.#freeSpaceIfFull())
     for (const dir of options.dirs) {
       scheduler.every('free space check', FREE_SPACE_CHECK_MS, () => resources.checkFreeSpace(dir))
       const monitor = new UnlinkedFileMonitor(() => logs.inDir(dir))
@@ -103,6 +99,19 @@ export class LogMaintenance {
       logs.countIn(dir) * RECOVERY_POINT_CHECKPOINT_MS_PER_LOG,
     )
     return Math.min(intervalMs, options.recoveryPointCheckpointIntervalMs ?? DEFAULT_CHECKPOINT_MS)
+  }
+
+  async #freeSpaceIfFull(): Promise<void> {
+    const { options, resources } = this.#context
+    const logs = [...this.#context.logs.all()]
+    // Replicas fill together, and the first one that is full stops the writes just before the others are.
+    const isNearlyFull = options.dirs.some((dir) => dir.online && resources.of(dir).spaceGuard.isNearlyFull)
+    if (!isNearlyFull && !logs.some(({ state }) => state === 'full')) return
+    // Retention keeps an active segment until it expires, even if DeleteRecords has deleted all its records.
+    for (const log of logs) {
+      if (log.logStartOffset === log.endOffset) log.roll()
+    }
+    await this.#runRetention()
   }
 
   async #runRetention(): Promise<void> {
