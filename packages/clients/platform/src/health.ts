@@ -49,6 +49,8 @@ const MIN_FREE_RATIO = 0.01
 /** On a small disk, the broker's reserve and a single batch exceed that ratio, so a second pair of limits applies. */
 const SMALL_DISK_FREE_BYTES = 8 * 1024 * 1024
 const SMALL_DISK_FREE_RATIO = 0.1
+/** Small strays are normal after a crash or a repair. */
+const MAX_STRAY_RATIO = 0.1
 const PROBE_OPTIONS = { totalTimeoutMs: 5000 } as const
 
 /** Uses the quorum leader's clock, so client clock skew does not matter. */
@@ -89,21 +91,29 @@ function minFreeBytes(totalBytes: number): number {
 }
 
 export function directoryProblems(directories: readonly LogDirectory[]): HealthProblem[] {
-  return directories.flatMap(({ brokerId, path, error, totalBytes, usableBytes, isSlow }): HealthProblem[] => {
-    const identity = { kind: 'directory', subject: `broker ${brokerId}` } as const
-    if (error !== null) {
-      return [{ ...identity, problem: 'directory offline', details: `cannot use the log directory ${path} (${error})` }]
-    }
-    const problems: HealthProblem[] = []
-    if (usableBytes !== null && usableBytes < minFreeBytes(totalBytes ?? 0)) {
-      problems.push({ ...identity, problem: 'disk full', details: `has only ${usableBytes} bytes left in ${path}` })
-    }
-    if (isSlow) {
-      const details = `has persistently slow flushes in ${path}. Check the device and its I/O limits`
-      problems.push({ ...identity, problem: 'slow disk', details })
-    }
-    return problems
-  })
+  return directories.flatMap(
+    ({ brokerId, path, error, totalBytes, usableBytes, isSlow, strayBytes = 0 }): HealthProblem[] => {
+      const identity = { kind: 'directory', subject: `broker ${brokerId}` } as const
+      if (error !== null) {
+        return [
+          { ...identity, problem: 'directory offline', details: `cannot use the log directory ${path} (${error})` },
+        ]
+      }
+      const problems: HealthProblem[] = []
+      if (usableBytes !== null && usableBytes < minFreeBytes(totalBytes ?? 0)) {
+        problems.push({ ...identity, problem: 'disk full', details: `has only ${usableBytes} bytes left in ${path}` })
+      }
+      if (strayBytes > MAX_STRAY_RATIO * (totalBytes ?? Infinity)) {
+        const details = `keeps ${strayBytes} bytes of stray logs in ${path}. Run \`ottla storage strays\` on its machine`
+        problems.push({ ...identity, problem: 'stray logs', details })
+      }
+      if (isSlow) {
+        const details = `has persistently slow flushes in ${path}. Check the device and its I/O limits`
+        problems.push({ ...identity, problem: 'slow disk', details })
+      }
+      return problems
+    },
+  )
 }
 
 function* replicaProblems(directories: readonly LogDirectory[]): Generator<HealthProblem> {

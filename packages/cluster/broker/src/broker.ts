@@ -52,6 +52,7 @@ import type { Partition } from './replication/partition.ts'
 import { ReplicaFetchers } from './replication/replica-fetchers.ts'
 import { ReplicaManager, type ReplicaManagerOptions } from './replication/replica-manager.ts'
 import { SlowDisks } from './replication/slow-disks.ts'
+import { StrayLogs } from './replication/stray-logs.ts'
 import { SharePartitionManager } from './share/share-partition-manager.ts'
 import { ClientLoad } from './telemetry/client-load.ts'
 import { ClientTelemetry } from './telemetry/client-telemetry.ts'
@@ -114,6 +115,7 @@ export class Broker implements MetadataPublisher {
   readonly metadata: MetadataView
   readonly replicas: ReplicaManager
   readonly slowDisks: SlowDisks
+  readonly strayLogs: StrayLogs
   readonly dataLosses: DataLossMonitor
   readonly stateLossGuard: StateLossGuard
   readonly coordinators: Coordinators
@@ -191,6 +193,7 @@ export class Broker implements MetadataPublisher {
     // Only fully constructed components. Each later component declares its dependencies in its options.
     const deps = { id, config, clock, logger, metrics, controller, events, metadata, peers, replicas: this.replicas }
     this.slowDisks = new SlowDisks(deps)
+    this.strayLogs = new StrayLogs({ ...deps, logs: options.logs })
     this.dataLosses = new DataLossMonitor({ ...deps, runBetweenImages: (work) => this.runBetweenImages(work) })
     const autoTopics = new AutoTopics(deps)
     this.autoTopics = autoTopics
@@ -296,6 +299,7 @@ export class Broker implements MetadataPublisher {
     this.#alterPartitionManager.close()
     this.#consumerLag.close()
     this.dataLosses.close()
+    this.strayLogs.close()
     this.shares.partitions.close()
     this.telemetry.close()
     this.clientLoad.close()

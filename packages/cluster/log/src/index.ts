@@ -17,6 +17,7 @@ export {
   readMetaProperties,
   writeMetaProperties,
 } from './directory/meta-properties.ts'
+export type { MovedLog, StoredBatch } from './directory/moved-log.ts'
 export { isNoSpace } from './directory/no-space.ts'
 export { formatPartitionMetadata, parsePartitionMetadata } from './directory/partition-metadata.ts'
 export { decodeVersionedFile, encodeVersionedFile, UnsupportedFormatError } from './directory/versioned-file.ts'

@@ -1,4 +1,4 @@
-/** Ottla's tagged fields that hold a single offset. Apache Kafka ignores them. */
+/** Ottla's tagged fields that hold a single offset or size. Apache Kafka ignores them. */
 
 import type { UnknownTag } from './bytes/unknown-tags.ts'
 import { readInt64, writeInt64 } from './records/batch.ts'
@@ -12,6 +12,8 @@ export const LOG_END_OFFSET_TAG = 20_341
  * In the response: the minimum of that offset over all replicas.
  */
 export const CLEANED_OFFSET_TAG = 20_342
+/** In a directory of a DescribeLogDirs response: the size of its `-stray` directories, unless it has none. */
+export const STRAY_BYTES_TAG = 20_321
 
 const OFFSET_BYTES = 8
 

@@ -51,7 +51,7 @@ export function recordDecoder(name: RecordDecoderName): RecordDecoder {
 /** Returns the decoder for the records in a partition's directory. `name` is the name of the directory. */
 export function decoderOfDirectory(name: string): RecordDecoderName {
   // A partition that is being deleted or moved has a longer name, such as `topic-3.<32 hex digits>-delete`.
-  const topic = /^(.+)-\d+(?:\.[0-9a-f]+-(?:delete|future|stray))?$/.exec(name)?.[1]
+  const topic = /^(.+)-\d+(?:\.[0-9a-z]+-(?:delete|future|stray))?$/.exec(name)?.[1]
   return TOPIC_DECODERS.get(topic ?? '') ?? 'string'
 }
 

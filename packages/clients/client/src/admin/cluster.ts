@@ -18,10 +18,12 @@ import {
   decodeBalancerStatus,
   decodeDataLosses,
   decodeDiskSpeed,
+  decodeOffsetTag,
   ErrorCode,
   HIDDEN_TOPICS_TAG,
   MetadataRequestType,
   RemoveRaftVoterRequestType,
+  STRAY_BYTES_TAG,
   TIERING_PROBLEM_TAG,
   type UnknownTag,
   UnregisterBrokerRequestType,
@@ -100,6 +102,8 @@ export interface LogDirectory {
   readonly isCordoned: boolean
   /** Present while an Ottla broker finds that flushes to this directory are persistently slow. */
   readonly isSlow?: true
+  /** The size of the `-stray` directories, if there are any. Only Ottla's brokers report it. */
+  readonly strayBytes?: number
   readonly replicas: readonly (TopicPartition & {
     readonly bytes: number
     /** The number of records that the replica still has to copy. */
@@ -292,7 +296,7 @@ export class Cluster {
             totalBytes: result.totalBytes < 0 ? null : result.totalBytes,
             usableBytes: result.usableBytes < 0 ? null : result.usableBytes,
             isCordoned: result.isCordoned,
-            ...(decodeDiskSpeed(result.unknownTags)?.isSlow === true && { isSlow: true }),
+            ...conditionIn(result.unknownTags),
             replicas: result.topics.flatMap(({ name: topic, partitions }) =>
               partitions.map(
                 ({
@@ -407,6 +411,14 @@ export async function describeQuorum(
     highWatermark,
     voters: currentVoters.map((voter) => replica(voter, true)),
     observers: observers.map((observer) => replica(observer, false)),
+  }
+}
+
+function conditionIn(tags: readonly UnknownTag[] | null): Pick<LogDirectory, 'isSlow' | 'strayBytes'> {
+  const strayBytes = decodeOffsetTag(tags, STRAY_BYTES_TAG)
+  return {
+    ...(decodeDiskSpeed(tags)?.isSlow === true && { isSlow: true }),
+    ...(strayBytes !== null && { strayBytes }),
   }
 }
 

@@ -9,6 +9,7 @@
  *   that the copy still needs.
  * - v2: tagged fields of Ottla's own name a replica's damage, its data losses and its tiered storage failures.
  *   Another one reports the speed of a directory: always to other brokers, and to clients if it is slow.
+ *   A directory with strays also reports their size.
  *   A request with `PARTITION_TRAFFIC_TAG` also gets the client traffic of each replica.
  * - v3: an error of the whole response. v4: total and usable bytes of the file system, -1 if they are unknown.
  * - v5: whether the directory is cordoned, which means that it gets no new replicas.
@@ -34,8 +35,10 @@ import {
   ErrorCode,
   encodeDataLosses,
   encodeDiskSpeed,
+  encodeOffsetTag,
   encodePartitionTraffic,
   PARTITION_TRAFFIC_TAG,
+  STRAY_BYTES_TAG,
   TIERING_PROBLEM_TAG,
   type UnknownTag,
 } from '@ottla/protocol'
@@ -102,6 +105,10 @@ async function describeLogDir(
   const speed = broker.slowDisks.speedOf(dir.path)
   if (apiVersion >= FIRST_FLEXIBLE_VERSION && (speed.isSlow || clientId.startsWith(PEER_CLIENT_ID_PREFIX))) {
     result.unknownTags = [encodeDiskSpeed(speed)]
+  }
+  const strayBytes = broker.strayLogs.bytesIn(dir)
+  if (apiVersion >= FIRST_FLEXIBLE_VERSION && strayBytes > 0) {
+    result.unknownTags = [...(result.unknownTags ?? []), encodeOffsetTag(STRAY_BYTES_TAG, strayBytes)]
   }
   result.topics = [...(topics?.values() ?? [])]
   try {

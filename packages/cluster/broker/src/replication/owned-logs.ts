@@ -2,11 +2,29 @@
 import type { LogManager, PartitionLog } from '@ottla/log'
 import type { TopicsImage } from '@ottla/metadata'
 
+/** See `LogManager.renameStrayLogs`. */
+export function setStraysAside(logs: LogManager, topics: TopicsImage, brokerId: number): Promise<string[]> {
+  return logs.renameStrayLogs(
+    (log) => isReplicaOf(topics, brokerId, log),
+    (log) => hasMovedAway(topics, log),
+  )
+}
+
 /** If the topic id of a log cannot be read, its topic name is used. */
 export function isReplicaOf(topics: TopicsImage, brokerId: number, log: PartitionLog): boolean {
   const topic = topics.topic(log.topic)
   if (topic === undefined || (log.topicId !== null && log.topicId !== topic.id)) return false
   return topic.partitions.get(log.partition)?.replicas.includes(brokerId) === true
+}
+
+/**
+ * For a log that is not a replica: true if its partition was reassigned. That began a new leader epoch, so metadata
+ * without one is older than the log, and the log may be the only copy of its records.
+ */
+export function hasMovedAway(topics: TopicsImage, log: PartitionLog): boolean {
+  const topic = topics.topic(log.topic)
+  const registration = topic?.id === log.topicId ? topic.partitions.get(log.partition) : undefined
+  return registration !== undefined && log.damage === null && log.latestEpoch < registration.leaderEpoch
 }
 
 /** The partitions (`topic-partition`) whose replica on this broker could be elected, but has no log. */

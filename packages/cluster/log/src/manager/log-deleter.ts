@@ -25,6 +25,8 @@ const FULL_DISK_RETRY_MS = 5000
 
 export interface RenameOptions {
   readonly suffix: string
+  /** Precedes the unique part of a directory's new name. Default: none. */
+  readonly labelOf?: (log: PartitionLog) => string
   /**
    * Removes the logs from the checkpoints before the rename. Otherwise, a crash right after it makes the next startup
    * report them as lost, unless their suffix marks them as deleted. Default: false.
@@ -87,7 +89,7 @@ export class LogDeleter {
   async #closeAndRenameIn(
     dir: LogDir,
     logs: readonly PartitionLog[],
-    { suffix, forgetsFirst = false, onRenamed }: RenameOptions,
+    { suffix, labelOf, forgetsFirst = false, onRenamed }: RenameOptions,
   ): Promise<void> {
     const { disk, random } = this.#options.world
     await awaitAll(logs.map((log) => this.#permits.runExclusive(() => closeForRename(log))))
@@ -95,7 +97,7 @@ export class LogDeleter {
     const renamed = new Map<string, PartitionLog>()
     let failure: DiskError | null = null
     for (const log of logs) {
-      const unique = random.bytes(16).toString('hex')
+      const unique = (labelOf?.(log) ?? '') + random.bytes(16).toString('hex')
       const path = `${dir.path}/${suffixedDirName(log.topic, log.partition, unique, suffix)}`
       try {
         // On a full disk the log may not have a directory yet.

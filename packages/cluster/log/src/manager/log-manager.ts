@@ -4,9 +4,10 @@
  */
 import { DiskError, Scheduler, type Uuid } from '@ottla/base'
 import type { UnwrittenBudget } from '../append/unwritten-budget.ts'
-import { knownEndOffset } from '../directory/dir-scan.ts'
+import { findStrayDirectories, knownEndOffset } from '../directory/dir-scan.ts'
 import { FlushMarkers } from '../directory/flush-markers.ts'
 import type { LogDir } from '../directory/log-dir.ts'
+import { MOVED_LABEL, MovedLog } from '../directory/moved-log.ts'
 import { checkpointedOffsets, OffsetCheckpoints } from '../directory/offset-checkpoints.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import { QuarantinedLog } from '../recovery/quarantined-log.ts'
@@ -43,6 +44,8 @@ export class LogManager {
   readonly #mover: LogMover
   readonly #maintenance: LogMaintenance
   readonly #quarantined = new WeakMap<PartitionLog, QuarantinedLog>()
+  /** By path. Each remembers what it has read. */
+  readonly #movedLogs = new Map<LogDir, ReadonlyMap<string, MovedLog>>()
   readonly #finalCheckpoints: Promise<void>[] = []
   #isStarted = false
   #areConfigsLoaded = false
@@ -208,21 +211,38 @@ export class LogManager {
 
   /**
    * Sets logs aside that do not belong to this broker: their topic was deleted shortly before a crash, or while the
-   * broker was down. As in Apache Kafka, the directories are renamed to `-stray` and never removed. Call this at
-   * startup, before the logs are used. Resolves to their names, as `topic-partition`. If some fail, the others are
-   * still processed before DiskError is thrown.
+   * broker was down, or they were reassigned (`hasMoved`). As in Apache Kafka, the directories are renamed to
+   * `-stray`. Call this at startup, before the logs are used. Resolves to their names, as `topic-partition`. If some
+   * fail, the others are still processed before DiskError is thrown.
    */
-  async renameStrayLogs(isAssigned: (log: PartitionLog) => boolean): Promise<string[]> {
+  async renameStrayLogs(
+    isAssigned: (log: PartitionLog) => boolean,
+    hasMoved: (log: PartitionLog) => boolean = () => false,
+  ): Promise<string[]> {
     const { logger } = this.#options.world
     const strays = [...this.logs()].filter((log) => !isAssigned(log))
     for (const { topic, partition } of strays) this.losses.remove(`${topic}-${partition}`)
     await this.#deleter.closeAndRename(strays, {
       suffix: STRAY_DIR_SUFFIX,
+      labelOf: (log) => (hasMoved(log) ? MOVED_LABEL : ''),
       forgetsFirst: true,
       onRenamed: (_dir, path) =>
         logger.log('warn', 'a log is not in the cluster metadata; setting its directory aside', { dir: path }),
     })
     return strays.map(({ topic, partition }) => `${topic}-${partition}`)
+  }
+
+  /** The total size of a directory's strays, and those that were reassigned. Throws DiskError. */
+  async strays(dir: LogDir): Promise<{ readonly bytes: number; readonly moved: readonly MovedLog[] }> {
+    const { disk } = this.#options.world
+    const { truncatedRecords } = this.#context.resources.of(dir)
+    const found = await findStrayDirectories(disk, dir.path)
+    const moved = new Map<string, MovedLog>()
+    for (const { path } of found.filter((stray) => MovedLog.isAt(stray))) {
+      moved.set(path, this.#movedLogs.get(dir)?.get(path) ?? (await MovedLog.open(disk, truncatedRecords, path)))
+    }
+    this.#movedLogs.set(dir, moved)
+    return { bytes: found.reduce((sum, { bytes }) => sum + bytes, 0), moved: [...moved.values()] }
   }
 
   /** Replaces a damaged log with an empty one, and resolves to the `-stray` path of its files. Throws DiskError. */

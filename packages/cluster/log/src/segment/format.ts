@@ -22,7 +22,7 @@ export const PARTITION_METADATA_FILE = 'partition.metadata'
 
 export const DELETE_DIR_SUFFIX = '-delete'
 export const FUTURE_DIR_SUFFIX = '-future'
-/** The metadata does not assign this partition to the broker. The directory is kept until an operator removes it. */
+/** The metadata does not assign this partition to the broker. Only an operator removes it, except for a `MovedLog`. */
 export const STRAY_DIR_SUFFIX = '-stray'
 
 export const OFFSET_INDEX_ENTRY_SIZE = 8

@@ -136,6 +136,7 @@ export const METRIC_HELP: Readonly<Record<string, string>> = {
   ottla_disk_demotedreplicacount: 'Replicas that stay out of the ISR because their disk is slow',
   ottla_disk_flushlatencyms: 'Median flush latency over the last 30 seconds, or 0 without flushes',
   ottla_disk_slow: '1 while the disk is persistently slow',
+  ottla_disk_straybytes: 'The size of the directories that end in -stray',
   ottla_disk_unwrittenbytes: 'Appended bytes that are only in memory',
   ottla_disk_waitingrequests: 'Produce requests that wait because a log directory has too many unwritten bytes',
   ottla_follower_lag_records:

@@ -8,12 +8,12 @@ import {
   cleanerSettingsOf,
   DirectoryAssignments,
   isCordoned,
-  isReplicaOf,
   MetadataView,
   mayOpenLater,
   missingLogs,
   RecoveredPartitions,
   SelfFencing,
+  setStraysAside,
 } from '@ottla/broker'
 import { LogManager } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
@@ -119,7 +119,7 @@ export class NodeBroker {
     })
     replaceStorageCloser(() => closeLogs(logs, storage, broker, assignments?.hasUnreportedLoss === true))
     const { topics } = loader.image
-    const strays = await logs.renameStrayLogs((stored) => isReplicaOf(topics, config.nodeId, stored))
+    const strays = await setStraysAside(logs, topics, config.nodeId)
     await reportMissingSoleReplicas(broker, loader.image, strays)
     await compareDirectories(context, storage, logs, metadata)
     copyMetadata(context, storage, metadata)
@@ -190,6 +190,7 @@ export class NodeBroker {
     await failure.race(lifecycle.start())
     closers.add('cluster membership', () => this.#leave())
     this.logs.start(() => this.broker.brokerEpoch)
+    this.broker.strayLogs.start()
     void this.broker.replicas.waiting.openAll()
     const publisher = { name: 'cordoned directories', onMetadataUpdate: () => lifecycle.reportCordonedDirs() }
     loader.addPublisher(publisher)
