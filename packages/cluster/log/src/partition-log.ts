@@ -436,6 +436,11 @@ export class PartitionLog {
     return firstDirtyOffsetOf(this.#log)
   }
 
+  /** True if the last compaction has kept expired tombstones or markers because of `tombstoneRemovalOffset`. */
+  get keepsExpiredTombstones(): boolean {
+    return this.config.cleanupCompact && this.#compactor.keepsExpiredTombstones
+  }
+
   /** The part of the log that can be compacted now. null if there is none. Throws DiskError. */
   async cleanable(): Promise<CleanableRange | null> {
     return await findCleanable(this.#log)

@@ -84,7 +84,7 @@ export * from './records/index.ts'
 export { decodeRecoveryReport, encodeRecoveryReport, type RecoveryReport } from './recovery-report.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'
 export { decodeReplicaLogEnd, encodeReplicaLogEnd, type ReplicaLogEnd } from './replica-log-end.ts'
-export { DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
+export { COMPACTION_PROBLEM_TAG, DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
 export { requestsSafeShutdown, SAFE_SHUTDOWN_FIELD } from './safe-shutdown.ts'
 export { HIDDEN_TOPICS_TAG, SECURITY_CONTEXT_TAG } from './security-context.ts'
 export {

@@ -7,6 +7,7 @@ import {
   ApiVersionsRequestType,
   BALANCER_TAG,
   type BalancerStatus,
+  COMPACTION_PROBLEM_TAG,
   DAMAGE_TAG,
   type DescribeClusterRequest,
   DescribeClusterRequestType,
@@ -116,6 +117,8 @@ export interface LogDirectory {
     readonly dataLosses?: readonly DataLoss[]
     /** Why remote segments cannot be uploaded, verified or read. Only Ottla's brokers report it. */
     readonly tieringProblem?: string
+    /** Why this leader cannot remove expired tombstones. Only Ottla's brokers report it. */
+    readonly compactionProblem?: string
   })[]
 }
 
@@ -425,15 +428,18 @@ function conditionIn(tags: readonly UnknownTag[] | null): Pick<LogDirectory, 'is
 function problemsIn(tags: readonly UnknownTag[] | null): {
   damage?: string
   tieringProblem?: string
+  compactionProblem?: string
   dataLosses?: DataLoss[]
 } {
   const textOf = (wanted: number): string | undefined => tags?.find(({ tag }) => tag === wanted)?.data.toString()
   const damage = textOf(DAMAGE_TAG)
   const tieringProblem = textOf(TIERING_PROBLEM_TAG)
+  const compactionProblem = textOf(COMPACTION_PROBLEM_TAG)
   const dataLosses = decodeDataLosses(tags)
   return {
     ...(dataLosses.length > 0 && { dataLosses }),
     ...(damage !== undefined && { damage }),
     ...(tieringProblem !== undefined && { tieringProblem }),
+    ...(compactionProblem !== undefined && { compactionProblem }),
   }
 }

@@ -7,7 +7,8 @@
  * - The lag of a replica is the distance from its end to the high watermark. A leader has lag 0.
  * - A partition that moves to another directory is there too, as a future replica. Its lag is the number of records
  *   that the copy still needs.
- * - v2: tagged fields of Ottla's own name a replica's damage, its data losses and its tiered storage failures.
+ * - v2: tagged fields of Ottla's own name a replica's damage, its data losses, and what delays its compaction or
+ *   its tiered storage.
  *   Another one reports the speed of a directory: always to other brokers, and to clients if it is slow.
  *   A directory with strays also reports their size.
  *   A request with `PARTITION_TRAFFIC_TAG` also gets the client traffic of each replica.
@@ -20,6 +21,7 @@ import { isAllowedOnCluster } from '@ottla/dispatch'
 import type { LogDir, PartitionLog } from '@ottla/log'
 import { CORDONED_DIRECTORIES_SINCE } from '@ottla/metadata'
 import {
+  COMPACTION_PROBLEM_TAG,
   createDescribeLogDirsResponse,
   createDescribeLogDirsResponseDescribeLogDirsPartition,
   createDescribeLogDirsResponseDescribeLogDirsResult,
@@ -144,10 +146,11 @@ type DescribedPartition = DescribeLogDirsResponseDescribeLogDirsTopic['partition
 type TopicsByDir = Map<LogDir, Map<string, DescribeLogDirsResponseDescribeLogDirsTopic>>
 
 async function topicsByDir(
-  { replicas: { logs }, dataLosses, clock }: Broker,
+  { replicas, dataLosses, clock }: Broker,
   requested: ReadonlyMap<string, ReadonlySet<number>> | null,
   version: number,
 ): Promise<TopicsByDir> {
+  const { logs } = replicas
   const byDir: TopicsByDir = new Map()
   const isRequested = ({ topic, partition }: Pick<PartitionLog, 'topic' | 'partition'>): boolean =>
     requested === null || requested.get(topic)?.has(partition) === true
@@ -164,7 +167,9 @@ async function topicsByDir(
     // The log may have been moved, replaced or deleted since the list was taken.
     const [log, dir] = [logs.get(topic, partition), logs.dirOf(topic, partition)]
     if (log === null || dir === null) return
-    add(dir, topic, describePartition(log, dataLosses.reported(`${topic}-${partition}`), version))
+    const replica = log.topicId === null ? undefined : replicas.get(log.topicId, partition)
+    const tags = problemTags(log, dataLosses.reported(`${topic}-${partition}`), replica?.compactionProblem ?? null)
+    add(dir, topic, describePartition(log, version >= FIRST_FLEXIBLE_VERSION ? tags : null))
   })
   for (const { dir, topic, partition, copiedBytes, lag } of moving) {
     const copy = { partitionIndex: partition, partitionSize: copiedBytes, offsetLag: lag, isFutureKey: true }
@@ -173,23 +178,25 @@ async function topicsByDir(
   return byDir
 }
 
-function describePartition(log: PartitionLog, losses: readonly DataLoss[], version: number): DescribedPartition {
+function describePartition(log: PartitionLog, unknownTags: UnknownTag[] | null): DescribedPartition {
   return createDescribeLogDirsResponseDescribeLogDirsPartition({
     partitionIndex: log.partition,
     partitionSize: log.sizeInBytes,
     offsetLag: Math.max(0, log.highWatermark - log.endOffset),
-    unknownTags: version >= FIRST_FLEXIBLE_VERSION ? problemTags(log, losses) : null,
+    unknownTags,
   })
 }
 
 function problemTags(
   { damage, remote, straySegmentsProblem }: PartitionLog,
   losses: readonly DataLoss[],
+  compactionProblem: string | null,
 ): UnknownTag[] | null {
   const tags: UnknownTag[] = []
   if (damage !== null) tags.push({ tag: DAMAGE_TAG, data: Buffer.from(damage) })
   const tieringProblem = remote?.problem ?? straySegmentsProblem
   if (tieringProblem !== null) tags.push({ tag: TIERING_PROBLEM_TAG, data: Buffer.from(tieringProblem) })
+  if (compactionProblem !== null) tags.push({ tag: COMPACTION_PROBLEM_TAG, data: Buffer.from(compactionProblem) })
   if (losses.length > 0) tags.push(encodeDataLosses(losses))
   return tags.length === 0 ? null : tags
 }

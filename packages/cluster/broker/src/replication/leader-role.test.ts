@@ -10,7 +10,13 @@ const replicas = [1, 2, 3]
 async function setUp(isr = [1, 2]) {
   const disk = makeDisk()
   const log = await openLog(disk)
-  const role = lead(log, { replicas, isr }, () => 2).partition.leaderRole!
+  const role = lead(
+    log,
+    { replicas, isr },
+    () => 2,
+    undefined,
+    () => disk.clock.monotonic(),
+  ).partition.leaderRole!
   for (const value of ['a', 'b']) role.append(batch([value]), 'client', 1, null)
   await disk.clock.drive(log.flush())
   return { clock: disk.clock, log, role }
@@ -137,4 +143,18 @@ describe('below min.insync.replicas, with followers on full disks', () => {
     expect(done).toHaveBeenCalledExactlyOnceWith(ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND)
     expect(role.append(batch(['e']), 'client', ACKS_ALL, null)).toBe(ErrorCode.NOT_ENOUGH_REPLICAS)
   })
+})
+
+it('names a replica that delays the removal of tombstones only after it has been out of sync for long', async () => {
+  const { clock, log, role } = await setUp([1, 2, 3])
+  vi.spyOn(log, 'keepsExpiredTombstones', 'get').mockReturnValue(true)
+  vi.spyOn(log, 'firstDirtyOffset', 'get').mockReturnValue(2)
+  await clock.runFor(2 * log.config.deleteRetentionMs)
+  role.update(registration({ replicas, isr: [1, 2], partitionEpoch: 1 }))
+  await clock.runFor(log.config.deleteRetentionMs)
+  expect(role.replicasDelayingTombstoneRemoval).toEqual([])
+  await clock.runFor(1)
+  expect(role.replicasDelayingTombstoneRemoval).toEqual([3])
+  role.updateFollowerCleanedOffset(3, 2)
+  expect(role.replicasDelayingTombstoneRemoval).toEqual([])
 })

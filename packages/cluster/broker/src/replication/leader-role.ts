@@ -47,6 +47,8 @@ export class LeaderRole {
   /** Each follower's log start offset, from its last fetch. */
   readonly #followerLogStarts = new Map<number, number>()
   readonly #followerCleanedOffsets = new Map<number, number>()
+  /** When each replica outside the ISR left it, or when this role began. */
+  #outOfSyncSinceMs = new Map<number, number>()
   readonly #unsubscribe: readonly (() => void)[]
   #ended = false
 
@@ -56,6 +58,7 @@ export class LeaderRole {
     this.#registration = registration
     this.isr = new InSyncReplicas(options.brokerId, options.rules, registration)
     this.#beginEpoch()
+    this.#trackOutOfSyncReplicas()
     this.#unsubscribe = [
       this.#log.onStored(() => this.#advance()),
       this.#log.onWritten(() => {
@@ -82,6 +85,7 @@ export class LeaderRole {
     this.#registration = registration
     this.isr.update(registration)
     if (isNewEpoch) this.#beginEpoch()
+    this.#trackOutOfSyncReplicas()
     this.#advance()
   }
 
@@ -150,6 +154,17 @@ export class LeaderRole {
   get minCleanedOffset(): number {
     const others = this.#registration.replicas.filter((id) => id !== this.#options.brokerId)
     return Math.min(this.#log.firstDirtyOffset, minOf(others.map((id) => this.#followerCleanedOffsets.get(id) ?? 0)))
+  }
+
+  /** The replicas for which expired tombstones are kept, and that have been out of sync for `delete.retention.ms`. */
+  get replicasDelayingTombstoneRemoval(): number[] {
+    if (!this.#log.keepsExpiredTombstones) return []
+    const { firstDirtyOffset, config } = this.#log
+    const nowMs = this.#options.rules.now()
+    return [...this.#outOfSyncSinceMs]
+      .filter(([, sinceMs]) => nowMs - sinceMs > config.deleteRetentionMs)
+      .map(([id]) => id)
+      .filter((id) => (this.#followerCleanedOffsets.get(id) ?? 0) < firstDirtyOffset)
   }
 
   /** Proposes removing lagging followers from the ISR, and returns their ids. */
@@ -244,6 +259,13 @@ export class LeaderRole {
 
   #requiredReplicas(): number {
     return Math.min(this.#options.minInsyncReplicas(), this.#registration.replicas.length)
+  }
+
+  #trackOutOfSyncReplicas(): void {
+    const { replicas, isr, addingReplicas } = this.#registration
+    const outOfSync = replicas.filter((id) => !isr.includes(id) && !addingReplicas.includes(id))
+    const nowMs = this.#options.rules.now()
+    this.#outOfSyncSinceMs = new Map(outOfSync.map((id) => [id, this.#outOfSyncSinceMs.get(id) ?? nowMs]))
   }
 
   #beginEpoch(): void {

@@ -162,6 +162,15 @@ export class Partition {
     return this.isLeader && this.#registration.isr.length < this.#registration.replicas.length
   }
 
+  /** Why this leader cannot remove expired tombstones, with the remedy. null unless that has lasted for long. */
+  get compactionProblem(): string | null {
+    const ids = this.#leader?.replicasDelayingTombstoneRemoval ?? []
+    if (ids.length === 0) return null
+    const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
+    const remedy = 'Bring the replica back in sync, or reassign the partition without it until its broker has restarted'
+    return `keeps expired tombstones for ${brokers}. ${remedy}`
+  }
+
   becomeLeader(registration: PartitionRegistration): void {
     const { log } = this
     assert(registration.leader === this.#options.brokerId, 'the registration names this broker as the leader')

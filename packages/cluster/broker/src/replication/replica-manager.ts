@@ -62,6 +62,8 @@ export class ReplicaManager {
   readonly #metrics: ReplicaMetrics
   readonly #summarizer: LogSummarizer
   readonly #byTopicId = new Map<Uuid, Map<number, Partition>>()
+  /** The partitions whose `compactionProblem` has been logged. */
+  readonly #delayedCompactions = new WeakSet<Partition>()
   /** The periodic check for lagging followers. null until this broker leads a replicated partition. */
   #lagCheck: Timer | null = null
   /** Ends with the last deletion, and never rejects. No log may be opened or replaced before: it could share a name. */
@@ -268,7 +270,9 @@ export class ReplicaManager {
     const { clock, rules } = this.#options
     return new Scheduler(this.#options).every('follower lag check', rules.lagTimeMaxMs / 2, () =>
       TimeSlicer.of(clock).forEach(this.all(), (partition) => {
-        if (partition.isLeader && partition.registration.replicas.length > 1) this.#checkLag(partition)
+        if (!partition.isLeader || partition.registration.replicas.length === 1) return
+        this.#checkLag(partition)
+        this.#checkCompaction(partition)
       }),
     )
   }
@@ -288,6 +292,15 @@ export class ReplicaManager {
         maxLagMs: rules.lagTimeMaxMs,
       })
     }
+  }
+
+  #checkCompaction(partition: Partition): void {
+    const { topic, index, compactionProblem: reason } = partition
+    if (reason === null) return void this.#delayedCompactions.delete(partition)
+    if (this.#delayedCompactions.has(partition)) return
+    this.#delayedCompactions.add(partition)
+    const message = 'a compacted partition grows while a replica is out of sync'
+    this.#summarizer.wrap(this.#options.logger).log('warn', message, { topic, partition: index, reason })
   }
 
   async #getOrCreatePartition({ topic, topicId, partition: index, registration }: LocalPartition): Promise<Partition> {

@@ -44,9 +44,15 @@ export class BatchFilter {
   readonly #retained = new RecordRanges()
   /** Aborted transactions whose markers were read since the last `takeAborted`. */
   #aborted: AbortedTransaction[] = []
+  #keepsExpiredTombstones = false
 
   constructor(options: BatchFilterOptions) {
     this.#options = options
+  }
+
+  /** True if a tombstone or marker has outlived `delete.retention.ms`, and stays only for another replica. */
+  get keepsExpiredTombstones(): boolean {
+    return this.#keepsExpiredTombstones
   }
 
   /** The entries for the transaction index of the batches since the last call. */
@@ -88,9 +94,10 @@ export class BatchFilter {
   #hasExpired(buffer: Buffer, position: number): boolean {
     const { nowMs, tombstoneRemovalOffset } = this.#options
     const horizonMs = batchDeleteHorizonMs(buffer, position)
-    return (
-      horizonMs !== NO_TIMESTAMP && nowMs >= horizonMs && batchLastOffset(buffer, position) < tombstoneRemovalOffset
-    )
+    if (horizonMs === NO_TIMESTAMP || nowMs < horizonMs) return false
+    if (batchLastOffset(buffer, position) < tombstoneRemovalOffset) return true
+    this.#keepsExpiredTombstones = true
+    return false
   }
 
   #withHorizon(buffer: Buffer, position: number): Buffer {

@@ -36,6 +36,8 @@ export interface CompactionResult {
   readonly bytesWritten: number
   /** The utilization of the offset map, from 0 to 1. */
   readonly mapUtilization: number
+  /** See `BatchFilter`. */
+  readonly keepsExpiredTombstones: boolean
 }
 
 /** The log was closed or changed. The compaction can be repeated later. */
@@ -88,7 +90,12 @@ export class Compaction {
       for (const group of groupSegments(segments, log.config)) await this.#clean(group, filter)
       if (this.#isAborted()) return null
       log.offsets.markCleaned(end)
-      return { bytesRead: this.#bytesRead, bytesWritten: this.#bytesWritten, mapUtilization: offsets.utilization }
+      return {
+        bytesRead: this.#bytesRead,
+        bytesWritten: this.#bytesWritten,
+        mapUtilization: offsets.utilization,
+        keepsExpiredTombstones: filter.keepsExpiredTombstones,
+      }
     } catch (error) {
       // A read fails if retention or the partition's deletion has removed the file.
       const isChanged =

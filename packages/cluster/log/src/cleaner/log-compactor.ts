@@ -11,6 +11,7 @@ export class LogCompactor {
   readonly #log: LogCore
   readonly #writer: LogWriter
   #ended: Promise<void> | null = null
+  #keepsExpiredTombstones = false
 
   constructor(log: LogCore, writer: LogWriter) {
     this.#log = log
@@ -22,6 +23,11 @@ export class LogCompactor {
     return this.#ended
   }
 
+  /** As of the last completed compaction. */
+  get keepsExpiredTombstones(): boolean {
+    return this.#keepsExpiredTombstones
+  }
+
   async compact(
     cleanable: CleanableRange,
     options: CompactionOptions,
@@ -31,7 +37,9 @@ export class LogCompactor {
     const running = new Compaction(log, this.#writer, cleanable, options).run(tombstoneRemovalOffset)
     this.#ended = running.then(noop, noop)
     try {
-      return await running
+      const result = await running
+      if (result !== null) this.#keepsExpiredTombstones = result.keepsExpiredTombstones
+      return result
     } catch (error) {
       if (error instanceof DiskError) log.onDiskError(error)
       throw error

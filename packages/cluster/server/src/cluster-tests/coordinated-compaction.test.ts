@@ -1,4 +1,5 @@
 /** Tombstones and transaction markers outlive `delete.retention.ms` until every replica has compacted past them. */
+import { checkHealth } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { Scene } from './clients/scene.test-support.ts'
 
@@ -96,5 +97,40 @@ it('keeps a tombstone while an in-sync replica, from which a new one could copy,
   expect(await read()).toEqual(['deleted=null'])
   await clock.runFor(30_000)
   await churn()
+  expect(await read()).toEqual([])
+})
+
+it('reports the absent replica for which expired tombstones are kept, until it has returned', async () => {
+  const { cluster, clock, kafka, admin, send, churn } = await setUp()
+  const reported = async () =>
+    (await clock.drive(checkHealth(kafka.engine, admin))).filter(({ problem }) => problem === 'tombstones kept')
+  await cluster.stop(3)
+  await churn()
+  expect(await reported()).toEqual([])
+  await send('deleted', null)
+  await churn()
+  const problems = await reported()
+  expect(problems).toMatchObject([{ subject: `${TOPIC}-0` }])
+  expect(problems[0]!.details).toContain('for broker 3')
+  await clock.drive(cluster.start(3))
+  await cluster.until(() => cluster.isInSync(TOPIC))
+  expect(await reported()).toEqual([])
+})
+
+it('resumes the removal once the absent replica is reassigned, and copies it afresh when it is added again', async () => {
+  const { cluster, clock, admin, send, churn, read, electThird } = await setUp()
+  const reassign = async (replicas: number[]): Promise<void> => {
+    await clock.drive(admin.replicas.reassign({ topic: TOPIC, partition: 0, replicas }))
+    await clock.runFor(2000)
+  }
+  await send('deleted', 'old')
+  await cluster.stop(3)
+  await send('deleted', null)
+  await reassign([1, 2])
+  await churn()
+  expect(await read()).toEqual([])
+  await clock.drive(cluster.start(3))
+  await reassign([3, 1, 2])
+  await electThird()
   expect(await read()).toEqual([])
 })
