@@ -35,7 +35,7 @@ const COMMON_DISASTERS = [
   'outage-flipped-bit',
   'outage-lost-writes',
 ] as const
-/** Drawn separately, so that the other disasters keep their seeds. `slow-voter` runs only on request. */
+/** Drawn separately, so that the other disasters keep their seeds. */
 const OTHER_DISASTERS = ['all-disks-full', 'slow-voter'] as const
 export type Disaster = (typeof COMMON_DISASTERS)[number] | (typeof OTHER_DISASTERS)[number]
 const DISASTERS: readonly Disaster[] = [...COMMON_DISASTERS, ...OTHER_DISASTERS]
@@ -90,6 +90,7 @@ export function drawSwarm(seed: number): Swarm {
   const disaster = random.fork('disaster').pick(COMMON_DISASTERS)
   if (random.fork('has disaster').chance(0.6)) faults.add(disaster)
   else if (random.fork('all disks full').chance(0.25)) faults.add('all-disks-full')
+  else if (random.fork('slow voter').chance(0.25)) faults.add('slow-voter')
   const shape = random.fork('shape').pick(['1', '1', '1', '3', '3+2', '3+3'] as const)
   const brokers = hostsOf(shape, 'broker').length
   return {

@@ -118,7 +118,8 @@ function completedTargets(request: PartitionChangeRequest): Targets {
 
 /**
  * While the ISR is smaller than min.insync.replicas, replicas that leave it stay eligible. The high watermark does not
- * move in this time, so they have all committed records. A replica that a reassignment removes loses its log.
+ * pass their logs in this time, so they have all committed records. A replica that a reassignment removes loses its
+ * log.
  */
 function populateElr(request: PartitionChangeRequest, target: Targets): void {
   if (target.isr.length >= request.minIsr) {
