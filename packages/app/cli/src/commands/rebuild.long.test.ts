@@ -163,8 +163,9 @@ it.for(['plain', 'transactional'])('does not clear the records of another %s pro
   await create(`${id}.in`, 'a')
   await create(`${id}.out`, '', { compact: true })
   await start(id, (builder) => builder.stream(numbers(`${id}.in`)).to(numbers(`${id}.out`))).caughtUp()
-  if (id === 'plain') await send(`${id}.out`, 'z')
-  else {
+  if (id === 'plain') {
+    await send(`${id}.out`, 'z')
+  } else {
     await using producer = kafka.producer({ transactionalId: 'importer' })
     await producer.transact((transaction) => transaction.send(numbers(`${id}.out`), { key: 'z', value: 1 }))
   }
