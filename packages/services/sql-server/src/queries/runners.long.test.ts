@@ -69,9 +69,15 @@ it('shows why a query has failed, and tries it again', async () => {
   expect(await queriesOf(sql)).toMatchObject([{ state: 'ERROR', error: expect.stringContaining('offset 1') as string }])
   await kafka.admin().topics.deleteRecords([{ topic: 'raw', partition: 0, offset: 2 }])
   await producer.send('raw', { value: '{"n":3}' })
+  const lost = { state: 'ERROR', error: expect.stringContaining('ottla group reset') as string }
+  await vi.waitFor(async () => expect(await queriesOf(sql)).toMatchObject([lost]), SOON)
+  const [query] = await queriesOf(sql)
+  const skipped = [{ topic: 'raw', partition: 0, offset: 2 }]
+  await vi.waitFor(() => kafka.admin().groups.commit(query!.applicationId, skipped), SOON)
   await vi.waitFor(async () => expect(await queriesOf(sql)).toMatchObject([{ state: 'RUNNING', error: null }]), SOON)
+  await sql.caughtUp()
   expect(await rowsOf(sql, 'select n from doubled')).toEqual([{ n: 2 }, { n: 6 }])
-}, 60_000)
+})
 
 it('combines the changes of a key only with a record cache', async () => {
   const { sql, kafka } = await setUp()
