@@ -14,6 +14,7 @@ import {
 import { broker, describeQuorum, type Engine, findHangingTransactions, topicInfo } from '@ottla/client/internal'
 import { hasHiddenTopics } from '@ottla/client/moves'
 import { describeLostOffsets, ErrorCode, MetadataRequestType, type OpenTransaction } from '@ottla/protocol'
+import { type OutOfSyncReplica, OutOfSyncReplicas } from './out-of-sync.ts'
 
 export interface HealthProblem {
   readonly kind: 'controller' | 'broker' | 'directory' | 'partition'
@@ -23,6 +24,8 @@ export interface HealthProblem {
   readonly problem: string
   /** An explanation and a remedy. */
   readonly details: string
+  /** Only for `no leader` and `under-replicated`. */
+  readonly outOfSync?: readonly OutOfSyncReplica[]
 }
 
 type OnSkipped = (check: string, errorName: string) => void
@@ -170,9 +173,11 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
     engine,
     responding.map(({ id }) => id),
   )
+  const listed = reports.flatMap(({ directories }) => (directories instanceof KafkaError ? [] : directories))
+  const outOfSync = new OutOfSyncReplicas(listed, running)
   return [
     ...problems,
-    ...infos.flatMap((info) => partitionProblems(info, running)),
+    ...infos.flatMap((info) => partitionProblems(info, outOfSync)),
     ...hanging.map(hangingTransactionProblem),
   ]
 }
@@ -279,26 +284,18 @@ function brokerProblem(id: number, problem: string, details: string): HealthProb
   return { kind: 'broker', subject: `broker ${id}`, problem, details }
 }
 
-/** Describes offline replicas on live brokers, with a leading space. Empty if there are none. */
-export function offlineReplicasText(partitions: TopicInfo['partitions'], running: readonly number[]): string {
-  const ids = running.filter((id) => partitions.some(({ offline }) => offline.includes(id)))
-  if (ids.length === 0) return ''
-  const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
-  return ` On ${brokers}, a replica is being rebuilt, is damaged, awaits comparison with another one after a crash, or is on a full, slow or offline disk.`
-}
-
-function partitionProblems({ name, partitions }: TopicInfo, running: readonly number[]): HealthProblem[] {
+function partitionProblems({ name, partitions }: TopicInfo, outOfSync: OutOfSyncReplicas): HealthProblem[] {
   return partitions
     .filter(({ leader, isr, replicas }) => leader < 0 || isr.length < replicas.length)
     .map((partition) => {
       const { index, leader, isr, replicas } = partition
-      const reason = offlineReplicasText([partition], running)
       const state = `is assigned to ${replicas.length === 1 ? 'broker' : 'brokers'} ${replicas.join(',')}. In sync: ${isr.join(',') || 'none'}`
       return {
         kind: 'partition',
         subject: `${name}-${index}`,
         problem: leader < 0 ? 'no leader' : 'under-replicated',
-        details: reason === '' ? state : `${state}.${reason.slice(0, -1)}`,
+        details: [state, ...outOfSync.explain(name, [partition])].join('. '),
+        outOfSync: outOfSync.of(name, partition),
       }
     })
 }

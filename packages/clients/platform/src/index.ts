@@ -34,7 +34,6 @@ export {
   directoryProblems,
   type HealthProblem,
   isCaughtUp,
-  offlineReplicasText,
   probeQuorum,
   probeTransactions,
   quorumProblems,
@@ -71,6 +70,7 @@ export { matchesSourceBatch } from './mirrors/same-batch.ts'
 export { type MirrorPartitionStatus, type MirrorSettings, type MirrorStatus } from './mirrors/status.ts'
 export { comparePartition } from './mirrors/verify.ts'
 export { wholeBatches } from './mirrors/whole-batches.ts'
+export { OutOfSyncReplicas } from './out-of-sync.ts'
 export { RECORD_OVERHEAD_BYTES, sizeOfRecord, sizeOfRecords } from './record-size.ts'
 /** @internal Its types would pull the whole schema package into those of `ottla/mirroring`. */
 export { RegistryFallback } from './registry-fallback.ts'

@@ -49,6 +49,7 @@ import { AlterPartitionManager } from './replication/alter-partition-manager.ts'
 import { createReplicationContext } from './replication/context.ts'
 import { DataLossMonitor } from './replication/data-loss-monitor.ts'
 import type { Partition } from './replication/partition.ts'
+import { conditionSamples } from './replication/replica-conditions.ts'
 import { ReplicaFetchers } from './replication/replica-fetchers.ts'
 import { ReplicaManager, type ReplicaManagerOptions } from './replication/replica-manager.ts'
 import { SlowDisks } from './replication/slow-disks.ts'
@@ -360,6 +361,7 @@ export class Broker implements MetadataPublisher {
     const group = { group: 'kafka.server', type: 'broker-metadata-metrics' }
     metrics.gauge({ ...group, name: 'metadata-apply-error-count' }, () => this.#applyErrors)
     metrics.gauge({ ...group, name: 'last-applied-record-offset' }, () => this.metadata.appliedOffset)
+    metrics.source(() => conditionSamples(this))
     addTopPartitionMetrics(metrics, this.replicas, this.clock)
   }
 }

@@ -9,6 +9,8 @@ import type { ControllerState } from './state.ts'
 
 export interface Cause {
   readonly reason: string
+  /** Replaces `reason` for individual partition changes. */
+  readonly reasons?: ReadonlyMap<MetadataRecord, string>
   /** A failure makes warnings of fenced brokers and offline partitions, which are routine during a shutdown. */
   readonly isFailure?: boolean
 }
@@ -20,7 +22,8 @@ export function describeChanges(state: ControllerState, records: readonly Metada
   const lines = records.flatMap((entry) => brokerLines(entry, cause))
   for (const entry of records) {
     if (entry.type !== 'PartitionChangeRecord') continue
-    for (const line of partitionLines(state, entry.record, cause)) lines.push(line)
+    const reason = cause.reasons?.get(entry) ?? cause.reason
+    for (const line of partitionLines(state, entry.record, { ...cause, reason })) lines.push(line)
   }
   return lines
 }

@@ -283,10 +283,9 @@ export class ControllerShard implements Shard<MetadataRecord> {
   }
 
   assignReplicasToDirs(request: AssignReplicasToDirsRequest): ControllerResult<AssignReplicasToDirsResponse> {
-    const { records, response } = this.#directories.assign(request)
-    return this.#logged(records, response, {
-      reason: `broker ${request.brokerId} reported a lost, slow or recovered replica; see its log`,
-    })
+    const { reasons, response } = this.#directories.assign(request)
+    const reason = `broker ${request.brokerId} reported its replicas`
+    return this.#logged([...reasons.keys()], response, { reason, reasons })
   }
 
   registerBroker(request: BrokerRegistrationRequest): ControllerResult<BrokerRegistrationResponse> {

@@ -83,6 +83,12 @@ export {
 export * from './records/index.ts'
 export { decodeRecoveryReport, encodeRecoveryReport, type RecoveryReport } from './recovery-report.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'
+export {
+  decodeReplicaCondition,
+  encodeReplicaCondition,
+  REPLICA_CONDITIONS,
+  type ReplicaCondition,
+} from './replica-condition.ts'
 export { decodeReplicaLogEnd, encodeReplicaLogEnd, type ReplicaLogEnd } from './replica-log-end.ts'
 export { COMPACTION_PROBLEM_TAG, DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
 export { requestsSafeShutdown, SAFE_SHUTDOWN_FIELD } from './safe-shutdown.ts'

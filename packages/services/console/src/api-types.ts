@@ -223,6 +223,21 @@ export interface PartitionRow {
   readonly replicas: readonly number[]
   /** The in-sync replicas (ISR). */
   readonly inSync: readonly number[]
+  /** The other replicas, or all if there is no leader. */
+  readonly outOfSync: readonly {
+    readonly brokerId: number
+    /** `down` if the broker does not run. null if it has declared no condition, as with Apache Kafka. */
+    readonly condition:
+      | 'lagging'
+      | 'slow'
+      | 'unverified'
+      | 'rebuilding'
+      | 'full'
+      | 'damaged'
+      | 'offline'
+      | 'down'
+      | null
+  }[]
   /** The first offset, and the offset of the next record. null if the leader does not respond. */
   readonly start: Int64 | null
   readonly end: Int64 | null

@@ -139,9 +139,11 @@ const MAX_PARTITION_ROWS = 10
 
 /** Many partitions of one topic with the same problem must not push the cause off the screen. */
 export function collapseProblems(problems: readonly HealthProblem[]): HealthProblem[] {
-  const groups = Map.groupBy(problems, (problem) =>
-    problem.kind === 'partition' ? `${problem.subject.replace(/\d+$/, '')} ${problem.problem}` : problem,
-  )
+  const groups = Map.groupBy(problems, (problem) => {
+    if (problem.kind !== 'partition') return problem
+    const conditions = [...new Set(problem.outOfSync?.map(({ condition }) => condition))].sort()
+    return `${problem.subject.replace(/\d+$/, '')} ${problem.problem} ${conditions.join()}`
+  })
   return [...groups.values()].flatMap((group) => {
     if (group.length <= MAX_PARTITION_ROWS) return group
     const first = group[0]!

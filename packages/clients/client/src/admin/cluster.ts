@@ -20,6 +20,7 @@ import {
   decodeDataLosses,
   decodeDiskSpeed,
   decodeOffsetTag,
+  decodeReplicaCondition,
   ErrorCode,
   HIDDEN_TOPICS_TAG,
   MetadataRequestType,
@@ -111,6 +112,8 @@ export interface LogDirectory {
     readonly lag: number
     /** True for the new copy while the replica moves to another directory. */
     readonly isFuture: boolean
+    /** Absent if the replica is healthy. Only Ottla's brokers report it. */
+    readonly condition?: 'lagging' | 'slow' | 'unverified' | 'rebuilding' | 'full' | 'damaged' | 'offline'
     /** The damage that the broker has found in this replica. Only Ottla's brokers report it. */
     readonly damage?: string
     /** The losses that no operator has accepted yet: see `acceptDataLoss`. Only Ottla's brokers report them. */
@@ -425,18 +428,15 @@ function conditionIn(tags: readonly UnknownTag[] | null): Pick<LogDirectory, 'is
   }
 }
 
-function problemsIn(tags: readonly UnknownTag[] | null): {
-  damage?: string
-  tieringProblem?: string
-  compactionProblem?: string
-  dataLosses?: DataLoss[]
-} {
+function problemsIn(tags: readonly UnknownTag[] | null): Partial<LogDirectory['replicas'][number]> {
   const textOf = (wanted: number): string | undefined => tags?.find(({ tag }) => tag === wanted)?.data.toString()
+  const condition = decodeReplicaCondition(tags)
   const damage = textOf(DAMAGE_TAG)
   const tieringProblem = textOf(TIERING_PROBLEM_TAG)
   const compactionProblem = textOf(COMPACTION_PROBLEM_TAG)
   const dataLosses = decodeDataLosses(tags)
   return {
+    ...(condition !== null && condition !== 'healthy' && { condition }),
     ...(dataLosses.length > 0 && { dataLosses }),
     ...(damage !== undefined && { damage }),
     ...(tieringProblem !== undefined && { tieringProblem }),

@@ -7,8 +7,8 @@
  * - The lag of a replica is the distance from its end to the high watermark. A leader has lag 0.
  * - A partition that moves to another directory is there too, as a future replica. Its lag is the number of records
  *   that the copy still needs.
- * - v2: tagged fields of Ottla's own name a replica's damage, its data losses, and what delays its compaction or
- *   its tiered storage.
+ * - v2: tagged fields of Ottla's own name a replica's condition, its damage, its data losses, and what delays its
+ *   compaction or its tiered storage.
  *   Another one reports the speed of a directory: always to other brokers, and to clients if it is slow.
  *   A directory with strays also reports their size.
  *   A request with `PARTITION_TRAFFIC_TAG` also gets the client traffic of each replica.
@@ -39,6 +39,7 @@ import {
   encodeDiskSpeed,
   encodeOffsetTag,
   encodePartitionTraffic,
+  encodeReplicaCondition,
   PARTITION_TRAFFIC_TAG,
   STRAY_BYTES_TAG,
   TIERING_PROBLEM_TAG,
@@ -48,6 +49,7 @@ import type { Broker } from '../broker.ts'
 import { PEER_CLIENT_ID_PREFIX } from '../cluster/broker-peers.ts'
 import { type AnyHandler, type Call, handler, withOpenLogs } from '../handler.ts'
 import { isCordoned } from '../replication/cordoned-dirs.ts'
+import { conditionOf } from '../replication/replica-conditions.ts'
 
 const FIRST_FLEXIBLE_VERSION = 2
 
@@ -146,10 +148,11 @@ type DescribedPartition = DescribeLogDirsResponseDescribeLogDirsTopic['partition
 type TopicsByDir = Map<LogDir, Map<string, DescribeLogDirsResponseDescribeLogDirsTopic>>
 
 async function topicsByDir(
-  { replicas, dataLosses, clock }: Broker,
+  broker: Broker,
   requested: ReadonlyMap<string, ReadonlySet<number>> | null,
   version: number,
 ): Promise<TopicsByDir> {
+  const { replicas, dataLosses, clock } = broker
   const { logs } = replicas
   const byDir: TopicsByDir = new Map()
   const isRequested = ({ topic, partition }: Pick<PartitionLog, 'topic' | 'partition'>): boolean =>
@@ -169,7 +172,9 @@ async function topicsByDir(
     if (log === null || dir === null) return
     const replica = log.topicId === null ? undefined : replicas.get(log.topicId, partition)
     const tags = problemTags(log, dataLosses.reported(`${topic}-${partition}`), replica?.compactionProblem ?? null)
-    add(dir, topic, describePartition(log, version >= FIRST_FLEXIBLE_VERSION ? tags : null))
+    const condition = replica === undefined ? 'healthy' : conditionOf(broker, replica)
+    if (condition !== 'healthy') tags.push(encodeReplicaCondition(condition))
+    add(dir, topic, describePartition(log, version >= FIRST_FLEXIBLE_VERSION && tags.length > 0 ? tags : null))
   })
   for (const { dir, topic, partition, copiedBytes, lag } of moving) {
     const copy = { partitionIndex: partition, partitionSize: copiedBytes, offsetLag: lag, isFutureKey: true }
@@ -191,12 +196,12 @@ function problemTags(
   { damage, remote, straySegmentsProblem }: PartitionLog,
   losses: readonly DataLoss[],
   compactionProblem: string | null,
-): UnknownTag[] | null {
+): UnknownTag[] {
   const tags: UnknownTag[] = []
   if (damage !== null) tags.push({ tag: DAMAGE_TAG, data: Buffer.from(damage) })
   const tieringProblem = remote?.problem ?? straySegmentsProblem
   if (tieringProblem !== null) tags.push({ tag: TIERING_PROBLEM_TAG, data: Buffer.from(tieringProblem) })
   if (compactionProblem !== null) tags.push({ tag: COMPACTION_PROBLEM_TAG, data: Buffer.from(compactionProblem) })
   if (losses.length > 0) tags.push(encodeDataLosses(losses))
-  return tags.length === 0 ? null : tags
+  return tags
 }

@@ -7,7 +7,12 @@ import {
   type PartitionRegistration,
   type TopicsDelta,
 } from '@ottla/metadata'
-import { type AssignReplicasToDirsRequest, ErrorCode, encodeReplicaLogEnd } from '@ottla/protocol'
+import {
+  type AssignReplicasToDirsRequest,
+  ErrorCode,
+  encodeReplicaCondition,
+  encodeReplicaLogEnd,
+} from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { TestNode } from '../handler.test-support.ts'
 import { append, makeTopic, partitionOf } from '../topics.test-support.ts'
@@ -124,10 +129,12 @@ it('reports an empty log on a new disk as incomplete', async () => {
 it('reports the checkpointed end of an unreadable log, so that a shorter one does not look complete', async () => {
   const t = await setUp(OWN)
   vi.spyOn(t.log, 'state', 'get').mockReturnValue('corrupt')
+  vi.spyOn(t.log, 'damage', 'get').mockReturnValue('a missing segment')
   vi.spyOn(t.node.broker.replicas.logs, 'knownEndOffset').mockReturnValue(50)
   await t.register()
   expect(t.lastTags()).toEqual([
     encodeReplicaLogEnd({ currentLeaderEpoch: EPOCH, lastEpoch: 0, endOffset: 50, waitedMs: 0 }),
+    encodeReplicaCondition('damaged'),
   ])
 })
 

@@ -21,12 +21,14 @@ import {
   createAssignReplicasToDirsRequestDirectoryData,
   createAssignReplicasToDirsRequestPartitionData,
   createAssignReplicasToDirsRequestTopicData,
+  encodeReplicaCondition,
   encodeReplicaLogEnd,
   type UnknownTag,
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { ControllerReport, type Reporter } from './controller-report.ts'
 import type { Partition } from './partition.ts'
+import { conditionOf } from './replica-conditions.ts'
 import { healthOf, type LocalReplica } from './replica-health.ts'
 import { ReplicaRepairs } from './replica-repairs.ts'
 
@@ -183,14 +185,17 @@ export class DirectoryAssignments implements MetadataPublisher {
     void this.#report.report(partitions)
   }
 
-  /** Sent with every report: without the tag, the controller would put an unverified replica online. */
-  #logEndTags(replica: Partition): UnknownTag[] | null {
+  /** Every report has the log end: without it, the controller would put an unverified replica online. */
+  #tags(replica: Partition, directory: Uuid): UnknownTag[] | null {
     const { topic, index, registration, log, leaderEpoch } = replica
     if (log === null || registration.replicas.length === 1) return null
     const endOffset = log.state === 'corrupt' ? this.#broker.replicas.logs.knownEndOffset(topic, index) : log.endOffset
     const lastEpoch = log.epochForOffset(Math.max(endOffset - 1, log.logStartOffset))
     const waitedMs = this.#waitedMs(replica)
-    return [encodeReplicaLogEnd({ currentLeaderEpoch: leaderEpoch, lastEpoch, endOffset, waitedMs })]
+    const logEnd = encodeReplicaLogEnd({ currentLeaderEpoch: leaderEpoch, lastEpoch, endOffset, waitedMs })
+    return directory === DIRECTORY_LOST
+      ? [logEnd, encodeReplicaCondition(conditionOf(this.#broker, replica))]
+      : [logEnd]
   }
 
   #waitedMs(replica: Partition): number {
@@ -223,7 +228,7 @@ export class DirectoryAssignments implements MetadataPublisher {
       directories: metadata.image.cluster.broker(id)?.directories ?? [],
       minInsyncReplicas: metadata.topicConfig(topic).minInsyncReplicas,
       isElrEnabled: metadata.image.features.isElrEnabled,
-      condition: conditionOf(log),
+      logState: logStateOf(log),
       isNew: log.endOffset === 0,
       wasMissing: this.#missingAtStartup.size > 0 && this.#missingAtStartup.has(replica.name),
     }
@@ -239,7 +244,7 @@ export class DirectoryAssignments implements MetadataPublisher {
           partitions: list.map((replica) =>
             createAssignReplicasToDirsRequestPartitionData({
               partitionIndex: replica.index,
-              unknownTags: this.#logEndTags(replica),
+              unknownTags: this.#tags(replica, id),
             }),
           ),
         }),
@@ -250,7 +255,7 @@ export class DirectoryAssignments implements MetadataPublisher {
   }
 }
 
-function conditionOf({ state, damage }: PartitionLog): LocalReplica['condition'] {
+function logStateOf({ state, damage }: PartitionLog): LocalReplica['logState'] {
   if (state === 'corrupt') return 'unreadable'
   if (damage !== null) return 'damaged'
   return state === 'full' ? 'full' : 'good'

@@ -20,7 +20,7 @@ function health(partition: Partial<PartitionRegistration>, facts: Partial<LocalR
     directories: [OWN],
     minInsyncReplicas: 1,
     isElrEnabled: true,
-    condition: 'good',
+    logState: 'good',
     isNew: false,
     wasMissing: false,
     ...facts,
@@ -94,7 +94,7 @@ describe('a replica without its records', () => {
 describe('a degraded replica, with min.insync.replicas=2', () => {
   const lostPeer = [OWN, DIRECTORY_LOST, OTHER]
 
-  it.for<[LocalReplica['condition'], string, string, Partial<PartitionRegistration>]>([
+  it.for<[LocalReplica['logState'], string, string, Partial<PartitionRegistration>]>([
     ['unreadable', 'lost', 'even as the last ISR member', { leader: 1, isr: [1] }],
     ['damaged', 'online', 'as the last ISR member', { leader: 1, isr: [1] }],
     ['damaged', 'lost', 'as a leader with a follower', { leader: 1, isr: [1, 2] }],
@@ -106,13 +106,13 @@ describe('a degraded replica, with min.insync.replicas=2', () => {
     ['damaged', 'lost', 'if another replica is eligible', { elr: [1, 2] }],
     ['full', 'online', 'if another replica is eligible', { elr: [1, 2] }],
     ['damaged', 'online', 'if the other eligible replica is lost', { elr: [1, 2], directories: lostPeer }],
-  ])('that is %s is %s %s', ([condition, expected, , partition]) => {
+  ])('that is %s is %s %s', ([logState, expected, , partition]) => {
     const directories = [OWN, OTHER, OTHER]
-    expect(health({ directories, ...partition }, { condition, minInsyncReplicas: 2 })).toBe(expected)
+    expect(health({ directories, ...partition }, { logState, minInsyncReplicas: 2 })).toBe(expected)
   })
 
   it('is not mistaken for an empty one if its log cannot be opened', () => {
     const directories = [DIRECTORY_LOST, OTHER, OTHER]
-    expect(health({ directories }, { condition: 'unreadable', isNew: true })).toBe('lost')
+    expect(health({ directories }, { logState: 'unreadable', isNew: true })).toBe('lost')
   })
 })

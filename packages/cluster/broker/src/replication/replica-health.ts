@@ -31,7 +31,7 @@ export interface LocalReplica {
   /** The cluster has eligible leader replicas (KIP-966). Without them, the last member of an ISR can never leave it. */
   readonly isElrEnabled: boolean
   /** `unreadable`: the log could not be opened. `damaged`: it has a bad batch, and the rest works. */
-  readonly condition: 'good' | 'full' | 'damaged' | 'unreadable'
+  readonly logState: 'good' | 'full' | 'damaged' | 'unreadable'
   /** True if the log has never held a record. */
   readonly isNew: boolean
   /** The log should have existed at startup, and did not. */
@@ -39,28 +39,28 @@ export interface LocalReplica {
 }
 
 export function healthOf(replica: LocalReplica): ReplicaHealth {
-  const { brokerId, registration, condition } = replica
+  const { brokerId, registration, logState } = replica
   // Nothing could replace the only replica.
   if (registration.replicas.length === 1) return 'online'
   if (isIncomplete(replica)) return 'incomplete'
-  if (condition === 'good') return 'online'
-  if (condition === 'unreadable') return 'lost'
+  if (logState === 'good') return 'online'
+  if (logState === 'unreadable') return 'lost'
   if (registration.leader === LEADER_NONE) return isLastResortLeader(replica) ? 'online' : 'lost'
   if (!registration.isr.includes(brokerId)) return 'lost'
   const peers = registration.isr.filter((id) => id !== brokerId && !isReportedOffline(registration, id)).length
   // A follower with one corrupt batch still stores new records, so it stays online while writes depend on it.
-  const staysUseful = condition === 'damaged' && registration.leader !== brokerId
+  const staysUseful = logState === 'damaged' && registration.leader !== brokerId
   const needed = staysUseful ? Math.min(replica.minInsyncReplicas, registration.replicas.length - 1) : 1
   return peers >= needed ? 'lost' : 'online'
 }
 
 function isIncomplete(replica: LocalReplica): boolean {
-  const { brokerId, registration, directories, condition, isNew, wasMissing } = replica
+  const { brokerId, registration, directories, logState, isNew, wasMissing } = replica
   const { leader, isr, elr, lastKnownElr, replicas } = registration
   const directory = directoryOf(registration, brokerId)
   if (wasMissing) return true
   if (directory !== DIRECTORY_INCOMPLETE) {
-    if (!isNew || condition === 'unreadable') return false
+    if (!isNew || logState === 'unreadable') return false
     const hasNewDisk = directory !== DIRECTORY_UNVERIFIED && !isOnlineDirectory(directory, directories)
     return hasNewDisk || hasLostLastLeader(registration)
   }
@@ -95,9 +95,9 @@ function hasLostLastLeader(registration: PartitionRegistration): boolean {
 }
 
 /** For a leaderless partition: true if this replica should be elected although it is degraded. */
-function isLastResortLeader({ brokerId, registration, condition }: LocalReplica): boolean {
+function isLastResortLeader({ brokerId, registration, logState }: LocalReplica): boolean {
   // A replica on a full disk has all its records, and serves reads.
-  if (condition === 'full') return true
+  if (logState === 'full') return true
   const { isr, elr } = registration
   return [...isr, ...elr].every((id) => id === brokerId || isReportedOffline(registration, id))
 }

@@ -18,9 +18,11 @@ import {
   createAssignReplicasToDirsResponseDirectoryData,
   createAssignReplicasToDirsResponsePartitionData,
   createAssignReplicasToDirsResponseTopicData,
+  decodeReplicaCondition,
   decodeReplicaLogEnd,
   ErrorCode,
   type MetadataRecord,
+  type ReplicaCondition,
   type ReplicaLogEnd,
 } from '@ottla/protocol'
 import { compareLogs, type ReportedLog } from '../partitions/log-comparison.ts'
@@ -34,7 +36,12 @@ interface Assignment {
   readonly directory: Uuid
   /** null from Apache Kafka's brokers. */
   readonly logEnd: ReplicaLogEnd | null
+  /** Why the replica is lost. null in other reports, and from Apache Kafka's brokers. */
+  readonly condition: ReplicaCondition | null
 }
+
+/** The records of a decision in order, each with its reason. */
+type Reasons = Map<MetadataRecord, string>
 
 export class DirectoryControl {
   readonly #state: ControllerState
@@ -51,24 +58,25 @@ export class DirectoryControl {
 
   /** Throws ControllerError if the broker is not registered with the epoch of the request. */
   assign(request: AssignReplicasToDirsRequest): {
-    records: MetadataRecord[]
+    reasons: Reasons
     response: AssignReplicasToDirsResponse
   } {
     const { brokerId, brokerEpoch } = request
     this.#brokers.checkEpoch(brokerId, brokerEpoch)
-    const records: MetadataRecord[] = []
+    const reasons: Reasons = new Map()
     const directories = request.directories.map(({ id, topics }) => {
       const results = topics.map(({ topicId, partitions }) => {
         const responses = partitions.map(({ partitionIndex, unknownTags }) => {
-          const assignment = { brokerId, brokerEpoch, directory: id, logEnd: decodeReplicaLogEnd(unknownTags) }
-          const errorCode = this.#assign(assignment, topicId, partitionIndex, records)
+          const [logEnd, condition] = [decodeReplicaLogEnd(unknownTags), decodeReplicaCondition(unknownTags)]
+          const assignment = { brokerId, brokerEpoch, directory: id, logEnd, condition }
+          const errorCode = this.#assign(assignment, topicId, partitionIndex, reasons)
           return createAssignReplicasToDirsResponsePartitionData({ partitionIndex, errorCode })
         })
         return createAssignReplicasToDirsResponseTopicData({ topicId, partitions: responses })
       })
       return createAssignReplicasToDirsResponseDirectoryData({ id, topics: results })
     })
-    return { records, response: createAssignReplicasToDirsResponse({ directories }) }
+    return { reasons, response: createAssignReplicasToDirsResponse({ directories }) }
   }
 
   /** Elects a leader from the reported log ends. Returns null if none can be elected yet. See `compareLogs`. */
@@ -92,15 +100,23 @@ export class DirectoryControl {
     })
   }
 
-  #assign(assignment: Assignment, topicId: Uuid, id: number, records: MetadataRecord[]): number {
+  #assign(assignment: Assignment, topicId: Uuid, id: number, reasons: Reasons): number {
     const topic = this.#state.topics.get(topicId)
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
     const partition = topic.partitions.get(id)
     if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     if (!partition.replicas.includes(assignment.brokerId)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
-    const record = this.#changeDirectory(assignment, topic, id) ?? this.#addLogEnd(assignment, topic, id)
-    if (record !== null) records.push(record)
+    const change = this.#changeDirectory(assignment, topic, id)
+    const election = change === null ? this.#addLogEnd(assignment, topic, id) : null
+    if (change !== null)
+      reasons.set(change, `the replica on broker ${assignment.brokerId} is ${this.#stateOf(assignment)}`)
+    if (election !== null) reasons.set(election, 'the logs of the replicas were compared')
     return ErrorCode.NONE
+  }
+
+  #stateOf(assignment: Assignment): ReplicaCondition | 'online' {
+    if (this.#isOnline(assignment)) return 'online'
+    return assignment.directory === DIRECTORY_INCOMPLETE ? 'rebuilding' : (assignment.condition ?? 'offline')
   }
 
   #changeDirectory(assignment: Assignment, topic: TopicState, id: number): MetadataRecord | null {

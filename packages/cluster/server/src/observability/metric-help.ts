@@ -143,6 +143,8 @@ export const METRIC_HELP: Readonly<Record<string, string>> = {
     'Committed records that the follower lacks, as seen by the leader. It grows while the follower is down, and is a lower bound until the follower has fetched from a new leader',
   ottla_replication_reduced_to_min_isr_partitions:
     'Under-replicated partitions led here whose ISR is at its minimum size',
+  ottla_replication_replicas:
+    'Replicas on this broker by condition: healthy, lagging, slow, unverified, rebuilding, full, damaged or offline',
   ottla_repair_completed_total: 'Replicas that were copied again after damage or a lost disk',
   ottla_repair_damagedreplicacount: 'Damaged replicas that no other replica can replace yet',
   ottla_repair_datalosspartitioncount: 'Partitions with a data loss that no operator has accepted yet',

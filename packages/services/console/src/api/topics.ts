@@ -5,7 +5,7 @@ import type { PartitionRow, TopicList, TopicLoad, TopicPage } from '../api-types
 import { integerField, optionalInteger, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { CHART_BUCKETS } from '../watch/history.ts'
-import { type ClusterSnapshot, fetchOffsets, type TopicState } from '../watch/snapshot.ts'
+import { type ClusterSnapshot, fetchOffsets, outOfSyncReplicas, type TopicState } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { refuseInexact } from './impact.ts'
 import { groupRow, topicRow, topicRows } from './rows.ts'
@@ -202,11 +202,13 @@ function partitionRows(state: TopicState, snapshot: ClusterSnapshot, { tiers }: 
   for (const { topic, partition, bytes } of snapshot.storage.directories.flatMap(({ replicas }) => replicas)) {
     if (topic === info.name) sizes.set(partition, Math.max(sizes.get(partition) ?? 0, bytes))
   }
+  const outOfSync = outOfSyncReplicas(snapshot)
   return info.partitions.map(({ index, leader, replicas, isr }) => ({
     partition: index,
     leader: leader < 0 ? null : leader,
     replicas,
     inSync: isr,
+    outOfSync: outOfSync.of(info.name, { index, leader, replicas, isr }),
     start: toStringOrNull(starts.get(index)),
     end: toStringOrNull(ends.get(index)),
     bytes: toStringOrNull(sizes.get(index)),

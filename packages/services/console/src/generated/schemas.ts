@@ -870,6 +870,54 @@ export const schemas: Readonly<Record<string, object>> = {
         },
         "description": "The in-sync replicas (ISR)."
       },
+      "outOfSync": {
+        "type": "array",
+        "items": {
+          "type": "object",
+          "properties": {
+            "brokerId": {
+              "type": "number"
+            },
+            "condition": {
+              "anyOf": [
+                {
+                  "const": "lagging"
+                },
+                {
+                  "const": "slow"
+                },
+                {
+                  "const": "unverified"
+                },
+                {
+                  "const": "rebuilding"
+                },
+                {
+                  "const": "full"
+                },
+                {
+                  "const": "damaged"
+                },
+                {
+                  "const": "offline"
+                },
+                {
+                  "const": "down"
+                },
+                {
+                  "type": "null"
+                }
+              ],
+              "description": "`down` if the broker does not run. null if it has declared no condition, as with Apache Kafka."
+            }
+          },
+          "required": [
+            "brokerId",
+            "condition"
+          ]
+        },
+        "description": "The other replicas, or all if there is no leader."
+      },
       "start": {
         "anyOf": [
           {
@@ -929,6 +977,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "leader",
       "replicas",
       "inSync",
+      "outOfSync",
       "start",
       "end",
       "bytes",

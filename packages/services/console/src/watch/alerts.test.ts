@@ -46,6 +46,21 @@ async function watchThreeBrokers() {
   return { cluster, clock, kafka, admin, changesOf, commit }
 }
 
+it('names the condition and the remedy of a replica that is out of sync', async () => {
+  const { cluster, clock, kafka, admin } = await watchThreeBrokers()
+  await clock.drive(admin.topics.create({ name: 'payments', assignments: [[1, 2, 3]] }))
+  cluster.disk(2).capacityBytes = cluster.disk(2).usedBytes + 100_000
+  await clock.drive(kafka.producer().send('payments', { value: 'x'.repeat(500_000) }))
+  const alerts = new Alerts(cluster.client(), clock, POLL_INTERVAL_MS)
+  onTestFinished(() => alerts.close())
+  const texts = []
+  for (let elapsedMs = 0; elapsedMs < 60_000; elapsedMs += POLL_INTERVAL_MS) {
+    texts.push(...(await clock.drive(alerts.poll())).filter(({ kind }) => kind === 'replicas').map(({ text }) => text))
+    await clock.runFor(POLL_INTERVAL_MS)
+  }
+  expect(texts).toEqual([expect.stringContaining('Full on broker 2: free disk space')])
+})
+
 describe('an alert stays active while its problem cannot be checked', () => {
   it.each([
     ['its coordinator', 2],

@@ -1,5 +1,5 @@
 /** Detects cluster problems that need an operator's attention. */
-import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/platform'
+import { directoryProblems, type HealthProblem, type OutOfSyncReplicas } from '@ottla/platform'
 import { describeLostOffsets } from '@ottla/protocol'
 import type { Problem } from '../api-types.ts'
 import {
@@ -14,7 +14,7 @@ import {
 } from './group-status.ts'
 import { HOT_PARTITION_FACTOR, HOT_PARTITION_MIN_RATE, hotPartitionProblem } from './hot-partition.ts'
 import { MAX_MIRROR_LAG_MS, MIRROR_CONTACT_TIMEOUT_MS } from './mirror-watch.ts'
-import { type ClusterSnapshot, deadBrokers, type GroupState, type TopicState } from './snapshot.ts'
+import { type ClusterSnapshot, deadBrokers, type GroupState, outOfSyncReplicas, type TopicState } from './snapshot.ts'
 import { STALLED_UPLOAD_MS } from './tier-watch.ts'
 import { maxDiskUsage, type Watcher } from './watcher.ts'
 
@@ -53,13 +53,14 @@ export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>
 
 /** Most severe first. */
 export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): ClusterProblem[] {
+  const outOfSync = outOfSyncReplicas(snapshot)
   const found = [
     ...dataLossProblems(snapshot),
     ...deadBrokers(snapshot).map(deadBrokerProblem),
     ...Array.from(snapshot.unresponsiveBrokers, ([id, { since }]) => silentBrokerProblem(id, since)),
     ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
     ...directoryProblems(snapshot.storage.directories).map((problem) => nodeProblem('directory', problem)),
-    ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, snapshot)).filter(
+    ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, outOfSync)).filter(
       (problem) => problem !== null,
     ),
     ...replicaProblems(snapshot, 'damage', 'damage'),
@@ -170,9 +171,11 @@ function silentBrokerProblem(id: number, since: number): ClusterProblem {
   return { kind: 'broker', isBad: true, subject: String(id), text, since }
 }
 
-function topicProblem({ info }: TopicState, { cluster }: ClusterSnapshot): ClusterProblem | null {
-  const running = cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
-  const reason = offlineReplicasText(info.partitions, running)
+function topicProblem({ info }: TopicState, outOfSync: OutOfSyncReplicas): ClusterProblem | null {
+  const reason = outOfSync
+    .explain(info.name, info.partitions)
+    .map((sentence) => ` ${sentence}.`)
+    .join('')
   const offline = info.partitions.filter(({ leader }) => leader < 0).length
   const all = info.partitions.length
   const base = { subject: info.name, since: null }

@@ -16,6 +16,7 @@ import {
   type TopicInfo,
   type TopicPartition,
 } from '@ottla/client'
+import { OutOfSyncReplicas } from '@ottla/platform'
 import type { LivenessProbe, ProbeFailure } from '../brokers/liveness-probe.ts'
 
 export interface ClusterSnapshot {
@@ -136,6 +137,11 @@ export function hasUnknownLag({ groups, hasAllGroups }: Pick<ClusterSnapshot, 'g
 
 export function unfencedBrokers({ brokers }: ClusterDescription): number[] {
   return brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+}
+
+export function outOfSyncReplicas({ cluster, storage }: ClusterSnapshot): OutOfSyncReplicas {
+  const running = cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+  return new OutOfSyncReplicas(storage.directories, running)
 }
 
 /** The ids of the fenced brokers. Kafka 3 does not list them, but their replicas remain, out of sync or offline. */

@@ -59,9 +59,11 @@ const tieredColumns: readonly Column<PartitionRow>[] = [
   },
 ]
 
-function Replicas({ part: { replicas, inSync } }: { readonly part: PartitionRow }): VNode {
-  const missing = replicas.filter((id) => !inSync.includes(id))
-  const present = replicas.filter((id) => inSync.includes(id))
+function Replicas({ part: { replicas, outOfSync } }: { readonly part: PartitionRow }): VNode {
+  const missing = outOfSync.map(({ brokerId, condition }) =>
+    condition === null ? brokerId : `${brokerId} (${condition})`,
+  )
+  const present = replicas.filter((id) => outOfSync.every(({ brokerId }) => brokerId !== id))
   return (
     <>
       {present.join(', ')} {missing.length > 0 && <span class="is warn">out of sync: {missing.join(', ')}</span>}
