@@ -167,7 +167,7 @@ export class Partition {
     const ids = this.#leader?.replicasDelayingTombstoneRemoval ?? []
     if (ids.length === 0) return null
     const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
-    const remedy = 'Bring the replica back in sync, or reassign the partition without it until its broker has restarted'
+    const remedy = 'Bring the replica back in sync, or reassign the partition without it'
     return `keeps expired tombstones for ${brokers}. ${remedy}`
   }
 

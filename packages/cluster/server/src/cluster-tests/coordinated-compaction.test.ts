@@ -129,6 +129,8 @@ it('resumes the removal once the absent replica is reassigned, and copies it afr
   await reassign([1, 2])
   await churn()
   expect(await read()).toEqual([])
+  // Its broker would continue the old log, which has the deleted value.
+  await expect(reassign([3, 1, 2])).rejects.toThrow(/Start broker 3 first/)
   await clock.drive(cluster.start(3))
   await reassign([3, 1, 2])
   await electThird()
