@@ -23,6 +23,12 @@ const REMEDIES: Readonly<Record<Condition, string>> = {
     'it rejoins once it has caught up with a leader. If it does not, check the network and replication throttles',
 }
 
+const LEADERLESS_REMEDIES: typeof REMEDIES = {
+  ...REMEDIES,
+  lagging:
+    'it may lack records, so start the other brokers. If they are lost, see `ottla cluster elect-unclean --dry-run`',
+}
+
 export class OutOfSyncReplicas {
   readonly #running: ReadonlySet<number>
   readonly #withOfflineDirectory: ReadonlySet<number>
@@ -51,7 +57,8 @@ export class OutOfSyncReplicas {
   explain(topic: string, partitions: readonly PartitionInfo[]): string[] {
     const replicas = partitions.flatMap((partition) => this.of(topic, partition))
     const byCondition = Map.groupBy(replicas, ({ condition }): string | null => condition)
-    return Object.entries(REMEDIES).flatMap(([condition, remedy]) => {
+    const remedies = partitions.some(({ leader }) => leader < 0) ? LEADERLESS_REMEDIES : REMEDIES
+    return Object.entries(remedies).flatMap(([condition, remedy]) => {
       const ids = [...new Set(byCondition.get(condition)?.map(({ brokerId }) => brokerId))].sort((a, b) => a - b)
       if (ids.length === 0) return []
       const label = condition[0]!.toUpperCase() + condition.slice(1)

@@ -105,6 +105,15 @@ it('names an unverified replica while it waits for the others after a crash', as
   await expectHealthy()
 })
 
+it('points to the other brokers if a lagging replica has no leader to copy from', async () => {
+  const { cluster, clock, write, details } = await start()
+  await cluster.stop(3)
+  await write()
+  for (const id of [2, 1]) await cluster.stop(id)
+  await clock.drive(cluster.start(3))
+  expect(await details()).toMatch(/Lagging on broker 3: .*start the other brokers.*elect-unclean/)
+})
+
 it('names a damaged replica while no other one can repair it', async () => {
   const { cluster, clock, counts, details, expectHealthy } = await start()
   for (const id of [3, 2, 1]) await cluster.stop(id)

@@ -174,7 +174,7 @@ function silentBrokerProblem(id: number, since: number): ClusterProblem {
 function topicProblem({ info }: TopicState, outOfSync: OutOfSyncReplicas): ClusterProblem | null {
   const reason = outOfSync
     .explain(info.name, info.partitions)
-    .map((sentence) => ` ${sentence}.`)
+    .map((sentence) => ` ${sentence.replaceAll('`', '')}.`)
     .join('')
   const offline = info.partitions.filter(({ leader }) => leader < 0).length
   const all = info.partitions.length
