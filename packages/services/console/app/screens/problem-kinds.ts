@@ -11,7 +11,7 @@ export const PROBLEM_KINDS: Readonly<
   replicas: ['Under-replicated', 'Open topic', '/topics/', '/partitions'],
   broker: ['Broker failed', 'Open cluster', '/cluster#'],
   controller: ['Quorum problem', 'Open cluster', '/cluster#'],
-  directory: ['Disk failed', 'Open cluster', '/cluster#'],
+  directory: ['Disk problem', 'Open cluster', '/cluster#'],
   disk: ['Disk almost full', 'Open cluster', '/cluster#'],
   behind: ['Falling behind', 'Open group', '/groups/'],
   stopped: ['Stopped', 'Open group', '/groups/'],

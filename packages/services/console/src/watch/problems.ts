@@ -31,7 +31,7 @@ export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>
   broker: 'A broker is unresponsive or fenced',
   controller:
     'The quorum has no leader, a voter is missing, a controller is not a voter, or a broker cannot reach the quorum',
-  directory: 'A log directory is offline or full',
+  directory: 'A log directory is offline, full or slow, or holds large stray logs',
   offline: 'A partition has no leader',
   replicas: 'A partition has fewer in-sync replicas than assigned replicas',
   disk: `A disk is ${FULL_DISK_RATIO * 100} % full`,
