@@ -141,7 +141,7 @@ const MAX_PARTITION_ROWS = 10
 export function collapseProblems(problems: readonly HealthProblem[]): HealthProblem[] {
   const groups = Map.groupBy(problems, (problem) => {
     if (problem.kind !== 'partition') return problem
-    const conditions = [...new Set(problem.outOfSync?.map(({ condition }) => condition))].sort()
+    const conditions = [...new Set(problem.outOfSync?.map(({ condition }) => String(condition)))].sort()
     return `${problem.subject.replace(/\d+$/, '')} ${problem.problem} ${conditions.join()}`
   })
   return [...groups.values()].flatMap((group) => {

@@ -105,11 +105,11 @@ export class DirectoryControl {
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
     const partition = topic.partitions.get(id)
     if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    if (!partition.replicas.includes(assignment.brokerId)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
+    const { brokerId } = assignment
+    if (!partition.replicas.includes(brokerId)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
     const change = this.#changeDirectory(assignment, topic, id)
     const election = change === null ? this.#addLogEnd(assignment, topic, id) : null
-    if (change !== null)
-      reasons.set(change, `the replica on broker ${assignment.brokerId} is ${this.#stateOf(assignment)}`)
+    if (change !== null) reasons.set(change, `the replica on broker ${brokerId} is ${this.#stateOf(assignment)}`)
     if (election !== null) reasons.set(election, 'the logs of the replicas were compared')
     return ErrorCode.NONE
   }

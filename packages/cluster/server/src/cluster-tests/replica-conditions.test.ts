@@ -15,7 +15,7 @@ async function start() {
   const reasons: unknown[] = []
   cluster.logger = {
     enabled: () => true,
-    log: (_, message, fields) => void (message === 'ISR shrank' && reasons.push(fields?.reason)),
+    log: (_, message, fields) => void (message === 'ISR shrank' && reasons.push(fields?.['reason'])),
     child: () => cluster.logger,
   }
   await cluster.startAll()
@@ -31,7 +31,7 @@ async function start() {
     Object.fromEntries(
       (metricFamilies(cluster.metrics(id)).get('ottla_replication_replicas')?.points ?? [])
         .filter(({ value }) => value !== 0)
-        .map(({ labels, value }) => [labels.condition, value]),
+        .map(({ labels, value }) => [labels['condition']!, value] as const),
     )
   return {
     cluster,
@@ -41,7 +41,7 @@ async function start() {
     counts,
     details: async () => (await problems()).find(({ problem }) => /under-replicated|no leader/.test(problem))?.details,
     /** Leaves a backlog that broker 3 cannot copy before `unthrottle`. */
-    async throttle(): Promise<() => Promise<unknown>> {
+    throttle: async (): Promise<() => Promise<unknown>> => {
       const setRate = (rate: string) =>
         clock.drive(
           admin.configs.change({ type: 'broker', name: '3' }, { set: { 'follower.replication.throttled.rate': rate } }),
@@ -51,7 +51,7 @@ async function start() {
       for (let count = 0; count < 4; count++) await write('x'.repeat(900_000))
       return () => setRate('1000000000')
     },
-    async expectHealthy(): Promise<void> {
+    expectHealthy: async (): Promise<void> => {
       await cluster.until(() => cluster.isInSync('orders'))
       await clock.runFor(10_000)
       expect(await problems()).toEqual([])
