@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
-import { fail, installIfMissing, projectNode, root, runAndExit } from './bootstrap.mjs'
+import { fail, installIfMissing, root, runAndExit } from './bootstrap.mjs'
 
 const BUNDLES = join(root, 'node_modules', '.cache', 'ottla')
 const DAY_MS = 86_400_000
@@ -24,7 +24,7 @@ export async function runCommand(args, { cwd, devCommand = 'npx ottla dev' }) {
     // Node keeps compiled code in this folder and loads it at the next start.
     NODE_COMPILE_CACHE: join(folder, 'code'),
   }
-  runAndExit(projectNode(), [join(folder, 'command.js'), ...args], environment, cwd)
+  runAndExit(process.execPath, [join(folder, 'command.js'), ...args], environment, cwd)
 }
 
 /** Returns the folder with `command.js`, the bundle of the current sources. Rejects if they cannot be bundled. */
