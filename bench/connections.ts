@@ -123,7 +123,7 @@ async function write(connection: PeerConnection, index: number, firstAt: number)
 
 async function read(connection: PeerConnection, partition: number, onRecord: (sentAt: number) => void): Promise<void> {
   const cursor = new RecordCursor()
-  for (let fetchOffset = 0; fetchOffset < CLIENTS_OF_A_PARTITION * (WARM_UP_PERIODS + PERIODS); ) {
+  for (let fetchOffset = 0; fetchOffset < CLIENTS_OF_A_PARTITION * (WARM_UP_PERIODS + PERIODS);) {
     const partitions = [createFetchRequestFetchPartition({ partition, fetchOffset, partitionMaxBytes: 1 << 20 })]
     const topics = [createFetchRequestFetchTopic({ topic: TOPIC, partitions })]
     const request = createFetchRequest({ maxWaitMs: PERIOD_MS, minBytes: 1, topics })

@@ -48,7 +48,7 @@ export function transactions(work: string, pairs: number, page: string): Promise
       goal: 1.5,
     })),
     warmUp: (drive) => {
-      for (let done = 0; done < WARM_UP_TRANSACTIONS; ) done += drive('transactions', 30, 5)['count']!
+      for (let done = 0; done < WARM_UP_TRANSACTIONS;) done += drive('transactions', 30, 5)['count']!
     },
     measure: (drive) => PRODUCERS.map((count) => drive('transactions', count, SECONDS)['perSecond']!),
   })

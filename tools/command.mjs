@@ -1,5 +1,5 @@
 // Runs the `ottla` command of this clone as a bundle, because a bundle starts several times faster than hundreds of
-// source files. Each change of the sources gives a new bundle, so old code never runs. Plain JavaScript for Node 20.
+// source files. Each change of the sources gives a new bundle, so old code never runs.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 // `npm run lock`: writes package-lock.json from the package.json files and completes it. If a registry mirror lacks the
 // packages for other platforms, npm leaves them out, and then `npm ci` refuses the lock file on every platform. This
-// program adds their entries. They need no download. Plain JavaScript for Node 20.
+// program adds their entries. They need no download.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './bootstrap.mjs'

@@ -1,5 +1,5 @@
 // Finds options that npm has taken for itself. With `npm start --memory` the option goes to npm, not to Ottla. npm does
-// not know it, but leaves `npm_config_memory=true` in the environment. Plain JavaScript for Node 20.
+// not know it, but leaves `npm_config_memory=true` in the environment.
 
 /** The options of `ottla dev`. A test compares them with the command. */
 export const DEV_OPTIONS = ['kafka-port', 'http-port', 'port', 'data', 'memory', 'topic', 'durability', 'json']

@@ -1,4 +1,4 @@
-// Runs npm and the programs it installs, on every operating system. Plain JavaScript for Node 20.
+// Runs npm and the programs it installs, on every operating system.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -48,7 +48,7 @@ export function installDependencies(directory) {
   const state = installationState(directory)
   if (state === 'current') return
   console.error('Installing dependencies (once) ...')
-  // `npm ci` first deletes node_modules, which fails on Windows if this process is the Node that is installed there.
+  // `npm ci` would first delete node_modules, from which another command may be running.
   const command = state === 'missing' ? ['ci'] : ['install', '--no-save']
   const everything = ['--include=dev', '--include=optional']
   const quiet = ['--no-audit', '--no-fund', '--loglevel=error']

@@ -1,6 +1,6 @@
 // Installs the tarballs of `npm run build`, and the repository as a git dependency, into empty projects outside the
-// clone. Runs them on the oldest supported Node of each major version, and on Bun and Deno, with the tests in the
-// README and docs/start/getting-started.md. Plain JavaScript for Node 20. The last line is `N passed, N failed`.
+// clone. Runs them on the oldest supported Node, on this one, and on Bun and Deno, with the tests in the
+// README and docs/start/getting-started.md. The last line is `N passed, N failed`.
 import { spawn, spawnSync } from 'node:child_process'
 import {
   chmodSync,
@@ -18,7 +18,6 @@ import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { buildSync } from 'esbuild'
-import { PACKAGED_NODES } from './bootstrap.mjs'
 import { TARGET } from './build/command.mjs'
 import { freePort } from './free-port.mjs'
 
@@ -26,12 +25,8 @@ const here = dirname(fileURLToPath(import.meta.url))
 const root = dirname(here)
 const cacheHome = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache')
 
-/** The oldest supported version of each Node line, and the version that the project brings. */
-const NODES = [
-  { version: '20.19.0', servers: false },
-  { version: '22.18.0', servers: true },
-  { version: '24.21.0', servers: true },
-]
+const NODES = [...new Set(['26.0.0', process.versions.node])]
+const UNSUPPORTED_NODE = '22.18.0'
 /** Their makers publish the executables on npm, in one package per platform. */
 const OTHER_RUNTIMES = [
   {
@@ -51,11 +46,8 @@ const OTHER_RUNTIMES = [
 ]
 /** The features of `pack-try/features.ts` that run on those runtimes. */
 const SMOKE_TEST = ['client', 'brokers', 'topics', 'config']
-/** Built-ins that TypeScript accepts but Node 20 lacks. `@ottla/base` has `groupBy` and `withResolvers`. */
-const NEWER_BUILT_INS =
-  /\b(?:(?:Map|Object)\.groupBy|Promise\.withResolvers|Array\.fromAsync|new (?:Async)?DisposableStack)\(/g
 /** The other packages in the user's project. TypeScript 5 still has the old module resolution. */
-const PROJECT = ['kafkajs@2.2.4', 'typescript@5.9.3', '@types/node@22.18.0']
+const PROJECT = ['kafkajs@2.2.4', 'typescript@5.9.3', '@types/node@26.6.13']
 /** Common compiler settings besides `strict`. `type` belongs into the project's package.json. */
 const SETTINGS = {
   nodenext: { module: 'nodenext' },
@@ -109,7 +101,8 @@ function cachedExecutable({ packageName, version, file }) {
 }
 
 function nodeFolder(version) {
-  const [packageName] = PACKAGED_NODES[`${process.platform}-${process.arch}`].split('/')
+  if (version === process.versions.node) return dirname(process.execPath)
+  const packageName = `node-${process.platform}-${process.arch}`
   return dirname(cachedExecutable({ packageName, version, file: 'bin/node' }))
 }
 
@@ -210,17 +203,13 @@ async function tryLibraries(name, project) {
 }
 
 /** Covers the code that no feature reaches, including bundled libraries and files that are loaded on demand. */
-function checkBuiltIns(project) {
+function importAllFiles(project) {
   for (const { name } of packagesIn(project.cwd)) {
     const folder = join(project.cwd, 'node_modules', name)
-    // The files of the `ottla` command have no CommonJS twin. Its launcher adds the missing built-ins.
+    // The files of the `ottla` command have no CommonJS twin.
     const twins = existsSync(join(folder, 'cjs')) ? readdirSync(join(folder, 'cjs')) : ['index.js']
     const files = twins.map((file) => join(folder, file)).filter((file) => file.endsWith('.js') && existsSync(file))
     expect(files.length > 0, `${name} has no library files`)
-    for (const file of files) {
-      const found = readFileSync(file, 'utf8').match(NEWER_BUILT_INS)
-      expect(found === null, `${file} calls ${found?.join(' ')}`)
-    }
     // The project has not installed this optional package.
     const rethrow = `(error) => { if (!error.message.startsWith("Cannot find module 'lmdb'")) throw error }`
     const imports = files.map((file) => `await import(${JSON.stringify(file)}).catch(${rethrow})`)
@@ -245,7 +234,7 @@ async function tryConnector(project, ottla) {
       run(ottla, ['connect', 'create', 'flaky', ...settings, '-u', `http://127.0.0.1:${connectPort}`], project)
       const file = join(project.cwd, 'flaky.txt')
       const written = () => (existsSync(file) ? readFileSync(file, 'utf8') : '')
-      for (const end = Date.now() + LIMIT_MS / 2; written() === '' && Date.now() < end; ) await sleep(100)
+      for (const end = Date.now() + LIMIT_MS / 2; written() === '' && Date.now() < end;) await sleep(100)
       expect(written() === 'hello\n', `the connector has written "${written()}"`)
     },
   )
@@ -267,7 +256,7 @@ function packagesIn(cwd) {
     .map(([name]) => JSON.parse(readFileSync(join(cwd, 'node_modules', name, 'package.json'), 'utf8')))
 }
 
-async function tryOn({ version, servers }, tarballs, scratch) {
+async function tryOn(version, tarballs, scratch) {
   const name = `Node ${version}`
   const cwd = join(scratch, version)
   const path = `${nodeFolder(version)}${delimiter}${process.env.PATH}`
@@ -290,15 +279,20 @@ async function tryOn({ version, servers }, tarballs, scratch) {
     expect(output.trim() === packagesIn(cwd).find((one) => one.name === 'ottla').version, `it printed ${output}`)
   })
   await tryLibraries(name, project)
-  if (servers) {
-    await tryServers(name, project, ottla)
-    return
+  await tryServers(name, project, ottla)
+  await check(`${name}: every file of the libraries loads`, () => importAllFiles(project))
+}
+
+async function tryUnsupportedNode(cwd) {
+  const node = join(nodeFolder(UNSUPPORTED_NODE), 'node')
+  const programs = {
+    'the command': [join('node_modules', '.bin', 'ottla'), 'dev'],
+    'the client': ['--eval', "new (require('@ottla/client').Kafka)({ brokers: ['127.0.0.1:1'] })"],
   }
-  await check(`${name}: the libraries use no newer built-ins`, () => checkBuiltIns(project))
-  for (const command of ['dev', 'start']) {
-    await check(`${name}: ottla ${command} says which Node it needs`, () => {
-      const output = run(ottla, [command], project, 1)
-      expect(/^[^\n]*requires Node 22\.18[^\n]*\n$/.test(output), `it printed ${output}`)
+  for (const [name, args] of Object.entries(programs)) {
+    await check(`Node ${UNSUPPORTED_NODE}: ${name} says which Node it needs`, () => {
+      const output = run(node, args, { cwd }, 1)
+      expect(output.includes(`requires Node 26 or newer; this is Node ${UNSUPPORTED_NODE}`), `it printed ${output}`)
     })
   }
 }
@@ -313,24 +307,20 @@ function codeBlock(page, language) {
 /** Follows the README, which installs the last commit from git. The result must equal that of the tarball. */
 async function tryReadme(scratch, tarballProject) {
   const cwd = join(scratch, 'readme')
-  const [oldest, project] = NODES.map(({ version }) => ({
-    cwd,
-    env: { ...process.env, PATH: `${nodeFolder(version)}${delimiter}${process.env.PATH}` },
-  }))
+  const project = { cwd, env: { ...process.env, PATH: `${nodeFolder(NODES[0])}${delimiter}${process.env.PATH}` } }
   mkdirSync(cwd)
   writeFileSync(join(cwd, 'package.json'), '{"private":true}\n')
   await check('the installation from git and the test of the README work', () => {
     const [, url] = /^npm install (git\+\S+)/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))
-    run('npm', ['install', url.replace('/path/to/ottla', root)], oldest)
+    run('npm', ['install', url.replace('/path/to/ottla', root)], project)
     writeFileSync(join(cwd, 'failover.test.mjs'), codeBlock('README.md', 'js'))
-    const output = run('node', ['--test'], oldest)
+    const output = run('node', ['--test'], project)
     expect(output.includes('pass 1'), output)
   })
   await check('from git: the package has the files and the manifest of the tarball', () => {
     const [own, packed] = [cwd, tarballProject].map((folder) => contentsOf(join(folder, 'node_modules', 'ottla')))
     const differences = [...own.filter((one) => !packed.includes(one)), ...packed.filter((one) => !own.includes(one))]
     expect(differences.length === 0, differences.join('\n'))
-    expect(!existsSync(join(cwd, 'node_modules', '.bin', 'node')), "the project got the workspace's Node")
   })
   await check('from git: the command produces and consumes a record', async () => {
     const ottla = join(cwd, 'node_modules', '.bin', 'ottla')
@@ -387,10 +377,11 @@ const scratch = mkdtempSync(join(tmpdir(), 'ottla-pack-'))
 try {
   const paths = tarballs.map((name) => join(dist, name))
   for (const node of NODES) await tryOn(node, paths, scratch)
-  const cwd = join(scratch, NODES.at(-1).version)
+  const cwd = join(scratch, NODES.at(-1))
+  await tryUnsupportedNode(cwd)
   await check('the oldest tested Node is the oldest that `engines` allows', () => {
     for (const { name, engines } of packagesIn(cwd)) {
-      expect(`${engines.node}.0` === `>=${NODES[0].version}`, `${name} allows Node ${engines.node}`)
+      expect(`${engines.node}.0.0` === `>=${NODES[0]}`, `${name} allows Node ${engines.node}`)
     }
   })
   for (const runtime of OTHER_RUNTIMES) {

@@ -1,5 +1,5 @@
 // Makes `npm install git+URL` install the same files as the tarball. npm clones the repository into its cache, runs
-// this script there, and packs the clone, so the script lays the built package over it. Plain JavaScript for Node 20.
+// this script there, and packs the clone, so the script lays the built package over it.
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'

@@ -1,6 +1,6 @@
 // Runs `npm start` as a new user does: in a fresh clone, in a path with a space, and with git converting line endings.
 // Only the first run may install the dependencies. Each run must print its banner, store and return a record, and stop
-// without leaving a process behind. Plain JavaScript for Node 20. The last line is `N passed, N failed`.
+// without leaving a process behind. The last line is `N passed, N failed`.
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'

@@ -14,8 +14,7 @@ import { deviceWrites, flushDirtyPages } from '../workloads/disk.ts'
 import { RocksDir } from './rocksdb.ts'
 
 export type Message =
-  | { readonly figure: string; readonly value: number }
-  | { readonly changelogEnd: number; readonly killAfterMs: number }
+  { readonly figure: string; readonly value: number } | { readonly changelogEnd: number; readonly killAfterMs: number }
 
 const KEY_BYTES = 16
 const VALUE_BYTES = 84

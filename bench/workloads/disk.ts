@@ -29,7 +29,7 @@ function timeFlushedAppends(dir: string, bytes: number): number[] {
   const descriptor = openSync(file, 'w')
   const block = Buffer.alloc(bytes, 1)
   const latencies: number[] = []
-  for (const end = performance.now() + PROBE_MS; performance.now() < end; ) {
+  for (const end = performance.now() + PROBE_MS; performance.now() < end;) {
     const began = performance.now()
     writeSync(descriptor, block)
     fdatasyncSync(descriptor)

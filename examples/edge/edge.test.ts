@@ -24,7 +24,7 @@ it('forwards each reading once after days offline, and reports those that retent
   const pass = (time: '3d' | '5d') => Promise.all([ship.clock.advance(time), hub.clock.advance(time)])
   let sequence = 0
   const measureTen = async () => {
-    for (const end = sequence + 10; sequence < end; ) await measure(producer, sequence++)
+    for (const end = sequence + 10; sequence < end;) await measure(producer, sequence++)
   }
 
   // In the harbour.

@@ -14,7 +14,7 @@ export class Wire {
 
   private constructor(socket: Socket) {
     this.#socket = socket
-    socket.on('data', (chunk) => this.#take(chunk))
+    socket.on('data', (chunk: Buffer) => this.#take(chunk))
     socket.on('close', () => this.#end(new Error('the server closed the connection')))
     socket.on('error', (error) => this.#end(error))
   }

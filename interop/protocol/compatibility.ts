@@ -79,7 +79,7 @@ function exchanged(cell: string): string {
 /** Prints 1, 2, 3, 4, 6 as `1-4, 6`. */
 function ranges(numbers: readonly number[]): string {
   const parts: string[] = []
-  for (let i = 0; i < numbers.length; ) {
+  for (let i = 0; i < numbers.length;) {
     let end = i
     while (numbers[end + 1] === (numbers[end] ?? 0) + 1) end++
     parts.push(end === i ? `${numbers[i]}` : `${numbers[i]}-${numbers[end]}`)

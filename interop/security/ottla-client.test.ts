@@ -54,7 +54,7 @@ async function renewsSessions(login: SaslOptions): Promise<void> {
   }
   await using kafka = new Kafka({ brokers: [sasl], sasl: login, world: { ...world, network: counting } })
   const request = MetadataRequestType.create({ topics: [] })
-  for (const end = Date.now() + 3 * SESSION_MS; Date.now() < end; ) {
+  for (const end = Date.now() + 3 * SESSION_MS; Date.now() < end;) {
     await kafka.engine.call(MetadataRequestType, request, anyBroker)
     await new Promise((resolve) => setTimeout(resolve, 100))
   }

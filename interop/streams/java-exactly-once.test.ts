@@ -45,7 +45,7 @@ async function countWords(target: Target, driver: Driver, protocol: string): Pro
       return end?.offset ?? -1
     }
     const end = Date.now() + LIMIT_MS
-    for (let kills = 0; kills < KILLS; ) {
+    for (let kills = 0; kills < KILLS;) {
       if (Date.now() > end) {
         throw new Error(`the output has ${await written()} records: ${program.output().slice(-3000)}`)
       }

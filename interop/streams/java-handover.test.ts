@@ -166,7 +166,7 @@ function together(first: typeof ours, second: typeof ours): Promise<string | nul
 async function untilCopied(program: Watch): Promise<string | null> {
   const before = restored()
   const problem = await countPart(program)
-  for (const end = Date.now() + 30_000; restored() === before && Date.now() < end; ) await sleep(50)
+  for (const end = Date.now() + 30_000; restored() === before && Date.now() < end;) await sleep(50)
   return problem ?? (restored() > before ? null : 'Ottla has no standby replica')
 }
 

@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { pipeline } from 'node:stream/promises'
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 import { create, extract } from 'tar'
 import type { Release } from '../harness/releases.ts'
@@ -20,6 +19,6 @@ export async function saveFixture(release: Release, dir: string): Promise<void> 
 
 /** Resolves to the time at which the release was stopped. */
 export async function unpackFixture(release: Release, dir: string): Promise<number> {
-  await pipeline([brotliDecompressSync(readFileSync(fixtureFile(release)))], extract({ cwd: dir }))
+  await extract({ input: brotliDecompressSync(readFileSync(fixtureFile(release))), cwd: dir })
   return Number(readFileSync(join(dir, TIME_FILE), 'utf8'))
 }

@@ -1,13 +1,12 @@
 // The bundle of the `ottla` command. `npm run build` publishes it; `npm start` and `npx ottla` run it in a clone.
-// Plain JavaScript for Node 20.
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
-/** The oldest Node whose syntax the bundle may use. `engines` in package.json says which Node a package needs. */
-export const TARGET = 'node20.19'
+/** Older than Node's own syntax, because the bundlers and test runners of applications must parse the libraries. */
+export const TARGET = 'es2024'
 
 /**
  * Packages with native code are not bundled, because they look for their binary next to their own files. `pg` looks for

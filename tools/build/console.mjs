@@ -1,5 +1,4 @@
-// The browser application of the console. It lies beside the `ottla` command, which serves it. Plain JavaScript for
-// Node 20.
+// The browser application of the console. It lies beside the `ottla` command, which serves it.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'

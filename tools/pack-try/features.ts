@@ -5,7 +5,6 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { Readable } from 'node:stream'
-import * as zlib from 'node:zlib'
 import * as standalone from '@ottla/client'
 import { json, Kafka, string, topic } from 'ottla/client'
 import { avro } from 'ottla/schema'
@@ -147,13 +146,8 @@ async function client(): Promise<void> {
   const producer = kafka.producer()
   const sent: string[] = []
   for (const codec of ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const) {
-    const sending = producer.send(orders, { key: 'anna', value: { codec } }, { compression: codec })
-    if (codec === 'zstd' && !('zstdCompressSync' in zlib)) {
-      await assert.rejects(sending, /@cloudpss\/zstd/)
-    } else {
-      await sending
-      sent.push(codec)
-    }
+    await producer.send(orders, { key: 'anna', value: { codec } }, { compression: codec })
+    sent.push(codec)
   }
   for (const groupProtocol of ['classic', 'consumer'] as const) {
     const groupId = groupProtocol

@@ -42,7 +42,7 @@ function commandsOf(block: string, lastStays: boolean): Step[] {
 /** The expected lines that `printed` does not have. Their order does not matter. */
 export function missingLines(expected: readonly string[], printed: string): string[] {
   return expected.filter((line) => {
-    const parts = line.split('…').map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'))
+    const parts = line.split('…').map((part) => RegExp.escape(part))
     return !new RegExp(`^${parts.join('.*')}$`, 'm').test(printed)
   })
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Call, call, type Environment, invoke, weighted } from './environment.ts'
 
 export interface AdminProgram {

@@ -4,7 +4,7 @@ import { groupCoordinator } from '@ottla/client/internal'
 import type { Admin, Consumer, Kafka, Producer } from '@ottla/client/kafkajs'
 import { LeaveGroupRequestType } from '@ottla/protocol'
 import { type RunningKafka, startKafka } from '@ottla/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Library, original } from '../kafkajs-behavior/scenario.ts'
 
 const CLIENT_CONFIG = { logLevel: 0, connectionTimeout: 30_000, authenticationTimeout: 30_000 } as const

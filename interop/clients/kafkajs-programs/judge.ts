@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import replacement from '@ottla/client/kafkajs'
 import type { RunningKafka } from '@ottla/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Library, original } from '../kafkajs-behavior/scenario.ts'
 import { type AdminProgram, adminPrograms, runAdmin } from './admin-programs.ts'
 import { type ConsumerProgram, consumerPrograms } from './consumer-programs.ts'
@@ -44,7 +44,7 @@ export async function judge(firstSeed: number, count: number, isControl = false)
     const queue = seeds.splice(0, PROGRAMS_PER_BROKER).values()
     const work = async (): Promise<void> => {
       for (const seed of queue) {
-        const [program] = fc.sample(programs, parametersOf(seed))
+        const [program] = await fc.sample<Program>(programs, parametersOf(seed))
         const verdict = await compare(server, program!, isControl ? corrected : replacement)
         if (typeof verdict === 'string') report[verdict]++
         else report.differences.push({ seed, ...verdict })
@@ -58,16 +58,20 @@ export async function judge(firstSeed: number, count: number, isControl = false)
 /** Rejects with the smallest variant of this seed's program that still differs. */
 export async function shrink(seed: number): Promise<void> {
   await using server = await startBroker()
-  const property = fc.asyncProperty(programs, async (program) => {
+  const property = fc.property(programs, async (program) => {
     const verdict = await compare(server, program, replacement)
     if (typeof verdict !== 'string') throw new Error(verdict.description)
   })
-  await fc.assert(property, { ...parametersOf(seed), interruptAfterTimeLimit: SHRINK_TIME_MS })
+  await fc.assert(property, parametersOf(seed, fc.interruptAfterTimeLimit(SHRINK_TIME_MS)))
 }
 
 /** The default generator gives similar first values for consecutive seeds. */
-function parametersOf(seed: number) {
-  return { seed: createHash('sha256').update(String(seed)).digest().readInt32BE(), numRuns: 1, unbiased: true }
+function parametersOf(seed: number, ...plugins: fc.UniversalPlugin[]) {
+  return {
+    seed: createHash('sha256').update(String(seed)).digest().readInt32BE(),
+    numRuns: 1,
+    plugins: [fc.unbiased(), ...plugins],
+  }
 }
 
 async function compare(

@@ -1,5 +1,5 @@
 import type { ProducerConfig, Transaction } from '@ottla/client/kafkajs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type Call,
   call,

@@ -1,7 +1,7 @@
 // Services that meet a fault while they read many partitions. The order of deliveries and the number of duplicates
 // depend on timing, so only the outcome is compared: whether the consumer crashed, and which messages it skipped.
 import type { Consumer, ConsumerRunConfig, EachBatchPayload, KafkaMessage } from '@ottla/client/kafkajs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Activity, CONSUMER_TIMING } from './activity.ts'
 import type { Environment } from './environment.ts'
 

@@ -5,15 +5,7 @@ import { ProcessDriver } from './driver.ts'
 
 /** Calls that change something. Estate.java describes their parameters. */
 type Work =
-  | 'topic'
-  | 'deleteTopic'
-  | 'produce'
-  | 'transaction'
-  | 'configs'
-  | 'commit'
-  | 'group'
-  | 'streams'
-  | 'credentials'
+  'topic' | 'deleteTopic' | 'produce' | 'transaction' | 'configs' | 'commit' | 'group' | 'streams' | 'credentials'
 
 /** Offsets that a share group has acquired. */
 interface Taken {

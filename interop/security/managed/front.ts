@@ -33,7 +33,7 @@ export function startFront(tls: TlsOptions, front: Front): Server {
 
 async function serve(client: Socket, { brokerPort, apis, accepts }: Front): Promise<void> {
   let mechanism = ''
-  for (let isAuthenticated = false; !isAuthenticated; ) {
+  for (let isAuthenticated = false; !isAuthenticated;) {
     const request = await read(client, (await read(client, 4)).readInt32BE())
     const apiKey = request.readInt16BE(0)
     const body = request.subarray(10 + request.readInt16BE(8))

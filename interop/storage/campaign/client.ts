@@ -184,7 +184,7 @@ export class Client {
     isReadCommitted = false,
   ): Promise<Replica> {
     const records: LogRecord[] = []
-    for (let fetchOffset = await this.#startOffset(leader, topic, partition); ; ) {
+    for (let fetchOffset = await this.#startOffset(leader, topic, partition); ;) {
       const { responses } = await this.send<{ responses: { partitions: FetchedPartition[] }[] }>(brokerId, 'Fetch', {
         replicaId: -1,
         isolationLevel: Number(isReadCommitted),

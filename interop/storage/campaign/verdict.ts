@@ -11,13 +11,7 @@ export const BLIND_SPOT_MS = 1500
 const DERIVED_FILE = /(index|\.snapshot|leader-epoch-checkpoint)$/
 
 type Rule =
-  | 'loss'
-  | 'silent loss'
-  | 'false alarm'
-  | 'no way forward'
-  | 'replicas differ'
-  | 'wrong data'
-  | 'unexpected exit'
+  'loss' | 'silent loss' | 'false alarm' | 'no way forward' | 'replicas differ' | 'wrong data' | 'unexpected exit'
 
 export class Violation extends Error {
   constructor(rule: Rule, details: string) {

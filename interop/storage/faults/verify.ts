@@ -59,7 +59,7 @@ async function readAll(peer: PeerConnection, partition: number, truth: Truth): P
 }
 
 function take(bytes: Buffer, partition: number, values: string[], truth: Truth): void {
-  for (let at = 0; at + 12 <= bytes.length; ) {
+  for (let at = 0; at + 12 <= bytes.length;) {
     const size = 12 + bytes.readInt32BE(at + 8)
     // The last batch of a response may be incomplete.
     if (at + size > bytes.length) return

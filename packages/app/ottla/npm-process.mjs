@@ -1,4 +1,4 @@
-// Finds the npm that runs this application. Plain JavaScript for Node 20.
+// Finds the npm that runs this application.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 

@@ -38,7 +38,7 @@ async function exchange(address: string, bytes: Buffer, whole: boolean): Promise
       )
       setTimeout(() => end(whole ? 'silent' : 'open'), whole ? SILENT_MS : QUIET_MS)
     })
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       received = Buffer.concat([received, chunk])
       if (split(received).some((frame) => frame.readInt32BE(0) === LAST_CORRELATION)) end('open')
     })
@@ -49,7 +49,7 @@ async function exchange(address: string, bytes: Buffer, whole: boolean): Promise
 
 function split(received: Buffer): Buffer[] {
   const frames: Buffer[] = []
-  for (let at = 0; at + 4 <= received.length && at + 4 + received.readInt32BE(at) <= received.length; ) {
+  for (let at = 0; at + 4 <= received.length && at + 4 + received.readInt32BE(at) <= received.length;) {
     const length = received.readInt32BE(at)
     frames.push(received.subarray(at + 4, at + 4 + length))
     at += 4 + length

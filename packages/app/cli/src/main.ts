@@ -15,8 +15,8 @@ const COMPILE_CACHE_FLUSH_DELAY_MS = 2000
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
 
 handleOutputErrors()
-// Node writes its compile cache only on normal exit, but the process may be killed. Node 20 lacks this function.
-setTimeout(() => nodeModule.flushCompileCache?.(), COMPILE_CACHE_FLUSH_DELAY_MS).unref()
+// Node writes its compile cache only on normal exit, but the process may be killed.
+setTimeout(() => nodeModule.flushCompileCache(), COMPILE_CACHE_FLUSH_DELAY_MS).unref()
 
 try {
   const { program } = await import('./program.ts')

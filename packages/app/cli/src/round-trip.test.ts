@@ -14,7 +14,7 @@ import { Catalog, jsonText, parse, Query } from '@ottla/sql'
 import { StreamsBuilder } from '@ottla/streams'
 import { TopologyTestDriver } from '@ottla/streams/testing'
 import { startKafka } from '@ottla/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { SchemaRecords } from './records/schema-records.ts'
 
@@ -107,8 +107,8 @@ const FORMATS: readonly Format[] = [
   },
 ]
 
-describe.each(FORMATS)('random values in $name', ({ name, converter, serde: makeSerde, values: arbitrary }) => {
-  const values = fc.sample(arbitrary, { numRuns: 200, seed: 1 })
+describe.each(FORMATS)('random values in $name', async ({ name, converter, serde: makeSerde, values: arbitrary }) => {
+  const values = await fc.sample(arbitrary, { numRuns: 200, seed: 1 })
   const place = { topic: name, part: 'value' } as const
   let serde: SchemaSerde<unknown>
   let records: Buffer[]

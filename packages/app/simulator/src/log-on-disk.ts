@@ -82,7 +82,7 @@ export class LogOnDisk {
 
   /** Adds the new batches in `bytes`. The first batch in `bytes` is the last one that is already known. */
   #appendBatches(bytes: Buffer): void {
-    for (let at = this.#lastBatch.length; ; ) {
+    for (let at = this.#lastBatch.length; ;) {
       const size = nextBatch(bytes, at)
       if (size <= 0 || batchError(bytes, at) !== null || batchBaseOffset(bytes, at) !== this.#endOffset) return
       const batch = bytes.subarray(at, at + size)

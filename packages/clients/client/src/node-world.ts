@@ -1,7 +1,6 @@
 import type { Logger, LogLevel } from '@ottla/base'
 import { type ConnectionOptions, NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
 import { createSafeLogger, type LevelLogger } from './logger.ts'
-import { registerMissingCodecs } from './older-node.ts'
 import { type ClientCertificate, withClientCertificate, withGuardedTlsCallbacks } from './tls-callbacks.ts'
 import type { ClientWorld } from './world.ts'
 
@@ -14,7 +13,8 @@ export interface NodeWorldOptions {
 
 /** The clock, random numbers, network and logger of a Node process. If `logger` is a level, it logs to stderr. */
 export function nodeWorld(options: NodeWorldOptions = {}): ClientWorld {
-  registerMissingCodecs()
+  // An old Node would otherwise fail much later, at a missing built-in. Bun and Deno report no comparable version.
+  if (!('escape' in RegExp)) throw new Error(`Ottla requires Node 26 or newer; this is Node ${process.versions.node}`)
   return {
     clock: new NodeClock(),
     random: new NodeRandom(),

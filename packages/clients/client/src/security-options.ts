@@ -41,6 +41,7 @@ export const TLS_OPTIONS: OptionRules<ConnectionOptions> = {
   ALPNProtocols: option.anyOf(option.array, BYTES_RULE),
   SNICallback: option.function,
   allowPartialTrustChain: option.boolean,
+  certificateCompression: option.array,
   clientCertEngine: option.string,
   dhparam: PEM_RULE,
   ecdhCurve: option.string,

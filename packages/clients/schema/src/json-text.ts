@@ -14,11 +14,7 @@ export function isObject(value: unknown): value is JsonObject {
 
 /** Throws SyntaxError. */
 export function parseJson(text: string): unknown {
-  // Node 20 cannot keep the digits, and an error would lock out every schema that has the bounds of an int64.
-  const canKeepDigits = 'rawJSON' in JSON
-  return parseJsonNumbers(text, (value, source) =>
-    String(value) === source || !canKeepDigits ? value : jsonNumber(source),
-  )
+  return parseJsonNumbers(text, (value, source) => (String(value) === source ? value : jsonNumber(source)))
 }
 
 /** Returns the number, or null if the value is not a number. */

@@ -31,7 +31,7 @@ export function writeChange(buffer: Buffer, start: number, { key, id, value }: C
 
 /** Returns the keys and values as LMDB stores them. */
 export function* decodeChanges(buffer: Buffer): Generator<[key: Buffer, value: Buffer | null]> {
-  for (let at = 0; at < buffer.length; ) {
+  for (let at = 0; at < buffer.length;) {
     const keyStart = at + ROW_HEADER_BYTES
     const keyEnd = keyStart + buffer.readUInt16BE(at)
     const valueLength = buffer.readInt32BE(at + 2)

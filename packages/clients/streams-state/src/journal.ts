@@ -36,7 +36,7 @@ export class Journal {
 
   /** Moves a table's changes into its rows, and stops after about `limit`. Call inside a transaction. */
   apply(table: string, rows: Rows, limit: number = Infinity): void {
-    for (let count = 0; count < limit; ) {
+    for (let count = 0; count < limit;) {
       const first = this.#firstKey(table)
       if (first === undefined) return
       for (const [key, value] of decodeChanges(this.#entries.get(first)!)) {

@@ -64,7 +64,7 @@ async function loadInSteps(
 
 /** Writes sorted rows at the end of a table, but only about `limit` bytes. Returns true if no row is left. */
 function append(db: Database, rows: ReturnType<SortedRuns['merged']>, limit: number): boolean {
-  for (let bytes = 0; bytes < limit; ) {
+  for (let bytes = 0; bytes < limit;) {
     const row = rows.next().value
     if (row === undefined) return true
     assert(db.putSync(row[0], row[1], APPEND_OPTIONS), 'the rows of a load are sorted')

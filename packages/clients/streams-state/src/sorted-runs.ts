@@ -60,7 +60,7 @@ export class SortedRuns {
 
   async #append(bytes: Buffer): Promise<void> {
     // `writeFile` would split the buffer into small chunks, each costing an event loop turn.
-    for (let at = 0; at < bytes.length; ) at += (await this.#file.write(bytes, at)).bytesWritten
+    for (let at = 0; at < bytes.length;) at += (await this.#file.write(bytes, at)).bytesWritten
   }
 
   /**

@@ -22,7 +22,7 @@ function topology(work: (value: number) => number | Promise<number>) {
 
 const works = [
   ['a function', rootOf],
-  ['an async function', (value: number) => new Promise<void>(setImmediate).then(() => rootOf(value))],
+  ['an async function', (value: number) => new Promise((resolve) => setImmediate(resolve)).then(() => rootOf(value))],
 ] as const
 
 test.each(works)('skips bad records of %s, and writes them to the dead letter topic', async (_name, work) => {

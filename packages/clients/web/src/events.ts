@@ -139,7 +139,7 @@ async function* readEvents(
     }
     const reader = (response.body as ReadableStream<Uint8Array>).getReader()
     const decoder = new TextDecoder()
-    for (let rest = ''; ; ) {
+    for (let rest = ''; ;) {
       const { done, value } = await withIdleTimeout(wrapNetworkError(reader.read(), controller.signal))
       if (done) throw new GatewayError(0, 'the event stream ended unexpectedly')
       const blocks = (rest + decoder.decode(value, { stream: true })).split('\n\n')

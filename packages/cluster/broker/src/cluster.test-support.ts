@@ -290,7 +290,7 @@ export class TestCluster {
   async bytes(id: number, topic: string, limitOffset: number = Infinity): Promise<Buffer> {
     const log = this.log(id, topic)
     const chunks: Buffer[] = []
-    for (let at = log.logStartOffset; at < Math.min(log.writtenOffset, limitOffset); ) {
+    for (let at = log.logStartOffset; at < Math.min(log.writtenOffset, limitOffset);) {
       const limit = Math.min(log.writtenOffset, limitOffset)
       const result = await this.clock.drive(Promise.resolve(log.read(at, 1 << 20, { limitOffset: limit })))
       if (result.errorCode !== ErrorCode.NONE || result.sizeInBytes === 0) throw new Error(`cannot read at ${at}`)

@@ -113,7 +113,7 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
 
   async #deleteTopicState(partition: number, topicIds: ReadonlySet<Uuid>): Promise<void> {
     await this.#hosts.whenLoaded(partition)
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       const result = await this.#hosts.write(partition, (shard) => shard.topicsDeleted(topicIds))
       hasMore = 'reply' in result && result.reply
     }

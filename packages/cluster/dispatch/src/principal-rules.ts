@@ -10,7 +10,7 @@ const RULE_PATTERN = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\
 /** Returns null if the text is not a list of rules. */
 export function parsePrincipalRules(text: string): PrincipalRules | null {
   const rules: PrincipalRules[] = []
-  for (RULE_PATTERN.lastIndex = 0; RULE_PATTERN.lastIndex < text.length; ) {
+  for (RULE_PATTERN.lastIndex = 0; RULE_PATTERN.lastIndex < text.length;) {
     const match = RULE_PATTERN.exec(text)
     const rule = match === null ? null : compileRule(match)
     if (rule === null) return null

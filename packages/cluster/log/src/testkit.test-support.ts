@@ -95,11 +95,11 @@ export const COORDINATOR = { origin: 'coordinator', leaderEpoch: 0 } as const
 export async function readBatches(log: PartitionLog, maxBytes: number = 1 << 20): Promise<Buffer[]> {
   await written(log)
   const batches: Buffer[] = []
-  for (let offset = log.logStartOffset; offset < log.endOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.endOffset;) {
     const result = await log.read(offset, maxBytes)
     if (result.sizeInBytes === 0) break
     for (const chunk of result.chunks) {
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         const size = batchSizeInBytes(chunk, at)
         batches.push(Buffer.from(chunk.subarray(at, at + size)))
         offset = lastOffsetOf(chunk, at) + 1

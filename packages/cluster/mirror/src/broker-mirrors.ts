@@ -1,5 +1,5 @@
 /** Starts and stops the mirrors of one broker according to the cluster metadata. */
-import { groupBy, type MetricSample, type ScheduledTask, Scheduler } from '@ottla/base'
+import { type MetricSample, type ScheduledTask, Scheduler } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
 import { RunningLink } from './running-link.ts'
 import { StatusTopic } from './status-topic.ts'
@@ -81,7 +81,7 @@ export class BrokerMirrors {
   #samples(): MetricSample[] {
     const nowMs = this.#world.broker.clock.now()
     return [...this.#running.values()].flatMap((running) =>
-      Array.from(groupBy(running.reports(), ({ topic }) => topic)).flatMap(([topic, reports]) => {
+      Array.from(Map.groupBy(running.reports(), ({ topic }) => topic)).flatMap(([topic, reports]) => {
         const lags = reports.map(({ end, sourceEnd }) => Math.max(0, (sourceEnd ?? end) - end))
         const ageOf = (atMs: number | null): number => (atMs === null ? 0 : Math.max(0, nowMs - atMs))
         const count = (targetState: string): number => reports.filter(({ state }) => state === targetState).length

@@ -75,7 +75,7 @@ export async function scanVoters(
   dir: string,
 ): Promise<number> {
   let bytes = 0
-  for (let offset = Math.max(fromOffset, log.logStartOffset); offset < log.endOffset; ) {
+  for (let offset = Math.max(fromOffset, log.logStartOffset); offset < log.endOffset;) {
     const result = await log.read(offset, READ_BYTES)
     if (result.sizeInBytes === 0) throw new DamagedMetadataError(`${dir}: no batch found at offset ${offset}`)
     for (const chunk of result.chunks) {

@@ -22,7 +22,7 @@ export const DIR = '/kafka'
 export function goldenFiles(name: string): Map<string, Buffer> {
   const tar = gunzipSync(readFileSync(new URL(`${name}.tar.gz`, GOLDEN)))
   const files = new Map<string, Buffer>()
-  for (let at = 0; at + 512 <= tar.length && tar[at] !== 0; ) {
+  for (let at = 0; at + 512 <= tar.length && tar[at] !== 0;) {
     const path = tar.toString('latin1', at, tar.indexOf(0, at))
     const size = Number.parseInt(tar.toString('latin1', at + 124, at + 136), 8)
     if (tar[at + 156] === 0x30) files.set(path.slice(name.length + 1), tar.subarray(at + 512, at + 512 + size))

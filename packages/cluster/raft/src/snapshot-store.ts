@@ -78,7 +78,7 @@ export class SnapshotStore {
     const file = await this.#disk.open(path, 'read')
     try {
       const bytes = Buffer.allocUnsafe(file.openedSize)
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const length = await file.read(bytes.subarray(at, Math.min(at + READ_BYTES, bytes.length)), at)
         if (length === 0) throw new DamagedMetadataError(`${path} was truncated while being read`)
         at += length

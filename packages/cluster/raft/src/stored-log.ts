@@ -142,7 +142,7 @@ export class StoredLog {
   /** The first offset of each epoch, oldest first. Only written batches count, because an epoch ends with them. */
   get epochs(): readonly { readonly epoch: number; readonly startOffset: number }[] {
     const epochs: { epoch: number; startOffset: number }[] = []
-    for (let startOffset = this.startOffset; startOffset < this.#log.writtenOffset; ) {
+    for (let startOffset = this.startOffset; startOffset < this.#log.writtenOffset;) {
       const epoch = this.#log.epochForOffset(startOffset)
       epochs.push({ epoch, startOffset })
       startOffset = this.#log.endOffsetForEpoch(epoch).endOffset
@@ -273,7 +273,7 @@ export class StoredLog {
    */
   async *readCommitted(fromOffset: number): AsyncGenerator<CommittedBatch> {
     const to = this.highWatermark
-    for (let offset = Math.max(fromOffset, this.startOffset); offset < to; ) {
+    for (let offset = Math.max(fromOffset, this.startOffset); offset < to;) {
       const batches = await readBatches(this.#log, offset, to)
       if (batches.length === 0) {
         throw new DamagedMetadataError(`metadata log: no batch found at offset ${offset}, but ${to} is committed`)

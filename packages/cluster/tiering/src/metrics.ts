@@ -1,5 +1,5 @@
 /** Kafka's tiered storage metrics, per topic and in total. */
-import { groupBy, type MetricId, type MetricSample, type Metrics } from '@ottla/base'
+import { type MetricId, type MetricSample, type Metrics } from '@ottla/base'
 
 const METERS = [
   'RemoteCopyBytesPerSec',
@@ -34,7 +34,7 @@ export class TieringMetrics {
     for (const name of METERS) metrics.meter(metricId(name, null))
     metrics.source(() => {
       const all = partitions()
-      const groups = new Map<string | null, readonly PartitionGauges[]>(groupBy(all, ({ topic }) => topic))
+      const groups = new Map<string | null, readonly PartitionGauges[]>(Map.groupBy(all, ({ topic }) => topic))
       return [...groups.set(null, all)].flatMap(([topic, topicGauges]) =>
         GAUGES.map(
           (name): MetricSample => ({

@@ -41,7 +41,7 @@ export {
   zigzagDecode,
   zigzagEncode,
 } from './bytes/varint.ts'
-export { addToGroup, groupBy } from './collections/group-by.ts'
+export { addToGroup } from './collections/add-to-group.ts'
 export { Heap } from './collections/heap.ts'
 export { LinkedList, type ListNode } from './collections/linked-list.ts'
 export { LruCache } from './collections/lru-cache.ts'
@@ -61,7 +61,6 @@ export {
 export { Pump } from './concurrency/pump.ts'
 export { type ScheduledTask, Scheduler } from './concurrency/scheduler.ts'
 export { TimerQueue } from './concurrency/timer-queue.ts'
-export { withResolvers } from './concurrency/with-resolvers.ts'
 export { CONFIG_OPTION, withConfigPath } from './config/config-option.ts'
 export {
   type ConfigReference,

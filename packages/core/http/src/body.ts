@@ -3,7 +3,7 @@
  * `Request` to be replaced, round large numbers, and ignore the body of a GET, which the REST Proxy API uses.
  */
 import { isUtf8 } from 'node:buffer'
-import { type Clock, Decimal, hasMoreJsonValues, mayLoseDigits, parseJson, withResolvers } from '@ottla/base'
+import { type Clock, Decimal, hasMoreJsonValues, mayLoseDigits, parseJson } from '@ottla/base'
 import type { Exchange } from './forward.ts'
 import { HttpError } from './http-error.ts'
 
@@ -30,7 +30,7 @@ interface BodyLimits {
 /** Rejects with HttpError: 413 for too many bytes or JSON values, 408 on timeout, and 400 for a truncated body. */
 export async function readBody({ incoming, outgoing }: Exchange, limits: BodyLimits = {}): Promise<Buffer> {
   const { maxBytes = MAX_BODY_BYTES, timeout, reserve } = limits
-  const { promise: ended, resolve, reject } = withResolvers<void>()
+  const { promise: ended, resolve, reject } = Promise.withResolvers<void>()
   const chunks: Buffer[] = []
   let size = 0
   const disconnect = (error: HttpError): void => {

@@ -224,7 +224,7 @@ export class NodeTransport implements Transport {
   }
 
   readonly #copyToOwner = (data: Buffer): void => {
-    for (let position = 0; position < data.length; ) {
+    for (let position = 0; position < data.length;) {
       if (this.#ending || this.#closed || this.#socket.destroyed) return
       const target = this.#owner!.readTarget()
       const length = Math.min(target.length, data.length - position)

@@ -1,5 +1,4 @@
 /** Fault injection rules for a simulated disk, matched in insertion order. */
-import { withResolvers } from '@ottla/base'
 
 export type DiskOperation =
   | 'open'
@@ -50,7 +49,7 @@ export class DiskFaults {
 
   /** Writes and flushes hang, as on a frozen file system. Returns a function that lets all of them complete. */
   hang(path: RegExp = /./): () => void {
-    const { promise: until, resolve } = withResolvers<void>()
+    const { promise: until, resolve } = Promise.withResolvers<void>()
     const operation = ['write', 'truncate', 'sync', 'syncDir', 'rename', 'remove', 'makeDir'] as const
     const remove = this.add({ operation, path, until, times: Infinity })
     return () => {

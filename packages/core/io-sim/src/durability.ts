@@ -315,7 +315,7 @@ function chooseSectors(write: PendingWrite, sectorBytes: number, random: SimRand
   const kept: PendingWrite[] = []
   const size = Math.max(sectorBytes, 16)
   const end = write.position + write.bytes.length
-  for (let from = write.position; from < end; ) {
+  for (let from = write.position; from < end;) {
     const to = Math.min(end, from - (from % size) + size)
     if (random.chance(0.5)) {
       kept.push({ ...write, position: from, bytes: write.bytes.subarray(from - write.position, to - write.position) })

@@ -1,4 +1,4 @@
-import { type BufferPool, groupBy } from '@ottla/base'
+import { type BufferPool } from '@ottla/base'
 import type { ConnectionLimits } from './limits.ts'
 import type { CloseReason } from './server-connection.ts'
 
@@ -77,13 +77,13 @@ export class RequestMemory {
 
   #computeShares(sharedBytes: number): void {
     const bytesOf = (user: MemoryUser): number => user.bufferedBytes + user.requestBytes
-    const principals = groupBy(
+    const principals = Map.groupBy(
       [...this.users].filter((user) => bytesOf(user) > 0),
       ({ principal }) => principal,
     )
     this.#aboveShare = new Map()
     for (const [principal, users] of principals) {
-      const addresses = groupBy(users, ({ address }) => address)
+      const addresses = Map.groupBy(users, ({ address }) => address)
       const share = sharedBytes / principals.size / addresses.size
       const above = [...addresses].filter(([, connections]) => sum(connections, bytesOf) > share)
       this.#aboveShare.set(principal, new Set(above.map(([address]) => address)))
@@ -128,7 +128,7 @@ export class RequestMemory {
 export function largestClient<T extends Client>(all: readonly T[], weightOf: (item: T) => number): T[] {
   const largest = (some: readonly T[], keyOf: (item: T) => string | null): T[] => {
     let maximum = { group: [] as T[], weight: 0 }
-    for (const group of groupBy(some, keyOf).values()) {
+    for (const group of Map.groupBy(some, keyOf).values()) {
       const weight = sum(group, weightOf)
       if (weight > maximum.weight) maximum = { group, weight }
     }

@@ -155,7 +155,7 @@ describe('memory of frames', () => {
         expected.push(id)
       }
       const bytes = Buffer.concat(stream)
-      for (let position = 0; position < bytes.length; ) {
+      for (let position = 0; position < bytes.length;) {
         const length = random.below(random.pick([3, 100, 20_000, 200_000])) + 1
         client.send(bytes.subarray(position, position + length))
         position += length

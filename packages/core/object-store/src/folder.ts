@@ -79,7 +79,7 @@ export class FolderStore implements ObjectStore {
           // Each part is synced, so that the time of a step does not grow with the object.
           const file = await open(temporary, range.position === 0 ? 'wx' : 'r+', this.#modes.file)
           try {
-            for (let done = 0; done < bytes.length; ) {
+            for (let done = 0; done < bytes.length;) {
               done += (await file.write(bytes, done, bytes.length - done, range.position + done)).bytesWritten
             }
             await file.datasync()
@@ -120,7 +120,7 @@ export class FolderStore implements ObjectStore {
         throw new ObjectStoreError('refused', `${this.url}/${key} exceeds the size limit for a single read`)
       }
       const bytes = Buffer.allocUnsafe(length)
-      for (let done = 0; done < length; ) {
+      for (let done = 0; done < length;) {
         const { bytesRead } = await file.read(bytes, done, length - done, position + done)
         if (bytesRead === 0) throw shortReadError()
         done += bytesRead

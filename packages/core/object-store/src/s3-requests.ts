@@ -97,7 +97,7 @@ export class S3Requests {
    */
   async #payloadHash(body: Buffer | undefined): Promise<string> {
     if (this.#options.checksums === false && this.#isSecure && body !== undefined) return 'UNSIGNED-PAYLOAD'
-    return Buffer.from(await subtle.digest('SHA-256', body ?? Buffer.alloc(0))).toString('hex')
+    return Buffer.from(await subtle.digest('SHA-256', (body ?? Buffer.alloc(0)) as Buffer<ArrayBuffer>)).toString('hex')
   }
 
   async #attempt(request: S3Request, region: string, signal: AbortSignal): Promise<HttpResponse | ObjectStoreError> {

@@ -83,7 +83,7 @@ export class S3Store implements ObjectStore {
         'refused',
         `${description} failed: the response is not a valid list. Check that the endpoint is S3-compatible`,
       )
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const query = token === undefined ? baseQuery : { ...baseQuery, 'continuation-token': token }
       const xml = (await this.#requests.send({ description, method: 'GET', key: '', query })).body.toString()
       if (!xml.includes('</ListBucketResult>')) throw invalid()

@@ -4,7 +4,7 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 
 /** The raw contents of all elements with this name. */
 export function* elementsOf(xml: string, name: string): Iterable<string> {
-  for (let start = xml.indexOf(`<${name}>`); start >= 0; ) {
+  for (let start = xml.indexOf(`<${name}>`); start >= 0;) {
     const end = xml.indexOf(`</${name}>`, start)
     if (end < 0) return
     yield xml.slice(start + name.length + 2, end)

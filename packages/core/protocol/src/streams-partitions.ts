@@ -55,7 +55,7 @@ export function streamsSourcesOf({ sourceTopics, repartitionSourceTopics }: Subt
 function repartitionCounts(subtopologies: readonly Subtopology[], existing: PartitionCountLookup): Map<string, number> {
   const sources = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const counts = new Map(sources.flatMap(({ name, partitions }) => (partitions === 0 ? [] : [[name, partitions]])))
-  for (let unresolved = 1, lastUnresolved = 0; unresolved > 0 && unresolved !== lastUnresolved; ) {
+  for (let unresolved = 1, lastUnresolved = 0; unresolved > 0 && unresolved !== lastUnresolved;) {
     lastUnresolved = unresolved
     unresolved = 0
     for (const subtopology of subtopologies) {

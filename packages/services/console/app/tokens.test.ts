@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { detectLanguage, tokenize } from './tokens.ts'
 
@@ -14,8 +14,8 @@ it.each([
   expect(tokens.map((token) => `${token.kind!} ${token.text}`).join('|')).toBe(expected)
 })
 
-it('loses no character', () => {
+it('loses no character', async () => {
   const texts = fc.string({ unit: fc.constantFrom(...'"\'\\/*:a1-\n {'.split('')), maxLength: 30 })
   const joined = (text: string): string => tokenize(text, 'code').reduce((all, token) => all + token.text, '')
-  fc.assert(fc.property(texts, (text) => joined(text) === text))
+  await fc.assert(fc.property(texts, (text) => joined(text) === text))
 })

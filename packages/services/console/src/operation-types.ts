@@ -121,15 +121,7 @@ export interface OwnAudit {
 
 /** `checked` is a validate-only request. */
 export type AuditResult =
-  | 'done'
-  | 'checked'
-  | 'failed'
-  | 'refused'
-  | 'login'
-  | 'login failed'
-  | 'access'
-  | 'export'
-  | 'dropped'
+  'done' | 'checked' | 'failed' | 'refused' | 'login' | 'login failed' | 'access' | 'export' | 'dropped'
 
 export interface AuditEntry {
   /** The broker that got the request. */

@@ -234,7 +234,7 @@ async function waitUntilRunning(
   previousFailure: InstanceStatus | undefined,
   options: WorkerOptions,
 ): Promise<void> {
-  for (const start = performance.now(); performance.now() - start < START_TIMEOUT_MS; ) {
+  for (const start = performance.now(); performance.now() - start < START_TIMEOUT_MS;) {
     const statuses = await fetchStatuses(name, options)
     const failed = statuses.find(hasFailed)
     const mayBeStale =

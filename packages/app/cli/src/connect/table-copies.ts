@@ -144,7 +144,7 @@ async function waitUntilStopped(name: string, config: Config, options: WorkerOpt
       .catch(() => [])
     return groups.some(({ members }) => members.length > 0)
   }
-  for (const start = performance.now(); performance.now() - start < STOP_TIMEOUT_MS; ) {
+  for (const start = performance.now(); performance.now() - start < STOP_TIMEOUT_MS;) {
     const status = await callWorker(options, 'status', 'GET', `/connectors/${encodeURIComponent(name)}/status`).catch(
       () => null,
     )

@@ -21,7 +21,7 @@ import {
   parseJson,
   printJson,
 } from '@ottla/protocol'
-import { extract } from 'tar'
+import { extractSync } from 'tar'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { DebugLogError, type DebugLogOptions, debugLog } from './debug-log.ts'
 
@@ -34,7 +34,7 @@ const names = readdirSync(GOLDEN)
 let root = ''
 beforeAll(() => {
   root = mkdtempSync(join(tmpdir(), 'ottla-debug-log-'))
-  for (const name of names) extract({ file: join(GOLDEN, `${name}.tar.gz`), cwd: root, sync: true, strict: true })
+  for (const name of names) extractSync({ file: join(GOLDEN, `${name}.tar.gz`), cwd: root, strict: true })
 })
 afterAll(() => rmSync(root, { recursive: true, force: true }))
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { parseJson, printJson } from '@ottla/protocol'
-import { extract } from 'tar'
+import { extractSync } from 'tar'
 import { describe, expect, it } from 'vitest'
 
 const PACKAGES = join(import.meta.dirname, '..', '..', '..', '..')
@@ -50,10 +50,9 @@ describe('ottla debug', () => {
   it('log: prints files, and one line for a file that it cannot read', () => {
     const directory = mkdtempSync(join(tmpdir(), 'ottla-debug-'))
     try {
-      extract({
+      extractSync({
         file: join(PACKAGES, 'cluster', 'log', 'testdata', 'golden', '1-started.tar.gz'),
         cwd: directory,
-        sync: true,
         strict: true,
       })
       const partition = join(directory, '1-started', '__cluster_metadata-0')

@@ -43,7 +43,7 @@ export async function fileBatchAt(file: FileWindow, position: number, name: stri
 
 /** All batches from `position` on. */
 export async function* fileBatches(file: FileWindow, position: number, name: string): AsyncGenerator<FileBatch> {
-  for (let at = position; ; ) {
+  for (let at = position; ;) {
     const batch = await fileBatchAt(file, at, name)
     if (batch === null) return
     yield batch

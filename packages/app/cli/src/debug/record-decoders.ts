@@ -31,12 +31,7 @@ export interface DecodedRecord {
 }
 export type RecordDecoder = (record: DumpedRecord) => DecodedRecord
 export type RecordDecoderName =
-  | 'string'
-  | 'offsets'
-  | 'transaction-log'
-  | 'share-group-state'
-  | 'cluster-metadata'
-  | 'remote-log-metadata'
+  'string' | 'offsets' | 'transaction-log' | 'share-group-state' | 'cluster-metadata' | 'remote-log-metadata'
 
 interface KeyedType {
   readonly id: number

@@ -7,9 +7,7 @@ export const RANGE_HELP =
   'start, end, an offset (42), +N after the start, -N before the end, a time (@-1h, @2026-02-14); FROM:TO for a range, :end to stop at the current end'
 
 type Bound =
-  | { readonly anchor: 'start' | 'end'; readonly shift: number }
-  | { readonly offset: number }
-  | { readonly time: Date }
+  { readonly anchor: 'start' | 'end'; readonly shift: number } | { readonly offset: number } | { readonly time: Date }
 
 /** `to` is exclusive. If it is null, reading never ends. */
 export interface OffsetRange {

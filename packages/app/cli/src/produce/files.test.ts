@@ -468,7 +468,7 @@ it('keeps blank lines with --raw', async () => {
 
 it('refuses a line beyond the limit without reading the rest', async () => {
   async function* endless(): AsyncGenerator<string> {
-    for (const chunk = 'x'.repeat(1024 * 1024); ; ) yield chunk
+    for (const chunk = 'x'.repeat(1024 * 1024); ;) yield chunk
   }
   await expect(lineRows(endless()).next()).rejects.toThrow('line 1: the line exceeds')
 })

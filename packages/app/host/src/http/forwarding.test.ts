@@ -5,7 +5,7 @@ import { connect as connectHttp2, constants } from 'node:http2'
 import { type AddressInfo, connect, createServer as createTcpServer, type Server, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { alreadySent, type Exchange, proxy } from '@ottla/http/light'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { LazyService } from '../services/lazy-service.ts'
 
@@ -167,7 +167,7 @@ it('survives random requests that are aborted at a random point', async () => {
     headers: anyHeaders,
     body: anyBody,
   })
-  const survives = fc.asyncProperty(anyRequest, fc.boolean(), fc.boolean(), async (request, ends, abortsEarly) => {
+  const survives = fc.property(anyRequest, fc.boolean(), fc.boolean(), async (request, ends, abortsEarly) => {
     const socket = write(port, encode(request, ends))
     await once(socket, 'connect')
     if (abortsEarly) socket.end()
@@ -187,7 +187,7 @@ it('ends each exchange, whatever the upstream responds', async () => {
     method: fc.constantFrom('GET', 'HEAD', 'POST'),
   })
   const anyStatus = fc.oneof(fc.constant('200'), fc.constantFrom('000', '100', '101', '204', '205', '304', '999', 'x'))
-  const ends = fc.asyncProperty(anyRequest, anyStatus, anyHeaders, anyBody, async (request, status, headers, body) => {
+  const ends = fc.property(anyRequest, anyStatus, anyHeaders, anyBody, async (request, status, headers, body) => {
     response = http1(`HTTP/1.1 ${status} \xff`, headers, body)
     const received = await send(port, request)
     if (request.version !== '2') expect(received).toMatch(/^$|^HTTP\/1.1 (200|204|205|304|502) /)

@@ -126,7 +126,7 @@ async function respond({ status, headers, body }: UpstreamResponse, stream: Serv
   // Some clients take each frame of this format as one row.
   const isLineDelimited = headers['content-type']?.includes('delimited') === true
   for await (const chunk of body as AsyncIterable<Buffer>) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const end = (isLineDelimited && chunk.indexOf('\n', at) + 1) || chunk.length
       await new Promise((resolve) => stream.write(chunk.subarray(at, end), resolve))
       at = end

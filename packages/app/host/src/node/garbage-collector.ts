@@ -7,7 +7,7 @@ const BUSY_UTILIZATION = 0.1
 
 export function tuneGarbageCollector(): void {
   disablePretenuring()
-  if (!process.versions.v8.startsWith('13.')) return
+  if (!process.versions.v8.startsWith('14.')) return
   avoidNeedlessFullCollections()
   relaxExternalMemoryLimit()
   shrinkHeapOnlyWhileIdle()

@@ -268,7 +268,7 @@ function requestOf(
  * not damage.
  */
 export function readInto(records: SeenRecord[], bytes: Buffer, from: number): string | null {
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const size = nextBatch(bytes, position)
     if (size === 0) return null
     if (size < 0) return `no batch at byte ${position} of a response`

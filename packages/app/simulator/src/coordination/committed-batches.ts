@@ -60,7 +60,7 @@ export class CommittedBatches {
   /** Call this when the high watermark of a replica may have moved. */
   advance(log: PartitionLog): void {
     const name = nameOf(log)
-    for (let end = this.endOf(log); end < log.highWatermark; ) {
+    for (let end = this.endOf(log); end < log.highWatermark;) {
       const key = `${name} ${log.epochForOffset(end)} ${end}`
       const batch = this.#appended.get(key)
       this.#rules.must('committed-is-appended', batch !== undefined, () => `${name} has a different batch at ${end}`)

@@ -21,13 +21,7 @@ export interface ExtraLoad {
 }
 
 export type ExtraLoadName =
-  | 'none'
-  | 'transactions'
-  | 'exactly-once'
-  | 'compaction'
-  | 'share-group'
-  | 'consumer-group'
-  | 'access-control'
+  'none' | 'transactions' | 'exactly-once' | 'compaction' | 'share-group' | 'consumer-group' | 'access-control'
 
 export function createExtraLoad(
   name: ExtraLoadName,

@@ -79,7 +79,7 @@ async function readPartition(
 ): Promise<void> {
   const consumer = new Consumer(client, history, FULL_FETCH_VERSIONS)
   consumer.seek(partition, start)
-  for (let idle = 0; consumer.position(partition)! < end; ) {
+  for (let idle = 0; consumer.position(partition)! < end;) {
     const before = consumer.position(partition)!
     const [read] = await consumer.fetch({
       maxWaitMs: 100,

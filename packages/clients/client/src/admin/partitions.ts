@@ -1,4 +1,3 @@
-import { groupBy } from '@ottla/base'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { type AdminCallOptions, type OneOrMany, toArray } from './partial.ts'
@@ -29,5 +28,5 @@ export function partitionName({ topic, partition }: TopicPartition): string {
 
 /** Groups items by topic. The topics keep the order in which they first appear. */
 export function groupByTopic<P extends { readonly topic: string }>(items: readonly P[]): Map<string, P[]> {
-  return groupBy(items, ({ topic }) => topic)
+  return Map.groupBy(items, ({ topic }) => topic)
 }

@@ -7,7 +7,6 @@
  * inherits the entries of its source up to the offsets that were copied (`LedgerHandover`).
  */
 
-import { groupBy } from '@ottla/base'
 import { type MirrorTopicState, mirrorConfigsOf } from '@ottla/protocol'
 import { Configs } from '../admin/configs.ts'
 import type { OffsetRange } from '../admin/offsets.ts'
@@ -155,7 +154,7 @@ export class Ledger {
     this.#source = hasOtherId ? await this.#findSource() : null
     this.#hasChanged = false
     this.#spans.clear()
-    for (const [partition, entries] of groupBy([...this.#entries.values()], (entry) => entry.partition)) {
+    for (const [partition, entries] of Map.groupBy([...this.#entries.values()], (entry) => entry.partition)) {
       this.#spans.set(partition, mergeSpans(entries.flatMap((entry) => this.#validSpans(entry))))
     }
   }

@@ -1,4 +1,4 @@
-import { addToGroup, groupBy } from '@ottla/base'
+import { addToGroup } from '@ottla/base'
 import { ErrorCode, type RequestType } from '@ottla/protocol'
 import { brokerError, KafkaError } from '../errors.ts'
 import { type Deadline, isExhausted } from './deadline.ts'
@@ -34,7 +34,7 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
   const results = new Map<P, A | KafkaError>()
   const { missingTopicTimeoutMs = DEFAULT_MISSING_TOPIC_TIMEOUT_MS } = engine.options
   const startMs = engine.world.clock.monotonic()
-  for (let pending = partitions; ; ) {
+  for (let pending = partitions; ;) {
     const groups = await groupByLeader(engine, pending, deadline, results)
     const limited = { ...options, deadline }
     await Promise.all([...groups].map(([id, group]) => callLeader(engine, type, id, group, request, limited, results)))
@@ -99,7 +99,7 @@ async function callLeader<Q, R, P extends TopicPartition, A extends { readonly e
   { deadline, ...options }: CallOptions<R> & { readonly deadline: Deadline },
   results: Map<P, A | KafkaError>,
 ): Promise<void> {
-  const topics = groupBy(partitions, ({ topic }) => topic)
+  const topics = Map.groupBy(partitions, ({ topic }) => topic)
   const details = { request: type.name.replace(/Request$/, '') }
   try {
     const attempt = engine.attempt(type, (version) => request.body(topics, version), broker(brokerId), {

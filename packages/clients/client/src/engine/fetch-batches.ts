@@ -48,7 +48,7 @@ export async function fetchBatches(
   maxBytes: number,
   options: FetchBatchesOptions = {},
 ): Promise<FetchedBatches> {
-  for (const deadline = engine.deadline(options.totalTimeoutMs, options.signal); ; ) {
+  for (const deadline = engine.deadline(options.totalTimeoutMs, options.signal); ;) {
     const fetched = await fetchOnce(engine, topicPartition, offset, maxBytes, options)
     // A broker that waits for its object store responds without records and without an error.
     if (fetched.bytes.length > 0 || offset >= fetched.end) return fetched

@@ -13,7 +13,7 @@ export interface StoredRecord {
 export async function readPartition(engine: Engine, topic: string, partition: number): Promise<StoredRecord[]> {
   const records: StoredRecord[] = []
   const [info] = await engine.topics([topic])
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const request = createFetchRequest({
       maxWaitMs: 0,
       minBytes: 0,

@@ -1,4 +1,4 @@
-import { groupBy, Mutex, ZERO_UUID } from '@ottla/base'
+import { Mutex, ZERO_UUID } from '@ottla/base'
 import {
   AddOffsetsToTxnRequestType,
   AddPartitionsToTxnRequestType,
@@ -154,7 +154,7 @@ export class Transactions {
         maxVersion: 3,
       })
     }
-    const topics = [...groupBy(offsets, ({ topic }) => topic)].map(([name, ofTopic]) => ({
+    const topics = [...Map.groupBy(offsets, ({ topic }) => topic)].map(([name, ofTopic]) => ({
       name,
       topicId: ZERO_UUID,
       partitions: ofTopic.map(({ partition, offset, metadata = '' }) => ({
@@ -280,7 +280,7 @@ export class Transactions {
   }
 
   async #requestPartitions(partitions: readonly TopicPartition[], selectError: typeof firstError): Promise<void> {
-    const topics = [...groupBy(partitions, ({ topic }) => topic)].map(([name, ofTopic]) => ({
+    const topics = [...Map.groupBy(partitions, ({ topic }) => topic)].map(([name, ofTopic]) => ({
       name,
       partitions: ofTopic.map(({ partition }) => partition),
       unknownTags: null,

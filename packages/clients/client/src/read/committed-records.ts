@@ -73,14 +73,14 @@ export async function* committedRecords(
   const { topic, partition, to } = range
   const budget = LoopBudget.of(engine.world.clock)
   const reader = new BatchReader(topic, partition, true, Infinity, decoding.batchLimits)
-  for (reader.position = range.from; reader.position < to; ) {
+  for (reader.position = range.from; reader.position < to;) {
     const fetched = await fetchNextCommitted(engine, { ...range, from: reader.position }, options)
     if (typeof fetched === 'number') {
       reader.position = fetched
       continue
     }
     reader.start(fetched)
-    for (let hasMore = true; hasMore && reader.position < to; ) {
+    for (let hasMore = true; hasMore && reader.position < to;) {
       if (budget.isSpent) await budget.refilled()
       throwIfAborted(options.signal)
       const records: ConsumerRecord[] = []

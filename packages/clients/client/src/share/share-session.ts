@@ -1,4 +1,4 @@
-import { addToGroup, groupBy, sleep, type Uuid } from '@ottla/base'
+import { addToGroup, sleep, type Uuid } from '@ottla/base'
 import {
   ErrorCode,
   type ShareAcknowledgeRequest,
@@ -305,7 +305,7 @@ function topicsOf(
 ): (Topics[number] & { partitions: (Topics[number]['partitions'][number] & { partitionMaxBytes: number })[] })[] {
   const topics = new Map<Uuid, ReturnType<typeof topicsOf>[number]>()
   // A partition that was revoked and assigned again has several objects, but may appear only once in a request.
-  for (const aliases of groupBy([...new Set(partitions)], keyOf).values()) {
+  for (const aliases of Map.groupBy([...new Set(partitions)], keyOf).values()) {
     const first = aliases[0]!
     let topic = topics.get(first.topicId)
     if (topic === undefined) {

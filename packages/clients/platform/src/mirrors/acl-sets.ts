@@ -1,6 +1,5 @@
 /** Compares the ACLs of two clusters, one of which may have literal copies of the other's patterns. */
 
-import { groupBy } from '@ottla/base'
 import type { Acl } from '@ottla/client'
 import { bindingOf } from '@ottla/client/internal'
 import { AclIndex, AclOperation, type ControlResources, isExplicitAcl, requiresLiteralAcl } from '@ottla/protocol'
@@ -21,7 +20,7 @@ export function aclText({ permission, principal, operation, resource, pattern, n
 /** Returns a test for whether a literal ACL is the narrowed form of one of `acls`. */
 export function createAclMatcher(acls: readonly Acl[], control: ControlResources | null): (literal: Acl) => boolean {
   const ruleOf = (acl: Acl): string => aclKey({ ...acl, name: '', pattern: 'literal' })
-  const indexes = new Map(Array.from(groupBy(acls, ruleOf), ([rule, group]) => [rule, indexAcls(group)]))
+  const indexes = new Map(Array.from(Map.groupBy(acls, ruleOf), ([rule, group]) => [rule, indexAcls(group)]))
   return (literal) => {
     const index = indexes.get(ruleOf(literal))
     return index !== undefined && narrowAcls(index, bindingOf(literal).resourceType, literal.name, control).length > 0
@@ -51,7 +50,7 @@ export function narrowAcls(
 
 /** Each entry is an ACL as JSON whose `name` lists all resources that have it. */
 export function toAclReport(acls: readonly Acl[]): string[] {
-  const groups = groupBy(acls, (acl) => aclKey({ ...acl, name: '' }))
+  const groups = Map.groupBy(acls, (acl) => aclKey({ ...acl, name: '' }))
   return Array.from(groups.values(), (group) => JSON.stringify({ ...group[0], name: group.map(({ name }) => name) }))
 }
 

@@ -14,15 +14,7 @@ import { TopicStore } from '../store/topic-store.ts'
  * - `aborted`: all open transactions are aborted.
  */
 export type ReportedState =
-  | 'truncating'
-  | 'truncated'
-  | 'stopped'
-  | 'aborted'
-  | 'stopping'
-  | 'mirroring'
-  | 'paused'
-  | 'waiting'
-  | 'failed'
+  'truncating' | 'truncated' | 'stopped' | 'aborted' | 'stopping' | 'mirroring' | 'paused' | 'waiting' | 'failed'
 
 export interface PartitionReport {
   readonly topic: string

@@ -52,7 +52,7 @@ export async function* readBatches(
   kafka: Kafka,
   range: TopicPartition & { readonly from: number; readonly to: number },
 ): AsyncGenerator<Buffer, undefined> {
-  for (let offset = range.from; offset < range.to; ) {
+  for (let offset = range.from; offset < range.to;) {
     const { bytes } = await fetchBatches(kafka.engine, range, offset, FETCH_BYTES)
     if (nextBatch(bytes, 0) <= 0) return
     for (let at = 0, size = 0; (size = nextBatch(bytes, at)) > 0; at += size) {

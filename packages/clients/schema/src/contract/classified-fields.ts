@@ -1,4 +1,3 @@
-import { groupBy } from '@ottla/base'
 import { isProtobuf } from '../protobuf/protobuf.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
 import { fieldsOf } from './fields.ts'
@@ -22,7 +21,7 @@ export function classifiedFields(known: KnownSchema): ClassifiedField[] {
   const encrypted = rules.flatMap(({ type, tags }) => (type === 'ENCRYPT' || type === 'ENCRYPT_PERSON' ? tags : []))
   const tagged = roots.flatMap((root) => fieldsOf(root)).filter(({ tags }) => tags.length > 0)
   return Array.from(
-    groupBy(tagged, ({ fullName }) => fullName),
+    Map.groupBy(tagged, ({ fullName }) => fullName),
     ([field, branches]) => ({
       field,
       tags: [...new Set(branches.flatMap(({ tags }) => tags))],

@@ -1,5 +1,4 @@
 /** Fields that have different names in the versions of a subject. */
-import { groupBy } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { allFields, encryptsFields, fieldsMatching } from './check.ts'
@@ -45,7 +44,7 @@ export function otherFieldNames(known: KnownSchema, versions: readonly KnownSche
   for (const version of versions) {
     const others = version.schemaType === known.schemaType ? allFields(version) : []
     const otherNames = new Set(others.map(({ fullName }) => fullName))
-    const replacements = groupBy(
+    const replacements = Map.groupBy(
       others
         .filter(({ fullName }) => !ownNames.has(fullName))
         .flatMap((field) => identitiesOf(field).map((identity) => ({ field, identity }))),

@@ -7,8 +7,7 @@ const FAILURE_TTL_MS = 5000
 const MAX_ENTRIES = 100_000
 
 type Entry<T> =
-  | { readonly ready: Promise<void> }
-  | (({ readonly value: T } | { readonly error: unknown }) & { readonly end: number })
+  { readonly ready: Promise<void> } | (({ readonly value: T } | { readonly error: unknown }) & { readonly end: number })
 
 /** The key does not exist, but may be created at any moment. */
 export class MissingKeyError extends SchemaError {}

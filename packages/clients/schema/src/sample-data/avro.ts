@@ -132,7 +132,7 @@ function smallestSizes(top: Avro): Sizes {
   }
   const records = [...types].filter((type) => type.kind === 'record').reverse()
   const sizes = new Map<RecordType, number>()
-  for (let isChanged = true; isChanged; ) {
+  for (let isChanged = true; isChanged;) {
     isChanged = false
     for (const record of records) {
       const size = record.fields.reduce((sum, { type }) => sum + sizeOf(type, sizes), 1)

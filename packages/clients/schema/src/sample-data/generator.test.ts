@@ -1,5 +1,5 @@
 import type { Decimal } from '@ottla/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PRIMITIVES } from '../avro/types.ts'
 import type { NamedSchema } from '../format.ts'
@@ -86,7 +86,7 @@ describe('Avro', () => {
     expect(valuesOf('AVRO', tree, references)[0]).toMatchObject({ next: { home: { city: like(/^[A-Z]/) } } })
   })
 
-  it('fits random schemas', () => {
+  it('fits random schemas', async () => {
     let names = 0
     const simple = fc.constantFrom<unknown>(
       ...PRIMITIVES,
@@ -114,7 +114,7 @@ describe('Avro', () => {
         fc.dictionary(field, tie('type'), { maxKeys: 4 }).map((fields) => record(`R${names++}`, fields)),
       ),
     }))
-    fc.assert(
+    await fc.assert(
       fc.property(type, (schema) => void valuesOf('AVRO', schema, [], 5)),
       { numRuns: 500, seed: 1 },
     )

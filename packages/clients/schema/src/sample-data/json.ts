@@ -141,7 +141,7 @@ function sampleArray({ sampler, position, views }: Attempt, typed: readonly Type
   const length = Math.min(max, Math.max(needed, tuple > 0 ? tuple + mustContain.length : sampler.entries(inside)))
   const isUnique = valuesOf(typed, 'uniqueItems').includes(true)
   const values = new Map<string | number, unknown>()
-  for (let repeats = 0; values.size < length && repeats < MAX_ATTEMPTS; ) {
+  for (let repeats = 0; values.size < length && repeats < MAX_ATTEMPTS;) {
     const at = values.size
     const contained = mustContain.filter((_, index) => index === length - 1 - at)
     const conditions = [...items.map(({ first, rest }) => first[at] ?? rest), ...contained]

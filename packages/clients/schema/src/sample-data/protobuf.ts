@@ -1,6 +1,5 @@
 /** Generates sample values for Protobuf schemas. */
 
-import { groupBy } from '@ottla/base'
 import {
   LABEL,
   mapEntry,
@@ -61,7 +60,7 @@ function sampleMessage(sampler: Sampler, parsed: ParsedProto, message: ProtoMess
   const inside = sampler.enter(position, [message], message.name)
   const isSmall = ({ type }: ProtoField): boolean => type !== TYPE_MESSAGE || !sampler.isFull(inside)
   const possible = message.field.filter((field) => field.label === LABEL.required || isSmall(field))
-  const oneofs = groupBy(possible, (field) => oneofOf(message, field))
+  const oneofs = Map.groupBy(possible, (field) => oneofOf(message, field))
   const chosen = new Set([...oneofs].flatMap(([name, fields]) => (name === null ? fields : [sampler.oneOf(fields)])))
   const fields = possible.filter(
     (field) => chosen.has(field) && !(field.proto3Optional === true && sampler.shouldOmit()),

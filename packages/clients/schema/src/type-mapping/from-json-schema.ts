@@ -1,4 +1,4 @@
-import { groupBy, parseJson } from '@ottla/base'
+import { parseJson } from '@ottla/base'
 import { SchemaError } from '../format.ts'
 import type { JsonDocument } from '../json/document.ts'
 import { DEFERRED_SCHEMA, isOnlyReference } from '../json/keywords.ts'
@@ -229,7 +229,7 @@ function conditionalSchemas(schema: JsonObject): readonly unknown[] {
 
 /** The schemas of each property. */
 function propertiesOf(parts: readonly JsonObject[]): Map<string, unknown[]> {
-  const byName = groupBy(valuesOf(parts, 'properties').flatMap(entriesOf), ([name]) => name)
+  const byName = Map.groupBy(valuesOf(parts, 'properties').flatMap(entriesOf), ([name]) => name)
   return new Map(Array.from(byName, ([name, entries]) => [name, entries.map(([, schema]) => schema)]))
 }
 

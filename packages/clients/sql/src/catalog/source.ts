@@ -4,15 +4,7 @@ import type { SqlType } from '../types/type.ts'
 
 /** `AUTO` is the format of an inferred declaration: a record has a schema id, or is JSON, text or bytes. */
 export type Format =
-  | 'KAFKA'
-  | 'JSON'
-  | 'JSON_SR'
-  | 'AVRO'
-  | 'PROTOBUF'
-  | 'PROTOBUF_NOSR'
-  | 'DELIMITED'
-  | 'NONE'
-  | 'AUTO'
+  'KAFKA' | 'JSON' | 'JSON_SR' | 'AVRO' | 'PROTOBUF' | 'PROTOBUF_NOSR' | 'DELIMITED' | 'NONE' | 'AUTO'
 
 export type Column = ColumnDefinition
 

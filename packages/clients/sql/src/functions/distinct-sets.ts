@@ -83,7 +83,7 @@ export class DistinctSets {
   /** Call with each update. Occasionally deletes a bounded part of the expired sets. */
   sweep(): void {
     if (this.#windowMs === null || ++this.#updates % UPDATES_PER_SWEEP !== 0) return
-    for (let remaining = ROWS_PER_SWEEP; remaining > 0; ) {
+    for (let remaining = ROWS_PER_SWEEP; remaining > 0;) {
       const [oldest] = this.#store.keys('e ', 1)
       if (oldest === undefined) return
       const [, horizon, id] = oldest.split(' ')

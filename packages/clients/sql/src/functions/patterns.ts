@@ -87,7 +87,7 @@ function matches(source: string, text: string): NonNullable<ReturnType<Pattern['
   const [pattern, all] = [compileCachedPattern(source), []] as [Pattern, ReturnType<typeof matches>]
   // With alternation, each match can scan the entire remaining input.
   const mayRescan = /\||\)[?*+{]/.test(source) && /[*+{]/.test(source)
-  for (let found = search(pattern, text); found !== null; ) {
+  for (let found = search(pattern, text); found !== null;) {
     spendSteps(8 + found.groups.length + (mayRescan ? ((text.length - found.index) * pattern.instructions) / 8 : 0))
     all.push(found)
     found = pattern.find(text, found.index + Math.max(1, found.groups[0]!.length))

@@ -33,7 +33,7 @@ export function tokenize(query: string, maxTokens: number = Infinity): Token[] {
 }
 
 function skipTrivia(query: string, from: number): number {
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     SPACE.lastIndex = at
     if (SPACE.test(query)) {
       at = SPACE.lastIndex

@@ -1,5 +1,5 @@
 // Derives from a topology what its manifest declares. Nothing here depends on the cluster.
-import { crc32, groupBy } from '@ottla/base'
+import { crc32 } from '@ottla/base'
 import type { ManifestInput, ManifestPart } from '@ottla/platform/manifest'
 import { formatOf } from '../serdes.ts'
 import { changelogConfigs, REPARTITION_CONFIGS } from '../topology/topic-configs.ts'
@@ -153,7 +153,7 @@ class Flow {
       const steps = [...nodes].filter(({ type }) => type === 'processor')
       return Object.fromEntries(
         Array.from(
-          groupBy(steps, ({ name }) => stemOf(name)),
+          Map.groupBy(steps, ({ name }) => stemOf(name)),
           ([stem, all]) => [stem, all.length],
         ),
       )

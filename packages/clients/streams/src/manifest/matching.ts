@@ -1,6 +1,5 @@
 // Finds the recorded store or repartition topic that each one of a new topology continues. A name that the application
 // has chosen decides. Other parts are recognized by their position, but only if nothing else fits as well.
-import { groupBy } from '@ottla/base'
 import type { ManifestPart } from '@ottla/platform/manifest'
 import { type DeclaredPart, stemOf } from './declaration.ts'
 
@@ -41,8 +40,8 @@ export function matchParts(
   }
   for (const signature of SIGNATURES) {
     const keyOf = (part: Part): string => JSON.stringify(signature(part))
-    const before = groupBy([...unmatched], keyOf)
-    const after = groupBy(
+    const before = Map.groupBy([...unmatched], keyOf)
+    const after = Map.groupBy(
       declared.filter((part) => !matches.has(part)),
       keyOf,
     )

@@ -49,7 +49,7 @@ export class ReplacedValues {
   find(key: string, time: number): Stored | undefined {
     const versions = this.#versions.get(key) ?? []
     let low = 0
-    for (let high = versions.length; low < high; ) {
+    for (let high = versions.length; low < high;) {
       const middle = (low + high) >>> 1
       if (versions[middle]!.replacedAt <= time) low = middle + 1
       else high = middle

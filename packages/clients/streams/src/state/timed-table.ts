@@ -132,7 +132,7 @@ export class TimedTable {
   between(from: number, to: number): TimedRow[] {
     const rows: TimedRow[] = []
     const end = Math.min(to, this.#streamTime.value) + 1
-    for (let time = from; time < end; ) {
+    for (let time = from; time < end;) {
       // Skip empty segments by seeking to the next row.
       const [next] = this.#table.range(encodeTimeKey(this.#segmentOf(time)), encodeTimeKey(this.#segmentOf(end) + 1))
       if (next === undefined) break

@@ -46,7 +46,7 @@ export class VersionedIndex<K, V> extends VersionedStore<K, V> {
   protected override *rowPrefixes(id: string): Generator<string> {
     const end = prefixUpperBound(lengthPrefixedKey(id))
     let visited = 0
-    for (let from = lengthPrefixedKey(id); ; ) {
+    for (let from = lengthPrefixedKey(id); ;) {
       const [newest] = this.table.range(from, end)
       if (newest === undefined) return
       const prefix = newest.id.slice(0, -VERSION_LENGTH)

@@ -8,7 +8,7 @@ import { SimRandom } from '@ottla/io-sim'
 import { createOffsetFetchRequest, createOffsetFetchRequestGroup, ErrorCode } from '@ottla/protocol'
 import { AppendError } from '@ottla/state-machine'
 import { type LogUnderTest, REPLICATED_LOG_CONFORMANCE } from '@ottla/state-machine/testing'
-import { extract } from 'tar'
+import { extractSync } from 'tar'
 import { describe, expect, it } from 'vitest'
 import {
   EPOCH,
@@ -233,7 +233,7 @@ describe('CoordinatorLog on __consumer_offsets of Apache Kafka', () => {
   it('loads the same offsets that the admin client saw, including those of transactions', async () => {
     const temporary = mkdtempSync(join(tmpdir(), 'golden-'))
     try {
-      extract({ file: `${GOLDEN}5-groups.tar.gz`, cwd: temporary, sync: true, strict: true })
+      extractSync({ file: `${GOLDEN}5-groups.tar.gz`, cwd: temporary, strict: true })
       const root = join(temporary, '5-groups')
       const dirs = readdirSync(root).filter((name) => name.startsWith('__consumer_offsets-'))
       const world = makeDisk()
@@ -264,7 +264,7 @@ describe('CoordinatorLog on __consumer_offsets of Apache Kafka', () => {
     async (name) => {
       const temporary = mkdtempSync(join(tmpdir(), 'golden-'))
       try {
-        extract({ file: `${GOLDEN}${name}.tar.gz`, cwd: temporary, sync: true, strict: true })
+        extractSync({ file: `${GOLDEN}${name}.tar.gz`, cwd: temporary, strict: true })
         const root = join(temporary, name)
         for (const dir of readdirSync(root).filter((each) => each.startsWith('__consumer_offsets-'))) {
           const kafka = readFileSync(join(root, dir, '00000000000000000000.log'))

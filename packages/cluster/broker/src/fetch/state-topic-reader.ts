@@ -3,7 +3,7 @@
  * broker sees the same state as the clients of that topic. Each leader has at most one fetch in flight.
  */
 
-import { backoffMs, type Clock, groupBy, type Logger, LoopBudget, type Timer } from '@ottla/base'
+import { backoffMs, type Clock, type Logger, LoopBudget, type Timer } from '@ottla/base'
 import type { TopicImage, TopicsImage } from '@ottla/metadata'
 import {
   batchBaseOffset,
@@ -108,7 +108,7 @@ export class StateTopicReader {
   /** Fetches from every idle leader. Call it to start, and for each metadata image. */
   update(): void {
     if (this.#isClosed) return
-    for (const [leader, ledPartitions] of groupBy(
+    for (const [leader, ledPartitions] of Map.groupBy(
       this.#topic()?.partitions ?? [],
       ([, partition]) => partition.leader,
     )) {

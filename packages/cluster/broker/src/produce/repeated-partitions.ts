@@ -2,7 +2,6 @@
  * A Produce request may contain a topic or partition several times. Like Kafka, combine topics with the same name. For
  * a repeated partition, store the last readable records, and return the last error if some are unreadable.
  */
-import { groupBy } from '@ottla/base'
 import {
   ErrorCode,
   type ProduceRequestPartitionProduceData,
@@ -44,7 +43,7 @@ export function mergeRepeatedPartitions(
 ): readonly MergedPartition[] {
   const isUnique = partitions.length === 1 || new Set(partitions.map(({ index }) => index)).size === partitions.length
   if (isUnique) return partitions.map((reported) => ({ reported, unreported: null }))
-  const byIndex = groupBy(partitions, ({ index }) => index)
+  const byIndex = Map.groupBy(partitions, ({ index }) => index)
   return [...byIndex.values()].map((all) => {
     if (all.length === 1) return { reported: all[0]!, unreported: null }
     const isReadable = ({ records }: ProduceRequestPartitionProduceData): boolean =>

@@ -2,7 +2,7 @@
  * Sends the ISRs that this broker's leaders propose to the controller (AlterPartition). It sends one request at a time,
  * for many waiting partitions. A new ISR arrives with the metadata, so this class only handles refusals.
  */
-import { type Clock, groupBy, type Logger, type Timer } from '@ottla/base'
+import { type Clock, type Logger, type Timer } from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
 import {
   AlterPartitionRequestType,
@@ -128,7 +128,7 @@ export class AlterPartitionManager {
   #buildRequest(partitions: readonly Partition[]): ReturnType<typeof createAlterPartitionRequest> {
     const { brokerId } = this.#options
     const brokerEpoch = this.#options.brokerEpoch()
-    const topics = [...groupBy(partitions, ({ topicId }) => topicId)].map(([topicId, list]) =>
+    const topics = [...Map.groupBy(partitions, ({ topicId }) => topicId)].map(([topicId, list]) =>
       createAlterPartitionRequestTopicData({
         topicId,
         partitions: list.map(({ index, registration, leaderRole }) => {

@@ -6,7 +6,6 @@ import {
   type Clock,
   DiskError,
   drained,
-  groupBy,
   type Logger,
   type MetricSample,
   type Metrics,
@@ -57,7 +56,7 @@ export class DataLossMonitor {
   constructor(broker: Dependencies) {
     this.#broker = broker
     const byPartition = () =>
-      groupBy(broker.replicas.logs.losses.all().filter(isReported), ({ partition }) => partition)
+      Map.groupBy(broker.replicas.logs.losses.all().filter(isReported), ({ partition }) => partition)
     broker.metrics.gauge({ group: 'ottla', type: 'Repair', name: 'DataLossPartitionCount' }, () => byPartition().size)
     broker.metrics.source(() => Array.from(byPartition(), ([name, losses]) => lossSample(name, losses)))
   }

@@ -2,7 +2,7 @@
  * Reports the directory of each replica to the controller (KIP-858). If a directory fails later, the controller knows
  * which partitions are affected. An unhealthy replica is taken offline in the same way: see `replica-health.ts`.
  */
-import { groupBy, type Timer, type Uuid } from '@ottla/base'
+import { type Timer, type Uuid } from '@ottla/base'
 import type { LogDir, PartitionLog } from '@ottla/log'
 import {
   awaitsLogComparison,
@@ -237,7 +237,7 @@ export class DirectoryAssignments implements MetadataPublisher {
   #request(byDirectory: ReadonlyMap<Uuid, readonly Partition[]>): ReturnType<typeof createAssignReplicasToDirsRequest> {
     const { id: brokerId, brokerEpoch } = this.#broker
     const directories = [...byDirectory].map(([id, partitions]) => {
-      const byTopic = groupBy(partitions, ({ topicId }) => topicId)
+      const byTopic = Map.groupBy(partitions, ({ topicId }) => topicId)
       const topics = [...byTopic].map(([topicId, list]) =>
         createAssignReplicasToDirsRequestTopicData({
           topicId,

@@ -118,7 +118,7 @@ export class StrayLogs {
 
   /** Finds the end of the common prefix as a follower does (KIP-101). null if there is none. */
   async #lastSharedBatch(moved: MovedLog, partition: LedPartition): Promise<StoredBatch | null> {
-    for (let batch = await moved.lastBatch(); batch !== null; ) {
+    for (let batch = await moved.lastBatch(); batch !== null;) {
       const { leaderEpoch, endOffset } = await this.#epochEnd(partition, batch.leaderEpoch)
       if (leaderEpoch < 0 || leaderEpoch > batch.leaderEpoch) return null
       if (leaderEpoch === batch.leaderEpoch && endOffset > batch.lastOffset) {

@@ -125,7 +125,7 @@ export class DeadLetterQueue {
       await writeToTopic(this.#options, deadLetterTopic, source.index, batch)
     }
     const omissions = new Set<string>()
-    for (let offset = first; offset <= last; ) {
+    for (let offset = first; offset <= last;) {
       const originals = copiesDeadLetters
         ? await readSourceRecords(source.log!, offset, last, LoopBudget.of(clock))
         : null

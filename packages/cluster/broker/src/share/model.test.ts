@@ -52,7 +52,7 @@ class Model {
 
   constructor(seed: number) {
     this.#random = new SimRandom(seed)
-    for (let first = 0; first < RECORDS; ) {
+    for (let first = 0; first < RECORDS;) {
       const last = Math.min(RECORDS - 1, first + this.#random.below(8))
       this.batches.push({ first, last, isHidden: false })
       first = last + 1

@@ -6,7 +6,7 @@
  * The order is shuffled for each topic and after each round. With a fixed order, every partition that a broker leads
  * would have the same second replica, which would inherit all of them when that broker fails.
  */
-import { groupBy, type Random } from '@ottla/base'
+import { type Random } from '@ottla/base'
 import { maxOf, shuffle } from '@ottla/base/arrays'
 import { ErrorCode } from '@ottla/protocol'
 import { ControllerError } from '../controller-error.ts'
@@ -101,7 +101,7 @@ class Round {
   #placedPartitions = 0
 
   constructor(brokers: readonly UsableBroker[], random: Random) {
-    const byRack = groupBy(brokers, ({ rack }) => rack)
+    const byRack = Map.groupBy(brokers, ({ rack }) => rack)
     this.#racks = shuffle([...byRack.keys()].sort(byName), random).map((name) => {
       const rackBrokers = byRack.get(name)!
       const ids = (fenced: boolean) =>

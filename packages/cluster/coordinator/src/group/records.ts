@@ -29,11 +29,7 @@ import type { ShareGroupRecord as ShareRecord } from './share/share-records.ts'
 import type { StreamsRecord } from './streams/streams-records.ts'
 
 export type GroupRecord =
-  | OffsetRecord
-  | ClassicGroupRecord
-  | ConsumerGroupRecord
-  | ShareGroupRecord
-  | StreamsGroupRecord
+  OffsetRecord | ClassicGroupRecord | ConsumerGroupRecord | ShareGroupRecord | StreamsGroupRecord
 
 /** A committed offset. A null value deletes it. */
 export interface OffsetRecord {

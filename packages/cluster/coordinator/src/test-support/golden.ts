@@ -68,7 +68,7 @@ function batchesOf(log: Buffer): GoldenBatch[] {
 /** The files in a tar archive with the ustar format. */
 function* tarEntries(archive: Buffer): Generator<[string, Buffer]> {
   const text = (from: number, to: number): string => archive.toString('latin1', from, to).replace(/\0.*$/s, '')
-  for (let at = 0; at + 512 <= archive.length && archive[at] !== 0; ) {
+  for (let at = 0; at + 512 <= archive.length && archive[at] !== 0;) {
     const size = Number.parseInt(text(at + 124, at + 136), 8)
     const prefix = text(at + 345, at + 500)
     const path = (prefix === '' ? '' : `${prefix}/`) + text(at, at + 100)

@@ -1,5 +1,5 @@
 /** Writes a transaction's markers, retrying until every partition has one or the coordinator moves. */
-import { backoffMs, type Clock, type Logger, sleep, withResolvers } from '@ottla/base'
+import { backoffMs, type Clock, type Logger, sleep } from '@ottla/base'
 import type { EndTransaction } from '@ottla/state-machine'
 import type { TopicPartitions } from './topic-partitions.ts'
 
@@ -49,7 +49,7 @@ export class MarkerDelivery {
 
   async deliver(delivery: Delivery): Promise<void> {
     const { transactionalId } = delivery
-    const { promise: done, resolve: finish } = withResolvers<void>()
+    const { promise: done, resolve: finish } = Promise.withResolvers<void>()
     const entry = { done, finish }
     this.#inFlight.set(transactionalId, entry)
     const end = (): void => {

@@ -1,5 +1,4 @@
 /** Splits a mutating request into one change per resource, each with its own result. */
-import { groupBy } from '@ottla/base'
 import { AclOperation, ApiKey, ErrorCode, PatternType, PermissionType, ResourceType } from '@ottla/protocol'
 import { CLUSTER_NAME } from '../authorization.ts'
 import type { AuditResource } from './event.ts'
@@ -95,7 +94,7 @@ function groupByErrorCode(
     requested.flatMap((item) => asList(item['partitions'])).map((item) => [partitionIndexOf(item), item]),
   )
   const { name, path } = requested[0] ?? {}
-  return Array.from(groupBy(partitions, errorCodeOf), ([code, all]) => {
+  return Array.from(Map.groupBy(partitions, errorCodeOf), ([code, all]) => {
     const merged = all.map((partition) => {
       const result = { ...partition, errorCode: undefined, errorMessage: undefined }
       const own = requestedPartitions.get(partitionIndexOf(partition))

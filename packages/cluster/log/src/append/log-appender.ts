@@ -118,7 +118,7 @@ export class LogAppender {
       end += size
     }
     if (end === 0) return this.#refused(ErrorCode.INVALID_RECORD, 'The records contain no complete batch')
-    for (let at = 0; at < end; ) {
+    for (let at = 0; at < end;) {
       const size = nextBatch(records, at)
       let firstOffset = log.offsets.endOffset
       if (batchMagic(records, at) === 2) {

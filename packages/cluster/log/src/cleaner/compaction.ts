@@ -138,7 +138,7 @@ export class Compaction {
       for (const segment of group) {
         let position = 0
         await this.#read(segment, async ({ buffer, length }) => {
-          for (let at = 0; at < length; ) {
+          for (let at = 0; at < length;) {
             while (this.#budget.isSpent) await this.#yield()
             const size = batchSizeInBytes(buffer, at)
             position += size

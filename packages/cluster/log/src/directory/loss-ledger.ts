@@ -7,7 +7,7 @@
  * A `suspected` loss concerns this replica only, and is removed once another replica has restored the records. If none
  * can, it is `reported` to operators. An `accepted` loss is removed when the log has been salvaged.
  */
-import { groupBy, Mutex, readWhole, replaceWhole } from '@ottla/base'
+import { Mutex, readWhole, replaceWhole } from '@ottla/base'
 import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { DataLoss } from '@ottla/protocol'
 import type { SalvagePlan } from '../recovery/salvage.ts'
@@ -52,7 +52,7 @@ export class LossLedger {
       const message = 'the data loss ledger is damaged. Search the earlier logs for "data loss", then delete the file'
       logger.log('error', message, { file: this.#path })
     }
-    this.#byPartition = groupBy(content?.losses ?? [], ({ partition }) => partition)
+    this.#byPartition = Map.groupBy(content?.losses ?? [], ({ partition }) => partition)
     this.#unfenced = new Set(content?.unfenced)
   }
 

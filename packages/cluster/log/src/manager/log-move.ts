@@ -164,7 +164,7 @@ export class LogMove {
   /** Returns false if the log was truncated meanwhile. Then the copy may contain removed records. */
   async #copyBytes(segment: Segment, source: DiskFile, target: DiskFile, isThrottled: boolean): Promise<boolean> {
     const buffer = Buffer.allocUnsafe(BACKGROUND_FLUSH_BYTES)
-    for (let at = this.#copiedSizes.get(segment) ?? 0; ; ) {
+    for (let at = this.#copiedSizes.get(segment) ?? 0; ;) {
       const bytesToRead = Math.min(BACKGROUND_FLUSH_BYTES, segment.fileSize - at)
       const read = bytesToRead <= 0 ? 0 : await source.read(buffer.subarray(0, bytesToRead), at)
       if (read > 0) await target.write([buffer.subarray(0, read)], at)

@@ -30,7 +30,7 @@ async function closedLog(gap: number) {
 /** The batches that a consumer receives from `offset` on, and whether an error stopped it. */
 async function consume(log: PartitionLog, offset: number, maxBytes: number) {
   const batches: Buffer[] = []
-  for (let next = offset; next < log.endOffset; ) {
+  for (let next = offset; next < log.endOffset;) {
     const { errorCode, chunks, nextOffset } = await log.read(next, maxBytes)
     if (errorCode !== ErrorCode.NONE) return { batches, hasFailed: true }
     if (nextOffset <= next) throw new Error(`a consumer would wait at offset ${next} forever`)

@@ -120,7 +120,7 @@ async function search(log: BatchSource, from: number, to: number, visit: Visit):
     const rereadAlone = (): Promise<Step> => largeBatchMutexOf(log.budget).runExclusive(() => read(offset, visitAll))
     return read(offset, (result) => (result.sizeInBytes > SEARCH_READ_BYTES ? rereadAlone() : visitAll(result)))
   }
-  for (let offset = from; offset < to; ) {
+  for (let offset = from; offset < to;) {
     const step = await stepAt(offset)
     if (typeof step !== 'number') return step
     offset = step

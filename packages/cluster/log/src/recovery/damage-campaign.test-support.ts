@@ -170,7 +170,7 @@ function searchResult(search: Promise<TimestampOffset | null>): Promise<string> 
 /** All bytes that a consumer receives before it reaches the end or has to wait. */
 async function consume(log: PartitionLog): Promise<string> {
   let received = ''
-  for (let offset = log.logStartOffset; offset < log.endOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.endOffset;) {
     const { chunks, nextOffset, errorCode } = await log.read(offset, 1 << 20)
     if (errorCode !== ErrorCode.NONE) return FAILED
     if (chunks.length === 0) break

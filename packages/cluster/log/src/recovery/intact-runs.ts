@@ -31,7 +31,7 @@ export interface SegmentBounds {
 export async function findIntactRuns(source: ReadableFile, bounds: SegmentBounds): Promise<IntactRun[]> {
   const file = zeroingUnreadableSectors(source)
   const runs: IntactRun[] = []
-  for (let position = 0; position < bounds.size; ) {
+  for (let position = 0; position < bounds.size;) {
     const { run, end, hasBadHeader } = await scanRun(file, bounds, position, runs.at(-1))
     if (run !== undefined) runs.push(run)
     if (end.fault === null) break

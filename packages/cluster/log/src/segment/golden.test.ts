@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { SimClock, SimDisk, SimRandom } from '@ottla/io-sim'
 import { batchLeaderEpoch, batchProducerId, isControlBatch, isTransactional, RecordCursor } from '@ottla/protocol'
-import { extract } from 'tar'
+import { extractSync } from 'tar'
 import { describe, expect, it } from 'vitest'
 import { LogDir } from '../directory/log-dir.ts'
 import { LogManager } from '../manager/log-manager.ts'
@@ -43,7 +43,7 @@ async function unpack(name: string): Promise<TestWorld> {
   const clock = new SimClock({ wallMs: 1_795_228_200_000, barrier: turn })
   const sim = new SimDisk({ clock, random: new SimRandom(1) })
   try {
-    extract({ file: `${GOLDEN}${name}.tar.gz`, cwd: temporary, sync: true, strict: true })
+    extractSync({ file: `${GOLDEN}${name}.tar.gz`, cwd: temporary, strict: true })
     await copy(join(temporary, name), '/logs', sim)
   } finally {
     rmSync(temporary, { recursive: true })

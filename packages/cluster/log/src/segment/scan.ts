@@ -214,7 +214,7 @@ function hasValidV2Crc(rest: Buffer, size: number): boolean {
 function hasLostSector(rest: Buffer, position: number): boolean {
   const claimed = rest.length >= 12 ? batchSizeInBytes(rest, 0) : 0
   const size = Math.min(rest.length, Math.max(claimed, BATCH_HEADER_SIZE))
-  for (let from = 0; from < size; ) {
+  for (let from = 0; from < size;) {
     const to = Math.min(size, from + SECTOR_BYTES - ((position + from) % SECTOR_BYTES))
     const minZeroBytes = from === 0 ? MIN_LOST_HEAD_BYTES : MIN_LOST_END_BYTES
     if (to - from >= minZeroBytes && isZero(rest, from, to)) return true

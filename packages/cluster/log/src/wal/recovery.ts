@@ -5,7 +5,7 @@
  * A crash may interrupt any step. Segments are flushed before their markers are removed, and the markers before the
  * WAL, so the next attempt has the same result.
  */
-import { type Disk, forEachConcurrently, groupBy, readExisting } from '@ottla/base'
+import { type Disk, forEachConcurrently, readExisting } from '@ottla/base'
 import { pushAll } from '@ottla/base/arrays'
 import { batchLeaderEpoch, batchSizeInBytes, lastOffsetOf } from '@ottla/protocol'
 import type { LogDir } from '../directory/log-dir.ts'
@@ -263,7 +263,7 @@ class WalRecovery {
       const segment = this.#segments.get(entry.markerId)
       if (segment !== undefined) segment.expectedSize = Math.max(segment.expectedSize, entry.position + entry.length)
     }
-    const bySegment = groupBy(entries, ({ markerId }) => this.#segments.get(markerId))
+    const bySegment = Map.groupBy(entries, ({ markerId }) => this.#segments.get(markerId))
     await forEachConcurrently(bySegment, CONCURRENCY, async ([segment, ownEntries]) => {
       if (segment?.path === null && segment.isLast) await this.#recreate(segment)
       if (segment?.path != null) await this.#write(segment, coalesce(ownEntries))
@@ -288,7 +288,7 @@ class WalRecovery {
     // The copy of a running broker's WAL may have incomplete entries. Damaged ones cannot be compared.
     const damage = isStale ? faults.filter(({ isIncomplete }) => !isIncomplete) : []
     const incomplete = new Set(affectedBy(damage, this.#compared))
-    for (const [segment, ownEntries] of groupBy(entries, ({ markerId }) => this.#compared.get(markerId))) {
+    for (const [segment, ownEntries] of Map.groupBy(entries, ({ markerId }) => this.#compared.get(markerId))) {
       if (segment !== undefined && !(await this.#isAccountedFor(segment, ownEntries))) incomplete.add(segment)
     }
     if (incomplete.size === 0) return

@@ -2,16 +2,7 @@
  * Fetches the partitions of one mirror that this broker leads, with one request at a time for each source broker.
  * It fetches as a consumer with `read_uncommitted`, so it gets committed batches only, with their transaction markers.
  */
-import {
-  type Clock,
-  groupBy,
-  type Logger,
-  type ScheduledTask,
-  Scheduler,
-  sleep,
-  TokenBucket,
-  ZERO_UUID,
-} from '@ottla/base'
+import { type Clock, type Logger, type ScheduledTask, Scheduler, sleep, TokenBucket, ZERO_UUID } from '@ottla/base'
 import type { Kafka, PartitionInfo } from '@ottla/client'
 import { broker, brokerError, type Engine } from '@ottla/client/internal'
 import {
@@ -122,7 +113,7 @@ export class Fetchers {
   /** Never rejects. */
   async #fetchFrom(source: Kafka, brokerId: number): Promise<void> {
     this.#activeSourceBrokers.add(brokerId)
-    for (let stored: Promise<unknown> = Promise.resolve(); !source.engine.closed; ) {
+    for (let stored: Promise<unknown> = Promise.resolve(); !source.engine.closed;) {
       const waitMs = this.#throttleTimeMs()
       if (waitMs > 0) await sleep(this.#clock, Math.min(waitMs, MAX_WAIT_MS))
       const { targets, isComplete } = this.#nextTargets(source.engine, brokerId)
@@ -244,7 +235,7 @@ function leaderOf({ metadata }: Engine, { partition, topicState }: MirroredParti
 function requestFor(targets: readonly FetchTarget[], maxWaitMs: number, maxBytes: number): FetchRequest {
   const partitionMaxBytes = Math.min(maxBytes, PARTITION_MAX_BYTES)
   const topics = Array.from(
-    groupBy(targets, ({ copy }) => copy.mirrored.partition.topic),
+    Map.groupBy(targets, ({ copy }) => copy.mirrored.partition.topic),
     ([topic, list]) =>
       createFetchRequestFetchTopic({
         topic,

@@ -106,7 +106,7 @@ class Run {
     const { source, target } = this.#two
     const working = work()
     working.catch(() => {})
-    for (const untilMs = source.clock.monotonic() + PHASE_MS; source.clock.monotonic() < untilMs; ) {
+    for (const untilMs = source.clock.monotonic() + PHASE_MS; source.clock.monotonic() < untilMs;) {
       await source.clock.runFor(this.random.below(1500))
       await this.#fault()
     }

@@ -77,7 +77,7 @@ class Script {
   /** Moves all clocks by the same time. Packets arrive without a delay. */
   pass(ms: number): void {
     const nodes = [...this.#cluster.nodes.values()]
-    for (let leftMs = ms; ; ) {
+    for (let leftMs = ms; ;) {
       this.deliver()
       const waits = nodes.map(({ machine, nowMs }) => (machine === null ? Infinity : machine.wakeAtMs - nowMs))
       const stepMs = Math.min(leftMs, Math.max(1, Math.ceil(Math.min(...waits))))

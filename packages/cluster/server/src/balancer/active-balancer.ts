@@ -1,4 +1,4 @@
-import { groupBy, type Logger, TimeSlicer } from '@ottla/base'
+import { type Logger, TimeSlicer } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import {
   directoryName,
@@ -239,7 +239,7 @@ export class ActiveBalancer {
     await this.#executor.setPlan(moves, image)
     if (this.#settings.mode !== 'on') return { state: 'paused', detail: `would be ${purpose}` }
     const reasons = Array.from(
-      groupBy(moves, ({ reason }) => reason),
+      Map.groupBy(moves, ({ reason }) => reason),
       ([reason, list]) => `${reason}:${list.length}`,
     )
     this.#logger.log('info', 'planned moves', {

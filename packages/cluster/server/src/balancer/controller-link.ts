@@ -1,5 +1,5 @@
 /** The balancer's requests to the active controller. */
-import { groupBy, type Uuid } from '@ottla/base'
+import { type Uuid } from '@ottla/base'
 import type { Broker } from '@ottla/broker'
 import type { TopicPartition } from '@ottla/client'
 import { nameOf } from '@ottla/client/moves'
@@ -33,7 +33,7 @@ interface ReassignmentResult {
 /** Even without changes, this fetches the report, and removes completed moves from the stored list. */
 export async function reassign(broker: Broker, changes: readonly ConditionalChange[]): Promise<ReassignmentResult> {
   const topics = Array.from(
-    groupBy(changes, ({ topic }) => topic),
+    Map.groupBy(changes, ({ topic }) => topic),
     ([name, list]) => ({
       name,
       partitions: list.map(({ partition, target, topicId, partitionEpoch }) => ({
@@ -71,7 +71,7 @@ export async function reassign(broker: Broker, changes: readonly ConditionalChan
 export async function electPreferredLeaders(broker: Broker, partitions: readonly TopicPartition[]): Promise<void> {
   if (partitions.length === 0) return
   const topicPartitions = Array.from(
-    groupBy(partitions, ({ topic }) => topic),
+    Map.groupBy(partitions, ({ topic }) => topic),
     ([topic, list]) => ({
       topic,
       partitions: list.map(({ partition }) => partition),

@@ -73,7 +73,7 @@ it('gives a consumer above its rate empty responses, and its records later', asy
   await limit({ user: 'ANONYMOUS' }, 'consumer_byte_rate', 10_000)
   const beganMs = machine.clock.monotonic()
   const answers: string[] = []
-  for (let fetchOffset = 0; fetchOffset < 3; ) {
+  for (let fetchOffset = 0; fetchOffset < 3;) {
     const partition = createFetchRequestFetchPartition({ partition: 0, fetchOffset, partitionMaxBytes: 1000 })
     const topics = [createFetchRequestFetchTopic({ topic: 't', partitions: [partition] })]
     const request = createFetchRequest({ maxWaitMs: 500, minBytes: 1, maxBytes: 1 << 24, topics })

@@ -185,7 +185,7 @@ describe('a listener with SASL', () => {
       },
     }
     await using kafka = clientOf(node, ADMIN, { world: { ...world, network } })
-    for (const endMs = performance.now() + 2 * sessionMs; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + 2 * sessionMs; performance.now() < endMs;) {
       await kafka.engine.call(MetadataRequestType, createMetadataRequest({ topics: [] }), anyBroker)
       await new Promise((resolve) => setTimeout(resolve, 50))
     }

@@ -11,7 +11,7 @@ import { NodeDisk } from '@ottla/io-node/disk'
 import { BrokerConfig } from '@ottla/metadata'
 import { PeerConnection } from '@ottla/net'
 import { schemaRules } from '@ottla/registry/enforcement'
-import { extract } from 'tar'
+import { extractSync } from 'tar'
 import { afterEach, describe, expect, it } from 'vitest'
 import { devProperties } from '../config/dev-properties.ts'
 import { KafkaNode } from '../kafka-node.ts'
@@ -85,7 +85,7 @@ describe.each(['2-plain', '3-transactions', '4-compacted', '5-groups', '6-metada
   (name) => {
     it('serves the same records as Apache Kafka, also after a restart', async () => {
       const dir = scratchDir()
-      extract({ file: join(GOLDEN, `${name}.tar.gz`), cwd: dir, sync: true, strict: true })
+      extractSync({ file: join(GOLDEN, `${name}.tar.gz`), cwd: dir, strict: true })
       const truth = JSON.parse(readFileSync(join(GOLDEN, `${name}.truth.json`), 'utf8')) as Truth
       for (let start = 0; start < 2; start++) {
         await using node = await startAt(join(dir, name))
@@ -100,7 +100,7 @@ describe.each(['2-plain', '3-transactions', '4-compacted', '5-groups', '6-metada
 describe.each(['1-formatted', '1-started'])('golden directory %s', (name) => {
   it('can be opened and accepts records', async () => {
     const dir = scratchDir()
-    extract({ file: join(GOLDEN, `${name}.tar.gz`), cwd: dir, sync: true, strict: true })
+    extractSync({ file: join(GOLDEN, `${name}.tar.gz`), cwd: dir, strict: true })
     await using node = await startAt(join(dir, name))
     expect(node.notReady()).toBe(null)
   })

@@ -1,5 +1,5 @@
 /** Rebuilds the metadata of a cluster's only controller from its intact records and its partition directories. */
-import { type Disk, groupBy, randomUuid, readWhole, type Uuid } from '@ottla/base'
+import { type Disk, randomUuid, readWhole, type Uuid } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
 import {
   GROUP_TOPIC,
@@ -128,7 +128,7 @@ export async function rebuildMetadata(
   }
   builder.skipProducerIdBlocks(SAFETY_MARGIN)
   const local = (await readLocalPartitions(disk, logs)).filter(({ topicId }) => !builder.wasDeleted(topicId))
-  const byTopic = groupBy(local, ({ topic }) => topic)
+  const byTopic = Map.groupBy(local, ({ topic }) => topic)
   const names = [...new Set([...builder.image.topics.names(), ...byTopic.keys()])].sort()
   const unknown = [...partitionCounts.keys()].find((name) => !names.includes(name))
   if (unknown !== undefined) throw new StorageError(`--partitions: no metadata or logs found for topic ${unknown}`)

@@ -58,7 +58,7 @@ function firstToExpire(context: SecureContextOptions): X509Certificate | undefin
   // If an issuer was renewed, the truststore may have both certificates. The later one wins.
   const issuers = [context.cert, context.ca].flatMap(certificatesIn).sort((a, b) => expiryMs(b) - expiryMs(a))
   const chain: X509Certificate[] = []
-  for (let next = certificateOf(context); next !== undefined && !chain.includes(next); ) {
+  for (let next = certificateOf(context); next !== undefined && !chain.includes(next);) {
     const issued: X509Certificate = next
     chain.push(issued)
     next = issuers.find((issuer) => issued.checkIssued(issuer))

@@ -1,6 +1,6 @@
 /** Creates, writes and follows `__remote_log_metadata`. Each broker reads all of it. */
 
-import { type Logger, settledWithin, type Uuid, withResolvers } from '@ottla/base'
+import { type Logger, settledWithin, type Uuid } from '@ottla/base'
 import { REMOTE_LOG_METADATA_TOPIC as METADATA_TOPIC } from '@ottla/base/system-topics'
 import { type Broker, type BrokerPeers, StateTopicReader, writeToTopic } from '@ottla/broker'
 import {
@@ -141,7 +141,7 @@ export class MetadataTopic {
 
   /** Resolves when the replayed state satisfies `test`. Rejects after a minute. */
   async until(test: () => boolean): Promise<void> {
-    const { promise, resolve } = withResolvers<void>()
+    const { promise, resolve } = Promise.withResolvers<void>()
     const check = (): void => {
       if (this.#isClosed || test()) resolve()
     }

@@ -2,7 +2,7 @@
  * A broker-wide LRU cache of downloads. A read is a generator that yields the downloads it needs, so the same code
  * serves fetches, which must not block (`attempt`), and callers that can wait (`complete`).
  */
-import { type Metrics, withResolvers } from '@ottla/base'
+import { type Metrics } from '@ottla/base'
 import { dynamicNumber } from '../context.ts'
 import { type QuotaBroker, StoreQuota } from '../quota.ts'
 import { BadObjectError } from '../store/layout.ts'
@@ -71,7 +71,7 @@ export class DownloadCache {
   attempt<R>(steps: Steps<R>, client: string, wake: () => void, reserve: (bytes: number) => void): R | null {
     const keys = new Set<string>()
     let bytes = 0
-    for (let step = steps.next(); ; ) {
+    for (let step = steps.next(); ;) {
       if (step.done === true) return step.value
       if (!keys.has(step.value.key)) reserve((bytes += step.value.bytes + ENTRY_OVERHEAD_BYTES))
       keys.add(step.value.key)
@@ -88,9 +88,9 @@ export class DownloadCache {
   }
 
   async complete<R>(steps: Steps<R>): Promise<R> {
-    for (let step = steps.next(); ; ) {
+    for (let step = steps.next(); ;) {
       if (step.done === true) return step.value
-      const { promise, resolve } = withResolvers<void>()
+      const { promise, resolve } = Promise.withResolvers<void>()
       // Discard a stale error.
       if (this.#isRetryDue(step.value.key)) this.#remove(step.value.key)
       const found = this.#getOrDownload(step.value, 'broker', resolve)
@@ -103,7 +103,7 @@ export class DownloadCache {
    * Prefetches the first download that the steps lack, unless that would delay other readers or evict their entries.
    */
   readAhead(steps: Steps<unknown>, client: string): void {
-    for (let step = steps.next(); step.done !== true; ) {
+    for (let step = steps.next(); step.done !== true;) {
       const { key, bytes } = step.value
       const result = this.#entries.get(key)?.result
       if (result !== undefined && 'value' in result) {

@@ -41,7 +41,7 @@ export class JobQueue {
   }
 
   async #run(key: string, job: () => Promise<boolean | void>): Promise<void> {
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       await new Promise<void>((resolve) => {
         this.#waiting.push(resolve)
         this.#admit()

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { crc32, crc32c, crc32cByTable, hasNativeCrc32c } from './crc32c.ts'
 
@@ -32,10 +32,10 @@ describe('crc32c', () => {
     expect(crc32cByTable(Buffer.from(text))).toBe(expected)
   })
 
-  it('uses the native module and the Castagnoli polynomial, and the tables give the same result', () => {
+  it('uses the native module and the Castagnoli polynomial, and the tables give the same result', async () => {
     expect(hasNativeCrc32c()).toBe(true)
     expect(crc32c(Buffer.from('123456789'))).not.toBe(crc32(Buffer.from('123456789')))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         const expected = slow(CASTAGNOLI, bytes)
         expect(crc32c(bytes)).toBe(expected)
@@ -44,9 +44,9 @@ describe('crc32c', () => {
     )
   })
 
-  it('works on a part of the bytes, and on consecutive parts, at any position', () => {
+  it('works on a part of the bytes, and on consecutive parts, at any position', async () => {
     const bytes = createHash('shake256', { outputLength: 4096 }).update('crc').digest()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(4096), fc.nat(4096), fc.nat(4096), (a, b, c) => {
         const [start, middle, end] = [a, b, c].toSorted((x, y) => x - y) as [number, number, number]
         const expected = slow(CASTAGNOLI, bytes.subarray(start, end))
@@ -61,9 +61,9 @@ describe('crc32c', () => {
 })
 
 describe('crc32', () => {
-  it('is the CRC-32 of gzip', () => {
+  it('is the CRC-32 of gzip', async () => {
     expect(crc32(Buffer.from('123456789'))).toBe(0xcbf43926)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(20), (bytes, skip) => {
         expect(crc32(bytes)).toBe(slow(ISO, bytes))
         const start = Math.min(skip, bytes.length)

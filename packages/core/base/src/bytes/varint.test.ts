@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   MAX_VARINT_BYTES,
@@ -66,8 +66,8 @@ describe('varint', () => {
     expect(at.position).toBe(hex.length / 2)
   })
 
-  it('is read back unchanged and has the size that sizeOf gives', () => {
-    fc.assert(
+  it('is read back unchanged and has the size that sizeOf gives', async () => {
+    await fc.assert(
       fc.property(int32, (value) => {
         const bytes = Buffer.alloc(8)
         const end = writeVarint(bytes, 2, value)
@@ -81,8 +81,8 @@ describe('varint', () => {
     )
   })
 
-  it('unsigned: is read back as a number from 0 to 2^32-1', () => {
-    fc.assert(
+  it('unsigned: is read back as a number from 0 to 2^32-1', async () => {
+    await fc.assert(
       fc.property(uint32, (value) => {
         const bytes = Buffer.alloc(8)
         const end = writeUnsignedVarint(bytes, 0, value)
@@ -130,8 +130,8 @@ describe('varlong', () => {
     expect(readVarlong(bytes, { position: 0 }, bytes.length)).toBe(Number(value))
   })
 
-  it('every int64 is read back exactly', () => {
-    fc.assert(
+  it('every int64 is read back exactly', async () => {
+    await fc.assert(
       fc.property(int64, (value) => {
         const hex = varlongHex(value)
         expect(hex).toBe(slowVarlong(value))
@@ -144,14 +144,14 @@ describe('varlong', () => {
     )
   })
 
-  it('a number and a bigint of the same value give the same bytes', () => {
+  it('a number and a bigint of the same value give the same bytes', async () => {
     const limits = [2 ** 31, 2 ** 32, 2 ** 34, 2 ** 41, 2 ** 48, 2 ** 50, 2 ** 52, Number.MAX_SAFE_INTEGER]
     const near = limits.flatMap((limit) => [limit - 1, limit, limit + 1, -limit - 1, -limit, -limit + 1])
     for (const value of near.filter(Number.isSafeInteger)) {
       expect(varlongHex(value), `${value}`).toBe(slowVarlong(BigInt(value)))
       expect(sizeOfVarlong(value), `${value}`).toBe(varlongHex(value).length / 2)
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         expect(varlongHex(value)).toBe(slowVarlong(BigInt(value)))
         expect(sizeOfVarlong(value)).toBe(sizeOfVarlong(BigInt(value)))

@@ -81,7 +81,7 @@ export class SortedMap<V> {
 /** Returns the index of the first chunk whose last key is at least `key`. */
 function findChunk(chunks: readonly (readonly string[])[], key: string): number {
   let from = 0
-  for (let to = chunks.length; from < to; ) {
+  for (let to = chunks.length; from < to;) {
     const middle = (from + to) >> 1
     const chunk = chunks[middle]!
     if (chunk[chunk.length - 1]! < key) from = middle + 1
@@ -93,7 +93,7 @@ function findChunk(chunks: readonly (readonly string[])[], key: string): number 
 /** The index of the first key greater than or equal to `key`. */
 function lowerBound(keys: readonly string[], key: string): number {
   let from = 0
-  for (let to = keys.length; from < to; ) {
+  for (let to = keys.length; from < to;) {
     const middle = (from + to) >> 1
     if (keys[middle]! < key) from = middle + 1
     else to = middle

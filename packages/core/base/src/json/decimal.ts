@@ -144,21 +144,15 @@ export class Decimal {
     return Number(this.toString())
   }
 
-  /** A JSON number with all digits. Node.js 20 throws RangeError if a double cannot hold them. */
+  /** A JSON number with all digits. */
   toJSON(): unknown {
     return jsonNumber(this.toString())
   }
 }
 
-/**
- * Returns a value that `JSON.stringify` writes as exactly this number. Node.js 20 throws RangeError if digits would be
- * lost.
- */
+/** Returns a value that `JSON.stringify` writes as exactly this number. */
 export function jsonNumber(text: string): unknown {
-  const { rawJSON } = JSON as { readonly rawJSON?: (text: string) => object }
-  if (rawJSON !== undefined) return rawJSON(text)
-  if (fitsNumber(text)) return Number(text)
-  throw new RangeError(`the number ${text.slice(0, 80)} has too many digits for JSON in Node.js 20. Use Node.js 22`)
+  return (JSON as unknown as { rawJSON(text: string): object }).rawJSON(text)
 }
 
 /** True if JavaScript's nearest number prints as the same value. Throws RangeError. */

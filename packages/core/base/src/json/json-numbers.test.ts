@@ -1,16 +1,14 @@
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import * as jsonNumbers from './json-numbers.ts'
 
-it('keeps all digits without JSON.rawJSON, as on Node 20', async () => {
-  vi.stubGlobal('JSON', { parse: JSON.parse, stringify: JSON.stringify })
-  onTestFinished(() => void vi.unstubAllGlobals())
-  // The query loads a second instance, which detects the features again.
-  const url = new URL('json-numbers.ts?node20', import.meta.url).href
-  const { parseJson, parseJsonNumbers, stringifyJson } = (await import(url)) as typeof jsonNumbers
+it('keeps all digits, also beside numbers that a caller formats', () => {
+  const { parseJson, parseJsonNumbers, stringifyJson, stringifyJsonNumbers } = jsonNumbers
   expect(parseJsonNumbers('[1.0]', (_, source) => source)).toEqual(['1.0'])
   expect(() => parseJsonNumbers('[1.2.3]', Number)).toThrow(SyntaxError)
   const nested = '{"7":[9007199254740993,-1.5,"\\"2",0.10000000000000001],"__proto__":0.10000000000000001}'
-  for (const text of [nested, '0.10000000000000001']) expect(stringifyJson(parseJson(text))).toBe(text)
+  for (const text of [nested, '0.10000000000000001']) {
+    expect([stringifyJson(parseJson(text)), stringifyJsonNumbers(parseJson(text), String)]).toEqual([text, text])
+  }
   const circular = parseJson(nested) as Record<string, unknown>
   circular['self'] = circular
   expect(() => stringifyJson(circular)).toThrow(TypeError)

@@ -8,8 +8,6 @@ interface JsonWithSource {
 }
 
 const json = JSON as unknown as JsonWithSource
-/** Node 20 does not have these functions. */
-const hasSourceTextAccess = 'rawJSON' in JSON
 /** A double holds 15 digits. */
 const MAY_LOSE_DIGITS = /\d[\d.]{15}|\d[eE][+-]?\d{3}/
 /** The same, only where a JSON number can begin. Ids and digests in strings rarely match. */
@@ -48,7 +46,6 @@ export function checkJsonSize(json: string | Uint8Array): void {
 /** `numberOf` gets each number with its text, and returns its value in the result. Throws SyntaxError or RangeError. */
 export function parseJsonNumbers(text: string, numberOf: (value: number, source: string) => unknown): unknown {
   checkJsonSize(text)
-  if (!hasSourceTextAccess) return parseWithPlaceholders(text, numberOf)
   return json.parse(text, (_key, value, { source }) => (typeof value === 'number' ? numberOf(value, source!) : value))
 }
 
@@ -61,15 +58,6 @@ export function parseJson(text: string): unknown {
   const plain = JSON.parse(text) as unknown
   const needsExactNumbers = someLongNumber(text, (source) => typeof toExactNumber(Number(source), source) !== 'number')
   return needsExactNumbers ? parseJsonNumbers(text, toExactNumber) : plain
-}
-
-/** For Node 20: each number is replaced by its index while the text is parsed. */
-function parseWithPlaceholders(text: string, numberOf: (value: number, source: string) => unknown): unknown {
-  // The replacement would hide a malformed number.
-  JSON.parse(text)
-  const numbers: unknown[] = []
-  const indexed = replaceNumbers(text, (source) => String(numbers.push(numberOf(Number(source), source)) - 1))
-  return JSON.parse(indexed, (_key, value: unknown) => (typeof value === 'number' ? numbers[value] : value)) as unknown
 }
 
 function replaceNumbers(text: string, replace: (source: string) => string): string {
@@ -141,33 +129,23 @@ export function stringifyJson(value: unknown): string {
     const text = JSON.stringify(value) as string | undefined
     if (text?.includes('null') !== true || isAllFinite(value)) return text!
   } catch (error) {
-    // A bigint causes TypeError. On Node 20, a long Decimal causes RangeError.
-    if (!(error instanceof TypeError) && hasSourceTextAccess) throw error
+    // A bigint causes TypeError.
+    if (!(error instanceof TypeError)) throw error
   }
-  if (!hasSourceTextAccess) return stringifyJsonNumbers(value, String)
   return JSON.stringify(value, (name, field: unknown) => {
     checkFinite(name, field)
     return typeof field === 'bigint' ? jsonNumber(String(field)) : field
   })
 }
 
-/** As `stringifyJson`, but slower, and `format` spells each JavaScript number. It needs no `JSON.rawJSON`. */
+/** As `stringifyJson`, but slower, and `format` spells each JavaScript number. */
 export function stringifyJsonNumbers(value: unknown, format: (value: number) => string): string {
   const sources: string[] = []
-  // `toJSON` runs before the replacer, so the parent of a Decimal must hide it. Reusing copies keeps cycles detectable.
-  const hide = (item: unknown): unknown => (item instanceof Decimal ? { toJSON: () => item } : item)
-  const copies = new Map<object, object>()
-  const indexed = JSON.stringify(hide(value), (name, field: unknown) => {
+  const indexed = JSON.stringify(value, (name, field: unknown) => {
     checkFinite(name, field)
     if (typeof field === 'number' || field instanceof Number) return sources.push(format(Number(field))) - 1
-    const source = typeof field === 'bigint' || field instanceof Decimal ? String(field) : jsonNumberText(field)
-    if (source !== null) return sources.push(source) - 1
-    if (typeof field !== 'object' || field === null) return field
-    if (!copies.has(field) && Object.values(field).some((item) => item instanceof Decimal)) {
-      const entries = Object.entries(field).map(([key, item]) => [key, hide(item)] as const)
-      copies.set(field, Array.isArray(field) ? field.map(hide) : Object.fromEntries(entries))
-    }
-    return copies.get(field) ?? field
+    const source = typeof field === 'bigint' ? String(field) : jsonNumberText(field)
+    return source === null ? field : sources.push(source) - 1
   })
   return replaceNumbers(indexed, (index) => sources[Number(index)]!)
 }
@@ -185,7 +163,7 @@ function isAllFinite(value: unknown): boolean {
 
 /** Returns the text of a number from `jsonNumber`, and null for everything else. */
 export function jsonNumberText(value: unknown): string | null {
-  return hasSourceTextAccess && json.isRawJSON(value) ? value.rawJSON : null
+  return json.isRawJSON(value) ? value.rawJSON : null
 }
 
 /**

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type Clock, groupBy, settledWithin, type Timer } from '@ottla/base'
+import { type Clock, settledWithin, type Timer } from '@ottla/base'
 import {
   type Credentials,
   type Grant,
@@ -120,7 +120,7 @@ export class SessionStore<U extends User> {
 
   /** Ends the oldest session of the principal that has the most. With LRU, one user could log out all others. */
   #evict(): void {
-    const byPrincipal = groupBy(this.#sessions, ([, { user }]) => user.principal)
+    const byPrincipal = Map.groupBy(this.#sessions, ([, { user }]) => user.principal)
     const largest = [...byPrincipal.values()].reduce((a, b) => (b.length > a.length ? b : a))
     this.end(largest[0]![0])
   }

@@ -10,7 +10,7 @@ export interface DerValue {
 /** Parses consecutive DER values. Throws RangeError if they are malformed. */
 export function derValues(bytes: Buffer): DerValue[] {
   const values: DerValue[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = at
     const tag = bytes.readUInt8(at)
     let length = bytes.readUInt8(at + 1)

@@ -30,7 +30,7 @@ export function assignBalanced(items: readonly AssignableItem[], count: number):
   unassigned.sort((a, b) => items[a]!.candidates.length - items[b]!.candidates.length)
   for (const item of unassigned) assign(item, leastLoaded(items[item]!))
   // Move items to less loaded members until no move improves the balance.
-  for (let moved = true; moved; ) {
+  for (let moved = true; moved;) {
     moved = false
     const minLoad = minOf(assignments.map(({ length }) => length))
     for (const share of [...assignments].sort((a, b) => b.length - a.length)) {

@@ -32,7 +32,7 @@ function noise(size: number): Buffer {
 function words(size: number): Buffer {
   const random = new SeededNumbers(size)
   const parts: string[] = []
-  for (let length = 0; length < size; ) {
+  for (let length = 0; length < size;) {
     const word = random.pick(['offset ', 'a', 'partition-', 'ab'.repeat(40), `${random.below(1000)}`])
     parts.push(word)
     length += word.length

@@ -6,7 +6,6 @@ import { gzip, zstd } from './zlib.ts'
 
 export { decodeBlock } from './block-decoders.ts'
 export { CODEC_NAMES, type Codec, CompressionCodec, CompressionError } from './codec.ts'
-export { hasZstd } from './zlib.ts'
 
 /** The maximum size of a decompressed batch in bytes, if the caller sets no limit. Kafka has no limit. */
 export const MAX_DECOMPRESSED_BYTES: number = 100 * 1024 * 1024

@@ -2,9 +2,9 @@
  * A node:zlib decoder that is reused across batches. `gunzipSync` and `zstdDecompressSync` create a stream per call,
  * which doubles the time for a 10 KB batch.
  *
- * Node has no public API for synchronous reuse, so this class uses two internal stream members, unchanged from Node 20
- * to 24. If they are missing or the input is irregular, `decode` returns null, and the caller falls back to the public
- * function, which also reports any error.
+ * Node has no public API for synchronous reuse, so this class uses two internal stream members. If they are missing
+ * or the input is irregular, `decode` returns null, and the caller falls back to the public function, which also
+ * reports any error.
  */
 import { growWorkBuffer, takeOutput, workBuffer } from './work-buffer.ts'
 

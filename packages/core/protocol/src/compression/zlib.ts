@@ -1,7 +1,4 @@
-/**
- * gzip and zstd from node:zlib. zstd exists since Node 22.15 and 23.8. On older versions, both directions throw an
- * error that says so. `registerCodec` (index.ts) can add another implementation.
- */
+/** gzip and zstd from node:zlib. */
 import * as zlib from 'node:zlib'
 import { type Codec, CompressionError } from './codec.ts'
 import { ReusedDecoder } from './reused-decoder.ts'
@@ -64,11 +61,9 @@ export const gzip: Codec = {
 
 export const zstd: Codec = {
   compress(bytes, level = ZSTD_DEFAULT_LEVEL) {
-    requireZstd()
     return zlib.zstdCompressSync(bytes, { params: { [zlib.constants.ZSTD_c_compressionLevel]: level } })
   },
   decompress(bytes, maxOutput, _magic, borrows) {
-    requireZstd()
     const isOneFrame = zstdFrameEnd(bytes, 0) === bytes.length
     const fastResult = isOneFrame ? zstdDecoder.decode(bytes, maxOutput, borrows) : null
     if (fastResult !== null) return fastResult
@@ -76,7 +71,7 @@ export const zstd: Codec = {
     const frames: Buffer[] = []
     let remainingBytes = maxOutput
     // node:zlib silently stops after the first frame, so this loop finds the frames.
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const skipped = skippableFrameSize(bytes, at)
       if (skipped > 0) {
         at += skipped
@@ -101,7 +96,7 @@ export const zstd: Codec = {
 function gunzipMembers(bytes: Buffer, maxOutput: number): Buffer {
   const members: Buffer[] = []
   let remainingBytes = maxOutput
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = gzipHeaderEnd(bytes, at)
     if (start === null && members.length > 0) break
     if (start === null) throw new CompressionError('gzip: missing header')
@@ -164,11 +159,6 @@ function skippableFrameSize(bytes: Buffer, position: number): number {
   return position + size > bytes.length ? 0 : size
 }
 
-/** True if this version of Node has zstd. */
-export function hasZstd(): boolean {
-  return typeof zlib.zstdDecompressSync === 'function'
-}
-
 function decompressZstdFrame(frame: Buffer, maxOutput: number): Buffer {
   return withCompressionErrors('zstd', maxOutput, () =>
     zlib.zstdDecompressSync(frame, {
@@ -176,14 +166,6 @@ function decompressZstdFrame(frame: Buffer, maxOutput: number): Buffer {
       params: { [zlib.constants.ZSTD_d_windowLogMax]: ZSTD_MAX_WINDOW_LOG },
     }),
   )
-}
-
-function requireZstd(): void {
-  if (!hasZstd()) {
-    throw new CompressionError(
-      'zstd requires Node 22.15 or later. On an older Node install the package @cloudpss/zstd beside the client.',
-    )
-  }
 }
 
 function withCompressionErrors(name: string, maxOutput: number, run: () => Buffer): Buffer {

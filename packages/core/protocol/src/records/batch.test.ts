@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   batchBaseOffset,
@@ -68,16 +68,16 @@ describe('changing the header of a batch in place', () => {
 })
 
 describe('int64', () => {
-  it('above 2^53 is the nearest double, or exact with the Exact functions', () => {
+  it('above 2^53 is the nearest double, or exact with the Exact functions', async () => {
     const bytes = Buffer.alloc(8)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
         bytes.writeBigInt64BE(value)
         expect(readInt64(bytes, 0)).toBe(Number(value))
         expect(readInt64Exact(bytes, 0)).toBe(value)
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         writeInt64(bytes, 0, value)
         expect(bytes.readBigInt64BE()).toBe(BigInt(value))
@@ -115,9 +115,9 @@ describe('sequences', () => {
     expect(readRecords(batch, 0).records?.map((record) => record.sequence)).toEqual([MAX_SEQUENCE, 0, 1])
   })
 
-  it('can be incremented and decremented by the same number', () => {
+  it('can be incremented and decremented by the same number', async () => {
     const sequence = fc.integer({ min: 0, max: MAX_SEQUENCE })
-    fc.assert(
+    await fc.assert(
       fc.property(sequence, sequence, (from, by) => {
         const to = incrementSequence(from, by)
         expect(to).toBe((from + by) % 2 ** 31)

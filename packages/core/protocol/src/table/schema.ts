@@ -83,14 +83,7 @@ export interface Struct {
 }
 
 export type MessageKind =
-  | 'request'
-  | 'response'
-  | 'header'
-  | 'key'
-  | 'value'
-  | 'data'
-  | 'metadata-record'
-  | 'remote-log-record'
+  'request' | 'response' | 'header' | 'key' | 'value' | 'data' | 'metadata-record' | 'remote-log-record'
 
 export interface Message {
   readonly kind: MessageKind

@@ -80,7 +80,7 @@ export class PartitionBackup {
   async copyTo(end: number, advance: (offsets: number) => void): Promise<void> {
     let pending: Buffer[] = []
     let size = 0
-    for (let offset = this.end; offset < end; ) {
+    for (let offset = this.end; offset < end;) {
       const batches = await this.#fetch(offset, end)
       await this.#checkLeaderChange(pending.at(-1), batches?.[0])
       if (this.#base === 'continued' && batches !== null && hasHoles(batches, offset)) {

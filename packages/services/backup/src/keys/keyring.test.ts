@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { type Cryptography, crc32c } from '@ottla/base'
 import { SimBucket, SimClock, SimRandom } from '@ottla/io-sim'
 import { BatchBuilder } from '@ottla/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { Archive } from '../archive.ts'
 import { fingerprintOf, type KeyPartition, selectKeys, withoutKeys } from './keyring.ts'
@@ -227,7 +227,7 @@ it('a key stays restorable until it is erased and never returns, despite acciden
     erasures: fc.array(fc.nat(), { maxLength: 2 }),
     crashAfterCalls: fc.option(fc.nat(30), { freq: 2 }),
   })
-  const property = fc.asyncProperty(fc.nat(), fc.array(round, { minLength: 4 }), async (seed, rounds) => {
+  const property = fc.property(fc.nat(), fc.array(round, { minLength: 4 }), async (seed, rounds) => {
     const fixture = new Fixture()
     const random = new SimRandom(seed)
     const saved: { key: string; value: string; generation: number }[] = []

@@ -73,7 +73,7 @@ async function readGeneration(archive: Archive, generation: number): Promise<Key
   const path = keyringPath(generation)
   const { value: header, rest } = await archive.read(path, keysSchema)
   const keys: SavedKey[] = []
-  for (let position = 0; position < rest.length; ) {
+  for (let position = 0; position < rest.length;) {
     const end = rest.indexOf('\n', position)
     if (end < 0) throw archive.damaged(path, 'its last line is incomplete')
     keys.push(archive.parse(path, savedKeySchema, rest.toString('utf8', position, end)))

@@ -68,7 +68,7 @@ export class CutFinder {
     })
     const firstMarkers = new Map(this.#latestMarkers)
     const groups = new GroupOffsets(this.#archive, logs)
-    for (let hasChanged = true; hasChanged; ) {
+    for (let hasChanged = true; hasChanged;) {
       this.#settleAll(firstMarkers)
       for (const cut of this.all.values()) {
         if (cut.log.topic === GROUP_TOPIC) await groups.readTo(cut.log, cut.offset, outcomesAtCut(cut))

@@ -79,7 +79,7 @@ async function awaitPropagation(kafka: Kafka, key: string, value: string | undef
   const { brokers } = await kafka.admin().cluster.describe()
   for (const { id } of brokers) {
     const deadline = kafka.engine.deadline(PROPAGATION_TIMEOUT_MS)
-    for (let actual; (actual = await kafka.admin().configs.defaultAt(id, key, {})) !== value; ) {
+    for (let actual; (actual = await kafka.admin().configs.defaultAt(id, key, {})) !== value;) {
       if (actual === null) return false
       if (!(await deadline.backOff())) {
         throw new BackupError(`timed out waiting for broker ${id} to apply ${key}. Is another restore running?`)

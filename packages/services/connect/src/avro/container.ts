@@ -1,10 +1,9 @@
 /** Avro's object container files: a header with the schema, and blocks of records. */
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
-import { crc32, deflateRaw, inflateRaw } from 'node:zlib'
+import { crc32, deflateRaw, inflateRaw, zstdDecompress } from 'node:zlib'
 import { CompressionCodec, decompress } from '@ottla/protocol'
 import { decodeAvro, encodeAvro, type MakeTime, parseAvro } from '@ottla/schema/avro'
-import { requireZstd } from '../zstd.ts'
 
 const MAGIC = Buffer.from('Obj\x01')
 const BLOCK_BYTES = 64 * 1024
@@ -29,7 +28,7 @@ export async function writeContainer(
   const meta = Object.entries({ 'avro.schema': schema, 'avro.codec': codec, ...metadata })
   const header = Object.fromEntries(meta.map(([key, text]) => [key, Buffer.from(text)]))
   const parts = [MAGIC, encodeAvro(HEADER_SCHEMA, header), syncMarker]
-  for (let end = 0; end < records.length; ) {
+  for (let end = 0; end < records.length;) {
     const start = end
     for (let size = 0; end < records.length && size < BLOCK_BYTES; end++) size += records[end]!.length
     const data = Buffer.concat(records.slice(start, end))
@@ -112,7 +111,7 @@ async function* readBlocks(
 async function decompressBlock(compressed: Buffer, codec: string, maxOutputLength: number): Promise<Buffer> {
   if (codec === 'null') return compressed
   if (codec === 'deflate') return await promisify(inflateRaw)(compressed, { maxOutputLength })
-  if (codec === 'zstandard') return await promisify(requireZstd().zstdDecompress)(compressed, { maxOutputLength })
+  if (codec === 'zstandard') return await promisify(zstdDecompress)(compressed, { maxOutputLength })
   if (codec !== 'snappy') {
     throw new RangeError(`its codec is ${codec.slice(0, 20)}, but only deflate, snappy and zstandard are supported`)
   }

@@ -1,5 +1,4 @@
 /** The unique indexes of a target table, apart from its primary key. */
-import { groupBy } from '@ottla/base'
 import type { Database } from '../connectors/jdbc/database.ts'
 import type { DatabaseAddress } from './database-address.ts'
 
@@ -20,5 +19,7 @@ export async function listUniqueKeys(
   table: string,
 ): Promise<string[][]> {
   const rows = await database.query(QUERIES[kind], [kind === 'postgres' ? database.table(table) : table])
-  return Array.from(groupBy(rows, (row) => row['id']).values(), (columns) => columns.map((row) => String(row['name'])))
+  return Array.from(Map.groupBy(rows, (row) => row['id']).values(), (columns) =>
+    columns.map((row) => String(row['name'])),
+  )
 }

@@ -1,5 +1,4 @@
 /** The Connect group protocol, embedded in JoinGroup and SyncGroup as bytes that are opaque to the broker. */
-import { groupBy } from '@ottla/base'
 
 /** A connector, or one of its tasks. */
 export interface WorkUnit {
@@ -72,7 +71,7 @@ export function decodeAssignment(bytes: Buffer): WorkerAssignment {
 }
 
 function writeUnits(writer: Writer, units: readonly WorkUnit[]): void {
-  const connectors = groupBy(units, ({ connector }) => connector)
+  const connectors = Map.groupBy(units, ({ connector }) => connector)
   writer.int32(connectors.size)
   for (const [connector, own] of connectors) {
     writer.string(connector).int32(own.length)

@@ -19,7 +19,7 @@ export function parseFieldPath(path: string, syntax: string): readonly string[] 
   if (syntax === 'V1') return [path]
   const steps: string[] = []
   PATH_STEP_PATTERN.lastIndex = 0
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const match = PATH_STEP_PATTERN.exec(path)!
     const [, quoted, afterQuoted, plain, afterPlain] = match
     if (plain?.startsWith('`') === true) throw new ConfigError(`Incomplete backtick pair in path: [${path}]`)

@@ -1,4 +1,3 @@
-import { groupBy } from '@ottla/base'
 import { type ConsumerRecord, readRanges } from '@ottla/client'
 import { expect, it, vi } from 'vitest'
 import { startConnect } from '../connect.test-support.ts'
@@ -62,7 +61,7 @@ async function setUp(exactlyOnce: 'enabled' | 'disabled', capture?: () => Iterab
         return null
       }
       await readRanges(kafka, [{ ...end!, from: 0, to: end!.offset }], collect, { isolationLevel: 'read_committed' })
-      const groups = groupBy(all, ({ headers }) => String(headers['ottla.capture.time']))
+      const groups = Map.groupBy(all, ({ headers }) => String(headers['ottla.capture.time']))
       return Array.from(groups.values(), (records) =>
         records.map(({ value }) => /line (\d)/.exec(String(value))![1]).join(),
       )

@@ -7,12 +7,7 @@ import type { Task, TaskHost } from './task.ts'
 
 /** Kafka's names for the processing stages. */
 export type Stage =
-  | 'KEY_CONVERTER'
-  | 'VALUE_CONVERTER'
-  | 'HEADER_CONVERTER'
-  | 'TRANSFORMATION'
-  | 'KAFKA_PRODUCE'
-  | 'TASK_PUT'
+  'KEY_CONVERTER' | 'VALUE_CONVERTER' | 'HEADER_CONVERTER' | 'TRANSFORMATION' | 'KAFKA_PRODUCE' | 'TASK_PUT'
 
 const INITIAL_BACKOFF_MS = 300
 const MAX_BACKOFF_MS = 10_000

@@ -14,7 +14,7 @@ export async function openDeadLetterSource(call: Call, deadLetters: DeadLetterJo
   const masking = await resolveMasking(call)
   const charge = searchLimit.memoryAccount(call.user, signal)
   return async function* ({ topic, partition, from: first, to }) {
-    for (let from = first; from < to; ) {
+    for (let from = first; from < to;) {
       const range = { topic, partition, from, to }
       const fetched = await fetchCommittedAt(kafka.engine, range, { lane: LANE, signal }, (fetch) =>
         call.fetchSlots.runExclusive(() => searchLimit.read(fetch, signal)),

@@ -24,7 +24,7 @@ function unescapeUnicode(bytes: Buffer): string {
   if (!text.includes('\\u')) return text
   // `replace` keeps all matches in memory, so process the string in chunks. No chunk ends inside an escape.
   const chunks: string[] = []
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const next = text.indexOf('\\u', at + CHUNK_LENGTH)
     const end = next < 0 ? text.length : next
     chunks.push(
@@ -47,11 +47,7 @@ function compilePairPatterns(text: string): RegExp[] {
   if (!/^[\s,{}[\]]*$/.test(text.replace(FIELD_PAIR_PATTERN, ''))) return []
   return Array.from(text.matchAll(FIELD_PAIR_PATTERN), ([, quotedName, name, quotedValue, word]) => {
     const value = quotedValue ?? word
-    const rest = value === undefined ? '[{[]' : `(?:"${escapeRegExp(value)}"|${escapeRegExp(value)}\\s*[,}])`
-    return new RegExp(`"${escapeRegExp(quotedName ?? name!)}"\\s*:\\s*${rest}`)
+    const rest = value === undefined ? '[{[]' : `(?:"${RegExp.escape(value)}"|${RegExp.escape(value)}\\s*[,}])`
+    return new RegExp(`"${RegExp.escape(quotedName ?? name!)}"\\s*:\\s*${rest}`)
   })
-}
-
-function escapeRegExp(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 }

@@ -1,6 +1,6 @@
 /** Serves the API below `/api/`, and the pages. */
 
-import type { UnderlyingSource } from 'node:stream/web'
+import type { UnderlyingDefaultSource } from 'node:stream/web'
 import { KafkaError } from '@ottla/client'
 import {
   type App,
@@ -65,7 +65,7 @@ export function consoleApp(
   app.get('/api/topics/:topic/export', async (c, next) => {
     await next()
     const error = c.error === undefined ? null : failureOf(c.error)[1].error.code
-    c.env.onExport?.(c.req.param('topic'), c.req.query(), error)
+    c.env.onExport?.(c.req.param('topic'), c.req.query() as Record<string, string>, error)
   })
   for (const route of routes) {
     const { method, path } = route
@@ -125,9 +125,9 @@ function json(status: number, value: object): Response {
 /** Awaits the first line, so that an early error sets the status. Later lines are subject to backpressure. */
 async function streamResponse(lines: AsyncIterator<object | string>): Promise<Response> {
   const first = await lines.next()
-  const bytesOf = (line: object | string): Buffer =>
+  const bytesOf = (line: object | string): Buffer<ArrayBuffer> =>
     Buffer.from(typeof line === 'string' ? line : `${JSON.stringify(line)}\n`)
-  const source: UnderlyingSource<Uint8Array> = {
+  const source: UnderlyingDefaultSource<Uint8Array> = {
     start: (stream) => (first.done === true ? stream.close() : stream.enqueue(bytesOf(first.value))),
     pull: async (stream) => {
       // After the first line, the status cannot change any more. So an error is the last line.

@@ -166,7 +166,7 @@ export class PartitionScan {
     const { searched } = this
     // The first batch may begin before the requested offset. Search all of it now, to avoid fetching it twice.
     const lowest = this.#wasTruncated ? from : this.#end
-    for (let at: number | null = from; at !== null && at < to; ) {
+    for (let at: number | null = from; at !== null && at < to;) {
       const result: SearchResult = await this.#searchAt(at, at === from ? lowest : at, to)
       foundBytes += sizeOfRows(result.records)
       // The window was estimated from other records, which may have been much smaller.

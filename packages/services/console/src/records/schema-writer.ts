@@ -99,7 +99,7 @@ export async function* encodedValues(
   requested: readonly ValueRequest[],
 ): AsyncGenerator<Buffer> {
   const { schemaId } = target
-  for (let done = 0; done < requested.length; ) {
+  for (let done = 0; done < requested.length;) {
     signal.throwIfAborted()
     const texts = requested.slice(done, done + VALUES_PER_JOB).map(({ text }) => text)
     const { values, problem } = await thread.encode({ ...target, texts, isExample: false, now: clock.now() })

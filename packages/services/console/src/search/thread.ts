@@ -96,7 +96,7 @@ export class SearchThread {
       else waiting.reject(new Error(response.error))
     })
     // For example when the records need more memory than the thread may use.
-    worker.on('error', (error) => {
+    worker.on('error', (error: Error) => {
       if (this.#worker === worker) this.stop(`The search failed: ${error.message}`)
     })
     return worker

@@ -51,7 +51,7 @@ export async function* streamProgress(
 async function* withSnapshots<T>(items: AsyncGenerator<T>, clock: Clock): AsyncGenerator<T | 'snapshot'> {
   let dueAt = Infinity
   try {
-    for (let next = items.next(); ; ) {
+    for (let next = items.next(); ;) {
       const restMs = dueAt - clock.monotonic()
       const isDue = restMs <= 0 || (restMs < Infinity && (await timesOut(next, restMs, clock)))
       if (isDue) {

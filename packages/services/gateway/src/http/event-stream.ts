@@ -79,7 +79,7 @@ export class EventStream {
   async #writeSliced(prefix: string, json: string): Promise<void> {
     this.#isInsideEvent = true
     await this.#write(prefix)
-    for (let at = 0; at < json.length && !this.#outgoing.destroyed; ) {
+    for (let at = 0; at < json.length && !this.#outgoing.destroyed;) {
       const splitsSurrogatePair = (json.codePointAt(at + SLICE_CHARS - 1) ?? 0) > 0xffff
       const slice = json.slice(at, at + SLICE_CHARS + (splitsSurrogatePair ? 1 : 0))
       await this.#listener.caller.cpu.run(() => this.#write(slice))

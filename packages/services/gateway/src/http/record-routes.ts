@@ -162,7 +162,7 @@ async function read(exchange: Exchange): Promise<Reply> {
       : integerParameter(query, 'offset', 0, [0, Number.MAX_SAFE_INTEGER])
   const readOptions = { reserve, isCancelled: () => exchange.isDisconnected }
   const rendered: string[] = []
-  for (let length = 0; ; ) {
+  for (let length = 0; ;) {
     const offset = next
     const found = await readAt(caller, location, offset, FETCH_BYTES, readOptions)
     if (grant !== null && clock.now() >= grant.expiresAt) throw tokenExpiredError()

@@ -45,7 +45,7 @@ export class PacketStream {
   /** `size` is the result of `nextSize`. The packet has its own memory, so it keeps no larger buffer alive. */
   async packet(size: number): Promise<Packet> {
     const bytes = Buffer.allocUnsafeSlow(size)
-    for (let filled = 0; filled < size; ) {
+    for (let filled = 0; filled < size;) {
       if (this.#buffered.length === 0) this.#buffered = await this.#readChunk()
       const copied = this.#buffered.copy(bytes, filled)
       this.#buffered = this.#buffered.subarray(copied)

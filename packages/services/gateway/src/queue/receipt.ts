@@ -1,5 +1,5 @@
 /** A receipt needs no signature: its member id is unguessable, and the broker authorizes the user. */
-import { groupBy, parseUuid, type Uuid } from '@ottla/base'
+import { parseUuid, type Uuid } from '@ottla/base'
 import type { AcknowledgeType } from '@ottla/client'
 import { Acknowledge, broker, brokerError, type Engine } from '@ottla/client/internal'
 import { ErrorCode, ShareAcknowledgeRequestType } from '@ottla/protocol'
@@ -85,7 +85,7 @@ export function addOffset(
 /** Sends the acknowledgements of a receipt, and ends its session. Rejects with a KafkaError. */
 export async function endSession(engine: Engine, groupId: string, receipt: Receipt, lane?: string): Promise<void> {
   const { memberId, topicId, brokerId } = receipt
-  const byPartition = groupBy(receipt.ranges, ([partition]) => partition)
+  const byPartition = Map.groupBy(receipt.ranges, ([partition]) => partition)
   const partitions = Array.from(byPartition, ([partitionIndex, ranges]) => ({
     partitionIndex,
     acknowledgementBatches: ranges.map(([, firstOffset, lastOffset, acknowledgeType]) => {

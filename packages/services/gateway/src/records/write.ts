@@ -1,6 +1,6 @@
 /** Sends records, with or without an idempotency key. */
 import { createHash } from 'node:crypto'
-import { groupBy, sleep } from '@ottla/base'
+import { sleep } from '@ottla/base'
 import { partitionOfKey, type TopicInfo } from '@ottla/client'
 import { leaderOf } from '@ottla/client/internal'
 import { BatchBuilder, ErrorCode, ProduceRequestType, type ProduceResponse } from '@ottla/protocol'
@@ -133,7 +133,7 @@ async function writeIdempotently(
       results[at] = typeof first === 'number' ? { partition, offset: first + delta } : first
     }
   }
-  const byPartition = groupBy(records.entries(), ([, record]) => partitionOf(record))
+  const byPartition = Map.groupBy(records.entries(), ([, record]) => partitionOf(record))
   onProducers(byPartition.size)
   await Promise.all(Array.from(byPartition, send))
   return results

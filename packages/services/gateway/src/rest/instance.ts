@@ -1,6 +1,6 @@
 /** A consumer instance of the REST Proxy. It lives in one gateway. */
 
-import { type Clock, Mutex, settledWithin, withResolvers } from '@ottla/base'
+import { type Clock, Mutex, settledWithin } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type ControlResources, isControlTopic } from '@ottla/base/system-topics'
 import type { Consumer, ConsumerRecord, OffsetAndMetadata, StartOffset, TopicPartition } from '@ottla/client'
@@ -82,7 +82,7 @@ export class Instance {
     const topics = 'topics' in subscription ? subscription.topics : [new LinearRegExp(subscription.pattern, control)]
     await this.stop()
     this.#subscription = subscription
-    const joined = withResolvers<void>()
+    const joined = Promise.withResolvers<void>()
     const running = this.#start(topics, () => joined.resolve())
     await settledWithin(this.#clock, JOIN_TIMEOUT_MS, Promise.race([joined.promise, running]))
     const failure = this.#failure

@@ -17,7 +17,7 @@ export async function watchRestarts(
   const groupIds = queries.map(({ applicationId }) => applicationId)
   const oldMembers = new Set(await fetchMemberIds(kafka, groupIds))
   return async (timeoutMs) => {
-    for (const deadline = clock.monotonic() + timeoutMs; clock.monotonic() < deadline; ) {
+    for (const deadline = clock.monotonic() + timeoutMs; clock.monotonic() < deadline;) {
       const members = await fetchMemberIds(kafka, groupIds).catch(() => null)
       if (members?.every((id) => !oldMembers.has(id)) === true) return true
       await sleep(clock, POLL_INTERVAL_MS)

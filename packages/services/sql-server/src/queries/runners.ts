@@ -97,7 +97,7 @@ class Runner {
 
   async #keepRunning(query: PersistentQuery): Promise<void> {
     const { clock, logger, random } = this.#options
-    for (let failures = 0; !this.#isStopped; ) {
+    for (let failures = 0; !this.#isStopped;) {
       try {
         await this.#runWithinLimits(query)
       } catch (error) {
@@ -139,7 +139,7 @@ class Runner {
 
   /** Rejects when the query is evicted, even if it is idle or has only standby tasks. */
   async #watchState({ memory, disk }: Accounts, signal: AbortSignal): Promise<void> {
-    for (let charged = 0; !signal.aborted; ) {
+    for (let charged = 0; !signal.aborted;) {
       const bytes = this.running?.streams.diskBytes ?? 0
       disk.resize(bytes - charged)
       charged = bytes

@@ -1,4 +1,4 @@
-import { groupBy, randomUuid, sleep } from '@ottla/base'
+import { randomUuid, sleep } from '@ottla/base'
 import { ErrorCode, TxnOffsetCommitRequestType } from '@ottla/protocol'
 import { writeParked } from '../../dead-letters/parking.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
@@ -167,14 +167,14 @@ export class OutputCommitter {
     if (steps.length === 0) return
     const group = turn.groupMetadata()
     const commits = Array.from(
-      groupBy(steps, ({ from }) => from),
+      Map.groupBy(steps, ({ from }) => from),
       ([from, own]) => this.#partitionCommit(from, own, turn),
     )
     const records = steps.flatMap(({ output }) => output?.records ?? [])
     const options = compression === undefined ? {} : { compression }
     await this.#inTransaction(async (transaction) => {
       const sends = Array.from(
-        groupBy(records, ({ topic }) => topic),
+        Map.groupBy(records, ({ topic }) => topic),
         ([topic, own]) =>
           transaction.sendBatch(
             topic,

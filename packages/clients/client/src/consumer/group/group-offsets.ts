@@ -1,4 +1,4 @@
-import { groupBy, type Uuid, ZERO_UUID } from '@ottla/base'
+import { type Uuid, ZERO_UUID } from '@ottla/base'
 import {
   ErrorCode,
   OffsetCommitRequestType,
@@ -101,7 +101,7 @@ export async function commitOffsets(
 ): Promise<void> {
   if (offsets.length === 0) return
   const { groupId, memberId, generationId, groupInstanceId } = identity
-  const topics = groupBy(offsets, ({ topic }) => topic)
+  const topics = Map.groupBy(offsets, ({ topic }) => topic)
   const body = OffsetCommitRequestType.create({
     groupId,
     memberId,

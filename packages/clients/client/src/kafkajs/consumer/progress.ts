@@ -1,4 +1,4 @@
-import { type Clock, groupBy, type Uuid } from '@ottla/base'
+import { type Clock, type Uuid } from '@ottla/base'
 import { type AssignedPartition, keyOf } from '../../consumer/assigned-partition.ts'
 import type { StartOffset } from '../../consumer/options.ts'
 import type { OffsetToCommit } from '../../producer/transactions.ts'
@@ -143,7 +143,7 @@ export function offsetsOf(
   positions: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[],
 ): Offsets {
   return {
-    topics: [...groupBy(positions, ({ topic }) => topic)].map(([topic, ofTopic]) => ({
+    topics: [...Map.groupBy(positions, ({ topic }) => topic)].map(([topic, ofTopic]) => ({
       topic,
       partitions: ofTopic.map(({ partition, offset }) => ({
         partition: String(partition) as unknown as number,

@@ -4,7 +4,7 @@
  */
 import { sleep } from '@ottla/base'
 import { Batch, Feed } from '@ottla/client/test-support'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   type ConsumingInterface,
@@ -173,7 +173,7 @@ async function runProgram(name: string, program: Program): Promise<void> {
   expect(committedCount, 'eventually committed').toBe(RECORDS)
 }
 
-const property = (name: string) => fc.asyncProperty(programs, (program) => runProgram(name, program))
+const property = (name: string) => fc.property(programs, (program) => runProgram(name, program))
 
 it.for(Object.keys(INTERFACES))('%s commits all processed records, and no others', async (name) => {
   await fc.assert(property(name), RUNS)
@@ -206,6 +206,9 @@ describe('a planted bug is caught', () => {
   ] as const)('%s %s', async ([name, , plant]) => {
     const spy = plant()
     onTestFinished(() => spy.mockRestore())
-    expect(String((await fc.check(property(name), RUNS)).errorInstance)).toContain('committed but not processed')
+    await expect(fc.assert(property(name), RUNS)).rejects.toHaveProperty(
+      'cause.message',
+      expect.stringContaining('committed but not processed'),
+    )
   })
 })

@@ -5,7 +5,7 @@
 import { sleep } from '@ottla/base'
 import { type Kafka, NonRetriableError } from '@ottla/client'
 import { Transactions } from '@ottla/client/test-support'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Scene } from './scene.test-support.ts'
 
@@ -121,7 +121,7 @@ async function runProgram(program: Program): Promise<void> {
 }
 
 it('keeps output, retries and dead letters exact through faults', async () => {
-  await fc.assert(fc.asyncProperty(programs, runProgram), RUNS)
+  await fc.assert(fc.property(programs, runProgram), RUNS)
 })
 
 it('catches a planted bug: a commit that the group cannot fence', async () => {
@@ -134,5 +134,8 @@ it('catches a planted bug: a commit that the group cannot fence', async () => {
     return sendOffsets.call(this, { groupId }, offsets)
   })
   onTestFinished(() => spy.mockRestore())
-  expect(String((await fc.check(fc.asyncProperty(programs, runProgram), RUNS)).errorInstance)).toContain('exactly once')
+  await expect(fc.assert(fc.property(programs, runProgram), RUNS)).rejects.toHaveProperty(
+    'cause.message',
+    expect.stringContaining('exactly once'),
+  )
 })

@@ -136,7 +136,7 @@ async function* readRotated(file: string, mark: Mark, isFinished: boolean): Asyn
 
 /** Returns false if the file has been truncated. In a complete file, the last line needs no line break. */
 async function* readToEnd(handle: FileHandle, cursor: Cursor, isComplete: boolean): AsyncGenerator<Lines, boolean> {
-  for (let length = CHUNK_BYTES; ; ) {
+  for (let length = CHUNK_BYTES; ;) {
     const { mtimeMs } = await handle.stat()
     const bytes = await readAt(handle, cursor.position, length)
     // Checked after the read, so that the bytes cannot be from the middle of the file's new content.

@@ -42,7 +42,7 @@ export const fileSource: Connector = sourceConnector({
     const mark = await migrateMark(file, stored, config['ottla.position.file'])
     if (mark !== stored) yield [{ source, offset: offsetOfMark(mark) }]
     for await (const { bytes, cursor, current = cursor } of followLog(file, mark, context)) {
-      for (let rest = bytes; rest.length > 0; ) {
+      for (let rest = bytes; rest.length > 0;) {
         const { lines, length } = decodeLines(decoder, rest, limit)
         if (lines.length === 0) {
           throw new DataError(

@@ -56,7 +56,7 @@ export class Endpoint {
   async send(records: readonly SinkRecord[], retriesRefused: boolean, signal: AbortSignal): Promise<void> {
     const { headers, body } = formats[this.#config['http.format']]!(records, this.#config)
     const secret = this.#config['http.webhook.secret']
-    for (let retriesLeft = this.#config['max.retries']; ; ) {
+    for (let retriesLeft = this.#config['max.retries']; ;) {
       while (performance.now() < this.#busyUntil && !signal.aborted) {
         await pause(this.#busyUntil - performance.now(), signal)
       }

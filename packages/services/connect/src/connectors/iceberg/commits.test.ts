@@ -85,7 +85,7 @@ it.each([1, 2, 3])('writes each record exactly once with three tasks and random 
     return fate < 2 ? [503] : apply()
   }
   const work = async (task: IcebergTask): Promise<void> => {
-    for (let at = 0; at < 60; ) {
+    for (let at = 0; at < 60;) {
       const end = Math.min(60, at + 1 + random.below(9))
       try {
         await task.write(recordsOf(at, end))

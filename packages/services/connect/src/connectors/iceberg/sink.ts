@@ -152,7 +152,7 @@ export class IcebergTask implements SinkTask {
     const { config, reportRetry } = this.#context
     const signal = AbortSignal.any([this.#context.signal, this.#closed.signal])
     const intervalMs = config['iceberg.control.commit.interval-ms']
-    for (let failures = 0; this.#failure === null; ) {
+    for (let failures = 0; this.#failure === null;) {
       const waitMs = failures === 0 ? intervalMs : Math.min(intervalMs, backoffMs(failures, 500, 30_000))
       await pause(waitMs, signal)
       if (signal.aborted) return

@@ -1,6 +1,5 @@
 /** Adds snapshots to a table, and expires old ones. */
 import { randomBytes } from 'node:crypto'
-import { groupBy } from '@ottla/base'
 import type { Catalog } from './catalog.ts'
 import { type Manifest, type NewSnapshot, readManifestList, writeManifestList } from './manifests.ts'
 import { branchHead, type Long, numberProperty, type Properties, type Snapshot, type Table } from './metadata.ts'
@@ -64,7 +63,7 @@ async function writeManifests(
   inherited: readonly Manifest[],
   { added, removed }: FileChanges,
 ): Promise<Manifest[]> {
-  const removals = groupBy(removed, ({ manifest }) => manifest.manifest_path)
+  const removals = Map.groupBy(removed, ({ manifest }) => manifest.manifest_path)
   const changed: Manifest[] = []
   await inParallel([...removals.values()], async (files) => {
     const { format, manifest } = files[0]!
@@ -75,7 +74,7 @@ async function writeManifests(
   let unchanged: readonly Manifest[] = inherited.filter(
     (manifest) => !removals.has(manifest.manifest_path) && !isEmpty(manifest),
   )
-  for (const [format, files] of groupBy(added, (file) => file.format)) {
+  for (const [format, files] of Map.groupBy(added, (file) => file.format)) {
     changed.unshift(await format.add(next, files))
     unchanged = await format.merged(next, unchanged)
   }

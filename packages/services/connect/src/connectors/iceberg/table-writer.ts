@@ -6,7 +6,7 @@
  * therefore safe if an earlier attempt succeeded, or if another task holds the same records.
  */
 
-import { backoffMs, groupBy, type Logger } from '@ottla/base'
+import { backoffMs, type Logger } from '@ottla/base'
 import { type Props, withPrefix } from '../../config/read.ts'
 import type { SinkContext, SinkRecord } from '../../connector.ts'
 import { isFields } from '../../data/values.ts'
@@ -100,7 +100,7 @@ export class TableWriter {
   /** May be called with the same records again after a RetriableError. */
   async add(records: readonly SinkRecord[]): Promise<void> {
     if (this.#idNames.length === 0 && isFields(records[0]?.key)) this.#idNames = Object.keys(records[0].key)
-    for (const [source, ofLog] of groupBy(records, logKey)) {
+    for (const [source, ofLog] of Map.groupBy(records, logKey)) {
       if (!this.#sharedOffsets.has(source)) this.#sharedOffsets.set(source, await this.#findSharedOffset(ofLog[0]!))
       await this.#addFromLog(source, ofLog)
     }

@@ -116,7 +116,7 @@ export class Postgres implements Database {
     await this.query('BEGIN READ ONLY')
     try {
       await this.query(`DECLARE page NO SCROLL CURSOR FOR ${sql}`)
-      for (let count = size; count === size; ) {
+      for (let count = size; count === size;) {
         const { fields, rows } = await this.#run({ text: `FETCH ${size} FROM page`, ...RAW_ROW_OPTIONS })
         count = rows.length
         if (count > 0) yield { columns: fields.map(columnOf), rows: rows as unknown as unknown[][] }

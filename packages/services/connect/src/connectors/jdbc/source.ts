@@ -36,7 +36,7 @@ export const jdbcSource: Connector = sourceConnector({
     const monitor = new TableMonitor(context, database)
     let isNewConnection = true
     try {
-      for (let retriesLeft = retryLimit(config); !signal.aborted; ) {
+      for (let retriesLeft = retryLimit(config); !signal.aborted;) {
         try {
           const current = await monitor.current()
           const horizons = []

@@ -41,9 +41,7 @@ const RECORD_ERRORS = [18, 19, 20]
 const RETRIABLE_ERRORS = [5, 6]
 
 export async function openSqlite(file: string): Promise<Database> {
-  const sqlite = await import('node:sqlite').catch(() => {
-    throw new ConfigError('SQLite requires Node 22.13 or newer')
-  })
+  const sqlite = await import('node:sqlite')
   return new Sqlite(() => new sqlite.DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS }))
 }
 

@@ -2,7 +2,7 @@
  * Collects consumer batches into chunks, each of which is a transaction with exactly-once. Large chunks are efficient
  * but would keep timing out on a slow link, so the size adapts to the duration of the previous chunk.
  */
-import { type Clock, withResolvers } from '@ottla/base'
+import { type Clock } from '@ottla/base'
 import type { ConsumerRecord } from '@ottla/client'
 
 export const MAX_CHUNK_BYTES: number = 4 << 20
@@ -28,8 +28,8 @@ export async function* consumeChunks(
   const state = {
     bytes: 0,
     isOver: false,
-    changed: withResolvers<void>(),
-    taken: withResolvers<void>(),
+    changed: Promise.withResolvers<void>(),
+    taken: Promise.withResolvers<void>(),
   }
   const running = run((records) => {
     pending.push(sliceBatch(records, Infinity))
@@ -42,9 +42,9 @@ export async function* consumeChunks(
   })
   running.catch(() => {})
   try {
-    for (let limit = MIN_CHUNK_BYTES; !state.isOver || pending.length > 0; ) {
+    for (let limit = MIN_CHUNK_BYTES; !state.isOver || pending.length > 0;) {
       if (pending.length === 0) {
-        await (state.changed = withResolvers()).promise
+        await (state.changed = Promise.withResolvers()).promise
         continue
       }
       const chunk = takeChunk(pending, limit)
@@ -52,7 +52,7 @@ export async function* consumeChunks(
       state.bytes -= bytes
       if (state.bytes <= MAX_CHUNK_BYTES) {
         state.taken.resolve()
-        state.taken = withResolvers()
+        state.taken = Promise.withResolvers()
       }
       const startMs = clock.monotonic()
       yield chunk

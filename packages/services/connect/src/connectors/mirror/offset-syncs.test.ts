@@ -40,7 +40,7 @@ function copyAtRandom(seed: number, batches: number, hasFaults: boolean) {
       }
     })
   let writer = start()
-  for (let at = 0; at < source.length; ) {
+  for (let at = 0; at < source.length;) {
     const offsets = source.slice(at, (at += 1 + below(19)))
     if (below(3) === 0) target.push(null)
     const placed = offsets.map((offset) => ({ offset: target.push(offset) - 1 }))

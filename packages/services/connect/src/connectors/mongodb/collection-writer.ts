@@ -52,7 +52,7 @@ export class CollectionWriter {
 
   /** The server writes in order, and stops at the first document that it refuses. */
   async write(planned: readonly PlannedWrite<Write>[]): Promise<void> {
-    for (let rest = planned; ; ) {
+    for (let rest = planned; ;) {
       const [refused] = await this.#send(
         rest.map(({ write }) => write),
         true,

@@ -1,6 +1,5 @@
 /** Stores records as documents in MongoDB. Accepts the settings of MongoDB's own connector. */
 
-import { groupBy } from '@ottla/base'
 import type { Db } from 'mongodb'
 import { type Connector, sinkConnector, type TargetState } from '../../connector.ts'
 import { DataError, RetriableError } from '../../errors.ts'
@@ -44,7 +43,7 @@ export const mongoSink: Connector = sinkConnector({
     return {
       checkCopy,
       write: async (all) => {
-        for (const [topic, records] of groupBy(all, (record) => record.topic)) {
+        for (const [topic, records] of Map.groupBy(all, (record) => record.topic)) {
           const own = configOfTopic(props, topic)
           const inserts: PlannedWrite<OffsetInsert>[] = []
           const writes: PlannedWrite<Write>[] = []

@@ -1,5 +1,4 @@
 /** The payload of an outbox event as a struct, with a schema that is derived from its JSON. */
-import { groupBy } from '@ottla/base'
 import { fieldName } from '../../connectors/debezium/names.ts'
 import { exactNumber } from '../../converters/simple.ts'
 import type { Data, Field, Schema } from '../../data/schema.ts'
@@ -80,7 +79,7 @@ function mergeSchemas(all: readonly Schema[]): Schema {
   if (schemas.some(({ type }) => type !== first.type)) throw new DataError('an array contains items of different types')
   if (first.type === 'array') return { ...first, items: mergeSchemas(schemas.map(({ items }) => items!)) }
   if (first.type !== 'struct') return first
-  const byName = groupBy(
+  const byName = Map.groupBy(
     schemas.flatMap(({ fields }) => fields!),
     ({ name }) => name,
   )

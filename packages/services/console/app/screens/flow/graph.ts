@@ -113,7 +113,7 @@ export function selectSubgraph(graph: Graph, isSelected: (node: FlowNode) => boo
 /** Returns the keys and everything reachable from them, in breadth-first order. */
 function reachableFrom(keys: readonly string[], next: ReadonlyMap<string, readonly string[]>): string[] {
   const found = new Set(keys)
-  for (let level = keys; level.length > 0; ) {
+  for (let level = keys; level.length > 0;) {
     level = [...new Set(interleave(level.map((key) => next.get(key) ?? [])))].filter((key) => !found.has(key))
     for (const key of level) found.add(key)
   }

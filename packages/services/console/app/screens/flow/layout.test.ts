@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Flow } from '../../../src/api-types.ts'
 import { buildGraph, connectedComponents, selectSubgraph } from './graph.ts'
@@ -30,10 +30,10 @@ it('places each application after the topics that it reads', () => {
   expect(columns).toEqual({ shop: 0, orders: 1, billing: 2, audit: 2, payments: 3, failed: 3, shipping: 4 })
 })
 
-it('routes each edge from source to target and never behind a node, even with cycles', () => {
+it('routes each edge from source to target and never behind a node, even with cycles', async () => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
   const some = fc.subarray(names, { maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(some, some), { maxLength: 6 }), (uses) => {
       const groups = uses.map(([reads, writes], at) => group('g'.repeat(at + 1), reads, writes))
       const { positions, links } = computeLayout(

@@ -17,7 +17,7 @@ export function errorRange(type: SchemaType, text: string, location: SchemaLocat
   if (type === 'PROTOBUF') return location?.line === undefined ? null : lineRange(text, location.line)
   const tree = jsonLanguage.parser.parse(type === 'AVRO' ? blankComments(text) : text)
   // `JSON.parse` omits the position of many syntax errors, so they are located here.
-  for (const cursor = tree.cursor(); cursor.next(); ) {
+  for (const cursor = tree.cursor(); cursor.next();) {
     if (cursor.type.isError) return { from: cursor.from }
   }
   if (location?.path === undefined) return null

@@ -2,7 +2,6 @@
  * Completes rows whose TOAST values or generated columns are missing from the log, like Debezium's
  * ReselectColumnsPostProcessor. A selected value can be newer than its change, but then a later change follows.
  */
-import { groupBy } from '@ottla/base'
 import { quoteIdentifier } from '../../jdbc/database.ts'
 import type { Change, Checkpoint, StreamItem, TextRow } from '../envelope.ts'
 import type { PostgresConnection } from './connection.ts'
@@ -23,7 +22,7 @@ export async function completeChanges(
   tables: PostgresTables,
   items: readonly (StreamItem | IncompleteChange)[],
 ): Promise<readonly StreamItem[]> {
-  const byTable = groupBy(
+  const byTable = Map.groupBy(
     items.filter((item) => 'incomplete' in item),
     ({ table }) => table,
   )

@@ -92,7 +92,7 @@ async function* readTable(
   await connection.query(
     `DECLARE page NO SCROLL CURSOR FOR ${customQuery ?? `SELECT ${selected.join(', ')} FROM ${fromClause(listed)}`}`,
   )
-  for (let count = size; count === size; ) {
+  for (let count = size; count === size;) {
     const page = await connection.texts(`FETCH ${size} FROM page`)
     const rows = customQuery === null ? page.rows : page.rows.map(columnReorderer(table.captured, page.columns))
     count = rows.length

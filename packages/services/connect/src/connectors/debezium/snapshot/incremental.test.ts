@@ -118,7 +118,7 @@ class Shop {
 
   async *#batches(start: number): AsyncIterable<readonly StreamItem[]> {
     yield []
-    for (let at = start; at < this.#log.length; ) {
+    for (let at = start; at < this.#log.length;) {
       yield this.#log
         .slice(at, at + 3)
         .flatMap(([name, change]) =>

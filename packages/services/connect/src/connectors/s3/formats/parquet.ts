@@ -1,13 +1,12 @@
 /** Writes Parquet files, with a column for each field of the value. */
 
-import { gzipSync } from 'node:zlib'
+import { gzipSync, zstdCompressSync } from 'node:zlib'
 import { decimalPrecision } from '@ottla/schema/connect-schema'
 import type { SchemaElement } from 'hyparquet'
 import { decimalToInteger, scaleOf } from '../../../data/decimal.ts'
 import { LogicalType, type Schema } from '../../../data/schema.ts'
 import { kindOf, MS_PER_DAY, requireFields, valueOf } from '../../../data/values.ts'
 import { DataError } from '../../../errors.ts'
-import { requireZstd } from '../../../zstd.ts'
 import type { FileContent } from '../format.ts'
 
 /** The highest precision that most warehouses support. */
@@ -23,7 +22,7 @@ const CODECS: Readonly<Record<string, 'UNCOMPRESSED' | 'SNAPPY' | 'GZIP' | 'ZSTD
 }
 export const COMPRESSORS: Readonly<Record<'GZIP' | 'ZSTD', (bytes: Uint8Array) => Uint8Array>> = {
   GZIP: (bytes: Uint8Array) => new Uint8Array(gzipSync(bytes)),
-  ZSTD: (bytes: Uint8Array) => new Uint8Array(requireZstd().zstdCompressSync(bytes)),
+  ZSTD: (bytes: Uint8Array) => new Uint8Array(zstdCompressSync(bytes)),
 }
 
 type Type = Pick<SchemaElement, 'type' | 'converted_type'>

@@ -32,7 +32,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 }
 
 export function* flatTokens(sql: string, mode: number): Iterable<Token> {
-  for (let at = 0; at < sql.length; ) {
+  for (let at = 0; at < sql.length;) {
     const [kind, text, end] = `'"\``.includes(sql[at]!) ? scanQuoted(sql, at, mode) : scanPlain(sql, at)
     if (kind !== null) yield { kind, text: kind === 'bytes' ? decodeBytesLiteral(text) : text }
     at = end
