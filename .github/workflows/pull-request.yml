@@ -41,13 +41,13 @@ jobs:
           path: my projects/ottla
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
-          node-version: "20.19"
+          node-version: 26
       - run: node tools/start-try.mjs
       - run: npm run check
       - run: npm test
   alpine:
     runs-on: ubuntu-24.04
-    container: node:24-alpine
+    container: node:26-alpine
     timeout-minutes: 30
     steps:
       - run: apk add --no-cache git

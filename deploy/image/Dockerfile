@@ -1,6 +1,6 @@
 # The container image of Ottla. It takes the place of apache/kafka, confluentinc/cp-kafka and bitnami/kafka.
 #   npm run build && docker build --file deploy/image/Dockerfile --tag ottla .
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 
 # Health checks and init containers written for those images call these programs.
 RUN apt-get update \

@@ -11,7 +11,7 @@ data=(/var/lib/kafka/data /bitnami/kafka/data /bitnami/kafka)
 mkdir -p "${data[@]}" /etc/kafka/secrets /mnt/shared/config /opt/kafka/config/kraft /opt/bitnami/kafka/config
 cp -R "$(dirname "$0")/files/." /
 # The SQL server needs lmdb to keep its state on disk.
-npm install --global --prefix /opt/ottla --no-audit --no-fund --loglevel=error "$1" lmdb@3.5.9
+npm install --global --prefix /opt/ottla --no-audit --no-fund --loglevel=error "$1" lmdb@3.5.12
 for tool in "${tools[@]}"; do
   for link in {/opt/kafka/bin,/usr/bin}/"kafka-$tool.sh" "/usr/bin/kafka-$tool"; do
     ln -s /opt/kafka/bin/kafka-tool "$link"

@@ -33,25 +33,25 @@ it('marks the heap incrementally while buffers accumulate', () => {
   expect(fullCollections.filter((line) => !line.includes('since start of marking'))).toEqual([])
 })
 
-/** Blocks the event loop for part of each 200 ms, and ends after the first collection of V8's memory reducer. */
+/** Blocks the event loop for part of each 200 ms. The full collection makes V8's memory reducer read its delay. */
 const reducerProgram = (blockedMs: number): string => `${TUNING}
-  import { constants } from 'node:perf_hooks'
   globalThis.state = Array.from({ length: 100_000 }, (_, id) => ({ id }))
-  const timer = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${blockedMs}), 200)
-  const observer = new PerformanceObserver((list) => {
-    if (list.getEntries().some(({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) clearInterval(timer)
-  })
-  setTimeout(() => observer.observe({ entryTypes: ['gc'] }), 3000)
+  setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${blockedMs}), 200).unref()
+  setTimeout(() => {
+    gc()
+    setTimeout(() => {}, 12_000)
+  }, 4500)
 `
 
 it.concurrent.for([
   { state: 'idle', blockedMs: 0, shrinks: true },
   { state: 'busy', blockedMs: 100, shrinks: false },
-])('lets V8 shrink the heap only while idle: $state', { timeout: 60_000 }, async (row, { expect }) => {
+])('postpones the shrinking of the heap only under load: $state', { timeout: 60_000 }, async (row, { expect }) => {
   const program = ['--input-type=module', '--eval', reducerProgram(row.blockedMs)]
-  // With the first flag, the reducer runs after its initial delay of 8 s, whatever the allocation rate.
-  const flags = ['--optimize-for-size', '--trace-gc', '--trace-memory-reducer']
-  const { stdout } = await promisify(execFile)(process.execPath, [...flags, ...program], { timeout: 50_000 })
-  expect(stdout).toContain('Memory reducer: started GC')
-  expect(stdout.includes('Mark-Compact (reduce)')).toBe(row.shrinks)
+  // With the first flag, the reducer runs after its delay, whatever the allocation rate.
+  const flags = ['--optimize-for-size', '--gc-memory-reducer-start-delay-ms=10000', '--trace-memory-reducer']
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, '--expose-gc', ...program])
+  expect(stderr).toBe('')
+  expect(stdout).toContain('Memory reducer: ')
+  expect(stdout.includes('Memory reducer: started GC')).toBe(row.shrinks)
 })
