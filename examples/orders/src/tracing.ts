@@ -1,11 +1,15 @@
-import { SpanStatusCode, trace } from '@opentelemetry/api'
-import { NodeTracerProvider, type ReadableSpan } from '@opentelemetry/sdk-trace-node'
+import { context, propagation, SpanStatusCode, trace } from '@opentelemetry/api'
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
+import { W3CTraceContextPropagator } from '@opentelemetry/core'
+import { type ReadableSpan, TracerProvider } from '@opentelemetry/sdk-trace'
 
 // The demo keeps all spans in memory. In production, use a BatchSpanProcessor with an exporter.
 const spans: ReadableSpan[] = []
 const nothing = async () => {}
 const keep = { onStart: (span: ReadableSpan) => spans.push(span), onEnd() {}, forceFlush: nothing, shutdown: nothing }
-new NodeTracerProvider({ spanProcessors: [keep] }).register()
+trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [keep] }))
+context.setGlobalContextManager(new AsyncLocalStorageContextManager())
+propagation.setGlobalPropagator(new W3CTraceContextPropagator())
 
 /** Runs `work` in a new trace. Resolves to a function that renders the spans recorded so far. */
 export function traced(name: string, work: () => Promise<unknown>): Promise<() => string> {

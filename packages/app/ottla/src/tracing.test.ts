@@ -1,10 +1,7 @@
 import { context, propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
-import {
-  InMemorySpanExporter,
-  NodeTracerProvider,
-  type ReadableSpan,
-  SimpleSpanProcessor,
-} from '@opentelemetry/sdk-trace-node'
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
+import { CompositePropagator, W3CBaggagePropagator, W3CTraceContextPropagator } from '@opentelemetry/core'
+import { InMemorySpanExporter, type ReadableSpan, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { inTraceOf, Kafka, type Serde, string, topic } from './client.ts'
 import { Kafka as KafkaJs, logLevel } from './kafkajs.ts'
@@ -26,7 +23,12 @@ afterAll(async () => {
   await server.stop()
 })
 // The SDK starts after the import, and after the client.
-beforeEach(() => new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register())
+beforeEach(() => {
+  const propagators = [new W3CTraceContextPropagator(), new W3CBaggagePropagator()]
+  trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }))
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager())
+  propagation.setGlobalPropagator(new CompositePropagator({ propagators }))
+})
 afterEach(() => {
   for (const api of [trace, context, propagation]) api.disable()
   exporter.reset()

@@ -122,7 +122,7 @@ it('names what is wrong with a request', async () => {
     ['POST /topics/a/records', { records: [{ value: 1, partition: 1 }] }, 40_402, 'no partition 1'],
     [
       'POST /topics/a/records',
-      `{"records":[{"value":${'['.repeat(1e5)}${']'.repeat(1e5)}}]}`,
+      `{"records":[{"value":${'['.repeat(1e5)}null${']'.repeat(1e5)}}]}`,
       42_203,
       'cannot be serialized as JSON',
     ],

@@ -9,6 +9,7 @@ import type { Driver } from './connection.ts'
 /** A string, with its colon if it is a field name, or one of the bare words that Java's driver writes for doubles. */
 const TOKEN_PATTERN = /"[^"\\]*(?:\\.[^"\\]*)*"?(\s*:)?|NaN|-?Infinity/gs
 const DOUBLE_PATTERN = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i
+const MAX_LONG_LENGTH = 20
 const TYPE_NAME_PATTERN = /^\$(?:oid|date|number\w+|binary|uuid|timestamp|regularExpression|symbol|code|minKey|maxKey)$/
 
 /** Parses the output of any of the three formatters. Objects become Maps. Throws a DataError. */
@@ -23,9 +24,8 @@ export function parseDocuments(driver: Driver, text: string): unknown {
     const json = parseJsonNumbers(prepared, (value, source) => {
       if (!/^-?\d+$/.test(source)) return new Double(parseDouble(source))
       if ((value | 0) === value) return new Int32(value)
-      // A Long drops the bits that do not fit.
-      const long = Long.fromString(source)
-      return long.toString() === source ? long : new Double(parseDouble(source))
+      const isLong = source.length <= MAX_LONG_LENGTH && BigInt.asIntN(64, BigInt(source)) === BigInt(source)
+      return isLong ? Long.fromString(source) : new Double(parseDouble(source))
     })
     return revive(driver, json)
   } catch (error) {
