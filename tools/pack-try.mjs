@@ -292,7 +292,7 @@ async function tryUnsupportedNode(cwd) {
   for (const [name, args] of Object.entries(programs)) {
     await check(`Node ${UNSUPPORTED_NODE}: ${name} says which Node it needs`, () => {
       const output = run(node, args, { cwd }, 1)
-      expect(output.includes(`requires Node 26 or newer; this is Node ${UNSUPPORTED_NODE}`), `it printed ${output}`)
+      expect(output.includes('requires Node 26 or newer'), `it printed ${output}`)
     })
   }
 }

@@ -122,7 +122,9 @@ export class WatchedNode {
     })
     if (!response.ok) throw new Error(`the registry refuses the schema: ${await response.text()}`)
     await fetch(`${this.target.gateway}/consumers/quiet`, { method: 'POST', body: '{"name":"quiet"}' })
-    const failed = (error: Error): void => void (this.#isStopping || this.errors.push(error.message))
+    const failed = (error: Error): void => {
+      if (!this.#isStopping) this.errors.push(error.message)
+    }
     const consumer = this.#kafka.consumer({ topics: ['quiet'], autoOffsetReset: 'earliest' })
     const eachRecord = ({ value }: { value: unknown }): void => {
       this.#worst.latencyMs = Math.max(this.#worst.latencyMs, performance.now() - Number(String(value)))

@@ -116,7 +116,9 @@ export class WatchedCluster {
   /** Runs `ottla console`, and polls it like an open page. */
   async openConsole({ command, start: [main] }: Program): Promise<void> {
     const child = startChild(command, [main!, 'console', '--port', '0', '-b', this.cluster.addresses.join()])
-    this.#resources.defer(async () => void (await stopChild(child)))
+    this.#resources.defer(async () => {
+      await stopChild(child)
+    })
     const url = await until('the console', TIMEOUT_MS, () => /http:\/\/[\w.:]+/.exec(child.output())?.[0])
     await download(`${url}/api/overview`)
     this.inBackground('the console', async (signal) => {

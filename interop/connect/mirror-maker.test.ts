@@ -66,17 +66,20 @@ async function startClusters() {
   const a = kept(await freshStart(SHORT_GROUP_SESSIONS, 'AAAAAAAAAAAAAAAAAAAAAg'))
   const b = kept(await outsideStart(freshKafka('4.4.0', { 'group.min.session.timeout.ms': '1000' })))
   const [atA, atB] = [new Kafka({ brokers: [a.bootstrap] }), new Kafka({ brokers: [b.bootstrap] })]
-  onTestFinished(async () => void (await Promise.all([atA.close(), atB.close()])))
+  onTestFinished(async () => {
+    await Promise.all([atA.close(), atB.close()])
+  })
   await atA.admin().topics.create({ name: 'orders', partitions: 1 })
   const producer = atA.producer()
   /** The offset in the target of each record of the source. */
   const copies: { readonly value: number; readonly offset: number }[] = []
   let sent = 0
-  const send = async (count: number): Promise<void> =>
-    void (await producer.sendBatch(
+  const send = async (count: number): Promise<void> => {
+    await producer.sendBatch(
       'orders',
       Array.from({ length: count }, () => ({ value: String(sent++) })),
-    ))
+    )
+  }
   const arrived = async (by: Child): Promise<void> => {
     await until(
       'the topic',

@@ -66,7 +66,9 @@ async function startCapture(server: MariaDb) {
     'table.include.list': `shop.${name}`,
   }
   await create(worker, name, { ...server.changes, ...PLAIN_JSON, ...names })
-  onTestFinished(async () => void (await worker.ask('DELETE', `/connectors/${name}`)))
+  onTestFinished(async () => {
+    await worker.ask('DELETE', `/connectors/${name}`)
+  })
   await capture.expectChanges('r1')
   await capture.insert([2])
   await capture.expectChanges('r1 c2')

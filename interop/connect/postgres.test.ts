@@ -29,7 +29,9 @@ test('a signal copies a table that changes, despite a kill', () =>
 test('a restored cluster does not skip the changes that its slot has passed', async () => {
   const [original, restored] = await Promise.all([freshStart(), freshStart({}, 'AAAAAAAAAAAAAAAAAAAAAg')])
   let worker = await startWorker('ottla', 'connect', original.bootstrap, dir)
-  onTestFinished(async () => void (await Promise.all([worker.kill(), original.kill(), restored.kill()])))
+  onTestFinished(async () => {
+    await Promise.all([worker.kill(), original.kill(), restored.kill()])
+  })
   await postgres.sql("CREATE TABLE visits (name text PRIMARY KEY); INSERT INTO visits VALUES ('early')")
   await create(worker, 'visits', {
     ...postgres.changes,

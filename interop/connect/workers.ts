@@ -85,7 +85,9 @@ export async function startWorker(
     url: `http://127.0.0.1:${port}`,
     ask,
     output: () => child.output(),
-    stop: async () => void (await stopChild(child, 60_000)),
+    stop: async () => {
+      await stopChild(child, 60_000)
+    },
     kill: () => killChild(child),
   }
 }

@@ -40,7 +40,9 @@ async function listen(server: Server): Promise<string> {
 async function startGateway(args: readonly string[]): Promise<{ readonly child: Child; readonly port: number }> {
   const command = [join(await currentBundle(), 'command.js'), 'gateway', '--port', '0', ...args]
   const child = startChild(process.execPath, command, { OTTLA_GATEWAY_SECRET: 'x'.repeat(32) })
-  onTestFinished(async () => void (await stopChild(child)))
+  onTestFinished(async () => {
+    await stopChild(child)
+  })
   const port = await until(
     'the gateway',
     60_000,
@@ -123,7 +125,9 @@ test('the page of the examples follows a topic through the gateway of `ottla dev
   const [site, command] = ['https://shop.example', join(await currentBundle(), 'command.js')]
   const ports = ['--kafka-port', '0', '--http-port', '0']
   const dev = startChild(process.execPath, [command, 'dev', '--memory', '--json', ...ports, '--allow-origin', site])
-  onTestFinished(async () => void (await stopChild(dev)))
+  onTestFinished(async () => {
+    await stopChild(dev)
+  })
   const line = await until(
     'ottla dev',
     60_000,

@@ -68,7 +68,9 @@ async function startPostgresServer(): Promise<DatabaseServer> {
       dialect: 'postgres',
       name,
       url,
-      execute: async (sql) => void (await client.query(sql)),
+      execute: async (sql) => {
+        await client.query(sql)
+      },
       query: async (text) => (await client.query<(string | null)[]>({ text, rowMode: 'array' })).rows,
       dropConnections: async () => {
         await client.query(
@@ -108,7 +110,9 @@ async function startMariaDbServer(kind: 'mariadb' | 'mysql'): Promise<DatabaseSe
       dialect: 'mariadb',
       name,
       url,
-      execute: async (sql) => void (await connection.query(sql)),
+      execute: async (sql) => {
+        await connection.query(sql)
+      },
       query,
       dropConnections: async () => {
         const others = `SELECT id FROM information_schema.processlist WHERE user = '${USER}' AND id NOT IN (${ownIds.join()})`

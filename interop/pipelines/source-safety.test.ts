@@ -133,7 +133,9 @@ test('a stopped connector reports its retained WAL, and deleting it prints state
   const prometheus = await startPrometheus(platform.dir, {
     static_configs: [{ targets: [new URL(platform.connectUrl).host] }],
   })
-  onTestFinished(async () => void (await stopChild(prometheus.child)))
+  onTestFinished(async () => {
+    await stopChild(prometheus.child)
+  })
   const retained = new Map(alertQueries(readFileSync(ALERT_RULES, 'utf8'))).get('KafkaConnectSlotRetainsWal')
   const inactive = 'ALERTS{alertname="KafkaConnectSlotInactive", connector="orders"}'
   await expect.poll(() => prometheus.values(`${retained} > 1e6 and on (connector) ${inactive}`), POLL).toHaveLength(1)
@@ -214,7 +216,9 @@ describe.each([
       'snapshot.fetch.size=2',
     ]
     await capture(database, 'orders', '--name', database.name, ...slowly)
-    onTestFinished(async () => void (await platform.cli('connect', 'delete', database.name)))
+    onTestFinished(async () => {
+      await platform.cli('connect', 'delete', database.name)
+    })
     await expect.poll(() => endOffsetOf(topic), POLL).toBeGreaterThan(0)
     await database.execute(`${lockTimeout}; ALTER TABLE orders ADD COLUMN note text`)
     expect(await endOffsetOf(topic)).toBeLessThan(200_000)
@@ -229,7 +233,9 @@ describe.each([
     const insert = (note: string): string => `INSERT INTO orders (note) VALUES ('${note}')`
     const topic = `${database.name}-orders`
     await platform.cli('connect', 'create', database.url)
-    onTestFinished(async () => void (await platform.cli('connect', 'delete', topic)))
+    onTestFinished(async () => {
+      await platform.cli('connect', 'delete', topic)
+    })
     await other.execute(`BEGIN; ${insert('slow')}`)
     await database.execute(insert('fast'))
     await expect.poll(() => platform.cli('connect', 'status', topic), POLL).toContain('wait for the open transaction')

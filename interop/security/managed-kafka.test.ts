@@ -105,7 +105,9 @@ test.each(examples)('file $index of $name works for commands and the service', a
   )
   const port = await freePort()
   const service = startChild(nodeBinary, [script], { PORT: String(port) }, dir)
-  onTestFinished(async () => void (await stopChild(service)))
+  onTestFinished(async () => {
+    await stopChild(service)
+  })
   await producer.send('orders', { value: `${name} ${index}` })
   await printed(service, new RegExp(`order: ${name} ${index}`))
   await expect.poll(async () => (await fetch(`http://127.0.0.1:${port}`)).text(), POLL_OPTIONS).toBe('up')

@@ -52,7 +52,9 @@ async function load(events: readonly Event[]): Promise<(statements: string) => P
       'csv',
       DECLARATION + statements,
     ])
-    onTestFinished(async () => void (await stopChild(child)))
+    onTestFinished(async () => {
+      await stopChild(child)
+    })
     let output = ''
     for (const stream of [child.process.stdout, child.process.stderr]) {
       stream.on('data', (chunk) => (output += String(chunk)))

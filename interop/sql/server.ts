@@ -11,7 +11,9 @@ export interface SqlServerProcess {
 /** Runs `ottla sql server` until the end of the test. */
 export async function startSqlServer(args: readonly string[], authorization?: string): Promise<SqlServerProcess> {
   const child = ottlaChild(['sql', 'server', ...args])
-  onTestFinished(async () => void (await stopChild(child)))
+  onTestFinished(async () => {
+    await stopChild(child)
+  })
   const url = await until(
     'the server',
     60_000,

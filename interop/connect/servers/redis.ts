@@ -32,5 +32,11 @@ export async function startRedis(): Promise<RedisServer> {
       () => child.output(),
     ),
   )
-  return { uri: `redis://127.0.0.1:${port}`, ask, stop: async () => void (await stopChild(child)) }
+  return {
+    uri: `redis://127.0.0.1:${port}`,
+    ask,
+    stop: async () => {
+      await stopChild(child)
+    },
+  }
 }

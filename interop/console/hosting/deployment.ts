@@ -34,7 +34,9 @@ export async function hostConsole(stack: AsyncDisposableStack): Promise<HostedCo
   const dir = stack.adopt(mkdtempSync(join(tmpdir(), 'interop-hosting-')), (path) => rmSync(path, { recursive: true }))
   const command = join(await currentBundle(), 'command.js')
   const start = (program: string, args: readonly string[], env = {}): Child =>
-    stack.adopt(startChild(program, args, env, dir), async (child) => void (await stopChild(child)))
+    stack.adopt(startChild(program, args, env, dir), async (child) => {
+      await stopChild(child)
+    })
   const waitFor = (child: Child, pattern: RegExp): Promise<string> =>
     until(
       String(pattern),

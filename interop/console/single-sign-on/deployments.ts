@@ -179,7 +179,9 @@ function write(name: string, text: string): string {
 async function serve(stack: AsyncDisposableStack, port: number, args: string[], env: Properties = {}): Promise<Child> {
   const fullEnv = { ...env, NODE_EXTRA_CA_CERTS: CA_FILE, XDG_CONFIG_HOME: dir }
   const child = startChild(nodeBinary, [command, ...args], fullEnv, dir)
-  stack.defer(async () => void (await stopChild(child)))
+  stack.defer(async () => {
+    await stopChild(child)
+  })
   const isReady = async (): Promise<true | undefined> => {
     if (child.ended()) throw new Error(child.output())
     return (await fetch(`http://127.0.0.1:${port}/readyz`).catch(() => null))?.ok || undefined

@@ -46,7 +46,9 @@ export function program(): Command {
     .command('help')
     .description('shows help for a command')
     .argument('[command...]')
-    .action(async (names: string[]) => void (await root.parseAsync([...names, '--help'], { from: 'user' })))
+    .action(async (names: string[]) => {
+      await root.parseAsync([...names, '--help'], { from: 'user' })
+    })
   return root
 }
 

@@ -100,8 +100,9 @@ export class Nemesis {
   /** Causes one fault and ends it. Network faults hit only the first victim. Some faults choose a node themselves. */
   async inflict(fault: Exclude<Fault, Disaster>, victims: readonly NodeProcess[]): Promise<void> {
     const op = this.#history.begin('nemesis', { kind: 'fault', fault, nodes: victims.map(({ id }) => id) })
-    const forEachVictim = async (injectFault: (node: NodeProcess) => Promise<void>): Promise<void> =>
-      void (await Promise.all(victims.map(injectFault)))
+    const forEachVictim = async (injectFault: (node: NodeProcess) => Promise<void>): Promise<void> => {
+      await Promise.all(victims.map(injectFault))
+    }
     switch (fault) {
       case 'crash':
         for (const node of victims) node.kill()

@@ -14,7 +14,7 @@ export interface NodeWorldOptions {
 /** The clock, random numbers, network and logger of a Node process. If `logger` is a level, it logs to stderr. */
 export function nodeWorld(options: NodeWorldOptions = {}): ClientWorld {
   // An old Node would otherwise fail much later, at a missing built-in. Bun and Deno report no comparable version.
-  if (!('escape' in RegExp)) throw new Error(`Ottla requires Node 26 or newer; this is Node ${process.versions.node}`)
+  if (!('escape' in RegExp)) throw new Error('Ottla requires Node 26 or newer')
   return {
     clock: new NodeClock(),
     random: new NodeRandom(),

@@ -280,7 +280,15 @@ describe('reading', () => {
     const budget = new TailBudget(0)
     const log = await openLog(world, { shared: { flushPermits: new Semaphore(2), tailBudget: budget } })
     let holders = 0
-    const retainer = { retain: () => void holders++, release: () => void holders--, retainedBytes: 65_536 }
+    const retainer = {
+      retain: () => {
+        holders++
+      },
+      release: () => {
+        holders--
+      },
+      retainedBytes: 65_536,
+    }
     log.append(batch(['x'.repeat(40_000)]), { ...CLIENT, retainer })
     expect(holders).toBe(1)
     expect(budget.usedBytes).toBe(65_536)

@@ -301,7 +301,9 @@ export class StoredLog {
 
   /** Writes and flushes all appended records, and closes the files. Idempotent. Throws DiskError. */
   close(): Promise<void> {
-    return this.#close(async () => void (await this.#log.close()))
+    return this.#close(async () => {
+      await this.#log.close()
+    })
   }
 
   /** Closes the files without writing, because this node must not change the directory. */

@@ -7,7 +7,12 @@ import { Quota } from './quota.ts'
 
 it('holds the user and its quota until the handler returns, even if the client disconnects', async () => {
   let disposals = 0
-  const user = { principal: 'User:alice', [Symbol.dispose]: () => void disposals++ }
+  const user = {
+    principal: 'User:alice',
+    [Symbol.dispose]: () => {
+      disposals++
+    },
+  }
   const quota = new Quota({ resource: 'requests', capacity: 1 })
   const started = Promise.withResolvers<ServerResponse>()
   const result = Promise.withResolvers<Response>()

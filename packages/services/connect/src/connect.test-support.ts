@@ -40,7 +40,9 @@ export async function startConnect(settings: Props = {}, others: readonly Connec
   const broker = await startKafka()
   const log: string[] = []
   const logger: Logger = {
-    log: (level, ...rest) => void (/warn|error/.test(level) && log.push(JSON.stringify(rest))),
+    log: (level, ...rest) => {
+      if (/warn|error/.test(level)) log.push(JSON.stringify(rest))
+    },
     enabled: () => false,
     levels: new LogLevels('info'),
     child: () => logger,

@@ -137,7 +137,9 @@ it('masks the error of a connector whose topic has tagged fields, because it can
     const settings = ['connector.class=HttpSink', `topics=${topic}`, 'http.url=http://127.0.0.1:1']
     const converter = 'value.converter=org.apache.kafka.connect.json.JsonConverter'
     await runWith('', 'connect', 'create', topic, ...settings, converter, '-u', server.connectUrl).catch(() => {})
-    onTestFinished(async () => void (await fetch(`${server.connectUrl}/connectors/${topic}`, { method: 'DELETE' })))
+    onTestFinished(async () => {
+      await fetch(`${server.connectUrl}/connectors/${topic}`, { method: 'DELETE' })
+    })
     await expect.poll(() => call('describe_connector', { connector: topic }), WAIT).toContain('"failedTasks":1')
   }
   expect(await call('describe_connector', { connector: 'notes' })).toContain('JSON')

@@ -191,7 +191,9 @@ function start(topology: Topology, options: Omit<KafkaStreamsOptions, 'kafka'>, 
   const warnings: string[] = []
   const logger = {
     ...silentLogger,
-    log: (level: string, message: string) => void (level === 'warn' && warnings.push(message)),
+    log: (level: string, message: string) => {
+      if (level === 'warn') warnings.push(message)
+    },
   }
   const kafka = new Kafka({ brokers, registry: registry.url, logger, callTimeoutMs, missingTopicTimeoutMs: 0 })
   const streams = new KafkaStreams(topology, { kafka, reportIntervalMs: 0, ...options })

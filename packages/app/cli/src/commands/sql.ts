@@ -173,8 +173,9 @@ async function runEach(
 
 async function runRepl(kafka: Kafka, options: SqlOptions, signal: AbortSignal): Promise<void> {
   let problems = 0
-  const onProblem = (message: string): void =>
-    void (++problems <= MAX_PRINTED_PROBLEMS && printNote(escapeControls(message)))
+  const onProblem = (message: string): void => {
+    if (++problems <= MAX_PRINTED_PROBLEMS) printNote(escapeControls(message))
+  }
   await using session = await openSession(kafka, options, true, onProblem)
   printNote(
     session instanceof Session
@@ -209,8 +210,9 @@ async function execute(
 ): Promise<void> {
   const exit = options.exit === true
   let problems = 0
-  const onProblem = (message: string): void =>
-    void (++problems <= MAX_PRINTED_PROBLEMS && printNote(escapeControls(message)))
+  const onProblem = (message: string): void => {
+    if (++problems <= MAX_PRINTED_PROBLEMS) printNote(escapeControls(message))
+  }
   const hasChanges = statements.some(({ type }) => /^(?:create|insert|drop|pause|resume|terminate)/.test(type))
   await using session = await openSession(kafka, options, hasChanges, onProblem)
   const signal = AbortSignal.any([interrupted, session.failed])

@@ -34,7 +34,9 @@ export const consoleProducer: Tool = {
       options,
       async (kafka) => {
         const producer = kafka.producer({ acks, compression })
-        const prompt = (): void => void (process.stdin.isTTY && process.stdout.write('>'))
+        const prompt = (): void => {
+          if (process.stdin.isTTY) process.stdout.write('>')
+        }
         const toRecord = ({ text, line }: Row): ProducerRecord => {
           prompt()
           return read(text, line)

@@ -134,7 +134,9 @@ it('restores a changed cluster id', async () => {
 it('falls back to an older snapshot', async () => {
   damage('quorum-state', (bytes) => bytes.subarray(0, 10))
   await output('storage', 'accept-loss', '--yes', ...CONFIG)
-  await withNode(async () => void (await output('topic', 'create', 'later', ...CLIENT)))
+  await withNode(async () => {
+    await output('topic', 'create', 'later', ...CLIENT)
+  })
   const older = readdirSync(METADATA).flatMap((name) => parseSnapshotId(name) ?? [])[0]!
   writeFileSync(join(METADATA, snapshotFileName({ ...older, offset: older.offset + 1 })), 'damaged')
   expect(await output('storage', 'accept-loss', '--yes', ...CONFIG)).toContain('No metadata record is lost')

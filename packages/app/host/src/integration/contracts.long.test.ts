@@ -137,7 +137,10 @@ it('SQL decrypts for a query, and a `create` keeps the ciphertext', async () => 
     at.registry,
     'create stream copied as select id, email from queried',
   ])
-  onTestFinished(async () => void (query.child.kill('SIGINT'), await query.ended))
+  onTestFinished(async () => {
+    query.child.kill('SIGINT')
+    await query.ended
+  })
   await vi.waitFor(async () => expect(await output('topic', 'ls')).toContain('copied'), 60_000)
   expect(JSON.parse(String(await stored('copied')))).toEqual({
     id: 'ada',

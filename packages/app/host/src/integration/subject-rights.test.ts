@@ -23,7 +23,9 @@ async function start(registries: number): Promise<Stage> {
     logger: 'error',
   })
   const [admin, alice] = [new Kafka(as('admin')), new Kafka(as('alice'))]
-  onTestFinished(async () => void (await Promise.all([admin.close(), alice.close()])))
+  onTestFinished(async () => {
+    await Promise.all([admin.close(), alice.close()])
+  })
   await admin.admin().topics.create(['orders', 'payments'].map((name) => ({ name, partitions: 1 })))
   const urls: string[] = []
   while (urls.length < registries) {

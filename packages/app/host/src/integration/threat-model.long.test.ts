@@ -109,7 +109,9 @@ async function startPlatform(users: readonly string[]): Promise<(user: string) =
           method: 'tools/call',
           params: { name, arguments: input },
         }),
-      [Symbol.asyncDispose]: async () => void (await Promise.all([kafka.close(), mcp.stop()])),
+      [Symbol.asyncDispose]: async () => {
+        await Promise.all([kafka.close(), mcp.stop()])
+      },
     }
   }
 }

@@ -60,7 +60,9 @@ function combineLoads(first: ExtraLoad, second: Omit<ExtraLoad, 'readAll'>): Ext
       await first.prepare()
       await second.prepare()
     },
-    run: async () => void (await Promise.all([first.run(), second.run()])),
+    run: async () => {
+      await Promise.all([first.run(), second.run()])
+    },
     finish: () => {
       first.finish()
       second.finish()

@@ -150,8 +150,9 @@ describe.each(Object.entries({ throws, rejects, hangs }))('a provider that %s', 
         : {
             mechanism: 'custom',
             name: 'OAUTHBEARER',
-            exchange: async (write) =>
-              void (await write(Buffer.from(`n,,\x01auth=Bearer ${(await token()).value}\x01\x01`))),
+            exchange: async (write) => {
+              await write(Buffer.from(`n,,\x01auth=Bearer ${(await token()).value}\x01\x01`))
+            },
           }
     expect(await send((await startClient({ ...options, sasl }, { config: OAUTH })).kafka)).toMatchObject({ offset: 0 })
   })

@@ -22,7 +22,9 @@ async function startShop(config: Partial<KafkaConfig>, replicationFactor = 3) {
     rebalanceTimeout: 600_000,
     heartbeatInterval: 500,
   })
-  onTestFinished(async () => void (await Promise.all([producer.disconnect(), consumer.disconnect()])))
+  onTestFinished(async () => {
+    await Promise.all([producer.disconnect(), consumer.disconnect()])
+  })
   const crashes: boolean[] = []
   consumer.on(consumer.events.CRASH, ({ payload }) => crashes.push(payload.restart))
   const received = new Set<string>()

@@ -8,7 +8,9 @@ it('a transactional producer finds the next coordinator while the old one is dea
   await using kafka = new Kafka({ brokers: server.brokers, logger: silentLogger })
   const producer = kafka.producer({ transactionalId: 'billing' })
   const send = async (value: string): Promise<void> =>
-    await producer.transact(async (transaction) => void (await transaction.send('payments', { value })))
+    await producer.transact(async (transaction) => {
+      await transaction.send('payments', { value })
+    })
   await send('before')
   const [state] = await kafka.admin().topics.describe('__transaction_state')
   await server.broker(state!.partitions[0]!.leader).kill()

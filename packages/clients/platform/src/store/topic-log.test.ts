@@ -10,7 +10,9 @@ it('many invalid records in a topic of state give one warning, and the valid one
   const warnings: unknown[] = []
   const logger: Logger = {
     ...silentLogger,
-    log: (level, _, fields) => void (level === 'warn' && warnings.push(fields)),
+    log: (level, _, fields) => {
+      if (level === 'warn') warnings.push(fields)
+    },
     child: () => logger,
   }
   await using server = await startKafka()

@@ -59,7 +59,7 @@ export class JsonDocument {
     const index: Index = { resources: new Map(), schemaInfos: new Map() }
     const main = new JsonDocument(text, '', index, null)
     const own = new Map(index.resources)
-    for (const { name, schema } of references) void new JsonDocument(schema, name, index, own.get('')!.draft)
+    for (const { name, schema } of references) new JsonDocument(schema, name, index, own.get('')!.draft)
     for (const [uri, resource] of own) index.resources.set(uri, resource)
     return main
   }

@@ -76,7 +76,9 @@ it('drops nothing from a writer that starts after its readers', async () => {
   const push = await script.execute(parse(`${HOURLY} emit changes`))
   assert(push.type === 'query')
   const stop = new AbortController()
-  const caughtUp = async (): Promise<void> => void (await script.run('insert into rekeyed select * from events'))
+  const caughtUp = async (): Promise<void> => {
+    await script.run('insert into rekeyed select * from events')
+  }
   const running = push.query.run({ add: async () => {}, caughtUp }, stop.signal)
   const expected = Array.from({ length: 10 }, () => ({ K: 'a', N: 600 }))
   await expect.poll(() => script.run('select k, n from counts'), { timeout: 20_000 }).toEqual(expected)

@@ -25,7 +25,9 @@ it('loads a table while the blocked stream has a backlog larger than the fetch b
   builder
     .stream(topic('orders', serdes))
     .leftJoin(prices, () => 1)
-    .forEach(() => void joined++)
+    .forEach(() => {
+      joined++
+    })
   await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'billing' })
   void streams.run()
   await expect.poll(() => joined, { timeout: 90_000 }).toBe(20 * partitions)

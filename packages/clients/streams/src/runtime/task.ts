@@ -500,7 +500,9 @@ export class Task {
       hasEnded: () => this.#hasEnded,
       limitPending: (limit) => void this.#fullnessTests.push(() => this.#pendingCalls >= limit()),
       drop,
-      countUnmatched: () => void this.#options.metrics.unmatchedRecords++,
+      countUnmatched: () => {
+        this.#options.metrics.unmatchedRecords++
+      },
       backdate: (origin) => this.watermarks?.backdate(origin) ?? origin,
       dropLate: (...details) => this.#dropLate(node, ...details),
       watermarkOf: (store) => this.watermarks?.ofStore(store),

@@ -50,7 +50,9 @@ function setUp() {
   const polls = { count: 0 }
   let running: Promise<void> | undefined
   const pass = async (timeouts: number): Promise<void> => {
-    running ??= tracker.run(new AbortController().signal, () => void polls.count++)
+    running ??= tracker.run(new AbortController().signal, () => {
+      polls.count++
+    })
     await Promise.race([running, clock.runFor(timeouts * IDLE_TIMEOUT_MS)])
   }
   return { slow: all[0], repartitioned: all[2], cluster, pass, polls, tracker }

@@ -65,7 +65,9 @@ it('spreads a burst of final results over several transactions', async () => {
     .count()
     .suppress(untilWindowCloses())
     .toStream()
-    .peek(() => void emitted++)
+    .peek(() => {
+      emitted++
+    })
     .to('counts')
   const options = { kafka, applicationId: 'burst', processingGuarantee: 'exactly_once_v2' } as const
   await using streams = new KafkaStreams(builder.build(), options)

@@ -83,7 +83,7 @@ export function checkDynamicListeners(before: BrokerConfigValues, after: BrokerC
     isChanged ||= value !== before.brokerValue(name)
   }
   if (!isChanged) return
-  void new BrokerConfig(properties)
+  new BrokerConfig(properties)
   throw new ConfigError(
     'Ottla cannot change listeners dynamically: change them in server.properties and restart the broker',
   )

@@ -267,7 +267,15 @@ describe('reading the partitions of a fetch', () => {
   it('releases its memory, even when a later partition fails', async () => {
     const world = await makePartition()
     let held = 0
-    const retainer: Retainer = { retain: () => void held++, release: () => void held--, retainedBytes: 1 << 19 }
+    const retainer: Retainer = {
+      retain: () => {
+        held++
+      },
+      release: () => {
+        held--
+      },
+      retainedBytes: 1 << 19,
+    }
     const large = batch(['x'.repeat(300_000)])
     world.partition.append(large, ACKS_ALL, retainer)
     await world.clock.settle()

@@ -74,7 +74,15 @@ export function lead(
 ): { partition: Partition; moved: { count: number }; isrProposed: { count: number } } {
   const moved = { count: 0 }
   const isrProposed = { count: 0 }
-  const listener = { moved: () => void moved.count++, written: () => {}, isrProposed: () => void isrProposed.count++ }
+  const listener = {
+    moved: () => {
+      moved.count++
+    },
+    written: () => {},
+    isrProposed: () => {
+      isrProposed.count++
+    },
+  }
   const place = { topic: TOPIC, topicId: TOPIC_ID, index: 0, brokerId: BROKER }
   const rules = { now, lagTimeMaxMs: 30_000, isEligible }
   const options = { ...place, registration: registration(changes), log, minInsyncReplicas, mirror, rules, listener }

@@ -72,7 +72,10 @@ export class AuditLog {
   constructor(options: AuditOptions) {
     this.#options = options
     const { clock, intervalMs = 0, topic, publish } = options
-    const emit = (event: AuditEvent): void => void (topic === undefined ? this.#emit(event) : publish!(event))
+    const emit = (event: AuditEvent): void => {
+      if (topic === undefined) this.#emit(event)
+      else publish!(event)
+    }
     this.transfers = intervalMs === 0 ? null : new TransferAggregator(clock, intervalMs, emit)
     this.topic = topic
   }

@@ -121,7 +121,8 @@ class Run {
   async patiently(call: () => Promise<unknown>): Promise<void> {
     for (let left = 5; ; left--) {
       try {
-        return void (await call())
+        await call()
+        return
       } catch (error) {
         if (!(error instanceof KafkaError) || !error.retriable || left === 0) throw error
       }

@@ -15,7 +15,9 @@ async function start() {
   const reasons: unknown[] = []
   cluster.logger = {
     enabled: () => true,
-    log: (_, message, fields) => void (message === 'ISR shrank' && reasons.push(fields?.['reason'])),
+    log: (_, message, fields) => {
+      if (message === 'ISR shrank') reasons.push(fields?.['reason'])
+    },
     child: () => cluster.logger,
   }
   await cluster.startAll()

@@ -72,7 +72,9 @@ it('records that wait for their logs stay unchanged while other requests arrive'
   const read: string[] = []
   const consumer = cluster.client().consumer({ topics, autoOffsetReset: 'earliest' })
   void consumer.run({
-    eachRecord: ({ topic, offset, value }) => void (offset === 3 && read.push(`${topic} ${String(value)}`)),
+    eachRecord: ({ topic, offset, value }) => {
+      if (offset === 3) read.push(`${topic} ${String(value)}`)
+    },
   })
   await cluster.until(() => read.length === topics.length)
   await cluster.clock.drive(consumer.close())

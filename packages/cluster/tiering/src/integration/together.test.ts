@@ -83,7 +83,13 @@ it('a share group gets remote records', async () => {
   await t.run(t.admin.configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } }))
   const offsets: number[] = []
   const worker = t.kafka.shareConsumer({ groupId: 'g', topics: [AT.topic] })
-  await t.run(worker.run({ eachRecord: ({ offset }) => void (offsets.push(offset) === 9 && worker.stop()) }))
+  await t.run(
+    worker.run({
+      eachRecord: ({ offset }) => {
+        if (offsets.push(offset) === 9) worker.stop()
+      },
+    }),
+  )
   expect(offsets).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8])
 })
 

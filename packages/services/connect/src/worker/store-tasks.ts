@@ -35,7 +35,9 @@ export async function storeTasks(host: WorkerContext, configs: ConfigStore, desi
       await using producer = clients.producer({ transactionalId: transactionalIdOf(host, name, task) })
       await (await producer.beginTransaction()).abort()
     }
-    await clients.using(async () => void (await Promise.all(Array.from({ length: count }, (_, task) => fence(task)))))
+    await clients.using(async () => {
+      await Promise.all(Array.from({ length: count }, (_, task) => fence(task)))
+    })
   }
   await configs.write(...tasks.map((config, task) => ({ type: 'task' as const, connector: name, task, config })), {
     type: 'commit',

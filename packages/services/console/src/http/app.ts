@@ -138,7 +138,9 @@ async function streamResponse(lines: AsyncIterator<object | string>): Promise<Re
       if (next.done === true) stream.close()
       else stream.enqueue(bytesOf(next.value))
     },
-    cancel: async () => void (await lines.return?.()),
+    cancel: async () => {
+      await lines.return?.()
+    },
   }
   const type = typeof first.value === 'string' ? 'text/csv; charset=utf-8' : 'application/x-ndjson'
   const headers = { ...SECURITY_HEADERS, 'content-type': type, 'cache-control': 'no-store' }

@@ -137,7 +137,8 @@ export class Subjects {
   async setLevel(subject: string, level: string | null): Promise<void> {
     const path = `/config/${encodeURIComponent(subject)}`
     if (level !== null) {
-      return void (await this.#registry.request('changedLevel', 'PUT', path, { compatibility: level }))
+      await this.#registry.request('changedLevel', 'PUT', path, { compatibility: level })
+      return
     }
     const { compatibilityLevel, ...others } = (await this.#find('config', 'GET', path)) ?? {}
     if (compatibilityLevel === undefined) return

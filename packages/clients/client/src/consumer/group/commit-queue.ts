@@ -112,7 +112,9 @@ export class CommitQueue {
 
   readonly #transactionTurn: CommitTurn = {
     annotate: (offset) => this.#host.annotate(offset),
-    onCommitted: () => void this.#count++,
+    onCommitted: () => {
+      this.#count++
+    },
     groupMetadata: () => {
       const claim = this.#host.claim()
       // The group cannot fence a transaction that names no member.

@@ -171,7 +171,13 @@ describe('a group', () => {
       await server.createTopics({ name, partitions: 1 })
       await send(name, 1, 1)
       let assigned = 0
-      const consumer = member(name, { groupProtocol, autoCommit: false, onPartitionsAssigned: () => void assigned++ })
+      const consumer = member(name, {
+        groupProtocol,
+        autoCommit: false,
+        onPartitionsAssigned: () => {
+          assigned++
+        },
+      })
       const results: string[] = []
       const eachRecord = async ({ topic, partition, offset }: ConsumerRecord): Promise<void> => {
         if (assigned === 1) {

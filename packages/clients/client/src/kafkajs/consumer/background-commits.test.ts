@@ -20,7 +20,9 @@ async function setUp(topic: string, count: number) {
   const kafka = new Kafka({ brokers: server.brokers, logLevel: logLevel.NOTHING })
   const admin = kafka.admin()
   const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 50, metadataMaxAge: 2000 })
-  onTestFinished(async () => void (await Promise.all([consumer.disconnect(), admin.disconnect()])))
+  onTestFinished(async () => {
+    await Promise.all([consumer.disconnect(), admin.disconnect()])
+  })
   const createTopic = async (length: number): Promise<void> => {
     await admin.createTopics({ topics: [{ topic, numPartitions: PARTITIONS.length }] })
     const producer = kafka.producer()

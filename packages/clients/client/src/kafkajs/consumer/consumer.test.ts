@@ -44,7 +44,13 @@ describe('the consumer of KafkaJS with a real node', () => {
     const items: T[] = []
     let done = (): void => {}
     const full = new Promise<void>((resolve) => (done = resolve))
-    return { items, full, push: (item) => void (items.push(item) >= count && done()) }
+    return {
+      items,
+      full,
+      push: (item) => {
+        if (items.push(item) >= count) done()
+      },
+    }
   }
 
   it('continues at the first record that is left, if a pattern has `fromBeginning`', async () => {

@@ -152,7 +152,9 @@ describe('a stream', () => {
   it('fails once a forgotten record has stopped it for `maxPollIntervalMs`', async () => {
     const { clock, consumer } = await setUp({ maxPollIntervalMs: 20_000 })
     const sink = new WritableStream<StreamRecord>({
-      write: (record) => void (record.offset > 0 && record.acknowledge()),
+      write: (record) => {
+        if (record.offset > 0) record.acknowledge()
+      },
     })
     const failure = consumer.stream({ maxUnacknowledged: 2 }).pipeTo(sink).catch(String)
     expect(await Promise.race([failure, clock.runFor(60_000)])).toContain('offset 0 of topic "orders"')

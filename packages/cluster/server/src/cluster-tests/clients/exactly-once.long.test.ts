@@ -87,7 +87,9 @@ async function runProgram(program: Program): Promise<void> {
     const host = `app-${nextHost++}`
     members.set(
       host,
-      startMember(scene, host, program, (error) => void (members.has(host) && failures.push(error))),
+      startMember(scene, host, program, (error) => {
+        if (members.has(host)) failures.push(error)
+      }),
     )
   }
   join()

@@ -18,7 +18,9 @@ async function start(records: readonly (string | ProducerRecord)[], settings: Pr
   const { ask, kafka } = await startConnect()
   const bodies: string[] = []
   const server = createServer((request, response) => {
-    void text(request).then((body) => void (bodies.push(body) && respond(body, response, request.headers)))
+    void text(request).then((body) => {
+      if (bodies.push(body)) respond(body, response, request.headers)
+    })
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => server.close().closeAllConnections())
@@ -43,7 +45,10 @@ async function start(records: readonly (string | ProducerRecord)[], settings: Pr
     await kafka.producer().send('dead', { value: 'end' })
     const consumer = kafka.consumer({ groupId: 'dead', topics: ['dead'], autoOffsetReset: 'earliest' })
     await consumer.run({
-      eachRecord: ({ value }) => void (String(value) === 'end' ? consumer.stop() : values.push(String(value))),
+      eachRecord: ({ value }) => {
+        if (String(value) === 'end') consumer.stop()
+        else values.push(String(value))
+      },
     })
     return values
   }

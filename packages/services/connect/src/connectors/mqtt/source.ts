@@ -90,7 +90,9 @@ class Inbox {
     if (this.#isClosed) return done(DEFER_ACK)
     const { topic, payload, qos, retain, dup, messageId = 0 } = message
     // Acknowledge on the original connection. After a reconnect, the id could belong to another message.
-    const puback = (): void => void (stream.writable && stream.write(Buffer.of(0x40, 2, messageId >> 8, messageId)))
+    const puback = (): void => {
+      if (stream.writable) stream.write(Buffer.of(0x40, 2, messageId >> 8, messageId))
+    }
     this.#records.push({
       topic: this.#topic,
       key: topic,

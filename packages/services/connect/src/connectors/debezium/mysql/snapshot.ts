@@ -142,7 +142,9 @@ export function snapshotDatabase(database: MySql, catalog: MySqlCatalog, tables:
       for await (const { rows } of database.pages(sql, 1000)) pushAll(all, rows.map(toTextRow))
       return all
     },
-    execute: async (sql) => void (await database.query(sql)),
+    execute: async (sql) => {
+      await database.query(sql)
+    },
     isRetriable: (error) => database.failure(error) === 'transient',
   }
 }

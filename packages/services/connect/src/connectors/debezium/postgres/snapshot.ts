@@ -121,7 +121,9 @@ export function snapshotDatabase(connection: PostgresConnection, tables: Postgre
     table: ([schema, table]) =>
       snapshotTable(tables, listed.find((candidate) => candidate.schema === schema && candidate.table === table)!),
     rows: async (sql) => (await connection.texts(sql)).rows,
-    execute: async (sql) => void (await connection.query(sql)),
+    execute: async (sql) => {
+      await connection.query(sql)
+    },
     isRetriable: (error) => classifyError(error) === 'transient',
     comparesRows: true,
   }
