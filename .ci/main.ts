@@ -1,7 +1,7 @@
 // The program behind `.ci/run`. Every selected stage runs, even if one before it has failed.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { install } from '../interop/harness/install.ts'
 import { NEEDS } from '../interop/harness/needs.ts'
@@ -109,7 +109,6 @@ async function main(): Promise<void> {
   if (options.list) return
   const seed = 1_000_000 + Number.parseInt(git('.', 'rev-parse', 'HEAD')?.slice(0, 7) ?? '0', 16)
   process.env['SIMULATION_SEEDS'] ??= `${seed}..${seed + 19}`
-  process.env['PATH'] = [resolve('node_modules', '.bin'), process.env['PATH']].join(delimiter)
   installFor(selected)
   process.on('exit', killStages)
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(1))

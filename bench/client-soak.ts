@@ -1,5 +1,5 @@
 /**
- * `npm run build && node_modules/.bin/node bench/client-soak.ts`: Ottla's client sends and reads records at a steady
+ * `npm run build && node bench/client-soak.ts`: Ottla's client sends and reads records at a steady
  * rate for an hour, with a broker in another process. Prints the memory of the client each minute, says at the end if
  * it has grown, and writes a section of bench/results.md.
  */

@@ -8,7 +8,6 @@ import { Kafka } from '@ottla/client'
 import pg from 'pg'
 import { PASSWORD, type Postgres, startPostgres, USER } from '../interop/connect/servers/postgres.ts'
 import { type ConnectWorker, createConnector, kafkaWorker, startWorker } from '../interop/connect/workers.ts'
-import { nodeBinary } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
 import { type Child, startChild, stopChild, until } from '../interop/harness/process.ts'
 import { Proxy } from '../interop/harness/proxy.ts'
@@ -209,7 +208,7 @@ function rowOf(what: string, others: readonly number[], ours: readonly number[])
 }
 
 function commandOf(kind: ServerKind, plugins: readonly string[] = []): readonly [string, ...string[]] {
-  if (kind === 'ottla') return [nodeBinary, ...ottlaCommand(), 'connect', 'start', '--config']
+  if (kind === 'ottla') return [process.execPath, ...ottlaCommand(), 'connect', 'start', '--config']
   return ['java', ...JVM, ...kafkaWorker(plugins)]
 }
 
@@ -245,7 +244,7 @@ async function rateOf(count: () => number | Promise<number>, total = LINES): Pro
 async function lookUps(bootstrap: string, pairs: number): Promise<string> {
   const urlOf = (child: Child): Promise<string> =>
     until('the server', LIMIT_MS, () => /http:\/\/[\d.:]+/.exec(child.output())?.[0])
-  const children = [startChild(nodeBinary, [...ottlaCommand(), 'registry', '-b', bootstrap, '--port', '0'])]
+  const children = [startChild(process.execPath, [...ottlaCommand(), 'registry', '-b', bootstrap, '--port', '0'])]
   try {
     const registry = await urlOf(children[0]!)
     for (let at = 0; at < SCHEMAS; at++) {
@@ -260,7 +259,7 @@ async function lookUps(bootstrap: string, pairs: number): Promise<string> {
     const answer = await (await fetch(`${registry}/schemas/ids/1`)).text()
     const program = `const server = require('http').createServer((_, response) => response.end(process.argv[1]))
       server.listen(0, '127.0.0.1', () => console.log('http://127.0.0.1:' + server.address().port))`
-    children.push(startChild(nodeBinary, ['-e', program, answer]))
+    children.push(startChild(process.execPath, ['-e', program, answer]))
     const fixed = await urlOf(children[1]!)
     const [others, ours]: [number[], number[]] = [[], []]
     for (let pair = 0; pair <= pairs; pair++) {

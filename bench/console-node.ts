@@ -1,7 +1,6 @@
 /** A broker with a topic full of records, for the measurements of the console. */
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { nodeBinary } from '../interop/harness/cache.ts'
 import { startChild, stopChild, until } from '../interop/harness/process.ts'
 import { currentBundle } from '../tools/command.mjs'
 
@@ -18,7 +17,7 @@ export interface ConsoleNode extends AsyncDisposable {
 
 export async function startConsoleNode(): Promise<ConsoleNode> {
   const args = ['dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0']
-  const node = startChild(nodeBinary, [join(await currentBundle(), 'command.js'), ...args])
+  const node = startChild(process.execPath, [join(await currentBundle(), 'command.js'), ...args])
   const ready = await until(
     'ottla dev',
     LIMIT_MS,
@@ -36,7 +35,7 @@ export async function startConsoleNode(): Promise<ConsoleNode> {
 /** Runs `ottla console` for the node's cluster while `use` runs. */
 export async function withSeparateConsole<T>(node: ConsoleNode, use: (url: string) => Promise<T>): Promise<T> {
   const args = ['console', '-b', node.bootstrap, '--port', '0']
-  const child = startChild(nodeBinary, [join(await currentBundle(), 'command.js'), ...args])
+  const child = startChild(process.execPath, [join(await currentBundle(), 'command.js'), ...args])
   try {
     return await use(await until('ottla console', LIMIT_MS, () => /http:\/\/[\w.]+:\d+/.exec(child.output())?.[0]))
   } finally {

@@ -1,7 +1,7 @@
 /**
  * Measures the console: its size, and how fast long lists and searches are. Writes a section of bench/results.md.
  *
- *     node_modules/.bin/node bench/console.ts [--out FILE]
+ *     node bench/console.ts [--out FILE]
  */
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -32,7 +32,7 @@ install(['npm', 'chromium'])
 const load = loadavg()[0]!.toFixed(1)
 
 writeSection(values.out, '## Console', [
-  `Written by \`node_modules/.bin/node bench/console.ts\`; do not edit. All programs share ${cpus().length} processors, and Chromium has no graphics card.`,
+  `Written by \`node bench/console.ts\`; do not edit. All programs share ${cpus().length} processors, and Chromium has no graphics card.`,
   `The load of the machine was ${load} before the start. The numbers are medians of ${ATTEMPTS} attempts.`,
   '',
   '| | Result | Goal |',

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { interopDir, jars, nodeBinary } from '../interop/harness/cache.ts'
+import { interopDir, jars } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
 import type { Program } from '../interop/harness/targets/local-nodes.ts'
 import { freePort } from '../tools/free-port.mjs'
@@ -64,7 +64,12 @@ export async function programOfCheckout(checkout: string): Promise<Program> {
 }
 
 function ottlaProgram(args: readonly string[]): Program {
-  return { name: 'Ottla', command: nodeBinary, format: [...args, 'storage', 'format'], start: [...args, 'start', '-c'] }
+  return {
+    name: 'Ottla',
+    command: process.execPath,
+    format: [...args, 'storage', 'format'],
+    start: [...args, 'start', '-c'],
+  }
 }
 
 /** Compiles a Go file into `dir` against the pinned franz-go, and returns the path of the binary. */
@@ -99,8 +104,7 @@ export async function startServer(
 
 /** Runs a command of `ottla` with a server of either kind. */
 export function manage(server: RunningServer, ...args: readonly string[]): void {
-  const node = join(root, 'node_modules', '.bin', 'node')
-  const done = spawnSync(node, [...ottlaCommand(), ...args, '-b', server.bootstrap], { encoding: 'utf8' })
+  const done = spawnSync(process.execPath, [...ottlaCommand(), ...args, '-b', server.bootstrap], { encoding: 'utf8' })
   if (done.status !== 0) throw new Error(`ottla ${args.join(' ')}: ${done.stdout}${done.stderr}`)
 }
 

@@ -11,7 +11,6 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { SqlClient } from '@ottla/sql/client'
-import { nodeBinary } from '../interop/harness/cache.ts'
 import { startChild, stopChild, until } from '../interop/harness/process.ts'
 import { digits, table, writeSection } from './report.ts'
 import { ottlaCommand, startServer } from './servers.ts'
@@ -42,7 +41,7 @@ const queries = (n: number): string => `
 
 const work = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const broker = await startServer('ottla', work, true)
-const server = startChild(nodeBinary, [
+const server = startChild(process.execPath, [
   ...ottlaCommand(),
   'sql',
   'server',

@@ -14,7 +14,7 @@ import { parseArgs, promisify } from 'node:util'
 import { type ConsumerRecord, json, Kafka, readRanges, type Serde } from '@ottla/client'
 import { decodeValue, detectSchema, RegistryClient, toFramedValue } from '@ottla/schema'
 import { avro } from '@ottla/schema/serdes'
-import { jars, nodeBinary } from '../interop/harness/cache.ts'
+import { jars } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
 import { startChild, stopChild, until } from '../interop/harness/process.ts'
 import { freshStart } from '../interop/harness/targets/ottla.ts'
@@ -69,7 +69,7 @@ const broker = await freshStart({
   // Keeps purged segments for `internalMegabytes`.
   'log.segment.delete.delay.ms': TIMEOUT_MS,
 })
-const server = startChild(nodeBinary, [CLI, 'registry', '-b', broker.bootstrap, '--port', '0'])
+const server = startChild(process.execPath, [CLI, 'registry', '-b', broker.bootstrap, '--port', '0'])
 
 interface Run {
   readonly command: readonly [string, ...string[]]
@@ -113,7 +113,7 @@ function sqlCommand(
   topic: string,
 ): Run['command'] {
   const statement = `create ${kind} results with (kafka_topic = '${topic}') as ${select}`
-  return [nodeBinary, PROGRAM, broker.bootstrap, stateDir, sources, statement]
+  return [process.execPath, PROGRAM, broker.bootstrap, stateDir, sources, statement]
 }
 
 /** Reads the committed values. The rate is in input records a second, from the first quarter of the output on. */
@@ -196,7 +196,7 @@ async function measure(kafka: Kafka, run: Run) {
 
 async function transientCpuSeconds(): Promise<number> {
   const select = 'select channel, count(*), sum(price) from first_bids group by channel'
-  const { stdout } = await execute(nodeBinary, [PROGRAM, broker.bootstrap, stateDir, DECLARATIONS, select])
+  const { stdout } = await execute(process.execPath, [PROGRAM, broker.bootstrap, stateDir, DECLARATIONS, select])
   const { cpuSeconds, rows } = JSON.parse(stdout) as { cpuSeconds: number; rows: Record<string, unknown>[] }
   const finalRows = new Map(QUERIES['group']!.expected(bidsUpTo(TRANSIENT_BIDS)).map((row) => [row[0], row]))
   verify(
@@ -252,7 +252,7 @@ async function compareWithStreams(kafka: Kafka, registry: string, runs: typeof O
     const expected = definition.expected(orders)
     // The side `kafka` is the baseline of a ratio.
     const both = await inTurn(name, pairs, (side, topic) => {
-      const streams = [nodeBinary, STREAMS_PROGRAM, broker.bootstrap, stateDir, query, format, topic] as const
+      const streams = [process.execPath, STREAMS_PROGRAM, broker.bootstrap, stateDir, query, format, topic] as const
       const command = side === 'kafka' ? streams : sqlCommand(declarations(format), definition, topic)
       return measure(kafka, { command, topic, partitions: PARTITIONS, expected })
     })

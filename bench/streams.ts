@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { parseArgs, promisify } from 'node:util'
 import { Kafka } from '@ottla/client'
 import { avro } from '@ottla/schema/serdes'
-import { jars, nodeBinary } from '../interop/harness/cache.ts'
+import { jars } from '../interop/harness/cache.ts'
 import { install } from '../interop/harness/install.ts'
 import { startChild, stopChild, until } from '../interop/harness/process.ts'
 import { freshStart } from '../interop/harness/targets/ottla.ts'
@@ -116,7 +116,7 @@ const execute = promisify(execFile)
 const classPath = [work, jars('streams-4.4.0'), ...globSync(jars('apicurio').replace('*', 'avro-*'))].join(':')
 const commands = {
   kafka: ['java', '-Xmx2G', '-cp', classPath, 'Programs'],
-  ottla: [nodeBinary, join(import.meta.dirname, 'streams', 'programs.ts')],
+  ottla: [process.execPath, join(import.meta.dirname, 'streams', 'programs.ts')],
 } as const
 
 /** Runs the programs of one side in one process, and returns a figure for each. */
@@ -143,7 +143,7 @@ const broker = await freshStart({
   'group.initial.rebalance.delay.ms': 0,
   'group.streams.initial.rebalance.delay.ms': 0,
 })
-const server = startChild(nodeBinary, [...ottlaCommand(), 'registry', '-b', broker.bootstrap, '--port', '0'])
+const server = startChild(process.execPath, [...ottlaCommand(), 'registry', '-b', broker.bootstrap, '--port', '0'])
 try {
   const registry = await until('the registry', 60_000, () => /http:\/\/[\d.:]+/.exec(server.output())?.[0])
   const env = { ...process.env, REGISTRY: registry, EVENT_SCHEMA: JSON.stringify(EVENT) }

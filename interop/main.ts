@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { interopDir, rootDir } from './harness/cache.ts'
 import { install } from './harness/install.ts'
 import { NEEDS, testFiles } from './harness/needs.ts'
@@ -59,8 +59,6 @@ async function runFile(file: string): Promise<boolean> {
 }
 
 if (names.length === 0) usage('Name a test file or a folder.')
-// Programs that look for `node` in the path must find the project's own Node.
-process.env['PATH'] = [join(rootDir, 'node_modules', '.bin'), process.env['PATH']].join(delimiter)
 // Otherwise, each `ottla` process would spend seconds stripping the types from its sources.
 process.env['NODE_COMPILE_CACHE'] ??= join(rootDir, 'node_modules', '.cache', 'interop-code')
 const failed: string[] = []

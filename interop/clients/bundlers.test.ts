@@ -3,7 +3,6 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { nodeBinary } from '../harness/cache.ts'
 import { PackedProject } from '../harness/packed.ts'
 import { ROUND_TRIP, startSecuredBroker } from './bundled-application.ts'
 
@@ -36,12 +35,12 @@ test.each([
   ['vite-standalone', 'main.mjs'],
 ])('%s writes a standalone bundle without warnings', async (bundler, file) => {
   const folder = join(project.outside, bundler)
-  expect(await project.run(nodeBinary, ['build.mjs', bundler, folder])).toEqual(SILENT)
+  expect(await project.run(process.execPath, ['build.mjs', bundler, folder])).toEqual(SILENT)
   expect(await project.withoutPackages(() => resultOf(join(folder, file)))).toEqual(ROUND_TRIP)
 })
 
 test("Vite's default SSR build loads the installed packages", async () => {
-  expect(await project.run(nodeBinary, ['build.mjs', 'vite', 'dist'])).toEqual(SILENT)
+  expect(await project.run(process.execPath, ['build.mjs', 'vite', 'dist'])).toEqual(SILENT)
   expect(await resultOf(join(project.dir, 'dist', 'main.mjs'))).toEqual(ROUND_TRIP)
 })
 

@@ -6,7 +6,6 @@ import { startKafka } from '@ottla/testing'
 import { readManual } from '@ottla/testing/test-support'
 import { expect, onTestFailed } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { nodeBinary } from '../harness/cache.ts'
 import { startChild, stopChild } from '../harness/process.ts'
 
 const WAIT = { timeout: 60_000, interval: 100 }
@@ -34,7 +33,7 @@ export async function checkService(
   await using server = await startKafka({ topics: [{ name: 'orders', partitions: 1 }] })
   const port = await freePort()
   const env = { KAFKA_BROKERS: server.bootstrapServers, HOST: '127.0.0.1', PORT: String(port), NODE_ENV: 'production' }
-  const service = startChild(nodeBinary, args, env, dir)
+  const service = startChild(process.execPath, args, env, dir)
   onTestFailed(() => console.log(service.output()))
   const statusOf = async (path: string, init?: RequestInit): Promise<number> => {
     const headers = { 'content-type': 'application/json', connection: 'close' }

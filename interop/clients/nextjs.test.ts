@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { nodeBinary } from '../harness/cache.ts'
 import { PackedProject } from '../harness/packed.ts'
 import { startChild, stopChild } from '../harness/process.ts'
 import { ROUND_TRIP, startSecuredBroker } from './bundled-application.ts'
@@ -24,11 +23,11 @@ test.each([
   ['Turbopack', []],
   ['webpack', ['--webpack']],
 ])('with %s, a route produces and consumes, and the guide works', async (_, flags) => {
-  const { stdout, stderr } = await project.run(nodeBinary, [NEXT, 'build', ...flags], { env })
+  const { stdout, stderr } = await project.run(process.execPath, [NEXT, 'build', ...flags], { env })
   expect(stdout + stderr).not.toMatch(/warning/i)
   await project.withoutPackages(async () => {
     const port = await freePort()
-    const server = startChild(nodeBinary, START, { ...env, PORT: String(port) }, project.dir)
+    const server = startChild(process.execPath, START, { ...env, PORT: String(port) }, project.dir)
     await expect.poll(() => server.output(), { timeout: 60_000 }).toContain('Ready')
     const response = await fetch(`http://127.0.0.1:${port}/round-trip`, { method: 'POST' })
     expect(response.status, server.output()).toBe(200)

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { afterAll, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { rootDir } from '../harness/cache.ts'
 import { runCommand, sleep } from '../harness/process.ts'
 import { apacheKafka, LocalNode, OTTLA } from '../harness/targets/local-nodes.ts'
 import { Wire } from '../harness/wire.ts'
@@ -81,7 +81,7 @@ async function ottlaAs(user: string, ...args: string[]): Promise<string> {
     config,
     `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${LOGIN.replace('admin', user)};\n`,
   )
-  const { code, stdout, stderr } = await runCommand(nodeBinary, [
+  const { code, stdout, stderr } = await runCommand(process.execPath, [
     MAIN,
     'cluster',
     ...args,

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { afterAll, expect, test } from 'vitest'
-import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { rootDir } from '../harness/cache.ts'
 import { askedServer } from '../harness/options.ts'
 import { type Child, sleep, startChild, until } from '../harness/process.ts'
 import { apacheKafka, localNodes, OTTLA } from '../harness/targets/local-nodes.ts'
@@ -33,7 +33,7 @@ const kafka = new Kafka({ brokers: bootstrap.split(','), logger: 'error' })
 const admin = kafka.admin()
 
 function command(...args: readonly string[]): Child {
-  return startChild(nodeBinary, [MAIN, 'cluster', ...args, '-b', bootstrap])
+  return startChild(process.execPath, [MAIN, 'cluster', ...args, '-b', bootstrap])
 }
 
 async function succeeds(...args: readonly string[]): Promise<void> {

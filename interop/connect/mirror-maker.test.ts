@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { expect, onTestFinished, test } from 'vitest'
-import { classes, jars, nodeBinary, rootDir } from '../harness/cache.ts'
+import { classes, jars, rootDir } from '../harness/cache.ts'
 import { type Child, killChild, outsideStart, runCommand, startChild, stopChild, until } from '../harness/process.ts'
 import { freshKafka, JVM } from '../harness/targets/kafka.ts'
 import { freshStart, runOttla } from '../harness/targets/ottla.ts'
@@ -57,7 +57,7 @@ function start(kind: 'kafka' | 'ottla', file: string, ...more: string[]): Child 
   const child =
     kind === 'kafka'
       ? startChild('java', [...JAVA, 'org.apache.kafka.connect.mirror.MirrorMaker', file, ...more])
-      : startChild(nodeBinary, [join(rootDir, 'packages/app/cli/src/main.ts'), 'mirror-maker', file, ...more])
+      : startChild(process.execPath, [join(rootDir, 'packages/app/cli/src/main.ts'), 'mirror-maker', file, ...more])
   onTestFinished(() => killChild(child))
   return child
 }

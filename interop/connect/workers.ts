@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../../tools/free-port.mjs'
-import { classes, jars, nodeBinary, rootDir } from '../harness/cache.ts'
+import { classes, jars, rootDir } from '../harness/cache.ts'
 import { killChild, startChild, stopChild, until } from '../harness/process.ts'
 import { JVM } from '../harness/targets/kafka.ts'
 
@@ -94,7 +94,7 @@ export async function startWorker(
 
 function commandOf(kind: 'kafka' | 'ottla', plugins: readonly string[]): Command {
   if (kind === 'ottla') {
-    return [nodeBinary, join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts'), 'connect', 'start', '--config']
+    return [process.execPath, join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts'), 'connect', 'start', '--config']
   }
   return ['java', ...JVM, ...kafkaWorker(plugins)]
 }

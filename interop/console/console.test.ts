@@ -3,7 +3,6 @@
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { currentBundle } from '../../tools/command.mjs'
-import { nodeBinary } from '../harness/cache.ts'
 import { type Child, startChild, stopChild, until } from '../harness/process.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 import { accessProblems, type Browser, launchBrowser, type Page } from './browser.ts'
@@ -60,7 +59,7 @@ async function open(browser: Browser, address: string): Promise<Shown> {
 
 /** Starts `ottla`, and resolves to what it prints when it is ready. */
 async function startOttla(args: readonly string[], ready: RegExp): Promise<{ child: Child; address: string }> {
-  const child = startChild(nodeBinary, [command, ...args])
+  const child = startChild(process.execPath, [command, ...args])
   const address = await until(
     `ottla ${args[0]!}`,
     LIMIT_MS,

@@ -5,7 +5,6 @@ import { promisify } from 'node:util'
 import { Kafka } from '@ottla/client'
 import { afterAll, expect } from 'vitest'
 import { currentBundle } from '../../tools/command.mjs'
-import { nodeBinary } from '../harness/cache.ts'
 import { startChild, stopChild, until } from '../harness/process.ts'
 import { accessProblems, launchBrowser, type Page, replaceText } from './browser.ts'
 
@@ -26,7 +25,7 @@ interface DevConsole {
 export async function openDevConsole(screenshotPrefix: string, env: Record<string, string> = {}): Promise<DevConsole> {
   const command = join(await currentBundle(), 'command.js')
   const dev = startChild(
-    nodeBinary,
+    process.execPath,
     [command, 'dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0'],
     env,
   )
@@ -56,7 +55,8 @@ export async function openDevConsole(screenshotPrefix: string, env: Record<strin
     addresses,
     page,
     kafka,
-    ottla: async (...args) => (await promisify(execFile)(nodeBinary, [command, ...args, '-b', addresses.kafka])).stderr,
+    ottla: async (...args) =>
+      (await promisify(execFile)(process.execPath, [command, ...args, '-b', addresses.kafka])).stderr,
     run: async (statements) => {
       await replaceText(page, 'Statements', statements)
       await page.keyboard.press('Control+Enter')

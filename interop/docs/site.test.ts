@@ -4,18 +4,18 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { accessProblems, launchBrowser } from '../console/browser.ts'
-import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { rootDir } from '../harness/cache.ts'
 import { startChild, stopChild, until } from '../harness/process.ts'
 
 const WAIT = { timeout: 60_000 }
 const siteDir = join(rootDir, 'tools', 'site')
 
-const build = startChild(nodeBinary, ['build.ts'], { NODE_ENV: 'production' }, siteDir)
+const build = startChild(process.execPath, ['build.ts'], { NODE_ENV: 'production' }, siteDir)
 if ((await build.exited) !== 0) throw new Error(build.output())
 const port = await freePort()
 const origin = `http://127.0.0.1:${port}`
 const preview = ['preview', '--host=127.0.0.1', `--port=${port}`, '--outDir', join(rootDir, 'dist', 'site')]
-const server = startChild(nodeBinary, ['node_modules/vite/bin/vite.js', ...preview], {}, siteDir)
+const server = startChild(process.execPath, ['node_modules/vite/bin/vite.js', ...preview], {}, siteDir)
 await until('the site is served', WAIT.timeout, () => fetch(origin).catch(() => undefined))
 const browser = await launchBrowser()
 afterAll(() => Promise.all([browser.close(), stopChild(server)]))

@@ -7,7 +7,7 @@ import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, test } from 'vitest'
 import { currentBundle } from '../../tools/command.mjs'
-import { certificatesDir, nodeBinary } from '../harness/cache.ts'
+import { certificatesDir } from '../harness/cache.ts'
 import { runCommand, startChild, stopChild, until } from '../harness/process.ts'
 
 const JAAS = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
@@ -30,7 +30,7 @@ writeFileSync(config, `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n$
 const routes = VERSIONS.map((one) => `--mqtt-route rooms/+/${one}=${one}`).join(' ')
 const flags = `gateway -b ${cluster.bootstrapServers} --port 0 --mqtt-port 0 ${routes}`.split(' ')
 const files = ['--config', config, '--certificate', join(certificatesDir, 'node.pem')]
-const gateway = startChild(nodeBinary, [join(await currentBundle(), 'command.js'), ...flags, ...files])
+const gateway = startChild(process.execPath, [join(await currentBundle(), 'command.js'), ...flags, ...files])
 const portOf = (): string | undefined => /devices: mqtts:.*:(\d+)/.exec(gateway.output())?.[1]
 const port = await until('the gateway', 60_000, portOf, () => gateway.output())
 const kafka = new Kafka({

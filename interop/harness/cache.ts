@@ -50,8 +50,5 @@ export const logShippersRoot: string = join(cacheDir, 'log-shippers')
 /** The base of the container image, as `podman load` reads it. */
 export const baseImageArchive: string = join(cacheDir, 'base-image.tar')
 
-/** The absolute path of the project's Node. */
-export const nodeBinary: string = join(rootDir, 'node_modules', '.bin', 'node')
-
 /** The text of Paradise Lost. */
 export const bookFile: string = join(cacheDir, 'book', 'paradiselost.txt')

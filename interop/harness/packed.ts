@@ -4,7 +4,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rm
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { cacheDir, nodeBinary, rootDir } from './cache.ts'
+import { cacheDir, rootDir } from './cache.ts'
 
 /** The name under which a package is installed. */
 type PackageName = 'ottla' | 'kafkajs' | '@ottla/client'
@@ -54,7 +54,7 @@ export class PackedProject {
 
   /** Runs Node, and resolves to its standard output. */
   async node(args: readonly string[], options?: RunOptions): Promise<string> {
-    return (await this.run(nodeBinary, args, options)).stdout
+    return (await this.run(process.execPath, args, options)).stdout
   }
 
   /** Removes our packages and their add-on during `work`, because some bundlers embed paths of the build machine. */

@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { currentBundle } from '../../tools/command.mjs'
-import { nodeBinary } from '../harness/cache.ts'
 import { GROUPS } from '../harness/drivers/console-tools.ts'
 import { runCommand, until } from '../harness/process.ts'
 import { localNodes, OTTLA } from '../harness/targets/local-nodes.ts'
@@ -157,7 +156,7 @@ for (const line of LINES) {
   test(`kafka-${text}`, async () => {
     const [java, ottla] = await Promise.all([
       tools.run(MAIN_CLASSES[name]!, argsFor(javas.bootstrap), stdin),
-      runCommand(nodeBinary, [command, 'kafka', name, ...argsFor(own.bootstrap)], { stdin }),
+      runCommand(process.execPath, [command, 'kafka', name, ...argsFor(own.bootstrap)], { stdin }),
     ])
     expect(comparable(name, ottla.stdout, ottla.code), ottla.stderr).toBe(comparable(name, java.stdout, java.code))
   })
@@ -173,7 +172,9 @@ test("Kafka's tools confirm a reassignment between three brokers, and the remova
   const java = async (tool: string, line: string): Promise<string> =>
     (await tools.run(MAIN_CLASSES[tool]!, argsOf(line))).stdout
   const ottla = async (tool: string, line: string, stdin = ''): Promise<string> => {
-    const { code, stdout, stderr } = await runCommand(nodeBinary, [command, 'kafka', tool, ...argsOf(line)], { stdin })
+    const { code, stdout, stderr } = await runCommand(process.execPath, [command, 'kafka', tool, ...argsOf(line)], {
+      stdin,
+    })
     if (code !== 0) throw new Error(stdout + stderr)
     return stdout
   }

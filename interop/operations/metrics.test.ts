@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { rootDir } from '../harness/cache.ts'
 import { runCommand, startChild, stopChild, until } from '../harness/process.ts'
 import { ALERT_RULES, startPrometheus } from '../harness/prometheus.ts'
 import { runOttla } from '../harness/targets/ottla.ts'
@@ -44,7 +44,7 @@ const dir = mkdtempSync(join(tmpdir(), 'interop-metrics-'))
 const [kafkaPort, httpPort] = [await freePort(), await freePort()]
 const address = `127.0.0.1:${kafkaPort}`
 const ports = ['--kafka-port', String(kafkaPort), '--http-port', String(httpPort)]
-const broker = startChild(nodeBinary, [MAIN, 'dev', '--data', join(dir, 'data'), '--topic', 'orders:2', ...ports])
+const broker = startChild(process.execPath, [MAIN, 'dev', '--data', join(dir, 'data'), '--topic', 'orders:2', ...ports])
 const prometheus = await startPrometheus(dir, { static_configs: [{ targets: [`127.0.0.1:${httpPort}`] }] })
 
 await until(
@@ -62,10 +62,10 @@ const writing = setInterval(() => producer.process.stdin.write('a book\n'), 50)
 const reader = startChild('kcat', ['-C', '-b', address, '-t', 'orders', '-q'])
 // This group reads some records and stops, so it falls behind.
 const group = ['kafka', 'console-consumer', '--bootstrap-server', address, '--topic', 'orders', '--group', 'billing']
-const slow = await runCommand(nodeBinary, [MAIN, ...group, '--from-beginning', '--max-messages', '3'])
+const slow = await runCommand(process.execPath, [MAIN, ...group, '--from-beginning', '--max-messages', '3'])
 if (slow.code !== 0) throw new Error(slow.stderr)
 
-const source = startChild(nodeBinary, [
+const source = startChild(process.execPath, [
   MAIN,
   'dev',
   '--memory',
@@ -83,7 +83,7 @@ const from = await until(
   () => /"kafka":"([^"]+)"/.exec(source.output())?.[1],
   () => source.output(),
 )
-const mirror = await runCommand(nodeBinary, [
+const mirror = await runCommand(process.execPath, [
   MAIN,
   'mirror',
   'create',

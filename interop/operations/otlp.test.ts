@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { interopDir, nodeBinary, pythonOtlpModules, rootDir } from '../harness/cache.ts'
+import { interopDir, pythonOtlpModules, rootDir } from '../harness/cache.ts'
 import { type Child, startChild, stopChild, until } from '../harness/process.ts'
 
 const LIMIT_MS = 60_000
@@ -59,7 +59,7 @@ async function startBroker(env: Record<string, string>): Promise<{ broker: Child
     0,
   ]
   const args = [join(rootDir, 'packages', 'app', 'ottla', 'workspace.mjs'), 'dev', '--memory', ...ports.map(String)]
-  const broker = startChild(nodeBinary, args, { OTEL_METRIC_EXPORT_INTERVAL: '200', ...env })
+  const broker = startChild(process.execPath, args, { OTEL_METRIC_EXPORT_INTERVAL: '200', ...env })
   children.push(broker)
   const http = `http://127.0.0.1:${httpPort}`
   const isReady = async (): Promise<true | undefined> =>

@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path'
 import { VERSION } from '@ottla/base'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { baseImageArchive, cacheDir, condaFolder, nodeBinary, rootDir } from '../harness/cache.ts'
+import { baseImageArchive, cacheDir, condaFolder, rootDir } from '../harness/cache.ts'
 import { cannotMakeNetworks } from '../harness/own-network.ts'
 import { npmConfigMounts, Podman } from '../harness/podman.ts'
 import { commandOutput, startChild, stopChild, until } from '../harness/process.ts'
@@ -38,7 +38,15 @@ function run(command: string, ...args: string[]): Promise<string> {
 }
 
 function release(...args: string[]): Promise<string> {
-  return run(nodeBinary, join(rootDir, 'tools', 'release', 'main.ts'), '--out', dir, '--registry', registry, ...args)
+  return run(
+    process.execPath,
+    join(rootDir, 'tools', 'release', 'main.ts'),
+    '--out',
+    dir,
+    '--registry',
+    registry,
+    ...args,
+  )
 }
 
 function build(): Promise<string> {
@@ -73,7 +81,7 @@ async function startRegistries(): Promise<() => Promise<unknown>> {
     packages: { '**': { access: '$all', publish: '$all' } },
   })
   const oci = startChild('docker-registry', ['serve', ociConfig])
-  const npm = startChild(nodeBinary, [join(tools, 'node_modules', '.bin', 'verdaccio'), '--config', npmConfig])
+  const npm = startChild(process.execPath, [join(tools, 'node_modules', '.bin', 'verdaccio'), '--config', npmConfig])
   await until('the registries listen', 60_000, () => {
     return (oci.output().includes(ociAddress) && npm.output().includes(npmAddress)) || undefined
   })

@@ -1,9 +1,7 @@
 // Commands of a shell in a project's folder. Each has its own process group, so that ctrl-c works as in a terminal.
 import { spawn } from 'node:child_process'
-import { dirname } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { missingLines } from '../../tools/tutorial/steps.ts'
-import { nodeBinary } from '../harness/cache.ts'
 import { until } from '../harness/process.ts'
 
 const LIMIT_MS = 240_000
@@ -22,10 +20,9 @@ export class Terminal {
     const inherited = Object.entries(process.env).filter(
       ([name]) => !/^(PG|OTTLA_|KAFKA_|LOCAL_SECRET|npm_config_(local_)?prefix)/.test(name),
     )
-    const PATH = `${dirname(nodeBinary)}:${process.env['PATH']}`
     const child = spawn('sh', ['-c', command], {
       cwd,
-      env: { ...Object.fromEntries(inherited), PATH, ...env },
+      env: { ...Object.fromEntries(inherited), ...env },
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
     })

@@ -7,7 +7,7 @@ import { Kafka } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { afterAll, expect, test } from 'vitest'
 import { currentBundle } from '../../tools/command.mjs'
-import { cacheDir, nodeBinary } from '../harness/cache.ts'
+import { cacheDir } from '../harness/cache.ts'
 import { until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 
@@ -30,7 +30,7 @@ afterAll(() => target.kill())
 const banner = await until('the banner', 60_000, () => /^\{.*\}$/m.exec(target.output())?.[0])
 const { kafka: brokers, registry } = JSON.parse(banner) as { kafka: string; registry: string }
 const ottla = (...args: string[]): string =>
-  execFileSync(nodeBinary, [command, ...args, '-b', brokers], { encoding: 'utf8' })
+  execFileSync(process.execPath, [command, ...args, '-b', brokers], { encoding: 'utf8' })
 
 const TAGS = { 'confluent:tags': ['PII'] }
 const record = (name: string, ...fields: object[]): object => ({ type: 'record', name, fields })

@@ -6,7 +6,7 @@ import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { rootDir } from '../harness/cache.ts'
 import { sleep, startChild } from '../harness/process.ts'
 
 const LIMIT_MS = 240_000
@@ -27,7 +27,7 @@ afterAll(async () => {
 test.concurrent.for(['sales', 'fraud', 'sensors', 'recommendations'])('%s', async (name, { expect }) => {
   const port = await freePort()
   const main = join(rootDir, 'examples', name, 'main.ts')
-  const child = startChild(nodeBinary, [main, '--brokers', server.bootstrapServers, '--port', String(port)])
+  const child = startChild(process.execPath, [main, '--brokers', server.bootstrapServers, '--port', String(port)])
   const hasResults = async (): Promise<boolean> => {
     const script = await fetch(`http://127.0.0.1:${port}/page.js`).then(
       (response) => response.text(),

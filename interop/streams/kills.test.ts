@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { Kafka, string, topic } from '@ottla/client'
 import { long } from '@ottla/streams'
 import { afterAll, expect, test } from 'vitest'
-import { interopDir, nodeBinary } from '../harness/cache.ts'
+import { interopDir } from '../harness/cache.ts'
 import { groupProtocol, sized } from '../harness/options.ts'
 import { type Child, sleep, startChild } from '../harness/process.ts'
 import { freshStart } from '../harness/targets/ottla.ts'
@@ -81,7 +81,7 @@ const reading = reader.run({
 
 const program = join(interopDir, 'streams', 'sums-application.ts')
 const launch = (n: number): Child =>
-  startChild(nodeBinary, [program, target.bootstrap, join(target.dir, `state-${n}`), groupProtocol])
+  startChild(process.execPath, [program, target.bootstrap, join(target.dir, `state-${n}`), groupProtocol])
 const children = [launch(0), launch(1)]
 
 async function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {

@@ -1,6 +1,6 @@
 // The commands of `ottla` print the same on Apache Kafka and on Ottla, and end with the same exit code.
 import { join } from 'node:path'
-import { nodeBinary, rootDir } from '../../harness/cache.ts'
+import { rootDir } from '../../harness/cache.ts'
 import { runCommand } from '../../harness/process.ts'
 
 const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
@@ -100,7 +100,7 @@ function normalised(text: string): string {
 async function printed(bootstrap: string, line: Line): Promise<{ text: string; notServed: boolean }> {
   const [command, stdin] = typeof line === 'string' ? [line, ''] : line
   const env = { OTTLA_BROKERS: bootstrap, NO_COLOR: '1' }
-  const { code, stdout, stderr } = await runCommand(nodeBinary, [MAIN, ...command.split(' ')], { stdin, env })
+  const { code, stdout, stderr } = await runCommand(process.execPath, [MAIN, ...command.split(' ')], { stdin, env })
   return {
     text: normalised(`${stdout}${stderr}exit code ${code}\n`),
     notServed: /does not support this|UNSUPPORTED_VERSION/.test(stderr),

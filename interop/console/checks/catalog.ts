@@ -1,7 +1,6 @@
 // The catalog, and the way of a tagged field through a real query of SQL.
 import { execFileSync } from 'node:child_process'
 import { RegistryClient } from '@ottla/schema'
-import { nodeBinary } from '../../harness/cache.ts'
 import { startChild, stopChild } from '../../harness/process.ts'
 import { accessProblems, type Page } from '../browser.ts'
 
@@ -12,13 +11,13 @@ export async function useCatalog(page: Page, command: string, brokers: string, r
     ['-b', brokers, '-r', registry],
   ]
   const ottla = (args: readonly string[], input = ''): unknown =>
-    execFileSync(nodeBinary, [command, ...args], { input })
+    execFileSync(process.execPath, [command, ...args], { input })
   const fields = [{ name: 'email', type: 'string', 'confluent:tags': ['PII'] }]
   const schema = JSON.stringify({ type: 'record', name: 'Person', fields })
   await new RegistryClient(registry).call('POST', '/subjects/people-value/versions', { schema })
   ottla(['topic', 'create', 'people', ...cluster])
   ottla(['produce', 'people', ...services], '{"email":"ada@example.com"}\n')
-  const query = startChild(nodeBinary, [
+  const query = startChild(process.execPath, [
     command,
     'sql',
     '--unmask',

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { readManual } from '@ottla/testing/test-support'
 import { currentBundle } from '../../../tools/command.mjs'
 import { freePort } from '../../../tools/free-port.mjs'
-import { certificatesDir, nodeBinary } from '../../harness/cache.ts'
+import { certificatesDir } from '../../harness/cache.ts'
 import { type Child, startChild, stopChild, until } from '../../harness/process.ts'
 import { freshKafka } from '../../harness/targets/kafka.ts'
 import { CERTIFICATE } from '../../operations/hosted-console.ts'
@@ -44,7 +44,7 @@ export async function hostConsole(stack: AsyncDisposableStack): Promise<HostedCo
       () => pattern.exec(child.output())?.[0],
       () => child.output(),
     )
-  const dev = start(nodeBinary, [command, 'dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0'])
+  const dev = start(process.execPath, [command, 'dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0'])
   const kafka = stack.adopt(await freshKafka('4.4.0'), (started) => started.kill())
   const ottla = JSON.parse(await waitFor(dev, /^\{.*\}$/m)) as Record<'kafka' | 'registry' | 'connect' | 'sql', string>
   const [port, proxyPort, strippingPort] = [await freePort(), await freePort(), await freePort()]
@@ -86,7 +86,7 @@ export async function hostConsole(stack: AsyncDisposableStack): Promise<HostedCo
   writeFileSync(join(dir, 'ottla', 'profiles.json'), dataOf(manifests, 'ConfigMap', 'kafka')['profiles.json']!)
   const { args } = manifests.find(({ kind }) => kind === 'Deployment')!.spec!.template!.spec.containers[0]!
   const env = { XDG_CONFIG_HOME: dir, NODE_EXTRA_CA_CERTS: join(certificatesDir, 'ca.pem') }
-  const child = start(nodeBinary, [command, 'console', ...args], env)
+  const child = start(process.execPath, [command, 'console', ...args], env)
   writeFileSync(join(dir, 'nginx.conf'), nginxConfig(port, proxyPort, strippingPort))
   const nginx = start('nginx', ['-p', dir, '-c', 'nginx.conf', '-e', 'stderr'])
   await Promise.all([waitFor(child, /console of prod/), waitFor(nginx, /start worker process/)])

@@ -1,6 +1,6 @@
 // The clients: how each one is started, what it supports, and which tests it cannot run, with the reason.
 import { join } from 'node:path'
-import { classes, jars, nodeBinary, npmModules, pythonModules } from '../cache.ts'
+import { classes, jars, npmModules, pythonModules } from '../cache.ts'
 import { ConsoleTools } from './console-tools.ts'
 import { type Driver, ProcessDriver, type RecordIn } from './driver.ts'
 import { Kcat } from './kcat.ts'
@@ -51,7 +51,7 @@ function java(set: string): Client {
 function kafkaJs(name: string, modules: string, codecs: Client['codecs'], cannot: Client['cannot']): Client {
   return {
     name,
-    start: (bootstrap) => new ProcessDriver(nodeBinary, [script('kafkajs.mjs'), bootstrap, modules]),
+    start: (bootstrap) => new ProcessDriver(process.execPath, [script('kafkajs.mjs'), bootstrap, modules]),
     codecs,
     tellsOffsets: true,
     setsTimestamps: true,
@@ -88,7 +88,7 @@ export const clients: readonly Client[] = [
   kafkaJs('ottla-kafkajs', 'ottla', ALL, {}),
   {
     name: 'platformatic',
-    start: (bootstrap) => new ProcessDriver(nodeBinary, [script('platformatic.mjs'), bootstrap, npmModules]),
+    start: (bootstrap) => new ProcessDriver(process.execPath, [script('platformatic.mjs'), bootstrap, npmModules]),
     codecs: ALL,
     tellsOffsets: true,
     setsTimestamps: true,

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { freePort } from '../../../tools/free-port.mjs'
-import { nodeBinary, rootDir } from '../cache.ts'
+import { rootDir } from '../cache.ts'
 import { type Child, killChild, runCommand, sleep, startChild, stopChild, until } from '../process.ts'
 import { isServing } from '../wire.ts'
 import { JVM, type KafkaVersion, serverJars } from './kafka.ts'
@@ -22,7 +22,7 @@ export interface Program {
 /** Ottla, run from the sources of a checkout. */
 export function ottlaAt(checkout: string): Program {
   const main = join(checkout, 'packages', 'app', 'cli', 'src', 'main.ts')
-  return { name: 'Ottla', command: nodeBinary, format: [main, 'storage', 'format'], start: [main, 'start', '-c'] }
+  return { name: 'Ottla', command: process.execPath, format: [main, 'storage', 'format'], start: [main, 'start', '-c'] }
 }
 
 export const OTTLA: Program = ottlaAt(rootDir)

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
-import { nodeBinary, rootDir } from '../cache.ts'
+import { rootDir } from '../cache.ts'
 import { type Child, killChild, runCommand, startChild, stopChild, until } from '../process.ts'
 import { isServing } from '../wire.ts'
 import { combinedProperties } from './properties.ts'
@@ -11,18 +11,18 @@ import { Served, type Target } from './target.ts'
 
 /** The command to test. `OTTLA_INTEROP_COMMAND` replaces it; it is split at spaces. */
 export const OTTLA_COMMAND: readonly string[] = process.env['OTTLA_INTEROP_COMMAND']?.split(' ') ?? [
-  nodeBinary,
+  process.execPath,
   join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts'),
 ]
 
 export function ottlaChild(args: readonly string[], cwd?: string, env: Record<string, string> = {}): Child {
-  const [binary = nodeBinary, ...before] = OTTLA_COMMAND
+  const [binary = process.execPath, ...before] = OTTLA_COMMAND
   return startChild(binary, [...before, ...args], env, cwd)
 }
 
 /** Runs `ottla ARGS` to its end, and returns its standard output. */
 export async function runOttla(args: readonly string[], env: Record<string, string> = {}): Promise<string> {
-  const [binary = nodeBinary, ...before] = OTTLA_COMMAND
+  const [binary = process.execPath, ...before] = OTTLA_COMMAND
   const { code, stdout, stderr } = await runCommand(binary, [...before, ...args], { env })
   if (code !== 0) throw new Error(`ottla ${args.join(' ')} failed: ${stdout}${stderr}`)
   return stdout

@@ -2,7 +2,7 @@
 // of their libraries.
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { nodeBinary, npmModules } from '../../harness/cache.ts'
+import { npmModules } from '../../harness/cache.ts'
 import { type Child, startChild, stopChild, until } from '../../harness/process.ts'
 import type { Scenario, Stage } from './scenario.ts'
 
@@ -44,7 +44,7 @@ async function withProgram(
   work: (says: (text: string) => Promise<void>) => Promise<void>,
 ): Promise<void> {
   const args = [join(import.meta.dirname, file), stage.target.bootstrap, topic, stage.name('group')]
-  const child: Child = startChild(nodeBinary, args, { NODE_PATH: npmModules, NO_COLOR: '1' })
+  const child: Child = startChild(process.execPath, args, { NODE_PATH: npmModules, NO_COLOR: '1' })
   try {
     await work(async (text) => {
       const seen = (): true | undefined => {

@@ -2,7 +2,7 @@
 // writes "hello" to the topic and reads the first record. It prints one line for each attempt: `read VALUE`, or the
 // error.
 import { join } from 'node:path'
-import { cacheDir, certificatesDir, classes, jars, nodeBinary, npmModules, pythonModules } from '../../harness/cache.ts'
+import { cacheDir, certificatesDir, classes, jars, npmModules, pythonModules } from '../../harness/cache.ts'
 import { runCommand } from '../../harness/process.ts'
 import { TOOL_JVM } from '../../harness/tools.ts'
 
@@ -63,6 +63,6 @@ const JAVA_PATH = `${classes('server-4.4.0')}:${jars('server-4.4.0')}`
 export const LOGIN_CLIENTS: readonly LoginClient[] = [
   client('Java', true, 'java', ...TOOL_JVM, '-cp', JAVA_PATH, 'Logins'),
   client('librdkafka', false, 'python3', here('librdkafka.py'), pythonModules),
-  client('KafkaJS', false, nodeBinary, here('kafkajs.mjs'), npmModules),
+  client('KafkaJS', false, process.execPath, here('kafkajs.mjs'), npmModules),
   client('franz-go', true, join(cacheDir, 'go', 'logins')),
 ]

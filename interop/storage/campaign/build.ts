@@ -3,7 +3,6 @@ import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type * as bundler from '../../../tools/build/command.mjs'
-import { nodeBinary } from '../../harness/cache.ts'
 import { type Child, commandOutput, runCommand, startChild } from '../../harness/process.ts'
 
 export class Build {
@@ -30,10 +29,10 @@ export class Build {
   }
 
   start(args: readonly string[], env: Record<string, string>): Child {
-    return startChild(nodeBinary, [this.#command, ...args], { ...this.#env, ...env })
+    return startChild(process.execPath, [this.#command, ...args], { ...this.#env, ...env })
   }
 
   run(args: readonly string[]): ReturnType<typeof runCommand> {
-    return runCommand(nodeBinary, [this.#command, ...args], { env: this.#env })
+    return runCommand(process.execPath, [this.#command, ...args], { env: this.#env })
   }
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { nodeBinary, rootDir } from '../../harness/cache.ts'
+import { rootDir } from '../../harness/cache.ts'
 import { startChild } from '../../harness/process.ts'
 import { Build } from './build.ts'
 import type { Overrides } from './cluster.ts'
@@ -51,7 +51,7 @@ export class Campaign {
     const job: SeedJob = { seed, rounds, plant, files, outputDir: this.outputDir, dir }
     const child = startChild('unshare', [
       ...NAMESPACES,
-      nodeBinary,
+      process.execPath,
       join(import.meta.dirname, 'seed-process.ts'),
       JSON.stringify(job),
     ])

@@ -10,7 +10,7 @@ import {
   createCreateTopicsRequestCreatableTopicConfig,
 } from '@ottla/protocol'
 import { NodeClock, NodeNetwork } from '@ottla/server'
-import { nodeBinary, rootDir } from '../../harness/cache.ts'
+import { rootDir } from '../../harness/cache.ts'
 import { type Child, sleep, startChild } from '../../harness/process.ts'
 import { isServing } from '../../harness/wire.ts'
 import { PARTITIONS, TOPIC, type Truth } from './load.ts'
@@ -40,8 +40,8 @@ export class LiveNode {
     const main = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
     const dev = ['dev', '--kafka-port', String(this.port), '--http-port', '0', '--data', this.dir, '--json']
     const args = this.#properties === null ? [...dev, '--durability', durability] : ['start', '-c', this.#properties]
-    if (maxOpenFiles === undefined) return startChild(nodeBinary, [main, ...args])
-    return startChild('sh', ['-c', `ulimit -n ${maxOpenFiles}; exec "$@"`, 'sh', nodeBinary, main, ...args])
+    if (maxOpenFiles === undefined) return startChild(process.execPath, [main, ...args])
+    return startChild('sh', ['-c', `ulimit -n ${maxOpenFiles}; exec "$@"`, 'sh', process.execPath, main, ...args])
   }
 
   async isServing(): Promise<boolean> {
