@@ -27,7 +27,8 @@ async function changedConfigs({ kafka }: Server): Promise<void> {
   await topics.create({ name: 'kept', configs: { 'retention.ms': '86400000' } })
   const kept = { type: 'topic', name: 'kept' } as const
   await configs.change(kept, { set: { 'cleanup.policy': 'compact' } })
-  // Apache Kafka answers before its brokers have applied the change.
+  // Apache Kafka answers before its brokers have applied the creation or the change.
+  await until('the topic exists', 30_000, async () => (await topics.list()).find(({ name }) => name === 'kept'))
   await until('the topic has both settings', 30_000, async () => {
     const [described] = await configs.describe(kept)
     const own = described!.entries.filter(({ source }) => source === 'topic')
