@@ -59,5 +59,6 @@ runs:
       working-directory: ${{ runner.temp }}/suites
       run: |
         npx --yes yarn@1.22.22 --cwd kafkajs install --frozen-lockfile --ignore-scripts --ignore-engines
+        # Karapace pins its requirements for Python 3.12.
         python3.12 -m venv python
         python/bin/pip install --quiet --no-deps --requirement karapace/requirements/requirements-dev.txt
