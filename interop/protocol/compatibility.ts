@@ -142,7 +142,7 @@ const page = [
   '',
   '| Program | What it does |',
   '| --- | --- |',
-  '| franz-go 1.22.4 | its own integration tests for transactions, classic groups, KIP-848 and share groups |',
+  '| franz-go 1.22.6 | its own integration tests for transactions, classic groups, KIP-848 and share groups |',
   '| Flink 2.2.1 with its Kafka connector 5.0.0 | the exactly-once sink, in a job that fails twice and restarts from its checkpoints |',
   '| Spark 4.2.1 | the Kafka source with `read_committed`, over aborted transactions and compaction gaps |',
   '',
