@@ -103,7 +103,7 @@ static int produce(const char *brokers, const char *topic, long count, size_t si
   for (long i = 0; i < count;) {
     size_t length = keys ? (size_t)snprintf(key, sizeof key, "user-%ld", i % keys) : 0;
     rd_kafka_resp_err_t err =
-        rd_kafka_producev(rk, RD_KAFKA_V_TOPIC(topic), RD_KAFKA_V_PARTITION(0), RD_KAFKA_V_KEY(keys ? key : NULL, length),
+        rd_kafka_producev(rk, RD_KAFKA_V_TOPIC(topic), RD_KAFKA_V_PARTITION(0), RD_KAFKA_V_KEY(keys ? key : nullptr, length),
                           RD_KAFKA_V_VALUE(value, size), RD_KAFKA_V_END);
     if (err == RD_KAFKA_RESP_ERR__QUEUE_FULL) {
       rd_kafka_poll(rk, 10);
@@ -154,7 +154,7 @@ static int create_topic(rd_kafka_t *rk, const char *topic) {
   char why[256];
   rd_kafka_NewTopic_t *wanted = rd_kafka_NewTopic_new(topic, 1, -1, why, sizeof why);
   rd_kafka_queue_t *queue = rd_kafka_queue_new(rk);
-  rd_kafka_CreateTopics(rk, &wanted, 1, NULL, queue);
+  rd_kafka_CreateTopics(rk, &wanted, 1, nullptr, queue);
   rd_kafka_event_t *event = rd_kafka_queue_poll(queue, 10000);
   rd_kafka_resp_err_t err = event ? rd_kafka_event_error(event) : RD_KAFKA_RESP_ERR__TIMED_OUT;
   if (!err) {
@@ -205,7 +205,7 @@ static void *receive(void *argument) {
     }
     rd_kafka_message_destroy(message);
   }
-  return NULL;
+  return nullptr;
 }
 
 static int by_value(const void *a, const void *b) {
@@ -218,7 +218,7 @@ static int latency(const char *brokers, const char *topic, long count, long rate
   rd_kafka_t *rk = producer(brokers, "0");
   rd_kafka_consumer_poll(run.consumer, 2000);
   pthread_t thread;
-  pthread_create(&thread, NULL, receive, &run);
+  pthread_create(&thread, nullptr, receive, &run);
   char value[1024];
   fill(value, sizeof value);
   /* The first records wait for the client's own beginnings. */
@@ -239,7 +239,7 @@ static int latency(const char *brokers, const char *topic, long count, long rate
     rd_kafka_poll(rk, 0);
   }
   rd_kafka_flush(rk, 60000);
-  pthread_join(thread, NULL);
+  pthread_join(thread, nullptr);
   qsort(run.latencies, count, sizeof(double), by_value);
   printf("{\"count\":%ld,\"p50Us\":%.0f,\"p99Us\":%.0f,\"maxUs\":%.0f}\n", count, run.latencies[count / 2],
          run.latencies[count * 99 / 100], run.latencies[count - 1]);

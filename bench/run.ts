@@ -71,7 +71,15 @@ function build(): void {
   if (!existsSync('/usr/include/librdkafka/rdkafka.h')) {
     throw new Error('librdkafka-dev is missing: apt-get install librdkafka-dev')
   }
-  execFileSync('cc', ['-O2', '-o', driver, join(import.meta.dirname, 'driver.c'), '-lrdkafka', '-lpthread'])
+  execFileSync('cc', [
+    '-std=gnu23',
+    '-O2',
+    '-o',
+    driver,
+    join(import.meta.dirname, 'driver.c'),
+    '-lrdkafka',
+    '-lpthread',
+  ])
 }
 
 async function compaction(): Promise<Row[]> {

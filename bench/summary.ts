@@ -364,7 +364,7 @@ ${unmeasured.length === 0 ? '' : `\nThese rows have no published results yet: ${
 
 ## Reproduce the results
 
-You need Linux, Java 17, Maven, Go, about 40 GB of free disk space and an otherwise idle machine. This command measures all rows and rewrites this page:
+You need Linux, Java 25, Maven 3.10, Go 1.27, GCC 16, about 40 GB of free disk space and an otherwise idle machine. This command measures all rows and rewrites this page:
 
 \`\`\`
 npm run bench

@@ -28,7 +28,8 @@ export function createCloudVolume(): CloudVolume {
   stack.defer(() => rmSync(parent, { recursive: true }))
   const [image, library, dir] = [join(parent, 'image'), join(parent, 'flush-delay.so'), join(parent, 'mount')]
   const source = join(import.meta.dirname, 'flush-delay.c')
-  run('cc', '-shared', '-fPIC', `-DFLUSH_DELAY_US=${CLOUD_PROFILE.flushMs * 1000}`, '-o', library, source)
+  const delay = `-DFLUSH_DELAY_US=${CLOUD_PROFILE.flushMs * 1000}`
+  run('cc', '-std=gnu23', '-shared', '-fPIC', delay, '-o', library, source)
   run('fallocate', '--length', SIZE, image)
   const attach = (backing: string): string =>
     stack.adopt(run('losetup', '--find', '--show', '--direct-io=on', backing), (loop) => run('losetup', '-d', loop))

@@ -5,7 +5,7 @@
 
 static int (*next_fsync)(int), (*next_fdatasync)(int);
 
-__attribute__((constructor)) static void resolve(void) {
+[[gnu::constructor]] static void resolve(void) {
   next_fsync = dlsym(RTLD_NEXT, "fsync");
   next_fdatasync = dlsym(RTLD_NEXT, "fdatasync");
 }

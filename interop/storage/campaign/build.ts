@@ -25,7 +25,7 @@ export class Build {
     writeFileSync(join(this.#dir, 'package.json'), '{ "type": "module" }')
     symlinkSync(join(checkout, 'node_modules'), join(this.#dir, 'node_modules'))
     const source = join(import.meta.dirname, 'interposer.c')
-    await commandOutput('cc', ['-O1', '-shared', '-fPIC', '-o', this.interposerLibrary, source, '-ldl'])
+    await commandOutput('cc', ['-std=gnu23', '-O1', '-shared', '-fPIC', '-o', this.interposerLibrary, source, '-ldl'])
   }
 
   start(args: readonly string[], env: Record<string, string>): Child {

@@ -30,9 +30,9 @@ static const char *skipped_flushes;
 
 #define REAL(name) ({ static void *real; (typeof(&name))(real ?: (real = dlsym(RTLD_NEXT, #name))); })
 
-__attribute__((constructor)) static void attach(void) {
+[[gnu::constructor]] static void attach(void) {
   int fd = open(getenv("INTERPOSER_CONTROL"), O_RDWR | O_CLOEXEC);
-  control = mmap(NULL, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  control = mmap(nullptr, sizeof *control, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   journal = open(getenv("INTERPOSER_JOURNAL"), O_WRONLY | O_APPEND | O_CLOEXEC);
   skipped_flushes = getenv("INTERPOSER_SKIPPED_FLUSHES");
   if (control == MAP_FAILED || journal < 0) abort();
@@ -64,7 +64,7 @@ static void tear(int fd) {
 static int trap(int call, int fd, const char *path) {
   char buffer[PATH_MAX];
   if (control->countdown <= 0 || !(control->calls & call)) return 0;
-  if (path == NULL) path = path_of(fd, buffer);
+  if (path == nullptr) path = path_of(fd, buffer);
   if (fnmatch(control->glob, path, 0) != 0) return 0;
   if (__atomic_sub_fetch(&control->countdown, 1, __ATOMIC_SEQ_CST) != 0) return 0;
   dprintf(STDERR_FILENO, "interposer: action %d at call %d on %s\n", control->action, call, path);
@@ -103,18 +103,18 @@ int open64(const char *path, int flags, ...) {
 int rename(const char *from, const char *to) {
   char resolved[PATH_MAX];
   if (trap(RENAME, -1, from)) return -1;
-  if (realpath(from, resolved) != NULL) dprintf(journal, "rename\t%s\n", resolved);
+  if (realpath(from, resolved) != nullptr) dprintf(journal, "rename\t%s\n", resolved);
   return REAL(rename)(from, to);
 }
 
 int unlink(const char *path) { return trap(UNLINK, -1, path) ? -1 : REAL(unlink)(path); }
 
-int ftruncate64(int fd, off64_t size) { return trap(TRUNCATE, fd, NULL) ? -1 : REAL(ftruncate64)(fd, size); }
+int ftruncate64(int fd, off64_t size) { return trap(TRUNCATE, fd, nullptr) ? -1 : REAL(ftruncate64)(fd, size); }
 
 ssize_t pwrite64(int fd, const void *bytes, size_t size, off64_t offset) {
-  return trap(WRITE, fd, NULL) ? -1 : REAL(pwrite64)(fd, bytes, size, offset);
+  return trap(WRITE, fd, nullptr) ? -1 : REAL(pwrite64)(fd, bytes, size, offset);
 }
 
 ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset) {
-  return trap(WRITE, fd, NULL) ? -1 : REAL(pwritev64)(fd, parts, count, offset);
+  return trap(WRITE, fd, nullptr) ? -1 : REAL(pwritev64)(fd, parts, count, offset);
 }
