@@ -1,7 +1,7 @@
 // Spark, with Iceberg's Java library, reads and compacts the tables of the sink.
 
 import { expect, test } from 'vitest'
-import { classes, jars } from '../harness/cache.ts'
+import { classes, jars, java17 } from '../harness/cache.ts'
 import { runCommand } from '../harness/process.ts'
 import { startLakeStage, writeTypedRows } from './checks/lake.ts'
 import { create, PLAIN_JSON } from './stage.ts'
@@ -14,7 +14,7 @@ const { lake, worker, send, sink, hasCommitted } = stage
 /** The rows of each statement. */
 async function spark(statements: readonly string[]): Promise<unknown[][]> {
   const catalog = Object.entries({ ...lake.catalog, 'io-impl': 'org.apache.iceberg.aws.s3.S3FileIO' })
-  const { code, stdout, stderr } = await runCommand('java', [
+  const { code, stdout, stderr } = await runCommand(java17, [
     '-XX:TieredStopAtLevel=1',
     ...OPENED.map((name) => `--add-opens=java.base/${name}=ALL-UNNAMED`),
     '-Dspark.sql.catalog.lake=org.apache.iceberg.spark.SparkCatalog',

@@ -50,5 +50,9 @@ export const logShippersRoot: string = join(cacheDir, 'log-shippers')
 /** The base of the container image, as `podman load` reads it. */
 export const baseImageArchive: string = join(cacheDir, 'base-image.tar')
 
+const debianArch = process.arch === 'x64' ? 'amd64' : process.arch
+/** Debian's Java 17, for programs that cannot run on the current Java. */
+export const java17: string = `/usr/lib/jvm/java-17-openjdk-${debianArch}/bin/java`
+
 /** The text of Paradise Lost. */
 export const bookFile: string = join(cacheDir, 'book', 'paradiselost.txt')

@@ -11,6 +11,7 @@ import {
   condaFolder,
   interopDir,
   jars,
+  java17,
   jsonSchemaSuite,
   logShippersRoot,
   rootDir,
@@ -47,8 +48,10 @@ function once(name: string, pins: readonly string[], into: string, work: (into: 
   writeFileSync(marker, wanted)
 }
 
+const JAVA_RELEASE = '25'
+
 /** A set of jars, and the programs in `java/` that are compiled with it. */
-function maven(set: string, ...programs: string[]): void {
+function maven(set: string, programs: readonly string[] = [], javaRelease: string = JAVA_RELEASE): void {
   const pom = pinned('jars', set, 'pom.xml')
   once(`jars-${set}`, [pom], join(cacheDir, 'jars', set), (into) => {
     run('mvn', [
@@ -64,7 +67,7 @@ function maven(set: string, ...programs: string[]): void {
   if (programs.length === 0) return
   const sources = [...programs, 'Json'].map((name) => join(import.meta.dirname, 'java', `${name}.java`))
   once(`classes-${set}`, [pom, ...sources], classes(set), (into) => {
-    run('javac', ['-nowarn', '-cp', jars(set), '-d', into, ...sources])
+    run('javac', ['--release', javaRelease, '-nowarn', '-cp', jars(set), '-d', into, ...sources])
   })
 }
 
@@ -83,6 +86,8 @@ function kafkaTests(set: string, artifactPattern: string): void {
   once(`classes-${basename(bridgeDir(set))}`, [], bridgeDir(set), (into) => {
     run('javac', [
       '-J-XX:TieredStopAtLevel=1',
+      '--release',
+      JAVA_RELEASE,
       '-nowarn',
       '-proc:none',
       '-cp',
@@ -188,6 +193,12 @@ function debian(packages: Readonly<Record<string, string>>): void {
   run('apt-get', ['install', '-q', '-y', '--no-install-recommends', ...missing])
 }
 
+/** Spark 4.1 does not support Java 25, where its Hadoop and Iceberg's vectorized reader fail. */
+function sparkIceberg(): void {
+  debian({ [java17]: 'openjdk-17-jre-headless' })
+  maven('spark-iceberg', ['SparkSql'], '17')
+}
+
 /** rsyslog and syslog-ng are only unpacked, because their packages conflict, and would replace the system's logger. */
 function logShippers(): void {
   const rsyslog = 'rsyslog rsyslog-kafka libestr0 libfastjson4'
@@ -261,27 +272,27 @@ function kubernetes(): void {
 }
 
 const INSTALLERS = {
-  kafka: (): void => maven('server-4.4.0', 'Logins', 'Tools'),
+  kafka: (): void => maven('server-4.4.0', ['Logins', 'Tools']),
   'kafka-4.3.1': (): void => maven('server-4.3.1'),
   'aiven-tiering': (): void => maven('aiven-tiering-1.0.0'),
   'kafka-3.9.2': (): void => maven('server-3.9.2'),
   'kafka-2.1.1': (): void => maven('server-2.1.1'),
   'kafka-tests-4.4.0': (): void => kafkaTests('tests-4.4.0', 'kafka.*'),
   'kafka-tests-4.3.1': (): void => kafkaTests('tests-4.3.1', '.*-integration-tests'),
-  'kafka-streams': (): void => maven('streams-4.4.0', 'WordCount', 'Topologies'),
-  'kafka-connect': (): void => maven('connect-4.4.0', 'Transforms', 'AppInfoParser'),
-  'mirror-maker': (): void => maven('mirror-4.3.1', 'Checkpoints'),
-  'java-client': (): void => maven('clients-4.4.0', 'Driver', 'Estate'),
-  'java-client-2.8.2': (): void => maven('clients-2.8.2', 'Driver'),
+  'kafka-streams': (): void => maven('streams-4.4.0', ['WordCount', 'Topologies']),
+  'kafka-connect': (): void => maven('connect-4.4.0', ['Transforms', 'AppInfoParser']),
+  'mirror-maker': (): void => maven('mirror-4.3.1', ['Checkpoints']),
+  'java-client': (): void => maven('clients-4.4.0', ['Driver', 'Estate']),
+  'java-client-2.8.2': (): void => maven('clients-2.8.2', ['Driver']),
   debezium: (): void => maven('debezium-3.7.1'),
   'debezium-jdbc': (): void => maven('debezium-jdbc-3.5.0'),
   'debezium-mysql': (): void => maven('debezium-mysql-3.7.1'),
   'mongo-kafka': (): void => maven('mongo-kafka-2.0.1'),
-  flink: (): void => maven('flink', 'FlinkJob'),
-  spark: (): void => maven('spark', 'SparkReader'),
-  'spark-iceberg': (): void => maven('spark-iceberg', 'SparkSql'),
+  flink: (): void => maven('flink', ['FlinkJob']),
+  spark: (): void => maven('spark', ['SparkReader']),
+  'spark-iceberg': (): void => sparkIceberg(),
   testcontainers: (): void => maven('testcontainers'),
-  apicurio: (): void => maven('apicurio', 'Apicurio'),
+  apicurio: (): void => maven('apicurio', ['Apicurio']),
   releases: (): void => RELEASES.forEach(release),
   npm: (): void => npm('npm'),
   'npm-apm': (): void => npm('npm-apm'),
