@@ -104,7 +104,7 @@ test.each(examples)('file $index of $name works for commands and the service', a
     program.replace(/const options.*/, (line) => variant ?? line),
   )
   const port = await freePort()
-  const service = startChild(nodeBinary, [script], { PORT: String(port) }, dir)
+  const service = startChild(process.execPath, [script], { PORT: String(port) }, dir)
   onTestFinished(async () => {
     await stopChild(service)
   })

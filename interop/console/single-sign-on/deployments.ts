@@ -178,7 +178,7 @@ function write(name: string, text: string): string {
 
 async function serve(stack: AsyncDisposableStack, port: number, args: string[], env: Properties = {}): Promise<Child> {
   const fullEnv = { ...env, NODE_EXTRA_CA_CERTS: CA_FILE, XDG_CONFIG_HOME: dir }
-  const child = startChild(nodeBinary, [command, ...args], fullEnv, dir)
+  const child = startChild(process.execPath, [command, ...args], fullEnv, dir)
   stack.defer(async () => {
     await stopChild(child)
   })
