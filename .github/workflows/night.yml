@@ -26,10 +26,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
-        with:
-          node-version: 26
-          cache: npm
+      - uses: ./.github/actions/set-up
       - name: Break real disks for up to 1,000 rounds, with seeds that no earlier night had
         run: |
           first=$((GITHUB_RUN_NUMBER * 1000))
