@@ -30,7 +30,7 @@ what is written
   --journal FILE      a line for each seed; the next run with this file skips the seeds that passed
 
 A long campaign on all processors, from a seed that nobody has tried:
-  node_modules/.bin/node packages/app/simulator/src/main.ts --seeds 100000..999999 --minutes 480 --jobs 8 --journal campaign.jsonl`
+  node packages/app/simulator/src/main.ts --seeds 100000..999999 --minutes 480 --jobs 8 --journal campaign.jsonl`
 
 /** The options of a run besides its seed. */
 export interface RunChoice {
@@ -114,7 +114,7 @@ export function reproduceCommand(
   seed: number,
   { operations, cluster, clients, faults, plant, tiered, balancer }: RunChoice,
 ): string {
-  const parts = ['node_modules/.bin/node packages/app/simulator/src/main.ts', `--seed ${seed}`, `--ops ${operations}`]
+  const parts = ['node packages/app/simulator/src/main.ts', `--seed ${seed}`, `--ops ${operations}`]
   if (cluster !== null) parts.push(`--cluster ${cluster}`)
   if (clients !== null) parts.push(`--clients ${clients}`)
   if (faults !== null) parts.push(`--faults ${faults.join(',') || ','}`)
