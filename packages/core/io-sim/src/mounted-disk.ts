@@ -115,6 +115,11 @@ export class MountedDisk implements Disk {
     return { totalBytes, freeBytes: Math.max(0, totalBytes - this.disk.usedBytes) }
   }
 
+  async pageCacheId(path: string): Promise<string> {
+    await this.#observe('stat', path, 0)
+    return await this.disk.pageCacheId()
+  }
+
   async lock(path: string): Promise<DiskLock> {
     return await this.change('lock', path, 0, () =>
       this.disk.takeLock(this.disk.tree.file('lock', path, true, this.disk.clock.now()), path),

@@ -41,6 +41,7 @@ export class SimDisk implements Disk {
   readonly #locks = new Set<TreeNode>()
   #mounted: MountedDisk
   #usedBytes = 0
+  #powerCuts = 0
 
   constructor(options: SimDiskOptions) {
     this.clock = options.clock
@@ -78,6 +79,7 @@ export class SimDisk implements Disk {
   powerCut(options: PowerCutOptions = {}): void {
     this.kill()
     this.trace?.event('disk-power-cut')
+    this.#powerCuts++
     this.durability.cut(this.tree.root, planPowerCut(options, this.random))
     this.recount()
   }
@@ -93,6 +95,7 @@ export class SimDisk implements Disk {
     })
     copy.durability = this.durability.copy(this.tree.root, copy.tree.root)
     copy.lying = this.lying
+    copy.#powerCuts = this.#powerCuts
     copy.recount()
     return copy
   }
@@ -212,6 +215,10 @@ export class SimDisk implements Disk {
 
   space(path: string): Promise<{ totalBytes: number; freeBytes: number }> {
     return this.#mounted.space(path)
+  }
+
+  pageCacheId(): Promise<string> {
+    return Promise.resolve(`boot ${this.#powerCuts}`)
   }
 
   lock(path: string): Promise<DiskLock> {

@@ -136,6 +136,10 @@ export class BoundedDisk implements Disk {
     return await this.#disk.space(path)
   }
 
+  async pageCacheId(path: string): Promise<string | null> {
+    return (await this.#disk.pageCacheId?.(path)) ?? null
+  }
+
   async lock(path: string): Promise<DiskLock> {
     return await this.#retryOnExhaustion(() => this.#disk.lock(path))
   }

@@ -107,6 +107,10 @@ export class WatchedDisk implements Disk {
     return this.#watch('syncDir', path, this.#disk.syncDir(path))
   }
 
+  pageCacheId(path: string): Promise<string | null> {
+    return this.#watch('stat', path, this.#disk.pageCacheId?.(path) ?? Promise.resolve(null))
+  }
+
   space(path: string): Promise<{ totalBytes: number; freeBytes: number }> {
     return this.#watch('space', path, this.#disk.space(path))
   }

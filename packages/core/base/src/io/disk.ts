@@ -37,6 +37,11 @@ export interface Disk {
    */
   lock(path: string): Promise<DiskLock>
   /**
+   * Identifies the page cache that holds the unflushed writes below `path`. While the id stays the same, neither a
+   * reboot nor an unmount can have dropped them. null if it is unknown, which proves nothing. Never rejects.
+   */
+  pageCacheId?(path: string): Promise<string | null>
+  /**
    * How many files, directories and connections the process may have open together. Opening one more throws DiskError
    * EMFILE. Omitted: no limit. `BoundedDisk` keeps a program below this limit.
    */

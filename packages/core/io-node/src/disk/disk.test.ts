@@ -6,6 +6,9 @@ import { DISK_CONFORMANCE } from '@ottla/io-sim/testing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { NodeDisk } from './disk.ts'
 
+const EXT4_MAGIC = 0xef53
+const XFS_MAGIC = 0x58465342
+
 describe('real disk', () => {
   let dir = ''
   beforeEach(async () => {
@@ -24,6 +27,15 @@ describe('real disk', () => {
       await expect(disk.whileStarting(() => run(disk, dir))).resolves.toBeUndefined()
     })
   }
+
+  it('identifies the page cache of ext4 and XFS, and of no other file system', async () => {
+    const disk = new NodeDisk()
+    const isKnown = process.platform === 'linux' && [EXT4_MAGIC, XFS_MAGIC].includes(fs.statfsSync(dir).type)
+    const id = await disk.pageCacheId(dir)
+    expect(id !== null).toBe(isKnown)
+    expect(await disk.pageCacheId(tmpdir())).toBe(id)
+    expect([await disk.pageCacheId('/proc'), await disk.pageCacheId(join(dir, 'missing'))]).toEqual([null, null])
+  })
 
   it('continues after a partial write', async () => {
     const writev = fs.writev

@@ -13,6 +13,7 @@ import {
 import { DirectCalls } from './direct-calls.ts'
 import { EarlyFlush } from './early-flush.ts'
 import { loadFileLocking } from './file-lock.ts'
+import { pageCacheIdOf } from './page-cache.ts'
 
 /**
  * Files of the operating system, with Node's callbacks for file descriptors, which are faster than its promises. A call
@@ -107,6 +108,10 @@ export class NodeDisk implements Disk {
   async space(path: string): Promise<{ totalBytes: number; freeBytes: number }> {
     const stats = await call<fs.StatsFs>('space', path, (done) => fs.statfs(path, done))
     return { totalBytes: stats.blocks * stats.bsize, freeBytes: stats.bavail * stats.bsize }
+  }
+
+  pageCacheId(path: string): Promise<string | null> {
+    return pageCacheIdOf(path)
   }
 
   /**
