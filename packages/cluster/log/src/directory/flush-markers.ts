@@ -1,6 +1,7 @@
 /**
- * Marker files that certify that all logs flush before they acknowledge, so a crash loses nothing. With a valid marker
- * and no suspect log, a crashed broker remains an eligible leader (KIP-966).
+ * Marker files that show whether a crash has lost acknowledged records: either all logs flush before they acknowledge,
+ * or the marker names the page cache that must survive. With a valid marker and no suspect log, a crashed broker
+ * remains an eligible leader (KIP-966).
  */
 import { DiskError, drained, Mutex } from '@ottla/base'
 import { durabilityOf } from '../log-core.ts'
@@ -12,8 +13,8 @@ export class FlushMarkers {
   readonly #dirs: readonly LogDir[]
   readonly #onFailure: (dir: LogDir, error: Error) => void
   #epoch = -1
-  /** Once set, no marker is written again in this broker epoch, because unflushed records may remain. */
-  #isDisabled = false
+  /** Stays set until the process ends, because unflushed records may remain. */
+  #reliesOnPageCache = false
   readonly #mutex = new Mutex()
 
   constructor(dirs: readonly LogDir[], onFailure: (dir: LogDir, error: Error) => void) {
@@ -42,28 +43,28 @@ export class FlushMarkers {
     return epochs.size === 1 ? [...epochs][0]! : -1
   }
 
-  /** Writes the markers for a broker epoch, unless a log acknowledges without flushing. Idempotent. Never rejects. */
+  /** Writes the markers for a broker epoch. Idempotent. Never rejects. */
   write(brokerEpoch: number): Promise<void> {
-    if (this.#isDisabled || this.#epoch === brokerEpoch) return drained(this.#mutex)
+    if (this.#epoch === brokerEpoch) return drained(this.#mutex)
     this.#epoch = brokerEpoch
-    return this.#inEachDir((dir) => dir.writeFlushMarker(brokerEpoch))
+    return this.#inEachDir((dir) =>
+      this.#reliesOnPageCache ? dir.writePageCacheMarker(brokerEpoch) : dir.writeFlushMarker(brokerEpoch),
+    )
   }
 
   /**
-   * Await this before a log uses `config`: a durability other than `fsync` invalidates the markers. Returns null if
-   * there is nothing to await. Never rejects.
+   * Await this before a log uses `config`: with a durability other than `fsync`, the markers must stop promising a
+   * flush. Returns null if there is nothing to await. Never rejects.
    */
   admit(config: LogConfig): Promise<void> | null {
     if (durabilityOf(config) === 'fsync') return null
     // A marker from an earlier epoch remains valid.
-    const hasMarkers = !this.#isDisabled && this.#epoch >= 0
-    this.#isDisabled = true
-    return hasMarkers ? this.invalidate() : drained(this.#mutex)
-  }
-
-  /** Invalidates the markers, because acknowledged records may be missing. Never rejects. */
-  invalidate(): Promise<void> {
-    return this.#inEachDir((dir) => dir.distrust())
+    const promisesFlush = !this.#reliesOnPageCache && this.#epoch >= 0
+    this.#reliesOnPageCache = true
+    if (!promisesFlush) return drained(this.#mutex)
+    return this.#inEachDir(async (dir) => {
+      if (dir.hasFlushMarker) await dir.writePageCacheMarker(this.#epoch)
+    })
   }
 
   /**

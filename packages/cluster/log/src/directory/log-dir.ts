@@ -8,6 +8,7 @@ import {
   CLEAN_SHUTDOWN_FILE,
   type CleanShutdownMarker,
   FLUSH_MARKER_FILE,
+  type FlushMarker,
   META_PROPERTIES_FILE,
   type MetaProperties,
   readMarker,
@@ -40,6 +41,7 @@ export class LogDir {
   #flushedEpoch = -1
   readonly #suspectPartitions = new Set<string>()
   #hasFlushMarker = false
+  #reliesOnPageCache = false
   #lacksRecoveryPoints = false
   #isCaseInsensitive = false
   /** Running writes. A second write of the same file waits for the first. */
@@ -86,8 +88,9 @@ export class LogDir {
       await dir.losses.load()
       await dir.inventory.load()
       if (marker !== null) await removeCleanShutdown(disk, path)
-      dir.#flushedEpoch = (dir.hasCrashed ? flushMarker : marker)?.brokerEpoch ?? -1
+      dir.#flushedEpoch = dir.hasCrashed ? await epochVouchedBy(flushMarker, disk, path) : marker!.brokerEpoch
       dir.#hasFlushMarker = flushMarker !== null
+      dir.#reliesOnPageCache = flushMarker?.pageCacheId !== undefined
       dir.#isCaseInsensitive = isCaseInsensitive
       return dir
     } catch (error) {
@@ -132,6 +135,9 @@ export class LogDir {
   fail(error: Error): boolean {
     if (this.#failure !== null) return false
     this.#failure = error
+    // After a failed flush, the kernel may drop acknowledged records from the page cache. The removal need not reach
+    // the disk, and a file system that refuses it has to be mounted again, which voids the marker too.
+    if (this.#reliesOnPageCache) this.#world.disk.remove(`${this.path}/${FLUSH_MARKER_FILE}`).catch(() => {})
     return true
   }
 
@@ -186,10 +192,33 @@ export class LogDir {
     return this.#suspectPartitions
   }
 
-  /** See `FLUSH_MARKER_FILE`. Throws DiskError. */
+  /** Declares that records are flushed before they are acknowledged. See `FlushMarker`. Throws DiskError. */
   async writeFlushMarker(brokerEpoch: number): Promise<void> {
     this.#hasFlushMarker = true
+    this.#reliesOnPageCache = false
     await writeMarker(this.#world.disk, `${this.path}/${FLUSH_MARKER_FILE}`, brokerEpoch)
+  }
+
+  /** Declares that acknowledged records may be only in the page cache, if that can be identified. Throws DiskError. */
+  async writePageCacheMarker(brokerEpoch: number): Promise<void> {
+    const { disk } = this.#world
+    const suspectCount = this.#suspectPartitions.size
+    // A marker that promises a flush must go, even if no other can be written.
+    await this.removeFlushMarker()
+    const pageCacheId = (await disk.pageCacheId?.(this.path)) ?? null
+    if (pageCacheId === null) return
+    this.#reliesOnPageCache = true
+    try {
+      await writeMarker(disk, `${this.path}/${FLUSH_MARKER_FILE}`, brokerEpoch, pageCacheId)
+    } finally {
+      this.#hasFlushMarker = true
+    }
+    // A failure or a suspicion in the meantime has found no marker to remove.
+    if (!this.online || this.#suspectPartitions.size > suspectCount) await this.removeFlushMarker()
+  }
+
+  get hasFlushMarker(): boolean {
+    return this.#hasFlushMarker
   }
 
   /** Call this and wait for it before anything that may lose acknowledged records unnoticed. Throws DiskError. */
@@ -218,6 +247,13 @@ export class LogDir {
   async close(): Promise<void> {
     await this.#lock.release()
   }
+}
+
+/** The broker epoch whose acknowledged records have all survived the crash, or -1. */
+async function epochVouchedBy(marker: FlushMarker | null, disk: Disk, logDir: string): Promise<number> {
+  if (marker === null) return -1
+  const { brokerEpoch, pageCacheId } = marker
+  return pageCacheId === undefined || pageCacheId === (await disk.pageCacheId?.(logDir)) ? brokerEpoch : -1
 }
 
 /**

@@ -1,7 +1,6 @@
 /**
  * `meta.properties` contains the ids of the cluster, the node and the directory, as written by `kafka-storage format`.
- * `.kafka_cleanshutdown` is the marker of a clean shutdown. `.ottla_flushed` has the same format: see
- * `FLUSH_MARKER_FILE`.
+ * `.kafka_cleanshutdown` is the marker of a clean shutdown. For `.ottla_flushed`, see `FlushMarker`.
  */
 import { type Disk, parseProperties, parseUuid, readWhole, replaceWhole, type Uuid } from '@ottla/base'
 
@@ -19,12 +18,19 @@ export interface CleanShutdownMarker {
   readonly brokerEpoch: number
 }
 
+/**
+ * `.ottla_flushed` declares where the records are that the broker acknowledges in a broker epoch. Apache Kafka ignores
+ * the file, and it gets another epoch when it registers.
+ */
+export interface FlushMarker {
+  /** -1 if the file does not contain it. */
+  readonly brokerEpoch: number
+  /** The page cache that holds the unflushed records (`Disk.pageCacheId`). Absent if all records are flushed first. */
+  readonly pageCacheId?: string
+}
+
 export const META_PROPERTIES_FILE = 'meta.properties'
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
-/**
- * Only in Ottla: in this broker epoch, all logs flushed their records before they acknowledged them. So a crash loses
- * nothing. Apache Kafka ignores the file, and it gets another epoch when it registers.
- */
 export const FLUSH_MARKER_FILE = '.ottla_flushed'
 
 /** null if the directory is not formatted. Throws if the text is invalid. */
@@ -83,19 +89,25 @@ function javaDate(ms: number): string {
 }
 
 /** null if there is no such marker. One that is damaged or in another format has no epoch, and vouches for nothing. */
-export async function readMarker(disk: Disk, path: string): Promise<CleanShutdownMarker | null> {
+export async function readMarker(disk: Disk, path: string): Promise<FlushMarker | null> {
   const bytes = await readWhole(disk, path)
   if (bytes === null) return null
   try {
-    const json = JSON.parse(bytes.toString('utf8')) as { version?: unknown; brokerEpoch?: unknown } | null
-    const epoch = json?.version === 0 ? json.brokerEpoch : null
-    return { brokerEpoch: typeof epoch === 'number' && Number.isSafeInteger(epoch) ? Math.max(-1, epoch) : -1 }
+    const { version, brokerEpoch, cachedEpoch, pageCacheId } = JSON.parse(bytes.toString()) as Record<string, unknown>
+    if (version === 1 && typeof pageCacheId === 'string') return { brokerEpoch: epochOf(cachedEpoch), pageCacheId }
+    return { brokerEpoch: version === 0 ? epochOf(brokerEpoch) : -1 }
   } catch {
     return { brokerEpoch: -1 }
   }
 }
 
-export async function writeMarker(disk: Disk, path: string, brokerEpoch: number): Promise<void> {
-  const text = JSON.stringify({ version: 0, brokerEpoch })
-  await replaceWhole(disk, path, Buffer.from(text))
+function epochOf(value: unknown): number {
+  return typeof value === 'number' && Number.isSafeInteger(value) ? Math.max(-1, value) : -1
+}
+
+export async function writeMarker(disk: Disk, path: string, brokerEpoch: number, pageCacheId?: string): Promise<void> {
+  // Some earlier releases ignore the version, and would take any `brokerEpoch` for a promise that records are flushed.
+  const content =
+    pageCacheId === undefined ? { version: 0, brokerEpoch } : { version: 1, cachedEpoch: brokerEpoch, pageCacheId }
+  await replaceWhole(disk, path, Buffer.from(JSON.stringify(content)))
 }

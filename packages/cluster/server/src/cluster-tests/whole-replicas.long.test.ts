@@ -11,6 +11,8 @@ const SEPARATE: ReadonlyMap<number, Roles> = new Map([[9, 'controller'], ...IDS.
 const SEGMENT = '/kafka/orders-0/00000000000000000000.log'
 const VALUES = Array.from({ length: 20 }, (_, at) => `order ${at}`)
 
+/** A power loss that drops nothing, although a broker that does not flush cannot know that. */
+const HARMLESS = { writes: 'all', names: 'all' } as const
 const LAST_OFFSET = Buffer.from('000000000000001300', 'hex')
 
 type Disk = ReturnType<SimCluster['disk']>
@@ -89,6 +91,7 @@ describe('after a crash of all nodes', () => {
   it.for(cases)('node $lost with an empty disk does not lead ($durability, min ISR $minIsr)', async (given) => {
     const { cluster } = await start({ 'ottla.durability': given.durability, 'min.insync.replicas': given.minIsr })
     for (const id of IDS) cluster.kill(id)
+    for (const id of IDS) cluster.disk(id).powerCut(HARMLESS)
     await cluster.replaceDisk(given.lost)
     await cluster.startAll()
     expect(await read(cluster)).toEqual(VALUES)
@@ -124,6 +127,7 @@ describe('after a crash of all nodes', () => {
     )
     await cluster.clock.runFor(1000)
     for (const id of IDS) cluster.kill(id)
+    for (const id of IDS) cluster.disk(id).powerCut()
     await startEach(cluster, [2, 3])
     await cluster.clock.runFor(15_000)
     expect(cluster.leaderOf('orders') !== -1).toBe(isTrusted)
@@ -260,6 +264,7 @@ describe('after a crash of all nodes', () => {
   it.for(IDS)('without flushing, the unreadable replica on node %i does not block the election', async (damaged) => {
     const { cluster } = await start({ 'ottla.durability': 'os' })
     for (const id of IDS) cluster.kill(id)
+    for (const id of IDS) cluster.disk(id).powerCut(HARMLESS)
     harms['a flipped bit in an earlier batch']!(cluster.disk(damaged))
     await cluster.startAll()
     expect(await read(cluster)).toEqual(VALUES)
