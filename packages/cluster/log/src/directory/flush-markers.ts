@@ -37,6 +37,10 @@ export class FlushMarkers {
     return this.#dirs.flatMap((dir) => [...dir.suspectPartitions])
   }
 
+  isSuspect(partition: string): boolean {
+    return this.#dirs.some((dir) => dir.suspectPartitions.has(partition))
+  }
+
   /** Like `intactEpoch`, but it vouches only for the partitions that are not suspect. */
   get flushedEpoch(): number {
     const epochs = new Set(this.#dirs.map((dir) => (dir.online ? dir.flushedEpoch : -1)))
