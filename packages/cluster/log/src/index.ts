@@ -32,6 +32,7 @@ export {
   encodeProducerSnapshot,
   type ProducerSnapshotEntry,
 } from './producer/producer-snapshot.ts'
+export { decideRecovery } from './recovery/decision.ts'
 export { type FoundLogs, findLogs } from './recovery/find-logs.ts'
 export { visitIntactBatches } from './recovery/intact-batches.ts'
 export { checkForLosses } from './recovery/offline-check.ts'

@@ -9,13 +9,14 @@ import {
   type Semaphore,
   type Uuid,
 } from '@ottla/base'
-import type { LostOffsets, RecordSummary } from '@ottla/protocol'
+import type { RecordSummary } from '@ottla/protocol'
 import type { TailBudget } from './append/tail-budget.ts'
 import type { UnwrittenBudget } from './append/unwritten-budget.ts'
 import type { DiskSpaceGuard } from './directory/disk-space-guard.ts'
 import type { ListedSegment } from './directory/segment-inventory.ts'
 import type { TruncatedRecords } from './directory/truncated-records.ts'
 import type { ProducerBudget } from './producer/producer-budget.ts'
+import type { RecoveryAction } from './recovery/decision.ts'
 import type { WriteAheadLog } from './wal/write-ahead-log.ts'
 
 /**
@@ -261,12 +262,6 @@ export interface EndTxnMarkerAppend {
  */
 export type LogState = 'online' | 'full' | 'corrupt' | 'failed' | 'closed'
 
-export interface PossibleLoss extends LostOffsets {
-  readonly reason: string
-  /** True if an ordinary power cut can leave the same traces, so they are no evidence of a faulty disk. */
-  readonly mayBeTorn?: boolean
-}
-
 export interface OpenLogOptions {
   /** The partition's own directory. It is created if it is missing. */
   readonly dir: string
@@ -309,8 +304,8 @@ export interface OpenLogOptions {
   readonly onFailure?: (error: Error) => void
   /** Called when damage is found, when the disk is full, and when it has space again. */
   readonly onConditionChanged?: () => void
-  /** Called during recovery, before it discards records that may have been acknowledged. */
-  readonly beforePossibleLoss?: (loss: PossibleLoss) => Promise<void>
+  /** Awaited during recovery, before any file is changed. See `recordLosses`. */
+  readonly recordLosses?: (actions: readonly RecoveryAction[]) => Promise<void>
   /** Where truncated records are kept. Without it, recovery keeps none. */
   readonly truncatedRecords?: TruncatedRecords
   /** Writes the recovery point to its checkpoint. The log calls it before it truncates flushed records. */

@@ -34,8 +34,11 @@ async function setUp() {
       monitor.check(replica)
     },
     add(status: LossEntry['status'], more: Partial<LossEntry> = {}): string {
-      logs.losses.add({ partition: replica.name, status, ranges: DAMAGE.ranges, reason: 'a fault', ...more })
-      return logs.losses.of(replica.name).at(-1)!.id
+      const { name: partition } = replica
+      logs.losses.consider({ kind: 'restored-directory', partition, dir: '/logs', endOffset: 0 })
+      const entry = { ...logs.losses.of(partition).at(-1)!, ranges: DAMAGE.ranges, reason: 'a fault', ...more }
+      logs.losses.setStatus(entry, status)
+      return entry.id
     },
     statuses: () => logs.losses.all().map(({ status }) => status),
   }

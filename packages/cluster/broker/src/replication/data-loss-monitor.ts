@@ -82,8 +82,7 @@ export class DataLossMonitor {
         losses.of(replica.name).length === 0 &&
         hasLostDisk(replica.registration, id, directories)
       ) {
-        const reason = 'the log directory that held the replica was replaced or removed'
-        losses.add({ partition: replica.name, status: 'suspected', ranges: [{ from: 0, to: null }], reason })
+        losses.consider({ kind: 'replaced-directory', partition: replica.name })
       }
       this.check(replica)
     }
@@ -112,17 +111,16 @@ export class DataLossMonitor {
       if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false
       return !hasLostDisk(registration, replicaId, broker.directories)
     }
-    const report = (cause: string): void => {
-      const ranges = [{ from: replica.epochStartOffset, to: null }]
-      const reason = `${cause}, and this one took over in leader epoch ${registration.leaderEpoch}`
-      replicas.logs.losses.add({ partition: name, status: 'reported', ranges, reason })
-    }
-    if (succeedsLostLeader(before, registration, id)) {
-      // A crash right after a topic's creation can leave its replicas without a log, and loses nothing.
-      if (log!.endOffset > 0) report('the last in-sync replica lost its log')
-    } else if (bypassesAbsentReplicas(before, registration, id, isReachable)) {
-      report('no in-sync replica was available')
-    }
+    const hasLostLog = succeedsLostLeader(before, registration, id)
+    if (!hasLostLog && !bypassesAbsentReplicas(before, registration, id, isReachable)) return
+    replicas.logs.losses.consider({
+      kind: 'unclean-election',
+      partition: name,
+      predecessors: hasLostLog ? 'lost-log' : 'absent',
+      leaderEpoch: registration.leaderEpoch,
+      epochStartOffset: replica.epochStartOffset,
+      endOffset: log!.endOffset,
+    })
   }
 
   /** Call this when the condition of a replica's log has changed. */
@@ -238,9 +236,9 @@ export class DataLossMonitor {
       const damage = await losses.assess(log, metadata.topicConfig(topic).log.cleanupCompact)
       if (!this.#isCurrent(replica) || !this.#assessedLogs.has(log)) return
       losses.remove(partition, needsSalvage)
-      const reason = log.damage ?? `${log.dir} is damaged`
+      const problem = log.damage ?? `${log.dir} is damaged`
       if (damage === null) this.#assessedLogs.delete(log)
-      else losses.add({ ...damage, partition, status: 'reported', reason })
+      else losses.consider({ ...damage, kind: 'assessment', partition, problem, isBeyondRepair: true })
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof RemoteLogError)) throw error
       logger.log('warn', 'failed to determine the extent of the damage to a log; retrying', { partition, error })

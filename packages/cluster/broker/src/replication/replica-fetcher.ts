@@ -428,11 +428,16 @@ export class ReplicaFetcher {
         `the segments with offsets ${from}-${localFrom - 1} in the object store remain until the log start passes them`,
       )
     }
-    // A mirror deliberately truncates committed records when its source does.
-    if (wereCommitted && !partition.isReadOnly) {
-      const reason = `the elected leader lacked committed records; ${copies.join(', and ')}`
-      this.#options.logs.losses.add({ partition: partition.name, status: 'reported', ranges: [{ from, to }], reason })
-    }
+    const { name, isReadOnly: isMirror } = partition
+    this.#options.logs.losses.consider({
+      kind: 'divergence',
+      partition: name,
+      from,
+      to,
+      wereCommitted,
+      isMirror,
+      copies,
+    })
     const what = wereCommitted ? 'committed records' : 'records that may have been committed'
     this.#options.logger.log(
       wereCommitted ? 'error' : 'warn',

@@ -10,7 +10,7 @@
 import { Mutex, readWhole, replaceWhole } from '@ottla/base'
 import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { DataLoss } from '@ottla/protocol'
-import type { SalvagePlan } from '../recovery/salvage.ts'
+import type { LossDetails, RecoveryAction } from '../recovery/decision.ts'
 import type { LogWorld } from '../types.ts'
 import { isNoSpace } from './no-space.ts'
 import { decodeVersionedFile, encodeVersionedFile } from './versioned-file.ts'
@@ -18,12 +18,8 @@ import { decodeVersionedFile, encodeVersionedFile } from './versioned-file.ts'
 const LEDGER_FILE = 'ottla-data-loss'
 const VERSION = 1
 
-export interface LossEntry extends DataLoss {
-  /** `topic-partition`. */
-  readonly partition: string
+export interface LossEntry extends DataLoss, LossDetails {
   readonly status: 'suspected' | 'reported' | 'accepted'
-  /** Present while the log's files are damaged. */
-  readonly salvage?: SalvagePlan
 }
 
 /** Changes take effect in memory at once, and on disk with `save`. */
@@ -64,8 +60,13 @@ export class LossLedger {
     return this.#byPartition.get(partition) ?? []
   }
 
+  /** Adds the losses that `decideRecovery` has declared, and returns their entries. */
+  add(actions: readonly RecoveryAction[]): LossEntry[] {
+    return actions.flatMap((action) => (action.type === 'declare-loss' ? this.#add(action.loss) : []))
+  }
+
   /** A repeated recovery finds the same loss again, so an entry replaces one with the same status and reason. */
-  add(loss: Omit<LossEntry, 'id'>): LossEntry {
+  #add(loss: Omit<LossEntry, 'id'>): LossEntry {
     const entry = { ...loss, id: this.#world.random.bytes(8).toString('hex') }
     const others = this.of(loss.partition).filter(
       ({ status, reason }) => status !== loss.status || reason !== loss.reason,

@@ -3,6 +3,8 @@ import { describeLostOffsets, ErrorCode } from '@ottla/protocol'
 import type { LogDir } from '../directory/log-dir.ts'
 import type { LossEntry } from '../directory/loss-ledger.ts'
 import type { PartitionLog } from '../partition-log.ts'
+import { decideRecovery } from '../recovery/decision.ts'
+import type { AssessmentEvidence, ReplicaEvidence } from '../recovery/evidence.ts'
 import { expectedByCheckpoints } from '../recovery/find-logs.ts'
 import { assessDamage, type ExpectedLog, lostRanges } from '../recovery/salvage.ts'
 import { RemoteLogError } from '../remote/remote-log.ts'
@@ -36,10 +38,10 @@ export class DataLosses {
     return this.#dirs.flatMap(({ losses }) => losses.of(partition))
   }
 
-  /** Does nothing if the broker has no log of the partition. */
-  add(loss: Omit<LossEntry, 'id'>): void {
-    const entry = this.#logs.get(loss.partition)?.dir.losses.add(loss)
-    if (entry !== undefined) this.#onChanged(entry)
+  /** Records what the evidence shows to be lost. Does nothing if the broker has no log of the partition. */
+  consider(evidence: ReplicaEvidence): void {
+    const entries = this.#logs.get(evidence.partition)?.dir.losses.add(decideRecovery(evidence)) ?? []
+    for (const entry of entries) this.#onChanged(entry)
   }
 
   setStatus(entry: LossEntry, status: LossEntry['status']): void {
@@ -83,7 +85,10 @@ export class DataLosses {
    * Reads the whole log, and resolves to what a salvage would lose, or to null if the log is intact. Throws DiskError,
    * also if retention or compaction removes a segment meanwhile, and RemoteLogError.
    */
-  async assess(log: PartitionLog, isCompacted: boolean): Promise<Pick<LossEntry, 'ranges' | 'salvage'> | null> {
+  async assess(
+    log: PartitionLog,
+    isCompacted: boolean,
+  ): Promise<Pick<AssessmentEvidence, 'ranges' | 'salvage'> | null> {
     const current = this.#logs.get(`${log.topic}-${log.partition}`)
     if (current?.log !== log) return null
     const expected = { ...expectedLogOf(current), ...(isCompacted && { cleanedOffset: Number.MAX_SAFE_INTEGER }) }

@@ -3,8 +3,10 @@ import { DiskError, forEachConcurrently } from '@ottla/base'
 import { dropIfNoSegment, type FoundPartition, knownEndOffset } from '../directory/dir-scan.ts'
 import type { LogDir } from '../directory/log-dir.ts'
 import { PartitionLog } from '../partition-log.ts'
-import { type FoundLogs, findLogs } from '../recovery/find-logs.ts'
-import type { OpenLogOptions, PossibleLoss } from '../types.ts'
+import { hasAction, recordLosses } from '../recovery/actions.ts'
+import { decideRecovery, type RecoveryAction } from '../recovery/decision.ts'
+import { describeMissingLog, type FoundLogs, findLogs } from '../recovery/find-logs.ts'
+import type { OpenLogOptions } from '../types.ts'
 import type { ManagerContext } from './context.ts'
 import type { LogDeleter } from './log-deleter.ts'
 
@@ -95,8 +97,9 @@ export class LogLoader {
       }
     })
     for (const found of missing) {
-      if (this.#isIrreplaceable(found)) await this.#loadOne(dir, found)
-      else this.#suspectMissing(dir, found)
+      const actions = this.#decideIfMissing(dir, found)
+      if (hasAction(actions, 'take-offline')) await this.#loadOne(dir, found)
+      else dir.losses.add(actions)
     }
     await dir.losses.save()
     await checkpoints.forgetRemoved(dir)
@@ -127,9 +130,11 @@ export class LogLoader {
 
   async #loadOne(dir: LogDir, found: FoundPartition): Promise<void> {
     const { options, logs } = this.#context
-    if (!this.#isIrreplaceable(found) && (await dropIfNoSegment(options.world, dir, found))) {
+    const ifMissing = this.#decideIfMissing(dir, found)
+    // A log without segments opens as corrupt, which keeps it offline.
+    if (!hasAction(ifMissing, 'take-offline') && (await dropIfNoSegment(options.world, dir, found))) {
       logs.names.delete(found.name)
-      this.#suspectMissing(dir, found)
+      dir.losses.add(ifMissing)
       return
     }
     const log = await this.openExisting(dir, found, dir.cleanShutdown !== null)
@@ -137,27 +142,10 @@ export class LogLoader {
     logs.add({ log, dir, loaded: found.offsets })
   }
 
-  /** If the files of such a log are missing, it opens as corrupt: an empty one would use its offsets again. */
-  #isIrreplaceable(found: FoundPartition): boolean {
-    const hadRecords = (found.offsets['recovery-point-offset-checkpoint'] ?? 0) > 0
-    return hadRecords && this.#context.options.assignmentOf?.(found)?.isSoleReplica === true
-  }
-
-  #suspectMissing(dir: LogDir, found: FoundPartition): void {
+  #decideIfMissing(dir: LogDir, found: FoundPartition): RecoveryAction[] {
     const assignment = this.#context.options.assignmentOf?.(found)
-    if (assignment == null) return
-    const from = found.offsets['log-start-offset-checkpoint'] ?? 0
-    const to = knownEndOffset(found.offsets)
-    // The first records of a log may be newer than the last checkpoint before a crash.
-    const isEndUnknown =
-      dir.hasCrashed && assignment.isSoleReplica && 'recovery-point-offset-checkpoint' in found.offsets
-    if (from >= to && !isEndUnknown) return
-    dir.losses.add({
-      partition: found.name,
-      status: 'suspected',
-      ranges: [{ from, to: isEndUnknown ? null : to }],
-      reason: `${dir.path}/${found.name} is missing`,
-    })
+    const replication = assignment?.isSoleReplica === true ? 'sole-replica' : 'replicated'
+    return decideRecovery(describeMissingLog(dir, found, assignment == null ? 'none' : replication))
   }
 
   async openExisting(dir: LogDir, found: FoundPartition, cleanShutdown: boolean): Promise<PartitionLog> {
@@ -167,17 +155,12 @@ export class LogLoader {
     const highWatermark = offsets['replication-offset-checkpoint']
     const logStartOffset = offsets['log-start-offset-checkpoint']
     const cleanedOffset = offsets['cleaner-offset-checkpoint']
-    const beforePossibleLoss = async ({ from, to, reason, mayBeTorn }: PossibleLoss): Promise<void> => {
-      dir.losses.add({ partition: name, status: 'suspected', ranges: [{ from, to }], reason })
-      await dir.losses.save()
-      if (mayBeTorn !== true) await dir.distrustPartitions([name])
-    }
     const log = await PartitionLog.open({
       ...resources.logOptions(dir, found),
       ...(options.isTiered?.(found.topic) === true && { isTiered: true }),
       ...this.#knownAtStartup(dir, found),
       cleanShutdown,
-      beforePossibleLoss,
+      recordLosses: (actions) => recordLosses(dir, actions),
       ...(recoveryPoint === undefined ? {} : { recoveryPoint }),
       ...(highWatermark === undefined ? {} : { highWatermark }),
       ...(logStartOffset === undefined ? {} : { logStartOffset }),

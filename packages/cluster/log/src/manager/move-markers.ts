@@ -17,6 +17,8 @@
  */
 import { assert, type Disk, DiskError } from '@ottla/base'
 import type { LogDir } from '../directory/log-dir.ts'
+import { logFindings, recordLosses } from '../recovery/actions.ts'
+import { decideRecovery } from '../recovery/decision.ts'
 import { DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, LOG_SUFFIX, STRAY_DIR_SUFFIX } from '../segment/format.ts'
 import type { LogWorld } from '../types.ts'
 
@@ -153,13 +155,11 @@ export class MoveMarkers {
     logger.log('info', 'completed an interrupted move between log directories', fields)
   }
 
-  /** The target was replaced or removed from `log.dirs`, possibly after it had accepted more records. */
+  /** The target was replaced or removed from `log.dirs`. */
   async #reinstate(marker: MoveEntry): Promise<void> {
-    const message = 'the target of an interrupted move is missing; using the original, which may lack recent records'
-    this.#world.logger.log('error', message, { log: marker.name, dir: marker.dir.path })
-    marker.dir.losses.add({ partition: marker.name, status: 'suspected', ranges: [], reason: message })
-    await marker.dir.losses.save()
-    await marker.dir.distrustPartitions([marker.name])
+    const actions = decideRecovery({ kind: 'missing-move-target', partition: marker.name })
+    logFindings(this.#world.logger, actions)
+    await recordLosses(marker.dir, actions)
     await this.remove(marker)
   }
 

@@ -4,7 +4,9 @@ import { type DirScan, type FoundPartition, knownEndOffset, scanDir } from '../d
 import type { LogDir } from '../directory/log-dir.ts'
 import type { LoadedOffsets } from '../manager/current-logs.ts'
 import type { LogWorld } from '../types.ts'
-import { findJournaled, recoverWal, type WalRecoveryResult } from '../wal/recovery.ts'
+import { findJournaled } from '../wal/inspect-wal.ts'
+import { recoverWal, type WalRecoveryResult } from '../wal/recovery.ts'
+import type { MissingLogEvidence } from './evidence.ts'
 import type { ExpectedLog } from './salvage.ts'
 
 const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint'
@@ -98,6 +100,24 @@ export function expectedByCheckpoints(offsets: LoadedOffsets): ExpectedLog {
   return {
     logStartOffset: offsets['log-start-offset-checkpoint'] ?? 0,
     endOffset: knownEndOffset(offsets),
+    cleanedOffset: offsets['cleaner-offset-checkpoint'] ?? 0,
+  }
+}
+
+export function describeMissingLog(
+  dir: LogDir,
+  { name, offsets }: FoundPartition,
+  assignment: MissingLogEvidence['assignment'],
+): MissingLogEvidence {
+  return {
+    kind: 'missing-log',
+    partition: name,
+    dir: `${dir.path}/${name}`,
+    hasCrashed: dir.hasCrashed,
+    assignment,
+    recoveryPoint: offsets[RECOVERY_POINT_FILE] ?? null,
+    highWatermark: offsets['replication-offset-checkpoint'] ?? 0,
+    logStartOffset: offsets['log-start-offset-checkpoint'] ?? 0,
     cleanedOffset: offsets['cleaner-offset-checkpoint'] ?? 0,
   }
 }

@@ -38,7 +38,7 @@ export async function findSegments(
   return { segments, damaged }
 }
 
-function seal(segment: Segment, nextOffset: number): void {
+export function seal(segment: Segment, nextOffset: number): void {
   segment.nextOffset = nextOffset
   segment.sealed = true
   segment.finished = true

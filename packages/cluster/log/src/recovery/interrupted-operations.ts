@@ -1,9 +1,10 @@
-/** Completes or rolls back compactions and deletions that a crash interrupted. */
+/** Completes or rolls back compactions and deletions that a crash interrupted, or that a copy caught halfway. */
 
 import { minOf } from '@ottla/base/arrays'
 import { lastOffsetOf } from '@ottla/protocol'
 import {
   CLEANED_SUFFIX,
+  DAMAGED_SUFFIX,
   DELETED_SUFFIX,
   INDEX_SUFFIX,
   LEADER_EPOCH_FILE,
@@ -12,13 +13,16 @@ import {
   offsetOfFileName,
   PARTITION_METADATA_FILE,
   SWAP_SUFFIX,
+  segmentFileName,
   TEMPORARY_SUFFIX,
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from '../segment/format.ts'
 import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
+import type { OpenLogOptions } from '../types.ts'
 import type { PartitionFiles } from './partition-files.ts'
+import { scanLastBatches } from './segment-ends.ts'
 
 /**
  * Compaction renames its finished output to `.swap`. From then on it replaces the segments that it covers. If a file
@@ -74,6 +78,33 @@ async function removeCovered(files: PartitionFiles, swap: string, base: number):
 export async function removeLeftovers(files: PartitionFiles): Promise<void> {
   for (const name of files.names) {
     if (name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || isOurTemporary(name)) await files.remove(name)
+  }
+}
+
+/**
+ * A copy that is made in two passes retains segments that compaction has since merged into an earlier one. They would
+ * hide its records. They are unlisted, and the merged segment is listed and ends exactly where a later one begins.
+ */
+export async function setAsideMergedSegments(
+  files: PartitionFiles,
+  { inventory = [], world }: OpenLogOptions,
+): Promise<void> {
+  const listed = new Set(inventory.filter(({ isRequired }) => isRequired).map(({ baseOffset }) => baseOffset))
+  const bases = files.offsetsOf(LOG_SUFFIX)
+  for (const [index, base] of bases.entries()) {
+    const next = bases[index + 1]
+    if (!listed.has(base) || next === undefined || next === bases.at(-1) || listed.has(next)) continue
+    const { fault, lastOffset } = await scanLastBatches(files, base)
+    const leftovers = bases.filter((other) => other > base && other <= lastOffset)
+    if (fault !== null || !bases.includes(lastOffset + 1) || leftovers.some((other) => listed.has(other))) continue
+    for (const leftover of leftovers) {
+      const name = segmentFileName(leftover, LOG_SUFFIX)
+      const keptAs = `${name}.${Math.round(world.clock.now())}${DAMAGED_SUFFIX}`
+      await files.rename(name, keptAs)
+      await files.removeSegment(leftover)
+      const message = 'set aside a leftover segment that compaction has replaced; the file can be deleted'
+      world.logger.log('warn', message, { file: files.path(keptAs) })
+    }
   }
 }
 

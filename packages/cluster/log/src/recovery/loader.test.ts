@@ -3,6 +3,8 @@ import { expect, it, vi } from 'vitest'
 import { segmentFileName } from '../segment/format.ts'
 import { batch, CLIENT, config, makeWorld, openLog } from '../testkit.test-support.ts'
 import type { OpenLogOptions } from '../types.ts'
+import { actionsOf } from './actions.ts'
+import type { RecoveryAction } from './decision.ts'
 import { loadLog } from './loader.ts'
 import { CorruptLogError } from './partition-files.ts'
 
@@ -37,9 +39,12 @@ it('refuses a log that ends before its recovery point, or has no segments', asyn
 it('reports a missing last segment by its index and by the high watermark', async () => {
   const { sim, load } = await closedLog()
   sim.deleteAtRest(segment(1))
-  const beforePossibleLoss = vi.fn()
-  await load({ highWatermark: 2, beforePossibleLoss })
-  expect(beforePossibleLoss.mock.calls).toMatchObject([[{ from: 1, to: null }], [{ from: 1, to: 2 }]])
+  const ranges: unknown[] = []
+  const recordLosses = async (actions: readonly RecoveryAction[]): Promise<void> => {
+    for (const { loss } of actionsOf(actions, 'declare-loss')) ranges.push(loss.ranges)
+  }
+  await load({ highWatermark: 2, recordLosses })
+  expect(ranges).toEqual([[{ from: 1, to: null }], [{ from: 1, to: 2 }]])
 })
 
 it('verifies flushed segments on request', async () => {

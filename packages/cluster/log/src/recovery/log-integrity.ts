@@ -4,7 +4,7 @@ import type { LogCore } from '../log-core.ts'
 import type { FileReads } from '../read/file-reads.ts'
 import { LOG_SUFFIX } from '../segment/format.ts'
 import type { LogConfig } from '../types.ts'
-import type { Anomaly } from './gaps.ts'
+import type { Anomaly } from './decision.ts'
 
 export class LogIntegrity {
   readonly #log: LogCore

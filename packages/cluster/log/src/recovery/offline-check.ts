@@ -1,7 +1,7 @@
 /** Checks the logs of a stopped node for missing records, without knowing the cluster metadata. */
-import { knownEndOffset } from '../directory/dir-scan.ts'
 import type { LogWorld } from '../types.ts'
-import { expectedByCheckpoints, type FoundLogs } from './find-logs.ts'
+import { decideRecovery } from './decision.ts'
+import { describeMissingLog, expectedByCheckpoints, type FoundLogs } from './find-logs.ts'
 import { assessDamage, lostRanges } from './salvage.ts'
 
 /**
@@ -21,22 +21,13 @@ export async function checkForLosses(world: LogWorld, { dir, partitions, missing
     const assessment = await assessDamage(world, path, expected)
     const ranges = lostRanges(assessment, dir.cleanShutdown === null)
     losses.remove(name, ({ status }) => status === 'suspected')
-    losses.add({
-      partition: name,
-      status: 'suspected',
-      ranges,
-      reason: `${path} is damaged or lacks records`,
-      salvage: assessment.plan,
-    })
+    const problem = `${path} is damaged or lacks records`
+    const { plan: salvage } = assessment
+    losses.add(decideRecovery({ kind: 'assessment', partition: name, problem, ranges, salvage, isBeyondRepair: false }))
   }
-  for (const { name, offsets } of missing) {
-    if (losses.of(name).some(({ status }) => status === 'accepted')) continue
-    // After a crash, records may be newer than the last checkpoint.
-    const to = dir.hasCrashed ? null : knownEndOffset(offsets)
-    if (to === 0) continue
-    const salvage = { ...expectedByCheckpoints(offsets), segments: [] }
-    const ranges = [{ from: salvage.logStartOffset, to }]
-    losses.add({ partition: name, status: 'suspected', ranges, reason: `${dir.path}/${name} is missing`, salvage })
+  for (const found of missing) {
+    if (losses.of(found.name).some(({ status }) => status === 'accepted')) continue
+    losses.add(decideRecovery(describeMissingLog(dir, found, 'unknown')))
   }
   await losses.save()
 }

@@ -1,7 +1,6 @@
 /** The files in a partition directory during recovery. */
 import { type Disk, readExisting } from '@ottla/base'
 import {
-  CORRUPT_SUFFIX,
   INDEX_SUFFIX,
   LOG_SUFFIX,
   offsetOfFileName,
@@ -108,15 +107,5 @@ export class PartitionFiles {
   async syncDirectory(): Promise<void> {
     if (this.#isChanged) await this.disk.syncDir(this.dir)
     this.#isChanged = false
-  }
-
-  /** Renames the damaged file to `.corrupt` and throws CorruptLogError. */
-  async setAside(baseOffset: number, position: number, fault: string): Promise<never> {
-    const path = this.path(segmentFileName(baseOffset, LOG_SUFFIX))
-    await this.disk.rename(path, path + CORRUPT_SUFFIX)
-    await this.disk.syncDir(this.dir)
-    throw new CorruptLogError(
-      `${path} is damaged at position ${position} (${fault}); it is kept as ${path}${CORRUPT_SUFFIX}`,
-    )
   }
 }

@@ -11,6 +11,7 @@ import {
   startLogManager,
   type TestWorld,
 } from '../testkit.test-support.ts'
+import { decideRecovery } from './decision.ts'
 import { findLogs } from './find-logs.ts'
 import { checkForLosses } from './offline-check.ts'
 import { salvageLog } from './salvage.ts'
@@ -240,7 +241,8 @@ describe('the check of a stopped node', () => {
   ] as const)('records %s in addition to an earlier loss', async ([, harm]) => {
     const { losses, check } = await checked([harm])
     losses.remove('t-0', () => true)
-    losses.add({ partition: 't-0', status: 'reported', ranges: [{ from: 1, to: 2 }], reason: 'an unclean election' })
+    const truncated = { from: 1, to: 2, wereCommitted: true, isMirror: false, copies: [] }
+    losses.add(decideRecovery({ kind: 'divergence', partition: 't-0', ...truncated }))
     await check()
     expect(losses.all()).toMatchObject([{ status: 'reported' }, { status: 'suspected' }])
   })

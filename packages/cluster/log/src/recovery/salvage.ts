@@ -33,10 +33,10 @@ import { copyBytes } from '../segment/segment-files.ts'
 import { decodeAborted } from '../segment/transaction-index.ts'
 import type { AbortedTransaction, LogWorld } from '../types.ts'
 import { EpochRecovery } from './epoch-recovery.ts'
-import { isGapIndexed } from './gaps.ts'
 import { findIntactRuns, type IntactRun } from './intact-runs.ts'
 import { removeOrphanedIndexes } from './interrupted-operations.ts'
 import { PartitionFiles } from './partition-files.ts'
+import { isGapIndexed } from './segment-ends.ts'
 import { readTopicId } from './topic-id.ts'
 
 const QUARANTINED_SUFFIX = LOG_SUFFIX + CORRUPT_SUFFIX

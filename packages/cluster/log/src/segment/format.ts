@@ -32,6 +32,8 @@ export const TXN_INDEX_ENTRY_SIZE = 34
 export const OFFSET_DIGITS = 20
 /** Relative offsets of the indexes are int32. */
 export const MAX_RELATIVE_OFFSET = 0x7fffffff
+/** The largest offset gap at the beginning of a new segment: half the range that its indexes can address. */
+export const MAX_LEADING_GAP: number = 2 ** 30
 
 /** `123` and `.log` -> `00000000000000000123.log`. */
 export function segmentFileName(offset: number, suffix: string): string {

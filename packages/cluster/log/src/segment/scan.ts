@@ -1,6 +1,4 @@
-/**
- * Reads the batches of a segment file in order, and decides whether bad bytes come from a torn write or from damage.
- */
+/** Reads the batches of a segment file in order, and describes the bad bytes that end a scan. */
 import type { DiskFile } from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,
@@ -142,51 +140,38 @@ function faultAt(
   return null
 }
 
-/** The bytes from `position` on, as many as `classifyFault` needs. */
+/** The bytes from `position` on, as many as `findLaterBatch` needs. */
 export async function readRest(file: ReadableFile, position: number, size: number): Promise<Buffer> {
   const rest = Buffer.allocUnsafe(Math.min(size - position, SEARCH_BYTES))
   return rest.subarray(0, await file.read(rest, position))
 }
 
-/**
- * Decides whether bad bytes are a torn write or damage. Use it only for bytes that may be unflushed: in the last
- * segment, after the recovery point. Everywhere else, a bad batch always means damage. `rest` begins at `position` in
- * the file, where a batch with an offset of at least `expectedOffset` should begin.
- *
- * | observation | result |
- * | --- | --- |
- * | the header or a sector is zeros, and no valid batch follows | torn: the bytes never reached the disk |
- * | the header or a sector is zeros, and a valid batch follows | hole: a lost sector, or writes that were reordered |
- * | otherwise, a valid batch with a later offset follows | corrupt |
- * | the CRC is valid, but magic, offset or epoch is impossible | corrupt: the header was changed |
- * | anything else: a short header, an incomplete batch, a wrong CRC or length | torn |
- */
-export function classifyFault(
-  fault: BatchFault,
-  rest: Buffer,
-  position: number,
-  expectedOffset: number,
-): 'torn' | 'hole' | 'corrupt' {
-  const hasLaterBatch = findLaterBatch(rest, expectedOffset) >= 0
-  if (fault === 'zero' || hasLostSector(rest, position)) return hasLaterBatch ? 'hole' : 'torn'
-  if (hasLaterBatch) return 'corrupt'
-  if (fault === 'offset' || fault === 'epoch') return 'corrupt'
-  if (fault === 'magic' || (fault === 'crc' && batchMagic(rest, 0) < 2)) {
-    const size = batchSizeInBytes(rest, 0)
-    // The CRC covers the bytes after the magic byte. If it is valid, this was not a torn write, but a changed header.
-    if (size <= rest.length && hasValidV2Crc(rest, size)) return 'corrupt'
-  }
-  return 'torn'
+export interface BadBytes {
+  readonly fault: BatchFault
+  /** True if the header or a sector of the batch contains only zeros, like one that was never written. */
+  readonly hasZeroedSector: boolean
+  /** True if a valid batch with a later offset follows. */
+  readonly hasLaterBatch: boolean
+  /** True if the CRC is valid, but the magic, the offset or the epoch, which it does not cover, is impossible. */
+  readonly hasAlteredHeader: boolean
+  /** True if the batch claims to be longer than the file, but its CRC is valid for the bytes that are there. */
+  readonly hasAlteredLength: boolean
 }
 
-/**
- * True if the bad bytes at the end of a log can only come from a write that did not finish. A complete batch with a
- * wrong checksum may also be an acknowledged one in which a bit has flipped. So may a batch whose length is wrong.
- */
-export function isSurelyTorn(fault: BatchFault, rest: Buffer, position: number): boolean {
-  if (fault === 'zero' || fault === 'short') return true
-  if (fault === 'cut') return rest.length < BATCH_HEADER_SIZE || !isCrcValid(rest, 0, rest.length)
-  return hasLostSector(rest, position)
+/** Describes the bytes from `position` to `size`, where a batch with an offset of at least `endOffset` should begin. */
+export async function examineBadBytes(
+  file: ReadableFile,
+  { fault, position, size, endOffset }: { fault: BatchFault; position: number; size: number; endOffset: number },
+): Promise<BadBytes> {
+  const rest = await readRest(file, position, size)
+  const hasBadMagic = fault === 'magic' || (fault === 'crc' && batchMagic(rest, 0) < 2)
+  return {
+    fault,
+    hasZeroedSector: fault === 'zero' || hasLostSector(rest, position),
+    hasLaterBatch: findLaterBatch(rest, endOffset) >= 0,
+    hasAlteredHeader: fault === 'offset' || fault === 'epoch' || (hasBadMagic && hasValidV2Crc(rest)),
+    hasAlteredLength: fault === 'cut' && rest.length >= BATCH_HEADER_SIZE && isCrcValid(rest, 0, rest.length),
+  }
 }
 
 /** The first batches of `bytes` that are valid. `bytes` has only complete batches of `segment`. */
@@ -201,8 +186,9 @@ export function validBatches(bytes: Buffer, segment: SegmentExtent): Omit<ScanEn
   return { end: bytes.length, fault: null, lastOffset }
 }
 
-function hasValidV2Crc(rest: Buffer, size: number): boolean {
-  if (size < BATCH_HEADER_SIZE) return false
+function hasValidV2Crc(rest: Buffer): boolean {
+  const size = batchSizeInBytes(rest, 0)
+  if (size < BATCH_HEADER_SIZE || size > rest.length) return false
   const copy = Buffer.from(rest.subarray(0, size))
   copy[16] = 2
   return isCrcValid(copy, 0, size)

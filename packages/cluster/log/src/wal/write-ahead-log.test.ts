@@ -339,7 +339,7 @@ describe('markers after a kill', () => {
     const world = { ...t, disk: t.sim.mount() }
     const dir = await t.clock.drive(LogDir.open({ path: '/logs', world }))
     const [found] = await t.clock.drive(findLogs(world, [dir], (_dir, error) => expect.unreachable(error.message)))
-    return found!.replay
+    return { ...found!.replay, problems: dir.losses.all().map(({ reason }) => reason) }
   }
 
   it('do not return after the replay if their removal was not flushed', async () => {

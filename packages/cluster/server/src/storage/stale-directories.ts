@@ -1,7 +1,7 @@
 /** Compares a node's directories with each other, to find one that was formatted again or restored from a copy. */
 import type { Disk } from '@ottla/base'
 import { type Broker, missingSoleReplicas } from '@ottla/broker'
-import type { LogDir, LogManager } from '@ottla/log'
+import { decideRecovery, type LogDir, type LogManager } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
 import { DirectoryGenerations } from './directory-generations.ts'
 import type { Storage } from './storage.ts'
@@ -28,23 +28,19 @@ export async function reportRestoredDirs(
   restoredDirs: readonly LogDir[],
 ): Promise<void> {
   for (const dir of logs.dirs.filter((dir) => dir.online && restoredDirs.includes(dir))) {
-    const reason = `${dir.path} is older than the other log directories, as if restored from a snapshot`
     for (const { name, partitions } of image.topics.topicsById.values()) {
       for (const [index, { replicas, directories }] of partitions) {
         if (replicas.length > 1 || directories[0] !== dir.directoryId) continue
         await logs.openLater(name, index)
-        const ranges = [{ from: logs.knownEndOffset(name, index), to: null }]
-        dir.losses.add({ partition: `${name}-${index}`, status: 'suspected', ranges, reason })
+        const [partition, endOffset] = [`${name}-${index}`, logs.knownEndOffset(name, index)]
+        dir.losses.add(decideRecovery({ kind: 'restored-directory', partition, dir: dir.path, endOffset }))
       }
     }
     await logs.losses.save([dir])
   }
 }
 
-/**
- * The checkpoints know no records of these partitions, so the broker may have stopped before it created their logs.
- * A loss is reported where something else speaks against that. `strays` were set aside during this startup.
- */
+/** The checkpoints know no records of these partitions. `strays` were set aside during this startup. */
 export async function reportMissingSoleReplicas(
   { id, logger, replicas: { logs } }: Broker,
   { topics, cluster }: MetadataImage,
@@ -57,18 +53,14 @@ export async function reportMissingSoleReplicas(
   logger.log('warn', message, { partitions })
   const { dirs, losses, flushMarkers } = logs
   if (!dirs.every(({ online }) => online)) return
-  const newDir = dirs.find(({ lacksRecoveryPoints }) => lacksRecoveryPoints)
-  const evidenceFor = (partition: string): string | null => {
-    if (newDir !== undefined) return `${newDir.path} is new or has lost its checkpoints`
-    if (cluster.broker(id) === undefined) return "so is the broker's registration"
-    if (!flushMarkers.hasCrashed && strays.includes(partition)) return 'that of a deleted topic was in its place'
-    return null
-  }
+  const facts = {
+    kind: 'unlisted-log',
+    hasCrashed: flushMarkers.hasCrashed,
+    dirWithoutCheckpoints: dirs.find(({ lacksRecoveryPoints }) => lacksRecoveryPoints)?.path ?? null,
+    isRegistered: cluster.broker(id) !== undefined,
+  } as const
   for (const partition of partitions) {
-    const evidence = evidenceFor(partition)
-    if (evidence === null) continue
-    const reason = `the log is missing, and ${evidence}`
-    dirs[0]!.losses.add({ partition, status: 'suspected', ranges: [{ from: 0, to: null }], reason })
+    dirs[0]!.losses.add(decideRecovery({ ...facts, partition, replacesStray: strays.includes(partition) }))
   }
   await losses.save()
 }
