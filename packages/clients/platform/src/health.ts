@@ -121,7 +121,7 @@ export function directoryProblems(directories: readonly LogDirectory[]): HealthP
 
 function* replicaProblems(directories: readonly LogDirectory[]): Generator<HealthProblem> {
   for (const { brokerId, replicas } of directories) {
-    for (const { topic, partition, damage, dataLosses = [], tieringProblem, compactionProblem } of replicas) {
+    for (const { topic, partition, damage, dataLosses = [], tieringProblem } of replicas) {
       const identity = { kind: 'partition', subject: `${topic}-${partition}` } as const
       for (const { ranges } of dataLosses) {
         const details = `on broker ${brokerId} has lost ${describeLostOffsets(ranges)}. Run \`ottla cluster accept-loss --dry-run\``
@@ -130,7 +130,6 @@ function* replicaProblems(directories: readonly LogDirectory[]): Generator<Healt
       if (damage !== undefined) {
         yield { ...identity, problem: 'damaged replica', details: `is damaged on broker ${brokerId}: ${damage}` }
       }
-      if (compactionProblem !== undefined) yield { ...identity, problem: 'tombstones kept', details: compactionProblem }
       if (tieringProblem !== undefined) {
         yield { ...identity, problem: 'tiered storage', details: `is failing on broker ${brokerId}: ${tieringProblem}` }
       }

@@ -7,7 +7,6 @@ import {
   ApiVersionsRequestType,
   BALANCER_TAG,
   type BalancerStatus,
-  COMPACTION_PROBLEM_TAG,
   DAMAGE_TAG,
   type DescribeClusterRequest,
   DescribeClusterRequestType,
@@ -120,8 +119,6 @@ export interface LogDirectory {
     readonly dataLosses?: readonly DataLoss[]
     /** Why remote segments cannot be uploaded, verified or read. Only Ottla's brokers report it. */
     readonly tieringProblem?: string
-    /** Why this leader cannot remove expired tombstones. Only Ottla's brokers report it. */
-    readonly compactionProblem?: string
   })[]
 }
 
@@ -433,13 +430,11 @@ function problemsIn(tags: readonly UnknownTag[] | null): Partial<LogDirectory['r
   const condition = decodeReplicaCondition(tags)
   const damage = textOf(DAMAGE_TAG)
   const tieringProblem = textOf(TIERING_PROBLEM_TAG)
-  const compactionProblem = textOf(COMPACTION_PROBLEM_TAG)
   const dataLosses = decodeDataLosses(tags)
   return {
     ...(condition !== null && condition !== 'healthy' && { condition }),
     ...(dataLosses.length > 0 && { dataLosses }),
     ...(damage !== undefined && { damage }),
     ...(tieringProblem !== undefined && { tieringProblem }),
-    ...(compactionProblem !== undefined && { compactionProblem }),
   }
 }
