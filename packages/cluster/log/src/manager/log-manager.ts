@@ -247,16 +247,26 @@ export class LogManager {
 
   /** Replaces a damaged log with an empty one, and resolves to the `-stray` path of its files. Throws DiskError. */
   async quarantine(log: PartitionLog, topicId: Uuid): Promise<string> {
+    const { strayPath, replacement } = await this.#replaceWithEmpty(log, topicId, '')
+    this.#quarantined.set(replacement, new QuarantinedLog(this.#options.world.disk, strayPath, topicId))
+    return strayPath
+  }
+
+  /** Like `quarantine`, for an intact log. Its files serve no repair, and count as a moved stray. */
+  async replaceOutdated(log: PartitionLog, topicId: Uuid): Promise<string> {
+    return (await this.#replaceWithEmpty(log, topicId, MOVED_LABEL)).strayPath
+  }
+
+  async #replaceWithEmpty(log: PartitionLog, topicId: Uuid, label: string) {
     const moving = this.#mover.cancel([log])
     if (moving !== null) await moving
     let strayPath = log.dir
     await this.#deleter.closeAndRename([log], {
       suffix: STRAY_DIR_SUFFIX,
+      labelOf: () => label,
       onRenamed: (_dir, path) => (strayPath = path),
     })
-    const replacement = await this.create(log.topic, log.partition, topicId)
-    this.#quarantined.set(replacement, new QuarantinedLog(this.#options.world.disk, strayPath, topicId))
-    return strayPath
+    return { strayPath, replacement: await this.create(log.topic, log.partition, topicId) }
   }
 
   /** The damaged log that `log` has replaced since startup, if any. */
