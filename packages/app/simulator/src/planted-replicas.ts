@@ -8,7 +8,7 @@ import { PartitionLog } from '@ottla/log'
 import { FlushMarkers } from '@ottla/log/simulation'
 import { DIRECTORY_UNASSIGNED } from '@ottla/metadata'
 import { StoredLog } from '@ottla/raft'
-import { replaceGetter, replaceMethod, wrapMethod } from './replace-method.ts'
+import { replaceMethod, wrapMethod } from './replace-method.ts'
 
 const ACKS_LEADER = 1
 const UNKNOWN_EPOCH = -1
@@ -160,5 +160,5 @@ export function plantSkipsLogComparisonBug(): () => void {
 }
 
 export function plantRemovesTombstonesEarlyBug(): () => void {
-  return replaceGetter(LeaderRole.prototype, 'minCleanedOffset', () => Number.MAX_SAFE_INTEGER)
+  return replaceMethod(Partition.prototype, 'purgeStateFor', () => null)
 }

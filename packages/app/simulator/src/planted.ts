@@ -300,7 +300,7 @@ export const PLANTED_BUGS: Readonly<Record<string, PlantedBug>> = {
   'last-values-removed': { swarm: COMPACTION_SWARM, patch: plantRemovesLastValuesBug },
   /** Compaction removes committed values because of newer ones whose transaction is open, and may be aborted. */
   'open-transactions-compacted': { swarm: COMPACTION_SWARM, patch: plantCompactsOpenTransactionsBug },
-  /** Replicas remove tombstones and markers that an absent replica lacks. */
+  /** A replica continues its log although the leader has removed tombstones and markers that it lacks. */
   'tombstones-removed-early': { swarm: LONG_ABSENCES_SWARM, patch: plantRemovesTombstonesEarlyBug },
   /** A consumer that the group has removed can still commit offsets. */
   'former-owners-accepted': { swarm: CONSUMERS_SWARM, misbehave: plantAcceptsFormerOwnersBug },

@@ -50,6 +50,8 @@ export class LogCore {
   readonly epochs: LeaderEpochs
   readonly tail: Tail
   readonly reader: LogReader
+  /** Only `writePurgeOffset` changes it. */
+  purgeOffset: number
   #options: OpenLogOptions
   #config: LogConfig
   #isTiered: boolean
@@ -96,6 +98,7 @@ export class LogCore {
       cleanedOffset: options.cleanedOffset ?? null,
     })
     this.epochs = loaded.epochs
+    this.purgeOffset = loaded.purgeOffset
     this.#lastSnapshotOffset = loaded.lastSnapshotOffset
     this.#producers = loaded.producers
     this.#producers.onHighWatermark(this.offsets.highWatermark)

@@ -8,6 +8,7 @@ import type { UnwrittenBudget } from './append/unwritten-budget.ts'
 import { type CleanableRange, findCleanable, firstDirtyOffsetOf } from './cleaner/cleanable.ts'
 import type { CompactionOptions, CompactionResult } from './cleaner/compaction.ts'
 import { LogCompactor } from './cleaner/log-compactor.ts'
+import { writePurgeOffset } from './cleaner/purge-offset.ts'
 import { type ListedSegment, listSegments } from './directory/segment-inventory.ts'
 import type { EpochEnd } from './leader-epochs.ts'
 import { LogCloser } from './log-closer.ts'
@@ -56,8 +57,8 @@ export class PartitionLog {
    */
   hasOtherReplica: () => boolean = () => false
   /**
-   * Compaction keeps tombstones and transaction markers from this offset on, even after `delete.retention.ms`, because
-   * another replica may still hold the records that they cancel.
+   * Called once for each compaction, which keeps tombstones and transaction markers from this offset on, even after
+   * `delete.retention.ms`.
    */
   tombstoneRemovalOffset: () => number = () => Infinity
   /** null if tiered storage is disabled or has not started yet. */
@@ -436,9 +437,19 @@ export class PartitionLog {
     return firstDirtyOffsetOf(this.#log)
   }
 
-  /** True if the last compaction has kept expired tombstones or markers because of `tombstoneRemovalOffset`. */
-  get keepsExpiredTombstones(): boolean {
-    return this.config.cleanupCompact && this.#compactor.keepsExpiredTombstones
+  /** See `purge-offset.ts`. It lies beyond the end of a log that is still being copied. */
+  get purgeOffset(): number {
+    return this.#log.purgeOffset
+  }
+
+  /** For a follower, whose source determines which tombstones it lacks. Throws DiskError. */
+  async setPurgeOffset(offset: number): Promise<void> {
+    await this.#writer.withBackgroundLease('maintenance', () => writePurgeOffset(this.#log, offset))
+  }
+
+  /** Tells the log's owner that the condition of its replica has changed. */
+  reportConditionChange(): void {
+    this.#log.options.onConditionChanged?.()
   }
 
   /** The part of the log that can be compacted now. null if there is none. Throws DiskError. */

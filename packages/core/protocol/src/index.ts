@@ -80,6 +80,7 @@ export {
   PARTITION_TRAFFIC_TAG,
   type PartitionTraffic,
 } from './partition-traffic.ts'
+export { decodePurgeState, encodePurgeState, type PurgeState } from './purge-state.ts'
 export * from './records/index.ts'
 export { decodeRecoveryReport, encodeRecoveryReport, type RecoveryReport } from './recovery-report.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'
@@ -90,7 +91,7 @@ export {
   type ReplicaCondition,
 } from './replica-condition.ts'
 export { decodeReplicaLogEnd, encodeReplicaLogEnd, type ReplicaLogEnd } from './replica-log-end.ts'
-export { COMPACTION_PROBLEM_TAG, DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
+export { DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
 export { requestsSafeShutdown, SAFE_SHUTDOWN_FIELD } from './safe-shutdown.ts'
 export { HIDDEN_TOPICS_TAG, SECURITY_CONTEXT_TAG } from './security-context.ts'
 export {

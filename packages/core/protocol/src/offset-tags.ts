@@ -12,11 +12,6 @@ export const INTACT_REPLICA_TAG = 20_319
 export const FULLY_REPLICATED_OFFSET_TAG = 20_340
 /** In a Vote response that grants the vote. */
 export const LOG_END_OFFSET_TAG = 20_341
-/**
- * In a follower's Fetch request for a compacted partition: the offset up to which the follower has compacted its log.
- * In the response: the minimum of that offset over all replicas.
- */
-export const CLEANED_OFFSET_TAG = 20_342
 /** In a directory of a DescribeLogDirs response: the size of its `-stray` directories, unless it has none. */
 export const STRAY_BYTES_TAG = 20_321
 

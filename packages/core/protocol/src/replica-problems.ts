@@ -4,4 +4,3 @@
  */
 export const DAMAGE_TAG = 20_311
 export const TIERING_PROBLEM_TAG = 20_312
-export const COMPACTION_PROBLEM_TAG = 20_317

@@ -32,8 +32,6 @@ export interface FetchTarget {
   readonly lastFetchedEpoch: number
   readonly logStartOffset: number
   readonly maxBytes: number
-  /** Sent only by Ottla's followers of a compacted partition. See `CLEANED_OFFSET_TAG`. */
-  readonly cleanedOffset?: number | undefined
 }
 
 export interface FetchLimits {

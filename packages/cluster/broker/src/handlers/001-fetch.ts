@@ -20,7 +20,6 @@
 import { ZERO_UUID } from '@ottla/base'
 import { isAllowedOnCluster, maxPartitionElements, whileConnected } from '@ottla/dispatch'
 import {
-  CLEANED_OFFSET_TAG,
   createFetchResponse,
   createFetchResponseAbortedTransaction,
   createFetchResponseEpochEndOffset,
@@ -28,10 +27,9 @@ import {
   createFetchResponseLeaderIdAndEpoch,
   createFetchResponseNodeEndpoint,
   createFetchResponsePartitionData,
-  decodeOffsetTag,
   EMPTY_BYTES,
   ErrorCode,
-  encodeOffsetTag,
+  encodePurgeState,
   type FetchRequest,
   FetchRequestType,
   type FetchResponse,
@@ -59,6 +57,7 @@ import type { Partition } from '../replication/partition.ts'
 import { countsAsFailure } from '../telemetry/topic-metrics.ts'
 
 const FOLLOWER_READS_SINCE = 11
+const TAGGED_FIELDS_SINCE = 12
 const TOPIC_IDS_SINCE = 13
 const REPLICA_STATE_SINCE = 15
 const CURRENT_LEADER_SINCE = 16
@@ -213,7 +212,6 @@ function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTa
         lastFetchedEpoch: partition.lastFetchedEpoch,
         logStartOffset: partition.logStartOffset,
         maxBytes: partition.partitionMaxBytes,
-        cleanedOffset: decodeOffsetTag(partition.unknownTags, CLEANED_OFFSET_TAG) ?? undefined,
       }
     }
   }
@@ -310,10 +308,6 @@ class FetchOperation implements FetchWork<FetchResponse> {
     const followerId = this.#replicaId
     const { replicaId, replicaEpoch } = this.#request.replicaState
     leader.updateFollowerLogStart(followerId, logStartOffset)
-    if (outcome.partition!.log!.config.cleanupCompact) {
-      // Apache Kafka does not report its cleaner's progress, but has the tombstones below its fetch offset.
-      leader.updateFollowerCleanedOffset(followerId, target.cleanedOffset ?? fetchOffset)
-    }
     leader.followerFetched(followerId, fetchOffset, replicaId === followerId ? replicaEpoch : -1)
     if (!leader.isFollowerIdle(followerId, fetchOffset)) return
     const { clock } = this.#call.broker
@@ -375,6 +369,7 @@ class FetchOperation implements FetchWork<FetchResponse> {
       if (partition === null || records === null) continue
       const { baseOffset: from, nextOffset: to, sizeInBytes: bytes } = records
       if (this.#replicaId >= 0) {
+        this.#addPurgeState(target, partition, data)
         broker.replicationQuota.copied(partition, this.#replicaId, bytes)
         broker.topicMetrics.markReplicated('out', partition.registration, this.#replicaId, bytes)
       } else if (bytes > 0) {
@@ -385,6 +380,13 @@ class FetchOperation implements FetchWork<FetchResponse> {
     response.nodeEndpoints = [...nodes].map(([nodeId, node]) => createFetchResponseNodeEndpoint({ nodeId, ...node }))
     this.#call.onSent(() => read.release())
     return response
+  }
+
+  /** Taken after the read, so that it covers every tombstone that the records lack. */
+  #addPurgeState({ fetchOffset }: FetchTarget, partition: Partition, data: FetchResponsePartitionData): void {
+    if (this.#call.apiVersion < TAGGED_FIELDS_SINCE) return
+    const state = partition.purgeStateFor(this.#replicaId, fetchOffset)
+    if (state !== null) data.unknownTags = [encodePurgeState(state)]
   }
 
   #addCurrentLeader(target: FetchTarget, data: FetchResponsePartitionData, nodes: Map<number, NodeEndpoint>): void {
@@ -446,7 +448,5 @@ function partitionData(target: FetchTarget, outcome: PartitionOutcome): FetchRes
   data.records = outcome.records?.chunks ?? EMPTY_BYTES
   if (outcome.preferredReplica !== null) data.preferredReadReplica = outcome.preferredReplica
   if (outcome.diverging !== null) data.divergingEpoch = createFetchResponseEpochEndOffset(outcome.diverging)
-  const leader = target.cleanedOffset === undefined ? null : (outcome.partition?.leaderRole ?? null)
-  if (leader !== null) data.unknownTags = [encodeOffsetTag(CLEANED_OFFSET_TAG, leader.minCleanedOffset)]
   return data
 }

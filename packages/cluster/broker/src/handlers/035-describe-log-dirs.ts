@@ -7,8 +7,8 @@
  * - The lag of a replica is the distance from its end to the high watermark. A leader has lag 0.
  * - A partition that moves to another directory is there too, as a future replica. Its lag is the number of records
  *   that the copy still needs.
- * - v2: tagged fields of Ottla's own name a replica's condition, its damage, its data losses, and what delays its
- *   compaction or its tiered storage.
+ * - v2: tagged fields of Ottla's own name a replica's condition, its damage, its data losses, and its tiered
+ *   storage failures.
  *   Another one reports the speed of a directory: always to other brokers, and to clients if it is slow.
  *   A directory with strays also reports their size.
  *   A request with `PARTITION_TRAFFIC_TAG` also gets the client traffic of each replica.
@@ -21,7 +21,6 @@ import { isAllowedOnCluster } from '@ottla/dispatch'
 import type { LogDir, PartitionLog } from '@ottla/log'
 import { CORDONED_DIRECTORIES_SINCE } from '@ottla/metadata'
 import {
-  COMPACTION_PROBLEM_TAG,
   createDescribeLogDirsResponse,
   createDescribeLogDirsResponseDescribeLogDirsPartition,
   createDescribeLogDirsResponseDescribeLogDirsResult,
@@ -171,7 +170,7 @@ async function topicsByDir(
     const [log, dir] = [logs.get(topic, partition), logs.dirOf(topic, partition)]
     if (log === null || dir === null) return
     const replica = log.topicId === null ? undefined : replicas.get(log.topicId, partition)
-    const tags = problemTags(log, dataLosses.reported(`${topic}-${partition}`), replica?.compactionProblem ?? null)
+    const tags = problemTags(log, dataLosses.reported(`${topic}-${partition}`))
     const condition = replica === undefined ? 'healthy' : conditionOf(broker, replica)
     if (condition !== 'healthy') tags.push(encodeReplicaCondition(condition))
     add(dir, topic, describePartition(log, version >= FIRST_FLEXIBLE_VERSION && tags.length > 0 ? tags : null))
@@ -195,13 +194,11 @@ function describePartition(log: PartitionLog, unknownTags: UnknownTag[] | null):
 function problemTags(
   { damage, remote, straySegmentsProblem }: PartitionLog,
   losses: readonly DataLoss[],
-  compactionProblem: string | null,
 ): UnknownTag[] {
   const tags: UnknownTag[] = []
   if (damage !== null) tags.push({ tag: DAMAGE_TAG, data: Buffer.from(damage) })
   const tieringProblem = remote?.problem ?? straySegmentsProblem
   if (tieringProblem !== null) tags.push({ tag: TIERING_PROBLEM_TAG, data: Buffer.from(tieringProblem) })
-  if (compactionProblem !== null) tags.push({ tag: COMPACTION_PROBLEM_TAG, data: Buffer.from(compactionProblem) })
   if (losses.length > 0) tags.push(encodeDataLosses(losses))
   return tags
 }

@@ -229,7 +229,7 @@ export class DirectoryAssignments implements MetadataPublisher {
       directories: metadata.image.cluster.broker(id)?.directories ?? [],
       minInsyncReplicas: metadata.topicConfig(topic).minInsyncReplicas,
       isElrEnabled: metadata.image.features.isElrEnabled,
-      logState: logStateOf(log),
+      logState: replica.isOutdated ? 'outdated' : logStateOf(log),
       isNew: log.endOffset === 0,
       wasMissing: this.#missingAtStartup.size > 0 && this.#missingAtStartup.has(replica.name),
     }

@@ -4,11 +4,9 @@
  */
 import type { Uuid } from '@ottla/base'
 import {
-  CLEANED_OFFSET_TAG,
   createFetchRequestFetchPartition,
   createFetchRequestFetchTopic,
   createFetchRequestForgottenTopic,
-  encodeOffsetTag,
   type FetchRequest,
 } from '@ottla/protocol'
 import { INITIAL_EPOCH, nextEpoch } from '../fetch/session.ts'
@@ -24,8 +22,6 @@ export interface PartitionFetchState {
   readonly logStartOffset: number
   /** True if the replica has no room for records. A leader may send one batch anyway. */
   readonly isFull?: boolean
-  /** Only for a compacted partition. See `CLEANED_OFFSET_TAG`. */
-  readonly cleanedOffset?: number | undefined
 }
 
 type SessionFields = Pick<FetchRequest, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>
@@ -85,10 +81,6 @@ export class FollowerFetchSession<P extends PartitionFetchState> {
               lastFetchedEpoch: partition.lastFetchedEpoch,
               logStartOffset: partition.logStartOffset,
               partitionMaxBytes: partition.isFull === true ? 0 : this.#partitionMaxBytes,
-              unknownTags:
-                partition.cleanedOffset === undefined
-                  ? null
-                  : [encodeOffsetTag(CLEANED_OFFSET_TAG, partition.cleanedOffset)],
             }),
           ),
         }),
@@ -121,7 +113,6 @@ function isSame(known: PartitionFetchState | undefined, state: PartitionFetchSta
     known.currentLeaderEpoch === state.currentLeaderEpoch &&
     known.lastFetchedEpoch === state.lastFetchedEpoch &&
     known.logStartOffset === state.logStartOffset &&
-    known.isFull === state.isFull &&
-    known.cleanedOffset === state.cleanedOffset
+    known.isFull === state.isFull
   )
 }

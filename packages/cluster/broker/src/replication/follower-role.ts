@@ -4,8 +4,9 @@
  */
 import { assert } from '@ottla/base'
 import type { PartitionLog, RemoteHistory } from '@ottla/log'
-import { batchBaseOffset, batchLeaderEpoch, batchMagic, ErrorCode, nextBatch } from '@ottla/protocol'
+import { batchBaseOffset, batchLeaderEpoch, batchMagic, ErrorCode, nextBatch, type PurgeState } from '@ottla/protocol'
 import { isServing } from './leader-role.ts'
+import { decideOnPurge, type PurgeDecision } from './purged-tombstones.ts'
 
 /** The offset range that a truncation removed, and the path of its saved copy. */
 export interface SavedRecords {
@@ -19,13 +20,15 @@ export interface SavedRecords {
   readonly path: string | null
 }
 
+const NOTHING_PURGED: PurgeState = { purgeOffset: 0, cleanedOffset: 0, missedCompactions: 0 }
+
 export class FollowerRole {
-  /** `LeaderRole.minCleanedOffset`, as of the last response. 0 if the leader is Apache Kafka, which omits it. */
-  minCleanedOffset = 0
   readonly #log: PartitionLog
   readonly #onOffsetsChanged: () => void
   /** The leader epoch in which a response was last discarded because it had batches of a later one. */
   #refetchedEpoch = -1
+  /** The last leader whose purge offset this log has agreed with. */
+  #source = { leaderEpoch: -1, missedCompactions: 0 }
   #ended = false
   #leaderHighWatermark = 0
   /** After an unclean election, this replica may have committed records above its own high watermark. */
@@ -65,6 +68,24 @@ export class FollowerRole {
 
   get ended(): boolean {
     return this.#ended
+  }
+
+  /** Call this before records are appended. `leader` is null if it has compacted nothing beyond this log's end. */
+  checkPurge(leader: PurgeState | null, leaderEpoch: number): PurgeDecision {
+    const { endOffset, purgeOffset, localStartOffset, oldestOpenTransaction } = this.#log
+    const state = leader ?? NOTHING_PURGED
+    const isInterrupted =
+      leaderEpoch !== this.#source.leaderEpoch || state.missedCompactions !== this.#source.missedCompactions
+    const isEmpty = endOffset <= localStartOffset
+    const hasOpenTransaction = oldestOpenTransaction !== null
+    return decideOnPurge({ endOffset, purgeOffset, isEmpty, hasOpenTransaction, isInterrupted }, state)
+  }
+
+  /** Completes the decision `refetch`. Throws DiskError. */
+  async adoptPurgeOffset(offset: number, leader: PurgeState | null, leaderEpoch: number): Promise<void> {
+    if (this.#ended) return
+    if (offset !== this.#log.purgeOffset) await this.#trackTruncation(() => this.#log.setPurgeOffset(offset))
+    this.#source = { leaderEpoch, missedCompactions: (leader ?? NOTHING_PURGED).missedCompactions }
   }
 
   /**

@@ -145,16 +145,12 @@ describe('below min.insync.replicas, with followers on full disks', () => {
   })
 })
 
-it('names a replica that delays the removal of tombstones only after it has been out of sync for long', async () => {
-  const { clock, log, role } = await setUp([1, 2, 3])
-  vi.spyOn(log, 'keepsExpiredTombstones', 'get').mockReturnValue(true)
-  vi.spyOn(log, 'firstDirtyOffset', 'get').mockReturnValue(2)
-  await clock.runFor(2 * log.config.deleteRetentionMs)
-  role.update(registration({ replicas, isr: [1, 2], partitionEpoch: 1 }))
+it('keeps tombstones for a follower until it has been silent for delete.retention.ms', async () => {
+  const { clock, log, role } = await setUp()
+  role.followerFetched(3, 1)
   await clock.runFor(log.config.deleteRetentionMs)
-  expect(role.replicasDelayingTombstoneRemoval).toEqual([])
+  role.followerFetched(2, 2)
+  expect([role.beginCompaction(), role.missedCompactions(3)]).toEqual([1, 0])
   await clock.runFor(1)
-  expect(role.replicasDelayingTombstoneRemoval).toEqual([3])
-  role.updateFollowerCleanedOffset(3, 2)
-  expect(role.replicasDelayingTombstoneRemoval).toEqual([])
+  expect([role.beginCompaction(), role.missedCompactions(3), role.missedCompactions(2)]).toEqual([2, 1, 0])
 })

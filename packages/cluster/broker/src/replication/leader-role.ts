@@ -10,7 +10,7 @@
 
 import { minOf } from '@ottla/base/arrays'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
-import type { PartitionRegistration } from '@ottla/metadata'
+import { DIRECTORY_LOST, directoryOf, type PartitionRegistration } from '@ottla/metadata'
 import { ErrorCode, nextBatch, type RecordSummary, setLeaderEpoch } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
 import { DeferredQueue } from '@ottla/state-machine'
@@ -46,9 +46,7 @@ export class LeaderRole {
   #awaitedEnd = 0
   /** Each follower's log start offset, from its last fetch. */
   readonly #followerLogStarts = new Map<number, number>()
-  readonly #followerCleanedOffsets = new Map<number, number>()
-  /** When each replica outside the ISR left it, or when this role began. */
-  #outOfSyncSinceMs = new Map<number, number>()
+  readonly #missedCompactions = new Map<number, number>()
   readonly #unsubscribe: readonly (() => void)[]
   #ended = false
 
@@ -58,7 +56,6 @@ export class LeaderRole {
     this.#registration = registration
     this.isr = new InSyncReplicas(options.brokerId, options.rules, registration)
     this.#beginEpoch()
-    this.#trackOutOfSyncReplicas()
     this.#unsubscribe = [
       this.#log.onStored(() => this.#advance()),
       this.#log.onWritten(() => {
@@ -85,7 +82,6 @@ export class LeaderRole {
     this.#registration = registration
     this.isr.update(registration)
     if (isNewEpoch) this.#beginEpoch()
-    this.#trackOutOfSyncReplicas()
     this.#advance()
   }
 
@@ -146,25 +142,28 @@ export class LeaderRole {
     return Math.min(this.#log.logStartOffset, minOf(others.map((id) => this.#followerLogStarts.get(id) ?? -1)))
   }
 
-  updateFollowerCleanedOffset(brokerId: number, cleanedOffset: number): void {
-    this.#followerCleanedOffsets.set(brokerId, cleanedOffset)
+  /**
+   * Returns the offset from which a compaction must keep tombstones, so that a follower which is copying the log can
+   * finish. It does not wait for one that has been silent for `delete.retention.ms`, or cannot store records.
+   */
+  beginCompaction(): number {
+    const { brokerId, rules } = this.#options
+    const maxSilenceMs = Math.max(this.#log.config.deleteRetentionMs, rules.lagTimeMaxMs)
+    let offset = Infinity
+    for (const id of this.#registration.replicas) {
+      if (id === brokerId) continue
+      if (this.isr.msSinceFetch(id) <= maxSilenceMs && directoryOf(this.#registration, id) !== DIRECTORY_LOST) {
+        offset = Math.min(offset, this.isr.followerEndOffset(id))
+      } else {
+        this.#missedCompactions.set(id, this.missedCompactions(id) + 1)
+      }
+    }
+    return offset
   }
 
-  /** The offset up to which all replicas are compacted, including offline ones. 0 until each has reported its own. */
-  get minCleanedOffset(): number {
-    const others = this.#registration.replicas.filter((id) => id !== this.#options.brokerId)
-    return Math.min(this.#log.firstDirtyOffset, minOf(others.map((id) => this.#followerCleanedOffsets.get(id) ?? 0)))
-  }
-
-  /** The replicas for which expired tombstones are kept, and that have been out of sync for `delete.retention.ms`. */
-  get replicasDelayingTombstoneRemoval(): number[] {
-    if (!this.#log.keepsExpiredTombstones) return []
-    const { firstDirtyOffset, config } = this.#log
-    const nowMs = this.#options.rules.now()
-    return [...this.#outOfSyncSinceMs]
-      .filter(([, sinceMs]) => nowMs - sinceMs > config.deleteRetentionMs)
-      .map(([id]) => id)
-      .filter((id) => (this.#followerCleanedOffsets.get(id) ?? 0) < firstDirtyOffset)
+  /** See `PurgeState`. */
+  missedCompactions(followerId: number): number {
+    return this.#missedCompactions.get(followerId) ?? 0
   }
 
   /** Proposes removing lagging followers from the ISR, and returns their ids. */
@@ -261,16 +260,8 @@ export class LeaderRole {
     return Math.min(this.#options.minInsyncReplicas(), this.#registration.replicas.length)
   }
 
-  #trackOutOfSyncReplicas(): void {
-    const { replicas, isr, addingReplicas } = this.#registration
-    const outOfSync = replicas.filter((id) => !isr.includes(id) && !addingReplicas.includes(id))
-    const nowMs = this.#options.rules.now()
-    this.#outOfSyncSinceMs = new Map(outOfSync.map((id) => [id, this.#outOfSyncSinceMs.get(id) ?? nowMs]))
-  }
-
   #beginEpoch(): void {
     this.#followerLogStarts.clear()
-    this.#followerCleanedOffsets.clear()
     const { leaderEpoch } = this.#registration
     this.#epochStartOffset = this.#log.endOffset
     if (this.#log.latestEpoch < leaderEpoch) this.#log.assignLeaderEpoch(leaderEpoch)

@@ -13,7 +13,7 @@
 import { assert, type Uuid } from '@ottla/base'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
 import { LEADER_RECOVERING, type PartitionRegistration } from '@ottla/metadata'
-import { batchProducerId, ErrorCode, type RecordSummary } from '@ottla/protocol'
+import { batchProducerId, ErrorCode, type PurgeState, type RecordSummary } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
 import type { TopicMirror } from '../config/topic-mirror.ts'
 import { TrafficMeter } from '../telemetry/traffic-meter.ts'
@@ -80,6 +80,7 @@ export class Partition {
   readonly #options: PartitionOptions
   #hasFollowed = false
   #repairDeadlineMs: number | null = null
+  #outdatedInEpoch: number | null = null
   #registration: PartitionRegistration
   #leader: LeaderRole | null = null
   #follower: FollowerRole | null = null
@@ -94,7 +95,8 @@ export class Partition {
     this.#registration = registration
     if (log === null) return
     log.hasOtherReplica = () => this.#expectsRepair()
-    log.tombstoneRemovalOffset = () => (this.#leader ?? this.#follower)?.minCleanedOffset ?? 0
+    // A tombstone that was copied with its delete horizon may precede the removal of the values that it cancels.
+    log.tombstoneRemovalOffset = () => Math.min(log.firstDirtyOffset, this.#leader?.beginCompaction() ?? Infinity)
     this.#reportChangesOf(log)
   }
 
@@ -162,13 +164,29 @@ export class Partition {
     return this.isLeader && this.#registration.isr.length < this.#registration.replicas.length
   }
 
-  /** Why this leader cannot remove expired tombstones, with the remedy. null unless that has lasted for long. */
-  get compactionProblem(): string | null {
-    const ids = this.#leader?.replicasDelayingTombstoneRemoval ?? []
-    if (ids.length === 0) return null
-    const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
-    const remedy = 'Bring the replica back in sync, or reassign the partition without it'
-    return `keeps expired tombstones for ${brokers}. ${remedy}`
+  /** null if the follower is beyond the compacted part of the log. A leader may have resigned since its read. */
+  purgeStateFor(followerId: number, fetchOffset: number): PurgeState | null {
+    const { firstDirtyOffset, purgeOffset: stored } = this.log!
+    if (fetchOffset >= Math.max(firstDirtyOffset, stored)) return null
+    // After an unclean election of a partial copy, the offsets beyond its end belong to new records.
+    const ownEnd = Math.max(firstDirtyOffset, this.#leader?.epochStartOffset ?? Infinity)
+    const purgeOffset = Math.min(stored, ownEnd)
+    const missedCompactions = this.#leader?.missedCompactions(followerId) ?? -1
+    return { purgeOffset, cleanedOffset: Math.max(firstDirtyOffset, purgeOffset), missedCompactions }
+  }
+
+  /** The current leader has removed tombstones that this follower needs. The next leader decides anew. */
+  markOutdated(): void {
+    this.#outdatedInEpoch = this.leaderEpoch
+    this.log!.reportConditionChange()
+  }
+
+  /**
+   * True if the log must be replaced. It then lacks committed records, so a member of the ISR has stale metadata, and
+   * waits for its removal.
+   */
+  get isOutdated(): boolean {
+    return this.#outdatedInEpoch === this.leaderEpoch && !this.#registration.isr.includes(this.#options.brokerId)
   }
 
   becomeLeader(registration: PartitionRegistration): void {

@@ -20,7 +20,7 @@ export function conditionOf({ id, replicas, slowDisks }: Dependencies, replica: 
   if (log.damage !== null) return 'damaged'
   if (log.state === 'full') return 'full'
   const directory = directoryOf(registration, id)
-  if (directory === DIRECTORY_INCOMPLETE) return 'rebuilding'
+  if (directory === DIRECTORY_INCOMPLETE || replica.isOutdated) return 'rebuilding'
   if (directory === DIRECTORY_UNVERIFIED) return 'unverified'
   if (slowDisks.speedOf(dir.path).isSlow) return 'slow'
   return registration.isr.includes(id) ? 'healthy' : 'lagging'

@@ -22,13 +22,12 @@ import { type BrokerConfig, DIRECTORY_INCOMPLETE, directoryOf } from '@ottla/met
 import { type Authenticate, Channel } from '@ottla/net'
 import {
   batchBaseOffset,
-  CLEANED_OFFSET_TAG,
   createFetchRequest,
   createFetchRequestReplicaState,
   createListOffsetsRequest,
   createListOffsetsRequestListOffsetsPartition,
   createListOffsetsRequestListOffsetsTopic,
-  decodeOffsetTag,
+  decodePurgeState,
   EMPTY_BYTES,
   ErrorCode,
   errorInfo,
@@ -210,7 +209,7 @@ export class ReplicaFetcher {
     const { quota, brokerId, brokerEpoch, metadata } = this.#options
     const { partition, notBeforeMs } = followed
     const { log, followerRole: role } = partition
-    if (log === null || role === null || role.isTruncating) return null
+    if (log === null || role === null || role.isTruncating || partition.isOutdated) return null
     const broker = metadata.image.cluster.broker(brokerId)
     const directory = directoryOf(partition.registration, brokerId)
     const isDemoted = this.#options.isDemoted(partition)
@@ -226,7 +225,6 @@ export class ReplicaFetcher {
       lastFetchedEpoch: log.latestEpoch,
       logStartOffset: log.logStartOffset,
       isFull: log.state === 'full',
-      cleanedOffset: log.config.cleanupCompact ? log.firstDirtyOffset : undefined,
     }
   }
 
@@ -328,10 +326,19 @@ export class ReplicaFetcher {
       await role.startAt(batchBaseOffset(bytes, 0))
       if (this.#isStale(requested)) return ErrorCode.FENCED_LEADER_EPOCH
     }
+    const leader = decodePurgeState(unknownTags)
+    const decision = bytes.length === 0 ? null : role.checkPurge(leader, currentLeaderEpoch)
+    if (decision?.kind === 'rebuild') {
+      partition.markOutdated()
+      return ErrorCode.OFFSET_OUT_OF_RANGE
+    }
+    if (decision?.kind === 'refetch') {
+      await role.adoptPurgeOffset(decision.purgeOffset, leader, currentLeaderEpoch)
+      return ErrorCode.NONE
+    }
     const appendError = role.append(bytes, currentLeaderEpoch, highWatermark)
     if (appendError !== ErrorCode.NONE) return appendError
     catchUp.record(clock.monotonic(), partition.log!.endOffset, highWatermark)
-    role.minCleanedOffset = decodeOffsetTag(unknownTags, CLEANED_OFFSET_TAG) ?? 0
     await role.stored()
     await role.followLogStart(logStartOffset)
     return ErrorCode.NONE
@@ -410,6 +417,8 @@ export class ReplicaFetcher {
         if (errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name)
         await role.stored()
       }
+      // These batches may be less compacted than the leader's.
+      if (log.endOffset > fetchOffset && log.purgeOffset > log.endOffset) await log.setPurgeOffset(log.endOffset)
       followed.notBeforeMs = 0
       if (log.endOffset === fetchOffset) return
       const fields = { partition: partition.name, from: fetchOffset, to: log.endOffset, source: quarantined.path }

@@ -5,7 +5,7 @@
  *
  * | report | meaning | it ends when |
  * | --- | --- | --- |
- * | `incomplete` | the replica has lost its records, and copies them again | the leader has added it to the ISR |
+ * | `incomplete` | the replica has lost records or is outdated, and is copied again | the leader has added it to the ISR |
  * | `lost` | the replica is damaged, or its disk is full | it is copied again, or the disk has space |
  * | `online` | the real directory | |
  */
@@ -30,8 +30,11 @@ export interface LocalReplica {
   readonly minInsyncReplicas: number
   /** The cluster has eligible leader replicas (KIP-966). Without them, the last member of an ISR can never leave it. */
   readonly isElrEnabled: boolean
-  /** `unreadable`: the log could not be opened. `damaged`: it has a bad batch, and the rest works. */
-  readonly logState: 'good' | 'full' | 'damaged' | 'unreadable'
+  /**
+   * `unreadable`: the log could not be opened. `damaged`: it has a bad batch, and the rest works. `outdated`: see
+   * `Partition.isOutdated`.
+   */
+  readonly logState: 'good' | 'full' | 'outdated' | 'damaged' | 'unreadable'
   /** True if the log has never held a record. */
   readonly isNew: boolean
   /** The log should have existed at startup, and did not. */
@@ -42,7 +45,7 @@ export function healthOf(replica: LocalReplica): ReplicaHealth {
   const { brokerId, registration, logState } = replica
   // Nothing could replace the only replica.
   if (registration.replicas.length === 1) return 'online'
-  if (isIncomplete(replica)) return 'incomplete'
+  if (logState === 'outdated' || isIncomplete(replica)) return 'incomplete'
   if (logState === 'good') return 'online'
   if (logState === 'unreadable') return 'lost'
   if (registration.leader === LEADER_NONE) return isLastResortLeader(replica) ? 'online' : 'lost'

@@ -62,8 +62,6 @@ export class ReplicaManager {
   readonly #metrics: ReplicaMetrics
   readonly #summarizer: LogSummarizer
   readonly #byTopicId = new Map<Uuid, Map<number, Partition>>()
-  /** The partitions whose `compactionProblem` has been logged. */
-  readonly #delayedCompactions = new WeakSet<Partition>()
   /** The periodic check for lagging followers. null until this broker leads a replicated partition. */
   #lagCheck: Timer | null = null
   /** Ends with the last deletion, and never rejects. No log may be opened or replaced before: it could share a name. */
@@ -138,12 +136,14 @@ export class ReplicaManager {
   }
 
   /**
-   * Quarantines a follower's log and replicates into a new one. Resolves to the path of the old files, or to null if
+   * Sets a follower's log aside and replicates into a new one. Resolves to the path of the old files, or to null if
    * the broker stops. Must not run during `apply`. Throws DiskError.
    */
   async rebuildFromLeader(old: Partition): Promise<string | null> {
     if (this.#closing !== null || old.log === null) return null
-    return await this.replaceLog(old, (log) => this.logs.quarantine(log, old.topicId))
+    return await this.replaceLog(old, (log) =>
+      log.damage === null ? this.logs.replaceOutdated(log, old.topicId) : this.logs.quarantine(log, old.topicId),
+    )
   }
 
   /**
@@ -270,9 +270,7 @@ export class ReplicaManager {
     const { clock, rules } = this.#options
     return new Scheduler(this.#options).every('follower lag check', rules.lagTimeMaxMs / 2, () =>
       TimeSlicer.of(clock).forEach(this.all(), (partition) => {
-        if (!partition.isLeader || partition.registration.replicas.length === 1) return
-        this.#checkLag(partition)
-        this.#checkCompaction(partition)
+        if (partition.isLeader && partition.registration.replicas.length > 1) this.#checkLag(partition)
       }),
     )
   }
@@ -292,15 +290,6 @@ export class ReplicaManager {
         maxLagMs: rules.lagTimeMaxMs,
       })
     }
-  }
-
-  #checkCompaction(partition: Partition): void {
-    const { topic, index, compactionProblem: reason } = partition
-    if (reason === null) return void this.#delayedCompactions.delete(partition)
-    if (this.#delayedCompactions.has(partition)) return
-    this.#delayedCompactions.add(partition)
-    const message = 'a compacted partition grows while a replica is out of sync'
-    this.#summarizer.wrap(this.#options.logger).log('warn', message, { topic, partition: index, reason })
   }
 
   async #getOrCreatePartition({ topic, topicId, partition: index, registration }: LocalPartition): Promise<Partition> {

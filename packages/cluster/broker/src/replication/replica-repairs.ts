@@ -1,6 +1,6 @@
 /**
- * Repairs a corrupt replica: its directory is quarantined, and a new log copies the partition from the leader. This
- * begins only when the controller knows that the replica must not lead, and another replica does.
+ * Rebuilds a corrupt or outdated replica: its directory is set aside, and a new log copies the partition from the
+ * leader. This begins only when the controller knows that the replica must not lead, and another replica does.
  */
 import type { Meter } from '@ottla/base'
 import { DIRECTORY_INCOMPLETE, directoryOf, isReportedOffline, LEADER_NONE } from '@ottla/metadata'
@@ -41,20 +41,23 @@ export class ReplicaRepairs {
     const { replicas, logger } = this.#broker
     this.#broker.runBetweenImages(async () => {
       if (replicas.get(replica.topicId, replica.index) !== replica || !this.#isReadyForRepair(replica)) return
+      const { isOutdated } = replica
       const quarantinePath = await replicas.rebuildFromLeader(replica)
       if (quarantinePath === null) return
       this.#started.mark(1)
-      const message =
-        'rebuilding a damaged replica from its leader. Remove the quarantined files once it is back in sync'
+      const message = isOutdated
+        ? 'rebuilding a replica whose leader has removed tombstones that it lacks. The old files are deleted once it is back in sync'
+        : 'rebuilding a damaged replica from its leader. Remove the quarantined files once it is back in sync'
       logger.log('warn', message, { partition: `${replica.topic}-${replica.index}`, kept: quarantinePath })
       onReplaced()
     })
   }
 
-  #isReadyForRepair({ log, registration }: Partition): boolean {
+  #isReadyForRepair({ log, registration, isOutdated }: Partition): boolean {
     const { id } = this.#broker
-    if (log === null || log.damage === null || registration.leader === LEADER_NONE) return false
-    return isReportedOffline(registration, id) && !registration.isr.includes(id)
+    const { leader, isr, elr, lastKnownElr } = registration
+    if (log === null || leader === LEADER_NONE || !isReportedOffline(registration, id) || isr.includes(id)) return false
+    return log.damage !== null || (isOutdated && !elr.includes(id) && !lastKnownElr.includes(id))
   }
 
   #logHealthChange(replica: Partition, health: ReplicaHealth): void {
@@ -70,7 +73,7 @@ export class ReplicaRepairs {
         problem,
       })
     } else if (health === 'incomplete') {
-      logger.log('info', 'a replica has lost its records; it cannot lead until it has replicated them again', fields)
+      logger.log('info', 'a replica is incomplete; it cannot lead until it has replicated its partition again', fields)
     } else {
       if (before === 'incomplete') this.#completed.mark(1)
       logger.log('info', 'a replica is eligible for leadership again', fields)

@@ -1,6 +1,6 @@
 /**
- * Deletes the replicas that were reassigned while this broker was down, once their leader shows that it has their
- * records, and reports all other `-stray` directories. See docs/design/storage.md.
+ * Deletes the replicas that were reassigned or became outdated while this broker was down, once their leader shows that
+ * it has their records, and reports all other `-stray` directories. See docs/design/storage.md.
  */
 import { backoffMs, type Clock, type Logger, type Metrics, Scheduler } from '@ottla/base'
 import type { LogDir, LogManager, MovedLog, StoredBatch } from '@ottla/log'
@@ -32,6 +32,7 @@ const MIN_EPOCH_REQUEST_VERSION = 2
 const MIN_FETCH_VERSION = 13
 
 interface Dependencies {
+  readonly id: number
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics
@@ -89,7 +90,7 @@ export class StrayLogs {
       const reason = await this.#resolve(moved, signal).catch((error: Error) => error.message)
       if (reason === null || signal.aborted || reason === this.#reasons.get(moved)) continue
       this.#reasons.set(moved, reason)
-      logger.log('info', 'keeping the copy of a reassigned replica for now', { dir: moved.path, reason })
+      logger.log('info', 'keeping the copy of a former replica for now', { dir: moved.path, reason })
     }
     if (strays.moved.length > 0) strays = await logs.strays(dir)
     if (strays.bytes > this.bytesIn(dir)) {
@@ -101,18 +102,19 @@ export class StrayLogs {
 
   /** Deletes the log or keeps it for good. Resolves to the reason if that cannot be decided yet. */
   async #resolve(moved: MovedLog, signal: AbortSignal): Promise<string | null> {
-    const { metadata, logger } = this.#broker
+    const { id, metadata, logger, logs } = this.#broker
     if (moved.isEmpty) return await moved.delete(null)
     const topic = moved.topicId === null ? undefined : metadata.newest.topics.topicById(moved.topicId)
     const registration = topic?.partitions.get(moved.partition)
     if (topic === undefined || registration === undefined) return 'its partition is not in the cluster metadata'
-    if (!isFullyInSync(registration)) return 'its partition is not fully in sync'
+    const isFull = logs.get(topic.name, moved.partition)?.state === 'full'
+    if (!isFullyInSync(registration, isFull ? [id] : [])) return 'its partition is not fully in sync'
     const shared = await this.#lastSharedBatch(moved, { topic, index: moved.partition, registration })
     if (signal.aborted) return null
     const kept = shared === null ? await moved.keep() : await moved.delete(shared)
     const fields = { partition: `${topic.name}-${moved.partition}`, leader: registration.leader }
-    if (kept === null) logger.log('info', 'deleted the copy of a reassigned replica', { ...fields, dir: moved.path })
-    else logger.log('warn', 'keeping the records of a reassigned replica that its leader lacks', { ...fields, kept })
+    if (kept === null) logger.log('info', 'deleted the copy of a former replica', { ...fields, dir: moved.path })
+    else logger.log('warn', 'keeping the records of a former replica that its leader lacks', { ...fields, kept })
     return null
   }
 
@@ -173,12 +175,12 @@ export class StrayLogs {
   }
 }
 
-/** A replica that a reassignment is adding does not count, because it may need the space of the stray. */
-function isFullyInSync(registration: PartitionRegistration): boolean {
+/** A replica that is being added, or is in `full`, does not count, because it may need the space of the stray. */
+function isFullyInSync(registration: PartitionRegistration, full: readonly number[]): boolean {
   const { leader, leaderRecoveryState, replicas, isr, addingReplicas } = registration
   const isInSync = (id: number): boolean => isr.includes(id) && !isReportedOffline(registration, id)
   if (!isInSync(leader) || leaderRecoveryState !== LEADER_RECOVERED) return false
-  return replicas.every((id) => isInSync(id) || addingReplicas.includes(id))
+  return replicas.every((id) => isInSync(id) || addingReplicas.includes(id) || full.includes(id))
 }
 
 function throwIfError(errorCode: number): void {

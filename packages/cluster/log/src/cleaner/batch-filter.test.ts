@@ -1,4 +1,4 @@
-import { BatchBuilder, type BatchOptions, ControlRecordType, readRecords } from '@ottla/protocol'
+import { BatchBuilder, type BatchOptions, ControlRecordType, readRecords, setLeaderEpoch } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { BatchFilter, type BatchFilterOptions } from './batch-filter.ts'
 import { UncleanableError } from './batch-windows.ts'
@@ -20,7 +20,10 @@ function marker(type: ControlRecordType): Buffer {
 }
 
 /** Cleans at 0, just before and at the delete horizon, and much later. Returns the record count of each batch. */
-function clean(batches: Buffer[], { newestOffset = 0, isAborted = false, producers = new Map() } = {}): number[][] {
+function clean(
+  batches: Buffer[],
+  { newestOffset = 0, isAborted = false, producers = new Map(), firstEpoch = 0 } = {},
+): number[][] {
   const aborted = isAborted ? [{ producerId: 7, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 }] : []
   let remaining = batches
   return [0, DELETE_RETENTION_MS - 1, DELETE_RETENTION_MS, 9 * DELETE_RETENTION_MS].map((nowMs) => {
@@ -29,6 +32,7 @@ function clean(batches: Buffer[], { newestOffset = 0, isAborted = false, produce
       budget: { spend: () => {} },
       transactions: new CleanedTransactions(aborted),
       producers,
+      firstEpoch,
       nowMs,
       deleteRetentionMs: DELETE_RETENTION_MS,
       tombstoneRemovalOffset: Infinity,
@@ -75,4 +79,13 @@ it('refuses to compact a batch with an unreadable record instead of dropping it'
   // The key length now exceeds the record.
   batch[batch.indexOf('key') - 1] = 0x7e
   expect(() => clean([batch])).toThrow(UncleanableError)
+})
+
+it('keeps the header of the batch that begins a leader epoch', () => {
+  const batches = [0, 1, 1].map((epoch) => {
+    const batch = record('old')
+    setLeaderEpoch(batch, 0, epoch)
+    return batch
+  })
+  expect(clean(batches, { newestOffset: 5 }).at(-1)).toEqual([0])
 })

@@ -3,6 +3,7 @@ import type { LoopBudget } from '@ottla/base'
 import {
   batchDeleteHorizonMs,
   batchLastOffset,
+  batchLeaderEpoch,
   batchProducerEpoch,
   batchProducerId,
   batchRecordCount,
@@ -26,6 +27,8 @@ export interface BatchFilterOptions {
   readonly transactions: CleanedTransactions
   /** The active producers, by id. The header of each one's last batch is retained to preserve its sequence number. */
   readonly producers: ReadonlyMap<number, ProducerSnapshotEntry>
+  /** The leader epoch at the start of the log. -1 if it is unknown. */
+  readonly firstEpoch: number
   readonly nowMs: number
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number
@@ -44,15 +47,17 @@ export class BatchFilter {
   readonly #retained = new RecordRanges()
   /** Aborted transactions whose markers were read since the last `takeAborted`. */
   #aborted: AbortedTransaction[] = []
-  #keepsExpiredTombstones = false
+  #purgeOffset = 0
+  #epoch: number
 
   constructor(options: BatchFilterOptions) {
     this.#options = options
+    this.#epoch = options.firstEpoch
   }
 
-  /** True if a tombstone or marker has outlived `delete.retention.ms`, and stays only for another replica. */
-  get keepsExpiredTombstones(): boolean {
-    return this.#keepsExpiredTombstones
+  /** The end of the last batch whose tombstones or marker were removed. 0 if there is none. */
+  get purgeOffset(): number {
+    return this.#purgeOffset
   }
 
   /** The entries for the transaction index of the batches since the last call. */
@@ -64,7 +69,10 @@ export class BatchFilter {
 
   /** If `retainHeader` is set, at least the header of the batch is retained. */
   filter(buffer: Buffer, position: number, retainHeader: boolean): FilterResult {
-    const mustKeepHeader = retainHeader || this.#isLastOfProducer(buffer, position)
+    // A copy learns epochs only from batches. Without one, it would tell a returning replica that their logs diverge.
+    const beginsEpoch = batchLeaderEpoch(buffer, position) > this.#epoch
+    if (beginsEpoch) this.#epoch = batchLeaderEpoch(buffer, position)
+    const mustKeepHeader = retainHeader || beginsEpoch || this.#isLastOfProducer(buffer, position)
     if (isControlBatch(buffer, position)) return this.#filterMarker(buffer, position, mustKeepHeader)
     if (this.#options.transactions.isAborted(buffer, position)) return headerOnly(buffer, position, mustKeepHeader)
     const horizonMs = batchDeleteHorizonMs(buffer, position)
@@ -90,14 +98,15 @@ export class BatchFilter {
       : this.#withHorizon(buffer, position)
   }
 
-  /** The delete horizon protects consumers, and the removal offset protects the other replicas. */
+  /** The delete horizon protects consumers, and the removal offset protects followers. */
   #hasExpired(buffer: Buffer, position: number): boolean {
     const { nowMs, tombstoneRemovalOffset } = this.#options
     const horizonMs = batchDeleteHorizonMs(buffer, position)
     if (horizonMs === NO_TIMESTAMP || nowMs < horizonMs) return false
-    if (batchLastOffset(buffer, position) < tombstoneRemovalOffset) return true
-    this.#keepsExpiredTombstones = true
-    return false
+    const lastOffset = batchLastOffset(buffer, position)
+    if (lastOffset >= tombstoneRemovalOffset) return false
+    this.#purgeOffset = lastOffset + 1
+    return true
   }
 
   #withHorizon(buffer: Buffer, position: number): Buffer {

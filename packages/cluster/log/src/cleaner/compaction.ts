@@ -15,6 +15,7 @@ import type { CleanableRange } from './cleanable.ts'
 import { CleanedSegment } from './cleaned-segment.ts'
 import { CleanedTransactions } from './cleaned-transactions.ts'
 import { OffsetMap } from './offset-map.ts'
+import { writePurgeOffset } from './purge-offset.ts'
 import { replaceSegments } from './replace-segments.ts'
 import { groupSegments } from './segment-groups.ts'
 import type { Throttler } from './throttler.ts'
@@ -36,8 +37,6 @@ export interface CompactionResult {
   readonly bytesWritten: number
   /** The utilization of the offset map, from 0 to 1. */
   readonly mapUtilization: number
-  /** See `BatchFilter`. */
-  readonly keepsExpiredTombstones: boolean
 }
 
 /** The log was closed or changed. The compaction can be repeated later. */
@@ -83,6 +82,7 @@ export class Compaction {
         budget: this.#budget,
         transactions: new CleanedTransactions(abortedFrom(log, 0)),
         producers: new Map(log.producers.snapshot().map((producer) => [producer.producerId, producer])),
+        firstEpoch: log.epochs.epochForOffset(log.offsets.logStartOffset),
         nowMs: log.world.clock.now(),
         deleteRetentionMs: log.config.deleteRetentionMs,
         tombstoneRemovalOffset,
@@ -90,12 +90,7 @@ export class Compaction {
       for (const group of groupSegments(segments, log.config)) await this.#clean(group, filter)
       if (this.#isAborted()) return null
       log.offsets.markCleaned(end)
-      return {
-        bytesRead: this.#bytesRead,
-        bytesWritten: this.#bytesWritten,
-        mapUtilization: offsets.utilization,
-        keepsExpiredTombstones: filter.keepsExpiredTombstones,
-      }
+      return { bytesRead: this.#bytesRead, bytesWritten: this.#bytesWritten, mapUtilization: offsets.utilization }
     } catch (error) {
       // A read fails if retention or the partition's deletion has removed the file.
       const isChanged =
@@ -156,11 +151,11 @@ export class Compaction {
       const aborted = filter.takeAborted()
       if (!isChanged) return await cleaned.discard()
       await cleaned.finish(group.at(-1)!.nextOffset, aborted)
-      const isReplaced = await this.#writer.withBackgroundLease(
-        'compaction',
-        async () =>
-          !this.#isAborted() && (await replaceSegments(log, this.#cleanable.snapshot, group, cleaned.segment)),
-      )
+      const isReplaced = await this.#writer.withBackgroundLease('compaction', async () => {
+        // Neither a crash nor a follower may find a tombstone missing above the purge offset.
+        if (!this.#isAborted() && filter.purgeOffset > log.purgeOffset) await writePurgeOffset(log, filter.purgeOffset)
+        return !this.#isAborted() && (await replaceSegments(log, this.#cleanable.snapshot, group, cleaned.segment))
+      })
       if (!isReplaced) throw new CompactionAbortedError()
     } catch (error) {
       await cleaned.discard()

@@ -11,7 +11,6 @@ export class LogCompactor {
   readonly #log: LogCore
   readonly #writer: LogWriter
   #ended: Promise<void> | null = null
-  #keepsExpiredTombstones = false
 
   constructor(log: LogCore, writer: LogWriter) {
     this.#log = log
@@ -23,11 +22,6 @@ export class LogCompactor {
     return this.#ended
   }
 
-  /** As of the last completed compaction. */
-  get keepsExpiredTombstones(): boolean {
-    return this.#keepsExpiredTombstones
-  }
-
   async compact(
     cleanable: CleanableRange,
     options: CompactionOptions,
@@ -37,9 +31,7 @@ export class LogCompactor {
     const running = new Compaction(log, this.#writer, cleanable, options).run(tombstoneRemovalOffset)
     this.#ended = running.then(noop, noop)
     try {
-      const result = await running
-      if (result !== null) this.#keepsExpiredTombstones = result.keepsExpiredTombstones
-      return result
+      return await running
     } catch (error) {
       if (error instanceof DiskError) log.onDiskError(error)
       throw error

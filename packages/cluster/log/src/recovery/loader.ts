@@ -3,6 +3,7 @@
  * `decideRecovery` makes of it. Every step is idempotent, so a crash may interrupt it at any point.
  */
 import type { Uuid } from '@ottla/base'
+import { readPurgeOffset } from '../cleaner/purge-offset.ts'
 import { isNoSpace } from '../directory/no-space.ts'
 import { formatPartitionMetadata } from '../directory/partition-metadata.ts'
 import { LeaderEpochs } from '../leader-epochs.ts'
@@ -39,6 +40,7 @@ export interface LoadedLog {
   readonly recoveryPoint: number
   /** The newest producer snapshot on disk. -1 if there is none. */
   readonly lastSnapshotOffset: number
+  readonly purgeOffset: number
   readonly anomalies: readonly Anomaly[]
 }
 
@@ -174,6 +176,7 @@ async function finishLoading(
     endOffset,
     recoveryPoint: endOffset,
     lastSnapshotOffset,
+    purgeOffset: await readPurgeOffset(files, options),
   }
 }
 
@@ -208,6 +211,7 @@ export function emptyLog(offset: number, topicId: Uuid | null): LoadedLog {
     endOffset: offset,
     recoveryPoint: offset,
     lastSnapshotOffset: -1,
+    purgeOffset: 0,
     anomalies: [],
   }
 }
