@@ -170,15 +170,8 @@ export class PartitionControl {
   }
 
   allowsUncleanElection(topic: TopicState): boolean {
-    return this.#configValue(topic, 'unclean.leader.election.enable') === 'true'
-  }
-
-  isCompacted(topic: TopicState): boolean {
-    return this.#configValue(topic, 'cleanup.policy')?.includes('compact') === true
-  }
-
-  #configValue(topic: TopicState, name: string): string | null {
-    return this.#configs.resolver.topicValue(this.#state.configs(ConfigResourceType.TOPIC, topic.name), name)
+    const overrides = this.#state.configs(ConfigResourceType.TOPIC, topic.name)
+    return this.#configs.resolver.topicValue(overrides, 'unclean.leader.election.enable') === 'true'
   }
 
   #changes(affected: (partition: PartitionEntry) => boolean, brokers: BrokerChange): MetadataRecord[] {

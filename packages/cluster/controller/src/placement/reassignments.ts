@@ -134,7 +134,6 @@ export class ReassignmentControl {
     target: readonly number[],
   ): MetadataRecord | null {
     checkReplicas(this.#state, target)
-    this.#checkAddedBrokers(topic, id, without(target, partition.replicas))
     // This reassignment supersedes an earlier one, whose added replicas are dropped unless only they are in sync.
     const before = without(partition.replicas, partition.addingReplicas)
     if (target.length !== before.length) this.#options.topicPolicies?.checkReplicationFactor(topic.name, target.length)
@@ -149,19 +148,6 @@ export class ReassignmentControl {
       targetRemoving: removing,
       targetAdding: without(target, present).sort((a, b) => a - b),
     })
-  }
-
-  /**
-   * A fenced broker may have missed the removal of an earlier replica, and would then continue that log. It would keep
-   * the keys whose tombstones the other replicas have removed in the meantime.
-   */
-  #checkAddedBrokers(topic: TopicState, id: number, added: readonly number[]): void {
-    const fenced = added.find((broker) => this.#state.brokers.get(broker)!.fenced)
-    if (fenced === undefined || !this.#partitions.isCompacted(topic)) return
-    throw new ControllerError(
-      ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-      `Unable to add a replica of the compacted partition ${topic.name}:${id} on a fenced broker, because an old log there could bring deleted keys back. Start broker ${fenced} first.`,
-    )
   }
 
   /** The partition keeps the replicas that it had before the move. */
