@@ -4,8 +4,8 @@ import type { UnknownTag } from './bytes/unknown-tags.ts'
 import { readInt64, writeInt64 } from './records/batch.ts'
 
 /**
- * In a partition of an AssignReplicasToDirs or Fetch request: recovery has found no sign that this replica lacks records.
- * The value is the previous broker epoch if the broker can vouch for the records of that epoch, and otherwise -1.
+ * In a partition of an AssignReplicasToDirs or Fetch request: the broker has found no sign that its replica has lost
+ * records. The value is its previous broker epoch if it can vouch for the records of that epoch, and otherwise -1.
  */
 export const INTACT_REPLICA_TAG = 20_319
 /** In a Fetch response to a voter. With the next field, it lets a candidate recognize a restored voter. */

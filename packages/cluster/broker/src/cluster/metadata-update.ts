@@ -12,6 +12,8 @@ import {
 import { BALANCER_MOVES_CONFIG } from '@ottla/protocol'
 
 export class MetadataUpdate {
+  /** The image before the changes. */
+  readonly previousImage: MetadataImage
   readonly #changedConfigs: ConfigResource[] = []
   readonly #acceptsMore: boolean
   #image: MetadataImage
@@ -19,6 +21,7 @@ export class MetadataUpdate {
   #hasClusterChanged = false
 
   constructor(delta: MetadataDelta, image: MetadataImage) {
+    this.previousImage = delta.image
     this.#acceptsMore = !hasUncleanElection(delta)
     this.#image = image
     this.#add(delta)

@@ -27,6 +27,8 @@ export interface FetchTarget {
   /** null if the topic id is unknown. */
   readonly topic: string | null
   readonly partition: number
+  /** The value of `INTACT_REPLICA_TAG`, which a follower sends while it is outside the ISR. */
+  readonly intactEpoch?: number | null
   readonly currentLeaderEpoch: number
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number

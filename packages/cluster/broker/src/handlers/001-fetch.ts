@@ -53,6 +53,7 @@ import {
 import { ReadableTopics } from '../fetch/readable-topics.ts'
 import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 import { type AnyHandler, type Call, type HandlerResult, handler, withOpenLogs } from '../handler.ts'
+import { decodeIntactEpoch } from '../replication/intact-replica.ts'
 import type { Partition } from '../replication/partition.ts'
 import { countsAsFailure } from '../telemetry/topic-metrics.ts'
 
@@ -207,6 +208,7 @@ function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTa
         topicId: byId ? topicId : ZERO_UUID,
         topic: name,
         partition: partition.partition,
+        intactEpoch: decodeIntactEpoch(partition.unknownTags),
         currentLeaderEpoch: partition.currentLeaderEpoch,
         fetchOffset: partition.fetchOffset,
         lastFetchedEpoch: partition.lastFetchedEpoch,
@@ -302,7 +304,9 @@ class FetchOperation implements FetchWork<FetchResponse> {
   #updateFollower(index: number, target: FetchTarget, outcome: PartitionOutcome): void {
     const { fetchOffset, logStartOffset, currentLeaderEpoch } = target
     const leader = outcome.partition?.leaderRole ?? null
-    if (leader === null || outcome.errorCode !== ErrorCode.NONE || outcome.diverging !== null) return
+    const isMatch = outcome.errorCode === ErrorCode.NONE && outcome.diverging === null
+    leader?.firstFetches.record(this.#replicaId, this.#request.replicaState.replicaEpoch, target, isMatch)
+    if (leader === null || !isMatch) return
     // If a new epoch began during a file read, either log may have been truncated since they were compared.
     if (outcome.partition!.checkLeader(Math.max(currentLeaderEpoch, -1)) !== ErrorCode.NONE) return
     const followerId = this.#replicaId

@@ -196,7 +196,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     const logEnd = encodeReplicaLogEnd({ currentLeaderEpoch: leaderEpoch, lastEpoch, endOffset, waitedMs })
     return directory === DIRECTORY_LOST
       ? [logEnd, encodeReplicaCondition(conditionOf(this.#broker, replica))]
-      : [logEnd, ...intactReplicaTags(this.#broker.replicas.logs, replica.name)]
+      : [logEnd, ...intactReplicaTags(this.#broker.replicas.logs, this.#broker.id, replica)]
   }
 
   #waitedMs(replica: Partition): number {

@@ -8,6 +8,7 @@ import {
   createFetchRequestFetchTopic,
   createFetchRequestForgottenTopic,
   type FetchRequest,
+  type UnknownTag,
 } from '@ottla/protocol'
 import { INITIAL_EPOCH, nextEpoch } from '../fetch/session.ts'
 import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
@@ -16,6 +17,8 @@ import { TopicPartitionMap } from '../fetch/topic-partition-map.ts'
 export interface PartitionFetchState {
   readonly topicId: Uuid
   readonly partition: number
+  /** Sent along when another field changes. */
+  readonly tags?: UnknownTag[] | null
   readonly currentLeaderEpoch: number
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
@@ -81,6 +84,7 @@ export class FollowerFetchSession<P extends PartitionFetchState> {
               lastFetchedEpoch: partition.lastFetchedEpoch,
               logStartOffset: partition.logStartOffset,
               partitionMaxBytes: partition.isFull === true ? 0 : this.#partitionMaxBytes,
+              unknownTags: partition.tags ?? null,
             }),
           ),
         }),

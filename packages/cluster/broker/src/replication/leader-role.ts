@@ -14,6 +14,7 @@ import { DIRECTORY_LOST, directoryOf, type PartitionRegistration } from '@ottla/
 import { ErrorCode, nextBatch, type RecordSummary, setLeaderEpoch } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
 import { DeferredQueue } from '@ottla/state-machine'
+import { FirstFetches } from './first-fetches.ts'
 import { InSyncReplicas, type ReplicationContext } from './in-sync-replicas.ts'
 
 /** Values of `acks` in a produce request. The third value is 1: wait until the leader has stored the records. */
@@ -40,6 +41,7 @@ export class LeaderRole {
   readonly #log: PartitionLog
   #registration: PartitionRegistration
   #epochStartOffset = 0
+  #firstFetches!: FirstFetches
   readonly #awaitingFlush = new DeferredQueue()
   readonly #awaitingCommit = new DeferredQueue()
   /** The highest offset that a request waits for. */
@@ -71,6 +73,10 @@ export class LeaderRole {
    */
   get epochStartOffset(): number {
     return this.#epochStartOffset
+  }
+
+  get firstFetches(): FirstFetches {
+    return this.#firstFetches
   }
 
   /**
@@ -264,6 +270,7 @@ export class LeaderRole {
     this.#followerLogStarts.clear()
     const { leaderEpoch } = this.#registration
     this.#epochStartOffset = this.#log.endOffset
+    this.#firstFetches = new FirstFetches(leaderEpoch, this.#epochStartOffset)
     if (this.#log.latestEpoch < leaderEpoch) this.#log.assignLeaderEpoch(leaderEpoch)
   }
 

@@ -53,6 +53,7 @@ import {
 } from './fetcher-decisions.ts'
 import { FollowerFetchSession, type PartitionFetchState } from './follower-fetch-session.ts'
 import type { FollowerRole, SavedRecords } from './follower-role.ts'
+import { intactReplicaTags } from './intact-replica.ts'
 import type { Partition } from './partition.ts'
 import { findRemoteStart } from './remote-start.ts'
 
@@ -62,7 +63,7 @@ export interface ReplicaFetcherOptions {
   readonly metadata: MetadataView
   /** See `SlowDisks`. */
   readonly isDemoted: (partition: Partition) => boolean
-  readonly logs: Pick<LogManager, 'losses' | 'quarantinedFor'>
+  readonly logs: Pick<LogManager, 'losses' | 'flushMarkers' | 'quarantinedFor'>
   readonly quota: ReplicationQuota
   readonly topicMetrics: TopicMetrics
   readonly config: BrokerConfig
@@ -220,6 +221,9 @@ export class ReplicaFetcher {
       role,
       topicId: partition.topicId,
       partition: partition.index,
+      tags: partition.registration.isr.includes(brokerId)
+        ? null
+        : intactReplicaTags(this.#options.logs, brokerId, partition),
       currentLeaderEpoch: partition.leaderEpoch,
       fetchOffset: log.endOffset,
       lastFetchedEpoch: log.latestEpoch,
