@@ -1,6 +1,6 @@
 /**
  * Decides when the records that a replica lacks are lost for the whole partition. That loss is reported until an
- * operator accepts it, which also salvages a damaged log.
+ * operator accepts it, which also salvages a damaged log, or until a replica returns and shows that nothing is missing.
  */
 import {
   type Clock,
@@ -14,8 +14,9 @@ import {
   type Timer,
 } from '@ottla/base'
 import { type LossEntry, type PartitionLog, parsePartitionDir, RemoteLogError } from '@ottla/log'
-import { LEADER_NONE, type MetadataDelta, type PartitionRegistration } from '@ottla/metadata'
+import { LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import { type DataLoss, describeLostOffsets } from '@ottla/protocol'
+import type { MetadataUpdate } from '../cluster/metadata-update.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import {
   bypassesAbsentReplicas,
@@ -42,6 +43,15 @@ interface Dependencies {
   readonly runBetweenImages: (work: () => Promise<void>) => void
 }
 
+/** An election that this broker won without the replicas that were known to have all committed records. */
+interface UncleanElection {
+  readonly leaderEpoch: number
+  /** Those replicas, with their broker epochs at the time. */
+  readonly bypassed: readonly { readonly id: number; readonly epoch: number }[]
+  /** The reports that only say that this log may end too early. */
+  readonly lossIds: readonly string[]
+}
+
 export class DataLossMonitor {
   readonly #broker: Dependencies
   /** An assessment reads a whole log, so only one runs at a time. */
@@ -49,6 +59,7 @@ export class DataLossMonitor {
   readonly #assessedLogs = new WeakSet<PartitionLog>()
   readonly #salvagedLogs = new WeakSet<PartitionLog>()
   readonly #beyondRepairSinceMs = new WeakMap<Partition, number>()
+  readonly #uncleanElections = new WeakMap<Partition, UncleanElection>()
   readonly #rechecks = new Map<Partition, Timer>()
   /** False until the broker has read its own registration. Until then, the ISRs are those from before its restart. */
   #isRunning = false
@@ -90,7 +101,7 @@ export class DataLossMonitor {
   }
 
   /** Call this after the replicas have applied the change. */
-  onMetadataUpdate({ topics }: Pick<MetadataDelta, 'topics'>): void {
+  onMetadataUpdate({ topics, previousImage }: MetadataUpdate): void {
     if (topics === null || !this.#isRunning) return
     const { id, replicas } = this.#broker
     const { leaders, followers } = topics.localChanges(id)
@@ -98,12 +109,12 @@ export class DataLossMonitor {
       const replica = replicas.get(topicId, partition)
       if (replica?.log == null) continue
       const before = topics.image.partition(topicId, partition)
-      if (before !== undefined) this.#reportUncleanElection(replica, before)
+      if (before !== undefined) this.#reportUncleanElection(replica, before, previousImage)
       this.check(replica)
     }
   }
 
-  #reportUncleanElection(replica: Partition, before: PartitionRegistration): void {
+  #reportUncleanElection(replica: Partition, before: PartitionRegistration, { cluster }: MetadataImage): void {
     const { id, metadata, replicas } = this.#broker
     const { name, registration, log } = replica
     const isReachable = (replicaId: number): boolean => {
@@ -113,7 +124,9 @@ export class DataLossMonitor {
     }
     const hasLostLog = succeedsLostLeader(before, registration, id)
     if (!hasLostLog && !bypassesAbsentReplicas(before, registration, id, isReachable)) return
-    replicas.logs.losses.consider({
+    const { losses } = replicas.logs
+    const earlier = losses.of(name)
+    losses.consider({
       kind: 'unclean-election',
       partition: name,
       predecessors: hasLostLog ? 'lost-log' : 'absent',
@@ -121,6 +134,28 @@ export class DataLossMonitor {
       epochStartOffset: replica.epochStartOffset,
       endOffset: log!.endOffset,
     })
+    // After other changes in between, these replicas may no longer have been eligible at the election.
+    if (registration.partitionEpoch !== before.partitionEpoch + 1) return
+    this.#uncleanElections.set(replica, {
+      leaderEpoch: registration.leaderEpoch,
+      bypassed: [...before.isr, ...before.elr].flatMap((replicaId) => cluster.broker(replicaId) ?? []),
+      lossIds: losses.of(name).flatMap((loss) => (!earlier.includes(loss) || isSuspectedTail(loss) ? loss.id : [])),
+    })
+  }
+
+  /** The evidence is kept only in memory, so after a restart or another election, an operator has to decide. */
+  #withdrawRefutedReports(replica: Partition): void {
+    const { logger, replicas } = this.#broker
+    const { name: partition, leaderRole, leaderEpoch } = replica
+    const election = this.#uncleanElections.get(replica)
+    if (leaderRole === null || election?.leaderEpoch !== leaderEpoch) return
+    const witness = election.bypassed.find(({ id, epoch }) => leaderRole.firstFetches.showEqualLog(id, epoch))
+    if (witness === undefined) return
+    this.#uncleanElections.delete(replica)
+    replicas.logs.losses.remove(partition, ({ id }) => election.lossIds.includes(id))
+    const message =
+      'an unclean election has lost no records: a replica that had them all has returned with the same log'
+    logger.log('info', message, { partition, replica: witness.id })
   }
 
   /** Call this when the condition of a replica's log has changed. */
@@ -135,6 +170,7 @@ export class DataLossMonitor {
     if (registration.leader !== id && registration.leader !== LEADER_NONE && registration.isr.includes(id)) {
       losses.markFenced(name)
     }
+    this.#withdrawRefutedReports(replica)
     const entries = losses.of(name)
     if (log.damage !== null || entries.some(needsSalvage)) this.#checkDamage(replica, log)
     if (entries.length === 0 || log.state === 'corrupt') return
@@ -278,4 +314,8 @@ function isReported({ status }: LossEntry): boolean {
 
 function isSuspected(entry: LossEntry): boolean {
   return entry.status === 'suspected' && !needsSalvage(entry)
+}
+
+function isSuspectedTail(entry: LossEntry): boolean {
+  return isSuspected(entry) && entry.ranges.every(({ to }) => to === null)
 }

@@ -20,13 +20,14 @@ const REBUILDING = {
   directories: [DIRECTORY_INCOMPLETE, 'b'],
   partitionEpoch: 9,
 }
-const LOSS = { partition: `${TOPIC}-0`, ranges: [{ from: 0, to: null }], reason: 'a fault' }
+const partition = `${TOPIC}-0`
+const ELECTION = { partition, predecessors: 'absent', leaderEpoch: 1, epochStartOffset: 0, endOffset: 0 } as const
 
 it.for<[string, number | null, (t: Awaited<ReturnType<typeof setUp>>) => unknown]>([
   ['is healthy', 7, () => {}],
-  ['has reported an earlier loss', 7, ({ logs }) => logs.losses.add({ ...LOSS, status: 'reported' })],
-  ['suspects a loss', null, ({ logs }) => logs.losses.add({ ...LOSS, status: 'suspected' })],
-  ['was distrusted by recovery', null, ({ logs }) => logs.dirs[0]!.distrustPartitions([LOSS.partition])],
+  ['has reported an earlier loss', 7, ({ logs }) => logs.losses.consider({ ...ELECTION, kind: 'unclean-election' })],
+  ['suspects a loss', null, ({ logs }) => logs.losses.consider({ partition, kind: 'replaced-directory' })],
+  ['was distrusted by recovery', null, ({ logs }) => logs.dirs[0]!.distrustPartitions([partition])],
   ['is damaged', null, ({ replica }) => vi.spyOn(replica.log!, 'damage', 'get').mockReturnValue('a bad checksum')],
   ['is being rebuilt', null, ({ replica }) => replica.becomeFollower(registration(REBUILDING))],
 ])('a replica that %s declares the epoch %s', async ([, expected, prepare]) => {
