@@ -127,3 +127,24 @@ it('names a damaged replica while no other one can repair it', async () => {
   await clock.drive(Promise.all([cluster.start(1), cluster.start(2)]))
   await expectHealthy()
 })
+
+it('names an offline replica until its directory is repaired', async () => {
+  const { cluster, clock, write, counts, details, expectHealthy } = await start()
+  // The first directory has the metadata log, so the broker would not survive its failure.
+  await cluster.addLogDir(3, '/second')
+  await cluster.until(() => cluster.isInSync('orders'))
+  const { replicas } = cluster.client().admin()
+  await clock.drive(replicas.moveToDirectory(3, '/second', { topic: 'orders', partition: 0 }))
+  await clock.runFor(5000)
+  const heal = cluster
+    .disk(3)
+    .faults.add({ operation: ['write', 'sync'], path: /^\/second/, code: 'EIO', times: Infinity })
+  await write()
+  await clock.runFor(5000)
+  expect(await details()).toMatch(/In sync: 1,2\. Offline on broker 3: repair or replace the log directory/)
+  expect(counts(3)).toEqual({ offline: 1 })
+  heal()
+  await cluster.stop(3)
+  await clock.drive(cluster.start(3))
+  await expectHealthy()
+})
