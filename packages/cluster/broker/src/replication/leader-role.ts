@@ -154,10 +154,14 @@ export class LeaderRole {
    */
   beginCompaction(): number {
     const { brokerId, rules } = this.#options
-    const maxSilenceMs = Math.max(this.#log.config.deleteRetentionMs, rules.lagTimeMaxMs)
     let offset = Infinity
     for (const id of this.#registration.replicas) {
       if (id === brokerId) continue
+      // The retention may be shorter than the interval between the fetches of a running broker.
+      const maxSilenceMs = Math.max(
+        this.#log.config.deleteRetentionMs,
+        rules.isEligible(id, -1) ? rules.lagTimeMaxMs : 0,
+      )
       if (this.isr.msSinceFetch(id) <= maxSilenceMs && directoryOf(this.#registration, id) !== DIRECTORY_LOST) {
         offset = Math.min(offset, this.isr.followerEndOffset(id))
       } else {

@@ -30,7 +30,6 @@ async function setUp(replicas = [3, 1, 2]) {
     'transaction.remove.expired.transaction.cleanup.interval.ms': '1000',
     'producer.id.expiration.ms': '10000',
     'producer.id.expiration.check.interval.ms': '1000',
-    'replica.lag.time.max.ms': '2000',
     'replica.fetch.max.bytes': '10000',
   })
   const admin = kafka.admin()
@@ -174,23 +173,27 @@ it('continues the log of a replica that has missed no removed tombstone', async 
   expect(await strays()).toEqual([])
 })
 
-it.for(['a crash', 'a leader change', 'a restart of every broker'])('resumes a rebuild after %s', async (event) => {
-  const { cluster, clock, sendLarge, strays, outdateThird, beginRebuild, expectOnThird } = await setUp()
-  await sendLarge()
-  await outdateThird()
-  await beginRebuild()
-  const restarted = { 'a crash': [3], 'a leader change': [1] }[event] ?? IDS
-  for (const id of restarted) {
-    if (event === 'a leader change') await cluster.stop(id)
-    else cluster.kill(id)
-  }
-  await clock.drive(Promise.all(restarted.map((id) => cluster.start(id))))
-  await clock.runFor(15_000)
-  expect(await strays()).toEqual([`${TOPIC}-0`])
-  await expectOnThird(['kept=old'])
-})
+it.for(['a crash', 'a leader change', 'a restart of every broker'])(
+  'resumes a rebuild after %s',
+  { tags: 'long' },
+  async (event) => {
+    const { cluster, clock, sendLarge, strays, outdateThird, beginRebuild, expectOnThird } = await setUp()
+    await sendLarge()
+    await outdateThird()
+    await beginRebuild()
+    const restarted = { 'a crash': [3], 'a leader change': [1] }[event] ?? IDS
+    for (const id of restarted) {
+      if (event === 'a leader change') await cluster.stop(id)
+      else cluster.kill(id)
+    }
+    await clock.drive(Promise.all(restarted.map((id) => cluster.start(id))))
+    await clock.runFor(15_000)
+    expect(await strays()).toEqual([`${TOPIC}-0`])
+    await expectOnThird(['kept=old'])
+  },
+)
 
-it('rebuilds again if a key that it has copied is deleted during a second absence', async () => {
+it('rebuilds again if a key that it has copied is deleted during a second absence', { tags: 'long' }, async () => {
   const { cluster, clock, send, sendLarge, churn, outdateThird, beginRebuild, expectOnThird } = await setUp()
   await send('deleted later', 'old')
   await sendLarge()
@@ -203,7 +206,9 @@ it('rebuilds again if a key that it has copied is deleted during a second absenc
   await expectOnThird(['kept=old'])
 })
 
-it('rebuilds again if the marker of a transaction that it has copied is removed during a second absence', async () => {
+it('rebuilds again if the marker of a transaction that it has copied is removed during a second absence', {
+  tags: 'long',
+}, async () => {
   const { cluster, clock, send, sendLarge, begin, churn, outdateThird, beginRebuild, expectOnThird } = await setUp()
   const transaction = await begin('superseded')
   await sendLarge()
