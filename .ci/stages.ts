@@ -428,7 +428,7 @@ export const stages: readonly Stage[] = [
   interop('cluster/rolling-upgrade', 360, {
     covers: ['packages/cluster/server/src/storage/', 'packages/cluster/controller/src/configs/features.ts'],
   }),
-  interop('storage/campaign', 100, { requiredBy: BROKER }),
+  interop('storage/campaign', 120, { requiredBy: BROKER }),
   interop('storage/directories', 490, { covers: FILE_FORMATS }),
   interop('storage/disk-faults', 200, { requiredBy: BROKER }),
   interop('storage/file-descriptors', 20, {
@@ -437,6 +437,9 @@ export const stages: readonly Stage[] = [
   interop('storage/kill', 140, { requiredBy: BROKER }),
   interop('storage/object-store', 20, {
     covers: ['packages/core/object-store/', HTTP_CLIENT],
+  }),
+  interop('storage/outages', 180, {
+    covers: [REPLICATION, ...under('cluster', 'log/src/retention/', 'raft/src/quorum/'), 'interop/storage/campaign/'],
   }),
   interop('storage/tiered', 120, {
     requiredBy: ['packages/cluster/tiering/', 'packages/core/object-store/'],

@@ -337,6 +337,7 @@ const INSTALLERS = {
   'network-tools': (): void => debian({ ip: 'iproute2', nft: 'nftables' }),
   'file-systems': (): void =>
     debian({ 'mkfs.ext4': 'e2fsprogs', 'mkfs.xfs': 'xfsprogs', 'mkfs.btrfs': 'btrfs-progs', cc: 'build-essential' }),
+  rsync: (): void => debian({ rsync: 'rsync' }),
   'log-shippers': (): void => logShippers(),
   strace: (): void => debian({ strace: 'strace' }),
   nginx: (): void => debian({ nginx: 'nginx-light' }),

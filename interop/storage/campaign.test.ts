@@ -43,6 +43,15 @@ test.concurrent.for([
   },
 )
 
+test.concurrent.for([
+  ['pipelined restart', 20, /separate.*\n.*pipelined restart.* => intact/],
+  ['two-pass copy', 21, /single.*\n.*two-pass copy, clean stop.* => intact/],
+] as const)('a %s needs no operator (seed %i)', async ([incident, seed, expected]) => {
+  const { hasPassed, report } = await campaign.run(seed, 1, { incident })
+  expect(hasPassed, report).toBe(true)
+  expect(report).toMatch(expected)
+})
+
 test.concurrent.for(PLANTED_BUGS)('the planted bug %s is caught', async (plant) => {
   const { report } = await campaign.run(PLANTED_SEED, 1, { plant })
   expect(report).toMatch(/=> FAILED: (loss|false alarm|unexpected exit)/)

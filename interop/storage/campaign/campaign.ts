@@ -43,12 +43,12 @@ export class Campaign {
     return campaign
   }
 
-  async run(seed: number, rounds: number, { plant, files }: Overrides = {}): Promise<SeedResult> {
+  async run(seed: number, rounds: number, { plant, files, incident }: Overrides = {}): Promise<SeedResult> {
     // One seed may run several times at once, with different overrides.
     const dir = mkdtempSync(join(this.outputDir, `${plant ?? 'seed'}-${seed}-`))
     const resultsFile = join(dir, 'results.jsonl')
     writeFileSync(resultsFile, '')
-    const job: SeedJob = { seed, rounds, plant, files, outputDir: this.outputDir, dir }
+    const job: SeedJob = { seed, rounds, plant, files, incident, outputDir: this.outputDir, dir }
     const child = startChild('unshare', [
       ...NAMESPACES,
       process.execPath,
@@ -67,29 +67,31 @@ export class Campaign {
       .filter(Boolean)
       .map((line) => JSON.parse(line) as RoundResult)
     const hasPassed = status === 0 && results.every(({ outcome }) => outcome !== 'failed')
-    const lines = describeRounds(seed, results)
+    const lines = describeRounds(job, results)
     if (status !== 0) lines.push(`  FAILED: the seed's process ended with ${status}: ${child.output().slice(-800)}`)
     if (hasPassed) rmSync(dir, { recursive: true })
     else lines.push(`  logs and files: ${dir}`, `  repeat: ${this.#commandFor(job)}`)
     return { rounds: results, hasPassed, report: lines.join('\n') }
   }
 
-  #commandFor({ seed, rounds, plant, files }: SeedJob): string {
+  #commandFor({ seed, rounds, plant, files, incident }: SeedJob): string {
     const words = ['npm run campaign:storage -- --seeds', seed, '--rounds', rounds]
     if (plant !== undefined) words.push('--plant', plant)
     if (files !== undefined) words.push('--files', `'${files}'`)
+    if (incident !== undefined) words.push('--incident', `'${incident}'`)
     if (this.#checkout !== rootDir) words.push('--checkout', this.#checkout)
     return words.join(' ')
   }
 }
 
-function describeRounds(seed: number, results: readonly RoundResult[]): string[] {
-  const { cluster, rounds } = planOf(seed, results.length)
-  const lines = results.map(({ outcome, details, damages, remedies, hasFaultOccurred }, index) => {
+function describeRounds({ seed, incident }: SeedJob, results: readonly RoundResult[]): string[] {
+  const { cluster, rounds } = planOf(seed, results.length, incident)
+  const lines = results.map(({ outcome, details, damages, remedies, variant, hasFaultOccurred }, index) => {
     const round = rounds[index]!
     const events = [
       round.fault !== 'none' && `${round.fault}${hasFaultOccurred ? '' : ' (not reached)'}`,
       round.incident !== 'none' && `${round.incident}${hasFaultOccurred ? '' : ' (not reached)'}`,
+      variant,
       `${round.stop} of ${round.scope}`,
       round.linksPartition && 'symbolic link',
       ...damages.map((damage) => `${damage.operation} ${damage.path.split('/volumes/')[1]} (${damage.details})`),

@@ -66,11 +66,18 @@ const scramProvider = requireKafkaJs('./broker/saslAuthenticator/scram256') as (
   user: typeof SASL_USER,
 ) => (connection: object) => { authenticate(): Promise<void> }
 
-async function exchange<T>(wire: Wire, api: Api, fields: object): Promise<T> {
+/** Resolves to a function that writes the request at once, so that requests leave in the order of the calls. */
+async function encode<T>(api: Api, fields: object): Promise<(wire: Wire) => Promise<T>> {
   const { request, response } = requests[api].protocol({ version: VERSIONS[api] })(fields)
   const { buffer } = await request.encode()
-  const decoded = await response.decode(await wire.request(request.apiKey, VERSIONS[api], false, buffer))
-  return (api === 'Metadata' || api === 'Fetch' ? decoded : await response.parse(decoded)) as T
+  return async (wire) => {
+    const decoded = await response.decode(await wire.request(request.apiKey, VERSIONS[api], false, buffer))
+    return (api === 'Metadata' || api === 'Fetch' ? decoded : await response.parse(decoded)) as T
+  }
+}
+
+async function exchange<T>(wire: Wire, api: Api, fields: object): Promise<T> {
+  return await (await encode<T>(api, fields))(wire)
 }
 
 export async function connect(address: string, usesSasl: boolean): Promise<Wire> {
@@ -117,7 +124,7 @@ export function fingerprintOf(value: Buffer): string {
   return `${value.toString('latin1', 0, 24).split(' ')[0]}#${crc32(value)}`
 }
 
-/** Sends one request at a time, and never retries. */
+/** Never retries. Its owner makes one call at a time. */
 export class Client {
   readonly #addresses: ReadonlyMap<number, string>
   readonly #usesSasl: boolean
@@ -132,13 +139,17 @@ export class Client {
   /** Rejects on any error code, with its name in `type`. Metadata and Fetch return their codes instead. */
   async send<T>(brokerId: number, api: Api, fields: object): Promise<T> {
     try {
-      const wire = this.#wires.get(brokerId) ?? (await connect(this.#addresses.get(brokerId)!, this.#usesSasl))
-      this.#wires.set(brokerId, wire)
-      return await exchange<T>(wire, api, fields)
+      return await exchange<T>(await this.#wireTo(brokerId), api, fields)
     } catch (error) {
       this.disconnect()
       throw error
     }
+  }
+
+  async #wireTo(brokerId: number): Promise<Wire> {
+    const wire = this.#wires.get(brokerId) ?? (await connect(this.#addresses.get(brokerId)!, this.#usesSasl))
+    this.#wires.set(brokerId, wire)
+    return wire
   }
 
   async sendToAny<T>(api: Api, fields: object): Promise<T> {
@@ -154,10 +165,23 @@ export class Client {
   }
 
   async sendToLeader<T>(partitionName: string, api: Api, fields: object): Promise<T> {
+    return await this.send<T>(await this.leaderOf(partitionName), api, fields)
+  }
+
+  /** Sends all requests on one connection before it awaits the first response. */
+  async pipeline<T>(partitionName: string, api: Api, all: readonly object[]): Promise<PromiseSettledResult<T>[]> {
+    const senders = await Promise.all(all.map((fields) => encode<T>(api, fields)))
+    const wire = this.#wireTo(await this.leaderOf(partitionName))
+    const results = await Promise.allSettled(senders.map((send) => wire.then(send)))
+    if (results.some(({ status }) => status === 'rejected')) this.disconnect()
+    return results
+  }
+
+  async leaderOf(partitionName: string): Promise<number> {
     const leader = (): number => this.#partitions.find(({ name }) => name === partitionName)?.leader ?? -1
     if (leader() < 0) await this.partitions()
     if (leader() < 0) throw new Error(`${partitionName} has no leader`)
-    return await this.send<T>(leader(), api, fields)
+    return leader()
   }
 
   async partitions(): Promise<readonly Partition[]> {

@@ -1,17 +1,18 @@
 // The nodes of one seed, each a process with volumes of its own.
-import { appendFileSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
-import { type Child, commandOutput, killChild, stopChild } from '../../harness/process.ts'
+import { type Child, commandOutput, killChild, runCommand, stopChild } from '../../harness/process.ts'
 import { propertiesText } from '../../harness/targets/properties.ts'
 import type { Build } from './build.ts'
 import { Interposer } from './interposer.ts'
-import { type ClusterPlan, CONTROLLER_ID } from './plan.ts'
+import { type ClusterPlan, CONTROLLER_ID, type HarmlessIncident } from './plan.ts'
 import { ADD_SCRAM_ARGS, JAAS_CONFIG, SASL_MECHANISM } from './sasl.ts'
 import { PROGRESS_TIMEOUT_MS, Violation } from './verdict.ts'
 import { Volume } from './volume.ts'
 
 export const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg'
+const RSYNC_FILES_VANISHED = 24
 
 /** Bugs that are planted from outside, to show that the campaign catches them. */
 export const PLANTED_BUGS = ['no-wal-flush', 'no-segment-flush', 'no-directory-flush', 'no-replay'] as const
@@ -28,6 +29,7 @@ export interface Overrides {
   readonly plant?: PlantedBug | undefined
   /** A regular expression for the kinds of files to damage. */
   readonly files?: string | undefined
+  readonly incident?: HarmlessIncident | undefined
 }
 
 export interface ClusterOptions extends Overrides {
@@ -82,6 +84,11 @@ export class ClusterNode {
     return this.#child?.output() ?? ''
   }
 
+  /** The warnings behind the alert `KafkaUncleanElection`, from all processes of this node so far. */
+  get uncleanElections(): string[] {
+    return readFileSync(`${this.#pathPrefix}.log`, 'utf8').match(/^.*in an unclean election.*$/gm) ?? []
+  }
+
   start(): void {
     if (this.#options.plant === 'no-replay') {
       const patterns = this.logDirs.flatMap((dir) => [`${dir}/*.wal`, `${dir}/*/*.wal-*`])
@@ -117,11 +124,36 @@ export class ClusterNode {
     return removed
   }
 
+  pause(): void {
+    this.#child?.process.kill('SIGSTOP')
+  }
+
+  resume(): void {
+    this.#child?.process.kill('SIGCONT')
+  }
+
   /** A running node is paused meanwhile, so that all its volumes show the same instant. */
   async takeSnapshot(): Promise<void> {
-    this.#child?.process.kill('SIGSTOP')
+    this.pause()
     await Promise.all(this.volumes.map((volume) => volume.takeSnapshot()))
-    this.#child?.process.kill('SIGCONT')
+    this.resume()
+  }
+
+  /** One pass of a copy. Without `--delete`, it keeps the files that the node has removed since an earlier pass. */
+  async copyLogDirs(): Promise<void> {
+    for (const dir of this.logDirs) {
+      const { code, stderr } = await runCommand('rsync', ['-a', `${dir}/`, `${dir}.copy`])
+      if (code !== 0 && code !== RSYNC_FILES_VANISHED) throw new Error(`cannot copy ${dir}: ${stderr}`)
+    }
+  }
+
+  /** Replaces the log directories of the stopped node with their copies. */
+  async switchToCopies(): Promise<void> {
+    for (const dir of this.logDirs) {
+      rmSync(dir, { recursive: true })
+      renameSync(`${dir}.copy`, dir)
+    }
+    await this.sync()
   }
 
   async sync(): Promise<void> {
@@ -136,6 +168,13 @@ export class ClusterNode {
     mkdirSync(target)
     await commandOutput('cp', ['-a', '--sparse=always', ...this.volumes.map(({ path }) => path), target])
   }
+}
+
+/** Sends SIGTERM to all brokers at once. `mayFail` is the node whose stop need not succeed. */
+export async function stopCleanly(nodes: readonly ClusterNode[], mayFail: ClusterNode | null = null): Promise<void> {
+  // Brokers need the controller for a controlled shutdown.
+  await Promise.all(nodes.filter((node) => node.isBroker).map((node) => node.stop(node === mayFail)))
+  await nodes.find((node) => !node.isBroker)?.stop()
 }
 
 /** Creates and formats the nodes, without starting them. */

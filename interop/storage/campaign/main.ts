@@ -6,6 +6,7 @@ import { rootDir } from '../../harness/cache.ts'
 import { install } from '../../harness/install.ts'
 import { Campaign, type SeedResult } from './campaign.ts'
 import { PLANTED_BUGS } from './cluster.ts'
+import { HARMLESS_INCIDENTS } from './plan.ts'
 import { cannotMountVolumes } from './volume.ts'
 
 function fail(message: string): never {
@@ -41,6 +42,7 @@ const { values } = parseArgs({
     minutes: { type: 'string' },
     checkout: { type: 'string', default: rootDir },
     files: { type: 'string' },
+    incident: { type: 'string' },
     plant: { type: 'string' },
   },
 })
@@ -50,8 +52,10 @@ const jobs = positiveInteger(values.jobs)
 const deadline = values.minutes === undefined ? Infinity : Date.now() + positiveInteger(values.minutes) * 60_000
 const plant = PLANTED_BUGS.find((name) => name === values.plant)
 if (plant !== values.plant) fail(`--plant must be one of: ${PLANTED_BUGS.join(', ')}.`)
+const incident = HARMLESS_INCIDENTS.find((name) => name === values.incident)
+if (incident !== values.incident) fail(`--incident must be one of: ${HARMLESS_INCIDENTS.join(', ')}.`)
 
-install(['npm', 'file-systems'])
+install(['npm', 'file-systems', 'rsync'])
 const reason = cannotMountVolumes()
 if (reason !== null) fail(`The campaign cannot run: ${reason}`)
 const campaign = await Campaign.create(resolve(values.checkout))
@@ -60,7 +64,7 @@ console.log(`Logs are in ${campaign.outputDir}.`)
 const results: SeedResult[] = []
 async function work(): Promise<void> {
   for (const seed of seeds) {
-    const result = await campaign.run(seed, roundsPerSeed, { plant, files: values.files })
+    const result = await campaign.run(seed, roundsPerSeed, { plant, files: values.files, incident })
     results.push(result)
     console.log(result.report)
     if (Date.now() > deadline) return
@@ -82,6 +86,10 @@ printCounts(
   rounds.map(({ outcome }) => outcome),
 )
 console.log(`${rounds.reduce((sum, round) => sum + round.acknowledgements, 0)} writes were acknowledged.`)
+const slowestMs = Math.max(0, ...rounds.map(({ healingMs }) => healingMs))
+console.log(
+  `The slowest cluster was healthy and writable ${Math.round(slowestMs / 1000)} s after its last fault or remedy.`,
+)
 const failed = results.filter(({ hasPassed }) => !hasPassed).length
 console.log(`${rounds.filter(({ outcome }) => outcome !== 'failed').length} passed, ${failed} failed`)
 if (failed === 0) rmSync(campaign.outputDir, { recursive: true })

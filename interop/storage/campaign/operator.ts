@@ -45,9 +45,14 @@ export class Operator {
     return this.remedies.includes('storage recover-quorum')
   }
 
+  /** When the cluster must be healthy and writable. Each remedy postpones it. */
+  get deadline(): number {
+    return this.#deadline
+  }
+
   /** Applies remedies until `probe` succeeds and the cluster is healthy. Resolves to the result of `probe`. */
-  async restore<T>(probe: () => Promise<T>): Promise<T> {
-    this.#deadline = Date.now() + PROGRESS_TIMEOUT_MS
+  async restore<T>(probe: () => Promise<T>, timeoutMs: number = PROGRESS_TIMEOUT_MS): Promise<T> {
+    this.#deadline = Date.now() + timeoutMs
     let nextHealthCheck = Date.now() + HEALTH_INTERVAL_MS * Math.min(this.#nodes.length, 3)
     let problems: Problem[] = []
     for (;;) {
@@ -87,13 +92,13 @@ export class Operator {
 
   async #resumeRetention(): Promise<void> {
     for (const args of this.#undoCommands.splice(0)) {
-      const { code, stderr } = await this.#run(args)
+      const { code, stderr } = await this.run(args)
       if (code !== 0) throw new Violation('no way forward', `an undo command failed: ${stderr.trim()}`)
     }
   }
 
   async #checkHealth(): Promise<Problem[]> {
-    const { code, stdout, stderr } = await this.#run(['cluster', 'health', '--output', 'json'])
+    const { code, stdout, stderr } = await this.run(['cluster', 'health', '--output', 'json'])
     if (code !== 0 && code !== UNHEALTHY_EXIT_CODE) {
       return [{ subject: 'cluster', problem: 'unreachable', details: stderr }]
     }
@@ -225,7 +230,7 @@ export class Operator {
 
   async #remedy(args: readonly string[]): Promise<void> {
     const name = args.slice(0, 2).join(' ')
-    const { code, stdout, stderr } = await this.#run(args)
+    const { code, stdout, stderr } = await this.run(args)
     // An online command can fail while the cluster is still starting, and is then tried again.
     if (code !== 0 && args[0] === 'storage') throw new Violation('no way forward', `${name} failed: ${stderr.trim()}`)
     this.remedies.push(name)
@@ -236,7 +241,8 @@ export class Operator {
     this.#deadline = Date.now() + PROGRESS_TIMEOUT_MS
   }
 
-  async #run(args: readonly string[]): ReturnType<Build['run']> {
+  /** Runs a command of `ottla`, and logs its output. */
+  async run(args: readonly string[]): ReturnType<Build['run']> {
     const brokers = this.#nodes.filter(({ isBroker }) => isBroker).map(({ address }) => address)
     const connection = ['-b', brokers.join(), '--config', this.#nodes[0]!.clientProperties]
     const result = await this.#build.run(args[0] === 'storage' ? args : [...args, ...connection])

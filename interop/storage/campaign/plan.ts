@@ -5,6 +5,12 @@ import type { FileSystem } from './volume.ts'
 export const CONTROLLER_ID = 4
 /** Incidents and authentication have a random stream of their own, so that they change no other choice of a seed. */
 const SECOND_STREAM = 7_000_000
+/** The same holds for harmless incidents. */
+const THIRD_STREAM = 17_000_000
+
+/** Incidents that destroy nothing, so the cluster must get over them by itself and without an alarm. */
+export const HARMLESS_INCIDENTS = ['all disks full', 'slow voter', 'two-pass copy', 'pipelined restart'] as const
+export type HarmlessIncident = (typeof HARMLESS_INCIDENTS)[number]
 
 export interface ClusterPlan {
   /** `separate` has three brokers and one controller. */
@@ -34,7 +40,7 @@ export interface RoundPlan {
     | 'slow flushes'
     | 'full disk'
     | 'move'
-  /** Destroys flushed data, and takes the place of the fault and the damage. */
+  /** Takes the place of the fault and the damage. Unless it is harmless, it destroys flushed data. */
   readonly incident:
     | 'none'
     | 'hot snapshot'
@@ -42,6 +48,7 @@ export interface RoundPlan {
     | 'two damaged replicas'
     | 'live deletion'
     | 'lost majority'
+    | HarmlessIncident
   /** A strict power cut also removes new files whose directory was not flushed, as POSIX permits. */
   readonly stop: 'clean stop' | 'kill' | 'power cut' | 'strict power cut'
   readonly scope: 'all' | 'victim'
@@ -56,10 +63,19 @@ export interface RoundPlan {
   readonly detailSeed: number
 }
 
-/** A plan with fewer rounds is a prefix of one with more. */
-export function planOf(seed: number, rounds: number): { cluster: ClusterPlan; rounds: RoundPlan[] } {
+export function isDestructive({ damages, incident }: RoundPlan): boolean {
+  return damages > 0 || !['none', ...HARMLESS_INCIDENTS].includes(incident)
+}
+
+/** A plan with fewer rounds is a prefix of one with more. `incident` is put into every round that can have it. */
+export function planOf(
+  seed: number,
+  rounds: number,
+  incident?: HarmlessIncident,
+): { cluster: ClusterPlan; rounds: RoundPlan[] } {
   const random = new Seeded(seed)
   const second = new Seeded(SECOND_STREAM + seed)
+  const third = new Seeded(THIRD_STREAM + seed)
   const cluster: ClusterPlan = {
     topology: random.pick(['single', 'single', 'combined', 'separate']),
     fileSystem: random.pick(['ext4', 'ext4', 'xfs', 'btrfs']),
@@ -70,8 +86,20 @@ export function planOf(seed: number, rounds: number): { cluster: ClusterPlan; ro
   }
   return {
     cluster,
-    rounds: Array.from({ length: rounds }, () => withIncident(cluster, planRound(cluster, random), second)),
+    rounds: Array.from({ length: rounds }, () => {
+      const round = withIncident(cluster, planRound(cluster, random), second)
+      const drawn = third.chance(0.2) && round.incident === 'none' ? third.pick(HARMLESS_INCIDENTS) : undefined
+      return withHarmlessIncident(cluster, round, incident ?? drawn)
+    }),
   }
+}
+
+function withHarmlessIncident(cluster: ClusterPlan, round: RoundPlan, incident?: HarmlessIncident): RoundPlan {
+  if (incident === undefined || (incident === 'slow voter' && cluster.topology !== 'combined')) return round
+  const planned: RoundPlan = { ...round, incident, fault: 'none', damages: 0, linksPartition: false }
+  // Large batches would fill the space that the remedy frees.
+  if (incident === 'all disks full') return { ...planned, batches: 'small' }
+  return incident === 'two-pass copy' && round.detailSeed % 2 === 0 ? { ...planned, stop: 'clean stop' } : planned
 }
 
 function withIncident(cluster: ClusterPlan, round: RoundPlan, random: Seeded): RoundPlan {

@@ -4,13 +4,14 @@ import { Out } from '../../harness/bytes.ts'
 import { sleep } from '../../harness/process.ts'
 import { Seeded } from '../faults/schedule.ts'
 import { connect } from './client.ts'
-import type { ClusterNode, ClusterOptions } from './cluster.ts'
+import { type ClusterNode, type ClusterOptions, stopCleanly } from './cluster.ts'
 import { type Damage, damageFiles, damagePartition, deleteInUse, linkPartition } from './damage.ts'
 import type { Trap } from './interposer.ts'
 import { type Contents, TRANSACTION_STATE, TRANSACTIONAL } from './ledger.ts'
 import { Operator } from './operator.ts'
-import type { RoundPlan } from './plan.ts'
-import { BLIND_SPOT_MS, describeLosses, judge, type Outcome, Violation } from './verdict.ts'
+import { Outages, SPACE_REMEDIES } from './outages.ts'
+import { isDestructive, type RoundPlan } from './plan.ts'
+import { BLIND_SPOT_MS, describeLosses, judge, type Outcome, PROGRESS_TIMEOUT_MS, Violation } from './verdict.ts'
 import { TOPICS, Workload } from './workload.ts'
 
 const ALTER_REPLICA_LOG_DIRS = 34
@@ -28,6 +29,10 @@ export interface RoundResult {
   hasFaultOccurred: boolean
   damages: Damage[]
   remedies: readonly string[]
+  /** What the incident chose by itself, such as the way of freeing space. */
+  variant: string | null
+  /** The longest time from a last fault or remedy until the cluster was healthy and writable. */
+  healingMs: number
 }
 
 /** Resolves to false if `condition` does not hold within the fault window. */
@@ -59,12 +64,17 @@ export class Scenario {
   readonly #options: ClusterOptions
   readonly #nodes: readonly ClusterNode[]
   readonly #workload: Workload
+  readonly #outages: Outages
+  #healingMs = 0
 
   constructor(options: ClusterOptions, nodes: readonly ClusterNode[], seed: number) {
     this.#options = options
     this.#nodes = nodes
     const brokers = nodes.filter(({ isBroker }) => isBroker)
     this.#workload = new Workload(new Map(brokers.map(({ id, address }) => [id, address])), options.plan.usesSasl, seed)
+    this.#outages = new Outages(options.build, nodes, this.#workload, (probe, timeoutMs) =>
+      this.#awaitHealth(probe, timeoutMs),
+    )
   }
 
   async start(): Promise<void> {
@@ -73,14 +83,19 @@ export class Scenario {
   }
 
   /** For situations in which nothing was damaged. */
-  async #awaitHealth(probe: () => Promise<unknown>): Promise<void> {
+  async #awaitHealth(probe: () => Promise<unknown>, timeoutMs: number = PROGRESS_TIMEOUT_MS): Promise<void> {
     const operator = new Operator(this.#options.build, this.#nodes, null)
-    await operator.restore(probe)
+    await operator.restore(probe, timeoutMs)
     if (operator.reports.length > 0) {
       throw new Violation('false alarm', `data loss was reported for ${operator.reports[0]!.partition}`)
     }
     operator.requireNoHangingTransaction()
-    await this.#workload.proveWritable()
+    await this.#proveWritable(operator, timeoutMs)
+  }
+
+  async #proveWritable({ deadline }: Operator, timeoutMs: number = PROGRESS_TIMEOUT_MS): Promise<void> {
+    await this.#workload.proveWritable(deadline)
+    this.#healingMs = Math.max(this.#healingMs, Date.now() - (deadline - timeoutMs))
   }
 
   async run(round: RoundPlan): Promise<RoundResult> {
@@ -91,11 +106,15 @@ export class Scenario {
       hasFaultOccurred: true,
       damages: [],
       remedies: [],
+      variant: null,
+      healingMs: 0,
     }
     const victim = this.#nodes.find(({ id }) => id === round.victim)!
     const stopped = round.scope === 'all' ? this.#nodes : [victim]
     const random = new Seeded(round.detailSeed)
     const acknowledgedBefore = this.#workload.ledger.acknowledgements
+    const uncleanBefore = new Set(this.#uncleanElections())
+    this.#healingMs = 0
     try {
       this.#workload.start(round.batches)
       await sleep(round.loadMs)
@@ -103,7 +122,7 @@ export class Scenario {
       result.hasFaultOccurred = await this.#injectFault(round, victim, random)
       if (round.incident !== 'none') await this.#beginIncident(round, victim, random, result)
       this.#requireRunning(this.#nodes.filter((node) => node !== victim))
-      const stoppedMs = await this.#stop(round, stopped)
+      const stoppedMs = await this.#stop(round, stopped, victim)
       const logDir = random.pick(victim.logDirs)
       if (round.fault === 'full disk') await Promise.all(victim.volumes.map((volume) => volume.freeSpace()))
       if (round.linksPartition) console.log(`linked ${linkPartition(logDir, new Seeded(round.detailSeed))}`)
@@ -113,19 +132,25 @@ export class Scenario {
       result.damages.push(...(await this.#completeIncident(round, victim, random)))
       if (round.linksPartition || round.damages > 0) await victim.sync()
       await Promise.all(stopped.map((node) => node.keepFiles()))
-      const isDamaged = round.damages > 0 || round.incident !== 'none'
-      const operator = new Operator(this.#options.build, this.#nodes, isDamaged ? victim : null)
+      const operator = new Operator(this.#options.build, this.#nodes, isDestructive(round) ? victim : null)
       if (round.incident === 'lost majority') await operator.recoverFrom(this.#nodes.find((node) => node !== victim)!)
       else await this.#restart(round, victim, random)
       await this.#audit(round, operator, stoppedMs, result)
-      await this.#workload.proveWritable()
+      await this.#proveWritable(operator)
+      const election = this.#uncleanElections().find((warning) => !uncleanBefore.has(warning))
+      if (election !== undefined && !isDestructive(round)) throw new Violation('false alarm', election)
     } catch (error) {
       if (!(error instanceof Violation)) throw error
       result.outcome = 'failed'
       result.details = error.message
     }
     result.acknowledgements = this.#workload.ledger.acknowledgements - acknowledgedBefore
+    result.healingMs = this.#healingMs
     return result
+  }
+
+  #uncleanElections(): string[] {
+    return this.#nodes.flatMap((node) => node.uncleanElections)
   }
 
   #requireRunning(nodes: readonly ClusterNode[]): void {
@@ -204,6 +229,16 @@ export class Scenario {
       if (damage !== null) result.damages.push(damage)
       // Otherwise a power cut could undo the deletion.
       for (const volume of victim.volumes) volume.commitJournal()
+    } else if (round.incident === 'two-pass copy') {
+      await victim.copyLogDirs()
+    } else if (round.incident === 'all disks full') {
+      const remedy = random.pick(SPACE_REMEDIES)
+      result.variant = remedy
+      await this.#outages.fillAllDisks(remedy, random)
+    } else if (round.incident === 'slow voter') {
+      await this.#outages.killControllerBesideSlowVoter(round, random)
+    } else if (round.incident === 'pipelined restart') {
+      await this.#outages.restartUnderPipelinedLoad(round, random)
     }
     await sleep(random.between(500, FAULT_WINDOW_MS))
   }
@@ -213,6 +248,10 @@ export class Scenario {
     if (incident.endsWith('snapshot')) {
       await Promise.all(victim.volumes.map((volume) => volume.restoreSnapshot()))
       await victim.sync()
+    }
+    if (incident === 'two-pass copy') {
+      await victim.copyLogDirs()
+      await victim.switchToCopies()
     }
     if (incident !== 'two damaged replicas') return []
     const nodes = [victim, random.pick(this.#nodes.filter((node) => node.isBroker && node !== victim))]
@@ -250,19 +289,14 @@ export class Scenario {
   }
 
   /** Resolves to the time of the stop. */
-  async #stop(round: RoundPlan, nodes: readonly ClusterNode[]): Promise<number> {
+  async #stop(round: RoundPlan, nodes: readonly ClusterNode[], victim: ClusterNode): Promise<number> {
     if (round.idleMs > 0) {
       await this.#workload.stop()
       await sleep(round.idleMs)
     }
     const stoppedMs = Date.now()
     console.log(`${round.stop} at ${new Date(stoppedMs).toISOString()}`)
-    if (round.stop === 'clean stop') {
-      const mayFail = ({ id }: ClusterNode): boolean => round.incident === 'live deletion' && id === round.victim
-      // Brokers need the controller for a controlled shutdown.
-      await Promise.all(nodes.filter((node) => node.isBroker).map((node) => node.stop(mayFail(node))))
-      await nodes.find((node) => !node.isBroker)?.stop()
-    }
+    if (round.stop === 'clean stop') await stopCleanly(nodes, round.incident === 'live deletion' ? victim : null)
     await Promise.all(nodes.map((node) => node.kill()))
     if (round.stop.endsWith('power cut')) {
       const removed = await Promise.all(nodes.map((node) => node.cutPower(round.stop === 'strict power cut')))
@@ -302,15 +336,15 @@ export class Scenario {
   async #audit(round: RoundPlan, operator: Operator, stoppedMs: number, result: RoundResult): Promise<void> {
     const { ledger } = this.#workload
     const { plan: cluster } = this.#options
-    const { reports } = operator
-    result.remedies = operator.remedies
+    const { reports, remedies } = operator
+    result.remedies = remedies
     const contents = await operator.restore(async (): Promise<Contents> => {
       // A topic that has vanished is created again, so that its records count as lost.
       await this.#workload.createTopics(cluster)
       return await this.#workload.readContents()
     })
     const losses = ledger.losses(contents)
-    result.outcome = judge({ cluster, round, damages: result.damages, stoppedMs, losses, reports })
+    result.outcome = judge({ cluster, round, damages: result.damages, stoppedMs, losses, reports, remedies, contents })
     operator.requireNoHangingTransaction()
     if (losses.length > 0) result.details = describeLosses(losses, stoppedMs)
     const reported = new Set(reports.map(({ partition }) => partition))

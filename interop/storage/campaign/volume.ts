@@ -128,6 +128,17 @@ export class Volume {
     }
   }
 
+  get freeBytes(): number {
+    const { bavail, bsize } = statfsSync(this.path)
+    return bavail * bsize
+  }
+
+  /** Takes the free space beyond `spareBytes`, as another program might. */
+  async shrinkTo(spareBytes: number): Promise<void> {
+    mkdirSync(this.#ballast)
+    await commandOutput('fallocate', ['-l', String(this.freeBytes - spareBytes), join(this.#ballast, '0')])
+  }
+
   /** Takes all free space, as another program might. */
   async fill(): Promise<void> {
     mkdirSync(this.#ballast)

@@ -7,12 +7,14 @@ import { type Contents, isCompacted, Ledger, METADATA, OFFSETS, TRANSACTIONAL } 
 import type { ClusterPlan, RoundPlan } from './plan.ts'
 import { PROGRESS_TIMEOUT_MS, Violation } from './verdict.ts'
 import {
+  BULK_TOPIC,
   COUNTER_CONFIG,
   configChanger,
   GROUP,
   idempotentProducer,
   offsetCommitter,
   openSession,
+  pipelinedProducer,
   plainProducer,
   TOPIC_RESOURCE,
   transactionalProducer,
@@ -43,12 +45,19 @@ const WRITERS: readonly ((context: WriterContext) => Writer)[] = [
   configChanger,
 ]
 
-async function insist<T>(action: string, attempt: () => Promise<T>): Promise<T> {
-  const deadline = Date.now() + PROGRESS_TIMEOUT_MS
+const PIPELINED_PARTITIONS = ['orders-0', 'orders-1', 'orders-2']
+
+/** Repeats `attempt` until it succeeds. */
+export async function insist<T>(
+  action: string,
+  attempt: () => Promise<T>,
+  deadline: number = Date.now() + PROGRESS_TIMEOUT_MS,
+): Promise<T> {
   for (;;) {
     try {
       return await attempt()
     } catch (error) {
+      if (error instanceof Violation) throw error
       if (Date.now() > deadline) throw new Violation('no way forward', `cannot ${action}: ${String(error)}`)
       await sleep(RETRY_BACKOFF_MS)
     }
@@ -58,6 +67,7 @@ async function insist<T>(action: string, attempt: () => Promise<T>): Promise<T> 
 export class Workload {
   readonly ledger: Ledger = new Ledger()
   readonly #addresses: ReadonlyMap<number, string>
+  readonly #usesSasl: boolean
   readonly #client: Client
   readonly #contexts: readonly WriterContext[]
   #writers: readonly Writer[] = []
@@ -66,15 +76,31 @@ export class Workload {
 
   constructor(addresses: ReadonlyMap<number, string>, usesSasl: boolean, seed: number) {
     this.#addresses = addresses
-    this.#client = new Client(addresses, usesSasl)
+    this.#usesSasl = usesSasl
+    this.#client = this.createClient()
     let serial = 0
-    this.#contexts = WRITERS.map((_, index) => ({
-      client: new Client(addresses, usesSasl),
+    this.#contexts = [...WRITERS, ...PIPELINED_PARTITIONS].map((_, index) => ({
+      client: this.createClient(),
       ledger: this.ledger,
       random: new Seeded(seed * 1000 + index),
       nextSerial: () => ++serial,
     }))
     this.replaceWriters()
+  }
+
+  createClient(): Client {
+    return new Client(this.#addresses, this.#usesSasl)
+  }
+
+  /** Call this and `removePipelinedWriters` while the workload is stopped. */
+  addPipelinedWriters(): void {
+    const contexts = this.#contexts.slice(WRITERS.length)
+    const added = PIPELINED_PARTITIONS.map((partition, index) => pipelinedProducer(contexts[index]!, partition))
+    this.#writers = [...this.#writers, ...added]
+  }
+
+  removePipelinedWriters(): void {
+    this.#writers = this.#writers.slice(0, WRITERS.length)
   }
 
   /** After a loss, producers cannot continue their sequences. */
@@ -104,8 +130,10 @@ export class Workload {
   }
 
   /** Requires one acknowledgement for every writer. */
-  async proveWritable(): Promise<void> {
-    await Promise.all(this.#writers.map((writer) => insist(`write to ${writer.partition}`, () => writer.write(false))))
+  async proveWritable(deadline?: number): Promise<void> {
+    await Promise.all(
+      this.#writers.map((writer) => insist(`write to ${writer.partition}`, () => writer.write(false), deadline)),
+    )
   }
 
   start(batches: RoundPlan['batches']): void {
@@ -140,7 +168,7 @@ export class Workload {
       [METADATA, await this.#configValue()],
     ])
     const logs = new Map<string, readonly LogRecord[]>()
-    for (const partition of partitions) {
+    for (const partition of partitions.filter(({ topic }) => topic !== BULK_TOPIC)) {
       const { name, leader } = partition
       const replicas = await this.#readReplicas(partition, false)
       const reference = replicas.get(leader)!

@@ -2,9 +2,14 @@
 import type { Seeded } from '../faults/schedule.ts'
 import { type Client, fingerprintOf } from './client.ts'
 import { type Ledger, METADATA, OFFSETS, TRANSACTION_STATE, TRANSACTIONAL } from './ledger.ts'
+import { Violation } from './verdict.ts'
 
 export const GROUP = 'campaign'
 export const TOPIC_RESOURCE = 2
+/** As many batches as a broker remembers of each producer. */
+const MAX_IN_FLIGHT = 5
+/** The topic that fills the disks. Its records are meant to be deleted, so the ledger ignores them. */
+export const BULK_TOPIC = 'bulk'
 /** A topic config that can count upward without affecting the topic. */
 export const COUNTER_CONFIG = { topic: 'orders', name: 'delete.retention.ms' } as const
 
@@ -49,24 +54,31 @@ export async function openSession(client: Client, transactionalId: string | null
   return { producerId, producerEpoch, transactionalId, sequence: 0 }
 }
 
+interface ProduceResponse {
+  readonly topics: readonly { readonly partitions: readonly { readonly baseOffset: string }[] }[]
+}
+
+function produceRequest(name: string, messages: Messages, session: Session | null): object {
+  const [topic, index] = name.split('-')
+  const partitions = [{ partition: Number(index), firstSequence: session?.sequence ?? -1, messages }]
+  return { ...session, acks: -1, timeout: 10_000, topicData: [{ topic, partitions }] }
+}
+
+function acknowledge(ledger: Ledger, name: string, messages: Messages, { topics }: ProduceResponse): void {
+  const baseOffset = Number(topics[0]!.partitions[0]!.baseOffset)
+  for (const [delta, { key, value }] of messages.entries()) {
+    ledger.acknowledge(name, { offset: baseOffset + delta, key, fingerprint: fingerprintOf(value) })
+  }
+}
+
 async function produce(
   { client, ledger }: WriterContext,
   name: string,
   messages: Messages,
   session: Session | null,
 ): Promise<void> {
-  const [topic, index] = name.split('-')
-  const partitions = [{ partition: Number(index), firstSequence: session?.sequence ?? -1, messages }]
-  const fields = { ...session, acks: -1, timeout: 10_000, topicData: [{ topic, partitions }] }
-  const { topics } = await client.sendToLeader<{ topics: { partitions: { baseOffset: string }[] }[] }>(
-    name,
-    'Produce',
-    fields,
-  )
-  const baseOffset = Number(topics[0]!.partitions[0]!.baseOffset)
-  for (const [delta, { key, value }] of messages.entries()) {
-    ledger.acknowledge(name, { offset: baseOffset + delta, key, fingerprint: fingerprintOf(value) })
-  }
+  const request = produceRequest(name, messages, session)
+  acknowledge(ledger, name, messages, await client.sendToLeader(name, 'Produce', request))
   if (session !== null) session.sequence += messages.length
 }
 
@@ -90,6 +102,46 @@ export function idempotentProducer(context: WriterContext, partition: string): W
     pending = null
   }
   return { partition, pauseMs: 120, write }
+}
+
+/** Keeps several batches in flight, and repeats them in order from the first that was not acknowledged. */
+export function pipelinedProducer(context: WriterContext, partition: string): Writer {
+  const { client, ledger } = context
+  let session: Session | null = null
+  const pending: { messages: Messages; request: object }[] = []
+  let fatalError: Violation | null = null
+  const write = async (): Promise<void> => {
+    if (fatalError !== null) throw fatalError
+    session ??= await openSession(client, null)
+    while (pending.length < MAX_IN_FLIGHT) {
+      const messages = createMessages(context, false)
+      pending.push({ messages, request: produceRequest(partition, messages, session) })
+      session.sequence += messages.length
+    }
+    const requests = pending.map(({ request }) => request)
+    for (const result of await client.pipeline<ProduceResponse>(partition, 'Produce', requests)) {
+      if (result.status === 'rejected') {
+        // All earlier batches were acknowledged, so librdkafka would give up.
+        if ((result.reason as { type?: string }).type === 'OUT_OF_ORDER_SEQUENCE_NUMBER') {
+          fatalError = new Violation(
+            'fatal error',
+            `${partition} rejected the next batch of a producer as out of order`,
+          )
+        }
+        throw fatalError ?? result.reason
+      }
+      acknowledge(ledger, partition, pending.shift()!.messages, result.value)
+    }
+  }
+  return { partition, pauseMs: 5, write }
+}
+
+/** Resolves to the number of large batches that were acknowledged. */
+export async function writeBulk(client: Client): Promise<number> {
+  const name = `${BULK_TOPIC}-0`
+  const request = produceRequest(name, [{ key: 'key', value: Buffer.alloc(900_000, 'bulk') }], null)
+  const results = await client.pipeline(name, 'Produce', Array<object>(MAX_IN_FLIGHT).fill(request))
+  return results.filter(({ status }) => status === 'fulfilled').length
 }
 
 export function transactionalProducer(context: WriterContext): Writer {
