@@ -69,6 +69,7 @@ jobs:
           - replication
           - wal
           - recovery
+          - recovery-decision
           - producers
           - retention
           - tiering

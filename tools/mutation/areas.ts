@@ -48,6 +48,13 @@ export const AREAS: Readonly<Record<string, Area>> = {
     minScores: { total: 75 },
     reusesProcess: true,
   },
+  'recovery-decision': {
+    workspace: 'cluster/log',
+    folders: [],
+    tests: ['recovery/decision.test.ts'],
+    minScores: { 'recovery/decision.ts': 100 },
+    reusesProcess: true,
+  },
   producers: {
     workspace: 'cluster/log',
     folders: ['producer'],
