@@ -4,6 +4,7 @@ import { ErrorCode, type SummaryRules } from '@ottla/protocol'
 import { summaryRules } from './append/batch-validator.ts'
 import { LogAppender } from './append/log-appender.ts'
 import { LogWriter } from './append/log-writer.ts'
+import { ResumePointWriter } from './append/resume-point-writer.ts'
 import type { UnwrittenBudget } from './append/unwritten-budget.ts'
 import { type CleanableRange, findCleanable, firstDirtyOffsetOf } from './cleaner/cleanable.ts'
 import type { CompactionOptions, CompactionResult } from './cleaner/compaction.ts'
@@ -74,6 +75,7 @@ export class PartitionLog {
   readonly #timestamps: TimestampLookups
   readonly #integrity: LogIntegrity
   readonly #compactor: LogCompactor
+  readonly #resumePoints: ResumePointWriter
   readonly #closer: LogCloser
 
   private constructor(options: OpenLogOptions, loaded: LoadedLog) {
@@ -88,6 +90,7 @@ export class PartitionLog {
     this.#timestamps = new TimestampLookups(this.#log, this.#files, this)
     this.#integrity = new LogIntegrity(this.#log, this.#files, loaded.anomalies)
     this.#compactor = new LogCompactor(this.#log, this.#writer)
+    this.#resumePoints = new ResumePointWriter(this.#log, this.#writer)
     this.#closer = new LogCloser(this.#log, this.#writer, this.#compactor)
   }
 
@@ -265,12 +268,12 @@ export class PartitionLog {
     const { segments, lease, state, config, offsets, isTiered, localStartOffset } = this.#log
     if (lease.holder !== null || this.damage !== null || this.#integrity.hasAnomalies) return null
     if (isTiered && this.remote?.endOffset == null) return null
-    return listSegments(
-      segments.all.filter(({ finished }) => finished || state === 'closed'),
-      isTiered ? this.remote!.uploadedEnd(localStartOffset) : localStartOffset,
+    return listSegments(segments.all, {
+      startOffset: isTiered ? this.remote!.uploadedEnd(localStartOffset) : localStartOffset,
       // Compaction may be enabled while the broker is down.
-      state === 'closed' || config.cleanupCompact || offsets.cleanedOffset !== null,
-    )
+      isCompacted: state === 'closed' || config.cleanupCompact || offsets.cleanedOffset !== null,
+      isClosed: state === 'closed',
+    })
   }
   /** The base offsets of the segments that follow lost records. */
   get gapEnds(): number[] {
@@ -551,6 +554,10 @@ export class PartitionLog {
   }
   get oldestOpenTransaction(): ProducerState['oldestOpenTransaction'] {
     return this.#log.producers.oldestOpenTransaction
+  }
+  /** Bounds what recovery must scan after a crash. See `ResumePointWriter.advance`. */
+  advanceResumePoint(): Promise<void> {
+    return this.#resumePoints.advance()
   }
   /** Removes producers that were idle for `producerIdExpirationMs`. */
   expireProducers(): void {

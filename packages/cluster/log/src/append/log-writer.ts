@@ -418,6 +418,7 @@ export class LogWriter implements SegmentWriter {
     const log = this.#log
     const { disk, dir, reader, journaled, segments } = log
     await journaled?.flush()
+    if (segment.indexWrite !== null) await segment.indexWrite
     await this.#flusher.acquirePermit()
     // These steps need no order: until the next segment exists, recovery scans this one and rebuilds its indexes.
     await awaitAll([

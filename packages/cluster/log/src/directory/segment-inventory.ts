@@ -6,6 +6,7 @@
  * holds after a crash. Apache Kafka withdraws nothing, which is why the list is tied to the broker epoch that wrote it.
  */
 import { type Disk, Mutex, parentOf, readWhole, replaceWhole } from '@ottla/base'
+import type { ResumePoint } from '../segment/resume-point.ts'
 import type { Segment } from '../segment/segment.ts'
 import { abortedChecksum } from '../segment/transaction-index.ts'
 import { isNoSpace } from './no-space.ts'
@@ -21,6 +22,8 @@ export interface ListedSegment {
   readonly abortedChecksum: number | null
   /** True if the segment must exist, unless the log start has passed it. */
   readonly isRequired: boolean
+  /** Only for an unfinished segment. The entry then says nothing else about it. */
+  readonly resumePoint?: ResumePoint
 }
 
 /** Pairs of `topic-partition` and its segments, in order. */
@@ -30,10 +33,18 @@ type Listing = readonly (readonly [string, readonly ListedSegment[]])[]
  * The entries for a log that needs its local records from `startOffset` on. Without compaction, recovery notices any
  * gap between segments, so only the first one is required.
  */
-export function listSegments(segments: readonly Segment[], startOffset: number, isCompacted: boolean): ListedSegment[] {
+export function listSegments(
+  segments: readonly Segment[],
+  { startOffset, isCompacted, isClosed }: { startOffset: number; isCompacted: boolean; isClosed: boolean },
+): ListedSegment[] {
   const entries: ListedSegment[] = []
   let hasFirst = false
-  for (const { baseOffset, nextOffset, size, aborted, finished } of segments) {
+  for (const { baseOffset, nextOffset, size, aborted, finished, resumePoint } of segments) {
+    if (!finished && !isClosed) {
+      if (resumePoint !== null)
+        entries.push({ baseOffset, size: 0, abortedChecksum: null, isRequired: false, resumePoint })
+      continue
+    }
     const isRequired = finished && size > 0 && nextOffset > startOffset && (isCompacted || !hasFirst)
     if (isRequired) hasFirst = true
     if (isRequired || aborted.length > 0) {

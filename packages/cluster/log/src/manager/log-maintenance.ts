@@ -10,6 +10,7 @@ const DEFAULT_RETENTION_CHECK_MS = 300_000
 /** While a disk is full or nearly so, retention runs at this interval in ms. */
 const FULL_DISK_CHECK_MS = 5_000
 const FREE_SPACE_CHECK_MS = 1000
+const RESUME_POINT_INTERVAL_MS = 10_000
 const READ_BUFFER_EXPIRY_MS = 60_000
 const DEFAULT_CHECKPOINT_MS = 60_000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5_000
@@ -50,6 +51,7 @@ export class LogMaintenance {
     scheduler.every('read buffer expiry', READ_BUFFER_EXPIRY_MS, () => resources.limits.readBuffers?.clear())
     scheduler.every('log retention on a full disk', FULL_DISK_CHECK_MS, () => this.#freeSpaceIfFull())
     for (const dir of options.dirs) {
+      scheduler.every('resume points', RESUME_POINT_INTERVAL_MS, (signal) => this.#advanceResumePoints(dir, signal))
       scheduler.every('free space check', FREE_SPACE_CHECK_MS, () => resources.checkFreeSpace(dir))
       const monitor = new UnlinkedFileMonitor(() => logs.inDir(dir))
       scheduler.every('deleted file check', UNLINKED_FILE_CHECK_INTERVAL_MS, () => monitor.check())
@@ -99,6 +101,14 @@ export class LogMaintenance {
       logs.countIn(dir) * RECOVERY_POINT_CHECKPOINT_MS_PER_LOG,
     )
     return Math.min(intervalMs, options.recoveryPointCheckpointIntervalMs ?? DEFAULT_CHECKPOINT_MS)
+  }
+
+  /** One log at a time, so that these flushes do not compete with those that producers wait for. */
+  async #advanceResumePoints(dir: LogDir, signal: AbortSignal): Promise<void> {
+    const { options, logs } = this.#context
+    await TimeSlicer.of(options.world.clock).forEach(logs.inDir(dir), (log) =>
+      signal.aborted ? undefined : log.advanceResumePoint(),
+    )
   }
 
   async #freeSpaceIfFull(): Promise<void> {

@@ -58,7 +58,7 @@ export class EpochRecovery {
    * True if the segment may have records from before the first epoch. A deletion of records trims the epochs before it
    * checkpoints the log start, and a crash can separate the two.
    */
-  mayLackEpochsOf({ baseOffset, nextOffset }: Segment): boolean {
+  mayLackEpochsOf({ baseOffset, nextOffset }: Pick<Segment, 'baseOffset' | 'nextOffset'>): boolean {
     const firstEpochStart = this.epochs.entries[0]?.startOffset ?? 0
     return Math.max(baseOffset, this.logStartOffset) < Math.min(nextOffset, firstEpochStart)
   }

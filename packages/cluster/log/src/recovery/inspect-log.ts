@@ -5,6 +5,7 @@
 import { batchBaseOffset, batchLeaderEpoch, batchMagic, lastOffsetOf } from '@ottla/protocol'
 import { LeaderEpochs } from '../leader-epochs.ts'
 import { INDEX_SUFFIX, LEADER_EPOCH_FILE, LOG_SUFFIX, TIME_INDEX_SUFFIX } from '../segment/format.ts'
+import { describeEnd, isResumePointDue } from '../segment/resume-point.ts'
 import { examineBadBytes, type ScanEnd, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { OpenLogOptions } from '../types.ts'
@@ -13,8 +14,15 @@ import type { LastBatchEvidence, LogEvidence, SealedSegmentEvidence } from './ev
 import type { FoundSegments } from './find-segments.ts'
 import type { PartitionFiles } from './partition-files.ts'
 import type { ProducerRecovery } from './producer-recovery.ts'
-import { type BatchObserver, recoverSealedSegment, type SegmentScan, scanSegment } from './recover-segment.ts'
-import { resumeSegment } from './resume-segment.ts'
+import {
+  type BatchObserver,
+  recoverSealedSegment,
+  type ScanStart,
+  type SegmentScan,
+  scanSegment,
+  startOf,
+} from './recover-segment.ts'
+import { resumeSegment, rewindToResumePoint } from './resume-segment.ts'
 import { isGapIndexed, scanLastBatches } from './segment-ends.ts'
 
 /** A log while it is being loaded. */
@@ -32,6 +40,8 @@ export interface Inspection {
   /** null unless the active segment was scanned. */
   readonly activeScan: SegmentScan | null
 }
+
+type Batches = Pick<LogEvidence, 'badBatch' | 'active'> & Pick<Inspection, 'activeScan'>
 
 /** Leaves the file of the active segment open, also if it throws DiskError. */
 export async function inspectLog(log: RecoveringLog): Promise<Inspection> {
@@ -83,10 +93,7 @@ async function inspectSealedSegments({ files, segments, epochs }: RecoveringLog)
  * A segment is scanned if it may contain unflushed bytes or if an index is unusable. Others are read only if their
  * batches are needed for the producer state or the epochs.
  */
-async function readSegments(
-  log: RecoveringLog,
-  sealed: readonly SealedSegmentEvidence[],
-): Promise<Pick<LogEvidence, 'badBatch' | 'active'> & Pick<Inspection, 'activeScan'>> {
+async function readSegments(log: RecoveringLog, sealed: readonly SealedSegmentEvidence[]): Promise<Batches> {
   const { options, files, segments, damaged, epochs, producers } = log
   const active = segments.at(-1)
   if (active === undefined) return { badBatch: null, active: null, activeScan: null }
@@ -94,19 +101,21 @@ async function readSegments(
   if (!scanned.has(active) && !(await resumeSegment(files, active, epochs, options.recoveryPoint ?? 0))) {
     scanned.add(active)
   }
-  await producers.load(segments.find((segment) => scanned.has(segment))?.baseOffset ?? active.nextOffset, options)
+  if (scanned.has(active)) active.file = await files.disk.open(active.path(files.dir, LOG_SUFFIX), 'write')
+  const firstScanned = segments.find((segment) => scanned.has(segment))
+  const resumed = firstScanned === active ? await loadResumePoint(log, active) : null
+  if (resumed === null) await producers.load(0, firstScanned?.baseOffset ?? active.nextOffset, options)
+  const storedEpochs = new LeaderEpochs(epochs.epochs.entries)
   const observe: BatchObserver = (buffer, position) => {
     epochs.observe(buffer, position)
     return producers.observe(buffer, position)
   }
-  const lastBatch = new LastBatch(epochs.epochs, active.baseOffset)
-  const needsEpochs = (segment: Segment): boolean =>
-    !epochs.isCheckpointReadable || (options.cleanShutdown !== true && epochs.mayLackEpochsOf(segment))
   let previousEpoch = -1
   for (const segment of segments) {
     let end: ScanEnd | null = null
     if (!scanned.has(segment)) {
-      if (segment.nextOffset > producers.replayFrom || needsEpochs(segment)) end = await replay(files, segment, observe)
+      const isNeeded = segment.nextOffset > producers.replayFrom || needsEpochs(log, segment)
+      if (isNeeded) end = await replay(files, segment, observe)
     } else if (segment !== active) {
       end = await recoverSealedSegment(files, options, segment, previousEpoch, observe)
       previousEpoch = end.lastEpoch
@@ -116,25 +125,50 @@ async function readSegments(
       return { badBatch, active: null, activeScan: null }
     }
   }
-  const { baseOffset } = active
-  if (!scanned.has(active)) {
-    const resumed = { baseOffset, endOffset: active.nextOffset, endPosition: active.size, lastBatch: null, tail: null }
-    return { badBatch: null, active: resumed, activeScan: null }
-  }
-  active.file = await files.disk.open(active.path(files.dir, LOG_SUFFIX), 'write')
-  const activeScan = await scanSegment(active.file, options, active, previousEpoch, (buffer, position) => {
-    lastBatch.observe(buffer, position)
-    return observe(buffer, position)
-  })
-  const { end: endPosition, fault } = activeScan.end
-  const endOffset = activeScan.rebuilt.nextOffset
-  const tail =
-    fault && (await examineBadBytes(active.file, { fault, position: endPosition, size: active.size, endOffset }))
+  if (scanned.has(active))
+    return await scanActiveSegment(log, resumed ?? startOf(active, previousEpoch), storedEpochs, observe)
+  // A clean shutdown has written all that a resume point needs.
+  if (isResumePointDue(active, options.config.segmentBytes)) active.resumePoint = describeEnd(active).point
+  const { baseOffset, nextOffset: endOffset, size: endPosition } = active
   return {
     badBatch: null,
-    active: { baseOffset, endOffset, endPosition, lastBatch: lastBatch.evidence, tail },
-    activeScan,
+    active: { baseOffset, endOffset, endPosition, lastBatch: null, tail: null },
+    activeScan: null,
   }
+}
+
+function needsEpochs({ epochs, options }: RecoveringLog, segment: Pick<Segment, 'baseOffset' | 'nextOffset'>): boolean {
+  return !epochs.isCheckpointReadable || (options.cleanShutdown !== true && epochs.mayLackEpochsOf(segment))
+}
+
+/** Also loads the producer state at that point. null if the whole segment must be scanned. */
+async function loadResumePoint(log: RecoveringLog, active: Segment): Promise<ScanStart | null> {
+  const { options, files, producers } = log
+  const { baseOffset } = active
+  const point = options.inventory?.find((listed) => listed.baseOffset === baseOffset)?.resumePoint
+  if (point === undefined || needsEpochs(log, { baseOffset, nextOffset: point.endOffset })) return null
+  const start = await rewindToResumePoint(files, active.file!, active, point)
+  return start !== null && (await producers.load(point.endOffset, point.endOffset, options)) ? start : null
+}
+
+async function scanActiveSegment(
+  { options, segments }: RecoveringLog,
+  start: ScanStart,
+  storedEpochs: LeaderEpochs,
+  observe: BatchObserver,
+): Promise<Batches> {
+  const segment = segments.at(-1)!
+  const { baseOffset, size, file } = segment
+  const last = new LastBatch(storedEpochs, start.rebuilt.nextOffset)
+  const activeScan = await scanSegment(file!, options, segment, start, (buffer, position) => {
+    last.observe(buffer, position)
+    return observe(buffer, position)
+  })
+  const { end: position, fault } = activeScan.end
+  const endOffset = activeScan.rebuilt.nextOffset
+  const tail = fault && (await examineBadBytes(file!, { fault, position, size, endOffset }))
+  const active = { baseOffset, endOffset, endPosition: position, lastBatch: last.evidence, tail }
+  return { badBatch: null, active, activeScan }
 }
 
 function segmentsToScan(
@@ -169,7 +203,7 @@ class LastBatch {
 
   /** `checkpoint` has the epochs as they were stored. The first batch is expected at `startOffset`. */
   constructor(checkpoint: LeaderEpochs, startOffset: number) {
-    this.#checkpoint = new LeaderEpochs(checkpoint.entries)
+    this.#checkpoint = checkpoint
     this.#endOffset = startOffset
   }
 

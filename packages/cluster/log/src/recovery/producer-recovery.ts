@@ -17,20 +17,21 @@ export class ProducerRecovery {
     this.#files = files
   }
 
-  /** Loads the newest snapshot at or below `limit`, and removes damaged ones. */
-  async load(limit: number, { config, world }: OpenLogOptions): Promise<void> {
+  /** Loads the newest snapshot from `from` to `limit`, and removes damaged ones. Resolves to false if there is none. */
+  async load(from: number, limit: number, { config, world }: OpenLogOptions): Promise<boolean> {
     for (const offset of this.#files.offsetsOf(SNAPSHOT_SUFFIX).reverse()) {
-      if (offset > limit) continue
+      if (offset < from || offset > limit) continue
       const name = segmentFileName(offset, SNAPSHOT_SUFFIX)
       const bytes = await this.#files.read(name)
       const entries = bytes === null ? null : decodeProducerSnapshot(bytes)
       if (entries !== null) {
         this.producers.load(entries, world.clock.now(), config.producerIdExpirationMs)
         this.replayFrom = offset
-        return
+        return true
       }
       await this.#files.remove(name)
     }
+    return false
   }
 
   /** Applies a batch. Returns the transaction that it aborts, or null. Batches of magic 0 and 1 have no producers. */

@@ -2,7 +2,8 @@
 import type { DiskFile } from '@ottla/base'
 import { batchSizeInBytes, lastOffsetOf, maxTimestampOf } from '@ottla/protocol'
 import { isNoSpace } from '../directory/no-space.ts'
-import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../segment/format.ts'
+import { LOG_SUFFIX, segmentFileName, TXN_INDEX_SUFFIX } from '../segment/format.ts'
+import { INDEX_SUFFIXES } from '../segment/resume-point.ts'
 import { type ScanEnd, scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
 import { copyBytes, finishSegmentFiles } from '../segment/segment-files.ts'
@@ -20,18 +21,29 @@ export interface SegmentScan {
   readonly flushedSize: number
 }
 
-/** `previousEpoch` is that of the last batch before the segment, or -1. Changes nothing. Throws DiskError. */
+export interface ScanStart {
+  /** Describes the batches before the start. The scan adds the others. */
+  readonly rebuilt: Segment
+  /** The epoch of the last batch before the start, or -1. */
+  readonly previousEpoch: number
+}
+
+export function startOf({ baseOffset, createdMs }: Segment, previousEpoch: number): ScanStart {
+  return { rebuilt: new Segment(baseOffset, createdMs), previousEpoch }
+}
+
+/** Changes no file. Throws DiskError. */
 export async function scanSegment(
   file: DiskFile,
   { recoveryPoint = 0, cleanShutdown = false, config }: OpenLogOptions,
   segment: Segment,
-  previousEpoch: number,
+  { rebuilt, previousEpoch }: ScanStart,
   observe: BatchObserver,
 ): Promise<SegmentScan> {
-  const rebuilt = new Segment(segment.baseOffset, segment.createdMs)
-  const whole = { ...scanOptionsFrom(segment, 0), verifyCrc: true, previousEpoch }
-  let flushedSize = 0
-  const end = await scanBatches(file, whole, (buffer, position) => {
+  const previous = { previousEpoch, previousLastOffset: rebuilt.nextOffset - 1 }
+  const scan = { ...scanOptionsFrom(segment, rebuilt.size), ...previous, verifyCrc: true }
+  let flushedSize = rebuilt.size
+  const end = await scanBatches(file, scan, (buffer, position) => {
     const aborted = observe(buffer, position)
     if (aborted !== null) rebuilt.aborted.push(aborted)
     const [size, lastOffset] = [batchSizeInBytes(buffer, position), lastOffsetOf(buffer, position)]
@@ -51,7 +63,7 @@ export async function recoverSealedSegment(
 ): Promise<ScanEnd> {
   const file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'write')
   try {
-    const { rebuilt, end } = await scanSegment(file, options, segment, previousEpoch, observe)
+    const { rebuilt, end } = await scanSegment(file, options, segment, startOf(segment, previousEpoch), observe)
     if (end.fault !== null) return end
     if (rebuilt.nextOffset > segment.nextOffset) return { ...end, fault: 'offset' }
     await file.sync()
@@ -75,9 +87,16 @@ export async function reopenActiveSegment(
   await copyBytes(file, flushedSize, rebuilt.size - flushedSize, file, flushedSize)
   await file.sync()
   copyRebuiltState(segment, rebuilt)
-  // The indexes are in memory now, and the old files must not be used by mistake.
-  await files.emptyIndexes(segment.baseOffset)
-  await files.remove(segmentFileName(segment.baseOffset, TXN_INDEX_SUFFIX))
+  // The indexes are in memory now, and only what a resume point vouches for may be used again.
+  if (segment.resumePoint === null) {
+    await files.emptyIndexes(segment.baseOffset)
+    await files.remove(segmentFileName(segment.baseOffset, TXN_INDEX_SUFFIX))
+    return
+  }
+  for (const suffix of INDEX_SUFFIXES.filter((suffix) => files.has(segment.baseOffset, suffix))) {
+    const index = await files.disk.open(segment.path(files.dir, suffix), 'write')
+    await index.truncate(segment.resumePoint.indexes[suffix].size).finally(() => index.close())
+  }
 }
 
 /** Copies the result of the scan into `segment`, because the list of segments refers to that object. */
@@ -91,6 +110,7 @@ function copyRebuiltState(segment: Segment, rebuilt: Segment): void {
   segment.maxTimestampOffset = rebuilt.maxTimestampOffset
   segment.firstTimestamp = rebuilt.firstTimestamp
   segment.aborted = rebuilt.aborted
+  segment.resumePoint = rebuilt.resumePoint
   segment.resumeIndexAt(rebuilt.offsetIndex!.lookup(Infinity))
   // Kafka's recovery also adds this entry to each segment, including the active one.
   segment.addLastTimeEntry()
@@ -105,7 +125,7 @@ async function writeIndexes(files: PartitionFiles, segment: Segment): Promise<vo
   } catch (error) {
     if (!isNoSpace(error)) throw error
     // The indexes stay in memory. The next startup rebuilds them.
-    for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]) {
+    for (const suffix of INDEX_SUFFIXES) {
       await files.disk.remove(segment.path(files.dir, suffix))
     }
   }

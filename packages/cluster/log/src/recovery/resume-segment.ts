@@ -1,19 +1,19 @@
-/**
- * Opens the active segment after a clean shutdown. Its index files are valid, and only the batches after their last
- * entries are read.
- */
-
-import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX } from '../segment/format.ts'
+/** Loads the indexes of the active segment from its files, so that only the batches after their last entries are read. */
+import { crc32c, type DiskFile } from '@ottla/base'
+import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../segment/format.ts'
 import { OffsetIndex } from '../segment/offset-index.ts'
+import type { ByIndex, ResumePoint } from '../segment/resume-point.ts'
 import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
-import type { Segment } from '../segment/segment.ts'
+import { Segment } from '../segment/segment.ts'
 import { scanMaxTimestamp } from '../segment/segment-indexes.ts'
 import { TimeIndex } from '../segment/time-index.ts'
+import { decodeAborted } from '../segment/transaction-index.ts'
 import type { EpochRecovery } from './epoch-recovery.ts'
 import type { PartitionFiles } from './partition-files.ts'
+import type { ScanStart } from './recover-segment.ts'
 
 /**
- * Makes the segment ready for appends. Returns false if an index or a batch is damaged, or if the segment ends after
+ * For a clean shutdown. Makes the segment ready for appends. Returns false if an index or a batch is damaged, or if the segment ends after
  * the recovery point, or with another epoch than the checkpoint. Then the segment has to be scanned.
  */
 export async function resumeSegment(
@@ -64,4 +64,41 @@ export async function resumeSegment(
     await file.close()
   }
   return isConsistent
+}
+
+/** For a crash. Resolves to the segment as it was at `point`, or to null if a file disagrees with the point. */
+export async function rewindToResumePoint(
+  files: PartitionFiles,
+  file: DiskFile,
+  { baseOffset, createdMs }: Segment,
+  point: ResumePoint,
+): Promise<ScanStart | null> {
+  const { endOffset, size } = point
+  const read = async (suffix: keyof ByIndex<unknown>): Promise<Buffer | null> => {
+    const bytes = (await files.read(segmentFileName(baseOffset, suffix))) ?? Buffer.alloc(0)
+    const prefix = bytes.subarray(0, point.indexes[suffix].size)
+    return crc32c(prefix) === point.indexes[suffix].checksum ? prefix : null
+  }
+  const [offsetBytes, timeBytes] = [await read(INDEX_SUFFIX), await read(TIME_INDEX_SUFFIX)]
+  const abortedBytes = await read(TXN_INDEX_SUFFIX)
+  const offsetIndex = offsetBytes && OffsetIndex.parse(offsetBytes, baseOffset, size, endOffset)
+  const timeIndex = timeBytes && TimeIndex.parse(timeBytes, baseOffset, endOffset)
+  const aborted = abortedBytes && decodeAborted(abortedBytes)
+  if (!offsetIndex || !timeIndex || !aborted) return null
+  const from = offsetIndex.lookup(Infinity)
+  const lastBatches = { ...scanOptionsFrom({ baseOffset, writtenSize: size }, from), verifyCrc: true }
+  const { fault, lastOffset, lastEpoch } = await scanBatches(file, lastBatches, () => {})
+  if (fault !== null || lastOffset + 1 !== endOffset) return null
+  const segment = new Segment(baseOffset, createdMs)
+  segment.size = size
+  segment.nextOffset = endOffset
+  segment.offsetIndex = offsetIndex
+  segment.timeIndex = timeIndex
+  segment.aborted = aborted
+  segment.maxTimestamp = point.maxTimestamp
+  segment.maxTimestampOffset = point.maxTimestampOffset
+  segment.firstTimestamp = null
+  segment.resumePoint = point
+  segment.resumeIndexAt(from)
+  return { rebuilt: segment, previousEpoch: lastEpoch }
 }

@@ -6,6 +6,7 @@ import type { DiskFile } from '@ottla/base'
 import type { AbortedTransaction } from '../types.ts'
 import { segmentFileName } from './format.ts'
 import { OffsetIndex } from './offset-index.ts'
+import type { ResumePoint } from './resume-point.ts'
 import { TimeIndex } from './time-index.ts'
 
 export class Segment {
@@ -45,6 +46,10 @@ export class Segment {
    * The producer state at `baseOffset`. It is written when the files are created. null if there is nothing to write.
    */
   pendingSnapshot: Buffer | null = null
+  /** The newest one whose files are flushed. */
+  resumePoint: ResumePoint | null = null
+  /** Set while the files of a resume point are written. Nothing else may write the index files meanwhile. */
+  indexWrite: Promise<void> | null = null
   #bytesSinceIndexEntry = 0
 
   constructor(baseOffset: number, createdMs: number) {
@@ -110,6 +115,7 @@ export class Segment {
       this.maxTimestampOffset = -1
     }
     this.aborted = this.aborted.filter((entry) => entry.lastOffset < nextOffset)
+    this.resumePoint = null
     this.sealed = false
     this.finished = false
   }
