@@ -431,8 +431,8 @@ describe('a missing log', () => {
     ['had a deleted topic in its place', { replacesStray: true }, lost],
     ['was about to replace a deleted topic at a crash', { replacesStray: true, hasCrashed: true }, []],
   ])('without a checkpoint %s', ([, changes, expected]) => {
-    const facts = { hasCrashed: false, dirWithoutCheckpoints: null, isRegistered: true, replacesStray: false }
-    expect(decide({ kind: 'unlisted-log', partition: 't-0', ...facts, ...changes })).toEqual(expected)
+    const evidence = { hasCrashed: false, dirWithoutCheckpoints: null, isRegistered: true, replacesStray: false }
+    expect(decide({ kind: 'unlisted-log', partition: 't-0', ...evidence, ...changes })).toEqual(expected)
   })
 })
 
@@ -469,5 +469,13 @@ describe('a replica', () => {
     ['truncates like the source of its mirror', { ...truncation, isMirror: true }, []],
   ])('%s', ([, evidence, expected]) => {
     expect(decide(evidence)).toEqual(expected)
+  })
+
+  it.for([
+    ['absent', 'no in-sync replica was available'],
+    ['lost-log', 'the last in-sync replica lost its log'],
+  ] as const)('names the cause of an unclean election: %s', ([predecessors, cause]) => {
+    const reason = `${cause}, and this one took over in leader epoch 3`
+    expect(decideRecovery({ ...election, predecessors, endOffset: 1 })).toMatchObject([{ loss: { reason } }])
   })
 })

@@ -4,7 +4,7 @@
  * Recovery discards only what it can show was never acknowledged. Anything else is kept, and is either repaired from a
  * replica or reported. `recordLosses` runs before the other actions, because they destroy evidence.
  */
-import { minOf } from '@ottla/base/arrays'
+import { minOf, pushAll } from '@ottla/base/arrays'
 import type { LostOffsets } from '@ottla/protocol'
 import {
   CORRUPT_SUFFIX,
@@ -68,7 +68,7 @@ export type RecoveryAction =
   /** Reads this many bytes of the segment after the replay, which yields `ReplayEvidence`. */
   | { readonly type: 'verify-segment'; readonly path: string; readonly size: number }
   | { readonly type: 'mark-damaged'; readonly anomaly: Anomaly }
-  /** An empty segment in the place of lost ones. Otherwise the log start could move, and followers would delete theirs. */
+  /** An empty segment in place of lost ones. Otherwise the log start could move, and followers would delete theirs. */
   | { readonly type: 'add-placeholder'; readonly baseOffset: number }
   | { readonly type: 'remove-orphaned-indexes' }
   /** Comes alone. The caller adds its result to the evidence, and asks again. */
@@ -158,7 +158,7 @@ function decideJournaledSegment(
   if (file === 'missing') {
     // The entries cannot show that no direct write followed the last of them.
     const problem = `${path} was deleted; its records in the write-ahead log are restored`
-    actions.push(...walLoss(problem, [partition]), { type: 'recreate-segment', path })
+    pushAll(actions, [...walLoss(problem, [partition]), { type: 'recreate-segment', path }])
   }
   // The replay leaves zeros in a hole, which would pass for a torn write.
   if (holePosition !== null) return [...actions, ...lacksJournaledRecords(segment, holePosition)]
@@ -234,7 +234,7 @@ function decideLog(evidence: LogEvidence): RecoveryAction[] {
   if (lostBase !== undefined) {
     actions.push(suspect(partition, from(lostBase), `${segmentPath(dir, lostBase)} is missing`), distrust([partition]))
   }
-  actions.push(...end)
+  pushAll(actions, end)
   // The next startup must find the damage again, and these indexes may be its only proof.
   const isDamaged = actions.some(
     (action) => action.type === 'take-offline' || (action.type === 'mark-damaged' && !action.anomaly.mayBeCompaction),
@@ -276,7 +276,7 @@ function lostListedSegments(evidence: LogEvidence): Map<number, number> {
     const end = baseOffsets.find((base) => base > baseOffset)
     if (end === undefined || end <= start) continue
     const previous = sealed.find(({ nextBaseOffset }) => nextBaseOffset === end)
-    // The gap after the previous segment shows a remaining index. Files from another replica may be divided differently.
+    // A remaining index is judged with the previous segment. Files from another replica may be divided differently.
     const isExplained =
       previous !== undefined &&
       (orphanedTimeIndexes.includes(baseOffset) || previous.fault !== null || previous.endOffset > start)

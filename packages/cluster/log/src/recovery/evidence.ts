@@ -52,7 +52,7 @@ export interface WalFileEvidence {
   readonly expectedEnd: number | null
   readonly lastCommitStart: number
   readonly faults: readonly WalFaultEvidence[]
-  /** The markers of the compared segments that lack a batch of this file, and neither retention nor compaction took it. */
+  /** The compared segments that lack a batch of this file, which neither retention nor compaction has removed. */
   readonly unmatchedMarkerIds: readonly number[]
 }
 

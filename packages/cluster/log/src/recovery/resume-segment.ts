@@ -1,8 +1,8 @@
-/** Loads the indexes of the active segment from its files, so that only the batches after their last entries are read. */
+/** Loads the active segment's indexes from its files, so that only the batches after their last entries are read. */
 import { crc32c, type DiskFile } from '@ottla/base'
 import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from '../segment/format.ts'
 import { OffsetIndex } from '../segment/offset-index.ts'
-import type { ByIndex, ResumePoint } from '../segment/resume-point.ts'
+import type { IndexSuffix, ResumePoint } from '../segment/resume-point.ts'
 import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
 import { scanMaxTimestamp } from '../segment/segment-indexes.ts'
@@ -13,8 +13,8 @@ import type { PartitionFiles } from './partition-files.ts'
 import type { ScanStart } from './recover-segment.ts'
 
 /**
- * For a clean shutdown. Makes the segment ready for appends. Returns false if an index or a batch is damaged, or if the segment ends after
- * the recovery point, or with another epoch than the checkpoint. Then the segment has to be scanned.
+ * For a clean shutdown. Makes the segment ready for appends. Returns false if an index or a batch is damaged, or if the
+ * segment ends after the recovery point, or with another epoch than the checkpoint. Then it has to be scanned.
  */
 export async function resumeSegment(
   files: PartitionFiles,
@@ -74,7 +74,7 @@ export async function rewindToResumePoint(
   point: ResumePoint,
 ): Promise<ScanStart | null> {
   const { endOffset, size } = point
-  const read = async (suffix: keyof ByIndex<unknown>): Promise<Buffer | null> => {
+  const read = async (suffix: IndexSuffix): Promise<Buffer | null> => {
     const bytes = (await files.read(segmentFileName(baseOffset, suffix))) ?? Buffer.alloc(0)
     const prefix = bytes.subarray(0, point.indexes[suffix].size)
     return crc32c(prefix) === point.indexes[suffix].checksum ? prefix : null

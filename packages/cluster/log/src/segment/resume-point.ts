@@ -11,9 +11,10 @@ import { encodeAborted } from './transaction-index.ts'
 const MAX_SPACING_BYTES = 8 * 1024 * 1024
 const MIN_POINTS_PER_SEGMENT = 16
 
-export const INDEX_SUFFIXES = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX] as const
+export type IndexSuffix = typeof INDEX_SUFFIX | typeof TIME_INDEX_SUFFIX | typeof TXN_INDEX_SUFFIX
+type ByIndex<T> = Readonly<Record<IndexSuffix, T>>
 
-export type ByIndex<T> = Readonly<Record<(typeof INDEX_SUFFIXES)[number], T>>
+export const INDEX_SUFFIXES: readonly IndexSuffix[] = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]
 
 export interface ResumePoint {
   /** The offset and the position after the last batch. The producer snapshot has this offset. */
@@ -30,7 +31,7 @@ export function isResumePointDue({ size, resumePoint }: Segment, segmentBytes: n
   return size - (resumePoint?.size ?? 0) >= Math.min(MAX_SPACING_BYTES, segmentBytes / MIN_POINTS_PER_SEGMENT)
 }
 
-/** The point at the end of the active segment, and what its files must contain. The contents last until a truncation. */
+/** The point at the end of the active segment, and the contents of its files, which a truncation invalidates. */
 export function describeEnd(segment: Segment): { readonly point: ResumePoint; readonly contents: ByIndex<Buffer> } {
   const contents = {
     [INDEX_SUFFIX]: segment.offsetIndex!.content(),

@@ -108,7 +108,7 @@ async function prepareSegments(
   await setSegmentsAside(disk, actions)
 }
 
-/** By marker id: the files that exist after `prepareSegments`. One that was set aside gets its entries for the salvage. */
+/** By marker id: the files that exist after `prepareSegments`. One that was set aside gets its entries too. */
 function targetsOf(
   segments: readonly JournaledSegmentEvidence[],
   actions: readonly RecoveryAction[],

@@ -53,14 +53,14 @@ export async function reportMissingSoleReplicas(
   logger.log('warn', message, { partitions })
   const { dirs, losses, flushMarkers } = logs
   if (!dirs.every(({ online }) => online)) return
-  const facts = {
+  const evidence = {
     kind: 'unlisted-log',
     hasCrashed: flushMarkers.hasCrashed,
     dirWithoutCheckpoints: dirs.find(({ lacksRecoveryPoints }) => lacksRecoveryPoints)?.path ?? null,
     isRegistered: cluster.broker(id) !== undefined,
   } as const
   for (const partition of partitions) {
-    dirs[0]!.losses.add(decideRecovery({ ...facts, partition, replacesStray: strays.includes(partition) }))
+    dirs[0]!.losses.add(decideRecovery({ ...evidence, partition, replacesStray: strays.includes(partition) }))
   }
   await losses.save()
 }
