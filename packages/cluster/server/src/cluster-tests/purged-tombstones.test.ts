@@ -9,7 +9,7 @@ const CONFIGS = {
   'cleanup.policy': 'compact',
   'delete.retention.ms': '1000',
   'segment.ms': '300',
-  'min.cleanable.dirty.ratio': '0.001',
+  'min.cleanable.dirty.ratio': '0.00001',
 }
 const IDS = [1, 2, 3]
 /** Each exceeds a fetch, so that a throttled replica copies one in ten seconds. */
@@ -301,4 +301,14 @@ it('brings back neither a deleted group nor an expired transactional id', async 
   expect(await clock.drive(admin.groups.list())).toMatchObject([{ groupId: 'busy' }])
   expect(await clock.drive(admin.transactions.list())).toMatchObject([{ transactionalId: 'busy' }])
   expect(rebuilt).toEqual(expect.arrayContaining(topics.map((topic) => `${topic}-0`)))
+})
+
+it('finishes a rebuild on a disk that cannot hold both copies', { tags: 'long' }, async () => {
+  const { cluster, clock, send, outdateThird, expectOnThird } = await setUp()
+  for (const key of LARGE_KEYS) await send(key, 'x'.repeat(300_000))
+  await outdateThird()
+  cluster.disk(3).capacityBytes = cluster.disk(3).usedBytes + 1_000_000
+  await clock.drive(cluster.start(3))
+  await clock.runFor(60_000)
+  await expectOnThird(['kept=old'])
 })
