@@ -299,7 +299,8 @@ describe('bad input', () => {
       const { server, closed } = await sent(length(value))
       expect(closed).toBe(true)
       expect(server.closes()).toEqual(['protocol'])
-      expect(server.lastDetail()).toBe(`invalid frame length of ${value} bytes`)
+      const limit = value > 104_857_600 ? ': socket.request.max.bytes is 104857600' : ''
+      expect(server.lastDetail()).toBe(`invalid frame length of ${value} bytes${limit}`)
     }
   })
 

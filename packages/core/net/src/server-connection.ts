@@ -294,10 +294,12 @@ export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUse
       this.#principal === null
         ? length >= MIN_HEADERLESS_BYTES && length <= MAX_UNAUTHENTICATED_REQUEST_BYTES
         : length >= MIN_REQUEST_BYTES
-    if (isInRange && length <= this.#host.limits.maxRequestBytes) return true
+    const { maxRequestBytes } = this.#host.limits
+    if (isInRange && length <= maxRequestBytes) return true
+    const limit = length > maxRequestBytes ? `: socket.request.max.bytes is ${maxRequestBytes}` : ''
     this.closeInOrder({
       kind: 'protocol',
-      detail: detectForeignProtocol(bytes, start) ?? `invalid frame length of ${length} bytes`,
+      detail: detectForeignProtocol(bytes, start) ?? `invalid frame length of ${length} bytes${limit}`,
     })
     return false
   }
