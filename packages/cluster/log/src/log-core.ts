@@ -91,7 +91,6 @@ export class LogCore {
     this.segments = new SegmentList(loaded.segments, this.lease)
     this.offsets = new LogOffsets({
       logStartOffset: loaded.logStartOffset,
-      firstOffsetOnDisk: this.segments.first.baseOffset,
       endOffset: loaded.endOffset,
       recoveryPoint: loaded.recoveryPoint,
       highWatermark: options.highWatermark ?? loaded.logStartOffset,

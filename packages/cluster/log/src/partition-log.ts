@@ -282,10 +282,6 @@ export class PartitionLog {
   get segmentCount(): number {
     return this.#log.segments.all.length
   }
-  /** The offset at which the log would start after a power loss, ignoring the log start checkpoint. */
-  get firstOffsetOnDisk(): number {
-    return this.#log.offsets.firstOffsetOnDisk
-  }
   /** The last epoch in the leader-epoch checkpoint. -1 if there is none. */
   get latestEpoch(): number {
     return this.#log.epochs.latestEpoch

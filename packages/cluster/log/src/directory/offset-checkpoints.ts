@@ -167,9 +167,6 @@ function offsetOf({ log, loaded }: CurrentLog, name: CheckpointName): number | u
   }
   if (name === 'replication-offset-checkpoint') return Math.min(log.highWatermark, log.storedOffset)
   if (name === 'cleaner-offset-checkpoint') return log.cleanedOffset ?? undefined
-  if (log.isTiered) return log.logStartOffset
-  // A copy that is made in two passes retains deleted segments.
-  if (log.state === 'closed' && log.logStartOffset > 0) return log.logStartOffset
-  // Segments before the log start may come back after a power cut, until the directory is flushed.
-  return log.logStartOffset > log.firstOffsetOnDisk ? log.logStartOffset : undefined
+  // Deleted segments can come back, after a power cut or in a copy that is made in two passes.
+  return log.isTiered || log.logStartOffset > 0 ? log.logStartOffset : undefined
 }

@@ -4,6 +4,8 @@
  *
  * The list is refreshed periodically, and a log withdraws an entry before it changes that segment, so the list also
  * holds after a crash. Apache Kafka withdraws nothing, which is why the list is tied to the broker epoch that wrote it.
+ *
+ * It also declares two facts that stay true without a withdrawal: each `ResumePoint`, and where the WAL starts.
  */
 import { type Disk, Mutex, parentOf, readWhole, replaceWhole } from '@ottla/base'
 import type { ResumePoint } from '../segment/resume-point.ts'
@@ -28,6 +30,12 @@ export interface ListedSegment {
 
 /** Pairs of `topic-partition` and its segments, in order. */
 type Listing = readonly (readonly [string, readonly ListedSegment[]])[]
+
+interface StoredInventory {
+  readonly brokerEpoch: number
+  readonly logs: Listing
+  readonly walStartLsn?: number
+}
 
 /**
  * The entries for a log that needs its local records from `startOffset` on. Without compaction, recovery notices any
@@ -55,11 +63,17 @@ export function listSegments(
 }
 
 export class SegmentInventory {
+  /**
+   * All files of the write-ahead log below this log sequence number were checkpointed and deleted, so any that exists
+   * is the leftover of a copy. It never decreases. The file may have an earlier one.
+   */
+  walStartLsn = 0
   readonly #disk: Disk
   readonly #path: string
   readonly #mutex = new Mutex()
   #logs: ReadonlyMap<string, readonly ListedSegment[]> = new Map()
   #brokerEpoch = -1
+  #listedWalStartLsn = 0
   /** null if there is no file. */
   #content: Buffer | null = null
 
@@ -72,9 +86,11 @@ export class SegmentInventory {
   async load(): Promise<void> {
     this.#content = await readWhole(this.#disk, this.#path)
     if (this.#content === null) return
-    const stored = decodeVersionedFile<{ brokerEpoch: number; logs: Listing }>(this.#path, this.#content, VERSION)
+    const stored = decodeVersionedFile<StoredInventory>(this.#path, this.#content, VERSION)
     this.#logs = new Map(stored?.logs)
     this.#brokerEpoch = stored?.brokerEpoch ?? -1
+    this.walStartLsn = stored?.walStartLsn ?? 0
+    this.#listedWalStartLsn = this.walStartLsn
   }
 
   /** Call this before `of`. The checksums of another epoch stay, because an outdated one merely costs a scan. */
@@ -90,11 +106,15 @@ export class SegmentInventory {
 
   /**
    * Replaces the list. `list` is called when the write begins, and must name every log that remains in the directory.
-   * A `brokerEpoch` of -1 keeps the previous one. Needs no disk space. Throws DiskError.
+   * A `brokerEpoch` of -1 keeps the previous one and the start of the WAL, so that the removal of a log writes only what
+   * it must. Needs no disk space. Throws DiskError.
    */
   save(list: () => Listing, brokerEpoch: number): Promise<void> {
     return this.#mutex.runExclusive(async () => {
-      if (brokerEpoch >= 0) this.#brokerEpoch = brokerEpoch
+      if (brokerEpoch >= 0) {
+        this.#brokerEpoch = brokerEpoch
+        this.#listedWalStartLsn = this.walStartLsn
+      }
       const logs = list()
       if (await this.#write(logs)) return
       const names = new Set(logs.map(([name]) => name))
@@ -115,8 +135,9 @@ export class SegmentInventory {
   /** Resolves to false on a full disk. */
   async #write(all: Iterable<Listing[number]>): Promise<boolean> {
     const logs = [...all].filter(([, segments]) => segments.length > 0)
-    const content = encodeVersionedFile(VERSION, { brokerEpoch: this.#brokerEpoch, logs })
-    if (this.#content?.equals(content) ?? logs.length === 0) return true
+    const walStartLsn = this.#listedWalStartLsn
+    const content = encodeVersionedFile(VERSION, { brokerEpoch: this.#brokerEpoch, logs, walStartLsn })
+    if (this.#content?.equals(content) ?? (logs.length === 0 && walStartLsn === 0)) return true
     try {
       await replaceWhole(this.#disk, this.#path, content)
     } catch (error) {

@@ -92,6 +92,7 @@ export class DirResources {
       wal: new WriteAheadLog({
         world,
         logDir: dir.path,
+        inventory: dir.inventory,
         limits: { ...DEFAULT_WAL_LIMITS, ...walLimits },
         spaceGuard,
         tailBudget,

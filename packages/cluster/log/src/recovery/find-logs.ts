@@ -40,7 +40,7 @@ export async function findLogs(
     const departed = located.filter(({ name }) => names.has(name))
     const journaled = await findJournaled(
       world.disk,
-      dir.path,
+      dir,
       departed.map(({ path }) => path),
     )
     for (const found of departed.filter(({ path }) => journaled.has(path))) found.origin = dir

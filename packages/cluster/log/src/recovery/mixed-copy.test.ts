@@ -3,17 +3,19 @@ import { randomUuid, replaceWhole } from '@ottla/base'
 import { expect, it } from 'vitest'
 import { Throttler } from '../cleaner/throttler.ts'
 import { LogDir } from '../directory/log-dir.ts'
+import { encodeVersionedFile } from '../directory/versioned-file.ts'
 import type { LogManager } from '../manager/log-manager.ts'
 import { batch, CLIENT, formatLogDirs, makeWorld, readValues, startLogManager } from '../testkit.test-support.ts'
 
-async function setUp() {
-  const world = makeWorld()
+async function setUp({ runsTasks = false, cleanupCompact = true, seed = 1 } = {}) {
+  const world = makeWorld(seed)
   const { clock, sim } = world
   const topicId = randomUuid(world.random)
   const start = async (): Promise<LogManager> => {
     const options = { assignmentOf: () => ({ topicId, isSoleReplica: true }), registeredEpoch: 7 }
-    const manager = await startLogManager(world, { cleanupCompact: true }, options)
+    const manager = await startLogManager(world, { cleanupCompact, retentionMs: -1 }, options)
     manager.reportAnomalies()
+    if (runsTasks) manager.start(() => 7)
     return manager
   }
   await formatLogDirs(world)
@@ -117,15 +119,60 @@ it('segments that compaction has merged are set aside', async () => {
   expect(t.sim.paths().filter((path) => path.endsWith('.damaged'))).toHaveLength(2)
 })
 
-it('segments that were deleted leave no gap, and their records do not return', async () => {
-  const t = await setUp()
+it.for(['clean', 'unclean'] as const)('deleted segments leave no gap, and do not return (%s stop)', async (stop) => {
+  const t = await setUp({ runsTasks: true, cleanupCompact: false })
   await t.produce('a', '|', 'b')
   t.firstPass()
-  await t.produce('c', '|', 'd')
+  await t.produce('c', '|', 'd', '|', 'e')
+  await t.clock.drive(t.log.deleteRecordsTo(4))
+  await t.clock.drive(t.log.deleteOldSegments())
+  await t.clock.runFor(61_000)
+  await t.secondPass(stop)
+  const manager = await t.start()
+  expect(await stateOf(manager)).toEqual(intact('e'))
+  expect(await t.clock.drive(manager.get('t', 0)!.deleteOldSegments())).toBe(2)
+})
+
+it('live entries of a deleted segment are no loss after a crash', async () => {
+  const t = await setUp({ runsTasks: true, cleanupCompact: false })
+  await t.produce('a')
+  t.firstPass()
+  await t.produce('x'.repeat(100_000), 'b', '|', 'c')
   await t.clock.drive(t.log.deleteRecordsTo(3))
   await t.clock.drive(t.log.deleteOldSegments())
-  await t.secondPass('clean')
-  const manager = await t.start()
-  expect(await stateOf(manager)).toEqual(intact('d'))
-  expect(await t.clock.drive(manager.get('t', 0)!.deleteOldSegments())).toBe(2)
+  await t.secondPass('unclean')
+  expect(await stateOf(await t.start())).toEqual(intact('c'))
+})
+
+it('checkpointed files of the write-ahead log are neither a gap nor replayed after a crash', async () => {
+  const t = await setUp({ runsTasks: true })
+  await t.produce('a', 'b')
+  t.firstPass()
+  await t.clock.drive(t.log.truncateTo(1))
+  await t.produce('c')
+  await t.clock.runFor(40_000)
+  await t.produce('d')
+  await t.secondPass('unclean')
+  expect(await stateOf(await t.start())).toEqual(intact('acd'))
+})
+
+it.for([1, 2, 3, 4])('the write-ahead log of an earlier process is no gap after a crash (seed %i)', async (seed) => {
+  const t = await setUp({ runsTasks: true, seed })
+  await t.produce('a')
+  await t.clock.runFor(2000)
+  t.firstPass()
+  t.sim.kill()
+  const log = (await t.start()).get('t', 0)!
+  log.append(batch(['b']), CLIENT)
+  await t.secondPass('unclean')
+  expect(await stateOf(await t.start())).toEqual(intact('ab'))
+})
+
+it('a write-ahead log is replayed if an earlier release, which declares no start, has created it', async () => {
+  const t = await setUp()
+  await t.produce('a')
+  t.sim.powerCut({ writes: 'none' })
+  const inventory = encodeVersionedFile(1, { brokerEpoch: 6, logs: [], walStartLsn: 2 ** 40 })
+  await t.clock.drive(replaceWhole(t.sim, '/logs/ottla-segments', inventory))
+  expect(await stateOf(await t.start())).toEqual(intact('a'))
 })

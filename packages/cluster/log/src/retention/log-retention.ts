@@ -201,7 +201,6 @@ export class LogRetention {
       log.failDirectory(error as Error)
       throw error
     }
-    log.offsets.markDeletedBelow(first.baseOffset)
     return count
   }
 
@@ -220,7 +219,7 @@ export class LogRetention {
     }
   }
 
-  /** Epochs before the first segment would mean that segments were lost. See `restoreStart`. */
+  /** Epochs before the first segment would mean that segments were lost. */
   async #checkpointEpochs(): Promise<void> {
     const log = this.#log
     if (!log.epochs.dirty) return

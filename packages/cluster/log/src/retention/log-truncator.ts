@@ -64,8 +64,11 @@ export class LogTruncator {
     await log.journaled?.detach()
     await log.options.withdrawSegments?.(0, Infinity)
     await this.#lowerCheckpoints(Math.min(offset, log.segments.first.baseOffset), 0)
+    const { logStartOffset } = log.offsets
     await this.#replaceSegments(offset, history).catch(this.#failHalfway)
     await log.writeEpochs()
+    // The old start would hide the new records from a recovery that lacks the epochs.
+    if (log.offsets.logStartOffset < logStartOffset) await log.options.persistLogStart?.(log.offsets)
   }
 
   async #replaceSegments(offset: number, history: RemoteHistory | undefined): Promise<void> {

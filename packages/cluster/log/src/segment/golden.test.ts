@@ -166,7 +166,8 @@ describe.each(NAMES)('golden directory %s', (name) => {
           const first = records.find((other) => other.timestamp >= record.timestamp)!
           // If the late records of a segment were deleted, it hides later records, as in Kafka.
           if (found === null) {
-            expect(earliest).toBeGreaterThan(log.firstOffsetOnDisk)
+            const firstSegment = (await world.disk.list(log.dir)).find(({ name }) => name.endsWith('.log'))!
+            expect(earliest).toBeGreaterThan(Number.parseInt(firstSegment.name, 10))
             continue
           }
           // If several batches have late timestamps, the log returns the first record. This can be a transaction

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest'
 import { type InitialOffsets, LogOffsets } from './log-offsets.ts'
 
 const INITIAL: InitialOffsets = {
-  firstOffsetOnDisk: 5,
   logStartOffset: 10,
   cleanedOffset: 20,
   highWatermark: 30,
@@ -58,7 +57,6 @@ describe('LogOffsets', () => {
     ['records are flushed in order', (offsets) => offsets.markFlushed(39)],
     ['only written records are flushed', (offsets) => offsets.markFlushed(51)],
     ['only committed records are compacted', (offsets) => offsets.markCleaned(31)],
-    ['segments are deleted oldest first', (offsets) => offsets.markDeletedBelow(4)],
     ['a log does not start after its end', (offsets) => offsets.advanceLogStart(61)],
     ['a log is not truncated below its start', (offsets) => offsets.truncateTo(9)],
     ['a truncation keeps only written records', (offsets) => offsets.truncateTo(51)],

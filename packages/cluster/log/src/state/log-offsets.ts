@@ -2,7 +2,6 @@ import { assert } from '@ottla/base'
 
 export interface InitialOffsets {
   readonly logStartOffset: number
-  readonly firstOffsetOnDisk: number
   readonly endOffset: number
   readonly recoveryPoint: number
   /** From a checkpoint, so it may lie outside the log. */
@@ -21,7 +20,6 @@ export interface InitialOffsets {
  */
 export class LogOffsets {
   #logStartOffset: number
-  #firstOffsetOnDisk: number
   #endOffset: number
   #writtenOffset: number
   #recoveryPoint: number
@@ -33,7 +31,6 @@ export class LogOffsets {
     assert(logStartOffset <= endOffset, 'a log does not start after its end')
     assert(recoveryPoint <= endOffset, 'only written records are flushed')
     this.#logStartOffset = logStartOffset
-    this.#firstOffsetOnDisk = initial.firstOffsetOnDisk
     this.#endOffset = endOffset
     this.#writtenOffset = endOffset
     this.#recoveryPoint = recoveryPoint
@@ -43,10 +40,6 @@ export class LogOffsets {
 
   get logStartOffset(): number {
     return this.#logStartOffset
-  }
-  /** The first offset that a power loss could expose now. Deleted segments count until the directory is flushed. */
-  get firstOffsetOnDisk(): number {
-    return this.#firstOffsetOnDisk
   }
   get endOffset(): number {
     return this.#endOffset
@@ -88,12 +81,6 @@ export class LogOffsets {
   markCleaned(offset: number): void {
     assert(offset <= this.#highWatermark, 'only committed records are compacted')
     this.#cleanedOffset = offset
-  }
-
-  /** The removal of the segments below `offset` is durable. */
-  markDeletedBelow(offset: number): void {
-    assert(offset >= this.#firstOffsetOnDisk && offset <= this.#endOffset, 'segments are deleted oldest first')
-    this.#firstOffsetOnDisk = offset
   }
 
   /** Stops at the end of the log, because the leader may be ahead. Returns true if the high watermark moved. */
@@ -143,7 +130,6 @@ export class LogOffsets {
     assert(logStartOffset <= offset, 'a log does not start after its end')
     this.#assertCheckpointsAtMost(offset)
     this.#logStartOffset = logStartOffset
-    this.#firstOffsetOnDisk = offset
     this.#endOffset = offset
     this.#writtenOffset = offset
     this.#recoveryPoint = offset

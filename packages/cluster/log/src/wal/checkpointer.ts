@@ -10,13 +10,15 @@ const SHRINK_PAUSE_MS = 10
 /** Flushes the segments that depend on rolled WAL files, and then deletes those files. */
 export class Checkpointer {
   readonly #world: LogWorld
+  readonly #onDeleted: (file: WalFile) => void
   readonly #pump: Pump
   /** The oldest first. */
   readonly #files: WalFile[] = []
   #isStopped = false
 
-  constructor(world: LogWorld, onFailure: (error: Error) => void) {
+  constructor(world: LogWorld, onFailure: (error: Error) => void, onDeleted: (file: WalFile) => void) {
     this.#world = world
+    this.#onDeleted = onDeleted
     this.#pump = new Pump(() =>
       this.#checkpoint().catch((error: Error) => {
         onFailure(error)
@@ -64,6 +66,7 @@ export class Checkpointer {
       if (file.segments.size > 0 || this.#isStopped) return false
       await this.#delete(file)
       this.#files.shift()
+      this.#onDeleted(file)
     }
     return files.length > 0
   }

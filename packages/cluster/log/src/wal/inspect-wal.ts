@@ -35,25 +35,30 @@ export interface MarkedSegment extends JournalTarget {
 export class WalReader {
   readonly path: string
   readonly names: readonly string[]
+  /** Without the files that the inventory declares to be checkpointed. */
   readonly baseLsns: readonly number[]
   readonly #disk: Disk
   #last: { readonly baseLsn: number; readonly file: DecodedWalFile } | null = null
 
-  private constructor(disk: Disk, path: string, names: readonly string[]) {
+  private constructor(disk: Disk, path: string, names: readonly string[], startLsn: number) {
     this.#disk = disk
     this.path = path
     this.names = names
-    this.baseLsns = names.flatMap((name) => offsetOfFileName(name, WAL_SUFFIX) ?? [])
+    const all = names.flatMap((name) => offsetOfFileName(name, WAL_SUFFIX) ?? [])
+    const live = all.filter((baseLsn) => baseLsn >= startLsn)
+    // An earlier release begins at a random number, and may have crashed before it rewrote the inventory.
+    this.baseLsns = live.length > 0 ? live : all
   }
 
   /** A missing WAL is an empty one. Throws DiskError. */
-  static async in(disk: Disk, logDir: string): Promise<WalReader> {
-    const path = `${logDir}/${WAL_DIR}`
+  static async in(disk: Disk, dir: LogDir): Promise<WalReader> {
+    const path = `${dir.path}/${WAL_DIR}`
     const files = (await disk.stat(path)) === null ? [] : await disk.list(path)
     return new WalReader(
       disk,
       path,
       files.map(({ name }) => name),
+      dir.inventory.walStartLsn,
     )
   }
 
@@ -67,16 +72,12 @@ export class WalReader {
   }
 }
 
-/** Those of `partitionDirs` for which the WAL of `logDir` has entries. Throws DiskError. */
-export async function findJournaled(
-  disk: Disk,
-  logDir: string,
-  partitionDirs: readonly string[],
-): Promise<Set<string>> {
+/** Those of `partitionDirs` for which the WAL of `dir` has entries. Throws DiskError. */
+export async function findJournaled(disk: Disk, dir: LogDir, partitionDirs: readonly string[]): Promise<Set<string>> {
   const journaled = new Set<string>()
   const segments = await findMarkedSegments(disk, partitionDirs)
   if (segments.size === 0) return journaled
-  const wal = await WalReader.in(disk, logDir)
+  const wal = await WalReader.in(disk, dir)
   for (const baseLsn of wal.baseLsns) {
     for (const { markerId } of (await wal.read(baseLsn)).entries) {
       const segment = segments.get(markerId)
@@ -126,7 +127,7 @@ export async function inspectWal(
   const compared = await findUnmarkedSegments(disk, wal.names, partitionDirs, marked)
   const replayed = new Map<number, SegmentCoverage>()
   for (const [markerId, segment] of marked) {
-    if (isStale || (await isCompacted(disk, segment, checkpoints))) compared.set(markerId, segment)
+    if (isStale || (await isOutlived(disk, segment, checkpoints))) compared.set(markerId, segment)
     else replayed.set(markerId, new SegmentCoverage(markerId, segment, (await disk.stat(segment.path))?.size ?? 0))
   }
   const files: WalFileEvidence[] = []
@@ -209,14 +210,14 @@ interface CheckpointedOffsets {
 
 /**
  * A segment is flushed and its marker removed before the next one receives a write, and long before compaction
- * rewrites it. Such a marker is therefore a leftover of an earlier copy.
+ * rewrites it or retention deletes it. Such a marker is therefore a leftover of an earlier copy.
  */
-async function isCompacted(
+async function isOutlived(
   disk: Disk,
   { partition, dir, baseOffset }: MarkedSegment,
-  { cleanedOffsets }: CheckpointedOffsets,
+  { logStartOffsets, cleanedOffsets }: CheckpointedOffsets,
 ): Promise<boolean> {
-  if (baseOffset >= (cleanedOffsets.get(partition) ?? 0)) return false
+  if (baseOffset >= Math.max(cleanedOffsets.get(partition) ?? 0, logStartOffsets.get(partition) ?? 0)) return false
   for (const { name } of await disk.list(dir)) {
     const isLater = (offsetOfFileName(name, LOG_SUFFIX) ?? -1) > baseOffset
     if (isLater && ((await disk.stat(`${dir}/${name}`))?.size ?? 0) > 0) return true

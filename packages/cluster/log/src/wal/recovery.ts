@@ -67,7 +67,7 @@ async function recover(
   const { disk, logger } = world
   // After a kill, a partition may have been renamed only in the page cache. It must not return without its records.
   await disk.syncDir(dir.path)
-  const wal = await WalReader.in(disk, dir.path)
+  const wal = await WalReader.in(disk, dir)
   const evidence = await inspectWal(disk, dir, wal, partitionDirs, marked)
   const actions = decideRecovery(evidence)
   await prepareSegments(world, dir, actions)

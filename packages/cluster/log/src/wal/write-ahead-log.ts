@@ -10,6 +10,7 @@ import { type Histogram, Pump, parentOf, type Timer } from '@ottla/base'
 import type { TailBudget } from '../append/tail-budget.ts'
 import type { DiskSpaceGuard } from '../directory/disk-space-guard.ts'
 import { isNoSpace } from '../directory/no-space.ts'
+import type { SegmentInventory } from '../directory/segment-inventory.ts'
 import type { LogWorld } from '../types.ts'
 import { FLUSH_TIME_METRIC } from '../types.ts'
 import { Checkpointer } from './checkpointer.ts'
@@ -21,11 +22,14 @@ import { WalFile } from './wal-file.ts'
 import { WriteBack } from './write-back.ts'
 
 const MAINTENANCE_INTERVAL_MS = 1000
+/** More than the files of one WAL can span, so that a new WAL begins after all files of the previous one. */
+const LSN_SPACING = 2 ** 30
 
 export interface WriteAheadLogOptions {
   readonly world: LogWorld
   /** The path of the log directory. `recoverWal` must have removed any previous WAL. */
   readonly logDir: string
+  readonly inventory: Pick<SegmentInventory, 'walStartLsn'>
   readonly limits: WalLimits
   readonly spaceGuard: DiskSpaceGuard
   readonly tailBudget: TailBudget
@@ -61,7 +65,9 @@ export class WriteAheadLog {
     this.#dir = `${options.logDir}/${WAL_DIR}`
     this.markerIndex = new MarkerIndex(options.world.disk, this.#dir)
     this.#writeBack = new WriteBack(options.limits, options.tailBudget)
-    this.#checkpointer = new Checkpointer(options.world, options.onFailure)
+    this.#checkpointer = new Checkpointer(options.world, options.onFailure, ({ endLsn }) => {
+      options.inventory.walStartLsn = endLsn
+    })
     this.#flushTimes = options.world.metrics.histogram(FLUSH_TIME_METRIC)
   }
 
@@ -143,12 +149,14 @@ export class WriteAheadLog {
   }
 
   async #create(): Promise<void> {
-    const { world, limits } = this.#options
+    const { world, limits, inventory } = this.#options
     // An earlier attempt may have left a file with another LSN.
     await world.disk.removeDir(this.#dir)
     await this.#createDir()
     // The first LSN is random because it seeds the checksums of headers.
-    this.#file = await WalFile.create(world.disk, this.#dir, world.random.bytes(4).readUInt32BE(), limits.fileBytes)
+    const baseLsn = inventory.walStartLsn + LSN_SPACING + world.random.bytes(4).readUInt32BE()
+    this.#file = await WalFile.create(world.disk, this.#dir, baseLsn, limits.fileBytes)
+    inventory.walStartLsn = baseLsn
   }
 
   async #createDir(): Promise<void> {
