@@ -106,8 +106,8 @@ export class SegmentInventory {
 
   /**
    * Replaces the list. `list` is called when the write begins, and must name every log that remains in the directory.
-   * A `brokerEpoch` of -1 keeps the previous one and the start of the WAL, so that the removal of a log writes only what
-   * it must. Needs no disk space. Throws DiskError.
+   * A `brokerEpoch` of -1 keeps the previous one and the start of the WAL, so that the removal of a log writes only
+   * what it must. Needs no disk space. Throws DiskError.
    */
   save(list: () => Listing, brokerEpoch: number): Promise<void> {
     return this.#mutex.runExclusive(async () => {
