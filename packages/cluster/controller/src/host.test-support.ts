@@ -88,7 +88,7 @@ export class TestHost {
   }
 
   run<T>(operation: (now: number) => Decision<MetadataRecord, T>): T {
-    const { records, reply } = operation(this.now)
+    const { records, reply, onCommitted, onFailed } = operation(this.now)
     const base = this.log.length
     records.forEach((record, at) => {
       this.#replay(record, base + at)
@@ -96,10 +96,13 @@ export class TestHost {
     if (this.failNext) {
       this.failNext = false
       this.shard.timeline.revertTo(base)
-      throw new AppendError(41, 'not the leader')
+      const error = new AppendError(41, 'not the leader')
+      onFailed?.(error)
+      throw error
     }
     this.log.push(...records)
     this.shard.timeline.commitTo(this.log.length)
+    onCommitted?.()
     return reply
   }
 

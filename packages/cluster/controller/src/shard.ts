@@ -299,9 +299,20 @@ export class ControllerShard implements Shard<MetadataRecord> {
   brokerHeartbeat(request: BrokerHeartbeatRequest): ControllerResult<BrokerHeartbeatResponse> {
     const decided = this.#brokers.heartbeat(request, this.#host.nextOffset())
     const { records, isCaughtUp, isFenced, shouldShutDown } = decided
-    this.#extendSession(request.brokerId)
     const reply = createBrokerHeartbeatResponse({ isCaughtUp, isFenced, shouldShutDown })
-    return this.#logged(records, reply, heartbeatCause(this.state, request))
+    const result = this.#logged(records, reply, heartbeatCause(this.state, request))
+    // The response waits for a commit, and the broker's next heartbeat for the response. If that time counted as
+    // silence, slow commits would fence brokers, and so cause more commits.
+    const { brokerId, brokerEpoch } = request
+    this.#host.timers.cancel(sessionKey(brokerId))
+    const resumeSession = (): void => {
+      if (this.state.brokers.get(brokerId)?.epoch === brokerEpoch) this.#extendSession(brokerId)
+    }
+    const onCommitted = (): void => {
+      result.onCommitted?.()
+      resumeSession()
+    }
+    return { ...result, onCommitted, onFailed: resumeSession }
   }
 
   unregisterBroker(request: UnregisterBrokerRequest): ControllerResult<UnregisterBrokerResponse> {
