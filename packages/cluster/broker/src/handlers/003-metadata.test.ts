@@ -173,6 +173,16 @@ describe('Metadata', () => {
     expect(seen).toEqual(new Set([1, 2]))
   })
 
+  it('lists a fenced broker only if it responds, and no broker is running', async () => {
+    const node = await TestNode.start()
+    const { epoch } = node.broker.metadata.image.cluster.broker(1)!
+    await node.join(2, { fenced: true })
+    await node.heartbeat(1, epoch, true)
+    expect(await ask(node, 12, [])).toMatchObject({ brokers: [{ nodeId: 1 }], controllerId: -1 })
+    await node.join(3)
+    expect(await ask(node, 12, [])).toMatchObject({ brokers: [{ nodeId: 3 }] })
+  })
+
   it('returns the cluster id', async () => {
     const node = await TestNode.start()
     expect((await ask(node, 2, [])).clusterId).toBe(CLUSTER_ID)

@@ -5,6 +5,9 @@
  *   topic by name, the error is TOPIC_AUTHORIZATION_FAILED, even if the topic does not exist.
  * - The response lists the running brokers, with their addresses for the listener that the client uses. `controllerId`
  *   is a random one of them, because every broker forwards requests to the controller.
+ * - If no broker is running, as at the end of a shutdown of all nodes, the broker lists itself. Apache Kafka returns an
+ *   empty list, after which librdkafka can forget even its bootstrap servers, and never reconnect
+ *   (https://github.com/confluentinc/librdkafka/issues/5301).
  * - v0: an empty list means all topics, and a partition with a replica on a stopped broker has the error
  *   REPLICA_NOT_AVAILABLE. Since v1, null means all topics, and there is no such error.
  * - If `auto.create.topics.enable` is on, a request for a missing topic creates it, and the client needs CREATE on the
@@ -44,7 +47,7 @@ import {
   type MetadataResponseTopic,
   MetadataResponseType,
 } from '@ottla/protocol'
-import { liveEndpointOf } from '../cluster/leader-endpoint.ts'
+import { addressOf } from '../cluster/leader-endpoint.ts'
 import { hasListener, missingTopicError, offlineReplicas } from '../cluster/topic-metadata.ts'
 import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
@@ -95,19 +98,24 @@ function createsTopics(request: MetadataRequest, { broker }: Call): boolean {
   return request.allowAutoTopicCreation && broker.config.boolean('auto.create.topics.enable')
 }
 
+function listedBrokers({ broker, connection }: Call): MetadataResponse['brokers'] {
+  const { cluster } = broker.metadata.image
+  const alive = cluster.aliveBrokers()
+  const self = cluster.broker(broker.id)
+  return (alive.length === 0 && self !== undefined ? [self] : alive).flatMap((registration) => {
+    const endpoint = addressOf(broker, registration, connection)
+    return endpoint === null ? [] : [createMetadataResponseBroker({ nodeId: registration.id, ...endpoint })]
+  })
+}
+
 function buildResponse(request: MetadataRequest, call: Call): MetadataResponse {
-  const { broker, apiVersion, connection } = call
-  const { image } = broker.metadata
+  const { broker, apiVersion } = call
   const all = request.topics === null || (apiVersion === 0 && request.topics.length === 0)
   const requested = request.topics ?? []
   const refusal = requestError(requested, apiVersion)
   if (refusal !== ErrorCode.NONE) return errorResponse(requested, refusal)
-  const brokers = image.cluster.aliveBrokers().flatMap(({ id }) => {
-    const endpoint = liveEndpointOf(broker, id, connection)
-    return endpoint === null ? [] : [createMetadataResponseBroker({ nodeId: id, ...endpoint })]
-  })
   const response = createMetadataResponse({
-    brokers,
+    brokers: listedBrokers(call),
     clusterId: broker.clusterId,
     controllerId: randomLiveBrokerId(call),
     topics: all ? allTopics(request, call) : requestedTopics(requested, request, call),
