@@ -217,6 +217,14 @@ export const stages: readonly Stage[] = [
     covers: [REPLICATION, 'packages/cluster/controller/src/placement/reassignments.ts'],
   }),
   interop('cluster/rebalance', 80, { covers: ['packages/clients/client/src/moves/'] }),
+  interop('cluster/restarts', 200, {
+    covers: [
+      ...TRANSACTIONS,
+      ...under('cluster', 'log/src/producer/', 'controller/src/partitions/'),
+      'interop/cluster/cluster-load.ts',
+      'interop/cluster/transaction-load.ts',
+    ],
+  }),
   interop('cluster/balancer', 120, {
     covers: ['packages/cluster/server/src/balancer/', 'packages/clients/client/src/moves/'],
   }),

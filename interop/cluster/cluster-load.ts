@@ -22,17 +22,18 @@ class OtherClient {
   readonly #name: string
   readonly #driver: Driver
   #isOver = false
-  #writing: Promise<void> = Promise.resolve()
+  #writing: Promise<void>[] = []
+  #rounds = 0
 
   constructor(name: string, bootstrap: string) {
     this.#name = name
     this.#driver = clients.find((client) => client.name === name)!.start(bootstrap)
   }
 
-  async begin(): Promise<void> {
+  async begin(producers: number): Promise<void> {
     const group = { member: this.#name, group: GROUP, topic: TOPIC, sessionTimeoutMs: 10_000, commit: true }
     await this.#driver.call('join', group)
-    this.#writing = this.#write()
+    this.#writing = Array.from({ length: producers }, () => this.#write())
   }
 
   async seen(): Promise<readonly string[]> {
@@ -41,7 +42,7 @@ class OtherClient {
 
   async endWriting(): Promise<void> {
     this.#isOver = true
-    await this.#writing
+    await Promise.all(this.#writing)
   }
 
   async close(): Promise<void> {
@@ -50,14 +51,16 @@ class OtherClient {
   }
 
   async #write(): Promise<void> {
-    for (let round = 0; !this.#isOver; round++) {
-      const prefix = `${this.#name}-${round}-`
+    while (!this.#isOver) {
+      const prefix = `${this.#name}-${this.#rounds++}-`
       const generate = { count: 400, prefix, paceMs: 5 }
       try {
         const { count } = await this.#driver.call('produce', { topic: TOPIC, generate, idempotent: true }, LIMIT_MS)
         for (let at = 0; at < count; at++) this.acknowledged.push(`${prefix}${at}`)
       } catch (error) {
         this.errors.push((error as Error).message)
+        // The call of a driver that has ended fails at once, and would starve the event loop.
+        await sleep(1000)
       }
     }
   }
@@ -110,11 +113,13 @@ export class ClusterLoad {
   }
 
   /** Creates the topic with `copies` replicas, and begins to write and read. */
-  static async begin(bootstrap: string, copies: number): Promise<ClusterLoad> {
+  static async begin(bootstrap: string, copies: number, librdkafkaProducers = 1): Promise<ClusterLoad> {
     const kafka = new Kafka({ brokers: bootstrap.split(','), logger: 'error' })
     await kafka.admin().topics.create({ name: TOPIC, partitions: PARTITIONS, replicationFactor: copies })
     const load = new ClusterLoad(kafka, bootstrap, copies)
-    for (const other of load.#others) await other.begin()
+    const [librdkafka, java] = load.#others
+    await librdkafka!.begin(librdkafkaProducers)
+    await java!.begin(1)
     return load
   }
 

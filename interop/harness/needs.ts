@@ -40,6 +40,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'cluster/placement': ['kafka'],
   'cluster/racks': [],
   'cluster/reassignment': LOAD,
+  'cluster/restarts': ['kafka', ...LOAD],
   'cluster/balancer': ['kafka'],
   'cluster/rebalance': ['kafka'],
   'cluster/rolling-upgrade': [...LOAD, 'releases'],

@@ -160,9 +160,9 @@ def end(params):
         producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), 30)
         consumer.close()
     if params["commit"]:
-        producer.commit_transaction(30)
+        producer.commit_transaction(60)
     else:
-        producer.abort_transaction(30)
+        producer.abort_transaction(60)
     return {}
 
 
