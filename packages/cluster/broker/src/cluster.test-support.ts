@@ -470,7 +470,7 @@ export class TestCluster {
   }
 
   #run<T>(operation: (now: number) => Decision<MetadataRecord, T>): T {
-    const { records, reply } = operation(this.clock.now())
+    const { records, reply, onCommitted } = operation(this.clock.now())
     const baseOffset = this.#log.length
     records.forEach((record, at) => {
       this.#shard.timeline.advance(baseOffset + at)
@@ -479,6 +479,7 @@ export class TestCluster {
     this.#log.push(...records)
     this.#shard.timeline.commitTo(this.#log.length)
     load(this.#image, this.#log, baseOffset)
+    onCommitted?.()
     this.#publish()
     return reply
   }

@@ -296,7 +296,7 @@ export class TestNode {
   }
 
   #run<T>(operation: (now: number) => Decision<MetadataRecord, T>): T {
-    const { records, reply } = operation(this.clock.now())
+    const { records, reply, onCommitted } = operation(this.clock.now())
     const baseOffset = this.log.length
     records.forEach((record, at) => {
       this.shard.timeline.advance(baseOffset + at)
@@ -304,6 +304,7 @@ export class TestNode {
     })
     this.log.push(...records)
     this.shard.timeline.commitTo(this.log.length)
+    onCommitted?.()
     if (!this.isStale) this.publish()
     return reply
   }
