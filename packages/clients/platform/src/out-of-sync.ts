@@ -15,7 +15,7 @@ type PartitionInfo = Pick<TopicInfo['partitions'][number], 'index' | 'leader' | 
 const REMEDIES: Readonly<Record<Condition, string>> = {
   offline: 'repair or replace the log directory, and restart the broker',
   damaged: 'it is copied again once another replica leads, so start the other brokers, and check the disk',
-  full: 'free disk space, or lower the retention',
+  full: 'free disk space, or lower the retention of a topic whose cleanup.policy includes delete',
   slow: 'check the disk and its I/O limits',
   rebuilding: 'it rejoins once it has copied the partition from a leader',
   unverified: 'it crashed, and rejoins once compared with another replica, so start the other brokers',

@@ -445,7 +445,7 @@ export class LogWriter implements SegmentWriter {
     this.#transitionTo('draining')
     await this.#whenCommitEnds()
     const bytesNeeded = log.segments.unwrittenBytes
-    const remedy = 'free disk space, delete records or topics, or lower retention.ms or retention.bytes'
+    const remedy = 'free disk space, delete a topic, or lower the retention of one whose cleanup.policy includes delete'
     log.world.logger.log('error', 'the disk is full; rejecting appends', {
       log: log.partitionLabel,
       dir: log.dir,

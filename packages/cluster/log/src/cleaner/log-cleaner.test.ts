@@ -119,6 +119,32 @@ describe('the log cleaner', () => {
     expect(await readValues(log)).toHaveLength(10)
   })
 
+  it.for([
+    { usage: 0.7, minCleanableDirtyRatio: 0.99, isCompacted: false },
+    { usage: 0.85, minCleanableDirtyRatio: 0.99, isCompacted: true },
+    { usage: 0.85, minCleanableDirtyRatio: 1, isCompacted: false },
+  ])(
+    'compacts early while a filling disk still has room for the output: %j',
+    async ({ usage, isCompacted, ...rest }) => {
+      const here = await stage(rest)
+      const { world, manager } = here
+      const log = await filled(here, 'a', 0)
+      const addSegment = async (keys: number): Promise<void> => {
+        for (let key = 0; key < keys; key++) write(world, log, `key ${key}`, 'x'.repeat(100))
+        log.roll()
+        await world.clock.drive(log.flush())
+        log.updateHighWatermark(log.endOffset)
+      }
+      await addSegment(1000)
+      await world.clock.drive(manager.runCleanup())
+      await addSegment(200)
+      world.sim.capacityBytes = Math.ceil(world.sim.usedBytes / usage)
+      manager.start()
+      await world.clock.runFor(20_000)
+      expect(await readValues(log)).toHaveLength(isCompacted ? 1000 : 1200)
+    },
+  )
+
   it('closes the active segment after max.compaction.lag.ms, also if nothing more is written', async () => {
     const here = await stage({ maxCompactionLagMs: 100_000 })
     const log = await filled(here, 'a', 0)

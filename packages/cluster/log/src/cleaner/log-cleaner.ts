@@ -10,6 +10,9 @@ import type { CleanableRange } from './cleanable.ts'
 import { CleanerMetrics } from './cleaner-metrics.ts'
 import { Throttler } from './throttler.ts'
 
+const URGENT_DISK_USAGE = 0.8
+const URGENT_DIRTY_RATIO = 0.1
+
 /** The configs `log.cleaner.*` of a broker. */
 export interface CleanerSettings {
   readonly enabled: boolean
@@ -41,6 +44,8 @@ export interface LogCleanerOptions {
   readonly dirs: readonly LogDir[]
   /** The current settings. They can change at any time. */
   readonly settings: () => CleanerSettings
+  /** The used fraction of a directory's disk. */
+  readonly diskUsage: (dir: LogDir) => number
   /** Writes `cleaner-offset-checkpoint`. Throws DiskError. */
   readonly saveOffsets: (dir: LogDir) => Promise<void>
 }
@@ -113,12 +118,20 @@ export class LogCleaner {
     }
     this.#metrics.recordScan(candidates)
     const due = candidates.filter(
-      ({ current, overdueMs, dirtyRatio }) => overdueMs > 0 || dirtyRatio > current.log.config.minCleanableDirtyRatio,
+      ({ current, overdueMs, dirtyRatio }) => overdueMs > 0 || dirtyRatio > this.#minDirtyRatio(current),
     )
     return due.reduce<Candidate | null>(
       (best, next) => (best === null || next.dirtyRatio > best.dirtyRatio ? next : best),
       null,
     )
+  }
+
+  /** Compaction needs room for its output, so a log that waits until the disk is full can never shrink again. */
+  #minDirtyRatio({ log, dir }: CurrentLog): number {
+    const configured = log.config.minCleanableDirtyRatio
+    // A ratio of 1 leaves the timing to `max.compaction.lag.ms`.
+    const isUrgent = configured < 1 && this.#options.diskUsage(dir) >= URGENT_DISK_USAGE
+    return isUrgent ? Math.min(configured, URGENT_DIRTY_RATIO) : configured
   }
 
   /** Returns false if the log must wait for the next run. */

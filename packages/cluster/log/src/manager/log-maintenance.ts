@@ -28,7 +28,7 @@ export class LogMaintenance {
   #isRetentionRunning = false
 
   constructor(context: ManagerContext) {
-    const { options, logs, checkpoints } = context
+    const { options, logs, checkpoints, resources } = context
     const { world, dirs } = options
     this.#context = context
     this.#scrubber = new Scrubber(world, () => logs.all(), options.scrubBytesPerSecond ?? 0)
@@ -37,6 +37,7 @@ export class LogMaintenance {
       logs,
       dirs,
       settings: options.cleaner ?? (() => DEFAULT_CLEANER_SETTINGS),
+      diskUsage: (dir) => resources.of(dir).spaceGuard.usage,
       saveOffsets: (dir) => checkpoints.write(dir, 'cleaner-offset-checkpoint'),
     })
   }
