@@ -489,6 +489,13 @@ export class PartitionLog {
     await this.#writer.whenIdle()
   }
 
+  /** Resolves when all old segments can be compacted, even on a full disk. Throws DiskError. */
+  async rollIfLargerThan(bytes: number): Promise<void> {
+    const { segments } = this.#log
+    if (segments.active.size > bytes) this.roll()
+    if (this.#log.readable && segments.oldestUnfinished.sealed) await this.#writer.finishSealedSegments()
+  }
+
   /** Starts a new segment unless the active one is empty. */
   roll(): void {
     this.#retention.roll()

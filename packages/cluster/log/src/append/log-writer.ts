@@ -159,6 +159,22 @@ export class LogWriter implements SegmentWriter {
     })
   }
 
+  /** An online log does this before it grants the lease. A full one writes nothing unasked, and uses the reserve. */
+  finishSealedSegments(): Promise<void> {
+    const log = this.#log
+    const finish = async (): Promise<void> => {
+      while (log.state === 'full') {
+        const segment = log.segments.oldestUnfinished
+        await log.createFiles(segment)
+        if (!segment.sealed) return
+        await log.journaled?.detach()
+        await this.#flushIfDue(segment, segment.nextOffset, true)
+        await this.#finishSegment(segment)
+      }
+    }
+    return this.withLease('maintenance', () => finish().finally(() => this.#flusher.releasePermit()))
+  }
+
   inBackground(work: Job): Promise<void> {
     const workIfReadable = async (): Promise<void> => {
       const { readable, partitionLabel, state } = this.#log

@@ -66,14 +66,8 @@ export class CleanedSegment {
     const bytes = segment.size - segment.writtenSize
     if (bytes === 0) return 0
     this.#endRange()
-    const { spaceGuard } = this.#log.options
-    const reserving = spaceGuard?.take(bytes)
-    if (reserving) await reserving
-    try {
-      await this.#file.write(this.#chunks, segment.writtenSize)
-    } finally {
-      spaceGuard?.written(bytes)
-    }
+    await this.#log.options.spaceGuard?.checkTemporary(segment.writtenSize, bytes)
+    await this.#file.write(this.#chunks, segment.writtenSize)
     this.#chunks = []
     segment.writtenSize = segment.size
     if (segment.size - this.#flushedSize >= BACKGROUND_FLUSH_BYTES) {

@@ -64,7 +64,7 @@ export class Compaction {
     this.#options = options
     this.#budget = LoopBudget.of(log.world.clock)
     const { generation } = cleanable.snapshot
-    this.#isAborted = () => options.isAborted() || log.state !== 'online' || !log.lease.isValid(generation)
+    this.#isAborted = () => options.isAborted() || !log.readable || !log.lease.isValid(generation)
     this.#buffer = Buffer.allocUnsafeSlow(Math.max(BATCH_HEADER_SIZE, options.bufferBytes))
   }
 

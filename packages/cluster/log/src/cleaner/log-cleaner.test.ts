@@ -6,7 +6,15 @@ import { LogDir } from '../directory/log-dir.ts'
 import { writeMetaProperties } from '../directory/meta-properties.ts'
 import { LogManager } from '../manager/log-manager.ts'
 import type { PartitionLog } from '../partition-log.ts'
-import { config, makeWorld, readBatches, readValues, type TestWorld } from '../testkit.test-support.ts'
+import {
+  config,
+  formatLogDirs,
+  makeWorld,
+  readBatches,
+  readValues,
+  startLogManager,
+  type TestWorld,
+} from '../testkit.test-support.ts'
 import type { LogConfig } from '../types.ts'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS } from './log-cleaner.ts'
 
@@ -144,6 +152,69 @@ describe('the log cleaner', () => {
       expect(await readValues(log)).toHaveLength(isCompacted ? 1000 : 1200)
     },
   )
+
+  it.for([
+    ['fsync', false],
+    ['os', false],
+    ['fsync', true],
+  ] as const)('frees a disk that active segments have filled (%s, restart: %s)', async ([durability, restarts]) => {
+    const overrides = { ...COMPACT, segmentBytes: 2 ** 30, durability }
+    const world = makeWorld()
+    const { sim, clock } = world
+    sim.capacityBytes = 4_000_000
+    await formatLogDirs(world)
+    let manager = await startLogManager(world, overrides)
+    let log = await clock.drive(manager.create('a', 0, randomUuid(world.random)))
+    for (let n = 0; log.state === 'online'; n++) {
+      write(world, log, `key ${n % 3}`, `${n} ${'x'.repeat(2000)}`)
+      await clock.settle()
+    }
+    const { endOffset } = log
+    const latest = (await clock.drive(readValues(log))).slice(-3)
+    if (restarts) {
+      await clock.drive(manager.shutdown(1))
+      manager = await startLogManager(world, overrides)
+      log = manager.get('a', 0)!
+      write(world, log, 'key', 'x'.repeat(100_000))
+    }
+    await clock.settle()
+    log.updateHighWatermark(endOffset)
+    manager.start()
+    await clock.runFor(20_000)
+    expect([log.state, log.endOffset, await readValues(log)]).toEqual(['online', endOffset, latest])
+    write(world, log, 'key', 'new')
+    await clock.drive(log.flush())
+    sim.powerCut()
+    manager = await startLogManager(world, overrides)
+    manager.reportAnomalies()
+    log = manager.get('a', 0)!
+    expect([log.damage, manager.losses.all(), await readValues(log)]).toEqual([null, [], [...latest, 'new']])
+  })
+
+  it('leaves producers some space if its output does not fit', async () => {
+    const here = await stage({ segmentBytes: 2 ** 30 })
+    const { world, manager, settings } = here
+    settings.current = { ...settings.current, bufferBytes: 10_000 }
+    world.sim.capacityBytes = 4_000_000
+    const log = await filled(here, 'a', 0)
+    for (let n = 0; n < 1700; n++) {
+      write(world, log, `key ${n}`, 'x'.repeat(2000))
+      await world.clock.settle()
+    }
+    log.updateHighWatermark(log.endOffset)
+    world.sim.faults.add({ operation: 'write', path: /\.cleaned$/, delayMs: 10, times: Infinity })
+    manager.start()
+    await world.clock.runFor(14_900)
+    let maxUsedBytes = 0
+    for (let step = 0; step < 600; step++) {
+      await world.clock.runFor(5)
+      maxUsedBytes = Math.max(maxUsedBytes, world.sim.usedBytes)
+    }
+    expect(here.complaints).toEqual(['insufficient disk space to compact a partition; retrying later: a'])
+    // Appends fail below 1% of free space.
+    expect(maxUsedBytes).toBeGreaterThan(3_900_000)
+    expect(maxUsedBytes).toBeLessThanOrEqual(3_920_000)
+  })
 
   it('closes the active segment after max.compaction.lag.ms, also if nothing more is written', async () => {
     const here = await stage({ maxCompactionLagMs: 100_000 })

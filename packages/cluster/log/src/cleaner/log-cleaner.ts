@@ -10,8 +10,9 @@ import type { CleanableRange } from './cleanable.ts'
 import { CleanerMetrics } from './cleaner-metrics.ts'
 import { Throttler } from './throttler.ts'
 
-const URGENT_DISK_USAGE = 0.8
+/** On a disk that is low on space, a log is compacted once this share of it is new, even in its active segment. */
 const URGENT_DIRTY_RATIO = 0.1
+const MIN_URGENT_ROLL_BYTES = 64 * 1024
 
 /** The configs `log.cleaner.*` of a broker. */
 export interface CleanerSettings {
@@ -44,8 +45,8 @@ export interface LogCleanerOptions {
   readonly dirs: readonly LogDir[]
   /** The current settings. They can change at any time. */
   readonly settings: () => CleanerSettings
-  /** The used fraction of a directory's disk. */
-  readonly diskUsage: (dir: LogDir) => number
+  /** See `DiskSpaceGuard.isLow`. */
+  readonly isLowOnSpace: (dir: LogDir) => boolean
   /** Writes `cleaner-offset-checkpoint`. Throws DiskError. */
   readonly saveOffsets: (dir: LogDir) => Promise<void>
 }
@@ -113,6 +114,10 @@ export class LogCleaner {
       const { log } = current
       if (!log.config.cleanupCompact || postponed.has(log) || this.#uncleanable.has(log)) continue
       // The log handles its disk error itself.
+      if (this.#isUrgent(current)) {
+        const minBytes = Math.max(MIN_URGENT_ROLL_BYTES, URGENT_DIRTY_RATIO * log.sizeInBytes)
+        await log.rollIfLargerThan(minBytes).catch(ignoreDiskError)
+      }
       const cleanable = await log.cleanable().catch(ignoreDiskError)
       if (cleanable !== null) candidates.push({ ...cleanable, current })
     }
@@ -126,12 +131,16 @@ export class LogCleaner {
     )
   }
 
-  /** Compaction needs room for its output, so a log that waits until the disk is full can never shrink again. */
-  #minDirtyRatio({ log, dir }: CurrentLog): number {
-    const configured = log.config.minCleanableDirtyRatio
-    // A ratio of 1 leaves the timing to `max.compaction.lag.ms`.
-    const isUrgent = configured < 1 && this.#options.diskUsage(dir) >= URGENT_DISK_USAGE
-    return isUrgent ? Math.min(configured, URGENT_DIRTY_RATIO) : configured
+  /**
+   * Compaction needs room for its output, so it must not wait until the disk is full. A configured ratio of 1 leaves
+   * the timing to `max.compaction.lag.ms`.
+   */
+  #isUrgent({ log, dir }: CurrentLog): boolean {
+    return log.config.minCleanableDirtyRatio < 1 && this.#options.isLowOnSpace(dir)
+  }
+
+  #minDirtyRatio(current: CurrentLog): number {
+    return Math.min(current.log.config.minCleanableDirtyRatio, this.#isUrgent(current) ? URGENT_DIRTY_RATIO : 1)
   }
 
   /** Returns false if the log must wait for the next run. */

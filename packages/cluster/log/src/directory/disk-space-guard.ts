@@ -9,6 +9,9 @@ const RESUME_FREE_BYTES: number = 64 * 1024 * 1024
 const RESUME_FRACTION = 0.02
 const NEARLY_FULL_FREE_BYTES: number = 1024 * 1024 * 1024
 const NEARLY_FULL_FRACTION = 0.05
+/** Enough to compact a segment of the default size, while producers continue. */
+const LOW_FREE_BYTES: number = 4 * 1024 * 1024 * 1024
+const LOW_FRACTION = 0.2
 /** The maximum number of bytes to write before checking the disk again, because other programs also write there. */
 const MAX_ALLOWANCE_BYTES: number = 256 * 1024 * 1024
 
@@ -22,6 +25,7 @@ export class DiskSpaceGuard {
   #refreshing: Promise<void> | null = null
   #usage = 0
   #isNearlyFull = false
+  #isLow = false
 
   /** Watches the free space of the file system that contains `path`. */
   constructor(disk: Disk, path: string) {
@@ -37,6 +41,11 @@ export class DiskSpaceGuard {
   /** True if less than 1 GiB and less than 5% were free at the last check. */
   get isNearlyFull(): boolean {
     return this.#isNearlyFull
+  }
+
+  /** True if less than 4 GiB and less than 20% were free at the last check. */
+  get isLow(): boolean {
+    return this.#isLow
   }
 
   /** True if writes can proceed without another check of the disk. */
@@ -59,9 +68,25 @@ export class DiskSpaceGuard {
     this.#pendingBytes -= bytes
   }
 
+  /**
+   * Rejects with ENOSPC unless a temporary file that will free space may grow from `size` by `bytes`. It leaves enough
+   * for appends to continue. If the disk lacks that anyway, it may take half of the rest, even from the reserve.
+   */
+  async checkTemporary(size: number, bytes: number): Promise<void> {
+    const { freeBytes, totalBytes } = await this.#measure()
+    const available = freeBytes - this.#pendingBytes
+    if (available - bytes < Math.min(resumeBytes(totalBytes), (available + size) / 2)) {
+      throw new DiskError('write', this.#path, 'ENOSPC')
+    }
+    this.#limitAllowance(available - bytes - reservedBytes(totalBytes))
+  }
+
   /** Call this periodically, because the allowance does not reflect what others write to the disk. Throws DiskError. */
   async recheck(): Promise<void> {
-    const spareBytes = await this.#spareBytes()
+    this.#limitAllowance(await this.#spareBytes())
+  }
+
+  #limitAllowance(spareBytes: number): void {
     if (spareBytes < 2 * this.#allowedBytes && this.#refreshing === null) this.#allowedBytes = 0
   }
 
@@ -90,10 +115,16 @@ export class DiskSpaceGuard {
   }
 
   async #spareBytes(): Promise<number> {
+    const { freeBytes, totalBytes } = await this.#measure()
+    return freeBytes - reservedBytes(totalBytes) - this.#pendingBytes
+  }
+
+  async #measure(): Promise<{ readonly freeBytes: number; readonly totalBytes: number }> {
     const { freeBytes, totalBytes } = await this.#disk.space(this.#path)
     this.#usage = totalBytes > 0 ? 1 - freeBytes / totalBytes : 0
     this.#isNearlyFull = freeBytes < Math.min(NEARLY_FULL_FREE_BYTES, totalBytes * NEARLY_FULL_FRACTION)
-    return freeBytes - reservedBytes(totalBytes) - this.#pendingBytes
+    this.#isLow = freeBytes < Math.min(LOW_FREE_BYTES, totalBytes * LOW_FRACTION)
+    return { freeBytes, totalBytes }
   }
 }
 

@@ -49,8 +49,9 @@ export function listSegments(
   let hasFirst = false
   for (const { baseOffset, nextOffset, size, aborted, finished, resumePoint } of segments) {
     if (!finished && !isClosed) {
-      if (resumePoint !== null)
+      if (resumePoint !== null) {
         entries.push({ baseOffset, size: 0, abortedChecksum: null, isRequired: false, resumePoint })
+      }
       continue
     }
     const isRequired = finished && size > 0 && nextOffset > startOffset && (isCompacted || !hasFirst)

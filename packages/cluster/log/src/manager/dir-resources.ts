@@ -71,7 +71,7 @@ export class DirResources {
   async checkFreeSpace(dir: LogDir): Promise<void> {
     const { spaceGuard } = this.of(dir)
     // Retention and the choice between directories also need the usage of idle ones.
-    const isNeeded = spaceGuard.hasAllowance || spaceGuard.isNearlyFull || this.#byDir.size > 1
+    const isNeeded = spaceGuard.hasAllowance || spaceGuard.isLow || this.#byDir.size > 1
     if (dir.online && isNeeded) await spaceGuard.recheck()
   }
 

@@ -37,7 +37,7 @@ export class LogMaintenance {
       logs,
       dirs,
       settings: options.cleaner ?? (() => DEFAULT_CLEANER_SETTINGS),
-      diskUsage: (dir) => resources.of(dir).spaceGuard.usage,
+      isLowOnSpace: (dir) => resources.of(dir).spaceGuard.isLow,
       saveOffsets: (dir) => checkpoints.write(dir, 'cleaner-offset-checkpoint'),
     })
   }

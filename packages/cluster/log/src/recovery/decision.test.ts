@@ -22,25 +22,18 @@ function decide(evidence: Evidence): string[] {
 }
 
 function summarize(action: RecoveryAction): string {
-  switch (action.type) {
-    case 'declare-loss': {
-      const { status, partition, ranges, salvage } = action.loss
-      const offsets = ranges.map(({ from, to }) => ` ${from}..${to ?? '?'}`).join('')
-      return `${status} ${partition}${offsets}${salvage === undefined ? '' : ', to salvage'}`
-    }
-    case 'distrust':
-      return `distrust ${String(action.partitions)}`.trim()
-    case 'mark-damaged': {
-      const { mayBeCompaction, gapEnd } = action.anomaly
-      return `damaged${gapEnd === undefined ? '' : ` before ${gapEnd}`}${mayBeCompaction ? ', unless compacted' : ''}`
-    }
-    case 'add-placeholder':
-      return `placeholder at ${action.baseOffset}`
-    case 'verify-segment':
-      return `verify ${action.size} bytes of ${action.path}`
-    default:
-      return action.type
+  if (action.type === 'declare-loss') {
+    const { status, partition, ranges, salvage } = action.loss
+    const offsets = ranges.map(({ from, to }) => ` ${from}..${to ?? '?'}`).join('')
+    return `${status} ${partition}${offsets}${salvage === undefined ? '' : ', to salvage'}`
   }
+  if (action.type === 'mark-damaged') {
+    const { mayBeCompaction, gapEnd } = action.anomaly
+    return `damaged${gapEnd === undefined ? '' : ` before ${gapEnd}`}${mayBeCompaction ? ', unless compacted' : ''}`
+  }
+  if (action.type === 'distrust') return `distrust ${String(action.partitions)}`
+  if (action.type === 'add-placeholder') return `placeholder at ${action.baseOffset}`
+  return action.type === 'verify-segment' ? `verify ${action.size} bytes of ${action.path}` : action.type
 }
 
 type Case<T> = [title: string, changes: Partial<T>, expected: string[]]

@@ -312,8 +312,9 @@ function decideEnd(evidence: LogEvidence): RecoveryAction[] {
   if (active === null) return [{ type: 'start-over' }]
   const { baseOffset, endOffset, endPosition, lastBatch, tail } = active
   const ends = `${dir} ends at offset ${endOffset}`
-  if (tail !== null && isDamagedTail(evidence, endOffset, tail))
+  if (tail !== null && isDamagedTail(evidence, endOffset, tail)) {
     return setAside(dir, baseOffset, endPosition, tail.fault)
+  }
   if (endOffset < recoveryPoint) {
     return [takeOffline(`${ends}, but was flushed up to offset ${recoveryPoint}: records are missing`)]
   }

@@ -125,8 +125,9 @@ async function readSegments(log: RecoveringLog, sealed: readonly SealedSegmentEv
       return { badBatch, active: null, activeScan: null }
     }
   }
-  if (scanned.has(active))
+  if (scanned.has(active)) {
     return await scanActiveSegment(log, resumed ?? startOf(active, previousEpoch), storedEpochs, observe)
+  }
   // A clean shutdown has written all that a resume point needs.
   if (isResumePointDue(active, options.config.segmentBytes)) active.resumePoint = describeEnd(active).point
   const { baseOffset, nextOffset: endOffset, size: endPosition } = active

@@ -164,9 +164,10 @@ export class LogRetention {
     log.notify()
   }
 
-  /** The delay gives readers time to finish. On a full disk there is no delay. */
+  /** The delay gives readers time to finish. On a disk that is full or nearly so, there is no delay. */
   #deleteDelayMs(): number {
-    return this.#log.state === 'full' ? 0 : this.#log.config.fileDeleteDelayMs
+    const { state, options, config } = this.#log
+    return state === 'full' || options.spaceGuard?.isNearlyFull === true ? 0 : config.fileDeleteDelayMs
   }
 
   /** Removes up to `maxCount` of the oldest segments under the lease, and resolves to their number. */
