@@ -1,6 +1,7 @@
 /** `ottla topic`: topics, their partitions and their configs. */
 
-import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/client'
+import { type Kafka, KafkaError, type NewTopic, partial, type TopicInfo } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import { type BackupReport, readBackups } from '@ottla/platform'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
@@ -324,5 +325,9 @@ async function trim(kafka: Kafka, name: string, { before, partition, yes, dryRun
     )} of ${name}`,
     yes,
   )
-  await topics.deleteRecords(deleted)
+  await topics.deleteRecords(deleted).catch((error: unknown) => {
+    if (!(error instanceof KafkaError) || error.code !== 'POLICY_VIOLATION') throw error
+    const reason = 'its cleanup.policy must include delete, and it must not be a mirror'
+    throw new CliError(`the records of topic "${name}" cannot be deleted: ${reason}`, { cause: error })
+  })
 }

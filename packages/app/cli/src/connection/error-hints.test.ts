@@ -27,6 +27,13 @@ it.each([
   expect(ran.code).toBe(code)
 })
 
+it('names the cleanup policy that forbids trimming a topic', async () => {
+  const cluster = ['-b', server.bootstrapServers]
+  await runWith('a\n', 'produce', 'latest', '-k', 'key', '--raw', '-c', 'cleanup.policy=compact', ...cluster)
+  const ran = await run('topic', 'trim', 'latest', '--before', 'end', '-y', ...cluster)
+  expect([ran.code, ran.err]).toEqual([1, expect.stringContaining('cleanup.policy must include delete')])
+})
+
 it('suggests --config for a SASL port', async () => {
   const config = { listeners: 'SASL_PLAINTEXT://127.0.0.1:0', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256' }
   await using secured = await startKafka({ config })
