@@ -67,7 +67,7 @@ it('names a full replica until its disk has space', async () => {
   cluster.disk(3).capacityBytes = cluster.disk(3).usedBytes + 100_000
   await write('x'.repeat(500_000))
   await clock.runFor(5000)
-  expect(await details()).toMatch(/In sync: 1,2\. Full on broker 3: free disk space[^.]*$/)
+  expect(await details()).toMatch(/In sync: 1,2\. Full on broker 3: free disk space.* includes delete$/)
   expect([counts(3), reasons]).toEqual([{ full: 1 }, ['the replica on broker 3 is full']])
   cluster.disk(3).capacityBytes = Infinity
   await expectHealthy()
