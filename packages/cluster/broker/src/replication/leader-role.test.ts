@@ -31,6 +31,17 @@ it('rejects markers and mirrored batches, and commits nothing, below min.insync.
   expect([log.highWatermark, role.commitsAlone]).toEqual([0, false])
 })
 
+it('still knows its epoch after a full disk has dropped the first records of it', async () => {
+  const disk = makeDisk()
+  const log = await openLog(disk)
+  const role = lead(log, { replicas }).partition.leaderRole!
+  disk.disk.faults.add({ operation: 'write', path: /\.log$/, code: 'ENOSPC', keepBytes: 0 })
+  role.append(batch(['a']), 'client', 1, null)
+  await disk.clock.settle()
+  expect([log.state, log.endOffset]).toEqual(['full', 0])
+  expect(log.endOffsetForEpoch(EPOCH - 1)).toEqual({ epoch: EPOCH - 1, endOffset: 0 })
+})
+
 it('does not commit alone once a follower is proposed for the ISR', async () => {
   const role = lead(await openLog(makeDisk()), { replicas }).partition.leaderRole!
   expect(role.commitsAlone).toBe(true)

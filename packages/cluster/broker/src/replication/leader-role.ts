@@ -275,6 +275,15 @@ export class LeaderRole {
     const { leaderEpoch } = this.#registration
     this.#epochStartOffset = this.#log.endOffset
     this.#firstFetches = new FirstFetches(leaderEpoch, this.#epochStartOffset)
+    this.#assignEpoch()
+  }
+
+  /**
+   * A truncation, as on a full disk, can remove the epoch together with its first records. Without it, the log could
+   * not be compared with a follower that knows an epoch in between, and that follower would wait for the next append.
+   */
+  #assignEpoch(): void {
+    const { leaderEpoch } = this.#registration
     if (this.#log.latestEpoch < leaderEpoch) this.#log.assignLeaderEpoch(leaderEpoch)
   }
 
@@ -287,6 +296,7 @@ export class LeaderRole {
       this.#options.moved()
       return
     }
+    this.#assignEpoch()
     this.#awaitingFlush.completeTo(log.storedOffset - 1)
     // A full disk or a truncation removed records that a request waits for.
     if (log.endOffset < this.#awaitedEnd) {
