@@ -29,10 +29,10 @@ import { scanLastBatches } from './segment-ends.ts'
  * with the same or an earlier offset is still called `.cleaned`, the output is not finished, and the original segments
  * exist.
  */
-export async function finishSwaps(files: PartitionFiles): Promise<void> {
+export async function finishSwaps(files: PartitionFiles, options: OpenLogOptions): Promise<void> {
   const unfinished = minOf([...files.names].filter((name) => name.endsWith(CLEANED_SUFFIX)).map(offsetIn))
   for (const swap of swapsIn(files)) {
-    if (offsetIn(swap) >= unfinished) await files.remove(swap)
+    if (offsetIn(swap) >= unfinished || isLeftover(files, offsetIn(swap), options)) await files.remove(swap)
   }
   for (const swap of swapsIn(files)) {
     const base = offsetOfFileName(targetOf(swap), LOG_SUFFIX)
@@ -43,6 +43,16 @@ export async function finishSwaps(files: PartitionFiles): Promise<void> {
   // Flush the removals first. Otherwise a power cut could bring back an old segment beside the one that replaces it.
   await files.syncDirectory()
   for (const swap of swapsIn(files)) await files.rename(swap, targetOf(swap))
+}
+
+/**
+ * True if a copy in two passes has kept the output of a swap that was completed long ago. A swap in progress has
+ * withdrawn its segments from the inventory.
+ */
+function isLeftover(files: PartitionFiles, base: number, { inventory = [] }: OpenLogOptions): boolean {
+  return (
+    files.has(base, LOG_SUFFIX) && inventory.some(({ baseOffset, isRequired }) => baseOffset === base && isRequired)
+  )
 }
 
 /** The offset in the name of any file of a segment. */

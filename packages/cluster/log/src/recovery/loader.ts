@@ -51,7 +51,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   // An earlier decision stands until the log is salvaged or replaced.
   const corrupt = [...files.names].find((name) => name.endsWith(CORRUPT_SUFFIX))
   if (corrupt !== undefined) throw new CorruptLogError(`${files.path(corrupt)} is damaged`)
-  await finishSwaps(files)
+  await finishSwaps(files, options)
   await removeLeftovers(files)
   await setAsideMergedSegments(files, options)
   const checkpointed = options.logStartOffset ?? 0

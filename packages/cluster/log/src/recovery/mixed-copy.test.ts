@@ -7,6 +7,8 @@ import { encodeVersionedFile } from '../directory/versioned-file.ts'
 import type { LogManager } from '../manager/log-manager.ts'
 import { batch, CLIENT, formatLogDirs, makeWorld, readValues, startLogManager } from '../testkit.test-support.ts'
 
+const SEGMENT = '/logs/t-0/00000000000000000000.log'
+
 async function setUp({ runsTasks = false, cleanupCompact = true, seed = 1 } = {}) {
   const world = makeWorld(seed)
   const { clock, sim } = world
@@ -131,6 +133,30 @@ it.for(['clean', 'unclean'] as const)('deleted segments leave no gap, and do not
   const manager = await t.start()
   expect(await stateOf(manager)).toEqual(intact('e'))
   expect(await t.clock.drive(manager.get('t', 0)!.deleteOldSegments())).toBe(2)
+})
+
+it.for(['clean', 'unclean'] as const)('a leftover swap does not replace a later compaction (%s stop)', async (stop) => {
+  const t = await setUp({ runsTasks: true })
+  await t.produce('a', 'a', 'b', '|', 'c')
+  await t.compact()
+  const output = Buffer.from(t.sim.peek(SEGMENT)!)
+  await t.produce('d', '|', 'e')
+  await t.compact()
+  await t.secondPass(stop)
+  await t.clock.drive(replaceWhole(t.sim, `${SEGMENT}.swap`, output))
+  expect(await stateOf(await t.start())).toEqual(intact('abcde'))
+})
+
+it('leftover entries are no loss if the stop interrupted the compaction that merged their segment', async () => {
+  const t = await setUp()
+  await t.produce('a', 'a', '|', 'b')
+  await t.compact()
+  t.firstPass()
+  await t.produce('c', '|', 'd')
+  await t.compact()
+  await t.secondPass('clean')
+  t.sim.corrupt('/logs/cleaner-offset-checkpoint', () => Buffer.from('0\n1\nt 0 2\n'))
+  expect(await stateOf(await t.start())).toEqual(intact('abcd'))
 })
 
 it('live entries of a deleted segment are no loss after a crash', async () => {

@@ -238,7 +238,8 @@ async function isAccountedFor(
   const { partition, dir, file } = segment
   const files = await PartitionFiles.in(disk, dir)
   const { epochs, logStartOffset } = await EpochRecovery.load(files, logStartOffsets.get(partition) ?? 0)
-  const cleanedOffset = cleanedOffsets.get(partition) ?? 0
+  // An interrupted compaction has rewritten sealed segments beyond its checkpoint.
+  const cleanedOffset = cleanedOffsets.has(partition) ? (files.offsetsOf(LOG_SUFFIX).at(-1) ?? 0) : 0
   const remaining: WalEntry[] = []
   for (const entry of entries) {
     const batches = entry.chunks[0]!
