@@ -25,8 +25,6 @@ const REMEDIES: Readonly<Record<Condition, string>> = {
 
 const LEADERLESS_REMEDIES: typeof REMEDIES = {
   ...REMEDIES,
-  unverified:
-    'it crashed, so start the other brokers. Without them it leads after 30 seconds, unless it may have lost unflushed or damaged records. If it keeps waiting and the others are lost, see `ottla cluster elect-unclean --dry-run`',
   lagging:
     'it may lack records, so start the other brokers. If they are lost, see `ottla cluster elect-unclean --dry-run`',
 }

@@ -4,7 +4,7 @@ import type { UnknownTag } from './bytes/unknown-tags.ts'
 import { readInt64, writeInt64 } from './records/batch.ts'
 
 /**
- * In a partition of an AssignReplicasToDirs or Fetch request: the broker has found no sign that its replica has lost
+ * In a partition of a follower's Fetch request: the broker has found no sign that its replica has lost
  * records. The value is its previous broker epoch if it can vouch for the records of that epoch, and otherwise -1.
  */
 export const INTACT_REPLICA_TAG = 20_319

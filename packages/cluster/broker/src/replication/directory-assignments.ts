@@ -27,7 +27,6 @@ import {
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { ControllerReport, type Reporter } from './controller-report.ts'
-import { intactReplicaTags } from './intact-replica.ts'
 import type { Partition } from './partition.ts'
 import { conditionOf } from './replica-conditions.ts'
 import { healthOf, type LocalReplica } from './replica-health.ts'
@@ -196,7 +195,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     const logEnd = encodeReplicaLogEnd({ currentLeaderEpoch: leaderEpoch, lastEpoch, endOffset, waitedMs })
     return directory === DIRECTORY_LOST
       ? [logEnd, encodeReplicaCondition(conditionOf(this.#broker, replica))]
-      : [logEnd, ...intactReplicaTags(this.#broker.replicas.logs, this.#broker.id, replica)]
+      : [logEnd]
   }
 
   #waitedMs(replica: Partition): number {

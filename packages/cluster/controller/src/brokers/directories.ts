@@ -18,11 +18,9 @@ import {
   createAssignReplicasToDirsResponseDirectoryData,
   createAssignReplicasToDirsResponsePartitionData,
   createAssignReplicasToDirsResponseTopicData,
-  decodeOffsetTag,
   decodeReplicaCondition,
   decodeReplicaLogEnd,
   ErrorCode,
-  INTACT_REPLICA_TAG,
   type MetadataRecord,
   type ReplicaCondition,
   type ReplicaLogEnd,
@@ -40,7 +38,6 @@ interface Assignment {
   readonly logEnd: ReplicaLogEnd | null
   /** Why the replica is lost. null in other reports, and from Apache Kafka's brokers. */
   readonly condition: ReplicaCondition | null
-  readonly isIntact: boolean
 }
 
 /** The records of a decision in order, each with its reason. */
@@ -71,8 +68,7 @@ export class DirectoryControl {
       const results = topics.map(({ topicId, partitions }) => {
         const responses = partitions.map(({ partitionIndex, unknownTags }) => {
           const [logEnd, condition] = [decodeReplicaLogEnd(unknownTags), decodeReplicaCondition(unknownTags)]
-          const isIntact = decodeOffsetTag(unknownTags, INTACT_REPLICA_TAG) !== null
-          const assignment = { brokerId, brokerEpoch, directory: id, logEnd, condition, isIntact }
+          const assignment = { brokerId, brokerEpoch, directory: id, logEnd, condition }
           const errorCode = this.#assign(assignment, topicId, partitionIndex, reasons)
           return createAssignReplicasToDirsResponsePartitionData({ partitionIndex, errorCode })
         })

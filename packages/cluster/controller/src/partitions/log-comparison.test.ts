@@ -9,19 +9,14 @@ function leaderless(changes: Partial<PartitionRegistration>): PartitionRegistrat
 }
 
 function log(brokerId: number, endOffset: number, lastEpoch = 5): ReportedLog {
-  return { brokerId, endOffset, lastEpoch, waitedMs: 0, isIntact: true }
+  return { brokerId, endOffset, lastEpoch, waitedMs: 0 }
 }
 
-const suspect = (brokerId: number, endOffset: number) => ({ ...log(brokerId, endOffset), isIntact: false })
 const overdue = (...logs: ReportedLog[]) => logs.map((report) => ({ ...report, waitedMs: COMPARISON_TIMEOUT_MS }))
 
 describe('with eligible replicas', () => {
   it.for<[string, number[], ReportedLog[], number | undefined]>([
-    ['a lone replica waits for another eligible one', [1, 2], [log(1, 10)], undefined],
-    ['a lone replica leads after the timeout if it is intact', [1, 2], overdue(log(1, 10)), 1],
-    ['a lone replica that is suspect waits indefinitely', [1, 2], overdue(suspect(1, 10)), undefined],
-    ['a suspect replica does not wait indefinitely for stale ones', [1], overdue(suspect(1, 10)), 1],
-    ['a suspect replica proceeds once it was compared', [1, 2], overdue(suspect(1, 10), log(3, 9)), 1],
+    ['a lone replica waits indefinitely for another eligible one', [1, 2], overdue(log(1, 10)), undefined],
     ['the longer of two wins at once', [1, 2], [log(1, 10), log(2, 11)], 2],
     ['two of them wait for a third', [1, 2, 3], [log(1, 10), log(2, 11)], undefined],
     ['two of them proceed without a third that is overdue', [1, 2, 3], overdue(log(1, 10), log(2, 11)), 2],

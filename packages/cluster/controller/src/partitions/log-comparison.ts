@@ -15,8 +15,6 @@ const ELIGIBLE_REPLICA_GRACE_MS = 10_000
 
 export interface ReportedLog extends Omit<ReplicaLogEnd, 'currentLeaderEpoch'> {
   readonly brokerId: number
-  /** True if the broker declares that its recovery has found no sign of a loss. */
-  readonly isIntact: boolean
 }
 
 export interface ComparisonResult {
@@ -73,9 +71,9 @@ function hasWaitedEnough(partition: PartitionRegistration, usable: readonly Repo
   const { replicas, isr, elr } = partition
   const absent = absentReplicas(partition, usable)
   if (absent.length === 0) return true
-  // A lone replica that may have lost records waits indefinitely, as long as an absent one is known to have had them.
-  const isAloneAndSuspect = absent.length === replicas.length - 1 && !usable[0]!.isIntact
-  if (isAloneAndSuspect && absent.some((id) => isr.includes(id) || elr.includes(id))) return false
+  // Apache Kafka, too, waits indefinitely for the other eligible replicas after a crash.
+  const isAlone = absent.length === replicas.length - 1
+  if (isAlone && absent.some((id) => isr.includes(id) || elr.includes(id))) return false
   return usable.every(({ waitedMs }) => waitedMs >= COMPARISON_TIMEOUT_MS)
 }
 

@@ -80,7 +80,7 @@ export const DIRECTORY_LOST: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg'
  */
 export const DIRECTORY_INCOMPLETE: Uuid = 'ottla-incomplete-copyA'
 /**
- * Only in Ottla: the replica's broker has crashed, so it waits for a comparison with the other logs before it leads. It
+ * Only in Ottla: the replica's broker has crashed, so its log must be compared with another one before it may lead. It
  * can follow a leader meanwhile. For Apache Kafka this is the id of a directory that is offline.
  */
 export const DIRECTORY_UNVERIFIED: Uuid = 'ottla-unverified-copyA'

@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
 const IDS = [1, 2, 3]
-const SEGMENT = '/kafka/orders-0/00000000000000000000.log'
 const COMBINED: ReadonlyMap<number, Roles> = new Map(IDS.map((id) => [id, 'broker,controller']))
 
 async function start(replicas: number[], properties: Record<string, string> = {}, roles = COMBINED) {
@@ -29,7 +28,7 @@ async function start(replicas: number[], properties: Record<string, string> = {}
     cluster,
     clock,
     uncleanElections,
-    write: (value = 'order') => clock.drive(cluster.client().producer().send('orders', { value })),
+    write: () => clock.drive(cluster.client().producer().send('orders', { value: 'order' })),
     startEach: (ids: readonly number[]) => clock.drive(Promise.all(ids.map((id) => cluster.start(id)))),
     crash(cause: 'kill' | 'power loss'): void {
       for (const id of roles.keys()) {
@@ -68,41 +67,5 @@ describe.for(['os', 'interval'])('with durability %s', (durability) => {
 
   it('a transactional producer is fenced after a power loss', async () => {
     expect(await payAcross('power loss')).toEqual({ isFenced: true, uncleanElections: 2 })
-  })
-})
-
-describe('if one of two replicas stays down', () => {
-  it.for([
-    { durability: 'fsync', cause: 'power loss', minIsr: '1', absent: 1 },
-    { durability: 'fsync', cause: 'power loss', minIsr: '2', absent: 2 },
-    { durability: 'os', cause: 'kill', minIsr: '1', absent: 1 },
-  ] as const)('the other leads cleanly after a $cause ($durability, min ISR $minIsr)', async (given) => {
-    const t = await start([1, 2], { 'ottla.durability': given.durability, 'min.insync.replicas': given.minIsr })
-    await t.write()
-    t.crash(given.cause)
-    await t.startEach(IDS.filter((id) => id !== given.absent))
-    await t.cluster.until(() => t.cluster.leaderOf('orders') === 3 - given.absent)
-    await t.startEach([given.absent])
-    await t.cluster.until(() => t.cluster.isInSync('orders'))
-    await t.clock.runFor(5000)
-    expect([await t.write(), t.uncleanElections, await t.health()]).toMatchObject([{ offset: 1 }, [], []])
-  })
-
-  it.for([
-    { durability: 'os', harm: 'did not flush' },
-    { durability: 'fsync', harm: 'has a hole in its last writes' },
-  ])('the other keeps waiting if it $harm, and the health check says why', async ({ durability }) => {
-    const t = await start([1, 2], { 'ottla.durability': durability })
-    for (const letter of 'ab') await t.write(letter.repeat(200_000))
-    t.crash('power loss')
-    if (durability === 'fsync') t.cluster.disk(2).corrupt(SEGMENT, (bytes) => bytes.fill(0, 4096, 8192))
-    await t.startEach([2, 3])
-    await t.clock.runFor(120_000)
-    expect((await t.health()).find(({ problem }) => problem === 'no leader')?.details).toMatch(
-      /Unverified on broker 2: .*may have lost unflushed or damaged records.*elect-unclean/,
-    )
-    await t.startEach([1])
-    await t.cluster.until(() => t.cluster.isInSync('orders'))
-    expect(await t.write()).toMatchObject({ offset: durability === 'fsync' ? 2 : 0 })
   })
 })

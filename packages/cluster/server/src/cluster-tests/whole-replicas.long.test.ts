@@ -188,7 +188,7 @@ describe('after a crash of all nodes', () => {
 
   it.for(['1', '2'])('a replica with a short log waits for a second one (min ISR %s)', async (minIsr) => {
     const { cluster } = await crashWithShortLeader(minIsr, [9, ...IDS])
-    await cluster.clock.runFor(25_000)
+    await cluster.clock.runFor(120_000)
     expect(cluster.leaderOf('orders')).toBe(-1)
     // Neither a clean restart of the broker nor a new controller ends the wait.
     await cluster.stop(1)
@@ -220,11 +220,10 @@ describe('after a crash of all nodes', () => {
     await healed(cluster)
   })
 
-  it.for(['an operator', 'the timeout'])('if %s elects a short log, the others keep what it lacks', async (elector) => {
+  it('an operator can elect a replica that waits for a second one, and the others keep what it lacks', async () => {
     const { cluster } = await crashWithShortLeader('2', [9, ...IDS])
     const { replicas } = cluster.client().admin()
-    if (elector === 'the timeout') await cluster.until(() => cluster.leaderOf('orders') === 1)
-    else await cluster.clock.drive(replicas.electLeaders('unclean', [{ topic: 'orders', partition: 0 }]))
+    await cluster.clock.drive(replicas.electLeaders('unclean', [{ topic: 'orders', partition: 0 }]))
     await startEach(cluster, [2, 3])
     await healed(cluster)
     expect(cluster.disk(2).peek(keptOn(cluster, 2)[0]!)!.includes('order 18')).toBe(true)
