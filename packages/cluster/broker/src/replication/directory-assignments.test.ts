@@ -10,10 +10,8 @@ import {
 import {
   type AssignReplicasToDirsRequest,
   ErrorCode,
-  encodeOffsetTag,
   encodeReplicaCondition,
   encodeReplicaLogEnd,
-  INTACT_REPLICA_TAG,
 } from '@ottla/protocol'
 import { expect, it, vi } from 'vitest'
 import { TestNode } from '../handler.test-support.ts'
@@ -106,7 +104,6 @@ it('repeats its log end during a comparison, and counts the wait from the start 
   const t = await setUp(OWN, { ...LEADERLESS, directories: [OWN, DIRECTORY_UNVERIFIED], lastKnownElr: [2] })
   const tags = (currentLeaderEpoch: number, waitedMs: number) => [
     encodeReplicaLogEnd({ currentLeaderEpoch, lastEpoch: 0, endOffset: 1, waitedMs }),
-    encodeOffsetTag(INTACT_REPLICA_TAG, -1),
   ]
   await t.register()
   await t.node.clock.runFor(4001)
