@@ -1,6 +1,7 @@
 export {
   type Applications,
   applicationsAmong,
+  describeStopped,
   findApplications,
   type Impact,
   ownersOfInternalTopics,
@@ -13,15 +14,21 @@ export {
   replayedTopics,
 } from './applications/changes.ts'
 export {
+  applicationOfManifest,
   couldBeInternal,
+  inexactRecord,
+  type Manifest,
   ManifestStore,
   memberHosts,
   partTopic,
   rebuildCommand,
   reportTopic,
+  unlessUnreadable,
+  writtenTopics,
 } from './applications/manifest.ts'
-export { executeRebuild, followRebuild } from './applications/rebuild.ts'
+export { executeRebuild } from './applications/rebuild.ts'
 export { isStart, planRebuild, type RebuildPlan, type RebuildSubject, subjectOf } from './applications/rebuild-plan.ts'
+export { followRebuild } from './applications/rebuild-progress.ts'
 export { parseReport, type StreamsReport } from './applications/reports.ts'
 export { type AuditQuery, findAuditTopic, type OffsetRange, readAudit, readUses } from './audit.ts'
 export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'
@@ -55,6 +62,8 @@ export { type MirrorPromoteOptions, Mirrors, type MirrorWaitOptions, randomProdu
 export {
   type BrokerReport,
   brokerReportKey,
+  type Checkpoint,
+  checkpointKey,
   groupReportKey,
   type LinkReport,
   linkReportKey,
@@ -77,6 +86,7 @@ export { RegistryFallback } from './registry-fallback.ts'
 export { type RemotePartition, RemoteUsage } from './remote-usage.ts'
 export { fetchRetention, isExpired, type Retention } from './retention.ts'
 export { prepareCompacted } from './store/compacted-topic.ts'
+export { readOnlyReason } from './store/read-only.ts'
 export { cappedReplicationFactor } from './store/replication-factor.ts'
 export { TopicLog } from './store/topic-log.ts'
 export { TopicStore } from './store/topic-store.ts'

@@ -21,6 +21,9 @@ export class NotInSampleError extends SqlError {}
 /** A persistent query cannot pass a record, however often it restarts. */
 export class StoppedAtRecordError extends SqlError {}
 
+/** A restore or a failover has stopped a persistent query until it is rebuilt. */
+export class InexactStateError extends SqlError {}
+
 /** An error whose message already states its position. `at` is null, so that the position is not added twice. */
 export class LocatedSqlError extends SqlError {
   /** The character offset in the text that was parsed or planned. */

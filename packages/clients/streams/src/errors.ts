@@ -19,6 +19,8 @@ export type StreamsErrorCode =
   | 'NO_OFFSET'
   /** Input has expired or was deleted before it was processed, and its source has no `offsetResetPolicy`. */
   | 'INPUT_LOST'
+  /** A restore or a failover has left the state inconsistent with the offsets, and it needs a rebuild. */
+  | 'INEXACT_STATE'
   /** The group contains members that cannot work with this application. */
   | 'INCOMPATIBLE_GROUP'
   /** The group leader could not assign tasks, or asked all members to stop. */

@@ -5,7 +5,7 @@ import { type BrokerReport, brokerReportKey, type PartitionReport, reportedName 
 import type { MirrorLink, MirrorTopicState } from '@ottla/protocol'
 import { Fetchers } from './copy/fetchers.ts'
 import { MirroredPartition } from './copy/mirrored-partition.ts'
-import { LedgerChecks, switchRecordOf } from './copy/switch-record.ts'
+import { SwitchRecords } from './copy/switch-record.ts'
 import { Source } from './source.ts'
 import type { StatusTopic } from './status-topic.ts'
 import { LinkSync } from './sync/link-sync.ts'
@@ -24,7 +24,7 @@ export class RunningLink {
   readonly #fetchers: Fetchers
   readonly #reporting: ScheduledTask
   readonly #finalReports = new Map<string, PartitionReport>()
-  readonly #ledgerChecks: LedgerChecks
+  readonly #switchRecords: SwitchRecords
   #link: MirrorLink
   #topicStates: ReadonlyMap<string, MirrorTopicState> = new Map()
   #partitions = new Map<Partition, MirroredPartition>()
@@ -37,7 +37,7 @@ export class RunningLink {
     this.#world = world
     this.#status = status
     this.#link = link
-    this.#ledgerChecks = new LedgerChecks(world)
+    this.#switchRecords = new SwitchRecords(world, status)
     this.#source = new Source(world, link)
     this.#fetchers = new Fetchers(clock, world.logger, this.#source)
     this.#reporting = new Scheduler({ clock, logger: world.logger }).every(
@@ -122,11 +122,8 @@ export class RunningLink {
   }
 
   #updateSwitchRecords(): void {
-    const { topics } = this.#world.broker.metadata.image
     for (const [{ topic, index }, mirrored] of this.#partitions) {
-      if (index === 0) {
-        mirrored.switchRecord = switchRecordOf(topic, this.#link, this.#topicStates, topics, this.#ledgerChecks)
-      }
+      if (index === 0) mirrored.switchRecord = this.#switchRecords.of(topic, this.#link, this.#topicStates)
     }
   }
 

@@ -3,6 +3,7 @@
 import type { Kafka, ResetTarget } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import {
+  describeStopped,
   executeRebuild,
   findApplications,
   followRebuild,
@@ -66,11 +67,21 @@ export function streams(command: Command): void {
     .command('reset')
     .description("deletes a stopped application's state, and replays its input from a position")
   addRebuildOptions(reset.option('--to <position>', POSITION_HELP, 'start'), false).addHelpText('after', RESET_HELP)
+  addClusterOptions(command.command('accept').argument('<application-id>'))
+    .description('lets an application that a restore or a failover has stopped continue with inexact results')
+    .option('-y, --yes', 'do not ask for confirmation')
+    .addHelpText('after', '\nExample:\n  ottla streams accept order-counter --yes')
+    .action((id: string, options: ClusterOptions & ConfirmOptions) =>
+      withKafka(options, (kafka) => accept(kafka, id, options)),
+    )
 }
 
 function addRebuildOptions(command: Command, mayRun: boolean): Command {
   return addClusterOptions(command.argument('<application-id>'))
-    .option('--clear-outputs', 'empty the output topics too, and rebuild the applications that read them')
+    .option(
+      '--clear-outputs',
+      'replace the contents of the output topics too, and rebuild the applications that read them',
+    )
     .option('--allow-reprocessing', 'continue even if consumer groups will process the results again')
     .option(...ALLOW_INEXACT)
     .option('-r, --registry <url>', 'Schema Registry URL, if the state has schemas (default: as for produce)')
@@ -94,12 +105,13 @@ function addRebuildOptions(command: Command, mayRun: boolean): Command {
 
 async function list(kafka: Kafka, { output }: OutputOptions): Promise<void> {
   const { declared, undeclared } = await findApplications(kafka)
-  const rows = declared.map(({ id, manifest: { inputs, parts, outputs }, rebuild }) => ({
+  const rows = declared.map(({ id, manifest: { inputs, parts, outputs }, rebuild, inexact }) => ({
     application: id,
     inputs: inputs.map(({ topic, roles }) => `${topic} (${roles.join(', ')})`),
     stores: parts.flatMap(({ type, name }) => (type === 'store' ? name : [])),
     outputs,
     isRebuilding: rebuild !== null,
+    inexact,
   }))
   printRows(rows, output, {
     APPLICATION: (row) => row.application,
@@ -111,7 +123,19 @@ async function list(kafka: Kafka, { output }: OutputOptions): Promise<void> {
     if (rebuild === null) continue
     printNote(`${id} is paused for a rebuild. If that was interrupted, run ${rebuildCommand(rebuild)}`)
   }
+  for (const line of describeStopped({ declared, undeclared })) printNote(line)
   if (undeclared.length > 0) printNote(`Without a readable manifest: ${undeclared.map(({ id }) => id).join(', ')}`)
+}
+
+async function accept(kafka: Kafka, id: string, options: ConfirmOptions): Promise<void> {
+  const store = new ManifestStore(kafka, id)
+  if ((await store.read()).inexact === null) {
+    throw new CliError(`no restore or failover has stopped ${id}. List the applications with \`ottla streams ls\``)
+  }
+  if (!(await confirmChange(`The results of ${id} may lack records, or count them twice, until a rebuild`, options)))
+    return
+  await store.write('inexact', null)
+  print(`${id} continues when it runs\n`)
 }
 
 async function run(
@@ -120,7 +144,7 @@ async function run(
   { from, mayRun }: { readonly from: ResetTarget; readonly mayRun: boolean },
   options: RebuildOptions,
 ): Promise<void> {
-  const { manifest } = await new ManifestStore(kafka, id).read()
+  const { manifest, inexact } = await new ManifestStore(kafka, id).read()
   const hosts = [...new Set(await memberHosts(kafka, id))]
   if (hosts.length > 0 && !(mayRun && manifest !== null)) {
     throw new CliError(
@@ -145,10 +169,11 @@ async function run(
   const deleteSubjects = hasSchemas
     ? await (await import('../streams/subjects.ts')).planSubjectDeletion(kafka, subject, options)
     : async () => {}
+  const alternative = inexact === null ? '' : `To keep its inexact results instead, run \`ottla streams accept ${id}\``
   checkImpact(
     plan,
     options,
-    plan.needsClearedOutputs ? 'With --clear-outputs, the applications downstream are rebuilt too' : '',
+    plan.needsClearedOutputs ? 'With --clear-outputs, the applications downstream are rebuilt too' : alternative,
   )
   checkRepeatingGroups(plan, options)
   const ids = plan.applications.map((application) => application.id).join(', ')

@@ -30,6 +30,7 @@ export async function printDependentState(oldSource: Kafka, plan: ReversePlan): 
     'Groups that must stop first',
     groups.filter(({ hasMembers }) => hasMembers).map(({ groupId }) => groupId),
   )
+  printList('Topics of applications that were rebuilt or purged, which are deleted and copied again', plan.replaced)
   printList('Open transactions that are aborted', transactions)
   printList('Grants that this cluster has revoked, and that are deleted in the old source', acls.revoked.map(aclText))
   printList('Grants that you must revoke in the old source first', acls.conflicts.map(describeAclConflict))

@@ -3,13 +3,13 @@
 import { parseDuration } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
-import { type MirrorStatus, Mirrors } from '@ottla/platform'
+import { describeStopped, findApplications, type MirrorStatus, Mirrors } from '@ottla/platform'
 import type { Command } from 'commander'
 import { type ClusterOptions, withKafka } from '../connection/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../output/confirm.ts'
 import { escapeControls, pluralize, print, printNote } from '../output/print.ts'
 import { mirrorSubcommand } from './common.ts'
-import { printGroupsAtRisk, printLosses } from './losses.ts'
+import { printGroupsAtRisk, printList, printLosses } from './losses.ts'
 import { formatAgo } from './status.ts'
 
 interface SwitchOptions extends ClusterOptions, ConfirmOptions {
@@ -44,6 +44,7 @@ export function addSwitchCommands(command: Command): void {
         const mirrors = new Mirrors(kafka)
         if (!(await confirmStop(await mirrors.describe(name), options))) return
         printStop(await mirrors.failover(name, { onStatus: createWaitReporter() }))
+        printList('Applications that need a rebuild', describeStopped(await findApplications(kafka)))
       })
     })
   mirrorSubcommand(command, 'delete', 'deletes a mirror; its topics remain and become writable', ' --yes')

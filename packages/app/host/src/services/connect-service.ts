@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type Address, formatAddress } from '@ottla/base'
+import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import type { Connector } from '@ottla/connect'
 import type { ServiceLogin } from '../login/service-login.ts'
@@ -57,6 +58,10 @@ export async function openConnect(
   const kafka = await connect()
   const context = serviceContext(kafka)
   try {
+    const { readOnlyReason } = await import('@ottla/platform')
+    const reason = await readOnlyReason(kafka, props['config.storage.topic'] ?? CONNECT_CONFIG_TOPIC)
+    if (reason !== null && runsConnectors)
+      throw new CliError(`the connectors cannot start before their offsets are back: ${reason}`)
     const worker = await Worker.start({
       ...context,
       props,

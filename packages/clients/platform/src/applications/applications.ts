@@ -1,15 +1,17 @@
 /** Finds the Streams applications and SQL queries of a cluster, and follows their outputs to those downstream. */
 import { forEachConcurrently } from '@ottla/base'
 import { isSqlGroup } from '@ottla/base/system-topics'
-import { type Kafka, KafkaError } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
 import {
   couldBeInternal,
+  describeInexact,
   type Manifest,
   ManifestStore,
   manifestTopic,
   memberHosts,
   type PendingRebuild,
   reportTopic,
+  unlessUnreadable,
 } from './manifest.ts'
 
 const CONCURRENCY = 8
@@ -18,6 +20,7 @@ export interface Application {
   readonly id: string
   readonly manifest: Manifest
   readonly rebuild: PendingRebuild | null
+  readonly inexact: string | null
 }
 
 /** A group that has internal topics but no readable manifest, such as a Java application. */
@@ -46,7 +49,8 @@ export async function findApplications(kafka: Kafka): Promise<Applications> {
   const declared: Application[] = []
   await forEachConcurrently(ownersBySuffix(names, manifestTopic('')), CONCURRENCY, async (id) => {
     const entries = await unlessUnreadable(new ManifestStore(kafka, id).read())
-    if (entries?.manifest != null) declared.push({ id, manifest: entries.manifest, rebuild: entries.rebuild })
+    if (entries?.manifest == null) return
+    declared.push({ id, manifest: entries.manifest, rebuild: entries.rebuild, inexact: entries.inexact })
   })
   const groupIds = (await groups.list()).map(({ groupId }) => groupId)
   const owners = new Set([...ownersOfInternalTopics(names, groupIds), ...groupIds.filter(isSqlGroup)])
@@ -58,6 +62,11 @@ export async function findApplications(kafka: Kafka): Promise<Applications> {
   })
   const byId = (a: { readonly id: string }, b: { readonly id: string }): number => (a.id < b.id ? -1 : 1)
   return { declared: declared.sort(byId), undeclared: undeclared.sort(byId) }
+}
+
+/** Names the applications that a restore or a failover has stopped, each with its remedy. */
+export function describeStopped({ declared }: Applications): string[] {
+  return declared.flatMap(({ id, inexact }) => (inexact === null ? [] : describeInexact(id, inexact)))
 }
 
 /** The applications that have a manifest or reports among these topics, whether or not their group still exists. */
@@ -73,16 +82,6 @@ export function ownersOfInternalTopics(topics: readonly string[], groupIds: read
 
 function ownersBySuffix(topics: readonly string[], suffix: string): string[] {
   return topics.flatMap((name) => (name.endsWith(suffix) ? name.slice(0, -suffix.length) : []))
-}
-
-async function unlessUnreadable<T>(reading: Promise<T>): Promise<T | null> {
-  try {
-    return await reading
-  } catch (error) {
-    const code = error instanceof KafkaError ? error.code : ''
-    if (code.endsWith('_AUTHORIZATION_FAILED') || code === 'INVALID_RECORD') return null
-    throw error
-  }
 }
 
 /** The applications that read a topic. One without members or offsets has been retired, and only left its topics. */

@@ -5,7 +5,9 @@
 import { topicPolicy } from '@ottla/base/system-topics'
 import { type AdminCallOptions, type Kafka, KafkaError, partial } from '@ottla/client'
 import * as v from 'valibot'
+import { readOnlyReason } from '../store/read-only.ts'
 import { TopicStore } from '../store/topic-store.ts'
+import type { SwitchRecord } from '../switch-records.ts'
 
 export interface ManifestInput {
   readonly topic: string
@@ -86,6 +88,29 @@ export function rebuildCommand({ root, clearsOutputs }: PendingRebuild): string 
   return `\`ottla streams rebuild ${root}${clearsOutputs ? ' --clear-outputs' : ''}\``
 }
 
+/** What a restore or a failover appends to the topic, before the application can start. See `inexact`. */
+export function inexactRecord(reason: string): SwitchRecord {
+  return { key: 'inexact' satisfies keyof ManifestEntries, value: JSON.stringify(reason) }
+}
+
+export function describeInexact(applicationId: string, reason: string): string {
+  const command = rebuildCommand({ root: applicationId, clearsOutputs: true })
+  return `${applicationId} is stopped, because its state and results may not match its input: ${reason}. Run ${command}`
+}
+
+/** By topic, an offset for each partition. */
+export type TopicOffsets = Readonly<Record<string, readonly number[]>>
+
+/** The rows that a rebuild deletes from its tables once it has caught up, unless it has written them again. */
+export interface StaleRows {
+  /** Where the tables ended when the rebuild began. */
+  readonly ends: TopicOffsets
+  /** The applications that must catch up first, in this order. The last one writes the tables. */
+  readonly after: readonly string[]
+  /** While it is set, all instances stay out of the group. */
+  readonly isDue: boolean
+}
+
 /** The entries of the topic. They are separate, because applications and tools write them independently. */
 export interface ManifestEntries {
   readonly manifest: Manifest | null
@@ -93,11 +118,17 @@ export interface ManifestEntries {
   readonly rebuild: PendingRebuild | null
   /** Set once the group has had offsets, so that their loss cannot pass for a first start. */
   readonly hasCommitted: boolean
+  /** Why a restore or a failover cannot vouch for the state and the results. No instance runs until a rebuild. */
+  readonly inexact: string | null
+  readonly staleRows: StaleRows | null
+  /** Where the last rebuild that emptied them has left the start of its outputs. */
+  readonly truncatedOutputs: TopicOffsets
 }
 
 const texts = v.array(v.string())
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0))
 const topicName = v.pipe(v.string(), v.regex(/^[\w.-]+$/))
+const topicOffsets = v.record(topicName, v.array(count))
 const partName = { type: v.picklist(['store', 'repartition']), storedName: topicName }
 
 const ManifestSchema: v.GenericSchema<Manifest> = v.object({
@@ -144,14 +175,19 @@ const ManifestSchema: v.GenericSchema<Manifest> = v.object({
 const EntriesSchema = v.object({
   manifest: v.nullish(ManifestSchema, null),
   rebuild: v.nullish(v.object({ root: topicName, clearsOutputs: v.boolean() }), null),
+  inexact: v.nullish(v.string(), null),
+  staleRows: v.nullish(v.object({ ends: topicOffsets, after: v.array(topicName), isDue: v.boolean() }), null),
+  truncatedOutputs: v.nullish(topicOffsets, {}),
 })
 
 /** The topic of one application's manifest. The first write creates it. */
 export class ManifestStore {
+  readonly #kafka: Kafka
   readonly #topic: string
   readonly #store: TopicStore<unknown>
 
   constructor(kafka: Kafka, applicationId: string) {
+    this.#kafka = kafka
     this.#topic = manifestTopic(applicationId)
     // The store would skip an entry that `parse` rejects, and an older manifest would then pass for the current one.
     this.#store = new TopicStore(kafka, {
@@ -176,10 +212,26 @@ export class ManifestStore {
   async write<K extends keyof ManifestEntries>(name: K, value: ManifestEntries[K]): Promise<void> {
     await this.#store.write(name, value === false ? null : value)
   }
+
+  /** Not null while a restore or a mirror is still writing the application's offsets and state. */
+  readOnlyReason(): Promise<string | null> {
+    return readOnlyReason(this.#kafka, this.#topic)
+  }
 }
 
 export function manifestTopic(applicationId: string): string {
   return `${applicationId}-topology-manifest`
+}
+
+/** The inverse of `manifestTopic`. null for any other topic. */
+export function applicationOfManifest(topic: string): string | null {
+  const suffix = manifestTopic('')
+  return topic.endsWith(suffix) ? topic.slice(0, -suffix.length) : null
+}
+
+/** The topics that the application writes in the same transactions as its offsets. */
+export function writtenTopics(applicationId: string, { parts, outputs, isReset }: Manifest): string[] {
+  return [...(isReset ? [] : parts).map((part) => partTopic(applicationId, part)), ...outputs]
 }
 
 export function reportTopic(applicationId: string): string {
@@ -209,4 +261,15 @@ export async function memberHosts(kafka: Kafka, groupId: string): Promise<string
     if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
   }
   return succeeded[0]?.members.map(({ host }) => host) ?? []
+}
+
+/** Resolves to null if the user may not read it, or if it is a manifest that this version cannot parse. */
+export async function unlessUnreadable<T>(reading: Promise<T>): Promise<T | null> {
+  try {
+    return await reading
+  } catch (error) {
+    const code = error instanceof KafkaError ? error.code : ''
+    if (code.endsWith('_AUTHORIZATION_FAILED') || code === 'INVALID_RECORD') return null
+    throw error
+  }
 }

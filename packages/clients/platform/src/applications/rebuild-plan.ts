@@ -1,5 +1,6 @@
 /** Plans the recomputation of an application from its inputs, and of those that depend on its outputs. */
 import { maxOf } from '@ottla/base/arrays'
+import { isSqlGroup } from '@ottla/base/system-topics'
 import type { Kafka, PlannedOffset, ResetTarget } from '@ottla/client'
 import { readersOfTopics } from '../topic-readers.ts'
 import {
@@ -52,6 +53,8 @@ export interface RebuildPlan extends Impact {
   readonly truncated: readonly string[]
   /** The compacted outputs, whose keys get tombstones. */
   readonly tombstoned: readonly string[]
+  /** The compacted outputs of SQL queries, which delete the keys without a new result once they have caught up. */
+  readonly reconciled: readonly string[]
   /** True if keeping the outputs is a problem for an application downstream. */
   readonly needsClearedOutputs: boolean
   /** The consumer groups that would process results again. Only their owners know whether that does harm. */
@@ -86,16 +89,23 @@ export async function planRebuild(
   const outputsOf = ({ manifest }: RebuildSubject): string[] =>
     manifest?.outputs.filter((topic) => existing.has(topic)) ?? []
   const subjects = [subject]
-  const [truncated, tombstoned] = [new Set<string>(), new Set<string>()]
+  const [truncated, tombstoned, reconciled] = [new Set<string>(), new Set<string>(), new Set<string>()]
   // The iteration also visits the applications that it adds.
   for (const writer of options.clearsOutputs ? subjects : []) {
     for (const topic of outputsOf(writer)) {
       const isTable = await isCompacted(kafka, topic)
-      ;(isTable ? tombstoned : truncated).add(topic)
+      // Unlike a query, an application may not be allowed to read its outputs.
+      ;(isTable ? (isSqlGroup(writer.id) ? reconciled : tombstoned) : truncated).add(topic)
       for (const { id, manifest } of isTable ? [] : await readersOf(kafka, all, topic)) {
         if (!subjects.some((known) => known.id === id)) subjects.push(subjectOf(id, manifest))
       }
     }
+  }
+  for (const topic of !options.clearsOutputs && isSqlGroup(subject.id) && isStart(options.from)
+    ? outputsOf(subject)
+    : []) {
+    const isOwn = async (): Promise<boolean> => (await findOtherWriters(kafka, all, topic, [subject.id])).length === 0
+    if ((await isCompacted(kafka, topic)) && (await isOwn())) reconciled.add(topic)
   }
   const applications: PlannedRebuild[] = []
   const request = { root: subject.id, clearsOutputs: options.clearsOutputs }
@@ -118,10 +128,14 @@ export async function planRebuild(
       await checkGlobalTables(kafka, planned, existing),
     )
   }
-  const cleared = { truncated: [...truncated], tombstoned: [...tombstoned] }
+  const cleared = { truncated: [...truncated], tombstoned: [...tombstoned], reconciled: [...reconciled] }
   const isRepeated = applications[0]!.offsets.some(({ before, offset }) => before === null || offset < before)
-  const kept = options.clearsOutputs || !isRepeated ? [] : outputsOf(subject)
+  const kept = options.clearsOutputs || !isRepeated ? [] : outputsOf(subject).filter((topic) => !reconciled.has(topic))
   const downstream = await checkOutputs(kafka, all, subjects, { ...cleared, kept })
+  for (const topic of options.clearsOutputs ? [...truncated, ...tombstoned, ...reconciled] : []) {
+    const ids = subjects.map(({ id }) => id)
+    impacts.push({ effects: [], problems: await findOtherWriters(kafka, all, topic, ids) })
+  }
   const needsClearedOutputs = kept.length > 0 && downstream.problems.length > 0
   return {
     request,
@@ -233,16 +247,21 @@ async function checkOutputs(
   kafka: Kafka,
   all: Applications,
   subjects: readonly RebuildSubject[],
-  { truncated, tombstoned, kept }: Readonly<Record<'truncated' | 'tombstoned' | 'kept', readonly string[]>>,
+  {
+    truncated,
+    tombstoned,
+    reconciled,
+    kept,
+  }: Readonly<Record<'truncated' | 'tombstoned' | 'reconciled' | 'kept', readonly string[]>>,
 ): Promise<Impact & { readonly groups: readonly string[] }> {
   const ids = subjects.map(({ id }) => id)
-  const cleared = [...truncated, ...tombstoned]
   const effects = [
     ...kept.map(
       (topic) => `${topic} keeps its records, even for keys without a new result, and receives the results again`,
     ),
     ...truncated.map((topic) => `all records of ${topic} are deleted`),
     ...tombstoned.map((topic) => `every key of ${topic} is deleted, until the rebuild writes it again`),
+    ...reconciled.map((topic) => `${topic} receives its rows again, and then loses those without a new result`),
     ...subjects
       .flatMap(({ manifest }) => manifest?.deadLetterTopics ?? [])
       .map((topic) => `the dead letters in ${topic} whose records are replayed no longer wait for a redrive`),
@@ -252,29 +271,35 @@ async function checkOutputs(
         : [],
     ),
   ]
-  const problems = all.declared.flatMap(({ id, manifest }) =>
-    manifest.outputs.flatMap((topic) =>
-      cleared.includes(topic) && !ids.includes(id)
-        ? `${id} also writes to ${topic}, and its results would be deleted`
-        : [],
-    ),
-  )
-  for (const topic of cleared) {
-    const record = await findOthersRecord(kafka, topic, ids)
-    if (record === null) continue
-    problems.push(
-      `${topic} has records that ${ids.join(' and ')} may not have written, such as ${record.partition}:${record.offset}. Unless they are results of at-least-once processing, they would be lost`,
-    )
-  }
-  const repeats = await impactOfRepeats(kafka, all, [...kept, ...tombstoned], ids)
+  const repeats = await impactOfRepeats(kafka, all, [...kept, ...tombstoned, ...reconciled], ids)
   const written = [...truncated, ...repeats.topics]
   const readers = written.length === 0 ? null : await readersOfTopics(kafka)
   const applicationIds = [...all.declared, ...all.undeclared].map(({ id }) => id)
   const groups = written.flatMap((topic) => readers?.get(topic) ?? []).map(({ group }) => group)
   return {
-    ...combine([{ effects, problems }, ...truncated.map((topic) => undeclaredReaders(all, topic, ids)), repeats]),
+    ...combine([{ effects, problems: [] }, ...truncated.map((topic) => undeclaredReaders(all, topic, ids)), repeats]),
     groups: [...new Set(groups)].filter((group) => !applicationIds.includes(group)),
   }
+}
+
+/** Describes the records of an output that these applications could not write again. */
+async function findOtherWriters(
+  kafka: Kafka,
+  all: Applications,
+  topic: string,
+  ids: readonly string[],
+): Promise<string[]> {
+  const problems = all.declared.flatMap(({ id, manifest }) =>
+    manifest.outputs.includes(topic) && !ids.includes(id)
+      ? `${id} also writes to ${topic}, and its results would be deleted`
+      : [],
+  )
+  const record = await findOthersRecord(kafka, topic, ids)
+  if (record === null) return problems
+  return [
+    ...problems,
+    `${topic} has records that ${ids.join(' and ')} may not have written, such as ${record.partition}:${record.offset}. Unless they are results of at-least-once processing, they would be lost`,
+  ]
 }
 
 async function isCompacted(kafka: Kafka, topic: string): Promise<boolean> {

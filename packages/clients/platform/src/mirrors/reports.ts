@@ -59,6 +59,15 @@ export interface LinkReport {
 /** The offsets that a group had in the source when they were last copied, by `topic-partition`. */
 export type GroupReport = Readonly<Record<string, number>>
 
+/** A moment at which an application's offsets matched what it had written, in the source. */
+export interface Checkpoint {
+  /** The offsets with their metadata, as text. */
+  readonly offsets: string
+  /** The end offsets of the topics that it writes, by `topic-partition`. */
+  readonly ends: Readonly<Record<string, number>>
+}
+
+export const checkpointKey = (linkId: string, applicationId: string): string => `${linkId}/checkpoint/${applicationId}`
 export const linkReportKey = (linkId: string): string => `${linkId}/link`
 export const sharedGrantsKey = (linkId: string): string => `${linkId}/shared-grants`
 export const groupReportKey = (linkId: string, groupId: string): string => `${linkId}/group/${groupId}`
@@ -94,6 +103,10 @@ export class MirrorReports {
 
   ofGroup(linkId: string, groupId: string): GroupReport {
     return (this.#store.entries.get(groupReportKey(linkId, groupId)) as GroupReport | null) ?? {}
+  }
+
+  checkpointOf(linkId: string, applicationId: string): Checkpoint | null {
+    return (this.#store.entries.get(checkpointKey(linkId, applicationId)) as Checkpoint | undefined) ?? null
   }
 
   /** The report of the latest leader of each partition, by `reportedName`. */

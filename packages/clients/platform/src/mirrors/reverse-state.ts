@@ -17,7 +17,7 @@ import { isAllowedOnCluster } from '../topic-rights.ts'
 import { readBatches } from './verify.ts'
 
 /** The offsets at which the logs diverge, by topic and partition. */
-type Truncations = ReadonlyMap<string, { readonly truncateTo?: readonly number[] }>
+export type Truncations = ReadonlyMap<string, { readonly truncateTo?: readonly number[] }>
 
 /** Enough for the abort markers that a failover appends to one partition. */
 const MARKER_FETCH_BYTES = 1 << 20

@@ -5,6 +5,7 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { type Admin, type Kafka, KafkaError, type OffsetRange, partial } from '@ottla/client'
 import type { MirrorTopicState } from '@ottla/protocol'
 import { Mirrors } from './mirrors.ts'
+import { findReplacedTopics } from './replaced-topics.ts'
 import {
   describeUnchecked,
   fenceProducers,
@@ -29,6 +30,8 @@ export interface ReversePlan {
   readonly transactions: readonly string[]
   /** Describes the groups and transactions that the failback misses, because the caller may not see them. */
   readonly unchecked: readonly string[]
+  /** The topics of applications that the old source deletes and copies again. See `findReplacedTopics`. */
+  readonly replaced: readonly string[]
   /** The topics of the old source that were never mirrored. `isInBoth`: the other cluster uses the same name. */
   readonly unmirrored: readonly { readonly topic: string; readonly isInBoth: boolean }[]
   readonly topicStates: ReadonlyMap<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>
@@ -78,9 +81,12 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     topicStates.set(topic, { sourceClusterId: currentCluster.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
   }
   const settings = { topics, exclude, schemas, acls, ...(groups === undefined ? {} : { groups }) }
+  const replaced = await findReplacedTopics(currentKafka, oldKafka, topicStates)
+  for (const topic of replaced) topicStates.delete(topic)
   const extra = await extraRecords(old, topicStates)
   return {
     extra,
+    replaced,
     aborted: await findAbortedBatches(currentKafka, oldKafka, extra),
     groups: await planGroupRewinds(oldKafka, extra, topicStates),
     acls: acls
@@ -89,7 +95,7 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     transactions: await findOpenTransactions(oldKafka, topicStates),
     unchecked: await describeUnchecked(oldKafka, extra, topicStates),
     unmirrored: (await old.topics.list())
-      .filter((topic) => !topicStates.has(topic.name) && topicPolicy(topic.name).mirror !== 'never')
+      .filter(({ name }) => !topicStates.has(name) && !replaced.includes(name) && topicPolicy(name).mirror !== 'never')
       .map((topic) => ({ topic: topic.name, isInBoth: ids.has(topic.name) })),
     topicStates,
     settings,
@@ -125,6 +131,7 @@ export async function beginReverse(
   checkGroupsStopped(rewinds)
   await rewindGroups(oldKafka, rewinds)
   await trimLocalLedgers(oldKafka, plan.topicStates)
+  if (plan.replaced.length > 0) await old.topics.delete(plan.replaced)
   return extra
 }
 

@@ -1,10 +1,16 @@
 import { sqlApplicationOf } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
 import { hasContract } from '@ottla/schema'
-import { IncompatibleChangeError, KafkaStreams, type KafkaStreamsOptions, ProcessingError } from '@ottla/streams'
+import {
+  IncompatibleChangeError,
+  KafkaStreams,
+  type KafkaStreamsOptions,
+  ProcessingError,
+  StreamsError,
+} from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import type { Source } from '../catalog/source.ts'
-import { SqlError, StoppedAtRecordError } from '../errors.ts'
+import { InexactStateError, SqlError, StoppedAtRecordError } from '../errors.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { keyOf } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
@@ -81,6 +87,7 @@ export class RunningQuery {
       await this.streams.run().finally(() => this.#ended.abort())
     } catch (error) {
       await this.close()
+      if (error instanceof StreamsError && error.code === 'INEXACT_STATE') throw new InexactStateError(error.message)
       if (error instanceof IncompatibleChangeError) {
         const reasons = error.differences.map(({ description }) => description).join('; ')
         const advice = error.differences.some(({ survivesRebuild }) => survivesRebuild)

@@ -5,7 +5,16 @@
 // checks the manifest again before it opens tasks, which catches a version that was recorded in between.
 import { coalescedMs, type RegistryConnection, sleep } from '@ottla/base'
 import { type Kafka, partial, type TopicInfo } from '@ottla/client'
-import { type ManifestEntries, ManifestStore, partTopic, rebuildCommand, reportTopic } from '@ottla/platform/manifest'
+import {
+  describeInexact,
+  type ManifestEntries,
+  ManifestStore,
+  partTopic,
+  rebuildCommand,
+  reportTopic,
+  type StaleRows,
+} from '@ottla/platform/manifest'
+import { deleteStaleRows, scheduleStaleRows } from '@ottla/platform/stale-rows'
 import { createInternalTopics } from '../cluster/internal-topics.ts'
 import { prepareStores } from '../cluster/prepare-stores.ts'
 import { REPORT_CONFIGS } from '../cluster/reports.ts'
@@ -39,6 +48,7 @@ type ResolveTopology = (recordedTopics: readonly string[]) => Promise<Topology>
 interface Running {
   readonly plan: DeploymentPlan
   readonly inputs: ReadonlyMap<string, TopicInfo>
+  readonly staleRows: StaleRows | null
 }
 
 export class Deployment {
@@ -108,7 +118,7 @@ export class Deployment {
       this.#onOutdated = null
       onOutdated()
     }
-    const polling = this.#poll(ended.signal)
+    const polling = Promise.all([this.#poll(ended.signal), this.#finishRebuild(ended.signal)])
     try {
       await work()
     } finally {
@@ -121,13 +131,14 @@ export class Deployment {
   async isCurrent(signal?: AbortSignal): Promise<boolean> {
     const { plan, inputs } = this.#running!
     const options = { ...(signal && { signal }) }
-    const [{ manifest, rebuild }, { succeeded }] = await Promise.all([
+    const [{ manifest, rebuild, inexact, staleRows }, { succeeded }] = await Promise.all([
       this.#store.read(options),
       partial(this.#options.kafka.admin().topics.describe([...inputs.keys()], options)),
     ])
     const isReplaced = manifest !== null && (manifest.isReset || manifest.layout !== plan.manifest.layout)
     const hasGrown = succeeded.some(({ name, partitions }) => partitions.length > inputs.get(name)!.partitions.length)
-    if (rebuild === null && !isReplaced && !hasGrown) return true
+    const isHeld = rebuild !== null || inexact !== null || staleRows?.isDue === true
+    if (!isHeld && !isReplaced && !hasGrown) return true
     this.#onOutdated?.()
     return false
   }
@@ -146,12 +157,22 @@ export class Deployment {
   /** Resolves to what it has to wait for, unless it can start. */
   async #tryToStart(resolveTopology: ResolveTopology) {
     const { kafka, applicationId, registry, acceptChanges, deadLetterTopic, hasReports } = this.#options
+    // The verdict of a restore or a failover is in the topic by the time it becomes writable.
+    const readOnlyReason = await this.#store.readOnlyReason()
+    if (readOnlyReason !== null) return `its offsets and state: ${readOnlyReason}` as const
     const recorded = await this.#store.read()
-    if (recorded.rebuild !== null) return 'a rebuild'
+    const { rebuild, inexact, staleRows } = recorded
+    const cluster = new ClusterState(kafka, applicationId)
+    if (rebuild !== null) return 'a rebuild'
+    if (inexact !== null) throw new StreamsError('INEXACT_STATE', describeInexact(applicationId, inexact))
+    if (staleRows?.isDue === true) {
+      if (await cluster.hasMembers()) return 'the other instances to pause, so that it can finish a rebuild'
+      await deleteStaleRows(kafka, applicationId, staleRows)
+      return 'nothing'
+    }
     const recordedParts = [...(recorded.manifest?.parts ?? []), ...(recorded.manifest?.retired ?? [])]
     const topology = await resolveTopology(recordedParts.map((part) => partTopic(applicationId, part)))
     const inputs = await describeInputs(kafka, topology, deadLetterTopic)
-    const cluster = new ClusterState(kafka, applicationId)
     const plan = await planDeployment({
       applicationId,
       topology,
@@ -170,7 +191,7 @@ export class Deployment {
     const reports = { name: reportTopic(applicationId), partitions: 1, configs: REPORT_CONFIGS, changedConfigs: {} }
     // Topics come first, because a recorded store without a changelog counts as lost.
     await createInternalTopics(kafka, applicationId, [...plan.topics, ...(hasReports ? [reports] : [])])
-    if (isSameJson(previous, plan.manifest)) return { plan, inputs }
+    if (isSameJson(previous, plan.manifest)) return { plan, inputs, staleRows }
     if (isNewLayout) await forgetGroupTopology(kafka, applicationId)
     if (!(await this.#isStill(recorded))) return 'nothing'
     await this.#store.write('manifest', plan.manifest)
@@ -178,7 +199,7 @@ export class Deployment {
       const message = 'the application no longer uses an internal topic, which you may delete'
       kafka.engine.world.logger.log('warn', message, { applicationId, topic: partTopic(applicationId, part) })
     }
-    return { plan, inputs }
+    return { plan, inputs, staleRows }
   }
 
   async #isStill({ manifest }: ManifestEntries): Promise<boolean> {
@@ -198,6 +219,23 @@ export class Deployment {
       hasCommitted ||= (await this.#recordFirstCommit(signal).catch(ignore)) === true
       await sleep(clock, coalescedMs(clock, POLL_INTERVAL_MS), signal)
       if (signal.aborted || (await this.isCurrent(signal).catch(ignore)) === false) return
+    }
+  }
+
+  async #finishRebuild(signal: AbortSignal): Promise<void> {
+    const { kafka, applicationId } = this.#options
+    const { clock, logger } = kafka.engine.world
+    const { staleRows } = this.#running!
+    while (staleRows !== null && !signal.aborted) {
+      try {
+        await scheduleStaleRows(kafka, staleRows, signal)
+        await this.isCurrent(signal)
+        return
+      } catch (error) {
+        if (signal.aborted) return
+        logger.log('warn', 'failed to finish a rebuild; retrying', { applicationId, reason: String(error) })
+        await sleep(clock, WARNING_INTERVAL_MS, signal)
+      }
     }
   }
 

@@ -26,7 +26,7 @@ export class MirroredPartition {
   /** Why nothing is copied at the moment. */
   blockedReason: string | null = 'the source has not responded yet'
   gap: string | null
-  /** See `switchRecordOf`. */
+  /** See `SwitchRecords`. */
   switchRecord: SwitchRecord | 'pending' | null = null
   readonly #world: PartitionWorld
   #failure: string | null

@@ -11,6 +11,7 @@ import { fetchShareOffsets } from '@ottla/client/internal'
 import { groupReportKey } from '@ottla/platform'
 import type { MirrorLink } from '@ottla/protocol'
 import type { StatusTopic } from '../status-topic.ts'
+import type { ApplicationSync } from './applications.ts'
 import { nameOf, type SyncPass } from './sync-pass.ts'
 
 const GROUP_BATCH_SIZE = 50
@@ -30,11 +31,13 @@ type OffsetRanges = ReadonlyMap<string, { readonly start: number; readonly end: 
 
 export class GroupSync {
   readonly #status: StatusTopic
+  readonly #applications: ApplicationSync
   #written = new Map<string, { readonly offsets: string; readonly atMs: number }>()
   /** The source's groups that the mirror selects. null until they have been listed. */
   #selected: ReadonlySet<string> | null = null
 
-  constructor(status: StatusTopic) {
+  constructor(status: StatusTopic, applications: ApplicationSync) {
+    this.#applications = applications
     this.#status = status
   }
 
@@ -82,6 +85,9 @@ export class GroupSync {
       const inSource = isShareGroup(group)
         ? await shareStartOffsets(pass, source, groupId, ranges, leftBehind)
         : await source.admin().groups.committed(groupId, { ...pass.call, isShareGroup: false })
+      await pass.attempt(`application ${groupId}`, () =>
+        this.#applications.checkpoint(pass, source, groupId, inSource, healthy),
+      )
       await this.#copy(pass, group, inSource, ranges)
       const mirrored = inSource.filter(({ topic }) => topics.has(topic))
       const isUnrelated = inSource.length > 0 && mirrored.length === 0

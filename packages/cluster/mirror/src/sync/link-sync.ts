@@ -10,6 +10,7 @@ import type { Source } from '../source.ts'
 import type { StatusTopic } from '../status-topic.ts'
 import { configsOf, type MirrorWorld } from '../world.ts'
 import { AclSync } from './acls.ts'
+import { ApplicationSync } from './applications.ts'
 import { GroupConfigSync } from './group-configs.ts'
 import { GroupSync } from './groups.ts'
 import { Promotion } from './promotion.ts'
@@ -32,6 +33,7 @@ export class LinkSync {
   readonly #initialLink: MirrorLink
   readonly #abort = new AbortController()
   readonly #loop: ScheduledTask
+  readonly #applications: ApplicationSync
   readonly #groups: GroupSync
   readonly #groupConfigs = new GroupConfigSync()
   readonly #promotion = new Promotion()
@@ -44,7 +46,8 @@ export class LinkSync {
     this.#source = source
     this.#name = name
     this.#initialLink = link
-    this.#groups = new GroupSync(status)
+    this.#applications = new ApplicationSync(status)
+    this.#groups = new GroupSync(status, this.#applications)
     const scheduler = new Scheduler({ clock: world.broker.clock, logger: world.logger })
     let pauseMs = 0
     this.#loop = scheduler.every(
@@ -87,8 +90,9 @@ export class LinkSync {
     if (order === 'stopping') return waitingFor
     await pass.attempt(`the source ${from}`, async () => {
       const source = await this.#source.client()
-      await syncTopics(pass, source)
+      const sourceTopics = await syncTopics(pass, source)
       this.#source.responded()
+      await pass.attempt('applications', () => this.#applications.run(pass, sourceTopics))
       const blockedReason = (): Promise<string | null> => this.#promotion.blockedReason(pass, source.admin(), reports)
       if (order === 'promoting') waitingFor ??= await blockedReason()
       await this.#syncGroupsAndAcls(pass, source, reports)

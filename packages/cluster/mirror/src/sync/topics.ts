@@ -21,7 +21,8 @@ import { fetchSourceConfigs, isCopied, UNLIMITED_RETENTION_CONFIGS } from './top
 
 const TOPIC_BATCH_SIZE = 50
 
-export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
+/** Resolves to the selected topics of the source. */
+export async function syncTopics(pass: SyncPass, source: Kafka): Promise<TopicInfo[]> {
   const { broker } = pass.world
   const { clusterId } = await source.admin().cluster.describe(pass.call)
   if (clusterId === broker.clusterId) throw new Error(`the source ${pass.link.from} is this cluster itself`)
@@ -55,6 +56,7 @@ export async function syncTopics(pass: SyncPass, source: Kafka): Promise<void> {
       await changeConfigs(pass, info.name, configs.get(info.name))
     })
   }
+  return listed
 }
 
 /** Applies the link's patterns and the system topic policy. A topic that is already mirrored stays selected. */

@@ -2,9 +2,16 @@
  * A Streams application or SQL query keeps state and results that match its offsets. Restoring one of its inputs
  * rewinds the offsets but not the rest.
  */
-import { topicPolicy } from '@ottla/base/system-topics'
+import { GROUP_TOPIC, topicPolicy } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { applicationsAmong, findApplications, ownersOfInternalTopics } from '@ottla/platform'
+import {
+  applicationsAmong,
+  findApplications,
+  type Manifest,
+  ownersOfInternalTopics,
+  writtenTopics,
+} from '@ottla/platform'
+import { partitionName } from '../work.ts'
 import type { RestorePlan } from './plan.ts'
 
 interface AffectedApplications {
@@ -48,6 +55,23 @@ export async function findAffectedApplications(
     unaffected: [...current].filter((id) => !readers.includes(id)),
     orphanedTopics,
   }
+}
+
+/** Returns why an application must not continue from what a restore of the whole cluster brings back, or null. */
+export function findInexactness({ losses, cuts, groups }: RestorePlan, id: string, manifest: Manifest): string | null {
+  const written = writtenTopics(id, manifest)
+  if (written.length === 0) return null
+  const loss = [GROUP_TOPIC, ...written].flatMap((topic) => losses.get(topic) ?? [])[0]
+  if (loss !== undefined) return loss
+  // Input that the backup lacks does no harm once it was processed, unless the offsets are restored without it.
+  const offsets = new Map(
+    groups.find(({ groupId }) => groupId === id)?.offsets.map((entry) => [partitionName(entry), entry.offset]),
+  )
+  const behind = cuts.find(({ log, offset }) => {
+    const committed = offsets.get(partitionName(log))
+    return committed !== undefined && (log.heldBack !== undefined || committed > Math.max(log.start, offset))
+  })
+  return behind === undefined ? null : `it has processed records of ${behind.log.topic} that were not restored`
 }
 
 function applicationsOf(topics: readonly string[], groupIds: readonly string[]): Set<string> {

@@ -21,6 +21,8 @@ export interface RestorePlan {
   readonly topics: readonly TopicLogs[]
   readonly cuts: readonly Cut[]
   readonly groups: readonly SavedGroup[]
+  /** Why a topic may not be as it was at the restore point, by name. The entry for the offsets affects all groups. */
+  readonly losses: ReadonlyMap<string, string>
   /** The run that supplies the ACLs, settings and encryption keys. */
   readonly state: Run
 }
@@ -63,12 +65,19 @@ export async function planRestore(
     for (const text of last.warnings) report.warn(`run ${last.number}: ${text}`)
     for (const text of state.problems) report.problems.add(`run ${state.number}: ${text}`)
   }
-  for (const text of describeUnavailable(last.topics.filter(({ name }) => isInScope(name)))) {
-    report.problems.add(`run ${last.number}: ${text}`)
+  const losses = new Map<string, string>()
+  for (const topic of last.topics.filter(({ name }) => isInScope(name))) {
+    for (const text of describeUnavailable([topic])) {
+      report.problems.add(`run ${last.number}: ${text}`)
+      losses.set(topic.name, text)
+    }
   }
   const all = logsAt(runs, atMs)
   const logs = all.flatMap(({ partitions }) => partitions)
-  const cuts = new CutFinder(archive, atMs, report.warnInexact)
+  const cuts = new CutFinder(archive, atMs, (text) => {
+    report.warnInexact(text)
+    losses.set(GROUP_TOPIC, text)
+  })
   const replayed = await cuts.find(logs, startStep(options, 'partitions', logs.length))
   const cutsInScope = [...cuts.all.values()].filter(({ log }) => isInScope(log.topic))
   if (atMs < state.atMs) {
@@ -81,8 +90,12 @@ export async function planRestore(
     report.problems.add(
       `the restore point is before ${firstRun}. Topics and configs are those of that run, and anything deleted before it is missing`,
     )
+    losses.set(GROUP_TOPIC, `the restore point is before ${firstRun}`)
   }
-  for (const cut of cutsInScope) reportLosses(cut, report)
+  if (!all.some(({ name }) => name === GROUP_TOPIC)) losses.set(GROUP_TOPIC, `the backup lacks ${GROUP_TOPIC}`)
+  for (const cut of cutsInScope) {
+    for (const text of reportLosses(cut, report)) losses.set(cut.log.topic, text)
+  }
   // A partition that is held back inherits the omissions of the earlier run.
   const heldBack = new Set(cutsInScope.flatMap(({ log }) => (log.heldBack === undefined ? [] : log.topic)))
   for (const text of describeUnavailable(state.topics.filter(({ name }) => heldBack.has(name)))) {
@@ -96,37 +109,50 @@ export async function planRestore(
     )
   }
   const groups = new Map([...saved, ...replayed].map((group) => [group.groupId, group]))
+  for (const { log } of cutsInScope.filter((cut) => hasLostPurgedRecords(cut, [...groups.values()]))) {
+    const text = `records of ${log.topic} were purged before a run could copy them`
+    report.warnInexact(`${text}. The application that owns this topic may miss them in its results`)
+    losses.set(log.topic, text)
+  }
   const topics = all.filter(({ name }) => name !== GROUP_TOPIC)
   return {
     topics,
     cuts: topics.flatMap(({ partitions }) => partitions.map((log) => cuts.all.get(partitionName(log))!)),
     groups: [...groups.values()],
+    losses,
     state,
   }
 }
 
-/** Reports the records that the source destroyed between two runs. */
-function reportLosses({ log, offset }: Cut, report: Report): void {
+/** Reports the records that the source destroyed between two runs, and returns the descriptions. */
+function reportLosses({ log, offset }: Cut, report: Report): string[] {
   const { gap, heldBack, chunks, minCut } = log
-  if (heldBack !== undefined) report.warnInexact(heldBack)
-  if (gap !== undefined && offset >= gap.from) {
+  const [certain, possible]: [string[], string[]] = [[], heldBack === undefined ? [] : [heldBack]]
+  if (gap !== undefined && offset >= gap.from && !topicPolicy(log.topic).isPurged) {
     const loss = `offsets ${gap.from} to ${gap.to - 1} of partition ${partitionName(log)} were deleted before a run could copy them`
-    if (topicPolicy(log.topic).isPurged) {
-      report.warnInexact(
-        `${loss}. The Streams application or SQL query that owns this topic may miss them in its results. Rebuild those, or restore the time of a run`,
-      )
-    } else if (offset > gap.to) {
-      // Only a restored record after the gap proves that the gap precedes the restore point.
-      report.problems.add(loss)
-    } else {
-      report.warnInexact(`${loss}, and may belong to this point in time`)
-    }
+    // Only a restored record after the gap proves that the gap precedes the restore point.
+    if (offset > gap.to) certain.push(loss)
+    else possible.push(`${loss}, and may belong to this point in time`)
   }
   if (minCut < log.maxCut && chunks.some(({ hasHoles, from, to }) => hasHoles && to > minCut && from <= offset)) {
-    report.warnInexact(
+    possible.push(
       `compaction has removed records of topic ${log.topic} between the runs, so a key may have an older value or none, or a deleted key may reappear`,
     )
   }
+  for (const text of certain) report.problems.add(text)
+  for (const text of possible) report.warnInexact(text)
+  return [...certain, ...possible]
+}
+
+/** Even a run can lose records that were not processed yet, because a purge can follow its reading of the offsets. */
+function hasLostPurgedRecords({ log }: Cut, groups: readonly SavedGroup[]): boolean {
+  if (log.start === 0 || !topicPolicy(log.topic).isPurged) return false
+  const owners = groups.filter(({ groupId }) => log.topic.startsWith(`${groupId}-`))
+  if (owners.length === 0) return log.gap !== undefined
+  const committed = owners
+    .flatMap(({ offsets }) => offsets)
+    .find((entry) => partitionName(entry) === partitionName(log))
+  return (committed?.offset ?? 0) < log.start
 }
 
 /** The topics whose retention would delete restored records immediately. */

@@ -2,7 +2,7 @@
 
 import type { ObjectStore } from '@ottla/base'
 import type { Acl, Kafka } from '@ottla/client'
-import { findAuditTopic } from '@ottla/platform'
+import { describeStopped, findApplications, findAuditTopic } from '@ottla/platform'
 import type { MirrorTopicState } from '@ottla/protocol'
 import { Archive, hasCode } from '../archive.ts'
 import { BackupError } from '../format.ts'
@@ -76,11 +76,12 @@ export async function restoreBackup(
   // Copying the records can take hours, and a key that was erased meanwhile must not come back.
   await restoreKeys(kafka, world.clock, withoutErased(keys, await readKeyring(archive, runs.at(-1)!)), point.id)
   const stoppedSinks = await stopSinks(kafka, world.clock, plan, point.id)
-  await appendSwitchRecords(kafka, world.clock, restored)
+  await appendSwitchRecords(kafka, world.clock, plan, restored)
   await restoreGroups(kafka, plan, report)
   // Quotas follow the records, so that they do not throttle the restore.
   if (options.settings !== false) await restoreSettings(kafka, plan.state, report, { validateOnly: false })
   if (acls.length > 0) await kafka.admin().acls.create(acls)
+  await reportStopped(kafka, report)
   await makeWritable(kafka, restored)
   return { ...resultOf(point, restored.size, report), stoppedSinks }
 }
@@ -110,7 +111,12 @@ async function finishRestore(
     )
   }
   if (options.settings !== false) await restoreSettings(kafka, plan.state, report, { validateOnly: true })
+  await reportStopped(kafka, report)
   return { ...resultOf(point, marks.size, report), wasComplete }
+}
+
+async function reportStopped(kafka: Kafka, report: Report): Promise<void> {
+  for (const text of describeStopped(await findApplications(kafka))) report.warnInexact(text)
 }
 
 function notEmptyError(topics: readonly string[]): BackupError {

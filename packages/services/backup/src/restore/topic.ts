@@ -3,7 +3,7 @@
 import type { ObjectStore } from '@ottla/base'
 import { DATA_KEY_TOPIC, isControlTopic, SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import type { Kafka } from '@ottla/client'
-import { Mirrors } from '@ottla/platform'
+import { ManifestStore, Mirrors } from '@ottla/platform'
 import { Archive } from '../archive.ts'
 import { BackupError, type Keyring } from '../format.ts'
 import { identityOf, liveRecords, parseProperties } from '../keys/keyring.ts'
@@ -19,6 +19,8 @@ import { findRepeatingGroups } from './repeating-groups.ts'
 import { checkSchemaIds } from './schema-check.ts'
 import { type CommonRestoreOptions, type RestoreResult, restoreGroups, restoreTopics, resultOf } from './steps.ts'
 import { formatNames } from './target.ts'
+
+const NO_APPLICATIONS: Record<'gone' | 'readers', readonly string[]> = { gone: [], readers: [] }
 
 export interface TopicRestoreOptions extends CommonRestoreOptions {
   /** The name in the backup. */
@@ -68,22 +70,24 @@ export async function restoreTopic(
   await checkDataKeys(kafka, await readKeyring(archive, runs.at(-1)!), options, report)
   if (mark?.writableTopicId !== undefined) return { ...resultOf(point, 1, report), wasComplete: true }
 
-  const gone = name === topic ? await checkReprocessing(kafka, clusterPlan, options) : []
+  const { gone, readers } = name === topic ? await checkReprocessing(kafka, clusterPlan, options) : NO_APPLICATIONS
   const marks = await restoreTopics({ kafka, world, archive, point, plan, report, options }, plan.topics, ownMarks)
+  for (const store of readers.map((id) => new ManifestStore(kafka, id))) {
+    if ((await store.read()).manifest !== null) await store.write('inexact', `its input ${topic} was restored`)
+  }
   // An application that is created again has no state, so it must start at the beginning.
   await restoreGroups(kafka, { ...plan, groups: plan.groups.filter(({ groupId }) => !gone.includes(groupId)) }, report)
   await makeWritable(kafka, marks)
   return resultOf(point, 1, report)
 }
 
-/** Resolves to the applications whose state is gone. */
 async function checkReprocessing(
   kafka: Kafka,
   plan: RestorePlan,
   { topic, allowReprocessing }: TopicRestoreOptions,
-): Promise<readonly string[]> {
+): Promise<typeof NO_APPLICATIONS> {
   const { readers, gone, unaffected, orphanedTopics } = await findAffectedApplications(kafka, plan, topic)
-  if (allowReprocessing === true) return gone
+  if (allowReprocessing === true) return { gone, readers }
   const explained = [...readers, ...gone, ...unaffected]
   const groups = (await findRepeatingGroups(kafka, plan, topic)).filter((id) => !explained.includes(id))
   const suspects = Object.entries({
@@ -91,7 +95,7 @@ async function checkReprocessing(
     'consumer groups': groups,
     'the applications that own the topics': orphanedTopics,
   }).flatMap(([kind, names]) => (names.length === 0 ? [] : `${kind} ${formatNames(names)}`))
-  if (suspects.length === 0) return gone
+  if (suspects.length === 0) return { gone, readers }
   throw new BackupError(
     `cannot restore, because these may process the records of ${topic} twice: ${suspects.join('; ')}. Choose another name with --as, or stop them and add --allow-reprocessing. Afterwards, recompute each application and query with: ottla streams rebuild APPLICATION`,
   )

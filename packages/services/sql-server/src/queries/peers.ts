@@ -28,8 +28,11 @@ export class Peers {
     this.#signers = new LruCache({ maxSize: 1, ttl: { ms: KEY_ROTATION_MS, clock } })
   }
 
+  /**
+   * Call it before each start of a query. It writes even if the log has this server, so that it rejects while a restore
+   * or a mirror is filling the log, and the offsets of the queries are not back yet.
+   */
   async announce(): Promise<void> {
-    if (this.#log.peers.get(this.address)?.url === this.#url) return
     await this.#log.notePeer(this.address, { url: this.#url })
   }
 

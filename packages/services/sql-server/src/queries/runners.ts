@@ -2,9 +2,11 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, type Clock, type CpuQuota, coalescedMs, type Logger, type Random, sleep } from '@ottla/base'
+import { KafkaError } from '@ottla/client'
 import {
   cleanUp,
   type Environment,
+  InexactStateError,
   type Loss,
   type PersistentQuery,
   RunningQuery,
@@ -19,6 +21,8 @@ import type { StateDirectory } from './state-directory.ts'
 
 const INITIAL_BACKOFF_MS = 1000
 const MAX_BACKOFF_MS = 60_000
+/** For a query that waits for a restore or a rebuild, after which it should start soon. */
+const MAX_HELD_BACKOFF_MS = 3000
 const CLEANUP_BACKOFF_MS = 200
 const STATE_CHECK_INTERVAL_MS = 1000
 const MAX_PROBLEMS = 10
@@ -61,7 +65,7 @@ class Runner {
   /** Cleared only once the query has passed the records on which it failed. */
   error: string | null = null
   /** Whether `error` needs a user's decision, unlike the failure of a broker. */
-  isAtBadRecord = false
+  needsDecision = false
   readonly problems: string[]
   readonly losses: Record<Loss, number>
   readonly #options: RunnersOptions
@@ -103,14 +107,16 @@ class Runner {
       } catch (error) {
         if (this.#isStopped) return
         failures = this.error === null ? 0 : failures + 1
-        this.error = (error as Error).message.slice(0, MAX_MESSAGE_LENGTH)
-        this.isAtBadRecord = error instanceof StoppedAtRecordError
-        const delayMs = Math.round(backoffMs(failures, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS, random))
-        logger.log('error', 'a query failed and will be restarted', {
-          query: query.id,
-          reason: this.error,
-          delayMs,
-        })
+        const reason = (error as Error).message.slice(0, MAX_MESSAGE_LENGTH)
+        const isInexact = error instanceof InexactStateError
+        const isHeld = isInexact || (error instanceof KafkaError && error.code === 'POLICY_VIOLATION')
+        const maxDelayMs = isHeld ? MAX_HELD_BACKOFF_MS : MAX_BACKOFF_MS
+        const delayMs = Math.round(backoffMs(failures, INITIAL_BACKOFF_MS, maxDelayMs, random))
+        if (!isHeld || reason !== this.error) {
+          logger.log('error', 'a query failed and will be restarted', { query: query.id, reason, delayMs })
+        }
+        this.error = reason
+        this.needsDecision = isInexact || error instanceof StoppedAtRecordError
         await new Promise<void>((resolve) => {
           const timer = clock.schedule(delayMs, resolve)
           this.#wake = () => {
@@ -278,14 +284,14 @@ export class Runners {
     return this.#runners.get(id) ?? { running: null, error: null, problems: [], losses: NO_LOSSES }
   }
 
-  /** True if a query that writes `topic`, directly or through others, has stopped at a record. */
+  /** True if a query that writes `topic`, directly or through others, has stopped at a record or awaits a rebuild. */
   isIncomplete(topic: string): boolean {
     const topics = new Set([topic])
     // The iteration also visits the topics that it adds.
     for (const written of topics) {
-      for (const { query, error, isAtBadRecord } of this.#runners.values()) {
+      for (const { query, error, needsDecision } of this.#runners.values()) {
         if (query.sink.topic !== written) continue
-        if (error !== null && isAtBadRecord) return true
+        if (error !== null && needsDecision) return true
         for (const source of query.sources) topics.add(source.topic)
       }
     }

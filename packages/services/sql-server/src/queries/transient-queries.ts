@@ -138,7 +138,7 @@ function refuseIncompleteSources(statement: Select, catalog: Catalog, { server }
     const source = catalog.source(name)
     if (source === undefined || !server.runners.isIncomplete(source.topic)) continue
     throw new SqlError(
-      `${source.name} is incomplete, because a query that it depends on has stopped at a record. "show queries" gives the remedy. To read the existing rows, pause that query`,
+      `${source.name} is incomplete, because a query that it depends on has stopped. "show queries" gives the remedy. To read the existing rows, pause that query`,
     )
   }
 }
