@@ -7,6 +7,12 @@ import { type Disk, DiskError } from '@ottla/base'
 /** A log on a full disk resumes once this many bytes are free, or `RESUME_FRACTION` of a small disk. */
 const RESUME_FREE_BYTES: number = 64 * 1024 * 1024
 const RESUME_FRACTION = 0.02
+/**
+ * A small btrfs volume keeps data and metadata in the same blocks, and fails renames and flushes while it still reports
+ * 4 MB as free. The reserve must exceed that, unless the disk is too tiny to spare it.
+ */
+const MIN_RESERVED_BYTES: number = 8 * 1024 * 1024
+const TINY_DISK_BYTES: number = 128 * 1024 * 1024
 const NEARLY_FULL_FREE_BYTES: number = 1024 * 1024 * 1024
 const NEARLY_FULL_FRACTION = 0.05
 /** Enough to compact a segment of the default size, while producers continue. */
@@ -129,7 +135,8 @@ export class DiskSpaceGuard {
 }
 
 function resumeBytes(totalBytes: number): number {
-  return Math.min(RESUME_FREE_BYTES, totalBytes * RESUME_FRACTION)
+  const minBytes = totalBytes < TINY_DISK_BYTES ? 0 : 2 * MIN_RESERVED_BYTES
+  return Math.max(minBytes, Math.min(RESUME_FREE_BYTES, totalBytes * RESUME_FRACTION))
 }
 
 /** Less than the resume threshold. Otherwise a resumed log would be full again immediately. */

@@ -75,6 +75,17 @@ describe('a full disk', () => {
     expect((await world.sim.space('/logs')).freeBytes).toBeGreaterThan(900_000)
   })
 
+  it('leaves more than the 4 MB that a small btrfs volume reports as free, but cannot use', async () => {
+    const world = await formatted()
+    world.sim.capacityBytes = 320 * 1024 * 1024
+    const log = await create(world, await start(world))
+    await load(world, log, 1)
+    world.sim.account((await world.sim.space('/logs')).freeBytes - 9_000_000)
+    await load(world, log, 200, () => log.state === 'full')
+    expect(log.state).toBe('full')
+    expect((await world.sim.space('/logs')).freeBytes).toBeGreaterThan(8_000_000)
+  })
+
   it('deletes an expired segment that it has no space to rename', async () => {
     const world = await formatted()
     const log = await create(world, await start(world, SMALL))
