@@ -273,6 +273,7 @@ export class PartitionLog {
       // Compaction may be enabled while the broker is down.
       isCompacted: state === 'closed' || config.cleanupCompact || offsets.cleanedOffset !== null,
       isClosed: state === 'closed',
+      isTiered,
     })
   }
   /** The base offsets of the segments that follow lost records. */

@@ -30,6 +30,7 @@ const USER_FACING_ERRORS: ReadonlySet<string> = new Set([
   'FileLockUnavailableError',
   'KafkaError',
   'ListenError',
+  'MixedLogError',
   'NetworkError',
   'NotFormattedError',
   'NotVoterError',

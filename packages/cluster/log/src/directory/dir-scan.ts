@@ -2,6 +2,7 @@
 import { type Disk, type DiskEntry, DiskError } from '@ottla/base'
 import { pushAll } from '@ottla/base/arrays'
 import type { LoadedOffsets, PartitionName } from '../manager/current-logs.ts'
+import { isTopicMarker } from '../recovery/topic-marker.ts'
 import {
   CORRUPT_SUFFIX,
   DELETE_DIR_SUFFIX,
@@ -111,7 +112,7 @@ export async function dropIfNoSegment(
   const names = (await disk.list(path)).map(({ name }) => name)
   const suffixes = [LOG_SUFFIX, LOG_SUFFIX + CORRUPT_SUFFIX, LOG_SUFFIX + SWAP_SUFFIX]
   if (names.some((name) => suffixes.some((suffix) => offsetOfFileName(name, suffix) !== null))) return false
-  if (names.every((name) => name.startsWith(PARTITION_METADATA_FILE))) {
+  if (names.every((name) => name.startsWith(PARTITION_METADATA_FILE) || isTopicMarker(name))) {
     logger.log('warn', 'removing an empty partition directory', { dir: path })
     await disk.removeDir(path)
   } else {

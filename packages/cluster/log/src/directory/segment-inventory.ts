@@ -26,6 +26,8 @@ export interface ListedSegment {
   readonly isRequired: boolean
   /** Only for an unfinished segment. The entry then says nothing else about it. */
   readonly resumePoint?: ResumePoint
+  /** Marks the first segment of a tiered log that has removed earlier ones. */
+  readonly isLocalStart?: boolean
 }
 
 /** Pairs of `topic-partition` and its segments, in order. */
@@ -43,8 +45,9 @@ interface StoredInventory {
  */
 export function listSegments(
   segments: readonly Segment[],
-  { startOffset, isCompacted, isClosed }: { startOffset: number; isCompacted: boolean; isClosed: boolean },
+  log: { startOffset: number; isCompacted: boolean; isClosed: boolean; isTiered: boolean },
 ): ListedSegment[] {
+  const { startOffset, isCompacted, isClosed, isTiered } = log
   const entries: ListedSegment[] = []
   let hasFirst = false
   for (const { baseOffset, nextOffset, size, aborted, finished, resumePoint } of segments) {
@@ -60,7 +63,15 @@ export function listSegments(
       entries.push({ baseOffset, size, abortedChecksum: abortedChecksum(aborted), isRequired })
     }
   }
-  return entries
+  const { baseOffset } = segments[0]!
+  if (!isTiered || baseOffset === 0) return entries
+  const first = entries[0]?.baseOffset === baseOffset ? entries.shift() : undefined
+  return [{ baseOffset, size: 0, abortedChecksum: null, isRequired: false, ...first, isLocalStart: true }, ...entries]
+}
+
+/** The log had no local records below this offset. 0 if that is unknown. */
+export function localStartOf(segments: readonly ListedSegment[]): number {
+  return segments[0]?.isLocalStart === true ? segments[0].baseOffset : 0
 }
 
 export class SegmentInventory {
@@ -97,7 +108,7 @@ export class SegmentInventory {
   /** Call this before `of`. The checksums of another epoch stay, because an outdated one merely costs a scan. */
   validate(lastBrokerEpoch: number): void {
     if (lastBrokerEpoch >= 0 && lastBrokerEpoch === this.#brokerEpoch) return
-    const asOptional = (segment: ListedSegment): ListedSegment => ({ ...segment, isRequired: false })
+    const asOptional = ({ isLocalStart: _, ...segment }: ListedSegment) => ({ ...segment, isRequired: false })
     this.#logs = new Map(Array.from(this.#logs, ([name, segments]) => [name, segments.map(asOptional)]))
   }
 
@@ -127,7 +138,10 @@ export class SegmentInventory {
   withdraw(partition: string, from: number, to: number): Promise<void> {
     return this.#mutex.runExclusive(async () => {
       const segments = this.of(partition)
-      const kept = segments.filter(({ baseOffset, isRequired }) => !isRequired || baseOffset < from || baseOffset >= to)
+      const kept = segments.filter(
+        ({ baseOffset, isRequired, isLocalStart }) =>
+          !(isRequired || isLocalStart) || baseOffset < from || baseOffset >= to,
+      )
       if (kept.length === segments.length) return
       if (!(await this.#write(new Map(this.#logs).set(partition, kept)))) await this.#remove()
     })

@@ -89,7 +89,7 @@ export class LogManager {
 
   /**
    * Opens every partition of every directory, except those that may be opened later, and `__cluster_metadata`, which
-   * Raft opens itself. A directory whose disk fails goes offline. Throws DuplicateLogError.
+   * Raft opens itself. A directory whose disk fails goes offline. Throws DuplicateLogError and MixedLogError.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {
     const manager = new LogManager(options)

@@ -8,6 +8,7 @@ import { findJournaled } from '../wal/inspect-wal.ts'
 import { recoverWal, type WalRecoveryResult } from '../wal/recovery.ts'
 import type { MissingLogEvidence } from './evidence.ts'
 import type { ExpectedLog } from './salvage.ts'
+import { refuseMixedLogs } from './topic-marker.ts'
 
 const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint'
 
@@ -16,7 +17,7 @@ export interface FoundLogs extends DirScan {
   readonly replay: WalRecoveryResult | null
 }
 
-/** Omits offline directories. `onFailure` must take its directory offline. */
+/** Omits offline directories. `onFailure` must take its directory offline. Throws MixedLogError before any replay. */
 export async function findLogs(
   world: LogWorld,
   dirs: readonly LogDir[],
@@ -34,6 +35,12 @@ export async function findLogs(
   }
   await inEachDir(async (dir) => scans.set(dir, await scanDir(world.disk, dir)))
   const located = locate(scans)
+  await inEachDir((dir) =>
+    refuseMixedLogs(
+      world.disk,
+      located.filter((found) => found.dir === dir).map(({ path }) => path),
+    ),
+  )
   await inEachDir(async (dir) => {
     // An interrupted move leaves such checkpoints too, so only the WAL itself can claim a partition.
     const names = new Set(scans.get(dir)!.missing.map(({ name }) => name))

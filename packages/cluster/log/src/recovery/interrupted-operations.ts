@@ -2,6 +2,7 @@
 
 import { minOf } from '@ottla/base/arrays'
 import { lastOffsetOf } from '@ottla/protocol'
+import { localStartOf } from '../directory/segment-inventory.ts'
 import {
   CLEANED_SUFFIX,
   DAMAGED_SUFFIX,
@@ -20,7 +21,7 @@ import {
 } from '../segment/format.ts'
 import { scanBatches, scanOptionsFrom } from '../segment/scan.ts'
 import { Segment } from '../segment/segment.ts'
-import type { OpenLogOptions } from '../types.ts'
+import type { LogWorld, OpenLogOptions } from '../types.ts'
 import type { PartitionFiles } from './partition-files.ts'
 import { scanLastBatches } from './segment-ends.ts'
 
@@ -107,15 +108,40 @@ export async function setAsideMergedSegments(
     const { fault, lastOffset } = await scanLastBatches(files, base)
     const leftovers = bases.filter((other) => other > base && other <= lastOffset)
     if (fault !== null || !bases.includes(lastOffset + 1) || leftovers.some((other) => listed.has(other))) continue
-    for (const leftover of leftovers) {
-      const name = segmentFileName(leftover, LOG_SUFFIX)
-      const keptAs = `${name}.${Math.round(world.clock.now())}${DAMAGED_SUFFIX}`
-      await files.rename(name, keptAs)
-      await files.removeSegment(leftover)
-      const message = 'set aside a leftover segment that compaction has replaced; the file can be deleted'
-      world.logger.log('warn', message, { file: files.path(keptAs) })
-    }
+    for (const leftover of leftovers) await setAsideLeftover(files, leftover, world, 'compaction')
   }
+}
+
+/**
+ * Such a copy also retains segments that a tiered log has removed after their upload. Those that do not connect with
+ * the first local segment would look like damage. The others are harmless, and an operator may have restored them.
+ */
+export async function setAsideTieredSegments(
+  files: PartitionFiles,
+  { inventory = [], world }: OpenLogOptions,
+): Promise<void> {
+  const localStart = localStartOf(inventory)
+  if (!files.has(localStart, LOG_SUFFIX)) return
+  const leftovers = files.offsetsOf(LOG_SUFFIX).filter((base) => base < localStart)
+  for (let next = localStart; leftovers.length > 0; next = leftovers.pop()!) {
+    const { fault, lastOffset } = await scanLastBatches(files, leftovers.at(-1)!)
+    if (fault !== null || lastOffset + 1 < next) break
+  }
+  for (const leftover of leftovers) await setAsideLeftover(files, leftover, world, 'its remote copy')
+}
+
+async function setAsideLeftover(
+  files: PartitionFiles,
+  baseOffset: number,
+  { clock, logger }: LogWorld,
+  replacement: string,
+): Promise<void> {
+  const name = segmentFileName(baseOffset, LOG_SUFFIX)
+  const keptAs = `${name}.${Math.round(clock.now())}${DAMAGED_SUFFIX}`
+  await files.rename(name, keptAs)
+  await files.removeSegment(baseOffset)
+  const message = `set aside a leftover segment that ${replacement} has replaced; the file can be deleted`
+  logger.log('warn', message, { file: files.path(keptAs) })
 }
 
 /** Removes the indexes without a segment. */

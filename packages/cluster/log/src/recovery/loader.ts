@@ -22,11 +22,13 @@ import {
   removeLeftovers,
   removeOrphanedIndexes,
   setAsideMergedSegments,
+  setAsideTieredSegments,
 } from './interrupted-operations.ts'
 import { CorruptLogError, PartitionFiles } from './partition-files.ts'
 import { ProducerRecovery } from './producer-recovery.ts'
 import { reopenActiveSegment } from './recover-segment.ts'
 import { readTopicId } from './topic-id.ts'
+import { addTopicMarker } from './topic-marker.ts'
 
 export interface LoadedLog {
   /** At least one. The last one is active and open for writing. */
@@ -54,6 +56,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   await finishSwaps(files, options)
   await removeLeftovers(files)
   await setAsideMergedSegments(files, options)
+  await setAsideTieredSegments(files, options)
   const checkpointed = options.logStartOffset ?? 0
   const epochs = await EpochRecovery.load(files, checkpointed)
   const { logStartOffset } = epochs
@@ -80,6 +83,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
     if (storedId === null && topicId !== null) {
       await files.add(PARTITION_METADATA_FILE, Buffer.from(formatPartitionMetadata(topicId)))
     }
+    if (topicId !== null && inspection.evidence.hasCheckpoints) await addTopicMarker(files, topicId)
     const anomalies = actionsOf(actions, 'mark-damaged').map(({ anomaly }) => anomaly)
     return { ...(await finishLoading(log, hasAction(actions, 'start-over'))), topicId, anomalies }
   } catch (error) {

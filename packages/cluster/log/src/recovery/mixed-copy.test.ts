@@ -3,27 +3,31 @@ import { randomUuid, replaceWhole } from '@ottla/base'
 import { expect, it } from 'vitest'
 import { Throttler } from '../cleaner/throttler.ts'
 import { LogDir } from '../directory/log-dir.ts'
+import { formatPartitionMetadata } from '../directory/partition-metadata.ts'
 import { encodeVersionedFile } from '../directory/versioned-file.ts'
 import type { LogManager } from '../manager/log-manager.ts'
+import type { RemoteLog } from '../remote/remote-log.ts'
 import { batch, CLIENT, formatLogDirs, makeWorld, readValues, startLogManager } from '../testkit.test-support.ts'
 
 const SEGMENT = '/logs/t-0/00000000000000000000.log'
 
-async function setUp({ runsTasks = false, cleanupCompact = true, seed = 1 } = {}) {
+async function setUp({ runsTasks = false, cleanupCompact = true, remoteStorage = false, seed = 1 } = {}) {
   const world = makeWorld(seed)
   const { clock, sim } = world
-  const topicId = randomUuid(world.random)
+  let topicId = randomUuid(world.random)
   const start = async (): Promise<LogManager> => {
     const options = { assignmentOf: () => ({ topicId, isSoleReplica: true }), registeredEpoch: 7 }
-    const manager = await startLogManager(world, { cleanupCompact, retentionMs: -1 }, options)
+    const config = { cleanupCompact, remoteStorage, retentionMs: -1, localRetentionMs: -1, localRetentionBytes: 0 }
+    const manager = await startLogManager(world, config, options)
     manager.reportAnomalies()
     if (runsTasks) manager.start(() => 7)
     return manager
   }
   await formatLogDirs(world)
   const manager = await start()
-  const log = await clock.drive(manager.create('t', 0, topicId))
+  let log = await clock.drive(manager.create('t', 0, topicId))
   const copied = new Map<string, Buffer>()
+  const leftovers: string[] = []
   return {
     ...world,
     log,
@@ -45,6 +49,18 @@ async function setUp({ runsTasks = false, cleanupCompact = true, seed = 1 } = {}
       const entries = [{ topic: 't', partition: 0, offset: log.cleanedOffset! }]
       await clock.drive(manager.dirs[0]!.writeCheckpoint('cleaner-offset-checkpoint', () => entries))
     },
+    async recreateTopic(): Promise<void> {
+      await clock.drive(manager.delete([log]))
+      topicId = randomUuid(world.random)
+      log = await clock.drive(manager.create('t', 0, topicId))
+    },
+    /** Removes the local segments below `offset`, as if they had been uploaded. */
+    async tierUpTo(offset: number): Promise<void> {
+      const end = (from: number): number => Math.max(from, offset)
+      log.remote = { endOffset: offset, uploadedEnd: end, verifiedEnd: end } as Partial<RemoteLog> as RemoteLog
+      await clock.drive(log.deleteOldSegments())
+      await clock.runFor(61_000)
+    },
     firstPass(): void {
       for (const path of sim.paths()) copied.set(path, Buffer.from(sim.peek(path)!))
     },
@@ -55,7 +71,13 @@ async function setUp({ runsTasks = false, cleanupCompact = true, seed = 1 } = {}
         if (sim.peek(path) !== null) continue
         await sim.makeDir(path.slice(0, path.lastIndexOf('/')))
         await clock.drive(replaceWhole(sim, path, bytes))
+        leftovers.push(path)
       }
+    },
+    /** Another pass, with `--delete`. */
+    async deleteLeftovers(): Promise<void> {
+      sim.kill()
+      for (const path of leftovers) await sim.remove(path)
     },
   }
 }
@@ -201,4 +223,78 @@ it('a write-ahead log is replayed if an earlier release, which declares no start
   const inventory = encodeVersionedFile(1, { brokerEpoch: 6, logs: [], walStartLsn: 2 ** 40 })
   await t.clock.drive(replaceWhole(t.sim, '/logs/ottla-segments', inventory))
   expect(await stateOf(await t.start())).toEqual(intact('a'))
+})
+
+it.for(['clean', 'unclean'] as const)('the files of a deleted and a new topic are refused (%s stop)', async (stop) => {
+  const t = await setUp()
+  await t.produce('a', 'b', '|', 'c', '|', 'd')
+  t.firstPass()
+  await t.recreateTopic()
+  await t.produce('x', 'y')
+  await t.secondPass(stop)
+  const contents = () =>
+    t.sim.paths().flatMap((path) => (path.startsWith('/logs/t-0/') ? [path, t.sim.peek(path)] : []))
+  const before = contents()
+  await expect(t.start().then(stateOf)).rejects.toThrow(/two topics .*\/logs\/t-0.*rsync -a --delete/)
+  expect(contents()).toEqual(before)
+  await t.deleteLeftovers()
+  expect(await stateOf(await t.start())).toEqual(intact('xy'))
+})
+
+it('a log of Apache Kafka or an earlier release gets its topic marker when it is opened', async () => {
+  const t = await setUp()
+  const markers = () => t.sim.paths().filter((path) => path.includes('ottla-topic'))
+  await t.produce('a')
+  await t.secondPass('clean')
+  const [marker] = markers()
+  await t.sim.remove(marker!)
+  expect(await stateOf(await t.start())).toEqual(intact('a'))
+  expect(markers()).toEqual([marker])
+})
+
+it('a log whose topic id an operator has changed does not count as two topics', async () => {
+  const t = await setUp()
+  await t.produce('a')
+  await t.secondPass('clean')
+  t.sim.corrupt('/logs/t-0/partition.metadata', () => Buffer.from(formatPartitionMetadata(randomUuid(t.random))))
+  await t.start()
+  t.sim.kill()
+  expect(await stateOf(await t.start())).toEqual(intact('a'))
+})
+
+async function tieredStateOf(manager: LogManager) {
+  const log = manager.get('t', 0)!
+  const { logStartOffset, localStartOffset, endOffset, damage } = log
+  return { offsets: [logStartOffset, localStartOffset, endOffset], damage, losses: manager.losses.all() }
+}
+
+it.for(['clean', 'unclean'] as const)('segments that tiering has removed leave no gap (%s stop)', async (stop) => {
+  const t = await setUp({ runsTasks: true, cleanupCompact: false, remoteStorage: true })
+  await t.produce('a', '|', 'b')
+  t.firstPass()
+  await t.produce('c', '|', 'd', '|', 'e')
+  await t.tierUpTo(4)
+  await t.secondPass(stop)
+  expect(await tieredStateOf(await t.start())).toEqual({ offsets: [0, 4, 5], damage: null, losses: [] })
+  expect(t.sim.paths().filter((path) => path.endsWith('.damaged'))).toHaveLength(2)
+})
+
+it('restored segments of a tiered log stay if they reach its first local segment', async () => {
+  const t = await setUp({ runsTasks: true, cleanupCompact: false, remoteStorage: true })
+  await t.produce('a', '|', 'b', '|', 'c')
+  t.firstPass()
+  await t.tierUpTo(2)
+  await t.secondPass('clean')
+  expect(await stateOf(await t.start())).toEqual(intact('abc'))
+})
+
+it('leftovers of a tiered log do not hide the loss of its first local segment', async () => {
+  const t = await setUp({ runsTasks: true, cleanupCompact: false, remoteStorage: true })
+  await t.produce('a', '|', 'b')
+  t.firstPass()
+  await t.produce('|', 'c', '|', 'd', '|', 'e')
+  await t.tierUpTo(3)
+  await t.secondPass('clean')
+  for (const path of t.sim.paths().filter((other) => other.includes('00003.'))) await t.sim.remove(path)
+  expect((await t.start()).get('t', 0)!.damage).toMatch(/missing/)
 })

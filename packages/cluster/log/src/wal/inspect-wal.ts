@@ -4,6 +4,7 @@ import { pushAll } from '@ottla/base/arrays'
 import { batchLeaderEpoch, batchSizeInBytes, lastOffsetOf } from '@ottla/protocol'
 import type { LogDir } from '../directory/log-dir.ts'
 import { CLEAN_SHUTDOWN_FILE } from '../directory/meta-properties.ts'
+import { localStartOf } from '../directory/segment-inventory.ts'
 import { EpochRecovery } from '../recovery/epoch-recovery.ts'
 import type { JournaledSegmentEvidence, WalEvidence, WalFileEvidence } from '../recovery/evidence.ts'
 import { PartitionFiles } from '../recovery/partition-files.ts'
@@ -123,6 +124,7 @@ export async function inspectWal(
   const checkpoints = {
     logStartOffsets: await dir.readCheckpoint('log-start-offset-checkpoint'),
     cleanedOffsets: await dir.readCheckpoint('cleaner-offset-checkpoint'),
+    localStartOffsetOf: (partition: string) => localStartOf(dir.inventory.of(partition)),
   }
   const compared = await findUnmarkedSegments(disk, wal.names, partitionDirs, marked)
   const replayed = new Map<number, SegmentCoverage>()
@@ -206,6 +208,8 @@ function partitionOf(dir: string): string {
 interface CheckpointedOffsets {
   readonly logStartOffsets: ReadonlyMap<string, number>
   readonly cleanedOffsets: ReadonlyMap<string, number>
+  /** A tiered log has the earlier records in its object store. */
+  readonly localStartOffsetOf: (partition: string) => number
 }
 
 /**
@@ -215,9 +219,10 @@ interface CheckpointedOffsets {
 async function isOutlived(
   disk: Disk,
   { partition, dir, baseOffset }: MarkedSegment,
-  { logStartOffsets, cleanedOffsets }: CheckpointedOffsets,
+  { logStartOffsets, cleanedOffsets, localStartOffsetOf }: CheckpointedOffsets,
 ): Promise<boolean> {
-  if (baseOffset >= Math.max(cleanedOffsets.get(partition) ?? 0, logStartOffsets.get(partition) ?? 0)) return false
+  const startOffset = Math.max(logStartOffsets.get(partition) ?? 0, localStartOffsetOf(partition))
+  if (baseOffset >= Math.max(cleanedOffsets.get(partition) ?? 0, startOffset)) return false
   for (const { name } of await disk.list(dir)) {
     const isLater = (offsetOfFileName(name, LOG_SUFFIX) ?? -1) > baseOffset
     if (isLater && ((await disk.stat(`${dir}/${name}`))?.size ?? 0) > 0) return true
@@ -226,20 +231,21 @@ async function isOutlived(
 }
 
 /**
- * True if each batch is stored, or was removed by retention or compaction. An offset and a leader epoch identify a
- * record, so a compacted log that has this epoch at this offset did contain the batch.
+ * True if each batch is stored, or was removed by retention, tiering or compaction. An offset and a leader epoch
+ * identify a record, so a compacted log that has this epoch at this offset did contain the batch.
  */
 async function isAccountedFor(
   disk: Disk,
   segment: JournalTarget,
   entries: readonly WalEntry[],
-  { logStartOffsets, cleanedOffsets }: CheckpointedOffsets,
+  { logStartOffsets, cleanedOffsets, localStartOffsetOf }: CheckpointedOffsets,
 ): Promise<boolean> {
   const { partition, dir, file } = segment
   const files = await PartitionFiles.in(disk, dir)
   const { epochs, logStartOffset } = await EpochRecovery.load(files, logStartOffsets.get(partition) ?? 0)
   // An interrupted compaction has rewritten sealed segments beyond its checkpoint.
   const cleanedOffset = cleanedOffsets.has(partition) ? (files.offsetsOf(LOG_SUFFIX).at(-1) ?? 0) : 0
+  const startOffset = Math.max(logStartOffset, localStartOffsetOf(partition))
   const remaining: WalEntry[] = []
   for (const entry of entries) {
     const batches = entry.chunks[0]!
@@ -247,7 +253,7 @@ async function isAccountedFor(
       length = batchSizeInBytes(batches, at)
       const offset = lastOffsetOf(batches, at)
       const wasCompacted = offset < cleanedOffset && epochs.epochForOffset(offset) === batchLeaderEpoch(batches, at)
-      if (offset < logStartOffset || wasCompacted) continue
+      if (offset < startOffset || wasCompacted) continue
       remaining.push({ ...entry, position: entry.position + at, length, chunks: [batches.subarray(at, at + length)] })
     }
   }
