@@ -25,9 +25,12 @@ export function encodePurgeState({ purgeOffset, cleanedOffset, missedCompactions
   return { tag: PURGE_STATE_TAG, data }
 }
 
-/** null if the field is absent or malformed. */
+/** null if the field is absent. Throws if it is malformed, because a follower that ignored it could miss a tombstone. */
 export function decodePurgeState(tags: readonly UnknownTag[] | null): PurgeState | null {
   const data = tags?.find(({ tag }) => tag === PURGE_STATE_TAG)?.data
-  if (data?.length !== ENCODED_SIZE) return null
+  if (data === undefined) return null
+  if (data.length !== ENCODED_SIZE) {
+    throw new Error(`the leader's purge state has ${data.length} bytes instead of ${ENCODED_SIZE}`)
+  }
   return { purgeOffset: readInt64(data, 0), cleanedOffset: readInt64(data, 8), missedCompactions: readInt64(data, 16) }
 }

@@ -2,7 +2,12 @@
 import type { QuarantinedLog, RemoteLog } from '@ottla/log'
 import { DIRECTORY_INCOMPLETE, type TopicsDelta } from '@ottla/metadata'
 import { Channel } from '@ottla/net'
-import { createFetchResponsePartitionData, ErrorCode, type FetchResponsePartitionData } from '@ottla/protocol'
+import {
+  createFetchResponsePartitionData,
+  ErrorCode,
+  encodePurgeState,
+  type FetchResponsePartitionData,
+} from '@ottla/protocol'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { TestCluster } from '../cluster.test-support.ts'
 import { batch, TOPIC } from './partition.test-support.ts'
@@ -133,6 +138,14 @@ describe('a follower keeps its log', () => {
   it('if the leader has the next records locally after all', async () => {
     const t = await movedToRemoteLog(2)
     expect([t.offsets(), t.hasPendingRequest()]).toEqual([[0, 2], false])
+  })
+
+  it("if the leader's purge state is malformed", async () => {
+    const t = await setUp()
+    const { tag, data } = encodePurgeState({ purgeOffset: 5, cleanedOffset: 5, missedCompactions: 0 })
+    const records = batch(['c'], { baseOffset: 2, leaderEpoch: 0 })
+    await t.respondToFetch({ records, unknownTags: [{ tag, data: data.subarray(1) }] })
+    expect(t.offsets()).toEqual([0, 2])
   })
 
   it("if the leader's records are rejected, despite the log start in that response", async () => {

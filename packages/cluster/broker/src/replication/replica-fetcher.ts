@@ -319,6 +319,7 @@ export class ReplicaFetcher {
       this.#logTruncation(await role.truncate(action.diverging), requested.followed)
       return ErrorCode.NONE
     }
+    const leader = decodePurgeState(unknownTags)
     const { partition, catchUp } = requested.followed
     const { quota, topicMetrics, brokerId, clock } = this.#options
     const isFull = partition.log!.state === 'full'
@@ -330,7 +331,6 @@ export class ReplicaFetcher {
       await role.startAt(batchBaseOffset(bytes, 0))
       if (this.#isStale(requested)) return ErrorCode.FENCED_LEADER_EPOCH
     }
-    const leader = decodePurgeState(unknownTags)
     const decision = bytes.length === 0 ? null : role.checkPurge(leader, currentLeaderEpoch)
     if (decision?.kind === 'rebuild') {
       partition.markOutdated()

@@ -51,3 +51,17 @@ it.for<
     expect(rebuildFromLeader).toHaveBeenCalledTimes(rebuilds)
   },
 )
+
+it('warns of a replica that has lost its records', async () => {
+  const { partition } = lead(await openLog(makeDisk()))
+  const log = vi.fn()
+  const repairs = new ReplicaRepairs({
+    id: BROKER,
+    logger: { ...silentLogger, log },
+    metrics: new MetricRegistry(),
+    replicas: {} as ReplicaManager,
+    runBetweenImages: () => {},
+  })
+  repairs.onHealth(partition, 'incomplete', () => {})
+  expect(log.mock.calls).toEqual([['warn', expect.stringContaining('incomplete'), { partition: partition.name }]])
+})

@@ -73,7 +73,7 @@ export class ReplicaRepairs {
         problem,
       })
     } else if (health === 'incomplete') {
-      logger.log('info', 'a replica is incomplete; it cannot lead until it has replicated its partition again', fields)
+      logger.log('warn', 'a replica is incomplete; it cannot lead until it has replicated its partition again', fields)
     } else {
       if (before === 'incomplete') this.#completed.mark(1)
       logger.log('info', 'a replica is eligible for leadership again', fields)
