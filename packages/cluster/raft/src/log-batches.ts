@@ -7,6 +7,7 @@ import {
   batchMaxTimestamp,
   batchSizeInBytes,
   ErrorCode,
+  errorInfo,
   isControlBatch,
   type MetadataRecord,
 } from '@ottla/protocol'
@@ -46,7 +47,7 @@ export async function readBatches(log: PartitionLog, offset: number, to: number)
   if (result.errorCode !== ErrorCode.NONE) {
     throw (
       log.problem ??
-      new DamagedMetadataError(`cannot read the metadata log at offset ${offset}: error code ${result.errorCode}`)
+      new DamagedMetadataError(`cannot read the metadata log at offset ${offset}: ${errorInfo(result.errorCode).name}`)
     )
   }
   const batches: CommittedBatch[] = []

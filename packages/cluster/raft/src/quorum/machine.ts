@@ -3,7 +3,7 @@
  * specifies the driver's contract.
  */
 import { assert } from '@ottla/base'
-import { ErrorCode } from '@ottla/protocol'
+import { ErrorCode, errorInfo } from '@ottla/protocol'
 import { Core } from './core.ts'
 import {
   onBeginQuorumEpoch,
@@ -212,7 +212,9 @@ function onResponse(core: Core, id: number, response: RaftResponse): void {
 }
 
 function refusalText({ options }: Core, from: number, api: RaftApi, errorCode: number): string {
-  if (errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID) return `node ${from} responded to ${api} with error ${errorCode}`
+  if (errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID) {
+    return `node ${from} responded to ${api} with ${errorInfo(errorCode).name}`
+  }
   return `a controller belongs to a different cluster. This node has cluster id ${options.clusterId}: compare it with meta.properties of the other controllers`
 }
 

@@ -3,7 +3,7 @@
  * truncated.
  */
 import { ZERO_UUID } from '@ottla/base'
-import { createApiVersionsRequest, ErrorCode } from '@ottla/protocol'
+import { createApiVersionsRequest, ErrorCode, errorInfo } from '@ottla/protocol'
 import type { Core } from './core.ts'
 import { handleReportedLeader, leaderRequestError, type ResponseOutcome } from './epochs.ts'
 import { recordLeaderContact } from './fetching.ts'
@@ -57,7 +57,7 @@ export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf
   const { errorCode, supportedFeatures } = body
   const { voter } = pending
   if (errorCode !== ErrorCode.NONE) {
-    const message = `Aborted add voter operation since API_VERSIONS returned error ${errorCode}`
+    const message = `Aborted add voter operation since API_VERSIONS returned error ${errorInfo(errorCode).name}`
     completeVoterChange(core, leader, ErrorCode.REQUEST_TIMED_OUT, message)
     return 'failed'
   }
