@@ -65,9 +65,9 @@ export class Operator {
       const [attempt] = await Promise.allSettled([probe()])
       if (attempt.status === 'fulfilled' || Date.now() > nextHealthCheck) {
         problems = await this.#checkHealth()
-        if (attempt.status === 'fulfilled' && problems.length === 0) {
+        if (attempt.status === 'fulfilled' && problems.every(({ problem }) => problem === 'retention suspended')) {
           await this.#resumeRetention()
-          return attempt.value
+          if (problems.length === 0) return attempt.value
         }
         await this.#treat(problems)
         nextHealthCheck = Date.now() + HEALTH_INTERVAL_MS

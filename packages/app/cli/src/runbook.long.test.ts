@@ -90,12 +90,14 @@ async function stopAndDamage(partition: string, value: string): Promise<number> 
   return id
 }
 
-async function follow(heading: string): Promise<void> {
+/** Resolves to the output of the `storage` commands. */
+async function follow(heading: string): Promise<string> {
+  let printed = ''
   const [block] = codeBlocks(readManual('operate/runbook.md', heading), 'bash')
   for (const line of block!.trim().split('\n')) {
     const args = line.split(' ').slice(1).map(actual)
     if (args[0] === 'start') await start(Number(/node-(\d)/.exec(line)![1]))
-    else if (args[0] === 'storage') await output(...args)
+    else if (args[0] === 'storage') printed += await output(...args)
     // The cluster needs a moment after the step before.
     else await expect.poll((): Promise<Ran> => run(...args, ...CLIENT), WAIT).toMatchObject({ code: 0 })
     // The brokers learn of the election a moment after the command returns.
@@ -103,6 +105,7 @@ async function follow(heading: string): Promise<void> {
       for (const partition of [0, 1]) await showsProblem(new RegExp(`orders-${partition} +data loss`))
     }
   }
+  return printed
 }
 
 function actual(word: string): string {
@@ -157,7 +160,10 @@ it('the commands of the runbook repair a cluster', { timeout: 600_000 }, async (
   await expect.poll(quorum, WAIT).toContain('Start a majority of the controllers')
   expect((await run('storage', 'recover-quorum', '-c', fileOf(1), '--yes')).err).toContain('Stop the node first')
   await kill(1)
-  await follow('A lost majority')
+  const printed = await follow('A lost majority')
+  await showsProblem(/cluster +retention suspended/)
+  for (const command of new Set(printed.match(/(?<=undo: ottla ).+/g))) await output(...command.split(' '), ...CLIENT)
+  await follow('Is the cluster healthy?')
   await runWith('later\n', 'produce', 'orders', '--partition', '0', ...CLIENT)
   expect(await output('txn', 'producers', 'orders', '-o', 'json', ...CLIENT)).toMatch(/"producerId": ?\d{7}/)
   expect(readFileSync(join(dataOf(1), 'orders-0', 'leader-epoch-checkpoint'), 'utf8')).toMatch(/^\d{4} /m)

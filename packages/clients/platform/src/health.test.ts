@@ -2,10 +2,11 @@ import type { LogDirectory } from '@ottla/client'
 import { expect, it } from 'vitest'
 import { directoryProblems } from './health.ts'
 
-// A broker keeps 1% of a small disk in reserve, so it rejects a batch of 1 MB with more than that free.
+// A broker keeps 1% or 8 MiB of a small disk in reserve, so it rejects a batch of 1 MB with more than that free.
 it.for([
   [40e6, 1.4e6, true],
   [200e6, 3e6, true],
+  [200e6, 9.4e6, true],
   [1e12, 99e6, true],
   [40e6, 5e6, false],
   [200e6, 10e6, false],

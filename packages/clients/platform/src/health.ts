@@ -13,7 +13,13 @@ import {
 } from '@ottla/client'
 import { broker, describeQuorum, type Engine, findHangingTransactions, topicInfo } from '@ottla/client/internal'
 import { hasHiddenTopics } from '@ottla/client/moves'
-import { describeLostOffsets, ErrorCode, MetadataRequestType, type OpenTransaction } from '@ottla/protocol'
+import {
+  describeLostOffsets,
+  ErrorCode,
+  MetadataRequestType,
+  type OpenTransaction,
+  RETENTION_SUSPENDED_CONFIG,
+} from '@ottla/protocol'
 import { type OutOfSyncReplica, OutOfSyncReplicas } from './out-of-sync.ts'
 
 export interface HealthProblem {
@@ -44,13 +50,20 @@ const HIDDEN_TOPICS: HealthProblem = {
   details: 'may have problems that ACLs conceal. Grant this user DESCRIBE on all topics',
 }
 
+const RETENTION_SUSPENDED: HealthProblem = {
+  kind: 'directory',
+  subject: 'cluster',
+  problem: 'retention suspended',
+  details: `deletes and compacts nothing in the topics of a metadata recovery, so the disks will fill. Restore their configs with its undo commands, and then run \`ottla config broker default --reset ${RETENTION_SUSPENDED_CONFIG}\``,
+}
+
 /** A follower fetches twice a second. If it was not caught up for this many ms, it lags or is down. */
 const MAX_VOTER_LAG_MS = 3000
 /** A directory is full when its free space is below both limits. */
 const MIN_FREE_BYTES = 100e6
 const MIN_FREE_RATIO = 0.01
 /** On a small disk, the broker's reserve and a single batch exceed that ratio, so a second pair of limits applies. */
-const SMALL_DISK_FREE_BYTES = 8 * 1024 * 1024
+const SMALL_DISK_FREE_BYTES = 9 * 1024 * 1024
 const SMALL_DISK_FREE_RATIO = 0.1
 /** Small strays are normal after a crash or a repair. */
 const MAX_STRAY_RATIO = 0.1
@@ -94,7 +107,7 @@ function minFreeBytes(totalBytes: number): number {
 }
 
 export function directoryProblems(directories: readonly LogDirectory[]): HealthProblem[] {
-  return directories.flatMap(
+  const found = directories.flatMap(
     ({ brokerId, path, error, totalBytes, usableBytes, isSlow, strayBytes = 0 }): HealthProblem[] => {
       const identity = { kind: 'directory', subject: `broker ${brokerId}` } as const
       if (error !== null) {
@@ -117,6 +130,7 @@ export function directoryProblems(directories: readonly LogDirectory[]): HealthP
       return problems
     },
   )
+  return directories.some(({ isRetentionSuspended }) => isRetentionSuspended) ? [...found, RETENTION_SUSPENDED] : found
 }
 
 function* replicaProblems(directories: readonly LogDirectory[]): Generator<HealthProblem> {
@@ -159,8 +173,9 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
   }
   for (const { id, directories } of reports) {
     if (directories instanceof KafkaError) problems.push(brokerProblem(id, 'no response', directories.message))
-    else pushAll(problems, [...directoryProblems(directories), ...replicaProblems(directories)])
   }
+  const listed = reports.flatMap(({ directories }) => (directories instanceof KafkaError ? [] : directories))
+  pushAll(problems, [...directoryProblems(listed), ...replicaProblems(listed)])
   // A broker that reaches the controller has the newest metadata.
   const source = responding.find((report) => !(report.quorum instanceof KafkaError)) ?? responding[0]
   if (source === undefined) return problems
@@ -172,7 +187,6 @@ export async function checkHealth(engine: Engine, admin: Admin, onSkipped?: OnSk
     engine,
     responding.map(({ id }) => id),
   )
-  const listed = reports.flatMap(({ directories }) => (directories instanceof KafkaError ? [] : directories))
   const outOfSync = new OutOfSyncReplicas(listed, running)
   return [
     ...problems,

@@ -60,7 +60,7 @@ export type { KnownUser, NodeUsers } from './security/users.ts'
 export { isNewCluster } from './storage/first-controller.ts'
 export { describeMismatch, findIdentityMismatch, restoreIdentity } from './storage/identity.ts'
 export { readMetadataCopy } from './storage/metadata-copies.ts'
-export { type ConfigOverride, protectRecords, topicConfigRecord } from './storage/protect-records.ts'
+export { type ConfigOverride, protectRecords, suspensionRecords } from './storage/protect-records.ts'
 export {
   type RebuildOptions,
   type RebuiltTopic,

@@ -100,6 +100,7 @@ export {
   streamsSourcesOf,
   streamsTaskCount,
 } from './streams-partitions.ts'
+export { RETENTION_SUSPENDED_CONFIG, RETENTION_SUSPENDED_TAG } from './suspended-retention.ts'
 export { contains, type Field, type Struct } from './table/schema.ts'
 export {
   decodeTransactionReport,

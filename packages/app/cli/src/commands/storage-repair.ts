@@ -27,7 +27,7 @@ import {
   protectRecords,
   restoreIdentity,
   skipAheadRecords,
-  topicConfigRecord,
+  suspensionRecords,
 } from '@ottla/server'
 import { readConfig } from '../node/config-file.ts'
 import { formatOverrides } from '../node/config-overrides.ts'
@@ -137,7 +137,7 @@ async function planRecovery(
   return {
     summary: summaryOf(config, log, image),
     overrides: formatOverrides(overrides),
-    records: [...skipAheadRecords(loader), ...overrides.map(topicConfigRecord)],
+    records: [...skipAheadRecords(loader), ...suspensionRecords(overrides)],
   }
 }
 

@@ -1,5 +1,6 @@
 /** Previews the configs with which a metadata recovery suspends the deletion of records. */
 import { shellQuote } from '@ottla/base/escape'
+import { RETENTION_SUSPENDED_CONFIG } from '@ottla/protocol'
 import type { ConfigOverride } from '@ottla/server'
 import { escapeControls } from '../output/print.ts'
 
@@ -16,5 +17,7 @@ export function formatOverrides(overrides: readonly ConfigOverride[]): string {
   return `
 Retention and compaction are suspended, so that a reverted config cannot delete records. Keep this output.
 Each undo command restores the last known values: check them, and run it before the disks fill.
-${topics.join('')}`
+${topics.join('')}  The health check reports the suspension until you end it, after the commands above:
+    undo: ottla config broker default --reset ${RETENTION_SUSPENDED_CONFIG}
+`
 }

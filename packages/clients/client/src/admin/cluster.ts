@@ -23,6 +23,7 @@ import {
   ErrorCode,
   HIDDEN_TOPICS_TAG,
   MetadataRequestType,
+  RETENTION_SUSPENDED_TAG,
   RemoveRaftVoterRequestType,
   STRAY_BYTES_TAG,
   TIERING_PROBLEM_TAG,
@@ -105,6 +106,8 @@ export interface LogDirectory {
   readonly isSlow?: true
   /** The size of the `-stray` directories, if there are any. Only Ottla's brokers report it. */
   readonly strayBytes?: number
+  /** Present from a recovery of an Ottla cluster's metadata until an operator has restored the topics' retention. */
+  readonly isRetentionSuspended?: true
   readonly replicas: readonly (TopicPartition & {
     readonly bytes: number
     /** The number of records that the replica still has to copy. */
@@ -417,11 +420,14 @@ export async function describeQuorum(
   }
 }
 
-function conditionIn(tags: readonly UnknownTag[] | null): Pick<LogDirectory, 'isSlow' | 'strayBytes'> {
+function conditionIn(
+  tags: readonly UnknownTag[] | null,
+): Pick<LogDirectory, 'isSlow' | 'strayBytes' | 'isRetentionSuspended'> {
   const strayBytes = decodeOffsetTag(tags, STRAY_BYTES_TAG)
   return {
     ...(decodeDiskSpeed(tags)?.isSlow === true && { isSlow: true }),
     ...(strayBytes !== null && { strayBytes }),
+    ...(tags?.some(({ tag }) => tag === RETENTION_SUSPENDED_TAG) === true && { isRetentionSuspended: true }),
   }
 }
 

@@ -10,7 +10,7 @@
  * - v2: tagged fields of Ottla's own name a replica's condition, its damage, its data losses, and its tiered
  *   storage failures.
  *   Another one reports the speed of a directory: always to other brokers, and to clients if it is slow.
- *   A directory with strays also reports their size.
+ *   A directory with strays also reports their size, and each reports if a recovery has suspended retention.
  *   A request with `PARTITION_TRAFFIC_TAG` also gets the client traffic of each replica.
  * - v3: an error of the whole response. v4: total and usable bytes of the file system, -1 if they are unknown.
  * - v5: whether the directory is cordoned, which means that it gets no new replicas.
@@ -40,6 +40,8 @@ import {
   encodePartitionTraffic,
   encodeReplicaCondition,
   PARTITION_TRAFFIC_TAG,
+  RETENTION_SUSPENDED_CONFIG,
+  RETENTION_SUSPENDED_TAG,
   STRAY_BYTES_TAG,
   TIERING_PROBLEM_TAG,
   type UnknownTag,
@@ -112,6 +114,12 @@ async function describeLogDir(
   const strayBytes = broker.strayLogs.bytesIn(dir)
   if (apiVersion >= FIRST_FLEXIBLE_VERSION && strayBytes > 0) {
     result.unknownTags = [...(result.unknownTags ?? []), encodeOffsetTag(STRAY_BYTES_TAG, strayBytes)]
+  }
+  if (
+    apiVersion >= FIRST_FLEXIBLE_VERSION &&
+    broker.metadata.configs.brokerValue(RETENTION_SUSPENDED_CONFIG) !== null
+  ) {
+    result.unknownTags = [...(result.unknownTags ?? []), { tag: RETENTION_SUSPENDED_TAG, data: Buffer.alloc(0) }]
   }
   result.topics = [...(topics?.values() ?? [])]
   try {

@@ -1,7 +1,7 @@
 /** Keeps topic configs that may be stale from deleting records. */
 import { isCompactedSystemTopic } from '@ottla/base/system-topics'
 import { ConfigResourceType, isFlagSet, type MetadataImage } from '@ottla/metadata'
-import { createConfigRecord, type MetadataRecord, metadataRecord } from '@ottla/protocol'
+import { createConfigRecord, type MetadataRecord, metadataRecord, RETENTION_SUSPENDED_CONFIG } from '@ottla/protocol'
 
 const INT64_MAX = '9223372036854775807'
 
@@ -40,4 +40,16 @@ export function protectRecords(image: MetadataImage, topic: string): ConfigOverr
 export function topicConfigRecord({ topic, name, value }: Omit<ConfigOverride, 'previous'>): MetadataRecord {
   const record = createConfigRecord({ resourceType: ConfigResourceType.TOPIC, resourceName: topic, name, value })
   return metadataRecord('ConfigRecord', 0, record)
+}
+
+/** The records that apply the overrides. They also declare the suspension, so that the health check can report it. */
+export function suspensionRecords(overrides: readonly ConfigOverride[]): MetadataRecord[] {
+  if (overrides.length === 0) return []
+  const flag = {
+    resourceType: ConfigResourceType.BROKER,
+    resourceName: '',
+    name: RETENTION_SUSPENDED_CONFIG,
+    value: 'true',
+  }
+  return [...overrides.map(topicConfigRecord), metadataRecord('ConfigRecord', 0, createConfigRecord(flag))]
 }

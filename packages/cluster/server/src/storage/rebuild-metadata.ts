@@ -43,7 +43,7 @@ import {
 import { type IntactMetadata, nullIfDamaged, type ReplacementSnapshot, readBootstrapRecords } from '@ottla/raft'
 import { remoteStorageOf } from '../config/remote-storage.ts'
 import { listenersWithoutUsers } from '../security/sasl-settings.ts'
-import { type ConfigOverride, protectRecords, topicConfigRecord } from './protect-records.ts'
+import { type ConfigOverride, protectRecords, suspensionRecords, topicConfigRecord } from './protect-records.ts'
 import { isTiered } from './remote-storage.ts'
 import { createBootstrapRecords, StorageError } from './storage.ts'
 
@@ -337,7 +337,7 @@ function rebuildTopic(
   const inferredConfigs = inferConfigs(builder.image, name, { isAdopted, mayBeTiered })
   for (const [key, value] of inferredConfigs) builder.apply(topicConfigRecord({ topic: name, name: key, value }))
   const overrides = protectRecords(builder.image, name)
-  builder.replay(overrides.map(topicConfigRecord))
+  builder.replay(suspensionRecords(overrides))
   return { name, partitionCount, isAdopted, wasCompacted, missingPartitions, inferredConfigs, overrides }
 }
 
