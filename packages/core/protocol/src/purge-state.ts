@@ -25,7 +25,7 @@ export function encodePurgeState({ purgeOffset, cleanedOffset, missedCompactions
   return { tag: PURGE_STATE_TAG, data }
 }
 
-/** null if the field is absent. Throws if it is malformed, because a follower that ignored it could miss a tombstone. */
+/** null if it is absent. Throws if it is malformed, because a follower that ignored it could miss a tombstone. */
 export function decodePurgeState(tags: readonly UnknownTag[] | null): PurgeState | null {
   const data = tags?.find(({ tag }) => tag === PURGE_STATE_TAG)?.data
   if (data === undefined) return null

@@ -108,7 +108,11 @@ export class SegmentInventory {
   /** Call this before `of`. The checksums of another epoch stay, because an outdated one merely costs a scan. */
   validate(lastBrokerEpoch: number): void {
     if (lastBrokerEpoch >= 0 && lastBrokerEpoch === this.#brokerEpoch) return
-    const asOptional = ({ isLocalStart: _, ...segment }: ListedSegment) => ({ ...segment, isRequired: false })
+    const asOptional = (segment: ListedSegment): ListedSegment => ({
+      ...segment,
+      isRequired: false,
+      ...(segment.isLocalStart === true && { isLocalStart: false }),
+    })
     this.#logs = new Map(Array.from(this.#logs, ([name, segments]) => [name, segments.map(asOptional)]))
   }
 

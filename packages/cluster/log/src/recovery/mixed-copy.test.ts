@@ -288,6 +288,17 @@ it('restored segments of a tiered log stay if they reach its first local segment
   expect(await stateOf(await t.start())).toEqual(intact('abc'))
 })
 
+it('no tiered segment is set aside if a broker that keeps no inventory has run since', async () => {
+  const t = await setUp({ runsTasks: true, cleanupCompact: false, remoteStorage: true })
+  await t.produce('a', '|', 'b')
+  t.firstPass()
+  await t.produce('c', '|', 'd', '|', 'e')
+  await t.tierUpTo(4)
+  await t.secondPass('clean')
+  t.sim.corrupt('/logs/.kafka_cleanshutdown', () => Buffer.from('{"version":0,"brokerEpoch":8}'))
+  expect((await t.start()).get('t', 0)!.localStartOffset).toBe(0)
+})
+
 it('leftovers of a tiered log do not hide the loss of its first local segment', async () => {
   const t = await setUp({ runsTasks: true, cleanupCompact: false, remoteStorage: true })
   await t.produce('a', '|', 'b')
