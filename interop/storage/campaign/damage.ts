@@ -49,7 +49,8 @@ function* entriesOf(dir: string, parentKind = ''): Generator<Entry> {
     const path = join(dir, name)
     const stats = statSync(path, { throwIfNoEntry: false })
     if (stats === undefined || ABANDONED.test(name)) continue
-    const kind = parentKind + name.replaceAll(/[\da-f]{8,}|\d+/g, 'N').replace(/^[a-z]+-N/, 'TOPIC-N')
+    const kind =
+      parentKind + name.replaceAll(/(?<=^ottla-topic-).+|[\da-f]{8,}|\d+/g, 'N').replace(/^[a-z]+-N/, 'TOPIC-N')
     if (stats.isDirectory()) {
       yield { kind: `${kind}/`, path, size: 0, modifiedMs: stats.mtimeMs }
       yield* entriesOf(path, `${kind}/`)
