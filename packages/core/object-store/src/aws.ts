@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { ObjectStoreError } from '@ottla/base'
+import { isTransientStatus } from '@ottla/http-client'
 import { AwsV4Signer } from 'aws4fetch'
 import type { ObjectStoreOptions } from './options.ts'
 
@@ -89,12 +90,22 @@ function credentialsProvider({
       return found
     } catch (cause) {
       const reason = (cause as Error).message
-      if (hasResolvedBefore) {
-        throw new ObjectStoreError('unavailable', `failed to renew the AWS credentials: ${reason}`, { cause })
+      if (hasResolvedBefore || !isPermanent(cause)) {
+        throw new ObjectStoreError('unavailable', `failed to obtain AWS credentials: ${reason}`, { cause })
       }
       const fix =
         'Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or attach an IAM role to the machine'
       throw new ObjectStoreError('refused', `no AWS credentials found (${reason}). ${fix}`, { cause })
     }
   }
+}
+
+/** Whether no source of credentials is configured, or STS has refused the role. Anything else may be an outage. */
+function isPermanent(error: unknown): boolean {
+  const { name, $metadata } = error as Error & { readonly $metadata?: { readonly httpStatusCode?: number } }
+  // The chain moves on after a failure of the container's endpoint, and forgets it.
+  if ($metadata === undefined)
+    return !['FULL', 'RELATIVE'].some((kind) => readEnv(`AWS_CONTAINER_CREDENTIALS_${kind}_URI`))
+  const status = $metadata.httpStatusCode ?? 0
+  return status >= 400 && !isTransientStatus(status) && !/Throttl|IDPCommunication/.test(name)
 }

@@ -12,6 +12,9 @@ const RETRIABLE_CODES = [
   'NoSuchUpload',
   'XAmzContentSHA256Mismatch',
   'BadDigest',
+  'IncompleteBody',
+  'KMS.ThrottlingException',
+  'KMS.KMSInternalException',
 ]
 const EXPIRED_TOKEN_ADVICE = 'The session token is invalid or has expired. Obtain new credentials'
 const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map([
@@ -53,7 +56,8 @@ export function toStoreError(description: string, response: HttpResponse, region
   if (status === 416) return failure('short', 'The requested range extends beyond the end of the object')
   if (status === 412) return failure('exists', 'The object already exists')
   const isTransientStatus = (status >= 500 && status !== 501) || status === 429 || status === 408
-  if (isTransientStatus || RETRIABLE_CODES.includes(code ?? '')) return failure('unavailable')
+  // CompleteMultipartUpload sends 200 first, so an error in that response arose after the request was accepted.
+  if (isTransientStatus || status === 200 || RETRIABLE_CODES.includes(code ?? '')) return failure('unavailable')
   const other = redirectRegionOf(response, region)
   if (other !== undefined) {
     return failure('refused', `The bucket is in region ${other}, not ${region}. Set the region to ${other}`)

@@ -1,4 +1,4 @@
-import { subtle } from 'node:crypto'
+import { hash, subtle } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ObjectStoreError } from '@ottla/base'
 import { HttpClient, HttpClientError, type HttpResponse } from '@ottla/http-client'
@@ -40,6 +40,8 @@ export class S3Requests {
   readonly #http: HttpClient
   readonly #isSecure: boolean
   #region: string
+  /** A bucket with Object Lock demands it. Elsewhere it would only cost time, and directory buckets refuse it. */
+  #needsMd5 = false
 
   constructor(bucket: string, options: ObjectStoreOptions, timeoutMs: number) {
     const { endpoint, region = 'us-east-1' } = options
@@ -70,8 +72,13 @@ export class S3Requests {
       let mayHaveBeenApplied = false
       for (let attempt = 1; ; attempt++) {
         const region = this.#region
-        const outcome = await this.#attempt({ ...request, headers }, region, signal)
+        const md5 = this.#needsMd5 && request.body && { 'content-md5': hash('md5', request.body, 'base64') }
+        const outcome = await this.#attempt({ ...request, headers: { ...headers, ...md5 } }, region, signal)
         if (!(outcome instanceof Error)) return outcome
+        if (md5 === false && /content-md5/i.test(outcome.message) && attempt < MAX_ATTEMPTS) {
+          this.#needsMd5 = true
+          continue
+        }
         if (outcome.code === 'exists' && mayHaveBeenApplied) {
           throw new ObjectStoreError(
             'unavailable',

@@ -14,11 +14,20 @@ import { type ObjectStoreOptions, openObjectStore } from './index.ts'
 const PART_BYTES = 5 * 1024 * 1024
 
 /** A server that checks payload hashes as S3 does, behind a proxy that flips a bit in the first `faults` uploads. */
-async function openFaultyBucket(scheme: string, faults: number, options: ObjectStoreOptions = {}) {
+async function openFaultyBucket(
+  scheme: string,
+  faults: number,
+  options: ObjectStoreOptions = {},
+  hasObjectLock = false,
+) {
   const accepted: Buffer[] = []
   const respond = (request: http.IncomingMessage, body: Buffer): [status: number, xml: string] => {
     if (request.url!.includes('?uploads')) return [200, '<UploadId>1</UploadId>']
     if (request.method !== 'PUT') return [200, '<CompleteMultipartUploadResult></CompleteMultipartUploadResult>']
+    if (hasObjectLock && request.headers['content-md5'] !== createHash('md5').update(body).digest('base64')) {
+      const message = 'Content-MD5 OR x-amz-checksum- HTTP header is required for requests with Object Lock parameters'
+      return [400, `<Error><Code>InvalidRequest</Code><Message>${message}</Message></Error>`]
+    }
     if (faults-- > 0) body[0]! ^= 1
     const hash = request.headers['x-amz-content-sha256']
     if (hash !== 'UNSIGNED-PAYLOAD' && hash !== createHash('sha256').update(body).digest('hex')) {
@@ -58,6 +67,12 @@ describe.each(['http', 'https'])('S3 over %s', (scheme) => {
     const { store, accepted } = await openFaultyBucket(scheme, 1)
     await store.put('key', Buffer.alloc(size))
     expect(Buffer.concat(accepted).equals(Buffer.alloc(size))).toBe(true)
+  })
+
+  it.each([10, PART_BYTES + 10])('uploads %i bytes to a bucket with Object Lock', async (size) => {
+    const { store, accepted } = await openFaultyBucket(scheme, 0, {}, true)
+    await store.put('key', Buffer.alloc(size))
+    expect(Buffer.concat(accepted)).toHaveLength(size)
   })
 
   it('fails if every attempt is corrupted', async () => {

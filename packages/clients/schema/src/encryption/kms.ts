@@ -4,6 +4,7 @@
  */
 import { type ObjectStoreError } from '@ottla/base'
 import { HttpClient, type HttpClientError, isTransientStatus, type ResponseSchema } from '@ottla/http-client'
+import type { AwsSigner } from '@ottla/object-store/aws'
 import * as v from 'valibot'
 import { SchemaError } from '../format.ts'
 import { decrypt, encrypt } from './cipher.ts'
@@ -85,6 +86,9 @@ function vaultKms(keyId: string, env: Environment): Kms {
 /** A region with any other form could be the name of a bucket: `kms.s3.amazonaws.com`. */
 const KEY_ARN = /^arn:(aws|aws-us-gov|aws-cn):kms:([a-z]{2}(?:-[a-z]+){1,2}-\d):\d{12}:(?:key|alias)\/[\w/-]+$/
 
+/** Shared, so that a role's credentials are cached, and outlast an outage of STS. */
+let roleSigner: AwsSigner | undefined
+
 function awsKms(arn: string, env: Environment): Kms {
   const [, partition, region] = KEY_ARN.exec(arn) ?? []
   if (region === undefined) {
@@ -100,7 +104,7 @@ function awsKms(arn: string, env: Environment): Kms {
     AWS_SESSION_TOKEN: sessionToken,
   } = env
   const credentials =
-    accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } : {}
+    accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } : null
   const call = async (action: string, requestField: string, bytes: Buffer, responseField: string): Promise<Buffer> => {
     const { awsSigner } = await import('@ottla/object-store/aws')
     const body = JSON.stringify({ KeyId: arn, [requestField]: bytes.toString('base64') })
@@ -109,12 +113,11 @@ function awsKms(arn: string, env: Environment): Kms {
       'x-amz-target': `TrentService.${action}`,
       'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
     }
-    const signed = await awsSigner(credentials)({ method: 'POST', url, region, service: 'kms', headers }).catch(
-      (error: unknown) => {
-        const { message, retriable } = error as ObjectStoreError
-        throw new SchemaError('ENCRYPTION_FAILED', message, null, retriable)
-      },
-    )
+    const sign = credentials === null ? (roleSigner ??= awsSigner({})) : awsSigner(credentials)
+    const signed = await sign({ method: 'POST', url, region, service: 'kms', headers }).catch((error: unknown) => {
+      const { message, retriable } = error as ObjectStoreError
+      throw new SchemaError('ENCRYPTION_FAILED', message, null, retriable)
+    })
     const response = await post('AWS KMS', { url, headers: signed, body }, v.object({ [responseField]: v.string() }))
     return Buffer.from(response[responseField]!, 'base64')
   }
