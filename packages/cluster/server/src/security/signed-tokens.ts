@@ -65,7 +65,7 @@ export function createSignedTokenCheck(rules: TokenRules, clock: Clock, logger: 
 
 function unavailableKeysError({ href }: URL, { message }: Error): ConfigError {
   return new ConfigError(
-    `cannot load the keys of sasl.oauthbearer.jwks.endpoint.url=${hidePasswords(href)} (${hidePasswords(message)}), so no OAuth client could authenticate: check the URL, and set NODE_EXTRA_CA_CERTS for a private CA or HTTPS_PROXY for a proxy, because Java's truststores and system properties do not apply`,
+    `cannot load the keys of sasl.oauthbearer.jwks.endpoint.url=${hidePasswords(href)} (${hidePasswords(message)}), so no OAuth client could authenticate: check the URL, and set NODE_EXTRA_CA_CERTS for a private CA or NODE_USE_ENV_PROXY=1 and HTTPS_PROXY for a proxy, because Java's truststores and system properties do not apply`,
   )
 }
 
