@@ -128,7 +128,7 @@ export const callers: Readonly<Record<string, Caller>> = {
     call: (url) => {
       const props = { 'iceberg.catalog.uri': url, 'iceberg.catalog.token': SECRET, 'iceberg.tables': 'a.b' }
       const catalog = new Catalog(readConfig(icebergSink.config, props) as never, props, signal)
-      return catalog.commit({ name: 'a.b', 'table-uuid': 'u' } as never, [], [])
+      return catalog.commit({ name: 'a.b', 'table-uuid': 'u' } as never, [], []).then(Boolean)
     },
     setup: { '/v1/config': { defaults: {}, overrides: {} } },
     body: () => ({ metadata: { 'table-uuid': 'u' } }),

@@ -1,13 +1,12 @@
 /** A client for Iceberg's REST catalog. */
 import { createHash } from 'node:crypto'
-import { stringifyJson } from '@ottla/base'
+import { type Logger, stringifyJson } from '@ottla/base'
 import {
   HttpClient,
   type HttpClientError,
   type HttpRequest,
   type HttpResponse,
   isTransientStatus,
-  type ResponseSchema,
 } from '@ottla/http-client'
 import { type AwsSigner, awsSigner } from '@ottla/object-store/aws'
 import * as v from 'valibot'
@@ -23,9 +22,15 @@ const CatalogConfig = v.pipe(
   AnyFields,
   v.check((body) => 'defaults' in body || 'overrides' in body),
 )
-/** The response to a load or a commit. `parseTable` checks the details. */
+/** `parseTable` checks the details. */
 const TableResponse = v.object({ metadata: v.object({}) })
 const TokenResponse = v.object({ access_token: v.pipe(v.string(), v.regex(/^[!-~]+$/)) })
+
+/** Responses list all snapshots, unless a load asks for less, and the catalog supports that. */
+const MAX_RESPONSE_BYTES = 64 * 2 ** 20
+/** Some catalogs refuse commits beyond 10 MiB. */
+const LARGE_METADATA_BYTES = 8 * 2 ** 20
+const EXPIRY_ADVICE = 'Expire old snapshots with a query engine, or set ottla.expire.snapshots=true'
 
 const asFields = (value: unknown): Fields => (isFields(value) ? value : {})
 
@@ -44,8 +49,11 @@ export class Catalog {
   /** The catalog's defaults, then the connector's settings, then the catalog's overrides. */
   #settings: Properties | null = null
   readonly #connectorSettings: Props
+  readonly #logger: Logger | undefined
+  readonly #largeTables = new Set<string>()
 
-  constructor(config: IcebergConfig, props: Props, signal: AbortSignal) {
+  constructor(config: IcebergConfig, props: Props, signal: AbortSignal, logger?: Logger) {
+    this.#logger = logger
     this.#config = config
     this.#connectorSettings = withPrefix(props, 'iceberg.catalog.')
     this.#headers = withPrefix(this.#connectorSettings, 'header.')
@@ -74,9 +82,9 @@ export class Catalog {
     return this.#settings
   }
 
-  /** null if the table does not exist. */
-  async load(name: string): Promise<Table | null> {
-    const response = await this.#request('GET', await this.#pathOf(name))
+  /** null if the table does not exist. With `refs`, it may have only the snapshots that branches and tags point to. */
+  async load(name: string, snapshots: 'all' | 'refs' = 'refs'): Promise<Table | null> {
+    const response = await this.#request('GET', `${await this.#pathOf(name)}?snapshots=${snapshots}`)
     return response.status === 404 ? null : await this.#table(name, requireSuccess(response, `load ${name}`))
   }
 
@@ -99,26 +107,38 @@ export class Catalog {
     return table
   }
 
-  /** Returns false if the table has changed, so that a requirement does not hold. */
-  async commit(table: Table, requirements: readonly Fields[], updates: readonly Fields[]): Promise<boolean> {
+  /**
+   * Resolves to false if the table has changed, so that a requirement does not hold. Resolves to null if the response
+   * is too large to read, so that only a load can tell.
+   */
+  async commit(table: Table, requirements: readonly Fields[], updates: readonly Fields[]): Promise<boolean | null> {
     const levels = table.name.split('.')
     const response = await this.#request('POST', await this.#pathOf(table.name), {
       identifier: { namespace: levels.slice(0, -1), name: levels.at(-1) },
       requirements: [{ type: 'assert-table-uuid', uuid: table['table-uuid'] }, ...requirements],
       updates,
+    }).catch((error: Error) => {
+      if ((error.cause as HttpClientError | undefined)?.code !== 'RESPONSE_TOO_LARGE') throw error
+      return null
     })
+    if ((response?.body.length ?? Infinity) > LARGE_METADATA_BYTES && !this.#largeTables.has(table.name)) {
+      this.#largeTables.add(table.name)
+      this.#logger?.log('warn', `a table's metadata may outgrow its catalog. ${EXPIRY_ADVICE}`, { table: table.name })
+    }
+    if (response === null) return null
     if (response.status === 409) return false
     // A concurrent commit to another branch can claim the sequence number, which some catalogs report as 400.
     if (response.status === 400) {
       const now = await this.load(table.name)
       if (now !== null && now['last-sequence-number'] !== table['last-sequence-number']) return false
     }
-    parseSuccessBody(requireSuccess(response, `commit to ${table.name}`), TableResponse)
-    return true
+    // Parsing every snapshot of the table would take longer than the commit.
+    if (requireSuccess(response, `commit to ${table.name}`).body.includes('"table-uuid"')) return true
+    throw new RetriableError(response.invalid('the catalog did not confirm a commit').message)
   }
 
   async #table(name: string, response: HttpResponse): Promise<Table> {
-    const table = parseTable(name, parseSuccessBody(response, TableResponse))
+    const table = parseTable(name, parseTableResponse(response))
     return { ...table, config: { ...(await this.settings()), ...table.config } }
   }
 
@@ -176,18 +196,20 @@ export class Catalog {
   async #send(request: HttpRequest): Promise<HttpResponse> {
     const http = new HttpClient({ timeoutMs: this.#config['iceberg.control.commit.timeout-ms'], redirect: 'manual' })
     const response = await http
-      .send({ ...request, signal: this.#signal })
-      .catch(({ code, message }: HttpClientError) => {
-        throw new (code === 'INVALID_REQUEST' ? ConfigError : RetriableError)(`the catalog request failed: ${message}`)
+      .send({ ...request, maxBytes: MAX_RESPONSE_BYTES, signal: this.#signal })
+      .catch((cause: HttpClientError) => {
+        const advice = cause.code === 'RESPONSE_TOO_LARGE' ? '. Expire old snapshots with a query engine' : ''
+        const message = `the catalog request failed: ${cause.message}${advice}`
+        throw new (cause.code === 'INVALID_REQUEST' ? ConfigError : RetriableError)(message, { cause })
       })
     if (!isTransientStatus(response.status)) return response
     throw new RetriableError(`the request to the catalog at ${response.host} failed: ${reasonOf(response)}`)
   }
 }
 
-function parseSuccessBody<T>(response: HttpResponse, schema: ResponseSchema<T>): T {
+function parseTableResponse(response: HttpResponse): unknown {
   try {
-    return response.json(schema)
+    return response.json(TableResponse)
   } catch (error) {
     throw new RetriableError(`the catalog request failed: ${(error as Error).message}`)
   }

@@ -19,10 +19,11 @@ it('reports offsets only after the table has the rows, under the topic before a 
   expect(await task.flush()).toEqual([])
   await task.commit()
   expect(await task.flush()).toEqual([{ topic: 'raw', partition: 0, offset: 4 }])
-  expect(lake.orders.snapshots[0]!.summary).toMatchObject({
-    'total-records': '3',
-    'ottla.offsets.lake': '{"raw-0":{"offset":3,"timestamp":1002,"first":{"offset":0}}}',
-  })
+  expect(lake.orders.snapshots[0]!.summary).toMatchObject({ 'total-records': '3' })
+  expect(JSON.stringify(lake.orders.snapshots[0]!.summary)).not.toContain('raw-0')
+  expect(lake.orders.properties['ottla.offsets.lake']).toBe(
+    '{"raw-0":{"offset":3,"timestamp":1002,"first":{"offset":0}}}',
+  )
 })
 
 it('commits after the interval, and earlier when its memory is full', async () => {

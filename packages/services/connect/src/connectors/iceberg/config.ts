@@ -41,7 +41,7 @@ export interface IcebergConfig {
   readonly 'ottla.buffer.bytes': number
   readonly 'ottla.decimal.min.scale': number
   readonly 'ottla.diverged.log.behavior': string
-  readonly 'ottla.expire.snapshots': boolean
+  readonly 'ottla.expire.snapshots': boolean | null
   readonly 'ottla.omit.unknown.fields': boolean
 }
 
@@ -146,8 +146,8 @@ export const icebergConfig: ConfigDefOf<IcebergConfig> = {
     DEFAULT_FALSE,
   ),
   'ottla.expire.snapshots': boolean(
-    "Whether to expire snapshots according to the table's `history.expire.*` properties. They keep 5 days by default, and branches and tags are respected. Expiry deletes metadata files, but never data files.",
-    DEFAULT_FALSE,
+    "Whether to expire snapshots according to the table's `history.expire.*` properties. They keep 5 days by default, and branches and tags are respected. Expiry never deletes data files. Default: the table property of this name, which the sink sets in the tables that it creates. Without a maximum age, those also keep no more than about 8,000 snapshots.",
+    DEFAULT_NULL,
   ),
 }
 

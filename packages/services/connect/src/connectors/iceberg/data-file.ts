@@ -39,6 +39,9 @@ export interface DataFile extends Metrics {
   readonly file_size_in_bytes: number
 }
 
+/** Tells a delete file from a data file by its name alone. */
+export const DELETE_FILE_SUFFIX = '-deletes.parquet'
+
 /** `schema` describes the rows. `codec` overrides the table's codec. */
 export async function writeDataFile(
   storage: Storage,
@@ -46,6 +49,7 @@ export async function writeDataFile(
   schema: StructType,
   rows: readonly Fields[],
   codec: string | null,
+  suffix = '.parquet',
 ): Promise<DataFile> {
   const { ByteWriter, ParquetWriter } = await import('hyparquet-writer')
   const codecName = codec ?? table.properties['write.parquet.compression-codec'] ?? 'zstd'
@@ -74,7 +78,7 @@ export async function writeDataFile(
   await file.finish()
   const bytes = Buffer.from(writer.getBuffer())
   const metrics = await computeMetrics(table, leavesOf(schema), rows)
-  const path = newFileLocation(table, 'data', `${randomUUID()}.parquet`)
+  const path = newFileLocation(table, 'data', `${randomUUID()}${suffix}`)
   await storage.put(path, bytes)
   return { file_path: path, record_count: rows.length, file_size_in_bytes: bytes.length, ...metrics }
 }

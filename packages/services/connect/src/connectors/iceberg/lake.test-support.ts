@@ -150,9 +150,16 @@ export class Lake {
     if (request.url === '/v1/main/namespaces') return [409]
     const body = (content === '' ? {} : parseJson(content)) as Fields
     if (request.url === '/v1/main/namespaces/shop/tables') return this.#create(body)
-    const name = request.url!.replace('/v1/main/namespaces/shop/tables/', '')
-    if (!this.tables.has(name)) return [404]
-    if (request.method === 'GET') return [200, { metadata: this.tables.get(name), config: this.config }]
+    const [name = '', query] = request.url!.replace('/v1/main/namespaces/shop/tables/', '').split('?')
+    const table = this.tables.get(name)
+    if (table === undefined) return [404]
+    if (request.method === 'GET') {
+      const heads = Object.values(table.refs).map((ref) => ref['snapshot-id'])
+      const snapshots = table.snapshots.filter(
+        (one) => query !== 'snapshots=refs' || heads.includes(one['snapshot-id']),
+      )
+      return [200, { metadata: { ...table, snapshots }, config: this.config }]
+    }
     return await this.onCommit(() => commit(this.tables.get(name)!, body))
   }
 

@@ -8,7 +8,7 @@
 import { crc32 } from 'node:zlib'
 import { LruCache } from '@ottla/base'
 import { ConfigError } from '../../errors.ts'
-import { type DataFile, writeDataFile } from './data-file.ts'
+import { type DataFile, DELETE_FILE_SUFFIX, writeDataFile } from './data-file.ts'
 import { type LiveFile, type Manifest, ManifestFormat, type PartitionFile, readLiveFiles } from './manifests.ts'
 import { type Leaf, leavesOf, type StructType, type Table } from './metadata.ts'
 import { readColumns } from './read-columns.ts'
@@ -151,7 +151,14 @@ export class PositionDeletes {
   ): Promise<DataFile> {
     const rows = Array.from(positions, (position) => ({ file_path: dataPath, pos: BigInt(position) }))
     const properties = { ...table.properties, ...DELETE_METRICS }
-    const file = await writeDataFile(this.#storage, { ...table, properties }, DELETE_SCHEMA, rows, codec)
+    const file = await writeDataFile(
+      this.#storage,
+      { ...table, properties },
+      DELETE_SCHEMA,
+      rows,
+      codec,
+      DELETE_FILE_SUFFIX,
+    )
     written.push(file.file_path)
     this.#contents.set(file.file_path, positions)
     return file

@@ -48,7 +48,8 @@ export function positionsProperty(connector: string, branch: string): string {
 
 export function readPositions(table: Table, property: string): Positions {
   const { success, output } = v.safeParse(storedPositionsSchema, table.properties[property] ?? '{}')
-  if (!success) throw new Error(`property ${property} of ${table.name} is damaged. Copy it from the last snapshot`)
+  if (!success)
+    throw new Error(`property ${property} of ${table.name} is damaged. Copy it from an earlier metadata file`)
   return new Map(Object.entries(output))
 }
 

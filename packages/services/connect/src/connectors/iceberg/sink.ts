@@ -71,7 +71,7 @@ export class IcebergTask implements SinkTask {
   private constructor(context: Context, openStore: OpenStore) {
     const { config, props, signal } = context
     this.#context = context
-    this.#writerContext = { ...context, openStore, catalog: new Catalog(config, props, signal) }
+    this.#writerContext = { ...context, openStore, catalog: new Catalog(config, props, signal, context.logger) }
     this.#routes = config['iceberg.tables'].map((table) => {
       const regex = props[`iceberg.table.${table}.route-regex`]
       return [table, regex === undefined ? null : Pattern.ofConfig(regex)]

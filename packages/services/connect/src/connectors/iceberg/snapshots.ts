@@ -1,31 +1,28 @@
-/** Adds snapshots to a table, and expires old ones. */
+/** Adds snapshots to a table. */
 import { randomBytes } from 'node:crypto'
 import type { Catalog } from './catalog.ts'
 import { type Manifest, type NewSnapshot, readManifestList, writeManifestList } from './manifests.ts'
-import { branchHead, type Long, numberProperty, type Properties, type Snapshot, type Table } from './metadata.ts'
+import { branchHead, type Properties, type Snapshot, type Table } from './metadata.ts'
 import type { FileChanges } from './position-deletes.ts'
-import { inParallel, newFileLocation, type Storage } from './storage.ts'
-
-const DEFAULT_MAX_AGE_MS = 5 * 86_400_000
+import { inParallel, type Storage } from './storage.ts'
 
 export interface SnapshotChange {
   readonly branch: string
   /** Receives the manifests of the parent snapshot. */
   readonly planFiles: (manifests: readonly Manifest[]) => Promise<FileChanges>
-  /** Written to both the table properties and the snapshot summary. */
   readonly properties: Properties
   readonly nowMs: number
   /** Collects the locations of the new metadata files. */
   readonly written: string[]
 }
 
-/** Resolves to false, without committing, if the branch has moved since `table` was loaded. */
+/** Resolves to false, without committing, if the branch has moved since `table` was loaded. See `Catalog.commit`. */
 export async function commitSnapshot(
   catalog: Catalog,
   storage: Storage,
   table: Table,
   change: SnapshotChange,
-): Promise<boolean> {
+): Promise<boolean | null> {
   const { branch, planFiles, properties, nowMs, written } = change
   const parent = branchHead(table, branch)
   const parentId = parent?.['snapshot-id'] ?? null
@@ -45,7 +42,7 @@ export async function commitSnapshot(
     'timestamp-ms': Math.max(nowMs, table['last-updated-ms']),
     'manifest-list': await writeManifestList(next, baseId, manifests),
     'schema-id': table['current-schema-id'],
-    summary: { ...summaryOf(base, files), ...properties },
+    summary: summaryOf(base, files),
   }
   return await catalog.commit(
     table,
@@ -108,61 +105,4 @@ function summaryOf(parent: Snapshot | undefined, files: FileChanges): Properties
     if (/^\d{1,19}$/.test(before)) summary[`total-${name}`] = String(BigInt(before) + BigInt(addedCount - removedCount))
   }
   return summary
-}
-
-export function maxSnapshotAgeMs(table: Table): number {
-  return numberProperty(table, 'history.expire.max-snapshot-age-ms', DEFAULT_MAX_AGE_MS)
-}
-
-/**
- * Removes the snapshots that no retention rule keeps, and deletes the manifest lists and manifests that only they
- * have. It never deletes a data file.
- */
-export async function expireSnapshots(catalog: Catalog, storage: Storage, table: Table, nowMs: number): Promise<void> {
-  if (table.properties['gc.enabled']?.toLowerCase() === 'false') return
-  const retained = retainedSnapshots(table, nowMs)
-  const expired = table.snapshots.filter((snapshot) => !retained.has(snapshot['snapshot-id']))
-  if (expired.length === 0) return
-  const requirements = Object.entries(table.refs).map(([ref, { 'snapshot-id': id }]) => ({
-    type: 'assert-ref-snapshot-id',
-    ref,
-    'snapshot-id': id,
-  }))
-  const update = { action: 'remove-snapshots', 'snapshot-ids': expired.map((snapshot) => snapshot['snapshot-id']) }
-  if (!(await catalog.commit(table, requirements, [update]))) return
-  const after = await catalog.load(table.name)
-  if (after?.['table-uuid'] !== table['table-uuid']) return
-  const unused = new Set<string>()
-  const visit = (snapshots: readonly Snapshot[], see: (path: string) => void): Promise<void> =>
-    inParallel(snapshots, async ({ 'manifest-list': list }) => {
-      see(list)
-      for (const manifest of await readManifestList(storage, list)) see(manifest.manifest_path)
-    })
-  await visit(expired, (path) => unused.add(path))
-  await visit(after.snapshots, (path) => unused.delete(path))
-  // Manifest lists are untrusted, and could point to any object.
-  const folder = newFileLocation(table, 'metadata', '')
-  const own = [...unused].filter((path) => path.startsWith(folder) && path.endsWith('.avro'))
-  await inParallel(own, (path) => storage.delete(path))
-}
-
-function retainedSnapshots(table: Table, nowMs: number): ReadonlySet<Long> {
-  const byId = new Map(table.snapshots.map((snapshot) => [snapshot['snapshot-id'], snapshot]))
-  const isYoung = (snapshot: Snapshot, maxAgeMs: Long): boolean => nowMs - snapshot['timestamp-ms'] <= maxAgeMs
-  const retained = new Set<Long>()
-  for (const snapshot of table.snapshots) {
-    if (isYoung(snapshot, maxSnapshotAgeMs(table))) retained.add(snapshot['snapshot-id'])
-  }
-  for (const ref of Object.values(table.refs)) {
-    retained.add(ref['snapshot-id'])
-    if (ref.type !== 'branch') continue
-    const least = ref['min-snapshots-to-keep'] ?? numberProperty(table, 'history.expire.min-snapshots-to-keep', 1)
-    let snapshot = byId.get(ref['snapshot-id'])
-    for (let count = 0; snapshot !== undefined && count < byId.size; count++) {
-      if (count >= least && !isYoung(snapshot, ref['max-snapshot-age-ms'] ?? maxSnapshotAgeMs(table))) break
-      retained.add(snapshot['snapshot-id'])
-      snapshot = byId.get(snapshot['parent-snapshot-id'] ?? -1)
-    }
-  }
-  return retained
 }

@@ -16,6 +16,7 @@ import type { Catalog } from './catalog.ts'
 import { SchemaDraft } from './columns.ts'
 import { commitBranchOf, type IcebergConfig } from './config.ts'
 import { writeDataFile } from './data-file.ts'
+import { EXPIRY_PROPERTY, SnapshotExpiry } from './expiry.ts'
 import { type Manifest, ManifestFormat } from './manifests.ts'
 import { branchState, type Table, type TableSchema } from './metadata.ts'
 import { buildPartitionSpec } from './partitions.ts'
@@ -35,12 +36,12 @@ import { type Layout, RowBuffer } from './row-buffer.ts'
 import { RowIds } from './row-ids.ts'
 import { createRowReader } from './rows.ts'
 import { findSharedHistory } from './shared-history.ts'
-import { commitSnapshot, expireSnapshots, maxSnapshotAgeMs } from './snapshots.ts'
+import { commitSnapshot } from './snapshots.ts'
 import { inParallel, type OpenStore, Storage } from './storage.ts'
 
 const MAX_ATTEMPTS = 10
-/** Expiry reads all manifest lists, so it runs only this many times per maximum snapshot age. */
-const EXPIRY_RUNS_PER_MAX_AGE = 100
+/** Otherwise, the catalog keeps a metadata file for each commit. S3 Tables objects to `history.expire.*` properties. */
+const NEW_TABLE_PROPERTIES = { [EXPIRY_PROPERTY]: 'true', 'write.metadata.delete-after-commit.enabled': 'true' }
 
 export interface WriterContext extends Pick<SinkContext<never>, 'fingerprintAt' | 'checkTarget'> {
   readonly name: string
@@ -60,6 +61,7 @@ export class TableWriter {
   readonly #positionsProperty: string
   readonly #buffer = new RowBuffer()
   readonly #deletes: PositionDeletes
+  readonly #expiry: SnapshotExpiry
   /** The positions after the buffered rows. */
   readonly #bufferedPositions: Positions = new Map()
   /** By log: the offset below which the table has the records from another log. */
@@ -71,7 +73,6 @@ export class TableWriter {
   #idNames: readonly string[]
   /** Derived from the current schema on demand. */
   #rowIds: RowIds | null = null
-  #lastExpiryAtMs = Number.NEGATIVE_INFINITY
 
   constructor(name: string, context: WriterContext) {
     const { props, config } = context
@@ -81,6 +82,7 @@ export class TableWriter {
     this.#branch = commitBranchOf(config, props, name)
     this.#positionsProperty = positionsProperty(context.name, this.#branch)
     this.#deletes = new PositionDeletes(this.#storage)
+    this.#expiry = new SnapshotExpiry(context.catalog, this.#storage, config[EXPIRY_PROPERTY])
     this.#idNames =
       props[`iceberg.table.${name}.id-columns`]?.split(',').map((column) => column.trim()) ??
       config['iceberg.tables.default-id-columns']
@@ -170,7 +172,7 @@ export class TableWriter {
       const { bytes } = this
       await this.load()
       // A proxy may have sent the commit twice, so only rows that remain buffered prove that it failed.
-      if (this.bytes === bytes) await inParallel(written, (path) => this.#storage.delete(path))
+      if (this.bytes === bytes) await this.#cleanUp(() => inParallel(written, (path) => this.#storage.delete(path)))
       if (this.bytes === 0) break
       // Writing files is slow, so reload the table afterwards.
       if (await this.#writeFiles()) await this.load()
@@ -181,10 +183,13 @@ export class TableWriter {
       written = []
       const planFiles = (manifests: readonly Manifest[]): Promise<FileChanges> => this.#planFiles(manifests, written)
       const change = { branch: this.#branch, planFiles, properties, nowMs: Date.now(), written }
-      if (await commitSnapshot(catalog, this.#storage, this.#table!, change)) {
+      const isCommitted = await commitSnapshot(catalog, this.#storage, this.#table!, change)
+      if (isCommitted === null) {
+        written = []
+      } else if (isCommitted) {
         this.#committedPositions = positions
         this.#buffer.retain(() => false)
-        await this.#expire()
+        await this.#cleanUp(() => this.#expiry.runIfDue(this.#table!, Date.now()))
       } else if (attempt > 0) {
         await pause(backoffMs(attempt, 20, 1000) * Math.random())
       }
@@ -283,7 +288,8 @@ export class TableWriter {
       props[`iceberg.table.${this.#name}.partition-by`] ?? config['iceberg.tables.default-partition-by']
     const keyed = config['iceberg.tables.upsert-mode-enabled'] ? this.#idsOf(draft).declared() : draft
     const [schema, fields] = buildPartitionSpec(keyed, partitionBy)
-    const properties = withPrefix(props, 'iceberg.tables.auto-create-props.')
+    const defaults = config[EXPIRY_PROPERTY] === false ? {} : NEW_TABLE_PROPERTIES
+    const properties = { ...defaults, ...withPrefix(props, 'iceberg.tables.auto-create-props.') }
     await this.#setTable(
       await catalog.create(this.#name, { schema, 'partition-spec': { 'spec-id': 0, fields }, properties }),
     )
@@ -383,17 +389,11 @@ export class TableWriter {
     return { added: [...added, ...deletes.added], removed: deletes.removed }
   }
 
-  async #expire(): Promise<void> {
-    const { config, catalog, logger, name } = this.#context
-    if (!config['ottla.expire.snapshots']) return
-    if (Date.now() - this.#lastExpiryAtMs < maxSnapshotAgeMs(this.#table!) / EXPIRY_RUNS_PER_MAX_AGE) return
-    this.#lastExpiryAtMs = Date.now()
-    try {
-      await this.#fetch()
-      await expireSnapshots(catalog, this.#storage, this.#table!, Date.now())
-    } catch (error) {
-      const details = { connector: name, table: this.#name, error: (error as Error).message }
-      logger.log('warn', 'snapshot expiry failed, and will be retried', details)
-    }
+  /** No row depends on cleanup, and some stores allow no deletes at all. */
+  async #cleanUp(work: () => Promise<void>): Promise<void> {
+    await work().catch(({ message }: Error) => {
+      const details = { connector: this.#context.name, table: this.#name, error: message }
+      this.#context.logger.log('warn', 'failed to remove old snapshots or unused files of a table', details)
+    })
   }
 }
