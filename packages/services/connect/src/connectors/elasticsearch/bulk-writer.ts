@@ -4,29 +4,13 @@ import { parseJson } from '@ottla/base'
 import { type HttpResponse } from '@ottla/http-client'
 import * as v from 'valibot'
 import type { SinkContext, SinkRecord } from '../../connector.ts'
-import { RetriableError } from '../../errors.ts'
+import { DataError, RetriableError } from '../../errors.ts'
 import { digestOf } from '../../fingerprint.ts'
-import { requireSuccess, type SearchClient } from './client.ts'
+import { classifyError, requireSuccess, type SearchClient, type ServerError } from './client.ts'
 import { formatBulkLines, type Operation } from './document.ts'
 
 const HTTP_CONFLICT = 409
-/** The errors that a document itself causes. Only these may drop a record. */
-const MALFORMED_ERRORS = new Set([
-  'mapper_parsing_exception',
-  'document_parsing_exception',
-  'strict_dynamic_mapping_exception',
-  'illegal_argument_exception',
-  'action_request_validation_exception',
-])
-/** An index that is blocked or closed, or was deleted a moment ago, can accept the document later. */
-const UNAVAILABLE_ERRORS = new Set(['cluster_block_exception', 'index_closed_exception', 'index_not_found_exception'])
-/** Faults of the index that the server reports as `illegal_argument_exception`. */
-const INDEX_FAULT_PATTERN = /^(?:no write index is defined|pipeline with id|only write ops with an op_type)/
-
-export interface ItemError {
-  readonly type: string
-  readonly reason: string
-}
+const HTTP_TOO_LARGE = 413
 
 const Failure = v.object({ type: v.string(), reason: v.nullish(v.string()) })
 const StoredDocument = v.object({ _source: v.optional(v.unknown()), error: v.optional(Failure) })
@@ -40,7 +24,7 @@ const BulkResponse = v.object({
 interface ItemResult {
   readonly _index: string
   readonly status: number
-  readonly error: ItemError | undefined
+  readonly error: ServerError | undefined
 }
 
 interface Conflict {
@@ -50,21 +34,46 @@ interface Conflict {
   readonly reason: string
 }
 
-interface BulkContext extends Pick<SinkContext<never>, 'confirmOwnership'> {
-  readonly onMalformed: (record: SinkRecord, error: ItemError) => Promise<void>
+interface BulkContext extends Pick<SinkContext<never>, 'confirmOwnership' | 'reject'> {
+  readonly maxBytes: number
+  readonly onMalformed: (record: SinkRecord, error: ServerError) => Promise<void>
 }
+
+class TooLargeError extends DataError {}
 
 export class BulkWriter {
   readonly #client: SearchClient
   readonly #context: BulkContext
+  #maxBytes: number
 
   constructor(client: SearchClient, context: BulkContext) {
     this.#client = client
     this.#context = context
+    this.#maxBytes = context.maxBytes
   }
 
   /** Rejects with a RetriableError if the operations should be sent again. */
   async write(operations: readonly Operation[]): Promise<void> {
+    const sizes = operations.map((operation) => Buffer.byteLength(formatBulkLines(operation)))
+    for (let start = 0; start < operations.length;) {
+      let end = start + 1
+      let bytes = sizes[start]!
+      while (end < operations.length && bytes + sizes[end]! <= this.#maxBytes) bytes += sizes[end++]!
+      try {
+        await this.#writeBulk(operations.slice(start, end))
+      } catch (error) {
+        if (!(error instanceof TooLargeError)) throw error
+        if (end - start > 1) {
+          this.#maxBytes = bytes / 2
+          continue
+        }
+        await this.#context.reject(operations[start]!.record, error)
+      }
+      start = end
+    }
+  }
+
+  async #writeBulk(operations: readonly Operation[]): Promise<void> {
     const conflicts = await this.#send(operations)
     const taken = conflicts.filter(({ operation }) => operation.action === 'create')
     const outranked = conflicts.filter(({ operation }) => operation.version?.version_type === 'external_gte')
@@ -137,6 +146,9 @@ export class BulkWriter {
 
 /** Only its own result confirms an operation. */
 function resultsOf(operations: readonly Operation[], response: HttpResponse): ItemResult[] {
+  if (response.status === HTTP_TOO_LARGE) {
+    throw new TooLargeError(`the document exceeds the request size limit of ${response.host} (http.max_content_length)`)
+  }
   const { items } = requireSuccess(response, 'write documents').json(BulkResponse)
   const results = items.flatMap((item) => Object.values(item))
   if (results.length !== operations.length) {
@@ -158,9 +170,9 @@ function checkResult({ action, version, target }: Operation, { status, error }: 
     throw new RetriableError(`index ${target._index} did not confirm a write (status ${status})`)
   }
   if (status === HTTP_CONFLICT && (action === 'create' || version !== null)) return
-  if (MALFORMED_ERRORS.has(error.type) && !INDEX_FAULT_PATTERN.test(error.reason)) return
-  const message = `index ${target._index} is rejecting writes: ${error.type}: ${error.reason}`
-  throw status === HTTP_CONFLICT || UNAVAILABLE_ERRORS.has(error.type)
-    ? new RetriableError(message)
-    : new Error(message)
+  const kind = classifyError(error)
+  if (kind === 'record') return
+  throw new (kind === 'transient' ? RetriableError : Error)(
+    `index ${target._index} is rejecting writes: ${error.type}: ${error.reason}`,
+  )
 }

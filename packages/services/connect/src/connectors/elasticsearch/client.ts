@@ -10,6 +10,7 @@ import {
 import type { ConnectionOptions } from '@ottla/io-node'
 import * as v from 'valibot'
 import { ConfigError, RetriableError } from '../../errors.ts'
+import { errorClassifier, type FailureKind } from '../reconnect.ts'
 import type { SearchConfig } from './config.ts'
 
 const ErrorResponse = v.object({ error: v.union([v.string(), v.object({ type: v.string(), reason: v.string() })]) })
@@ -54,10 +55,27 @@ export class SearchClient {
   }
 }
 
-/** Throws on an error response. */
+export interface ServerError {
+  readonly type: string
+  readonly reason: string
+}
+
+export const classifyError: (error: ServerError) => FailureKind = errorClassifier({
+  codeOf: (error) => `${(error as ServerError).type}: ${(error as ServerError).reason}`,
+  // The server also reports some faults of the index as illegal arguments.
+  record:
+    /^(?:mapper_parsing|document_parsing|strict_dynamic_mapping|action_request_validation|illegal_argument)_exception: (?!no write index is defined|pipeline with id|only write ops with an op_type)/,
+  permanent: /^(?:security|illegal_argument|invalid_index_name|routing_missing|(?:x_content_)?parse)_exception: /,
+})
+
+/** Throws on an error response. Without an error type, only its status is known, which is not a transient one. */
 export function requireSuccess(response: HttpResponse, purpose: string): HttpResponse {
   if (response.ok) return response
-  throw new Error(`Elasticsearch rejected the request to ${purpose}: ${reasonOf(response)}`)
+  const error = response.tryJson(ErrorResponse)?.error
+  const isRetriable = typeof error === 'object' && classifyError(error) === 'transient'
+  throw new (isRetriable ? RetriableError : Error)(
+    `Elasticsearch rejected the request to ${purpose}: ${reasonOf(response)}`,
+  )
 }
 
 function reasonOf(response: HttpResponse): string {

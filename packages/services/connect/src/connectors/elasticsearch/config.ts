@@ -1,5 +1,5 @@
 import { atLeast } from '@ottla/base/config-def'
-import { boolean, int, list, password, string } from '../../config/key.ts'
+import { boolean, int, list, long, password, string } from '../../config/key.ts'
 import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 
@@ -19,6 +19,7 @@ export interface SearchConfig {
   readonly 'elastic.https.ssl.endpoint.identification.algorithm': string | null
   readonly 'read.timeout.ms': number
   readonly 'batch.size': number
+  readonly 'bulk.size.bytes': number
   readonly 'topic.index.map': readonly string[]
   readonly 'key.ignore': boolean
   readonly 'topic.key.ignore': readonly string[]
@@ -60,6 +61,10 @@ export const searchConfig: ConfigDefOf<SearchConfig> = {
     default: 2000,
     check: atLeast(1),
   }),
+  'bulk.size.bytes': long(
+    'The maximum size of a request with several records. -1: no limit. The sink lowers it if the server responds with 413.',
+    { default: 5 * 2 ** 20, check: atLeast(-1) },
+  ),
   'topic.index.map': list('Maps topics to index names, as `TOPIC:INDEX` pairs.', {
     default: [],
     check: (pairs: readonly string[]) =>
@@ -111,7 +116,6 @@ export const searchConfig: ConfigDefOf<SearchConfig> = {
 
 export const otherSearchSettings: readonly OtherSettings[] = [
   noEffect('The sink sends one request at a time, and retries it until it succeeds.', [
-    'bulk.size.bytes',
     'max.in.flight.requests',
     'max.buffered.records',
     'linger.ms',

@@ -83,8 +83,10 @@ export class Indexes {
     if (schema === null || !config['ottla.evolve.mapping']) return
     const fields = schema.fields!.map((field) => `${field.name} ${typeNameOf(field.schema)}`)
     if (fields.every((field) => mapped.has(field))) return
+    // The index may have been deleted, so a retry checks that first.
+    this.#fieldsByTopic.delete(topic)
     await this.#addFields(topic, schema)
-    for (const field of fields) mapped.add(field)
+    this.#fieldsByTopic.set(topic, mapped.union(new Set(fields)))
   }
 
   async #exists(topic: string): Promise<boolean> {

@@ -13,6 +13,9 @@ import { elasticsearchSink } from './sink.ts'
 
 const sink = elasticsearchSink as SinkConnector
 
+const BULK_CONTEXT = { onMalformed: async () => {}, reject: async () => {}, maxBytes: Infinity }
+const MAX_REQUEST_BYTES = 1000
+
 const record = (offset: number, value: unknown): SinkRecord => ({
   topic: 'Orders',
   partition: 0,
@@ -39,6 +42,7 @@ async function openSink(
     const body = await text(request)
     response.setHeader('content-type', 'application/json')
     if (request.url !== '/_bulk') return void response.end('{"cluster_name":"search","version":{}}')
+    if (body.length > MAX_REQUEST_BYTES) return void response.writeHead(413).end()
     bulks.push(body)
     const items = left.shift()!.map((result) => ({ index: { _index: 'orders', ...result } }))
     response.end(JSON.stringify({ errors: true, items }))
@@ -89,7 +93,7 @@ it('recognizes a replayed document behind a rollover alias', async () => {
   ]) {
     request.mockImplementationOnce(async (_method, _path, _body, read) => read({ ok: true, json: () => body } as never))
   }
-  const writer = new BulkWriter({ request } as unknown as SearchClient, { onMalformed: async () => {} })
+  const writer = new BulkWriter({ request } as unknown as SearchClient, BULK_CONTEXT)
   await writer.write([operationOf(config, record(1, { a: 1 }))!])
   expect(request).toHaveBeenLastCalledWith(
     'POST',
@@ -131,11 +135,36 @@ it('overrides a newer version of a document only while the task owns the partiti
     return read({ ok: true, json: () => ({ items: [{ index }] }) } as never)
   }
   const write = (confirmOwnership: () => Promise<void>): Promise<void> => {
-    const writer = new BulkWriter({ request } as SearchClient, { onMalformed: async () => {}, confirmOwnership })
+    const writer = new BulkWriter({ request } as SearchClient, { ...BULK_CONTEXT, confirmOwnership })
     return writer.write([operationOf(config, record(1, { a: 1 }))!])
   }
   await expect(write(() => Promise.reject(new Error('fenced')))).rejects.toThrow('fenced')
   expect(overwrites).toBe(0)
   await write(() => Promise.resolve())
   expect(overwrites).toBe(1)
+})
+
+it('keeps requests within bulk.size.bytes', async () => {
+  const { task, bulks } = await openSink([[{ status: 201 }, { status: 201 }], [{ status: 201 }]], {
+    'bulk.size.bytes': '200',
+  })
+  await task.write([0, 1, 2].map((offset) => record(offset, { a: 1 })))
+  expect(bulks.map((body) => body.match(/"version":\d/g)!.join())).toEqual(['"version":0,"version":1', '"version":2'])
+})
+
+it('splits a request after a 413, and rejects only a document that is too large alone', async () => {
+  const { task, bulks, rejected } = await openSink([[{ status: 201 }], [{ status: 201 }]])
+  await task.write([600, 2000, 600].map((length, offset) => record(offset, { text: 'x'.repeat(length) })))
+  expect(bulks.join().match(/"version":\d/g)).toEqual(['"version":0', '"version":2'])
+  expect(rejected).toEqual([expect.stringContaining('request size limit')])
+})
+
+it.each([
+  ['node_closed_exception', true],
+  ['security_exception', false],
+])('after %s, writes again: %s', async (type, isRetriable) => {
+  const { task } = await openSink([[{ status: 403, error: { type, reason: '' } }]])
+  const error = await Promise.resolve(task.write([record(0, { a: 1 })])).catch((failure: unknown) => failure)
+  expect(error).toBeInstanceOf(Error)
+  expect(error instanceof RetriableError).toBe(isRetriable)
 })

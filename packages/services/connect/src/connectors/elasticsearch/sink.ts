@@ -2,8 +2,8 @@
 
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError } from '../../errors.ts'
-import { BulkWriter, type ItemError } from './bulk-writer.ts'
-import { requireSuccess, SearchClient, ServerInfo } from './client.ts'
+import { BulkWriter } from './bulk-writer.ts'
+import { requireSuccess, SearchClient, type ServerError, ServerInfo } from './client.ts'
 import { otherSearchSettings, searchConfig } from './config.ts'
 import { type Operation, operationOf } from './document.ts'
 import { Indexes } from './indexes.ts'
@@ -30,13 +30,14 @@ export const elasticsearchSink: Connector = sinkConnector({
       logger.log('warn', 'Elasticsearch rejected a document', { connector: name, topic, partition, offset, error })
     }
 
-    const onMalformed = async (record: SinkRecord, { type, reason }: ItemError): Promise<void> => {
+    const onMalformed = async (record: SinkRecord, { type, reason }: ServerError): Promise<void> => {
       const behavior = config['behavior.on.malformed.documents'].toUpperCase()
       if (behavior === 'FAIL') await reject(record, new DataError(`${type}: ${reason}`))
       if (behavior === 'WARN') warn(record, type, reason)
     }
 
-    const writer = new BulkWriter(client, { ...context, onMalformed })
+    const maxBytes = config['bulk.size.bytes'] < 0 ? Infinity : config['bulk.size.bytes']
+    const writer = new BulkWriter(client, { ...context, onMalformed, maxBytes })
 
     // Report a wrong address or password at startup, rather than at the first record.
     await client.request('GET', '/', null, (response) => requireSuccess(response, 'connect').json(ServerInfo))

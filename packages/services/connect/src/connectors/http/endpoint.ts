@@ -1,7 +1,8 @@
 /** Sends and retries the requests of the HTTP sink. */
 
 import { createHash } from 'node:crypto'
-import { HttpClient, HttpClientError, type HttpResponse } from '@ottla/http-client'
+import { ObjectStoreError } from '@ottla/base'
+import { HttpClient, HttpClientError, type HttpResponse, isTransientStatus } from '@ottla/http-client'
 import type { AwsSigner } from '@ottla/object-store/aws'
 import type { SinkContext, SinkRecord } from '../../connector.ts'
 import { ConfigError, DataError } from '../../errors.ts'
@@ -12,7 +13,6 @@ import type { HttpSinkConfig } from './sink-config.ts'
 /** The bounds for a Retry-After delay. */
 const MIN_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 600_000
-const UNAVAILABLE_STATUSES = new Set([408, 502, 503, 504])
 
 /** A failure attributed to a record in the request. */
 export class RecordRejectedError extends DataError {
@@ -68,7 +68,7 @@ export class Endpoint {
       } catch (error) {
         const isFinal =
           error instanceof RecordRejectedError ? error.isTooLarge || !retriesRefused : error instanceof ConfigError
-        const isCounted = !(error instanceof UnavailableError)
+        const isCounted = !(error instanceof UnavailableError || (error instanceof ObjectStoreError && error.retriable))
         if (isFinal || (isCounted && retriesLeft-- <= 0) || signal.aborted) throw error
         this.#context.reportRetry((error as Error).message)
         await pause(Math.max(this.#config['retry.backoff.ms'], isCounted ? 0 : MIN_BACKOFF_MS), signal)
@@ -99,7 +99,7 @@ export class Endpoint {
     }
     const isRecordError = this.#config['http.record.errors'].includes(String(status))
     if (isRecordError) throw new RecordRejectedError(message, status === 413)
-    throw UNAVAILABLE_STATUSES.has(status) ? new UnavailableError(message) : new Error(message)
+    throw isTransientStatus(status) ? new UnavailableError(message) : new Error(message)
   }
 
   async #signForAws(given: Record<string, string>, body: string | Buffer): Promise<Record<string, string>> {

@@ -83,7 +83,7 @@ it.each([401, 404, 302])('status %i fails the task without writing dead letters'
 })
 
 it('retries an unavailable server beyond max.retries', async () => {
-  const statuses = [502, 503, 504, 200]
+  const statuses = [502, 503, 504, 522, 522, 200]
   const { done, dead } = await start(['a'], TOLERANT, (_, response) => response.writeHead(statuses.shift()!).end())
   await done()
   expect([statuses, await dead()]).toEqual([[], []])

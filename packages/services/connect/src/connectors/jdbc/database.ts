@@ -2,14 +2,13 @@
 
 import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
+import type { TaskContext } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import { allowedPath } from '../../worker/allowlist.ts'
+import { type FailureKind, Retries } from '../reconnect.ts'
 import { readPrivateKey, readTlsFile } from '../tls-files.ts'
 import { validateUrlParameters } from './url-parameters.ts'
-
-/** `record`: one record violates a constraint. `transient`: a retry may succeed. `permanent`: needs an operator. */
-export type FailureKind = 'record' | 'transient' | 'permanent'
 
 export interface Column {
   readonly name: string
@@ -138,8 +137,22 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   ),
   'connection.user': string('The user name.', { default: null }),
   'connection.password': password("The user's password.", { default: null }),
-  'max.retries': int('The number of retries if the database cannot be reached. -1: no limit.', { default: -1 }),
+  'max.retries': int('The number of retries while the database is unavailable. -1: no limit.', { default: -1 }),
   'retry.backoff.ms': int('The backoff before a retry.', { default: 3000 }),
+}
+
+export function retriesFor(
+  database: Database,
+  config: ConnectionConfig,
+  context: Pick<TaskContext<never>, 'signal' | 'reportRetry'>,
+): Retries {
+  return new Retries(context, {
+    problem: 'database error',
+    isRetriable: (error) => database.failure(error) === 'transient',
+    disconnect: () => database.close(),
+    maxRetries: config['max.retries'],
+    backoffMs: config['retry.backoff.ms'],
+  })
 }
 
 /** The URL may contain a password, so no error shows it. */

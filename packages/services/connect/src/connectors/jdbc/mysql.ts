@@ -3,12 +3,12 @@ import { type Connection, createConnection, type ExecuteValues, type FieldPacket
 import { textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import { ConfigError, RetriableError } from '../../errors.ts'
+import { errorClassifier, type FailureKind, messageOf } from '../reconnect.ts'
 import {
   type Access,
   type Column,
   type Database,
   type DeclaredColumn,
-  type FailureKind,
   type ListedTable,
   type Page,
   quoteIdentifier,
@@ -22,8 +22,9 @@ import { mySqlTlsMode } from './url-parameters.ts'
 import { widerType } from './widening.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
-/** In characters. Even in UTF-8, this stays below the smallest default of `max_allowed_packet`, 4 MiB. */
-const MAX_SCRIPT_LENGTH = 1024 * 1024
+const MAX_SCRIPT_BYTES = 2 * 1024 * 1024
+/** Covers the header of a packet, and the types and lengths of the parameters. */
+const PACKET_OVERHEAD_BYTES = 4096
 
 const SQL_TYPES: Readonly<Record<string, string>> = {
   int8: 'TINYINT',
@@ -63,14 +64,20 @@ const KEY_TYPES: Readonly<Record<string, string>> = {
   bytes: 'VARBINARY(255)',
 }
 
-/** Data errors without a specific SQLSTATE: 1265 (truncated), 1364 (no default) and 1366 (incorrect value). */
-const RECORD_ERRORS = [1265, 1364, 1366]
-/** SQLSTATE classes: data exception and constraint violation. */
-const RECORD_ERROR_SQLSTATES = ['22', '23']
-/** Lock wait timeout, table definition changed during a snapshot, and disconnected for inactivity. */
-const RETRIABLE_ERRORS = [1205, 1412, 4031]
-/** Connection failures, transaction rollbacks and server shutdown. */
-const RETRIABLE_SQLSTATES = ['08', '40', '70100']
+const classifyError = errorClassifier({
+  codeOf: (error) => {
+    const { errno, sqlState } = error as { errno?: number; sqlState?: string }
+    return sqlState === undefined ? null : `${sqlState} ${errno}`
+  },
+  // Data exceptions and constraint violations. Truncation, a missing default, an incorrect value and a failed CHECK
+  // have no such SQLSTATE.
+  record: /^2[23]| (?:1265|1364|1366|3819)$/,
+  // Unsupported features, logins, unknown objects, privileges and triggers, except for limits on connections. Without
+  // such an SQLSTATE: refused hosts and accounts, unknown variables, oversized packets, unreadable binary logs,
+  // collations, views that cannot be written, and generated columns.
+  permanent:
+    /^(?:0A|2[18]|3D|4[245])(?!.* (?:1203|1226)$)| (?:1130|1820|1862|3118|3159|4151|1193|1153|1236|1381|1267|1288|1356|1471|1906|3105)$/,
+})
 
 /** ANSI_QUOTES allows double-quoted identifiers, as in the other databases. */
 const SESSION_SETUP_SQL = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
@@ -84,6 +91,7 @@ export class MySql implements Database {
   readonly #user: string | null
   readonly #password: string | null
   #connection: Connection | null = null
+  #maxPacketBytes = 0
   readonly #access: Access
   readonly #firstStatements: readonly string[]
 
@@ -137,6 +145,9 @@ export class MySql implements Database {
 
   /** The driver cannot pipeline, so statements are sent as scripts, like Connector/J's `rewriteBatchedStatements`. */
   async write(statements: readonly Statement[]): Promise<void> {
+    const maxBytes = this.#maxPacketBytes - PACKET_OVERHEAD_BYTES
+    // A character takes up to three bytes.
+    const maxLength = Math.min(MAX_SCRIPT_BYTES, maxBytes) / 3
     let script = ''
     const flush = async (): Promise<void> => {
       if (script !== '') await this.query(script)
@@ -144,10 +155,18 @@ export class MySql implements Database {
     }
     for (const [sql, values] of statements) {
       const text = replaceParameters(sql, (index) => literalOf(values[index]))
-      if (script.length + text.length > MAX_SCRIPT_LENGTH) await flush()
+      if (script.length + text.length > maxLength) await flush()
+      if (text.length <= maxLength) {
+        script += `${text};`
+        continue
+      }
+      // The server would close the connection, which looks like an outage.
+      if (sizeOf(values) > maxBytes) {
+        const message = `the row exceeds the server's max_allowed_packet of ${this.#maxPacketBytes} bytes`
+        throw Object.assign(new Error(message), { sqlState: '22001' })
+      }
       // A large value might not fit a packet in hexadecimal.
-      if (text.length > MAX_SCRIPT_LENGTH) await this.#run(bindParameters(sql, values), 'execute')
-      else script += `${text};`
+      await this.#run(bindParameters(sql, values), 'execute')
     }
     await flush()
   }
@@ -247,14 +266,7 @@ export class MySql implements Database {
   }
 
   failure(error: unknown): FailureKind {
-    if (error instanceof RetriableError) return 'transient'
-    const { errno = 0, sqlState = '' } = error as { errno?: number; sqlState?: string }
-    if (RECORD_ERRORS.includes(errno) || RECORD_ERROR_SQLSTATES.some((start) => sqlState.startsWith(start))) {
-      return 'record'
-    }
-    return RETRIABLE_ERRORS.includes(errno) || RETRIABLE_SQLSTATES.some((start) => sqlState.startsWith(start))
-      ? 'transient'
-      : 'permanent'
+    return classifyError(error)
   }
 
   async close(): Promise<void> {
@@ -316,6 +328,7 @@ export class MySql implements Database {
     this.#connection = connection
     try {
       for (const sql of [...this.#firstStatements, SESSION_SETUP_SQL]) await this.query(sql)
+      this.#maxPacketBytes = Number((await this.query('SELECT @@max_allowed_packet AS bytes'))[0]!['bytes'])
     } catch (error) {
       this.#connection = null
       connection.destroy()
@@ -326,6 +339,13 @@ export class MySql implements Database {
 }
 
 const KEEPALIVE_DELAY_MS = 30_000
+
+function sizeOf(values: readonly unknown[]): number {
+  return values.reduce<number>(
+    (sum, value) => sum + Buffer.byteLength(Buffer.isBuffer(value) ? value : String(value)),
+    0,
+  )
+}
 
 /** Contains no backslash, whose meaning depends on NO_BACKSLASH_ESCAPES. The driver's escaping ignores that mode. */
 function literalOf(value: unknown): string {
@@ -349,6 +369,6 @@ function bindParameters(sql: string, values: readonly unknown[]): { sql: string;
 
 /** Any error that the server did not send is treated as a network error. */
 function wrapError(error: unknown): Error {
-  const { message, sqlState } = error as Error & { sqlState?: string }
-  return sqlState === undefined ? new RetriableError(message, { cause: error }) : (error as Error)
+  const { sqlState } = error as { sqlState?: string }
+  return sqlState === undefined ? new RetriableError(messageOf(error), { cause: error }) : (error as Error)
 }

@@ -2,12 +2,12 @@ import { assert } from '@ottla/base'
 import pg from 'pg'
 import { textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
+import type { FailureKind } from '../reconnect.ts'
 import {
   type Access,
   type Column,
   type Database,
   type DeclaredColumn,
-  type FailureKind,
   type ListedTable,
   onConflictClause,
   type Page,
@@ -20,6 +20,7 @@ import { classifyError, wrapError } from './postgres-errors.ts'
 import { widerType } from './widening.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
+const KEEPALIVE_DELAY_MS = 30_000
 
 const SQL_TYPES: Readonly<Record<string, string>> = {
   int8: 'SMALLINT',
@@ -239,6 +240,8 @@ export class Postgres implements Database {
       connectionString: this.#url,
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       keepAlive: true,
+      // By default, it would take two hours to notice a server that has vanished in a failover.
+      keepAliveInitialDelayMillis: KEEPALIVE_DELAY_MS,
       pipeline: this.#access === 'write',
     })
     // The driver has read `sslkey` again, and the file may have changed since its check.

@@ -2,9 +2,8 @@
 import type { SinkContext, SinkRecord, SinkTask } from '../../connector.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { inBatches } from '../batches.ts'
-import { type ConnectionConfig, type Database, openDatabase } from './database.ts'
+import { type ConnectionConfig, type Database, openDatabase, retriesFor } from './database.ts'
 import { isReplayedRow } from './offset-keys.ts'
-import { backOffOrThrow, retryLimit, withRetries } from './retry.ts'
 import type { SinkRow } from './sink-row.ts'
 import { buildStatements } from './sink-sql.ts'
 import { inspectExistingTable, inspectTable } from './table-state.ts'
@@ -44,7 +43,6 @@ export async function openSink(
     checkTarget,
   }: Pick<SinkContext<never>, 'checkTarget' | 'reject' | 'signal' | 'reportRetry'>,
 ): Promise<SinkTask> {
-  const context = { config: plan.connection, signal, reportRetry }
   const database = await openDatabase(plan.connection, 'write')
   const checkTable = async (table: string, topic: string, inspect: typeof inspectTable): Promise<void> => {
     const mayOmitRows = plan.mode === 'update'
@@ -70,17 +68,23 @@ export async function openSink(
     }
     await flush()
   }
+  const retries = retriesFor(database, plan.connection, { signal, reportRetry })
   // Fail at startup on a wrong password, rather than at the first record.
-  await withRetries(database, context, () => database.query('SELECT 1'))
-  let failures = 0
+  for (let isConnected = false; !isConnected && !signal.aborted;) {
+    await database.query('SELECT 1').then(
+      () => (isConnected = true),
+      (error: unknown) => retries.backOff(error),
+    )
+  }
+  retries.reset()
   return {
     write: inBatches(plan.batchSize, async (records) => {
       const entries = await entriesOf(plan, records, reject)
       try {
         await store(entries)
-        failures = 0
+        retries.reset()
       } catch (error) {
-        await backOffOrThrow(error, database, context, retryLimit(plan.connection) - failures++)
+        await retries.backOff(error)
         // The worker retries, so that it can give up the partition during an outage.
         throw new RetriableError((error as Error).message, { cause: error })
       }

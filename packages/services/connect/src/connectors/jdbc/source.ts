@@ -3,10 +3,9 @@
 import { backoffMs } from '@ottla/base'
 import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
 import { pause } from '../../timers.ts'
-import { type Database, openDatabase } from './database.ts'
+import { type Database, openDatabase, retriesFor } from './database.ts'
 import { IdReuseError } from './id-reuse.ts'
 import { otherSourceSettings } from './other-settings.ts'
-import { backOffOrThrow, retryLimit } from './retry.ts'
 import { queryOf, sourceConfig, validateSourceConfig } from './source-config.ts'
 import { namesOf, selectTables } from './source-tables.ts'
 import { TableQuerier } from './table-querier.ts'
@@ -34,9 +33,10 @@ export const jdbcSource: Connector = sourceConnector({
     const { config, signal } = context
     const database = await openDatabase(config)
     const monitor = new TableMonitor(context, database)
+    const retries = retriesFor(database, config, context)
     let isNewConnection = true
     try {
-      for (let retriesLeft = retryLimit(config); !signal.aborted;) {
+      while (!signal.aborted) {
         try {
           const current = await monitor.current()
           const horizons = []
@@ -45,7 +45,7 @@ export const jdbcSource: Connector = sourceConnector({
           if (signal.aborted) return
           for (const [index, querier] of current.entries()) yield* querier.read(horizons[index]!, isNewConnection)
           isNewConnection = false
-          retriesLeft = retryLimit(config)
+          retries.reset()
           const warnings = current.flatMap(({ warning }) => warning ?? []).slice(0, MAX_WARNINGS)
           context.reportRetry(
             current.length === 0 ? "no table matches the connector's settings" : warnings.join('\n') || null,
@@ -54,7 +54,7 @@ export const jdbcSource: Connector = sourceConnector({
           if (error instanceof IdReuseError) throw error
           isNewConnection = true
           if (database.failure(error) !== 'permanent' || !(await monitor.wasTableDropped())) {
-            await backOffOrThrow(error, database, context, retriesLeft--)
+            await retries.backOff(error)
           }
           continue
         }

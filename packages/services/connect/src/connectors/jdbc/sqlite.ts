@@ -3,11 +3,11 @@ import { Decimal } from '@ottla/base'
 import { exactNumber, textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema, type SchemaType } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
+import { errorClassifier, type FailureKind } from '../reconnect.ts'
 import {
   type Column,
   type Database,
   type DeclaredColumn,
-  type FailureKind,
   type ListedTable,
   onConflictClause,
   type Page,
@@ -35,10 +35,17 @@ const SQL_TYPES: Readonly<Record<string, string>> = {
   [LogicalType.timestamp]: 'NUMERIC',
 }
 
-/** SQLITE_TOOBIG, SQLITE_CONSTRAINT and SQLITE_MISMATCH. */
-const RECORD_ERRORS = [18, 19, 20]
-/** SQLITE_BUSY and SQLITE_LOCKED. */
-const RETRIABLE_ERRORS = [5, 6]
+const classifyError = errorClassifier({
+  codeOf: (error) => {
+    const { errcode } = error as { errcode?: number }
+    // The low byte is the primary result code.
+    return errcode === undefined ? null : String(errcode & 0xff)
+  },
+  // TOOBIG, CONSTRAINT and MISMATCH.
+  record: /^(?:18|19|20)$/,
+  // ERROR, PERM, READONLY, CORRUPT, CANTOPEN, MISUSE, AUTH, RANGE and NOTADB.
+  permanent: /^(?:1|3|8|11|14|21|23|25|26)$/,
+})
 
 export async function openSqlite(file: string): Promise<Database> {
   const sqlite = await import('node:sqlite')
@@ -155,10 +162,7 @@ class Sqlite implements Database {
   }
 
   failure(error: unknown): FailureKind {
-    // The low byte is the primary result code.
-    const kind = ((error as { errcode?: number }).errcode ?? 0) & 0xff
-    if (RECORD_ERRORS.includes(kind)) return 'record'
-    return RETRIABLE_ERRORS.includes(kind) ? 'transient' : 'permanent'
+    return classifyError(error)
   }
 
   async close(): Promise<void> {

@@ -3,35 +3,10 @@ import type { Collection, WriteError } from 'mongodb'
 import type { SinkContext, SinkRecord } from '../../connector.ts'
 import { digestOf } from '../../fingerprint.ts'
 import { type BsonDocument, decodeDocument, encodeDocument } from './bson.ts'
-import type { Driver } from './connection.ts'
+import { classifyError, type Driver } from './connection.ts'
 import type { OffsetInsert, Write } from './sink-writes.ts'
 
-/** The server errors that a document itself causes. Only these may drop a record. */
-const DocumentError = {
-  BadValue: 2,
-  FailedToParse: 9,
-  TypeMismatch: 14,
-  Overflow: 15,
-  PathNotViable: 28,
-  ConflictingUpdateOperators: 40,
-  DollarPrefixedFieldName: 52,
-  InvalidIdField: 53,
-  NotSingleValueField: 54,
-  InvalidDBRef: 55,
-  EmptyFieldName: 56,
-  DottedFieldName: 57,
-  ShardKeyNotFound: 61,
-  ImmutableField: 66,
-  DocumentValidationFailure: 121,
-  CannotIndexParallelArrays: 171,
-  BSONObjectTooLarge: 10_334,
-  DuplicateKey: 11_000,
-  CannotExtractGeoKeys: 16_755,
-  UnsupportedLanguageOverride: 17_262,
-  UpdatedDocumentTooLarge: 17_419,
-  UpsertedDocumentTooLarge: 17_420,
-} as const
-const DOCUMENT_ERRORS: ReadonlySet<number> = new Set(Object.values(DocumentError))
+const DUPLICATE_KEY_CODE = 11_000
 const TIMESTAMP_FIELDS = ['_insertedTS', '_modifiedTS']
 
 export interface PlannedWrite<T> {
@@ -75,7 +50,7 @@ export class CollectionWriter {
     for (const refusal of refusals) {
       const { record, write } = planned[refusal.index]!
       const existing = stored.get(write.id)
-      if (refusal.code !== DocumentError.DuplicateKey || existing === undefined) {
+      if (refusal.code !== DUPLICATE_KEY_CODE || existing === undefined) {
         await this.#refuse(record, refusal)
         continue
       }
@@ -112,8 +87,11 @@ export class CollectionWriter {
       // The driver also uses this class to wrap network errors, and then lists no write errors.
       if (!(error instanceof this.#driver.MongoBulkWriteError)) throw error
       const refusals = [error.writeErrors].flat() as WriteError[]
-      const isDurable = error.result.getWriteConcernError() === undefined
-      if (refusals.length === 0 || !isDurable || !refusals.every(({ code }) => DOCUMENT_ERRORS.has(code))) throw error
+      if (refusals.length === 0) throw error
+      // The error takes its code from the first refusal, whatever else has failed.
+      const other =
+        refusals.find(({ code }) => classifyError({ code }) !== 'record') ?? error.result.getWriteConcernError()
+      if (other !== undefined) throw Object.assign(new Error(other.errmsg, { cause: error }), { code: other.code })
       return refusals
     }
   }

@@ -3,6 +3,7 @@ import type * as mongodb from 'mongodb'
 import { type ConfigKey, password } from '../../config/key.ts'
 import { ConfigError } from '../../errors.ts'
 import { importOptional } from '../import-optional.ts'
+import { errorClassifier, type FailureKind } from '../reconnect.ts'
 import { readPrivateKey, readTlsFile } from '../tls-files.ts'
 
 export type Driver = typeof mongodb
@@ -47,16 +48,31 @@ export async function createClient({ MongoClient }: Driver, uri: string): Promis
   })
 }
 
-/** True if the servers are unreachable or electing a primary. */
-export function isRetriable(
-  { MongoError, MongoNetworkError, MongoServerSelectionError }: Driver,
-  error: unknown,
-): boolean {
-  const { errorResponse } = error as { readonly errorResponse?: unknown }
-  // A bulk write wraps network errors.
-  const isUnreachable = [error, errorResponse].some(
-    (cause) => cause instanceof MongoNetworkError || cause instanceof MongoServerSelectionError,
-  )
-  const labels = error instanceof MongoError ? error.errorLabels : []
-  return isUnreachable || labels.includes('RetryableWriteError') || labels.includes('ResumableChangeStreamError')
+/** A server's errors have a number. The driver's own, and those of DNS and TLS, have a name. */
+export const classifyError: (error: unknown) => FailureKind = errorClassifier({
+  codeOf: (error) => {
+    // A bulk write wraps network errors.
+    const { errorResponse } = error as { readonly errorResponse?: unknown }
+    const {
+      name = '',
+      code,
+      codeName,
+      syscall,
+    } = (errorResponse instanceof Error ? errorResponse : error) as DriverError
+    if (typeof code === 'number') return `${code} ${codeName}`
+    return /^(?:Mongo|Pool)/.test(name) || syscall?.startsWith('query') ? name : null
+  },
+  // Invalid values, field names and ids, failed validation, duplicate keys, unindexable values and oversized documents.
+  record: /^(?:2|9|14|15|28|40|5[2-7]|61|66|121|171|10334|11000|16755|17262|17419|17420) /,
+  // Logins, privileges, unsupported commands, views, write concerns, invalid pipelines and lost change history. Codes
+  // without a name of their own are assertions about the request.
+  permanent:
+    /^(?:13|18|20|47|59|72|73|79|100|115|166|168|260|280|286|8000) | Location|^Mongo(?:API|Parse|Invalid|Missing|Compat)/,
+})
+
+interface DriverError {
+  readonly name?: string
+  readonly code?: unknown
+  readonly codeName?: string
+  readonly syscall?: string
 }

@@ -1,10 +1,10 @@
 /** Stores records as documents in MongoDB. Accepts the settings of MongoDB's own connector. */
 
 import type { Db } from 'mongodb'
-import { type Connector, sinkConnector, type TargetState } from '../../connector.ts'
+import { type Connector, type SinkRecord, sinkConnector, type TargetState } from '../../connector.ts'
 import { DataError, RetriableError } from '../../errors.ts'
 import { CollectionWriter, type PlannedWrite } from './collection-writer.ts'
-import { createClient, type Driver, isRetriable, loadDriver } from './connection.ts'
+import { classifyError, createClient, loadDriver } from './connection.ts'
 import { otherMongoSinkSettings, validateTolerance } from './other-settings.ts'
 import { configOfTopic, mongoSinkConfig } from './sink-config.ts'
 import { buildWrite, type OffsetInsert, type Write } from './sink-writes.ts'
@@ -23,7 +23,7 @@ export const mongoSink: Connector = sinkConnector({
     // Report a wrong address or password at startup, rather than at the first record.
     await client.connect().catch(async (error: unknown) => {
       await client.close()
-      throw connectorErrorOf(driver, error)
+      throw connectorErrorOf(error)
     })
     // A write would silently recreate the dropped collection of a table's copy.
     const checkCopy = async (topic: string): Promise<void> => {
@@ -37,9 +37,11 @@ export const mongoSink: Connector = sinkConnector({
           inspect: () => inspectCollection(client.db(database), name),
         })
       } catch (error) {
-        throw connectorErrorOf(driver, error)
+        throw connectorErrorOf(error)
       }
     }
+    // A retry reuses the generated id of an upsert, so that it adds no second document.
+    const earlierWrites = new WeakMap<SinkRecord, Write>()
     return {
       checkCopy,
       write: async (all) => {
@@ -49,8 +51,9 @@ export const mongoSink: Connector = sinkConnector({
           const writes: PlannedWrite<Write>[] = []
           for (const record of records) {
             try {
-              const write = buildWrite(driver, own, record)
+              const write = earlierWrites.get(record) ?? buildWrite(driver, own, record)
               if (write === null) continue
+              if ('replaceOne' in write || 'updateOne' in write) earlierWrites.set(record, write)
               // Otherwise a document that cannot be serialized would fail its whole batch.
               if (driver.BSON.serialize(write).length >= MAX_DOCUMENT_BYTES) {
                 throw new DataError("the document exceeds MongoDB's limit of 16 MiB")
@@ -68,7 +71,7 @@ export const mongoSink: Connector = sinkConnector({
             await writer.insert(inserts)
             await writer.write(writes)
           } catch (error) {
-            throw connectorErrorOf(driver, error)
+            throw connectorErrorOf(error)
           }
         }
       },
@@ -85,7 +88,7 @@ export async function inspectCollection(database: Db, name: string): Promise<Tar
   return found.length === 0 ? 'missing' : 'empty'
 }
 
-function connectorErrorOf(driver: Driver, error: unknown): Error {
-  if (!isRetriable(driver, error)) return error as Error
+function connectorErrorOf(error: unknown): Error {
+  if (error instanceof RetriableError || classifyError(error) !== 'transient') return error as Error
   return new RetriableError(`MongoDB is unavailable: ${(error as Error).message}`, { cause: error })
 }

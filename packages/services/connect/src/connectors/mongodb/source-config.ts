@@ -95,7 +95,7 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
     },
   ),
   'change.stream.document.key.as.key': boolean(
-    'Whether to use the document key as the record key, instead of the event id.',
+    'Whether to use the document key as the record key, instead of the event id. With `copy_existing`, it omits the shard key, so `_id` must be unique across shards.',
     {
       default: true,
     },
@@ -131,6 +131,10 @@ export function validateMongoSourceConfig(config: MongoSourceConfig): Readonly<R
   }
   if (!Object.keys(parseNamespaceMap(config)).some((name) => name.startsWith('/'))) return {}
   return { 'topic.namespace.map': 'Ottla does not support patterns here. Use the transformation RegexRouter' }
+}
+
+export function copiesExisting(config: MongoSourceConfig): boolean {
+  return config['startup.mode'] === 'copy_existing' || config['copy.existing']
 }
 
 export function parseNamespaceMap(config: MongoSourceConfig): Readonly<Record<string, string>> {

@@ -6,7 +6,7 @@ import type { Fields } from '../../data/values.ts'
 import { type BsonDocument, encodeDocument } from './bson.ts'
 import { type Driver, parseUri } from './connection.ts'
 import { type Formatter, formatJson } from './json.ts'
-import { type MongoSourceConfig, parseNamespaceMap } from './source-config.ts'
+import { copiesExisting, type MongoSourceConfig, parseNamespaceMap } from './source-config.ts'
 
 const TEXT_SCHEMA: Schema = { type: 'string' }
 const BYTES_SCHEMA: Schema = { type: 'bytes' }
@@ -27,26 +27,27 @@ export class MongoRecords {
     this.source = { ns: config['offset.partition.name'] || namespace }
   }
 
-  /** `token` is the change stream's resume token. */
-  progress(token: unknown, isCopy = false): SourceProgress {
+  /** `token` is the change stream's resume token. `copyStart` is set during the initial copy. */
+  progress(token: unknown, copyStart?: string): SourceProgress {
     const _id = formatJson(this.#driver, token, 'DefaultJson')
-    return { source: this.source, offset: isCopy ? { _id, copy: 'true' } : { _id } }
+    return { source: this.source, offset: copyStart === undefined ? { _id } : { _id, copy: 'true', copyStart } }
   }
 
-  record(document: BsonDocument, isCopy: boolean): SourceRecord | SourceProgress {
+  record(document: BsonDocument, copyStart?: string): SourceRecord | SourceProgress {
     const _id = document.get('_id')
     const ns = document.get('ns') as ReadonlyMap<string, string> | undefined
     const documentKey = document.get('documentKey') as BsonDocument | undefined
     const fullDocument = document.get('fullDocument') as BsonDocument | null | undefined
     const config = this.#config
-    const progress = this.progress(_id, isCopy)
+    const progress = this.progress(_id, copyStart)
     const topic = this.#topicOf(ns?.get('db'), ns?.get('coll'))
     const isBare = config['publish.full.document.only']
     const isTombstone = isBare && config['publish.full.document.only.tombstone.on.delete'] && fullDocument === undefined
     const value = isBare ? (fullDocument ?? null) : document
     if (topic === '' || (value === null && !isTombstone)) return progress
-    const keyDocument =
-      (config['change.stream.document.key.as.key'] ? documentKey : undefined) ?? new Map([['_id', _id]])
+    let keyDocument = (config['change.stream.document.key.as.key'] ? documentKey : undefined) ?? new Map([['_id', _id]])
+    // A change's key includes the shard key, which a copied document's lacks, and which can change.
+    if (copiesExisting(config) && keyDocument.has('_id')) keyDocument = new Map([['_id', keyDocument.get('_id')]])
     const [key, keySchema] = this.#serialize(keyDocument, config['output.format.key'])
     if (value === null) return { ...progress, topic, key, keySchema, value }
     const [written, valueSchema] = this.#serialize(value, config['output.format.value'])

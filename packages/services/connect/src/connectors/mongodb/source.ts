@@ -1,7 +1,7 @@
 /** Change data capture for MongoDB, compatible with the settings, records and offsets of MongoDB's own connector. */
 
 import { Pattern } from '@ottla/base/pattern'
-import type { ChangeStreamOptions, Document, MongoClient } from 'mongodb'
+import type { ChangeStreamOptions, ClientSession, Document, MongoClient, Timestamp } from 'mongodb'
 import {
   type Connector,
   type SourceContext,
@@ -12,10 +12,15 @@ import {
 import { ConfigError } from '../../errors.ts'
 import { withReconnect } from '../reconnect.ts'
 import { type BsonDocument, decodeDocument } from './bson.ts'
-import { createClient, type Driver, isRetriable, loadDriver } from './connection.ts'
+import { classifyError, createClient, type Driver, loadDriver } from './connection.ts'
 import { otherMongoSourceSettings, validateTolerance } from './other-settings.ts'
 import { parseDocuments } from './parse-json.ts'
-import { type MongoSourceConfig, mongoSourceConfig, validateMongoSourceConfig } from './source-config.ts'
+import {
+  copiesExisting,
+  type MongoSourceConfig,
+  mongoSourceConfig,
+  validateMongoSourceConfig,
+} from './source-config.ts'
 import { MongoRecords } from './source-records.ts'
 
 type Records = readonly (SourceRecord | SourceProgress)[]
@@ -42,7 +47,7 @@ export const mongoSource: Connector = sourceConnector({
     yield* withReconnect(
       context,
       () => changes.read(),
-      (error) => isRetriable(driver, error),
+      (error) => classifyError(error) === 'transient',
     )
   },
 })
@@ -54,6 +59,8 @@ class ChangeReader {
   readonly #records: MongoRecords
   /** Where to resume after reconnecting. null before the first start, or while the initial copy is incomplete. */
   #start: Pick<ChangeStreamOptions, 'startAfter' | 'startAtOperationTime'> | null
+  /** The cluster time of the first attempt to copy. Only the changes since then delete what that attempt has sent. */
+  #copyStart: Timestamp | null
 
   constructor(driver: Driver, { config, signal, offsetOf }: SourceContext<typeof mongoSourceConfig>) {
     this.#driver = driver
@@ -63,19 +70,21 @@ class ChangeReader {
     const offset = offsetOf(this.#records.source)
     this.#start =
       offset === null || 'copy' in offset ? null : { startAfter: JSON.parse(offset['_id'] as string) as unknown }
+    const copyStart = offset?.['copyStart']
+    this.#copyStart = typeof copyStart === 'string' ? new driver.Timestamp(BigInt(copyStart)) : null
   }
 
   async *read(): AsyncIterable<Records> {
     const client = await createClient(this.#driver, this.#config['connection.uri'])
     try {
       if (this.#start === null) {
-        const { operationTime } = await client.db('admin').command({ hello: 1 })
+        await using session = client.startSession({ causalConsistency: true })
+        const { operationTime } = await client.db('admin').command({ hello: 1 }, { session })
         if (!(operationTime instanceof this.#driver.Timestamp)) throw new ConfigError(NO_REPLICA_SET_CODE)
-        if (this.#config['startup.mode'] === 'copy_existing' || this.#config['copy.existing']) yield* this.#copy(client)
-        // Start just after `operationTime`, because the initial copy already includes that change.
-        this.#start = {
-          startAtOperationTime: new this.#driver.Timestamp({ t: operationTime.t, i: operationTime.i + 1 }),
-        }
+        const { t, i } = (this.#copyStart ??= operationTime)
+        if (copiesExisting(this.#config)) yield* this.#copy(client, session, this.#copyStart.toString())
+        // The copy already includes the change at that time.
+        this.#start = { startAtOperationTime: new this.#driver.Timestamp({ t, i: i + 1 }) }
       }
       while (!this.#signal.aborted) yield* this.#follow(client)
     } catch (error) {
@@ -116,10 +125,13 @@ class ChangeReader {
         // The resume token advances even without events, which keeps the stored one from expiring.
         const token: unknown = events.at(-1)?.get('_id') ?? stream.resumeToken
         if ((token ?? null) === null) continue
+        const records: (SourceRecord | SourceProgress)[] = []
+        for (const event of events) {
+          const isMove = await this.#isMovedToOtherShard(client, event)
+          records.push(isMove ? this.#records.progress(event.get('_id')) : this.#records.record(event))
+        }
         this.#start = { startAfter: token }
-        yield events.length === 0
-          ? [this.#records.progress(token)]
-          : events.map((event) => this.#records.record(event, false))
+        yield records.length === 0 ? [this.#records.progress(token)] : records
         if (events.at(-1)?.get('operationType') === 'invalidate') return
       }
     } finally {
@@ -127,8 +139,26 @@ class ChangeReader {
     }
   }
 
-  /** Each document becomes an event, as if it was inserted now. */
-  async *#copy(client: MongoClient): AsyncIterable<Records> {
+  /**
+   * A new shard key can move a document with a delete and an insert in one transaction, and the stream may have the
+   * insert first. Any document that exists now has an insert of its own, so it needs no tombstone.
+   */
+  async #isMovedToOtherShard(client: MongoClient, event: BsonDocument): Promise<boolean> {
+    if (event.get('operationType') !== 'delete' || !event.has('txnNumber')) return false
+    const key = event.get('documentKey') as BsonDocument | undefined
+    const ns = event.get('ns') as ReadonlyMap<string, string> | undefined
+    if (key === undefined || key.size < 2 || ns === undefined) return false
+    if (!this.#config['publish.full.document.only'] || !copiesExisting(this.#config)) return false
+    const options = { projection: { _id: 1 }, readPreference: 'primary', readConcern: { level: 'majority' } } as const
+    const collection = client.db(ns.get('db')).collection(ns.get('coll')!)
+    return (await collection.findOne({ _id: { $eq: key.get('_id') as never } }, options)) !== null
+  }
+
+  /**
+   * Each document becomes an event, as if it was inserted now. The session makes a secondary catch up first, and the
+   * read concern excludes writes that a failover could roll back.
+   */
+  async *#copy(client: MongoClient, session: ClientSession, copyStart: string): AsyncIterable<Records> {
     const config = this.#config
     const chosen = this.#stages(config['startup.mode.copy.existing.pipeline'] || config['copy.existing.pipeline'])
     for (const [db, coll] of await this.#collections(client)) {
@@ -143,11 +173,16 @@ class ChangeReader {
       const cursor = client
         .db(db)
         .collection(coll)
-        .aggregate<Uint8Array>(stages, { raw: true, batchSize: config['poll.max.batch.size'] })
+        .aggregate<Uint8Array>(stages, {
+          session,
+          readConcern: { level: 'majority' },
+          raw: true,
+          batchSize: config['poll.max.batch.size'],
+        })
       while (await cursor.hasNext()) {
         yield cursor
           .readBufferedDocuments()
-          .map((document) => this.#records.record(decodeDocument(this.#driver, document), true))
+          .map((document) => this.#records.record(decodeDocument(this.#driver, document), copyStart))
       }
     }
   }
@@ -157,7 +192,9 @@ class ChangeReader {
     if (collection !== '') return [[database, collection]]
     const pattern = Pattern.ofConfig(this.#config['startup.mode.copy.existing.namespace.regex'] || older)
     const all =
-      database === '' ? (await client.db().admin().listDatabases({ nameOnly: true })).databases : [{ name: database }]
+      database === ''
+        ? (await client.db().admin().listDatabases({ nameOnly: true, readPreference: 'primary' })).databases
+        : [{ name: database }]
     const found: [string, string][] = []
     for (const { name: db } of all.filter(({ name }) => !SYSTEM_DATABASES.includes(name))) {
       for (const name of await listCollections(client, db)) {
@@ -176,7 +213,7 @@ class ChangeReader {
 export async function listCollections(client: MongoClient, database: string): Promise<readonly string[]> {
   const all = await client
     .db(database)
-    .listCollections({ type: 'collection' }, { nameOnly: true, authorizedCollections: true })
+    .listCollections({ type: 'collection' }, { nameOnly: true, authorizedCollections: true, readPreference: 'primary' })
     .toArray()
   return all
     .map(({ name }) => name)

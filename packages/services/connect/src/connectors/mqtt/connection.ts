@@ -7,6 +7,7 @@ import type { ConfigDef, ConfigDefOf } from '../../config/read.ts'
 import type { TaskContext } from '../../connector.ts'
 import { cappedTimeout } from '../../timers.ts'
 import { importOptional } from '../import-optional.ts'
+import { messageOf } from '../reconnect.ts'
 
 export interface ConnectionConfig {
   readonly 'mqtt.server.uri': readonly string[]
@@ -18,12 +19,20 @@ export interface ConnectionConfig {
   readonly 'mqtt.keepalive.interval.seconds': number
 }
 
+const DEFAULT_PORTS: Readonly<Record<string, number>> = { mqtt: 1883, mqtts: 8883, ws: 80, wss: 443 }
+/** The CONNACK codes for an unsupported version, in MQTT 3 and 5. */
+const UNSUPPORTED_VERSION_CODES: readonly unknown[] = [1, 132]
+const SESSION_NEVER_EXPIRES = 2 ** 32 - 1
+
 const isAddress = (uri: string): boolean => /^(tcp|mqtt|ssl|mqtts|ws|wss):\/\//.test(uri) && URL.canParse(uri)
 
 export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
-  'mqtt.server.uri': list('The brokers: `tcp://HOST:PORT`, or `ssl://` for TLS.', {
-    check: (uris: readonly string[]) => (uris.length > 0 && uris.every(isAddress) ? null : 'Must be tcp://HOST:PORT'),
-  }),
+  'mqtt.server.uri': list(
+    'The brokers: `tcp://HOST:PORT`, `ssl://` for TLS, or `ws://` or `wss://` with a path for WebSockets.',
+    {
+      check: (uris: readonly string[]) => (uris.length > 0 && uris.every(isAddress) ? null : 'Must be tcp://HOST:PORT'),
+    },
+  ),
   'mqtt.username': string('The user name.', { default: '' }),
   'mqtt.password': password("The user's password.", { default: '' }),
   'mqtt.qos': int(
@@ -64,8 +73,14 @@ export async function connectMqtt(
   onMessage: ((client: mqtt.MqttClient, ...args: Parameters<mqtt.MqttClient['handleMessage']>) => void) | null = null,
 ): Promise<mqtt.MqttClient> {
   const { connect } = (await importOptional('mqtt', 'MQTT')) as typeof mqtt
+  const servers = config['mqtt.server.uri'].map(parseServerUri)
   const client = connect({
-    servers: config['mqtt.server.uri'].map(parseServerUri),
+    servers,
+    transformWsUrl: (url, { protocol, host, port }) =>
+      servers.find((one) => one.protocol === protocol && one.host === host && one.port === port)?.url ?? url,
+    // With MQTT 3, a broker also acknowledges the messages that it drops.
+    protocolVersion: onMessage === null ? 5 : 4,
+    properties: { sessionExpiryInterval: config['mqtt.clean.session.enabled'] ? 0 : SESSION_NEVER_EXPIRES },
     clientId,
     // A broker also refuses logins while it starts, or while its authentication backend is down.
     reconnectOnConnackError: true,
@@ -77,13 +92,22 @@ export async function connectMqtt(
   })
   // Messages from a resumed session arrive immediately on connecting.
   if (onMessage !== null) client.handleMessage = (packet, done) => onMessage(client, packet, done)
-  let lastError: string | null = null
-  client.on('error', (error) => (lastError = messageOf(error)))
+  let lastError: (Error & { readonly code?: unknown }) | null = null
+  let hasConnected = false
+  client.on('error', (error) => (lastError = error))
   client.on('close', () => {
-    if (!client.disconnecting) reportRetry(`the MQTT broker is unavailable: ${lastError ?? 'it closed the connection'}`)
+    const reason = lastError === null ? 'it closed the connection' : messageOf(lastError)
+    if (!client.disconnecting) reportRetry(`the MQTT broker is unavailable: ${reason}`)
+    // Some brokers refuse a version by closing the connection. So does a proxy during an outage, so attempts alternate.
+    const mayRefuseVersion = lastError === null ? !hasConnected : UNSUPPORTED_VERSION_CODES.includes(lastError.code)
+    if (onMessage === null && mayRefuseVersion)
+      client.options.protocolVersion = client.options.protocolVersion === 5 ? 4 : 5
     lastError = null
   })
-  client.on('connect', () => reportRetry(null))
+  client.on('connect', () => {
+    hasConnected = true
+    reportRetry(null)
+  })
   await new Promise<void>((resolve) => {
     client.once('connect', () => resolve())
     signal.addEventListener('abort', () => resolve(), { once: true })
@@ -92,16 +116,9 @@ export async function connectMqtt(
   return client
 }
 
-function parseServerUri(uri: string): { protocol: 'mqtt'; host: string; port: number } {
-  const { protocol, hostname, port } = new URL(uri.replace(/^tcp:/, 'mqtt:').replace(/^ssl:/, 'mqtts:'))
-  return {
-    protocol: protocol.slice(0, -1) as 'mqtt',
-    host: hostname,
-    port: Number(port) || (protocol === 'mqtts:' ? 8883 : 1883),
-  }
-}
-
-/** If a host has several addresses, Node throws an AggregateError without a message. */
-function messageOf(error: Error): string {
-  return error.message === '' ? String((error as { code?: unknown }).code) : error.message
+function parseServerUri(uri: string): { protocol: 'mqtt'; host: string; port: number; url: string } {
+  const url = new URL(uri.replace(/^tcp:/, 'mqtt:').replace(/^ssl:/, 'mqtts:'))
+  const protocol = url.protocol.slice(0, -1) as 'mqtt'
+  const host = url.hostname.replace(/^\[(.*)\]$/, '$1')
+  return { protocol, host, port: Number(url.port) || DEFAULT_PORTS[protocol]!, url: url.href }
 }

@@ -3,12 +3,20 @@ import { forEachConcurrently } from '@ottla/base'
 import { boolean } from '../../config/key.ts'
 import { type Connector, type SinkTask, sinkConnector } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
-import { RetriableError } from '../../errors.ts'
+import { DataError, RetriableError } from '../../errors.ts'
+import { errorClassifier } from '../reconnect.ts'
 import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.ts'
 
 /** A broker stores QoS 2 messages until they are released. Beyond its limit, Mosquitto acknowledges but drops them. */
 const MAX_IN_FLIGHT_QOS_2 = 10
 const MAX_IN_FLIGHT = 500
+
+/** The broker's reason codes, and the client's own checks against the limits that the broker has announced. */
+const classifyError = errorClassifier({
+  codeOf: (error) => (error as Error).message,
+  record: /Packet too large|Payload format invalid|Maximum Packet Size/i,
+  permanent: /Not authorized|Topic Name invalid|Publish refused/i,
+})
 
 export const mqttSink: Connector = sinkConnector({
   class: 'io.confluent.connect.mqtt.MqttSinkConnector',
@@ -30,15 +38,22 @@ export const mqttSink: Connector = sinkConnector({
     }
     const client = await connectMqtt(config, context.instanceId ?? context.name, { signal, reportRetry })
     const options = { qos: config['mqtt.qos'] as 0, retain: config['mqtt.retained.enabled'] }
-    const window = config['mqtt.qos'] === 2 ? MAX_IN_FLIGHT_QOS_2 : MAX_IN_FLIGHT
+    const maxInFlight = config['mqtt.qos'] === 2 ? MAX_IN_FLIGHT_QOS_2 : MAX_IN_FLIGHT
     const stopped = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()))
     return {
       write: async (records) => {
         if (!client.connected) throw new RetriableError(problem ?? 'the MQTT broker cannot be reached')
-        const sent = forEachConcurrently(records, window, async ({ topic, value, valueSchema }) => {
+        const window = Math.min(maxInFlight, client.serverProperties?.receiveMaximum ?? Infinity)
+        const sent = forEachConcurrently(records, window, async (record) => {
+          const { topic, value, valueSchema } = record
           const payload =
             value instanceof Uint8Array ? Buffer.from(value) : value === null ? '' : textOf(valueSchema, value)
-          await client.publishAsync(topic, payload, options)
+          await client.publishAsync(topic, payload, options).catch((error: Error) => {
+            const message = `the MQTT broker did not accept a message for ${topic}: ${error.message}`
+            const kind = classifyError(error)
+            if (kind === 'record') return context.reject(record, new DataError(message))
+            throw new (kind === 'transient' ? RetriableError : Error)(message)
+          })
         })
         // The client resends unacknowledged messages after reconnecting.
         await Promise.race([sent, stopped])

@@ -1,4 +1,5 @@
 /** A Redis connection, configured with the settings of Redis's official connectors. */
+import { once } from 'node:events'
 import { formatAddress } from '@ottla/base'
 import type * as ioredis from 'ioredis'
 import { boolean, int, password, string } from '../../config/key.ts'
@@ -6,6 +7,7 @@ import { noEffect, type OtherSettings, refused } from '../../config/other-settin
 import type { ConfigDefOf } from '../../config/read.ts'
 import { RetriableError } from '../../errors.ts'
 import { importOptional } from '../import-optional.ts'
+import { errorClassifier, type FailureKind, messageOf } from '../reconnect.ts'
 
 export interface ConnectionConfig {
   readonly 'redis.uri': string
@@ -45,9 +47,12 @@ export const otherRedisSettings: readonly OtherSettings[] = [
 /** An error that the server has sent as the response to one command. */
 export type ReplyError = Error & { readonly name: 'ReplyError' }
 
-/** Error replies that indicate temporary unavailability. */
-const RETRIABLE_REPLIES =
-  /^(?:EXECABORT [^:]*: )?(LOADING|BUSY|READONLY|MASTERDOWN|TRYAGAIN|CLUSTERDOWN|OOM|NOREPLICAS|MISCONF) /
+export const classifyError: (error: unknown) => FailureKind = errorClassifier({
+  codeOf: (error) => (isReplyError(error) ? error.message.replace(/^EXECABORT [^:]*: /, '') : null),
+  record: /^(?:WRONGTYPE|ERR (?:value is not|invalid expire time|string exceeds))/,
+  // EXECABORT without a reason only says that an earlier command has failed.
+  permanent: /^(?:NOAUTH|NOPERM|MOVED|CROSSSLOT|BUSYGROUP|EXECABORT|ERR (?:unknown|wrong number|syntax|Invalid))/,
+})
 
 export type Command = readonly [name: string, ...parameters: readonly (string | Uint8Array | number)[]]
 
@@ -80,7 +85,7 @@ export class RedisConnection {
     return new RedisConnection(redis)
   }
 
-  /** Strings arrive as Buffers. Throws a RetriableError if the server is unavailable, or else its error reply. */
+  /** Strings arrive as Buffers. Throws a RetriableError, or an error reply that a retry cannot fix. */
   async run(command: Command): Promise<unknown> {
     const [response] = await this.#runAll([command])
     if (isReplyError(response)) throw response
@@ -109,12 +114,18 @@ export class RedisConnection {
         })
       })
       const responses = await Promise.all(calls)
-      const busy = responses.find((response) => isReplyError(response) && RETRIABLE_REPLIES.test(response.message))
-      if (busy !== undefined) throw busy as ReplyError
+      const refusal = responses.find((response) => isReplyError(response) && classifyError(response) === 'transient')
+      if (refusal !== undefined) throw refusal as ReplyError
       return responses
     } catch (error) {
-      const { message, code } = (this.#connectionError ?? error) as NodeJS.ErrnoException
-      throw new RetriableError(`Redis is unavailable: ${message || code}`, { cause: error })
+      const reason = messageOf(this.#connectionError ?? error)
+      // After a failover, only a new connection leads to the new primary.
+      if (this.#redis.status === 'ready') {
+        const ended = once(this.#redis, 'end')
+        this.close()
+        await ended.catch(() => {})
+      }
+      throw new RetriableError(`Redis is unavailable: ${reason}`, { cause: error })
     }
   }
 
@@ -125,11 +136,6 @@ export class RedisConnection {
 
 export function isReplyError(response: unknown): response is ReplyError {
   return response instanceof Error && response.name === 'ReplyError'
-}
-
-/** Whether an error reply begins with one of these codes. */
-export function hasErrorCode(response: unknown, codes: readonly string[]): boolean {
-  return isReplyError(response) && codes.some((code) => response.message.startsWith(code))
 }
 
 function asArgument(parameter: string | Uint8Array | number): string | Buffer | number {

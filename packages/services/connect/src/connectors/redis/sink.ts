@@ -11,8 +11,8 @@ import { inBatches } from '../batches.ts'
 import {
   type Command,
   type ConnectionConfig,
+  classifyError,
   connectionConfig,
-  hasErrorCode,
   isReplyError,
   otherRedisSettings,
   RedisConnection,
@@ -29,10 +29,9 @@ interface SinkConfig extends ConnectionConfig {
 
 const COMMANDS = ['HSET', 'SET', 'XADD', 'LPUSH', 'RPUSH', 'SADD', 'ZADD']
 
-/** Bounds how long a transaction blocks the server. */
+/** These bound how long a transaction blocks the server. */
 const MAX_TRANSACTION_RECORDS = 500
-/** The error replies that a record itself causes. Only these may drop it. */
-const RECORD_ERRORS = ['WRONGTYPE', 'ERR value is not', 'ERR invalid expire time', 'ERR string exceeds']
+const MAX_TRANSACTION_BYTES = 4 * 2 ** 20
 
 const COMMAND_BY_TYPE: Readonly<Record<string, string>> = {
   HASH: 'HSET',
@@ -81,9 +80,15 @@ export const redisSink: Connector = sinkConnector({
     return {
       write: inBatches(MAX_TRANSACTION_RECORDS, async (records) => {
         const planned: { readonly record: SinkRecord; readonly command: Command }[] = []
-        for (const record of records) {
+        let bytes = 0
+        let count = 0
+        for (; count < records.length && bytes < MAX_TRANSACTION_BYTES; count++) {
+          const record = records[count]!
           try {
-            for (const command of commandsOf(settings, record)) planned.push({ record, command })
+            for (const command of commandsOf(settings, record)) {
+              planned.push({ record, command })
+              for (const part of command) bytes += typeof part === 'number' ? 0 : part.length
+            }
           } catch (error) {
             if (!(error instanceof DataError)) throw error
             await reject(record, error)
@@ -92,9 +97,11 @@ export const redisSink: Connector = sinkConnector({
         const responses = await redis.transact(planned.map(({ command }) => command))
         for (const [index, response] of responses.entries()) {
           if (!isReplyError(response)) continue
-          if (!hasErrorCode(response, RECORD_ERRORS)) throw response
+          // The other commands have been applied, so each retry would repeat them.
+          if (classifyError(response) !== 'record') throw response
           await reject(planned[index]!.record, response)
         }
+        return count
       }),
       close: () => redis.close(),
     }

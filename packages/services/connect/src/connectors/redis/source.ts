@@ -7,7 +7,7 @@ import { type Connector, type SourceProgress, type SourceRecord, sourceConnector
 import { type Schema, struct } from '../../data/schema.ts'
 import { DataError, RetriableError } from '../../errors.ts'
 import { withReconnect } from '../reconnect.ts'
-import { connectionConfig, hasErrorCode, otherRedisSettings, RedisConnection } from './connection.ts'
+import { connectionConfig, otherRedisSettings, RedisConnection } from './connection.ts'
 import { offsetOfEntry, type StreamEntry, StreamReader } from './stream-reader.ts'
 
 const TEXT_SCHEMA: Schema = { type: 'string' }
@@ -88,18 +88,13 @@ export const redisStreamSource: Connector = sourceConnector({
       }
     }
     try {
-      yield* withReconnect(context, read, isRetriable, 'the stream')
+      yield* withReconnect(context, read, (error) => error instanceof RetriableError, 'the stream')
     } finally {
       isStopped = true
       redis.close()
     }
   },
 })
-
-/** The two replies mean that the stream was deleted, and with it the group. */
-function isRetriable(error: unknown): boolean {
-  return error instanceof RetriableError || hasErrorCode(error, ['NOGROUP', 'UNBLOCKED'])
-}
 
 /** Throws a DataError if a map cannot represent the entry. */
 function bodyOf({ id, fields }: StreamEntry, type: 'string' | 'bytes'): Readonly<Record<string, string | Buffer>> {
