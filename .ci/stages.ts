@@ -251,7 +251,7 @@ export const stages: readonly Stage[] = [
   interop('connect/mirror-maker', 100, {
     covers: ['packages/services/connect/src/mirror-maker/', 'packages/services/connect/src/connectors/mirror/'],
   }),
-  interop('connect/mongodb', 90, { covers: ['packages/services/connect/src/connectors/mongodb/'] }),
+  interop('connect/mongodb', 130, { covers: ['packages/services/connect/src/connectors/mongodb/'] }),
   interop('connect/mysql', 90, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
   interop('connect/mysql-recovery', 110, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
   interop('connect/mysql-tables', 70, {
@@ -263,16 +263,18 @@ export const stages: readonly Stage[] = [
   }),
   interop('connect/postgres', 90, { covers: ['packages/services/connect/src/connectors/debezium/'] }),
   interop('connect/runtime', 80, { requiredBy: CONNECT }),
-  interop('connect/sink-conformance', 190, {
+  interop('connect/sink-conformance', 260, {
     covers: under(
       'services/connect/src',
       'worker/sink-task.ts',
       'worker/sink-positions.ts',
       'fingerprint.ts',
       'connectors/elasticsearch/bulk-writer.ts',
+      'connectors/iceberg/expiry.ts',
       'connectors/iceberg/shared-history.ts',
       'connectors/jdbc/offset-keys.ts',
       'connectors/mongodb/collection-writer.ts',
+      'connectors/reconnect.ts',
       'connectors/s3/upload.ts',
     ),
   }),

@@ -9,7 +9,7 @@ import { Binary, BSON, BSONRegExp, type Collection, Decimal128, Double, Long, Ob
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshStart, runOttla } from '../harness/targets/ottla.ts'
-import { startMongoDb } from './servers/mongodb.ts'
+import { startMongoDb, startShardedMongoDb } from './servers/mongodb.ts'
 import { LIMIT_MS, PLAIN_JSON, untilShown } from './stage.ts'
 import { type ConnectWorker, createConnector, SHORT_GROUP_SESSIONS, SHORT_SESSIONS, startWorker } from './workers.ts'
 
@@ -318,4 +318,87 @@ test('the plan for a table or a captured collection applies updates and deletes'
     .toEqual([{ _id: { key: 'Italy' }, key: 'Italy', total: 3 }])
   await carts.deleteOne({ _id: 1 })
   await untilEqual(carts, collection('mart', 'shop.carts'), worker)
+})
+
+/** Captures `shop.NAME` with the command. Resolves to a function that waits until the topic has these documents. */
+async function capture(uri: string, name: string): Promise<(documents: Collection<never>) => Promise<void>> {
+  const worker = await startWorker('ottla', name, broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  await runOttla(['connect', 'create', uri, '--tables', name, '-u', worker.url, '-b', broker.bootstrap])
+  await untilShown(worker, `shop.${name}/status`, '"id":0,"state":"RUNNING"')
+  const compacted = async (): Promise<string[]> => {
+    const [end] = await kafka.admin().offsets.list(`shop.${name}`, 'end')
+    const values = new Map<string, string[]>()
+    if (end!.offset === 0) return []
+    await using consumer = kafka.consumer({ topics: [`shop.${name}`], autoOffsetReset: 'earliest' })
+    for await (const { key, value, offset } of consumer) {
+      values.set(String(key), value === null ? [] : [JSON.stringify(JSON.parse(String(value)))])
+      if (offset === end!.offset - 1) break
+    }
+    return [...values.values()].flat().sort()
+  }
+  return async (documents) => {
+    const expected = (await documents.find().toArray()).map((document) => JSON.stringify(document)).sort()
+    await expect.poll(compacted, { timeout: LIMIT_MS / 3, interval: 500 }).toEqual(expected)
+  }
+}
+
+test('with shards, a document has one key, even if it moves to another shard', async () => {
+  const { uri, client, stop } = await startShardedMongoDb()
+  onTestFinished(stop)
+  const admin = client.db('admin')
+  await admin.command({ enableSharding: 'shop', primaryShard: 'config' })
+  await admin.command({ shardCollection: 'shop.users', key: { region: 1 } })
+  await admin.command({ moveRange: 'shop.users', min: { region: 'south' }, toShard: 'other' })
+  const users = client.db('shop').collection<{ _id: number; region: string; plan?: string }>('users')
+  const regionOf = (id: number): string => (id % 2 === 0 ? 'north' : 'south')
+  const ids = Array.from({ length: 20 }, (_, id) => id)
+  await users.insertMany(ids.map((_id) => ({ _id, region: regionOf(_id) })))
+  const expectCopy = await capture(`${uri}/shop`, 'users')
+  await expectCopy(users as never)
+  await users.deleteOne({ _id: 0 })
+  await users.updateOne({ _id: 1 }, { $set: { plan: 'paid' } })
+  // The stream has a delete and an insert for each move, in either order.
+  for (const _id of ids.slice(2)) {
+    await users.updateOne({ _id, region: regionOf(_id) }, { $set: { region: regionOf(_id + 1) } })
+  }
+  await client.withSession((session) => session.withTransaction(() => users.deleteOne({ _id: 2 }, { session })))
+  await expectCopy(users as never)
+})
+
+test('a copy from a secondary includes the writes that it had not applied yet', async () => {
+  const primary = await startMongoDb()
+  onTestFinished(primary.stop)
+  const secondary = await startMongoDb('rs0', [], primary)
+  onTestFinished(secondary.stop)
+  const orders = primary.client.db('shop').collection<{ _id: number }>('orders')
+  await orders.insertOne({ _id: 0 }, { writeConcern: { w: 2 } })
+  const admin = secondary.client.db('admin')
+  await admin.command({ fsync: 1, lock: true })
+  await orders.insertMany([{ _id: 1 }, { _id: 2 }])
+  const aggregations = async (): Promise<unknown> =>
+    BSON.EJSON.serialize(await admin.command({ serverStatus: 1 }))['metrics'].commands.aggregate.total
+  const before = await aggregations()
+  const expectCopy = await capture(`${primary.uri}/shop?replicaSet=rs0&readPreference=secondary`, 'orders')
+  await expect.poll(aggregations, { timeout: LIMIT_MS }).not.toEqual(before)
+  await admin.command({ fsyncUnlock: 1 })
+  await orders.insertOne({ _id: 3 })
+  await expectCopy(orders as never)
+})
+
+test('a copy that starts over deletes the documents that have vanished since its first attempt', async () => {
+  const server = await startMongoDb('rs0', ['--setParameter', 'enableTestCommands=1'])
+  onTestFinished(server.stop)
+  const items = server.client.db('shop').collection<{ _id: number }>('items')
+  await items.insertMany(Array.from({ length: 1001 }, (_, _id) => ({ _id })))
+  // After a failover, the new primary does not know the cursor.
+  const data = { failCommands: ['getMore'], errorCode: 43, appName: 'copy' }
+  const fail = (mode: string) => server.client.db('admin').command({ configureFailPoint: 'failCommand', mode, data })
+  await fail('alwaysOn')
+  const expectCopy = await capture(`${server.uri}/shop?appName=copy`, 'items')
+  await runOttla(['consume', 'shop.items', '-c', '1000', '-b', broker.bootstrap])
+  await items.deleteOne({ _id: 0 })
+  await items.insertOne({ _id: -1 })
+  await fail('off')
+  await expectCopy(items as never)
 })

@@ -1,7 +1,7 @@
 // Every sink goes through the same accidents with its real server. None may skip or overwrite a record.
-import { afterAll, expect, test, vi } from 'vitest'
-import { Site, WAIT } from './sink-conformance/site.ts'
-import { duringOutage, type Sink, startSinks, stopServers } from './sink-conformance/targets.ts'
+import { afterAll, expect, test } from 'vitest'
+import { Site } from './sink-conformance/site.ts'
+import { duringOutage, MAX_REQUEST_BYTES, type Sink, startSinks, stopServers } from './sink-conformance/targets.ts'
 
 const sinks = await startSinks()
 afterAll(stopServers)
@@ -105,23 +105,55 @@ test('a second cluster runs the same connectors', async () => {
 test('keys move to an added partition', async () => {
   const site = await runningSite('grown', ['a', 'b'])
   await site.kafka.admin().topics.addPartitions('grown', 3)
-  await site.produce('c', 3)
+  await site.produce('c', { partitions: 3 })
   await expectRounds(site, ['a', 'b', 'c'])
 })
 
 test('the servers are unreachable at the start, and again later', async () => {
   const site = await siteWith('outage', ['a'])
-  const retrying = { state: 'RUNNING', trace: expect.stringContaining('ECONNREFUSED') as unknown }
   const expectRetries = (): Promise<void> =>
     forEachSink(async (sink) => {
-      if (sink.isLocal) return
-      await vi.waitFor(
-        async () => expect(await site.tasksOf(sink), sink.name).toContainEqual(expect.objectContaining(retrying)),
-        WAIT,
-      )
+      if (!sink.isLocal) await site.expectRetrying(sink, /ECONNREFUSED/)
     })
   await duringOutage(() => site.startWorker().then(expectRetries))
   await forEachSink((sink) => site.expectCaughtUp(sink))
   await duringOutage(() => site.produce('b').then(expectRetries))
+  await expectRounds(site, ['a', 'b'])
+})
+
+test('the addresses lead to read-only standbys at the start, and again later', async () => {
+  const site = await siteWith('failover', ['a'])
+  const duringFailover = async (work: () => Promise<void>): Promise<void> => {
+    const failovers = new Set(sinks.flatMap(({ beginFailover }) => beginFailover ?? []))
+    const promotions = await Promise.all([...failovers].map((begin) => begin()))
+    try {
+      await work()
+      await forEachSink(async (sink) => {
+        if (sink.beginFailover !== undefined) await site.expectRetrying(sink, /read.?only|not primary/i)
+      })
+    } finally {
+      await Promise.all(promotions.map((promote) => promote()))
+    }
+    await forEachSink((sink) => site.expectCaughtUp(sink))
+  }
+  await duringFailover(() => site.startWorker())
+  await duringFailover(() => site.produce('b'))
+  await expectRounds(site, ['a', 'b'])
+})
+
+test("a batch exceeds the servers' size limits", async () => {
+  const site = await siteWith('large', [])
+  await site.produce('a', { recordBytes: MAX_REQUEST_BYTES / 8 })
+  await site.startWorker()
+  await expectRounds(site, ['a'])
+})
+
+test('the targets have a year of commits', async () => {
+  const site = await runningSite('aged', ['a'])
+  await site.killWorker()
+  const checks = await Promise.all(sinks.flatMap(({ age }) => age?.('aged') ?? []))
+  await site.produce('b')
+  await site.startWorker()
+  for (const expectShrunk of checks) await expectShrunk()
   await expectRounds(site, ['a', 'b'])
 })

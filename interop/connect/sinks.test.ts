@@ -11,7 +11,7 @@ import { BUCKET, KEY, SECRET } from '../harness/minio.ts'
 import { until } from '../harness/process.ts'
 import { freshStart } from '../harness/targets/ottla.ts'
 import { redisSinkFailures, redisSourceFailures } from './checks/redis-failures.ts'
-import { throughMqtt } from './checks/through-mqtt.ts'
+import { refusedByMqttBroker, throughMqtt } from './checks/through-mqtt.ts'
 import { throughRedis } from './checks/through-redis.ts'
 import { startMinio } from './servers/minio.ts'
 import { create, LIMIT_MS, PLAIN_JSON, type Stage } from './stage.ts'
@@ -182,5 +182,6 @@ test('records go to Redis and come back', () => throughRedis(stage))
 test('the Redis sink removes nulls, and neither repeats nor drops refused writes', () => redisSinkFailures(stage))
 test('the Redis source skips and alters no entry', () => redisSourceFailures(stage))
 test('records go to MQTT and come back, also after a change of topics and refused logins', () => throughMqtt(stage))
+test('the MQTT sink commits no message that the broker drops', () => refusedByMqttBroker(stage))
 test('files of Avro and Parquet in S3', () => filesWithSchema(stage))
 test('files in S3, also after the worker is killed', filesInS3)

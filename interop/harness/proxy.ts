@@ -29,10 +29,11 @@ export class Proxy {
   #lastSender: 'client' | 'server' = 'server'
   readonly #sockets = new Set<Socket>()
   readonly #server = createServer({ noDelay: true }, (client) => this.#join(client))
-  readonly #to: number
+  /** The port that new connections lead to. */
+  to: number
 
   constructor(to: number) {
-    this.#to = to
+    this.to = to
   }
 
   async listen(port: number): Promise<void> {
@@ -45,7 +46,7 @@ export class Proxy {
   }
 
   #join(client: Socket): void {
-    const broker = connect({ port: this.#to, host: '127.0.0.1', noDelay: true })
+    const broker = connect({ port: this.to, host: '127.0.0.1', noDelay: true })
     // A late write can meet a connection that the other side has reset.
     for (const socket of [client, broker]) socket.on('error', () => {})
     void this.#pass(client, broker, 'client')

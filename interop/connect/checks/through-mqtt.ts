@@ -1,5 +1,9 @@
 // Messages of Mosquitto's own program arrive in a topic, and records go through Mosquitto into another topic.
 import { deepStrictEqual, doesNotMatch } from 'node:assert'
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished } from 'vitest'
 import { until } from '../../harness/process.ts'
 import { startMosquitto } from '../servers/mosquitto.ts'
 import { create, LIMIT_MS, type Stage, untilShown, valuesOf } from '../stage.ts'
@@ -70,5 +74,31 @@ export async function throughMqtt({ kafka, worker }: Stage): Promise<void> {
   } finally {
     for (const name of ['from-mqtt', 'to-mqtt']) await worker.ask('DELETE', `/connectors/${name}`)
     await mosquitto.stop()
+  }
+}
+
+/** With MQTT 3.1.1, Mosquitto would acknowledge each of these messages, and drop it. */
+export async function refusedByMqttBroker({ kafka, worker }: Stage): Promise<void> {
+  const rules = join(mkdtempSync(join(tmpdir(), 'interop-mosquitto-')), 'acl')
+  writeFileSync(rules, 'topic read #\n')
+  const cases = {
+    'mqtt-acl': [`acl_file ${rules}`, 'FAILED.*Not authorized'],
+    'mqtt-packet': ['max_packet_size 500', 'FAILED.*Maximum Packet Size'],
+    // Mosquitto refuses with a code that the protocol does not allow here, so the client reconnects.
+    'mqtt-payload': ['message_size_limit 500', 'retries: .*Invalid puback reason code'],
+  }
+  await using producer = kafka.producer()
+  for (const [name, [settings, reason]] of Object.entries(cases)) {
+    const { uri, stop } = await startMosquitto(settings)
+    onTestFinished(async () => {
+      await worker.ask('DELETE', `/connectors/${name}`)
+      await stop()
+    })
+    await producer.send(name, { value: 'x'.repeat(1000) })
+    const bytes = { 'value.converter': 'org.apache.kafka.connect.converters.ByteArrayConverter' }
+    await create(worker, name, { ...bytes, 'connector.class': 'MqttSink', 'mqtt.server.uri': uri, topics: name })
+    const status = async (): Promise<string> => JSON.stringify(await worker.ask('GET', `/connectors/${name}/status`))
+    await expect.poll(status, { timeout: LIMIT_MS / 4 }).toMatch(new RegExp(reason!))
+    expect(await worker.ask('GET', `/connectors/${name}/offsets`)).toEqual([200, { offsets: [] }])
   }
 }

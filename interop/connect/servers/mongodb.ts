@@ -1,4 +1,4 @@
-// A replica set of MongoDB with one server, on a free port with a temporary directory.
+// MongoDB servers on free ports with temporary directories.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,35 +16,38 @@ export interface MongoDb {
   readonly stop: () => Promise<void>
 }
 
-export async function startMongoDb(): Promise<MongoDb> {
+const COMMON_OPTIONS = ['--bind_ip', '127.0.0.1', '--nounixsocket', '--quiet']
+
+const clientOf = (uri: string): MongoClient =>
+  new MongoClient(uri, { directConnection: true, serverSelectionTimeoutMS: LIMIT_MS })
+
+/** Starts the replica set `name` with one server. With `primary`, the server joins that set without a vote. */
+export async function startMongoDb(name = 'rs0', flags: readonly string[] = [], primary?: MongoDb): Promise<MongoDb> {
   const dir = mkdtempSync(join(tmpdir(), 'interop-mongodb-'))
   const port = await freePort()
-  const options = [
-    '--dbpath',
-    dir,
-    '--port',
-    String(port),
-    '--bind_ip',
-    '127.0.0.1',
-    '--replSet',
-    'rs0',
-    '--nounixsocket',
-    '--quiet',
-  ]
+  const options = ['--dbpath', dir, '--port', String(port), '--replSet', name, ...COMMON_OPTIONS, ...flags]
   const start = (): Child => startChild(join(condaFolder('mongodb'), 'bin', 'mongod'), options)
   let child = start()
   const uri = `mongodb://127.0.0.1:${port}`
-  const client = new MongoClient(uri, { directConnection: true, serverSelectionTimeoutMS: LIMIT_MS })
+  const client = clientOf(uri)
   const admin = client.db('admin')
-  const untilPrimary = (): Promise<true> =>
+  const untilServing = (): Promise<true> =>
     until('MongoDB serves', LIMIT_MS, () =>
       admin.command({ hello: 1 }).then(
-        (hello) => hello['isWritablePrimary'] === true || undefined,
+        (hello) => hello[primary === undefined ? 'isWritablePrimary' : 'secondary'] === true || undefined,
         () => undefined,
       ),
     )
-  await admin.command({ replSetInitiate: { _id: 'rs0', members: [{ _id: 0, host: `127.0.0.1:${port}` }] } })
-  await untilPrimary()
+  const members = [{ _id: 0, host: new URL(primary?.uri ?? uri).host }]
+  if (primary === undefined) await admin.command({ replSetInitiate: { _id: name, members } })
+  else {
+    const secondary = { _id: 1, host: `127.0.0.1:${port}`, priority: 0, votes: 0 }
+    await admin.command({ ping: 1 })
+    await primary.client
+      .db('admin')
+      .command({ replSetReconfig: { _id: name, version: 2, members: [...members, secondary] } })
+  }
+  await untilServing()
   return {
     uri,
     client,
@@ -52,12 +55,35 @@ export async function startMongoDb(): Promise<MongoDb> {
       await killChild(child)
       await meanwhile()
       child = start()
-      await untilPrimary()
+      await untilServing()
     },
     stop: async () => {
       await client.close()
       await killChild(child)
       rmSync(dir, { recursive: true, force: true })
+    },
+  }
+}
+
+/** A router with the shards `config` and `other`. */
+export async function startShardedMongoDb(): Promise<Omit<MongoDb, 'interrupt'>> {
+  const [config, other] = await Promise.all([
+    startMongoDb('config', ['--configsvr']),
+    startMongoDb('other', ['--shardsvr']),
+  ])
+  const port = await freePort()
+  const options = ['--configdb', `config/${new URL(config.uri).host}`, '--port', String(port), ...COMMON_OPTIONS]
+  const router = startChild(join(condaFolder('mongodb'), 'bin', 'mongos'), options)
+  const uri = `mongodb://127.0.0.1:${port}`
+  const client = clientOf(uri)
+  await client.db('admin').command({ transitionFromDedicatedConfigServer: 1 })
+  await client.db('admin').command({ addShard: `other/${new URL(other.uri).host}` })
+  return {
+    uri,
+    client,
+    stop: async () => {
+      await client.close()
+      await Promise.all([killChild(router), config.stop(), other.stop()])
     },
   }
 }

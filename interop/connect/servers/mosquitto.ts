@@ -17,12 +17,13 @@ export interface Mosquitto {
   readonly stop: () => Promise<void>
 }
 
-export async function startMosquitto(): Promise<Mosquitto> {
+/** `settings` are further lines of its configuration. */
+export async function startMosquitto(settings = ''): Promise<Mosquitto> {
   const dir = mkdtempSync(join(tmpdir(), 'interop-mosquitto-'))
   const port = await freePort()
   const config = join(dir, 'mosquitto.conf')
   // As another user, Mosquitto could not read the file again.
-  const common = `user ${userInfo().username}\nper_listener_settings true\nlistener ${port} 127.0.0.1\nmax_queued_messages 0\n`
+  const common = `user ${userInfo().username}\nper_listener_settings true\nlistener ${port} 127.0.0.1\nmax_queued_messages 0\n${settings}\n`
   const configure = (isAllowed: boolean): void => writeFileSync(config, `${common}allow_anonymous ${isAllowed}\n`)
   configure(true)
   const child = startChild('/usr/sbin/mosquitto', ['-c', config])

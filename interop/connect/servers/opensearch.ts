@@ -15,7 +15,7 @@ export interface OpenSearch {
   readonly stop: () => Promise<void>
 }
 
-export async function startOpenSearch(): Promise<OpenSearch> {
+export async function startOpenSearch(overrides: Readonly<Record<string, string>> = {}): Promise<OpenSearch> {
   const installed = condaFolder('opensearch')
   const home = join(installed, 'libexec', 'opensearch')
   // The package lacks this folder, and the server does not start without it.
@@ -37,6 +37,7 @@ export async function startOpenSearch(): Promise<OpenSearch> {
     'transport.port': await freePort(),
     'path.data': join(dir, 'data'),
     'path.logs': dir,
+    ...overrides,
   }
   const lines = Object.entries(settings).map(([key, value]) => `${key}: ${value}\n`)
   writeFileSync(join(config, 'opensearch.yml'), lines.join(''))

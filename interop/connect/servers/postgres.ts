@@ -17,6 +17,8 @@ export interface Postgres {
   readonly sql: (text: string) => Promise<string>
   /** The settings of a connector that follows the log. */
   readonly changes: Readonly<Record<string, string>>
+  /** Restarts the server as a read-only standby. `SELECT pg_promote()` makes it a primary again. */
+  readonly demote: () => Promise<void>
   readonly stop: () => Promise<void>
 }
 
@@ -43,23 +45,23 @@ export async function startPostgres(): Promise<Postgres> {
   const options = ['-D', data, '-p', String(port), '-h', '127.0.0.1', '-k', dir, '-F', '-c', 'wal_level=logical']
   const limits = ['-c', 'max_replication_slots=40', '-c', 'max_wal_senders=40']
   const [command, ...args] = [...before, join(programs, 'postgres'), ...options, ...limits] as [string, ...string[]]
-  const child = startChild(command, args)
+  let child = startChild(command, args)
   const sql = (text: string): Promise<string> => {
     const place = ['-h', '127.0.0.1', '-p', String(port), '-U', USER, '-d', 'postgres']
     return succeed([join(programs, 'psql'), '-XAtq', '-v', 'ON_ERROR_STOP=1', ...place, '-c', text])
   }
-  await outsideStart(
-    until(
-      'PostgreSQL serves',
-      30_000,
-      () =>
-        sql('SELECT 1').then(
-          () => true,
-          () => undefined,
-        ),
-      () => child.output(),
-    ),
-  )
+  const look = (): Promise<true | undefined> =>
+    sql('SELECT 1').then(
+      () => true,
+      () => undefined,
+    )
+  const untilServing = (): Promise<true> => until('PostgreSQL serves', 30_000, look, () => child.output())
+  const shutDown = async (): Promise<void> => {
+    // SIGINT ends open connections too.
+    child.process.kill('SIGINT')
+    await stopChild(child)
+  }
+  await outsideStart(untilServing())
   return {
     port,
     sql,
@@ -72,10 +74,14 @@ export async function startPostgres(): Promise<Postgres> {
       'database.dbname': 'postgres',
       'plugin.name': 'pgoutput',
     },
+    demote: async () => {
+      await shutDown()
+      await succeed([...before, 'touch', join(data, 'standby.signal')])
+      child = startChild(command, args)
+      await untilServing()
+    },
     stop: async () => {
-      // SIGINT ends open connections too.
-      child.process.kill('SIGINT')
-      await stopChild(child)
+      await shutDown()
       rmSync(dir, { recursive: true, force: true })
     },
   }

@@ -1,5 +1,6 @@
 // SeaweedFS on free ports: S3 and a REST catalog for Iceberg. PyIceberg reads its tables.
 
+import { hash } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,6 +19,8 @@ export interface Lake {
   readonly settings: Readonly<Record<string, string>>
   /** Runs statements that have `catalog`, and returns their `result`. */
   readonly python: (statements: string) => Promise<unknown>
+  /** Loads a table from the catalog, or with a body, commits to it. Resolves to the text of the response. */
+  readonly request: (namespace: string, table: string, body?: string) => Promise<string>
   /** The number of rows, as the last snapshot tells it. 0 if there is none. */
   readonly rows: (namespace: string, table: string) => Promise<number>
   readonly stop: () => Promise<void>
@@ -61,8 +64,16 @@ export async function startLake(): Promise<Lake> {
     'client.secret-access-key': KEYS.AWS_SECRET_ACCESS_KEY,
   }
   const sign = awsSigner({ accessKeyId: KEYS.AWS_ACCESS_KEY_ID, secretAccessKey: KEYS.AWS_SECRET_ACCESS_KEY })
+  const request: Lake['request'] = async (namespace, table, body) => {
+    const url = `${uri}/v1/lake/namespaces/${namespace}/tables/${table}`
+    const method = body === undefined ? 'GET' : 'POST'
+    const unsigned = { 'x-amz-content-sha256': hash('sha256', body ?? '') }
+    const headers = await sign({ method, url, region: 'us-east-1', service: 's3', headers: unsigned })
+    return await (await fetch(url, { method, headers, body: body ?? null })).text()
+  }
   return {
     catalog,
+    request,
     settings: Object.fromEntries(Object.entries(catalog).map(([name, value]) => [`iceberg.catalog.${name}`, value])),
     python: async (statements) => {
       const given = JSON.stringify({ ...catalog, ...login })
@@ -72,9 +83,7 @@ export async function startLake(): Promise<Lake> {
       return JSON.parse(stdout) as unknown
     },
     rows: async (namespace, table) => {
-      const url = `${uri}/v1/lake/namespaces/${namespace}/tables/${table}`
-      const headers = await sign({ method: 'GET', url, region: 'us-east-1', service: 's3', headers: {} })
-      const text = await (await fetch(url, { headers })).text()
+      const text = await request(namespace, table)
       return Math.max(0, ...[...text.matchAll(/"total-records":"(\d+)"/g)].map(([, count]) => Number(count)))
     },
     stop: async () => {

@@ -12,7 +12,7 @@ import type { Sink } from './targets.ts'
 export const WAIT = { timeout: 90_000, interval: 300 }
 /** A multiple of the S3 sink's file size with two and with three partitions. */
 const KEYS = 30
-const SCHEMA = { type: 'struct', fields: [{ field: 'id', type: 'string' }] }
+const SCHEMA = { type: 'struct', fields: ['id', 'padding'].map((field) => ({ field, type: 'string' })) }
 
 interface TaskStatus {
   readonly state: string
@@ -54,13 +54,13 @@ export class Site {
   }
 
   /** Writes one record for each key. All rounds have the same timestamp, so a sink cannot tell them apart by time. */
-  async produce(round: string, partitions = 2): Promise<void> {
+  async produce(round: string, { partitions = 2, recordBytes = 0 } = {}): Promise<void> {
     await using kafka = new Kafka({ brokers: [this.#bootstrap], logger: 'error' })
     const records = idsOf(round).map((id, key) => ({
       key: String(key),
       partition: key % partitions,
       timestamp: Math.floor(performance.timeOrigin),
-      value: JSON.stringify({ schema: SCHEMA, payload: { id } }),
+      value: JSON.stringify({ schema: SCHEMA, payload: { id, padding: 'x'.repeat(recordBytes) } }),
     }))
     await kafka.producer().sendBatch(this.#topic, records)
   }
@@ -126,6 +126,14 @@ export class Site {
       const committed = offsets.reduce((sum, { offset }) => sum + offset.kafka_offset, 0)
       expect(committed, sink.name).toBe(ends.reduce((sum, { offset }) => sum + offset, 0))
     }, WAIT)
+  }
+
+  async expectRetrying(sink: Sink, reason: RegExp): Promise<void> {
+    const retrying = { state: 'RUNNING', trace: expect.stringMatching(reason) as unknown }
+    await vi.waitFor(
+      async () => expect(await this.tasksOf(sink), sink.name).toContainEqual(expect.objectContaining(retrying)),
+      WAIT,
+    )
   }
 
   async expectFailure(sink: Sink, message: RegExp): Promise<void> {

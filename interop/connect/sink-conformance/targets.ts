@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connectAsync } from 'mqtt'
+import { expect } from 'vitest'
 import { freePort } from '../../../tools/free-port.mjs'
 import { BUCKET, KEY, SECRET } from '../../harness/minio.ts'
 import { Proxy } from '../../harness/proxy.ts'
@@ -16,6 +17,7 @@ import { startOpenSearch } from '../servers/opensearch.ts'
 import { startPostgres } from '../servers/postgres.ts'
 import { startRedis } from '../servers/redis.ts'
 import { startLake } from '../servers/seaweedfs.ts'
+import { addYearOfCommits } from './iceberg-history.ts'
 
 export interface Sink {
   readonly name: string
@@ -23,10 +25,17 @@ export interface Sink {
   /** Set if the sink cannot store two records with the same offset, and must fail with this message. */
   readonly reusedOffsetError?: RegExp
   readonly isLocal?: true
+  /** Leaves a read-only standby at the sink's address. Resolves to a function that completes the failover. */
+  readonly beginFailover?: () => Promise<() => Promise<unknown>>
+  /** Gives the target the history that a year of commits leaves. Resolves to a check that it has shrunk. */
+  readonly age?: (topic: string) => Promise<() => Promise<void>>
   readonly config: (topic: string) => Readonly<Record<string, string>>
   /** Reads the field `id` of everything that the server has for a topic. */
   readonly read: (topic: string) => Promise<readonly string[]>
 }
+
+/** The largest request that the servers with such a setting accept. Providers set it lower than the defaults. */
+export const MAX_REQUEST_BYTES = 256 * 1024
 
 const proxies = new Map<number, Proxy>()
 const servers: { readonly stop: () => unknown }[] = []
@@ -98,15 +107,23 @@ async function iceberg(): Promise<Sink[]> {
   })
   const read: Sink['read'] = async (topic) =>
     (await lake.python(`result = catalog.load_table('shop.${topic}').scan().to_arrow()['id'].to_pylist()`)) as string[]
-  return [{ name: 'iceberg', keeps: 'each record once', config, read }]
+  return [{ name: 'iceberg', keeps: 'each record once', config, read, age: (topic) => addYearOfCommits(lake, topic) }]
 }
 
 async function search(): Promise<Sink[]> {
-  const { url } = track(await startOpenSearch())
+  const { url } = track(await startOpenSearch({ 'http.max_content_length': `${MAX_REQUEST_BYTES}b` }))
+  const setReadOnly = (isReadOnly: boolean): Promise<Response> =>
+    fetch(`${url}/_cluster/settings`, {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ persistent: { 'cluster.blocks.read_only': isReadOnly } }),
+    })
+  const beginFailover: Sink['beginFailover'] = () => setReadOnly(true).then(() => () => setReadOnly(false))
   const common = { 'connector.class': 'ElasticsearchSink', 'connection.url': await proxied(url) }
   const sink = (name: string, keeps: Sink['keeps'], ignoresKey: boolean): Sink => ({
     name,
     keeps,
+    beginFailover,
     config: (topic) => ({
       ...common,
       'key.ignore': String(ignoresKey),
@@ -135,13 +152,20 @@ async function mongoDb(): Promise<Sink[]> {
   }
   const read: Sink['read'] = async (topic) =>
     (await client.db('shop').collection<{ id: string }>(topic).find().toArray()).map(({ id }) => id)
-  return [{ name: 'mongodb', keeps: 'each record once', config: () => config, read }]
+  const beginFailover: Sink['beginFailover'] = async () => {
+    await client.db('admin').command({ replSetStepDown: 3600, force: true })
+    return () => client.db('admin').command({ replSetFreeze: 0 })
+  }
+  return [{ name: 'mongodb', keeps: 'each record once', config: () => config, read, beginFailover }]
 }
 
 async function databases(): Promise<Sink[]> {
   const postgres = track(await startPostgres())
   const mariaDb = track(await startMariaDb())
-  await mariaDb.sql('CREATE DATABASE sinks')
+  await mariaDb.sql(`CREATE DATABASE sinks; SET GLOBAL max_allowed_packet = ${MAX_REQUEST_BYTES}`)
+  await mariaDb.sql(`REVOKE SUPER, READ_ONLY ADMIN ON *.* FROM ${mariaDb.changes['database.user']}`)
+  const beginFailover: Sink['beginFailover'] = () =>
+    postgres.demote().then(() => () => postgres.sql('SELECT pg_promote()'))
   const jdbc = {
     'connector.class': 'io.confluent.connect.jdbc.JdbcSinkConnector',
     'connection.url': `jdbc:${await proxied(`postgresql://127.0.0.1:${postgres.port}/postgres`)}`,
@@ -164,6 +188,7 @@ async function databases(): Promise<Sink[]> {
   return [
     {
       name: 'jdbc-by-key',
+      beginFailover,
       keeps: 'the last record of each key',
       config: (topic) => ({
         ...jdbc,
@@ -176,12 +201,15 @@ async function databases(): Promise<Sink[]> {
     {
       ...byOffset,
       name: 'jdbc-by-offset',
+      beginFailover,
       config: () => ({ ...jdbc, 'pk.mode': 'kafka' }),
       read: async (topic) => linesOf(await postgres.sql(`SELECT id FROM ${topic}`)),
     },
     {
       ...byOffset,
       name: 'debezium-jdbc',
+      beginFailover: () =>
+        mariaDb.sql('SET GLOBAL read_only = 1').then(() => () => mariaDb.sql('SET GLOBAL read_only = 0')),
       config: () => debezium,
       read: async (topic) => linesOf(await mariaDb.sql(`SELECT id FROM sinks.${topic}`)),
     },
@@ -189,11 +217,26 @@ async function databases(): Promise<Sink[]> {
 }
 
 async function redis(): Promise<Sink[]> {
-  const { uri, ask } = track(await startRedis())
-  const config = { 'connector.class': 'RedisSink', 'redis.uri': await proxied(uri) }
+  let [primary, replica] = [track(await startRedis()), track(await startRedis())]
+  const portOf = (uri: string): number => Number(new URL(uri).port)
+  const follow = async (): Promise<void> => {
+    await primary.ask('CONFIG', 'SET', 'repl-diskless-sync-delay', '0')
+    await replica.ask('CONFIG', 'SET', 'repl-diskless-load', 'swapdb')
+    await replica.ask('REPLICAOF', '127.0.0.1', String(portOf(primary.uri)))
+    await expect.poll(() => replica.ask('ROLE'), { timeout: 60_000 }).toContain('connected')
+  }
+  const config = { 'connector.class': 'RedisSink', 'redis.uri': await proxied(primary.uri) }
+  // Open connections stay with the demoted server, as they do after a change in DNS.
+  const beginFailover: Sink['beginFailover'] = async () => {
+    await follow()
+    await replica.ask('REPLICAOF', 'NO', 'ONE')
+    ;[primary, replica] = [replica, primary]
+    await follow()
+    return async () => (proxies.get(portOf(config['redis.uri']))!.to = portOf(primary.uri))
+  }
   const read: Sink['read'] = async (topic) =>
-    ((await ask('XRANGE', topic, '-', '+')) as [string, string[]][]).map(([, fields]) => fields[1]!)
-  return [{ name: 'redis', keeps: 'each record at least once', config: () => config, read }]
+    ((await primary.ask('XRANGE', topic, '-', '+')) as [string, string[]][]).map(([, fields]) => fields[1]!)
+  return [{ name: 'redis', keeps: 'each record at least once', config: () => config, read, beginFailover }]
 }
 
 async function mqtt(): Promise<Sink[]> {
