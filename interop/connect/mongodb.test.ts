@@ -377,7 +377,7 @@ test('a copy from a secondary includes the writes that it had not applied yet', 
   await admin.command({ fsync: 1, lock: true })
   await orders.insertMany([{ _id: 1 }, { _id: 2 }])
   const aggregations = async (): Promise<unknown> =>
-    BSON.EJSON.serialize(await admin.command({ serverStatus: 1 }))['metrics'].commands.aggregate.total
+    ((await admin.command({ serverStatus: 1 }))['metrics'] as { commands: { aggregate: unknown } }).commands.aggregate
   const before = await aggregations()
   const expectCopy = await capture(`${primary.uri}/shop?replicaSet=rs0&readPreference=secondary`, 'orders')
   await expect.poll(aggregations, { timeout: LIMIT_MS }).not.toEqual(before)

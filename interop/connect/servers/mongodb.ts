@@ -39,9 +39,11 @@ export async function startMongoDb(name = 'rs0', flags: readonly string[] = [], 
       ),
     )
   const members = [{ _id: 0, host: new URL(primary?.uri ?? uri).host }]
-  if (primary === undefined) await admin.command({ replSetInitiate: { _id: name, members } })
-  else {
+  if (primary === undefined) {
+    await admin.command({ replSetInitiate: { _id: name, members } })
+  } else {
     const secondary = { _id: 1, host: `127.0.0.1:${port}`, priority: 0, votes: 0 }
+    // The primary must be able to reach the new member.
     await admin.command({ ping: 1 })
     await primary.client
       .db('admin')

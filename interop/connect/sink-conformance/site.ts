@@ -54,7 +54,10 @@ export class Site {
   }
 
   /** Writes one record for each key. All rounds have the same timestamp, so a sink cannot tell them apart by time. */
-  async produce(round: string, { partitions = 2, recordBytes = 0 } = {}): Promise<void> {
+  async produce(
+    round: string,
+    { partitions = 2, recordBytes = 0 }: { readonly partitions?: number; readonly recordBytes?: number } = {},
+  ): Promise<void> {
     await using kafka = new Kafka({ brokers: [this.#bootstrap], logger: 'error' })
     const records = idsOf(round).map((id, key) => ({
       key: String(key),

@@ -35,7 +35,7 @@ export interface Sink {
 }
 
 /** The largest request that the servers with such a setting accept. Providers set it lower than the defaults. */
-export const MAX_REQUEST_BYTES = 256 * 1024
+export const MAX_REQUEST_BYTES: number = 256 * 1024
 
 const proxies = new Map<number, Proxy>()
 const servers: { readonly stop: () => unknown }[] = []

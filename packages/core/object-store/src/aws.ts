@@ -104,8 +104,9 @@ function credentialsProvider({
 function isPermanent(error: unknown): boolean {
   const { name, $metadata } = error as Error & { readonly $metadata?: { readonly httpStatusCode?: number } }
   // The chain moves on after a failure of the container's endpoint, and forgets it.
-  if ($metadata === undefined)
+  if ($metadata === undefined) {
     return !['FULL', 'RELATIVE'].some((kind) => readEnv(`AWS_CONTAINER_CREDENTIALS_${kind}_URI`))
+  }
   const status = $metadata.httpStatusCode ?? 0
   return status >= 400 && !isTransientStatus(status) && !/Throttl|IDPCommunication/.test(name)
 }

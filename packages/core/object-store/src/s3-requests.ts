@@ -70,13 +70,22 @@ export class S3Requests {
     return this.deadlines.run(request.description, async (signal) => {
       const headers = { ...request.headers, 'x-amz-content-sha256': await this.#payloadHash(request.body) }
       let mayHaveBeenApplied = false
+      let needsMd5 = this.#needsMd5
       for (let attempt = 1; ; attempt++) {
         const region = this.#region
-        const md5 = this.#needsMd5 && request.body && { 'content-md5': hash('md5', request.body, 'base64') }
+        const md5 = needsMd5 && request.body && { 'content-md5': hash('md5', request.body, 'base64') }
         const outcome = await this.#attempt({ ...request, headers: { ...headers, ...md5 } }, region, signal)
-        if (!(outcome instanceof Error)) return outcome
-        if (md5 === false && /content-md5/i.test(outcome.message) && attempt < MAX_ATTEMPTS) {
-          this.#needsMd5 = true
+        if (!(outcome instanceof Error)) {
+          this.#needsMd5 ||= needsMd5
+          return outcome
+        }
+        if (
+          outcome.serviceCode === 'InvalidRequest' &&
+          request.method === 'PUT' &&
+          !needsMd5 &&
+          attempt < MAX_ATTEMPTS
+        ) {
+          needsMd5 = true
           continue
         }
         if (outcome.code === 'exists' && mayHaveBeenApplied) {

@@ -29,7 +29,7 @@ export class SnapshotExpiry {
     this.#setting = setting
   }
 
-  /** Removes the snapshots that no retention rule keeps, and deletes the files that only they need, except data files. */
+  /** Removes the snapshots that no retention rule keeps, and the files that only they need, except data files. */
   async runIfDue(loaded: Table, nowMs: number): Promise<void> {
     const { name, properties, 'last-sequence-number': sequenceNumber } = loaded
     const isEnabled = this.#setting ?? properties[EXPIRY_PROPERTY]?.toLowerCase() === 'true'
@@ -67,7 +67,9 @@ export class SnapshotExpiry {
     // A snapshot shares older files only with its parent, so the first one in each line of descent has all that matter.
     const roots = table.snapshots.filter((snapshot) => !ids.has(snapshot['parent-snapshot-id'] ?? -1))
     const [used, candidates] = [await this.#filesOf(roots), await this.#filesOf(expired)]
-    const unused = candidates.difference(used).difference(new Set(table.snapshots.map((one) => one['manifest-list'])))
+    const unused = candidates
+      .difference(used)
+      .difference(new Set(table.snapshots.map((snapshot) => snapshot['manifest-list'])))
     // Manifests are untrusted, and could point to any object.
     const isOwn = (path: string): boolean =>
       path.endsWith('.avro')
@@ -81,8 +83,9 @@ export class SnapshotExpiry {
     const lists = new Set(snapshots.map((snapshot) => snapshot['manifest-list']))
     const manifests = new Map<string, Manifest>()
     await inParallel([...lists], async (list) => {
-      for (const manifest of await readManifestList(this.#storage, list))
+      for (const manifest of await readManifestList(this.#storage, list)) {
         manifests.set(manifest.manifest_path, manifest)
+      }
     })
     const paths = lists.union(manifests)
     await inParallel(

@@ -48,8 +48,9 @@ export function positionsProperty(connector: string, branch: string): string {
 
 export function readPositions(table: Table, property: string): Positions {
   const { success, output } = v.safeParse(storedPositionsSchema, table.properties[property] ?? '{}')
-  if (!success)
+  if (!success) {
     throw new Error(`property ${property} of ${table.name} is damaged. Copy it from an earlier metadata file`)
+  }
   return new Map(Object.entries(output))
 }
 

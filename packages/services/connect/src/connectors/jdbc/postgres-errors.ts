@@ -5,8 +5,8 @@ export const classifyError: (error: unknown) => FailureKind = errorClassifier({
   codeOf: (error) => sqlStateOf(error)?.concat(' ', messageOf(error)) ?? null,
   // Cardinality violation (equal keys in one upsert), data exception and constraint violation.
   record: /^2[123]/,
-  // Unsupported features, logins, unknown objects, privileges, triggers, limits, invalid slots and removed WAL. A standby
-  // uses some of these codes for what it can do after its promotion.
+  // Unsupported features, logins, unknown objects, privileges, triggers, limits, invalid slots and removed WAL.
+  // A standby uses some of these codes for what it can do after its promotion.
   permanent: /^(?:0[9AL]|2[078BF]|3[89DF]|4[24]|54|55000|58P01|P0)(?!.*\b(?:(?:in|during) recovery|recovery is in))/,
 })
 

@@ -77,7 +77,8 @@ export async function connectMqtt(
   const client = connect({
     servers,
     transformWsUrl: (url, { protocol, host, port }) =>
-      servers.find((one) => one.protocol === protocol && one.host === host && one.port === port)?.url ?? url,
+      servers.find((server) => server.protocol === protocol && server.host === host && server.port === port)?.url ??
+      url,
     // With MQTT 3, a broker also acknowledges the messages that it drops.
     protocolVersion: onMessage === null ? 5 : 4,
     properties: { sessionExpiryInterval: config['mqtt.clean.session.enabled'] ? 0 : SESSION_NEVER_EXPIRES },
@@ -100,8 +101,9 @@ export async function connectMqtt(
     if (!client.disconnecting) reportRetry(`the MQTT broker is unavailable: ${reason}`)
     // Some brokers refuse a version by closing the connection. So does a proxy during an outage, so attempts alternate.
     const mayRefuseVersion = lastError === null ? !hasConnected : UNSUPPORTED_VERSION_CODES.includes(lastError.code)
-    if (onMessage === null && mayRefuseVersion)
+    if (onMessage === null && mayRefuseVersion) {
       client.options.protocolVersion = client.options.protocolVersion === 5 ? 4 : 5
+    }
     lastError = null
   })
   client.on('connect', () => {

@@ -11,11 +11,13 @@ import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.t
 const MAX_IN_FLIGHT_QOS_2 = 10
 const MAX_IN_FLIGHT = 500
 
-/** The broker's reason codes, and the client's own checks against the limits that the broker has announced. */
+/** The client has no codes for its own checks against the limits that the broker has announced. */
 const classifyError = errorClassifier({
-  codeOf: (error) => (error as Error).message,
-  record: /Packet too large|Payload format invalid|Maximum Packet Size/i,
-  permanent: /Not authorized|Topic Name invalid|Publish refused/i,
+  codeOf: (error) => String((error as { code?: number }).code ?? (error as Error).message),
+  // Packet too large, and invalid payload format.
+  record: /^(?:149|153)$|Maximum Packet Size/,
+  // Not authorized, and invalid topic name.
+  permanent: /^(?:135|144)$|^Publish refused/,
 })
 
 export const mqttSink: Connector = sinkConnector({

@@ -138,6 +138,11 @@ export function isReplyError(response: unknown): response is ReplyError {
   return response instanceof Error && response.name === 'ReplyError'
 }
 
+/** The first word of an error reply is its code. */
+export function errorCodeOf(response: unknown): string | undefined {
+  return isReplyError(response) ? response.message.split(' ', 1)[0] : undefined
+}
+
 function asArgument(parameter: string | Uint8Array | number): string | Buffer | number {
   return parameter instanceof Uint8Array ? Buffer.from(parameter) : parameter
 }

@@ -1,7 +1,7 @@
 /** Reads a stream through a consumer group. Entry ids are reused if the stream is deleted and created again. */
 import type { Fields } from '../../data/values.ts'
 import { digestOf } from '../../fingerprint.ts'
-import { isReplyError, type RedisConnection } from './connection.ts'
+import { errorCodeOf, type RedisConnection } from './connection.ts'
 
 export interface StreamEntry {
   readonly id: string
@@ -54,7 +54,7 @@ export class StreamReader {
       this.#storedOffset = null
       this.#storedId = null
     } catch (error) {
-      if (!isReplyError(error) || !error.message.startsWith('BUSYGROUP')) throw error
+      if (errorCodeOf(error) !== 'BUSYGROUP') throw error
       if (this.#storedId !== null && !isAtMostOnce) await this.#rewindIfAhead(this.#storedId)
     }
   }
