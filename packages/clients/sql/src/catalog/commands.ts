@@ -24,11 +24,12 @@ import { resolveInputs, warnIfAggregatesHistory } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
 import { copyReader } from '../run/masking.ts'
 import { defaultTopicConfigs } from '../run/retention.ts'
+import { refuseTaggedColumns } from '../run/tagged-columns.ts'
 import { reportLostTransactions, withDefaultJoinMode } from '../run/upstream.ts'
 import { commonType, isNumeric, type SqlType, typeText } from '../types/type.ts'
 import type { Catalog, Command, PersistentQuery } from './catalog.ts'
 import { checkKey, declareSink, declareSource } from './declare.ts'
-import { commandInDialect, DIALECT_VERSION, identifyingTexts, RELEASED_DIALECTS } from './migration.ts'
+import { commandInDialect, DIALECT_VERSION, identifyingTexts, RELEASED_DIALECTS, storedPlanOf } from './migration.ts'
 import { checkProperties, integerProperty } from './properties.ts'
 import { checkUpgrade, upgradedSources } from './query-changes.ts'
 import { hasRawKey, keyColumns, type Source, valueColumns } from './source.ts'
@@ -244,6 +245,8 @@ async function planPersistent(
     onProblem: () => {},
     lifetime: 'persistent',
   } as const
+  const stored = previous && { select: storedPlanOf(previous).select, sources: previous.sources }
+  await refuseTaggedColumns(inputs.reader, select, sources, stored)
   if (previous === undefined) refuseProvisionalRows(select, environment)
   return {
     sources,

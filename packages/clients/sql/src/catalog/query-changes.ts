@@ -24,6 +24,11 @@ export function checkUpgrade(before: PersistentQuery, after: PersistentQuery, on
   const problem = describeChange(traitsOf(old), traitsOf(next)) ?? incompatibleSinkChange(before.sink, after.sink)
   if (problem !== null) throw upgradeError(before, problem)
   checkPrunedColumns(old, next, onProblem)
+  if (after.unmask && !before.unmask && after.sources.length > 1) {
+    onProblem(
+      'a tagged column that the query has not used so far may be null in the rows that the join has already stored, until they change or you rebuild it',
+    )
+  }
 }
 
 /**

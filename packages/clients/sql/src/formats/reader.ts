@@ -14,6 +14,7 @@ import type { Select, Value } from '../language/syntax.ts'
 import { LossError, type LossHandler } from '../losses.ts'
 import { isObject, type JsonObject, objectOf, type Row, type Window } from '../plan/row.ts'
 import type { RawRecord, RecordReader } from '../run/records.ts'
+import { withoutMasked } from '../run/tagged-columns.ts'
 import { coerce, coerceFields, reportingRounding } from '../types/coerce.ts'
 import { findByName, isNested, type SqlType, widestField } from '../types/type.ts'
 import { checkCapturedRow, mayBeMigrated, refuseChangeEvent } from './captured-rows.ts'
@@ -48,6 +49,7 @@ interface Input {
   readonly record: RawRecord
   readonly reader: RecordReader
   readonly onRounded: (message: string) => void
+  readonly usedColumns: ReadContext['usedColumns']
 }
 
 export interface ReadContext {
@@ -55,6 +57,8 @@ export interface ReadContext {
   readonly reader: RecordReader
   readonly check: RowCheck | null
   readonly onLoss: LossHandler
+  /** For a reader that refuses masks: tags outside of these value columns are tolerated. */
+  readonly usedColumns?: readonly string[] | null | undefined
 }
 
 /** By source index. */
@@ -71,13 +75,17 @@ export function readContextsOf(
  * Returns null for a bad record that the query may skip. Otherwise fails with SqlError, which names the record. Returns
  * a promise only if it has to wait for the registry.
  */
-export function readRow(record: RawRecord, { source, reader, check, onLoss }: ReadContext): Awaitable<Row | null> {
+export function readRow(
+  record: RawRecord,
+  { source, reader, check, onLoss, usedColumns }: ReadContext,
+): Awaitable<Row | null> {
   let rounding: string | undefined
   const input: Input = {
     source,
     columns: columnsOf(source),
     record,
     reader,
+    usedColumns,
     onRounded: (message) => void (rounding ??= message),
   }
   const locate = (problem: string): string =>
@@ -146,13 +154,27 @@ function readValue(input: Input, bytes: Buffer): Awaitable<Value> {
   const { headers } = record
   if (source.value.format === 'AUTO') return reader.value(source.topic, bytes, headers)
   const { value: columns, header: headerColumns } = input.columns
-  return after(readColumns(input, 'value', columns, bytes), (values): Awaitable<Value> => {
+  return after(readValueColumns(input, columns, bytes), (values): Awaitable<Value> => {
     if (values === null || headerColumns.length === 0) return values
     return reader.maskedHeaders(record).then((visibleHeaders) => ({
       ...values,
       ...Object.fromEntries(headerColumns.map((column) => [column.name, headerValue(column, visibleHeaders)])),
     }))
   })
+}
+
+function readValueColumns(input: Input, columns: readonly Column[], bytes: Buffer): Awaitable<JsonObject | null> {
+  const { usedColumns } = input
+  if (usedColumns == null) return readColumns(input, 'value', columns, bytes)
+  let isMasked = false
+  return after(
+    readColumns(input, 'value', columns, bytes, () => (isMasked = true)),
+    // Reading it again without that tolerance fails with the reader's explanation.
+    (values) =>
+      isMasked && values !== null
+        ? (withoutMasked(values, usedColumns) ?? readColumns(input, 'value', columns, bytes))
+        : values,
+  )
 }
 
 function readKey(input: Input): Awaitable<Value[]> {
@@ -185,11 +207,13 @@ function readWindow(bytes: Buffer, { window }: Source): Window {
 }
 
 function readColumns(
-  { source, record, reader, onRounded }: Input,
+  input: Input,
   part: 'key' | 'value',
   columns: readonly Column[],
   bytes: Buffer,
+  onMasked?: () => void,
 ): Awaitable<JsonObject | null> {
+  const { source, record, reader, onRounded } = input
   const { headers } = record
   const { format, isUnwrapped, isEnvelope, delimiter = ',' } = source[part]
   const unwrap = reportingRounding(onRounded, unwrapperFor(source[part]))
@@ -212,9 +236,11 @@ function readColumns(
       return all(values)
     })
   }
-  return after(reader.value(source.topic, bytes, headers, part, format), (decoded) => {
+  return after(reader.value(source.topic, bytes, headers, part, format, onMasked), (decoded) => {
     const payload = withoutEmbeddedSchema(decoded, source.isCaptured === true ? null : columns)
     const value = isEnvelope === true ? rowOfEnvelope(payload) : payload
+    // A value that is masked as a whole may even be a deletion.
+    if (value === MASKED && onMasked !== undefined) return readColumns(input, part, columns, bytes)
     if (value === null || value === MASKED) return value && maskedRow()
     if (format === 'JSON' && Buffer.isBuffer(value) && isUnwrapped === true && columns[0]!.type.kind === 'STRING') {
       throw new BadRecord(`the ${part} is not UTF-8 text`)

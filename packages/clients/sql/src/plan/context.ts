@@ -9,6 +9,7 @@ import { coerce, losesDigits } from '../types/coerce.ts'
 import { isTime, type SqlType, typeText } from '../types/type.ts'
 import type { Resolver } from './evaluate.ts'
 import type { CompiledExpression } from './fields.ts'
+import type { IgnoredUpdates } from './ignored-updates.ts'
 import type { Row, Rows } from './row.ts'
 import type { SourceSerdes } from './row-serdes.ts'
 import type { Scope } from './scope.ts'
@@ -31,6 +32,8 @@ export interface Context {
   /** The serdes for the rows of the source at index `sourceIndex`. */
   readonly serdesOf: (sourceIndex: number) => SourceSerdes
   readonly layout: StateLayout
+  /** Set only for a persistent query, because a transient one shows every update. */
+  readonly ignoredUpdates: IgnoredUpdates | undefined
   readonly builder: StreamsBuilder
   readonly scope: Scope
   readonly resolver: Resolver<Rows>

@@ -86,11 +86,12 @@ function updateOf(row: Row): Update {
 /** A tombstone has no columns, so it deletes a row only if the join is on the key. */
 export function newestRows(
   { sourceIndex, name, keyOf, usesCaptureTime = false, partitioner }: TableInput,
-  { read, serdesOf, tracksMovedKeys, onProblem }: Context,
+  { read, serdesOf, tracksMovedKeys, onProblem, ignoredUpdates }: Context,
   isVersioned = false,
 ): KTable<string, Row> {
   const rows = read(sourceIndex)
-  const options = { name: `${name}-table`, store: `${name}-table`, value: serdesOf(sourceIndex).row }
+  const isUnchanged = ignoredUpdates?.isPruned === true ? ignoredUpdates.ofRow(sourceIndex) : undefined
+  const options = { name: `${name}-table`, store: `${name}-table`, value: serdesOf(sourceIndex).row, isUnchanged }
   const orTombstone = (row: Row): Row => (row.value === null ? null : row) as Row
   if (!tracksMovedKeys) {
     return rows

@@ -153,6 +153,8 @@ function joinTables(
   const method = JOIN_METHODS[join.type]
   const { joiner, swappedJoiner } = joinersFor(sourceIndex)
   const options = { name, value: context.serdesOf(sourceIndex).rows }
+  const isLast = sourceIndex === context.scope.sources.length - 1
+  const ignored = isLast || context.ignoredUpdates?.isPruned === true ? context.ignoredUpdates : undefined
   const rightKeys = keysOf(sourceIndex, context.scope)
   const equalities = compileJoinCondition(join, sourceIndex, leftKeys, context)
   const onRightKey = alignWithKey(equalities, 'right', rightKeys)
@@ -171,7 +173,10 @@ function joinTables(
     if (!isInnerOrLeft(join)) refuseJoin(join, 'a foreign-key join must be an INNER or LEFT join')
     const foreignKey = joinKeyOf(onRightKey, 'left')
     const right = rightTable(joinKeyOf(onRightKey, 'right'))
-    const table = left[method as 'leftJoin'](right, (_key, rows) => foreignKey(rows), joiner, options)
+    const table = left[method as 'leftJoin'](right, (_key, rows) => foreignKey(rows), joiner, {
+      ...options,
+      isUnchanged: ignored?.ofRow(sourceIndex),
+    })
     return { relation: { table }, keys: leftKeys }
   }
   if (onLeftKey === null || rightKeys.length === 0 || context.scope.sources.some(hasRawKey)) {
@@ -188,7 +193,10 @@ function joinTables(
   }
   const foreignKey = joinKeyOf(onLeftKey, 'right')
   const right = rightTable((rows) => keyOf(rows[sourceIndex]!.key))
-  const table = right[method as 'leftJoin'](left, (_key, row) => foreignKey(joiner(null, row)), swappedJoiner, options)
+  const table = right[method as 'leftJoin'](left, (_key, row) => foreignKey(joiner(null, row)), swappedJoiner, {
+    ...options,
+    isUnchanged: ignored?.ofRows,
+  })
   return { relation: { table }, keys: rightKeys }
 }
 

@@ -30,6 +30,7 @@ import { compileExpression, type Resolver } from './evaluate.ts'
 import { explainPlan } from './explain.ts'
 import { planExplode } from './explode.ts'
 import { type PlanOutput, planAggregation } from './grouped-query.ts'
+import { ignoredUpdatesOf } from './ignored-updates.ts'
 import { keysOf, type Relation } from './join.ts'
 import { resolverWithKeys } from './join-condition.ts'
 import { type LogicalPlan, logicalPlanOf, type OutputClauses, scansOf } from './logical.ts'
@@ -102,7 +103,7 @@ export function planQuery(parsed: Select, options: PlanOptions): QueryPlan {
   }
 }
 
-function contextFor(logical: LogicalPlan, scope: Scope, options: PlanOptions): Context {
+function contextFor(select: Select, logical: LogicalPlan, scope: Scope, options: PlanOptions): Context {
   const { sources, read, onProblem, onSteps, lifetime, firstVersionTime, layout = CURRENT_LAYOUT } = options
   const builder = new StreamsBuilder({ value: typedJson })
   if (lifetime !== 'persistent') builder.assumeSingleTask()
@@ -119,6 +120,7 @@ function contextFor(logical: LogicalPlan, scope: Scope, options: PlanOptions): C
     isPersistent: lifetime === 'persistent',
     tracksMovedKeys: lifetime === 'persistent' && layout.tracksMovedKeys,
     layout,
+    ignoredUpdates: lifetime === 'persistent' ? ignoredUpdatesOf(select, logical, scope) : undefined,
     serdesOf: (sourceIndex) => (serdes ??= layout.sourceSerdes(scansOf(logical), scope.sources))[sourceIndex]!,
     builder,
     scope,
@@ -150,7 +152,7 @@ function plan(parsed: Select, options: PlanOptions): QueryPlan {
   const kind = isGrouped ? 'table' : first.kind
   checkClauses(select, kind, lifetime)
   const window = isGrouped ? select.window && { type: select.window.type, sizeMs: select.window.sizeMs } : first.window
-  const context = contextFor(logical, scope, options)
+  const context = contextFor(select, logical, scope, options)
   const { output, keys } = planRoot(logical, context, mentionsColumn(select, ['_VALUE']))
   return {
     ...output,

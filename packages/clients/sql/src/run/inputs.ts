@@ -51,12 +51,12 @@ export async function resolveInputs(
   }
   for (const [index, source] of known.entries()) {
     const bounds = await fetchBounds(environment.kafka, source.topic)
-    // For a declared source, this only checks early for classified fields.
     const sample = new ColumnSample()
     if (hasRawKey(source)) {
       await extendSample(sample, environment, bounds, inputs.reader, { depth: SAMPLE_SIZE, maxBytes: Infinity })
     } else {
-      await inputs.reader.isMasked(source.topic, null, {}, 'value')
+      // This only fails early if the tags cannot be determined.
+      await inputs.reader.taggedFields(source.topic)
     }
     if (source.columns.length === 0) inputs.samples.set(index, sample)
     const kind = names[index]!.isTable ? 'table' : source.kind

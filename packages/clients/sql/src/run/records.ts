@@ -69,6 +69,8 @@ interface PayloadContext {
   readonly headers: RecordHeaders
   /** The declared format, if there is one. */
   readonly format?: Format | undefined
+  /** If set, a reader that refuses masks applies one instead, and calls this. */
+  readonly onMasked?: (() => void) | undefined
 }
 
 /** Reads keys and values: JSON, strings, bytes, and the formats of a schema registry. */
@@ -99,9 +101,10 @@ export class RecordReader {
     headers: RecordHeaders,
     part: KeyOrValue = 'value',
     format?: Format,
+    onMasked?: () => void,
   ): Awaitable<Value> {
     const payload = detectSchema(bytes, headers[headerName(part)])
-    const source = { topic, part, headers, format }
+    const source = { topic, part, headers, format, onMasked }
     return after(payload === null ? undefined : this.#decode(source, payload, false), (value) => {
       if (value !== undefined) return value
       return after(this.#maskOf(source, null), (mask) => (mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)))
@@ -115,6 +118,11 @@ export class RecordReader {
     return after(payload === null ? undefined : this.#decode(source, payload, true), (value) =>
       after(this.#maskOf(source, value === undefined ? null : payload), (mask) => mask !== null),
     )
+  }
+
+  /** The full names of the tagged fields of a topic's values. null if there are no tags. Rejects if they are unknown. */
+  async taggedFields(topic: string): Promise<readonly string[] | null> {
+    return (await this.#maskOf({ topic, part: 'value', headers: {}, onMasked: () => {} }, null))?.fields ?? null
   }
 
   /** Rejects if the key is masked, because declaring a window would otherwise expose its last bytes. */
@@ -189,8 +197,9 @@ export class RecordReader {
     if (masks === null) return null
     return after(masks.of({ topics: topicsOf(source), part, schema: payload?.frame.schema ?? null }), (mask) => {
       if (!mask.isNeeded) return null
-      const refusal = this.#refusalOf(topic, mask)
+      const refusal = source.onMasked !== undefined && mask.problem === null ? null : this.#refusalOf(topic, mask)
       if (refusal === null) {
+        source.onMasked?.()
         onMask?.(topic, mask)
         return mask
       }
@@ -210,7 +219,7 @@ export class RecordReader {
   #refusalOf(topic: string, { isNeeded, problem }: Mask): string | null {
     if (problem !== null) return `cannot determine the tags of ${topic}, because ${problem}`
     if (!isNeeded || this.#options.refusesMasks !== true) return null
-    return `${topic} may have tagged fields, and the new topic would contain them without their tags. To allow that, add --unmask`
+    return `${topic} may have tagged fields that the query uses, and the new topic would contain them without their tags. To allow that, add --unmask`
   }
 
   /** The schema that a record names, if it is a version of the topic's subject. */

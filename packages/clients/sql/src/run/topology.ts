@@ -29,6 +29,7 @@ import { firstVersionTimes, hasEventTime, usesEventTime } from './event-time.ts'
 import { copyReader } from './masking.ts'
 import { RecordSteps } from './record-steps.ts'
 import { createRetentionCheck } from './retention.ts'
+import { valueColumnsOf } from './tagged-columns.ts'
 import { TimeSlice } from './time-slice.ts'
 
 export interface QueryTopology extends Pick<QueryPlan, 'stored' | 'explain'> {
@@ -56,7 +57,10 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   const reader = await copyReader(select, [], { ...environment, unmask, usesCiphertext }, false)
   const { onProblem, cpu } = environment
   const onLoss = lossHandler(query, onProblem)
-  const readContexts = await withQuota(cpu, () => readContextsOf(select, sources, reader, onLoss))
+  const readContexts = await withQuota(cpu, () => {
+    const used = valueColumnsOf(select, sources)
+    return readContextsOf(select, sources, reader, onLoss).map((context, at) => ({ ...context, usedColumns: used[at] }))
+  })
   const steps = new RecordSteps(cpu)
   const timeSlice = new TimeSlice(environment.kafka.engine.world.clock, cpu)
   const topics = new Map<string, KStream<string, Buffer | null>>()

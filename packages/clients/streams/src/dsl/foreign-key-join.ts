@@ -30,7 +30,7 @@ export function joinForeignKey<K, V, F, O, R>(
   foreignKeyOf: (key: K, value: V) => Awaitable<F | null | undefined>,
   joiner: (value: V, foreignValue: O | null, key: K) => Awaitable<R>,
   isLeft: boolean,
-  options: StoreOptions<R>,
+  { isUnchanged, ...options }: StoreOptions<R>,
 ): TableArguments<K, R> {
   const named = (suffix: string, prefix: string): string => graph.name(prefix, options.name && options.name + suffix)
   const subscriptions = subscriptionSerde(left.serdes.key)
@@ -59,7 +59,7 @@ export function joinForeignKey<K, V, F, O, R>(
   )
   const notifySubscribers = named('-foreign-join-subscription', `${PREFIX}SUBSCRIPTION-PROCESSOR-`)
   const changing = graph.add(
-    processorNode(notifySubscribers, steps.notifySubscribers(storeName), [right.node], [store]),
+    processorNode(notifySubscribers, steps.notifySubscribers(storeName, isUnchanged), [right.node], [store]),
   )
 
   const responseSource = throughTopic(graph, {

@@ -8,7 +8,7 @@ import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.t
 import type { SubscriptionStore } from '../state/subscription-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { INSTRUCTIONS, type Subscription, type SubscriptionResponse } from './subscription.ts'
-import { bothOf, type Change, OUT_OF_ORDER_REASON } from './table-steps.ts'
+import { bothOf, type Change, type IsUnchanged, isRepeated, OUT_OF_ORDER_REASON } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** Hashes a row, to find out later whether it has changed. */
@@ -121,13 +121,14 @@ export function respondToSubscription<F, K, O>(view: TableView<F, O>): Processor
 }
 
 /** Notifies all subscribed rows of a change in the foreign table. */
-export function notifySubscribers<F, K, O>(storeName: string): ProcessorSupplier {
+export function notifySubscribers<F, K, O>(storeName: string, isUnchanged?: IsUnchanged): ProcessorSupplier {
   return (context) => {
     const store = context.store<SubscriptionStore<F, K>>(storeName)
     return (record) => {
       const { key, value } = record as StreamRecord<F, Change<O>>
-      if (value.isOlder === true) context.drop(record, OUT_OF_ORDER_REASON)
-      for (const { hash, primaryKey, partition } of value.isOlder === true ? [] : store.fetch(key)) {
+      if (value.isOlder === true) return context.drop(record, OUT_OF_ORDER_REASON)
+      if (isRepeated(value.newValue, value.oldValue, isUnchanged)) return
+      for (const { hash, primaryKey, partition } of store.fetch(key)) {
         context.forward({ ...record, key: primaryKey, value: { hash, foreignValue: value.newValue, partition } })
       }
     }

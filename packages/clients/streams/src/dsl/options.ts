@@ -62,6 +62,11 @@ export interface StoreOptions<V> extends ValueOptions<V> {
   readonly caching?: boolean
   /** @internal For aggregations of a table. Deletes a group whose result is empty after a change. */
   readonly isEmpty?: (result: never) => boolean
+  /**
+   * @internal True if no later step can tell the two values apart. A stored table then ignores the update, and a
+   * foreign-key join, which compares the values of the other table, does not notify the rows that refer to it.
+   */
+  readonly isUnchanged?: ((value: never, previous: never) => boolean) | undefined
   /** @internal Only for aggregations. */
   readonly auxiliary?: Auxiliary | undefined
   /** @internal See `StoreContents`. */

@@ -3,7 +3,7 @@ import { tableStore } from '../state/table-store.ts'
 import type { IndexOptions } from '../state/versioned-index.ts'
 import type { Topology } from '../topology/topology.ts'
 import type { Graph, GraphNode } from './graph.ts'
-import { type TableStep, tableSource } from './table-steps.ts'
+import { type IsUnchanged, type TableStep, tableSource } from './table-steps.ts'
 import { storeView, type TableView } from './table-view.ts'
 
 interface SourceTableOptions<K, V> {
@@ -19,6 +19,7 @@ interface SourceTableOptions<K, V> {
   readonly winsTie?: (value: V, stored: V) => boolean
   readonly index?: IndexOptions<V>
   readonly caching?: boolean | undefined
+  readonly isUnchanged?: IsUnchanged | undefined
   /** Writes the source of the records, if it is a part of this operation. Returns its name. */
   readonly writeSource?: (topology: Topology) => string
 }
@@ -37,7 +38,7 @@ export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V
     parents: parent === null ? [] : [parent],
     write: (topology, parents) => {
       const after = writeSource === undefined ? parents : [writeSource(topology)]
-      topology.addStep({ name, supplier: tableSource(state), parents: after }).tableSteps.add(name)
+      topology.addStep({ name, supplier: tableSource(state, options.isUnchanged), parents: after }).tableSteps.add(name)
       if (state.store !== null) topology.addStateStore(builder, name)
     },
   })

@@ -40,14 +40,26 @@ export function createForwarder<V>(context: ProcessorContext, store: CachingStor
   return () => {}
 }
 
+/** See `StoreOptions`. */
+export type IsUnchanged = (value: never, previous: never) => boolean
+
+/** False for an insertion or a deletion. */
+export function isRepeated(value: unknown, previous: unknown, isUnchanged: IsUnchanged | undefined): boolean {
+  return value != null && previous != null && isUnchanged?.(value as never, previous as never) === true
+}
+
 /** Keeps the latest value of each key, if a store is needed. */
-export function tableSource<K, V>(state: { store: string | null; oldValues: boolean }): ProcessorSupplier {
+export function tableSource<K, V>(
+  state: { store: string | null; oldValues: boolean },
+  isUnchanged?: IsUnchanged,
+): ProcessorSupplier {
   return (context) => {
     const store = state.store === null ? null : context.store<KeyValueStore<K, V>>(state.store)
     const forward = createForwarder(context, store, state.oldValues)
     return (record) => {
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined) return context.drop(record, 'its key is null')
+      if (isUnchanged !== undefined && isRepeated(value, store?.get(key)?.value, isUnchanged)) return
       const oldValue = state.oldValues && !store?.cache ? (store?.get(key)?.value ?? null) : null
       const result = store?.update(key, value, timestamp, record)
       if (result === 'refused') return context.drop(record, 'it is older than the history of its table')
