@@ -102,7 +102,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'protocol', 'client', 'schema'),
     tests: below('testing'),
-    entryPoints: ['/copy-check', '/erasure', '/manifest', '/scan-sample'],
+    entryPoints: ['/copy-check', '/erasure', '/manifest', '/scan-sample', '/stale-rows'],
   },
   'service-kit': {
     level: 4,
@@ -254,7 +254,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   project: {
     level: 7,
     pure: false,
-    imports: below('base', 'client', 'io-node', 'metadata', 'registry', 'schema', 'platform'),
+    imports: below('base', 'client', 'io-node', 'metadata', 'registry', 'schema', 'platform', 'sql'),
     entryPoints: ['/acls'],
     tests: below('cli', 'testing'),
   },

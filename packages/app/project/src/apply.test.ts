@@ -146,7 +146,7 @@ export const orders = topic('orders', { value: json(z.object({ id: z.string().de
   await using kafka = new Kafka({ brokers: cluster.brokers })
   const project = await readProject(projectWith('total: z.number()'), {})
   const planForDev = () =>
-    planProject(project, { kafka, registryUrl: cluster.registryUrl, connectUrl: '' }, { isLocal: true })
+    planProject(project, { kafka, registryUrl: cluster.registryUrl, connectUrl: '', sql: '' }, { isLocal: true })
   await expect(planForDev()).rejects.toThrow('run: ottla schema delete orders-value')
   await output('schema', 'delete', 'orders-value', '--yes')
   expect((await planForDev()).changes).toMatchObject([{ action: 'create', name: 'orders-value' }])

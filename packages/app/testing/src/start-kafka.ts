@@ -177,27 +177,13 @@ class Run {
   }
 
   async start(options: StartKafkaOptions): Promise<void> {
-    const {
-      topics = [],
-      registry = false,
-      gateway = false,
-      mqtt = false,
-      connect = false,
-      sql = false,
-      project: path,
-    } = options
+    const { topics = [], project: path } = options
     const projects = path === undefined ? null : await import('@ottla/project')
     const project = await projects?.readProject(path!, process.env)
     await this.cluster.start()
     await this.createTopics(topics)
-    const enabled = {
-      gateway,
-      mqtt,
-      sql,
-      registry: registry || sql || project?.needsRegistry === true,
-      connect: connect || (project?.connectors.length ?? 0) > 0,
-    }
-    if (enabled.registry || enabled.connect || gateway !== false || mqtt !== false) {
+    const enabled = servicesFor(options, project)
+    if (enabled.registry || enabled.connect || enabled.gateway !== false || enabled.mqtt !== false) {
       await (await this.loadServices()).start(enabled)
     }
     if (project !== undefined) await this.#apply(project)
@@ -207,7 +193,12 @@ class Run {
     const projects = await import('@ottla/project')
     const services = await this.loadServices()
     await using kafka = services.client()
-    const target = { kafka, registryUrl: services.registry?.url ?? '', connectUrl: services.connect?.url ?? '' }
+    const target = {
+      kafka,
+      registryUrl: services.registry?.url ?? '',
+      connectUrl: services.connect?.url ?? '',
+      sql: services.sql?.url ?? '',
+    }
     await projects.applyPlan(await projects.planProject(project, target, { isLocal: true }))
     await this.cluster.caughtUp()
   }
@@ -296,4 +287,16 @@ function runningKafka(run: Run): RunningKafka {
     connectUrl: { get: () => urlOf('connect'), enumerable: run.services?.connect != null },
     sqlUrl: { get: () => urlOf('sql'), enumerable: run.services?.sql != null },
   }) as RunningKafka
+}
+
+function servicesFor(options: StartKafkaOptions, project: Project | undefined) {
+  const { registry = false, gateway = false, mqtt = false, connect = false } = options
+  const sql = options.sql === true || (project?.statements.length ?? 0) > 0
+  return {
+    gateway,
+    mqtt,
+    sql,
+    registry: registry || sql || project?.needsRegistry === true,
+    connect: connect || (project?.connectors.length ?? 0) > 0,
+  }
 }

@@ -14,6 +14,7 @@ import { PROJECT_FILE } from '../project/project-file.ts'
 interface ApplyOptions extends ClusterOptions, OutputOptions, RegistryOption, ConfirmOptions {
   readonly file: string
   readonly connect?: string
+  readonly server?: string
   readonly prune?: boolean
   readonly resendSecrets?: boolean
 }
@@ -23,6 +24,7 @@ export function apply(command: Command): void {
     .description('compares a cluster with the project file and applies the differences')
     .option('-f, --file <path>', 'the project file', PROJECT_FILE)
     .option('-u, --connect <url>', 'Kafka Connect REST URL (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)')
+    .option('--server <url>', 'SQL server URL (default: the profile, $OTTLA_SQL, then http://127.0.0.1:8088)')
     .option('--dry-run', 'show and validate the plan without applying it')
     .option('--prune', 'also delete resources that the file does not declare')
     .option('--resend-secrets', 'update connectors whose secrets cannot be compared')
@@ -43,8 +45,14 @@ async function run(options: ApplyOptions): Promise<void> {
       registryUrl: await resolveRegistryUrl(options),
       registry: await resolveRegistryConnection(options, kafka),
       connectUrl: await workerUrl({ ...options, url: options.connect ?? 'default' }),
+      sql: async () => await (await import('../sql/server-session.ts')).requireSqlServer(kafka, options),
     }
-    const plan = await planProject(project, target, { prune, principal, resendSecrets })
+    const plan = await planProject(project, target, {
+      prune,
+      principal,
+      resendSecrets,
+      onWarning: (message) => printNote(`warning: ${message}`),
+    })
     printPlan(plan, options)
     const { changes } = plan
     if (changes.length === 0) return printNote(`No changes. The cluster matches ${file}.`)

@@ -69,7 +69,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
     const started = Promise.all(brokers.map((broker) => broker.start())).then(() => true)
     if (await Promise.race([started, stop.requested.then(() => false)])) {
       if (options.connector.length > 0) await connect.open()
-      const applied = await applyProject?.(addresses(), { registry, connect })
+      const applied = await applyProject?.(addresses(), { registry, connect, sql })
       if (applied !== undefined) process[options.json === true ? 'stderr' : 'stdout'].write(applied)
       const leader = await createTopicsAndFindLeader(brokers, topics)
       const ready = {

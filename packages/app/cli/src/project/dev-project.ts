@@ -7,7 +7,7 @@ import { PROJECT_FILE } from './project-file.ts'
 /** Applies the project to the running cluster. Resolves to lines for the user. */
 export type ApplyProject = (
   brokers: readonly string[],
-  services: Pick<DevServices, 'registry' | 'connect'>,
+  services: Pick<DevServices, 'registry' | 'connect' | 'sql'>,
 ) => Promise<string>
 
 /** Reads the file before anything starts. null if there is none. Rejects with ProjectError. */
@@ -16,14 +16,15 @@ export async function devProject({ project: given }: DevOptions): Promise<ApplyP
   const path = given ?? PROJECT_FILE
   const { applyPlan, planProject, ProjectError, readProject } = await import('@ottla/project')
   const project = await readProject(path, process.env)
-  return async (brokers, { registry, connect }) => {
+  return async (brokers, { registry, connect, sql }) => {
     const [{ Kafka }, { pluralize }] = await Promise.all([import('@ottla/client'), import('../output/print.ts')])
     await using kafka = new Kafka({ brokers, clientId: 'ottla-cli', logger: 'error' })
     try {
-      const target = { kafka, registryUrl: registry.url, connectUrl: connect.url }
-      const plan = await planProject(project, target, { isLocal: true })
+      const target = { kafka, registryUrl: registry.url, connectUrl: connect.url, sql: sql.url }
+      const warnings: string[] = []
+      const plan = await planProject(project, target, { isLocal: true, onWarning: (message) => warnings.push(message) })
       await applyPlan(plan)
-      const lines = [`applied ${path}: ${pluralize(plan.changes.length, 'change')}`, ...plan.notes]
+      const lines = [`applied ${path}: ${pluralize(plan.changes.length, 'change')}`, ...plan.notes, ...warnings]
       return lines.map((line) => `  ${line}\n`).join('')
     } catch (error) {
       if (!(error instanceof ProjectError)) throw error

@@ -40,14 +40,8 @@ export async function findSqlServer(
   if (options.server === false) return null
   const { isMissing, mayRead } = await fetchTopicRights(kafka, SQL_COMMANDS_TOPIC).catch(() => FALLBACK_TOPIC_RIGHTS)
   if (isMissing && !hasChanges && options.server === undefined) return null
-  const explicitUrl =
-    options.server ?? (await loadProperties(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
-  const url = explicitUrl ?? defaultSqlUrl()
-  const { clusterId } = await kafka.admin().cluster.describe()
-  const problem = await probeServer(url, clusterId)
-  if (problem === null) {
-    return new SqlClient({ url, clusterId, authorization: explicitUrl && (await authorizationHeader(url, options)) })
-  }
+  const { client, problem, explicitUrl } = await locateServer(kafka, { ...options, server: options.server })
+  if (problem === null) return await client()
   if (explicitUrl !== undefined && (hasChanges || options.server !== undefined)) {
     throw new CliError(`${problem}. To run the statements in this process, add --no-server`)
   }
@@ -55,6 +49,26 @@ export async function findSqlServer(
     onNote(`${problem}, so the streams and tables of this cluster are unknown. Specify its server with --server`)
   }
   return null
+}
+
+/** Rejects with CliError if the cluster's SQL server is unusable. */
+export async function requireSqlServer(
+  kafka: Kafka,
+  options: ClusterOptions & { readonly server?: string },
+): Promise<SqlClient> {
+  const { client, problem } = await locateServer(kafka, options)
+  if (problem === null) return await client()
+  throw new CliError(`${problem}. Start one with \`ottla sql-server\`, or specify it with --server`)
+}
+
+async function locateServer(kafka: Kafka, options: ClusterOptions & { readonly server?: string | undefined }) {
+  const explicitUrl =
+    options.server ?? (await loadProperties(options)).get(CONSOLE_URLS.sql) ?? process.env['OTTLA_SQL']
+  const url = explicitUrl ?? defaultSqlUrl()
+  const { clusterId } = await kafka.admin().cluster.describe()
+  const client = async (): Promise<SqlClient> =>
+    new SqlClient({ url, clusterId, authorization: explicitUrl && (await authorizationHeader(url, options)) })
+  return { client, problem: await probeServer(url, clusterId), explicitUrl }
 }
 
 /** The fallback for brokers that cannot report authorized operations. */

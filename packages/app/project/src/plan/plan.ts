@@ -13,19 +13,34 @@ import type { Change, Draft, Plan, PlanOptions, Target } from './types.ts'
  */
 export async function planProject(project: Project, target: Target, options: PlanOptions = {}): Promise<Plan> {
   const draft: Draft = { ...target, ...options, changes: [], notes: [], problems: [] }
-  const keptTopics = await planTopics(project, draft)
+  const hasSql = project.statements.length > 0 || (options.prune === true && project.sections.has('sql'))
+  const sqlDraft: Draft = { ...draft, changes: [] }
+  const ended = hasSql ? await (await import('./statements.ts')).planStatements(project, sqlDraft) : []
+  const keptTopics = await planTopics(project, draft, ended)
   await planSchemas(project, draft, keptTopics)
   await planAcls(project, draft)
   await planCatalog(project.topics, draft)
   await planConnectors(project, draft)
-  const { changes, notes, problems } = draft
+  const { notes, problems } = draft
+  const changes = [...draft.changes, ...sqlDraft.changes]
   if (problems.length > 0) throw new ProjectError(problems)
   // Deletions come last, connectors before topics, so a failed apply leaves extra resources, not missing ones.
   const isDeletion = ({ action }: Change): boolean => action === 'delete'
+  const { first = [], last = [] } = Object.groupBy(
+    changes.filter((change) => !isDeletion(change)),
+    (change) => (readsResults(change, project) ? 'last' : 'first'),
+  )
   return {
-    changes: [...changes.filter((change) => !isDeletion(change)), ...changes.filter(isDeletion).reverse()],
+    changes: [...first, ...last, ...changes.filter(isDeletion).reverse()],
     notes,
   }
+}
+
+/** A sink must follow the query that it reads, or its consumer could create the topic with other settings. */
+function readsResults({ kind, name }: Change, { connectors, statements }: Project): boolean {
+  const topics = connectors.find((connector) => kind === 'connector' && connector.name === name)?.configs.get('topics')
+  const names = topics?.value.split(',').map((topic) => topic.trim()) ?? []
+  return statements.some(({ topic, create }) => create.select !== null && names.includes(topic))
 }
 
 /** Stops at the first change that fails, and rejects with ProjectError. A new plan has the remaining changes. */

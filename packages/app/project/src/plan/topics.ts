@@ -19,8 +19,12 @@ const MIN_ISR_CONFIG = 'min.insync.replicas'
 /** Apache Kafka propagates metadata asynchronously after the response. */
 const METADATA_WAIT = { attempts: 100, pauseMs: 50 }
 
-/** Returns the names of the topics that exist after the plan. */
-export async function planTopics({ topics, sections }: Project, draft: Draft): Promise<ReadonlySet<string>> {
+/** Returns the names of the topics that exist after the plan. `ended` are the applications that it removes. */
+export async function planTopics(
+  { topics, statements, sections }: Project,
+  draft: Draft,
+  ended: readonly string[],
+): Promise<ReadonlySet<string>> {
   const admin = draft.kafka.admin()
   const existing = new Map((await admin.topics.list({ internal: true })).map((topic) => [topic.name, topic]))
   const { brokers } = await admin.cluster.describe()
@@ -44,7 +48,7 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
       draft.problems.push(problemOf(topic, refusal))
     }
   }
-  const kept = new Set(topics.map(({ name }) => name))
+  const kept = new Set([...topics.map(({ name }) => name), ...statements.map(({ topic }) => topic)])
   const isPruned = draft.prune === true && sections.has('topics')
   const audit = isPruned ? await auditTopic(draft, brokers[0]!.id) : null
   for (const { name, isInternal } of existing.values()) {
@@ -52,15 +56,18 @@ export async function planTopics({ topics, sections }: Project, draft: Draft): P
   }
   await planDeletions(
     [...existing.keys()].filter((name) => !kept.has(name)),
+    ended,
     draft,
   )
   return kept
 }
 
-async function planDeletions(names: readonly string[], draft: Draft): Promise<void> {
+async function planDeletions(names: readonly string[], ended: readonly string[], draft: Draft): Promise<void> {
   if (names.length === 0) return
   const { kafka } = draft
-  const applications = await findApplications(kafka)
+  const { declared, undeclared } = await findApplications(kafka)
+  const remains = ({ id }: { readonly id: string }): boolean => !ended.includes(id)
+  const applications = { declared: declared.filter(remains), undeclared: undeclared.filter(remains) }
   for (const name of names) {
     const impact = await impactOfDeletingTopic(kafka, applications, name)
     addImpact(draft, impact, `cannot delete topic ${name}`, `Declare it, or run \`ottla topic delete ${name}\``)

@@ -1,5 +1,6 @@
 import type { RegistryConnection } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
+import type { SqlClient } from '@ottla/sql/client'
 
 export interface Target {
   readonly kafka: Kafka
@@ -8,6 +9,8 @@ export interface Target {
   /** The connection with the user's own credentials. Default: one to `registryUrl`. */
   readonly registry?: RegistryConnection
   readonly connectUrl: string
+  /** The URL of the SQL server, or a function that connects to it with the user's own credentials. */
+  readonly sql: string | (() => Promise<SqlClient>)
 }
 
 export interface PlanOptions {
@@ -19,11 +22,13 @@ export interface PlanOptions {
   readonly isLocal?: boolean
   /** Updates each connector that has secrets which cannot be compared. */
   readonly resendSecrets?: boolean
+  /** Receives the warnings of statements, while the plan is applied. */
+  readonly onWarning?: (message: string) => void
 }
 
 export interface Change {
   readonly action: 'create' | 'update' | 'delete'
-  readonly kind: 'topic' | 'config' | 'catalog' | 'schema' | 'acl' | 'connector'
+  readonly kind: 'topic' | 'config' | 'catalog' | 'schema' | 'acl' | 'connector' | 'stream' | 'table'
   readonly name: string
   /** Never contains secrets. */
   readonly details: readonly string[]

@@ -9,6 +9,7 @@ import { messageOf, ProjectError } from '../error.ts'
 import { type DeclaredAcl, parseAcls } from './acls.ts'
 import { Entry, type Environment } from './entry.ts'
 import { type DeclaredSchema, loadSchemas } from './schemas.ts'
+import type { DeclaredStatement } from './statements.ts'
 import { loadTypedTopics } from './typed-topics.ts'
 
 export interface Setting {
@@ -32,7 +33,7 @@ export interface DeclaredConnector {
   readonly configs: ReadonlyMap<string, Setting & { readonly secrets: readonly string[] }>
 }
 
-type Section = 'topics' | 'schemas' | 'acls' | 'connectors'
+type Section = 'topics' | 'schemas' | 'acls' | 'connectors' | 'sql'
 
 export interface Project {
   readonly topics: readonly DeclaredTopic[]
@@ -40,6 +41,8 @@ export interface Project {
   readonly schemas: readonly DeclaredSchema[]
   readonly acls: readonly DeclaredAcl[]
   readonly connectors: readonly DeclaredConnector[]
+  /** In the order of the file. */
+  readonly statements: readonly DeclaredStatement[]
   /** The sections present in the file, including empty ones. Only these are pruned. */
   readonly sections: ReadonlySet<Section>
   readonly needsRegistry: boolean
@@ -48,7 +51,7 @@ export interface Project {
 /** A placeholder for the registry URL in connector configs. */
 export const REGISTRY_URL_PLACEHOLDER = '${ottla:registryUrl}'
 
-const SECTIONS = ['topics', 'schemas', 'acls', 'connectors'] as const
+const SECTIONS = ['topics', 'schemas', 'acls', 'connectors', 'sql'] as const
 
 /** Imports the modules that the file names. Rejects with ProjectError. */
 export async function readProject(file: string | URL, env: Environment): Promise<Project> {
@@ -66,6 +69,8 @@ export async function readProject(file: string | URL, env: Environment): Promise
     schemas,
     acls,
     connectors,
+    // The SQL parser is loaded only if it is needed.
+    statements: root.sql ? await (await import('./statements.ts')).loadStatements(root.sql.items(), dirname(path)) : [],
     sections: new Set(SECTIONS.filter((section) => section in root)),
     needsRegistry: schemas.length > 0 || values.some((value) => value.includes(REGISTRY_URL_PLACEHOLDER)),
   }

@@ -1,0 +1,100 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { output, removeScratch, run, scratchDir } from '@ottla/cli/test-support'
+import { Kafka } from '@ottla/client'
+import { type RunningKafka, startKafka } from '@ottla/testing'
+import { afterEach, expect, it, vi } from 'vitest'
+import { readProject } from './index.ts'
+
+const ORDERS = "create stream orders (id string key, total int) with (kafka_topic = 'orders', value_format = 'json');"
+const LARGE = 'create stream large as select * from orders where total > 10;'
+const SUMS = 'create table sums as select id, sum(total) as total from large group by id;'
+
+afterEach(() => {
+  vi.unstubAllEnvs()
+  removeScratch()
+})
+
+function projectWith(...statements: string[]): string {
+  const dir = scratchDir()
+  writeFileSync(join(dir, 'queries.sql'), statements.join('\n'))
+  writeFileSync(join(dir, 'ottla.yaml'), 'sql: ./queries.sql\ntopics:\n  orders:\n')
+  return join(dir, 'ottla.yaml')
+}
+
+function use(cluster: RunningKafka): void {
+  vi.stubEnv('OTTLA_BROKERS', cluster.bootstrapServers)
+  vi.stubEnv('OTTLA_REGISTRY', cluster.registryUrl)
+  vi.stubEnv('OTTLA_SQL', cluster.sqlUrl)
+}
+
+it('runs SQL between the source that describes its input and the sink that reads its result', async () => {
+  const dir = scratchDir()
+  writeFileSync(join(dir, 'in.txt'), 'a\nb\na\n')
+  writeFileSync(
+    join(dir, 'ottla.yaml'),
+    `sql: |
+  create stream words with (kafka_topic = 'words', value_format = 'avro');
+  create table counts with (value_format = 'json') as select word, count(*) as n from words group by word;
+connectors:
+  sink:
+    connector.class: FileStreamSink
+    topics: COUNTS
+    file: ${join(dir, 'out.txt')}
+    key.converter: org.apache.kafka.connect.storage.StringConverter
+    value.converter: org.apache.kafka.connect.storage.StringConverter
+  source:
+    connector.class: FileStreamSource
+    topic: words
+    file: ${join(dir, 'in.txt')}
+    transforms: wrap
+    transforms.wrap.type: org.apache.kafka.connect.transforms.HoistField$Value
+    transforms.wrap.field: word
+    value.converter: io.confluent.connect.avro.AvroConverter
+    value.converter.schema.registry.url: \${ottla:registryUrl}
+`,
+  )
+  await using cluster = await startKafka({ project: join(dir, 'ottla.yaml') })
+  use(cluster)
+  vi.stubEnv('OTTLA_CONNECT', cluster.connectUrl)
+  await expect.poll(() => readFileSync(join(dir, 'out.txt'), 'utf8')).toContain('{"N":2}')
+  expect(await output('topic', 'config', 'COUNTS')).toMatch(/cleanup.policy +compact/)
+  expect(await run('apply', '-f', join(dir, 'ottla.yaml'))).toMatchObject({ code: 0, out: '' })
+})
+
+it('replaces a changed statement in place, refuses one that its state does not fit, and prunes', async () => {
+  await using cluster = await startKafka({ project: projectWith(ORDERS, LARGE, SUMS) })
+  await using kafka = new Kafka({ brokers: cluster.brokers })
+  use(cluster)
+  const apply = (statements: string[], ...args: string[]) => run('apply', '-f', projectWith(...statements), ...args)
+  const sell = async (total: number): Promise<unknown> => {
+    await kafka.producer().send('orders', { key: 'a', value: JSON.stringify({ total }) })
+    return await output('sql', 'select total from sums', '-o', 'jsonl')
+  }
+  await sell(20)
+  const reformatted = LARGE.replace('create stream', '-- a comment\ncreate stream if not exists\n')
+  expect(await apply([ORDERS, reformatted, SUMS], '--prune')).toMatchObject({ code: 0, out: '' })
+  await expect.poll(() => sell(0)).toBe('{"TOTAL":20}\n')
+
+  const regrouped = await apply([ORDERS, LARGE, SUMS.replace('sum(', 'max(')], '--dry-run')
+  expect(regrouped.err).toMatch(/ottla.yaml:1: table SUMS: .* cannot be replaced in place/)
+  const lowered = [ORDERS, LARGE.replace('10', '1'), SUMS]
+  expect(await output('apply', '-f', projectWith(...lowered))).toMatch(/^~ update stream LARGE\n/)
+  await sell(5)
+  await expect.poll(() => sell(0)).toBe('{"TOTAL":25}\n')
+  expect(await apply(lowered)).toMatchObject({ code: 0, out: '' })
+
+  const pruned = await apply([ORDERS], '--prune', '--dry-run')
+  expect(pruned.out).toMatch(/^- delete table SUMS\n.*\n- delete stream LARGE\n/)
+  expect(await apply([ORDERS], '--prune', '--yes')).toMatchObject({ code: 0 })
+  expect(await apply([ORDERS], '--prune')).toMatchObject({ code: 0, out: '' })
+})
+
+it.each([
+  [[ORDERS, ORDERS], 'ORDERS is defined twice'],
+  [[LARGE, ORDERS], 'ORDERS must be defined before LARGE'],
+  [['drop stream orders;'], 'only CREATE and SET statements'],
+  [['create stream;'], 'ottla.yaml:1: '],
+])('refuses %j', async (statements, message) => {
+  await expect(readProject(projectWith(...statements), {})).rejects.toThrow(message)
+})
