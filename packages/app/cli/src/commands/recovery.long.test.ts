@@ -3,11 +3,12 @@
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Kafka, readRanges } from '@ottla/client'
-import { startSql } from '@ottla/host/services'
+import { Kafka, readRanges, string, topic } from '@ottla/client'
+import { DEV_CONNECT_PROPS, startConnect, startSql } from '@ottla/host/services'
 import { openForTest, startCluster } from '@ottla/host/test-support'
 import { findApplications, Mirrors, partTopic } from '@ottla/platform'
 import { type QueryInfo, SqlClient } from '@ottla/sql/client'
+import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
 import { afterAll, expect, it } from 'vitest'
 import { removeScratch, scratchDir } from '../child.test-support.ts'
 import { output, run } from '../commands.test-support.ts'
@@ -19,6 +20,8 @@ const STATEMENTS = `
   create table totals as select region, count(*) as n from sales group by region;`
 const LONG = { timeout: 240_000 }
 const POLL = { timeout: 60_000, interval: 200 }
+
+type Row = Record<string, unknown> | null
 
 afterAll(removeScratch)
 
@@ -94,10 +97,10 @@ class Site {
     }
   }
 
-  async read(topic: string): Promise<[key: string, value: Record<string, unknown> | null][]> {
-    const found: [string, Record<string, unknown> | null][] = []
+  async read(topic: string): Promise<[key: string, value: Row][]> {
+    const found: [string, Row][] = []
     const collect = async (records: readonly { key: Buffer | null; value: Buffer | null }[]): Promise<null> => {
-      for (const { key, value } of records) found.push([String(key), value && JSON.parse(String(value))])
+      for (const { key, value } of records) found.push([String(key), JSON.parse(String(value)) as Row])
       return null
     }
     const ranges = await this.kafka.admin().offsets.ranges(topic)
@@ -248,4 +251,95 @@ it('a rebuild deletes the rows that have no result any more, and no others', LON
   const records = await site.read('TOTALS')
   expect(Object.fromEntries(records)).toEqual({ EU: { N: 1 }, US: null, ASIA: { N: 1 } })
   expect(records.filter(([, row]) => row === null)).toHaveLength(1)
+})
+
+function counter({ kafka }: Site): KafkaStreams {
+  const builder = new StreamsBuilder()
+  builder
+    .stream(topic('sales', { key: string(), value: string() }))
+    .groupByKey()
+    .count({ store: 'counts' })
+  return new KafkaStreams(builder.build(), { kafka, applicationId: 'counter' })
+}
+
+async function countOnce(site: Site): Promise<void> {
+  await using application = counter(site)
+  await Promise.race([application.run(), application.caughtUp(AbortSignal.timeout(60_000), 'records')])
+}
+
+it('an application waits for a failover, and stops unless its inexact state is accepted', LONG, async () => {
+  const [primary, standby] = [await Site.start(), await Site.start()]
+  await primary.sell('EU')
+  await countOnce(primary)
+  await standby.ottla('mirror', 'create', 'dr', '--from', primary.address, '--topics', '.*', '--groups', 'none')
+  await expect.poll(async () => (await findApplications(standby.kafka)).declared, POLL).toHaveLength(1)
+  await expect.poll(() => run('mirror', 'verify', 'dr', '-b', standby.address), POLL).toMatchObject({ code: 0 })
+  await using early = counter(standby)
+  const running = early.run().catch((error: unknown) => error)
+  await sleep(2000)
+  expect(await standby.kafka.admin().groups.list()).toEqual([])
+  await standby.ottla('mirror', 'failover', 'dr', '--yes')
+  expect(await running).toMatchObject({
+    code: 'INEXACT_STATE',
+    message: expect.stringContaining('rebuild counter') as unknown,
+  })
+  await standby.kafka.admin().groups.commit('counter', await primary.kafka.admin().groups.committed('counter'))
+  await standby.ottla('streams', 'accept', 'counter', '--yes')
+  await countOnce(standby)
+})
+
+it('the restore of its input stops an application until it is rebuilt', LONG, async () => {
+  const site = await Site.start()
+  const backup = join(scratchDir(), 'backup')
+  await site.sell('EU')
+  await site.ottla('backup', 'create', backup)
+  await countOnce(site)
+  await site.kafka.admin().topics.delete('sales')
+  await site.ottla('backup', 'restore', backup, '--topic', 'sales', '--allow-reprocessing')
+  await expect(countOnce(site)).rejects.toThrow('its input sales was restored')
+  await site.ottla('streams', 'rebuild', 'counter', '--clear-outputs', '--yes')
+  await countOnce(site)
+})
+
+it('no Connect worker starts before its offsets are back', LONG, async () => {
+  const [primary, standby] = [await Site.start(), await Site.start()]
+  const openWorker = ({ address }: Site) => {
+    const connect = async () => new Kafka({ brokers: [address] })
+    return openForTest(startConnect({ host: '127.0.0.1', port: 0, connect, connectors: [], props: DEV_CONNECT_PROPS }))
+  }
+  await openWorker(primary)
+  await standby.ottla('mirror', 'create', 'dr', '--from', primary.address, '--topics', '.*', '--exclude', 'none')
+  await expect(openWorker(standby)).rejects.toThrow('cannot start before their offsets are back')
+  await standby.ottla('mirror', 'failover', 'dr', '--yes')
+  await openWorker(standby)
+})
+
+it('records that retention has deleted still block a failback', LONG, async () => {
+  const [primary, standby] = [await Site.withQueries(), await Site.start()]
+  await standby.mirror(primary)
+  await primary.stopSql()
+  await standby.ottla('mirror', 'promote', 'dr')
+  await standby.startSql()
+  await standby.sql.execute(STATEMENTS)
+  await standby.sell('EU', 'US', 'ASIA')
+  await standby.expectExact()
+  await standby.stopSql()
+  await standby.purge()
+  await standby.kafka.admin().topics.deleteRecords(await standby.kafka.admin().offsets.list('REGIONS', 'end'))
+  await standby.ottla('mirror', 'reverse', 'dr', '--yes')
+  await expect(primary.ottla('mirror', 'promote', 'dr')).rejects.toThrow(/REGIONS-\d: the source deleted offsets/)
+})
+
+it('a failover right after a reset does not continue with the old state', LONG, async () => {
+  const [primary, standby] = [await Site.withQueries(), await Site.start()]
+  await standby.mirror(primary)
+  await primary.stopSql()
+  const { id } = (await findApplications(primary.kafka)).declared.find(({ id }) => id.includes('TOTALS'))!
+  await primary.ottla('streams', 'reset', id, '--yes')
+  const offsetsOf = async () => (await standby.kafka.admin().groups.committed(id)).filter(({ offset }) => offset > 0)
+  await expect.poll(async () => (await offsetsOf()).map(({ topic }) => topic), POLL).not.toContain('sales')
+  await standby.ottla('mirror', 'failover', 'dr', '--yes')
+  await standby.startSql()
+  await standby.sql.execute(STATEMENTS)
+  await standby.recover()
 })

@@ -132,8 +132,8 @@ async function accept(kafka: Kafka, id: string, options: ConfirmOptions): Promis
   if ((await store.read()).inexact === null) {
     throw new CliError(`no restore or failover has stopped ${id}. List the applications with \`ottla streams ls\``)
   }
-  if (!(await confirmChange(`The results of ${id} may lack records, or count them twice, until a rebuild`, options)))
-    return
+  const effect = `The results of ${id} may lack records, or count them twice, until a rebuild`
+  if (!(await confirmChange(effect, options))) return
   await store.write('inexact', null)
   print(`${id} continues when it runs\n`)
 }

@@ -60,8 +60,9 @@ export async function openConnect(
   try {
     const { readOnlyReason } = await import('@ottla/platform')
     const reason = await readOnlyReason(kafka, props['config.storage.topic'] ?? CONNECT_CONFIG_TOPIC)
-    if (reason !== null && runsConnectors)
+    if (reason !== null && runsConnectors) {
       throw new CliError(`the connectors cannot start before their offsets are back: ${reason}`)
+    }
     const worker = await Worker.start({
       ...context,
       props,

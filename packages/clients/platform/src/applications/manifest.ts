@@ -230,8 +230,8 @@ export function applicationOfManifest(topic: string): string | null {
 }
 
 /** The topics that the application writes in the same transactions as its offsets. */
-export function writtenTopics(applicationId: string, { parts, outputs, isReset }: Manifest): string[] {
-  return [...(isReset ? [] : parts).map((part) => partTopic(applicationId, part)), ...outputs]
+export function writtenTopics(applicationId: string, { parts, outputs }: Manifest): string[] {
+  return [...parts.map((part) => partTopic(applicationId, part)), ...outputs]
 }
 
 export function reportTopic(applicationId: string): string {

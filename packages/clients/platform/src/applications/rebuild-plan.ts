@@ -101,12 +101,7 @@ export async function planRebuild(
       }
     }
   }
-  for (const topic of !options.clearsOutputs && isSqlGroup(subject.id) && isStart(options.from)
-    ? outputsOf(subject)
-    : []) {
-    const isOwn = async (): Promise<boolean> => (await findOtherWriters(kafka, all, topic, [subject.id])).length === 0
-    if ((await isCompacted(kafka, topic)) && (await isOwn())) reconciled.add(topic)
-  }
+  for (const topic of await findOwnTables(kafka, all, subject.id, outputsOf(subject), options)) reconciled.add(topic)
   const applications: PlannedRebuild[] = []
   const request = { root: subject.id, clearsOutputs: options.clearsOutputs }
   const impacts = [await checkInterrupted(kafka, request)]
@@ -145,6 +140,24 @@ export async function planRebuild(
     repeatingGroups: downstream.groups,
     ...combine([...impacts, downstream]),
   }
+}
+
+/** Even without `clearsOutputs`, a query replaces the rows of the tables that it alone writes. */
+async function findOwnTables(
+  kafka: Kafka,
+  all: Applications,
+  id: string,
+  outputs: readonly string[],
+  { clearsOutputs, from }: RebuildOptions,
+): Promise<string[]> {
+  if (clearsOutputs || !isSqlGroup(id) || !isStart(from)) return []
+  const tables: string[] = []
+  for (const topic of outputs) {
+    if ((await isCompacted(kafka, topic)) && (await findOtherWriters(kafka, all, topic, [id])).length === 0) {
+      tables.push(topic)
+    }
+  }
+  return tables
 }
 
 async function checkInterrupted(kafka: Kafka, { root, clearsOutputs }: PendingRebuild): Promise<Impact> {

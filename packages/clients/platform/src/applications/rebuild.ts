@@ -62,7 +62,9 @@ export async function executeRebuild(
     await store.write('staleRows', Object.keys(ends).length === 0 ? null : { ends, after, isDue: false })
     await store.write('truncatedOutputs', { ...before[index]!.truncatedOutputs, ...(await endsAmong(plan.truncated)) })
     await store.write('manifest', { ...manifest, isReset: true })
-    await store.write('inexact', null)
+  }
+  for (const store of plan.applications.map(({ id }) => new ManifestStore(kafka, id))) {
+    if ((await store.read()).inexact !== null) await store.write('inexact', null)
   }
   for (const store of stores.toReversed()) await store.write('rebuild', null)
 }

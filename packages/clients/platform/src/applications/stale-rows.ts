@@ -66,10 +66,14 @@ async function* tombstonesOf(
       for (const { key, value, partition, offset, timestamp, headers } of records) {
         if (key === null) continue
         const id = key.toString('latin1')
-        // After partitions were added, the new row can be in another one. Readers would apply the tombstone to it.
-        if (offset >= (offsets[partition] ?? 0)) for (const rows of stale) rows.delete(id)
-        else if (value === null) stale[partition]!.delete(id)
-        else stale[partition]!.set(id, { timestamp, headers })
+        if (offset >= (offsets[partition] ?? 0)) {
+          // After partitions were added, the new row can be in another one. Readers would apply a tombstone to it.
+          for (const rows of stale) rows.delete(id)
+        } else if (value === null) {
+          stale[partition]!.delete(id)
+        } else {
+          stale[partition]!.set(id, { timestamp, headers })
+        }
       }
       return null
     }

@@ -6,7 +6,8 @@ import { type Kafka, KafkaError, partial } from '@ottla/client'
  * user without permissions on the cluster, so it deletes a key that is never used. Rejects with a KafkaError.
  */
 export async function readOnlyReason(kafka: Kafka, topic: string): Promise<string | null> {
-  if ((await partial(kafka.admin().topics.describe(topic))).succeeded.length === 0) return null
+  const { failed } = await partial(kafka.admin().topics.describe(topic))
+  if (failed.get(topic)?.code === 'UNKNOWN_TOPIC_OR_PARTITION') return null
   // A new idempotent producer can violate a policy too.
   await using producer = kafka.producer({ traced: 'none', idempotent: false, allowAutoTopicCreation: false })
   try {

@@ -14,7 +14,7 @@ import type { Select, Value } from '../language/syntax.ts'
 import { LossError, type LossHandler } from '../losses.ts'
 import { isObject, type JsonObject, objectOf, type Row, type Window } from '../plan/row.ts'
 import type { RawRecord, RecordReader } from '../run/records.ts'
-import { withoutMasked } from '../run/tagged-columns.ts'
+import { valueColumnsOf, withoutMasked } from '../run/tagged-columns.ts'
 import { coerce, coerceFields, reportingRounding } from '../types/coerce.ts'
 import { findByName, isNested, type SqlType, widestField } from '../types/type.ts'
 import { checkCapturedRow, mayBeMigrated, refuseChangeEvent } from './captured-rows.ts'
@@ -69,6 +69,20 @@ export function readContextsOf(
   onLoss: LossHandler,
 ): ReadContext[] {
   return rowChecksOf(select, sources).map((check, index) => ({ source: sources[index]!, reader, check, onLoss }))
+}
+
+/** Like `readContextsOf`, for a persistent query. */
+export function copyContextsOf(
+  select: Select,
+  sources: readonly Source[],
+  reader: RecordReader,
+  onLoss: LossHandler,
+): ReadContext[] {
+  const used = valueColumnsOf(select, sources)
+  return readContextsOf(select, sources, reader, onLoss).map((context, index) => ({
+    ...context,
+    usedColumns: used[index],
+  }))
 }
 
 /**
@@ -222,7 +236,9 @@ function readColumns(
       columns,
       columns.map(({ name, type }, index) => coerce(values[index]!, type, name, unwrap)),
     )
-  const maskedRow = (): JsonObject => all(columns.map(() => MASKED))
+  // A value that is masked as a whole may even be a deletion, so it is never tolerated.
+  const maskedRow = (): Awaitable<JsonObject | null> =>
+    onMasked === undefined ? all(columns.map(() => MASKED)) : readColumns(input, part, columns, bytes)
   if (format === 'KAFKA' || format === 'DELIMITED' || format === 'PROTOBUF_NOSR') {
     // These formats have no field names, so any tag masks all columns.
     return after(reader.isMasked(source.topic, bytes, headers, part), (isMasked) => {
@@ -239,8 +255,6 @@ function readColumns(
   return after(reader.value(source.topic, bytes, headers, part, format, onMasked), (decoded) => {
     const payload = withoutEmbeddedSchema(decoded, source.isCaptured === true ? null : columns)
     const value = isEnvelope === true ? rowOfEnvelope(payload) : payload
-    // A value that is masked as a whole may even be a deletion.
-    if (value === MASKED && onMasked !== undefined) return readColumns(input, part, columns, bytes)
     if (value === null || value === MASKED) return value && maskedRow()
     if (format === 'JSON' && Buffer.isBuffer(value) && isUnwrapped === true && columns[0]!.type.kind === 'STRING') {
       throw new BadRecord(`the ${part} is not UTF-8 text`)

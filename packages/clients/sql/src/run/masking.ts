@@ -49,8 +49,9 @@ export async function queryReader(
 }
 
 /**
- * The reader for a persistent query. Fails on the classified fields that it uses unless unmasking is allowed, because masks must not be
- * written as data. Encrypted fields stay encrypted, because no encryption rules protect the query's results and state.
+ * The reader for a persistent query. Fails on the classified fields that it uses unless unmasking is allowed, because
+ * masks must not be written as data. Encrypted fields stay encrypted, because no encryption rules protect the query's
+ * results and state.
  */
 export async function copyReader(
   select: Select | null,

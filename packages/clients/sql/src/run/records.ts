@@ -120,7 +120,7 @@ export class RecordReader {
     )
   }
 
-  /** The full names of the tagged fields of a topic's values. null if there are no tags. Rejects if they are unknown. */
+  /** The full names of the tagged fields of a topic's values, or null without tags. Rejects if they are unknown. */
   async taggedFields(topic: string): Promise<readonly string[] | null> {
     return (await this.#maskOf({ topic, part: 'value', headers: {}, onMasked: () => {} }, null))?.fields ?? null
   }

@@ -12,7 +12,7 @@ import { Scope } from '../plan/scope.ts'
 import type { SqlType } from '../types/type.ts'
 import type { RecordReader } from './records.ts'
 
-/** By source index, the value columns that the query uses. null for an undeclared topic, whose columns are not known. */
+/** By source index, the value columns that the query uses. null for an undeclared topic, which may have any. */
 export function valueColumnsOf(select: Select, sources: readonly Source[]): (readonly string[] | null)[] {
   return usedColumns(logicalPlanOf(select, false), new Scope(select, sources)).map((names, index) => {
     const source = sources[index]!

@@ -15,7 +15,7 @@ import { refuseControlTopic } from '../catalog/commands.ts'
 import { storedPlanOf } from '../catalog/migration.ts'
 import { hasRawKey, type Source, valueColumns } from '../catalog/source.ts'
 import { BadRecord, withSourceLocation } from '../errors.ts'
-import { readContextsOf, readRow, rowTime } from '../formats/reader.ts'
+import { copyContextsOf, readRow, rowTime } from '../formats/reader.ts'
 import { checkFields, createWriter, type EncodedRecord, type Writer, windowSuffixBytes } from '../formats/writer.ts'
 import type { Select } from '../language/syntax.ts'
 import { type LossHandler, lossHandler } from '../losses.ts'
@@ -29,7 +29,6 @@ import { firstVersionTimes, hasEventTime, usesEventTime } from './event-time.ts'
 import { copyReader } from './masking.ts'
 import { RecordSteps } from './record-steps.ts'
 import { createRetentionCheck } from './retention.ts'
-import { valueColumnsOf } from './tagged-columns.ts'
 import { TimeSlice } from './time-slice.ts'
 
 export interface QueryTopology extends Pick<QueryPlan, 'stored' | 'explain'> {
@@ -57,10 +56,7 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
   const reader = await copyReader(select, [], { ...environment, unmask, usesCiphertext }, false)
   const { onProblem, cpu } = environment
   const onLoss = lossHandler(query, onProblem)
-  const readContexts = await withQuota(cpu, () => {
-    const used = valueColumnsOf(select, sources)
-    return readContextsOf(select, sources, reader, onLoss).map((context, at) => ({ ...context, usedColumns: used[at] }))
-  })
+  const readContexts = await withQuota(cpu, () => copyContextsOf(select, sources, reader, onLoss))
   const steps = new RecordSteps(cpu)
   const timeSlice = new TimeSlice(environment.kafka.engine.world.clock, cpu)
   const topics = new Map<string, KStream<string, Buffer | null>>()

@@ -161,15 +161,10 @@ export class Deployment {
     const readOnlyReason = await this.#store.readOnlyReason()
     if (readOnlyReason !== null) return `its offsets and state: ${readOnlyReason}` as const
     const recorded = await this.#store.read()
-    const { rebuild, inexact, staleRows } = recorded
     const cluster = new ClusterState(kafka, applicationId)
-    if (rebuild !== null) return 'a rebuild'
-    if (inexact !== null) throw new StreamsError('INEXACT_STATE', describeInexact(applicationId, inexact))
-    if (staleRows?.isDue === true) {
-      if (await cluster.hasMembers()) return 'the other instances to pause, so that it can finish a rebuild'
-      await deleteStaleRows(kafka, applicationId, staleRows)
-      return 'nothing'
-    }
+    const hold = await this.#holdOf(recorded, cluster)
+    if (hold !== null) return hold
+    const { staleRows } = recorded
     const recordedParts = [...(recorded.manifest?.parts ?? []), ...(recorded.manifest?.retired ?? [])]
     const topology = await resolveTopology(recordedParts.map((part) => partTopic(applicationId, part)))
     const inputs = await describeInputs(kafka, topology, deadLetterTopic)
@@ -200,6 +195,17 @@ export class Deployment {
       kafka.engine.world.logger.log('warn', message, { applicationId, topic: partTopic(applicationId, part) })
     }
     return { plan, inputs, staleRows }
+  }
+
+  /** Like `#tryToStart`, for the entries that keep all instances out of the group. null if there are none. */
+  async #holdOf({ rebuild, inexact, staleRows }: ManifestEntries, cluster: ClusterState) {
+    const { kafka, applicationId } = this.#options
+    if (rebuild !== null) return 'a rebuild'
+    if (inexact !== null) throw new StreamsError('INEXACT_STATE', describeInexact(applicationId, inexact))
+    if (staleRows?.isDue !== true) return null
+    if (await cluster.hasMembers()) return 'the other instances to pause, so that it can finish a rebuild'
+    await deleteStaleRows(kafka, applicationId, staleRows)
+    return 'nothing'
   }
 
   async #isStill({ manifest }: ManifestEntries): Promise<boolean> {

@@ -5,7 +5,6 @@
  */
 import { ZERO_UUID } from '@ottla/base'
 import type { CommittedOffset, Kafka, TopicInfo } from '@ottla/client'
-import { fetchCommitted } from '@ottla/client/internal'
 import {
   applicationOfManifest,
   type Checkpoint,
@@ -49,21 +48,17 @@ export class ApplicationSync {
     this.#manifests = manifests
   }
 
-  /** A rebuild recreates the internal topics. Their old copies are deleted, so that the next pass mirrors the new ones. */
+  /** A rebuild deletes the internal topics. So does the mirror, whose next pass copies their successors. */
   async #followRebuilds(pass: SyncPass, sourceTopics: readonly TopicInfo[]): Promise<void> {
-    const internal = new Set(
-      [...this.#manifests].flatMap(([id, { parts }]) => parts.map((part) => partTopic(id, part))),
+    const copiedIds = new Map(pass.topics().map(({ topic, topicState }) => [topic.name, topicState.sourceTopicId]))
+    const sourceIds = new Map(sourceTopics.map(({ name, id }) => [name, id]))
+    const replaced = [...this.#manifests].flatMap(([id, { parts, isReset }]) =>
+      parts
+        .map((part) => partTopic(id, part))
+        .filter((name) => ![undefined, ZERO_UUID, sourceIds.get(name)].includes(copiedIds.get(name)))
+        .filter((name) => isReset || sourceIds.has(name)),
     )
-    const sourceIds = new Map(pass.topics().map(({ topic, topicState }) => [topic.name, topicState.sourceTopicId]))
-    const replaced = sourceTopics.filter(
-      ({ name, id }) => internal.has(name) && ![id, ZERO_UUID].includes(sourceIds.get(name) ?? id),
-    )
-    if (replaced.length > 0) {
-      await pass.local.topics.delete(
-        replaced.map(({ name }) => name),
-        pass.call,
-      )
-    }
+    if (replaced.length > 0) await pass.local.topics.delete(replaced, pass.call)
   }
 
   /** Does nothing unless the group is an application at rest. `committed` was just read from the source. */
@@ -83,7 +78,8 @@ export class ApplicationSync {
       (name) => !manifest.outputs.includes(name) && !written.some(({ topic }) => topic === name),
     )
     const offsets = committed.filter((entry) => mirrored.some(({ topic }) => topic === entry.topic))
-    if (lacksState || ![...written, ...offsets].every((entry) => healthy.has(nameOf(entry)))) return
+    const isHealthy = [...written, ...offsets].every((entry) => healthy.has(nameOf(entry)))
+    if ((lacksState && !manifest.isReset) || !isHealthy) return
     const endsOf = async (
       kafka: Kafka,
       partitions: readonly Omit<Offset, 'offset'>[],
@@ -98,7 +94,9 @@ export class ApplicationSync {
     if (text === JSON.stringify(this.#status.reports.checkpointOf(pass.link.id, id))) return
     // With no open transaction, and the same offsets before and after, the ends belong to these offsets.
     if (JSON.stringify(await endsOf(source, written, 'uncommitted')) !== JSON.stringify(checkpoint.ends)) return
-    const stable = (await fetchCommitted(source.engine, id, offsets)).filter((entry) => entry !== null)
+    // Unlike the admin client, a consumer waits for a commit whose markers are still being written.
+    await using consumer = source.consumer({ groupId: id })
+    const stable = (await consumer.committed(offsets)).filter((entry) => entry !== null)
     if (textOf(stable) !== checkpoint.offsets) return
     // A failover would abort the input that the application has read, if its commit markers are not copied yet.
     const copied = await endsOf(pass.world.local, offsets, 'committed')
@@ -115,9 +113,9 @@ export async function checkFailover(
   id: string,
 ): Promise<{ readonly reason: string | null } | 'pending'> {
   const entries = await unlessUnreadable(new ManifestStore(world.local, id).read())
-  if (entries === null) return { reason: 'the failover could not read its manifest' }
-  const { manifest } = entries
-  if (manifest === null || manifest.parts.length + manifest.outputs.length === 0) return { reason: null }
+  const manifest = entries?.manifest ?? null
+  if (manifest === null) return { reason: 'the failover could not read its manifest' }
+  if (manifest.parts.length + manifest.outputs.length === 0) return { reason: null }
   const stateOf = (topic: string): MirrorTopicState | null => {
     const state = configsOf(world).topicStates.get(topic)
     return state?.linkId === linkId ? state : null
@@ -133,8 +131,7 @@ export async function checkFailover(
   const isAtCheckpoint =
     textOf(committed.filter(({ topic }) => stateOf(topic) !== null)) === offsets &&
     [...stops.keys(), ...Object.keys(ends)].every((name) => (stops.get(name) ?? 0) === (ends[name] ?? 0))
-  if (!isAtCheckpoint)
-    return { reason: 'the mirror had not copied its offsets and topics up to the same moment at the failover' }
+  if (!isAtCheckpoint) return { reason: 'at the failover, its offsets and topics were not copied to the same point' }
   const gap = status.reports
     .ofPartitions(linkId)
     .values()

@@ -50,11 +50,11 @@ export class CutFinder {
   readonly all: Map<string, Cut> = new Map()
   readonly #archive: Archive
   readonly #restorePointMs: number
-  readonly #warn: (text: string) => void
+  readonly #warn: (text: string, topic: string) => void
   /** The last marker of each producer below the first cuts, or of a decided transaction. */
   readonly #latestMarkers = new Map<string, Marker>()
 
-  constructor(archive: Archive, atMs: number, warn: (text: string) => void) {
+  constructor(archive: Archive, atMs: number, warn: (text: string, topic: string) => void) {
     this.#archive = archive
     this.#restorePointMs = atMs
     this.#warn = warn
@@ -163,7 +163,7 @@ export class CutFinder {
       } else if (
         hasEnded ||
         marker.offset < cut.offset ||
-        this.#matchesByTime(transaction, firstMarkers.get(producerId))
+        this.#matchesByTime(cut, transaction, firstMarkers.get(producerId))
       ) {
         this.#decide(cut, transaction, marker.isCommit)
       }
@@ -172,12 +172,13 @@ export class CutFinder {
     return hasChanged
   }
 
-  #matchesByTime({ marker, epoch, producerId }: PendingTransaction, seen: Marker | undefined): boolean {
+  #matchesByTime({ log }: Cut, { marker, epoch, producerId }: PendingTransaction, seen: Marker | undefined): boolean {
     if (marker!.epoch !== epoch || seen?.epoch !== epoch || marker!.atMs > seen.atMs + 20 * MARKER_MATCH_WINDOW_MS) {
       return false
     }
     this.#warn(
       `producer ${producerId} has ended transactions near this time using the protocol from before Kafka 4.0. Their markers are matched by time, so one of them may be restored only partially`,
+      log.topic,
     )
     return marker!.atMs <= seen.atMs + MARKER_MATCH_WINDOW_MS
   }

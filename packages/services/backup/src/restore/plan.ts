@@ -65,19 +65,14 @@ export async function planRestore(
     for (const text of last.warnings) report.warn(`run ${last.number}: ${text}`)
     for (const text of state.problems) report.problems.add(`run ${state.number}: ${text}`)
   }
-  const losses = new Map<string, string>()
-  for (const topic of last.topics.filter(({ name }) => isInScope(name))) {
-    for (const text of describeUnavailable([topic])) {
-      report.problems.add(`run ${last.number}: ${text}`)
-      losses.set(topic.name, text)
-    }
-  }
+  const losses = reportUnavailable(last, isInScope, report)
   const all = logsAt(runs, atMs)
   const logs = all.flatMap(({ partitions }) => partitions)
-  const cuts = new CutFinder(archive, atMs, (text) => {
+  const reportLoss = (text: string, topic: string): void => {
     report.warnInexact(text)
-    losses.set(GROUP_TOPIC, text)
-  })
+    losses.set(topic, text)
+  }
+  const cuts = new CutFinder(archive, atMs, reportLoss)
   const replayed = await cuts.find(logs, startStep(options, 'partitions', logs.length))
   const cutsInScope = [...cuts.all.values()].filter(({ log }) => isInScope(log.topic))
   if (atMs < state.atMs) {
@@ -98,9 +93,7 @@ export async function planRestore(
   }
   // A partition that is held back inherits the omissions of the earlier run.
   const heldBack = new Set(cutsInScope.flatMap(({ log }) => (log.heldBack === undefined ? [] : log.topic)))
-  for (const text of describeUnavailable(state.topics.filter(({ name }) => heldBack.has(name)))) {
-    report.problems.add(`run ${state.number}: ${text}`)
-  }
+  reportUnavailable(state, (name) => heldBack.has(name), report)
   // Offsets from after the point in time would skip records.
   const saved = state.atMs <= atMs ? state.groups : []
   if (saved.length < state.groups.length) {
@@ -110,9 +103,10 @@ export async function planRestore(
   }
   const groups = new Map([...saved, ...replayed].map((group) => [group.groupId, group]))
   for (const { log } of cutsInScope.filter((cut) => hasLostPurgedRecords(cut, [...groups.values()]))) {
-    const text = `records of ${log.topic} were purged before a run could copy them`
-    report.warnInexact(`${text}. The application that owns this topic may miss them in its results`)
-    losses.set(log.topic, text)
+    reportLoss(
+      `records of ${log.topic} that were not processed yet were purged before a run could copy them`,
+      log.topic,
+    )
   }
   const topics = all.filter(({ name }) => name !== GROUP_TOPIC)
   return {
@@ -122,6 +116,18 @@ export async function planRestore(
     losses,
     state,
   }
+}
+
+/** Reports the partitions that a run could not read, and returns a description for each of their topics. */
+function reportUnavailable(run: Run, isIncluded: (topic: string) => boolean, report: Report): Map<string, string> {
+  const losses = new Map<string, string>()
+  for (const topic of run.topics.filter(({ name }) => isIncluded(name))) {
+    for (const text of describeUnavailable([topic])) {
+      report.problems.add(`run ${run.number}: ${text}`)
+      losses.set(topic.name, text)
+    }
+  }
+  return losses
 }
 
 /** Reports the records that the source destroyed between two runs, and returns the descriptions. */
