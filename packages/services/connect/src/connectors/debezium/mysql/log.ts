@@ -3,7 +3,7 @@
 import type { Fields } from '../../../data/values.ts'
 import { ConfigError, RetriableError } from '../../../errors.ts'
 import type { CapturedTable, Checkpoint, StreamItem } from '../envelope.ts'
-import type { BinlogEvent, QueryEvent, RowsEvent } from './binlog/events.ts'
+import type { BinlogEvent, QueryEvent, RowsEvent, XaEvent } from './binlog/events.ts'
 import { statementOf } from './catalog.ts'
 import type { MySqlConfig } from './config.ts'
 import { SEQUENCE_TABLE, type Statement } from './ddl/history.ts'
@@ -14,6 +14,7 @@ import { FIRST_POSITION, type FilePosition, isAtOrAfter, type MySqlPosition, myS
 import { resumesByGtid } from './server.ts'
 import type { MySqlOrigin } from './source-info.ts'
 import type { MySqlTables } from './tables.ts'
+import { type HeldChange, XaTransactions } from './xa-transactions.ts'
 
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
 
@@ -25,6 +26,8 @@ export class MySqlLog {
   readonly #tablesById = new Map<number, CapturedTable | null>()
   /** The transactions before the current one. */
   readonly #gtids: Gtids
+  /** null unless the connector is in table mode. */
+  readonly #xa: XaTransactions | null
   #gtid: string | null = null
   #commitUs: bigint | null = null
   #thread: number | null = null
@@ -45,6 +48,7 @@ export class MySqlLog {
     this.#position = start
     this.#nextFile = start.file
     this.#gtids = new Gtids(start.gtids)
+    this.#xa = config['ottla.table.mode'] ? new XaTransactions() : null
   }
 
   /** Where to resume after reconnecting. */
@@ -77,6 +81,7 @@ export class MySqlLog {
       case 'begin':
         this.#beginTransaction(position, body.gtid)
         this.#commitUs = body.micros ?? null
+        this.#xa?.begin(body.isXa === true)
         return this.#config['heartbeat.interval.ms'] > 0 ? [this.#checkpoint(second)] : []
       case 'thread':
         this.#thread = body.thread
@@ -90,6 +95,12 @@ export class MySqlLog {
         return this.#onStatement(event, body)
       case 'commit':
         return this.#commit(second)
+      case 'rollback':
+        return [...this.#onRollback(second), ...(body.isPartial ? [] : this.#commit(second))]
+      case 'prepare':
+        return body.isOnePhase ? this.#commitXa(event) : []
+      case 'xa':
+        return this.#onXa(event, body)
       case 'table':
         this.#tablesById.set(body.id, await this.#tables.resolveTableMap(body, this.#position))
         return []
@@ -179,10 +190,74 @@ export class MySqlLog {
     const table = this.#tablesById.get(id)
     if (table === undefined) throw new Error('the binary log contains a row event for an unknown table')
     if (table === null) return []
-    return this.#emitUnsent(event, changes, ({ before, after }, origin, checkpoint) => {
+    const logged = changes.map((change) => ({ table, kind, change }))
+    if (this.#xa?.isOpen !== true) return this.#emitChanges(event, logged)
+    for (const change of logged) this.#xa.hold(change)
+    return []
+  }
+
+  #emitChanges(event: BinlogEvent, changes: readonly HeldChange[]): readonly StreamItem[] {
+    return this.#emitUnsent(event, changes, ({ table, kind, change: { before, after } }, origin, checkpoint) => {
+      if (before?.includes(undefined) || after?.includes(undefined)) return this.#onPartialRow(table, checkpoint)
       const source = this.#tables.source(table.layout.name, origin)
       return table.logged({ op: OPERATIONS[kind], before, after, source }, checkpoint)
     })
+  }
+
+  /** A session keeps the `binlog_row_image` with which it began, whatever the server's setting is now. */
+  #onPartialRow({ layout: { name } }: CapturedTable, checkpoint: Checkpoint): readonly StreamItem[] {
+    const reason = `a client has a binlog_row_image other than FULL, so a change of ${name.join('.')} lacks columns`
+    if (this.#config['ottla.table.mode']) {
+      this.#tables.tableFilter.warnOnce('reading a table again after each incomplete change', { reason })
+      return [{ event: 'stale', name, ...checkpoint }]
+    }
+    if (this.#config['event.processing.failure.handling.mode'] === 'fail') {
+      throw new ConfigError(
+        `${reason}. Reconnect the client. To skip these changes, set event.processing.failure.handling.mode=warn, or read the tables again with snapshot.mode=always`,
+      )
+    }
+    this.#tables.tableFilter.warnOnce('changes may be missing', { reason })
+    return [checkpoint]
+  }
+
+  /** The log does not say which of the transaction's changes were undone. */
+  #onRollback(second: number): readonly StreamItem[] {
+    if (this.#xa?.isOpen === true) {
+      this.#xa.discard()
+      return []
+    }
+    const names = Array.from(this.#tablesById.values(), (table) => table?.layout.name).filter(
+      (name) => name !== undefined,
+    )
+    if (this.#xa !== null) return names.map((name) => ({ event: 'stale', name, ...this.#checkpoint(second) }))
+    if (names.length > 0) this.#warnOfRollback()
+    return []
+  }
+
+  #onXa(event: BinlogEvent, { verb, xid }: XaEvent): readonly StreamItem[] {
+    if (verb === 'COMMIT') return this.#commitXa(event, xid)
+    if (verb === 'START') this.#xa?.begin(true)
+    else if (verb === 'END') this.#xa?.end(xid)
+    else if (this.#xa === null) this.#warnOfRollback()
+    // An earlier release may have sent the changes.
+    else if (this.#xa.finish(xid) === null) return [this.#staleTables(event.second)]
+    return []
+  }
+
+  #commitXa(event: BinlogEvent, xid?: string): readonly StreamItem[] {
+    if (this.#xa === null) return []
+    const changes = this.#xa.finish(xid)
+    if (changes === null) return [this.#staleTables(event.second)]
+    return [...this.#emitChanges(event, changes), ...this.#commit(event.second)]
+  }
+
+  #staleTables(second: number): StreamItem {
+    return { event: 'stale', name: null, ...this.#checkpoint(second) }
+  }
+
+  #warnOfRollback(): void {
+    const reason = 'the server has logged a transaction before its rollback. Table mode corrects this'
+    this.#tables.tableFilter.warnOnce('some change events may have been rolled back', { reason })
   }
 
   /** Tools and hosted servers log statements for their own tables, so only a captured table stops the task. */
@@ -218,8 +293,7 @@ export class MySqlLog {
       // A table event must precede every record with its offset.
       return scope === 'none' ? [...schemaChangeRecords, ...truncation] : [...truncation, ...schemaChangeRecords]
     })
-    const stale =
-      scope === 'any table' ? [{ event: 'stale' as const, name: null, ...this.#checkpoint(event.second) }] : []
+    const stale = scope === 'any table' ? [this.#staleTables(event.second)] : []
     // DDL commits implicitly.
     return [...items, ...stale, ...(items.length > 0 ? this.#commit(event.second) : [])]
   }

@@ -37,15 +37,26 @@ export interface RowsEvent {
   readonly changes: readonly { readonly before: TextRow | null; readonly after: TextRow | null }[]
 }
 
+export interface XaEvent {
+  readonly kind: 'xa'
+  readonly verb: 'START' | 'END' | 'COMMIT' | 'ROLLBACK'
+  readonly xid: string
+}
+
 export type BinlogBody =
   /** The next events are in this file. */
   | { readonly kind: 'rotate'; readonly file: string }
   /** Follows each rotation, also if reading starts within the file. `fileId` is `SERVER_ID@CREATION_SECOND`. */
   | { readonly kind: 'format'; readonly fileId: string }
-  /** `micros` is the time of the commit, in epoch microseconds. */
-  | { readonly kind: 'begin'; readonly gtid: string | null; readonly micros?: bigint }
+  /** `micros` is the time of the commit, in epoch microseconds. MariaDB logs `isXa` instead of `XA START`. */
+  | { readonly kind: 'begin'; readonly gtid: string | null; readonly micros?: bigint; readonly isXa?: boolean }
   /** Follows the last row of a transaction. */
   | { readonly kind: 'commit' }
+  /** After a partial rollback, to a savepoint, the transaction continues. */
+  | { readonly kind: 'rollback'; readonly isPartial: boolean }
+  /** Follows `XA END`. Unless it has one phase, the outcome is logged as another transaction. */
+  | { readonly kind: 'prepare'; readonly isOnePhase: boolean }
+  | XaEvent
   /** In MySQL, the statement BEGIN follows. */
   | { readonly kind: 'thread'; readonly thread: number }
   /** The SQL statement that produced the following row events. */
@@ -137,10 +148,10 @@ export class BinlogReader {
       case 160:
         cursor.skip(type === 29 ? 1 : 0)
         return { kind: 'cause', sql: cursor.rest().toString() }
-      // XID and XA_PREPARE
       case 16:
-      case 38:
         return { kind: 'commit' }
+      case 38:
+        return { kind: 'prepare', isOnePhase: cursor.uint(1) === 1 }
       case 33:
         return mySqlGtid(cursor)
       case 34:
@@ -153,7 +164,7 @@ export class BinlogReader {
       case 162: {
         const sequence = cursor.uint(8)
         const domain = cursor.uint(4)
-        return { kind: 'begin', gtid: `${domain}-${server}-${sequence}` }
+        return { kind: 'begin', gtid: `${domain}-${server}-${sequence}`, isXa: (cursor.uint(1) & PREPARED_XA) !== 0 }
       }
       default:
         return null
@@ -192,6 +203,11 @@ export class BinlogReader {
   }
 }
 
+/** A flag of MariaDB's GTID event. */
+const PREPARED_XA = 64
+/** An XID has two parts of 64 bytes, which are printed in hexadecimal. */
+const MAX_CONTROL_STATEMENT_BYTES = 300
+
 /** The sizes of the status variables that precede the collations. */
 const STATUS_VAR_SIZES: Readonly<Record<number, number>> = { 0: 4, 3: 4 }
 const STATUS_VAR_SQL_MODE = 1
@@ -205,8 +221,12 @@ function readQuery(cursor: BinlogCursor, isCompressed: boolean): BinlogBody {
   cursor.skip(1)
   const sql = isCompressed ? decompress(cursor) : Buffer.from(cursor.rest())
   if (sql.length === 5 && sql.toString() === 'BEGIN') return { kind: 'thread', thread }
-  // These end the changes of a non-transactional table, which a rollback does not undo.
-  if (sql.length <= 8 && ['COMMIT', 'ROLLBACK'].includes(sql.toString())) return { kind: 'commit' }
+  const head = sql.toString('latin1', 0, MAX_CONTROL_STATEMENT_BYTES)
+  if (head === 'COMMIT') return { kind: 'commit' }
+  // A server logs what it has rolled back if a temporary or non-transactional table was involved.
+  if (/^ROLLBACK($| TO )/.test(head)) return { kind: 'rollback', isPartial: head !== 'ROLLBACK' }
+  const [, verb, xid] = /^XA (START|END|COMMIT|ROLLBACK) (.*)/.exec(head) ?? []
+  if (verb !== undefined) return { kind: 'xa', verb: verb as XaEvent['verb'], xid: xid! }
   let mode = 0
   let collations: QueryEvent['collations'] = null
   while (!status.isAtEnd && collations === null) {
