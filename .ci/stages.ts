@@ -285,6 +285,7 @@ export const stages: readonly Stage[] = [
   interop('pipelines/generated', 150, {
     covers: [...PIPELINE, 'packages/clients/sql/src/plan/', 'interop/pipelines/'],
   }),
+  interop('pipelines/recovery', 300, { covers: PIPELINE }),
   interop('pipelines/results', 70, { covers: ['packages/services/connect/src/discover/'] }),
   interop('pipelines/transactions', 200, { covers: [...PIPELINE, ...under('clients/sql/src', 'plan/', 'run/')] }),
   interop('pipelines/pagila', 60, { covers: CAPTURE, isNightly: true }),
@@ -292,7 +293,10 @@ export const stages: readonly Stage[] = [
   interop('pipelines/guide', 40, { requiredBy: [...CONNECT, ...SQL], reads: ['docs/integrate/databases.md'] }),
   interop('pipelines/migrations', 220, { covers: [...CAPTURE, 'packages/services/connect/src/connectors/jdbc/'] }),
   interop('pipelines/life-cycle', 250, {
-    covers: ['packages/services/connect/src/worker/table-copy.ts', 'packages/app/cli/src/connect/table-copies.ts'],
+    covers: [
+      ...under('services/connect/src/worker', 'table-copy.ts', 'copy-resync.ts', 'copy-decision.ts'),
+      'packages/app/cli/src/connect/table-copies.ts',
+    ],
   }),
   interop('console/alerts', 90, { covers: ['packages/services/console/src/watch/'] }),
   interop('console/console', 690, {

@@ -118,6 +118,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'pipelines/campaign': ['postgresql', 'mariadb', 'seaweedfs', 'python-iceberg', 'opensearch'],
   'pipelines/capture': ['postgresql', 'mariadb', 'mysql'],
   'pipelines/generated': ['postgresql', 'mariadb'],
+  'pipelines/recovery': ['postgresql', 'mariadb'],
   'pipelines/results': ['postgresql', 'mariadb'],
   'pipelines/transactions': ['postgresql', 'mariadb'],
   'pipelines/pagila': ['postgresql'],

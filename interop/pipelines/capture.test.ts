@@ -142,7 +142,7 @@ describe.each([
       `CREATE TABLE polled (id int PRIMARY KEY, day date, token ${type}); INSERT INTO polled VALUES (1, '2024-02-29', ${bytes})`,
     )
     await copy.execute('CREATE TABLE polled (id int PRIMARY KEY, day date, token bytea)')
-    await platform.cli('connect', 'create', source.url, '--tables', 'polled')
+    await platform.cli('connect', 'create', source.url, '--tables', 'polled', '--poll')
     await expect.poll(() => countLiveKeys(platform.kafka, 'app-polled'), { timeout: TIMEOUT_MS }).toBe(1)
     await passRetention(platform, ['app-polled'])
     await platform.cli('connect', 'create', copy.url, '--topics', 'app-polled', '--tables', 'polled')

@@ -187,9 +187,14 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     await platform.cli('connect', 'delete', connector)
     await platform.kafka.admin().topics.delete(topic)
     await createTopic(topic, [9])
-    await expect(copy(topic)).rejects.toThrow(/already has rows.*--merge/)
+    await expect(copy(topic, topic, '--name', `${topic}_new`)).rejects.toThrow(/already has rows.*--merge/)
+    await platform.cli('connect', 'delete', `${topic}_new`)
+    await expect(copy(topic)).rejects.toThrow(/was recreated.*--merge/)
     await copy(topic, topic, '--merge')
     await expectRows(topic, 5)
+    await platform.cli('connect', 'resync', connector)
+    await send(topic, [10])
+    await expectRows(topic, 6)
   })
 
   test.concurrent('a recreated topic stops its sink, even while it is empty', async () => {
@@ -200,10 +205,11 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     await send(topic, [9])
     await expect(copy(topic)).rejects.toThrow('was recreated')
     await expectRows(topic, 4)
-    await platform.cli('connect', 'delete', connector)
-    await store.drop(topic)
-    await copy(topic)
-    await expectRows(topic, 1)
+    await send(topic, [2])
+    await platform.cli('connect', 'resync', connector)
+    await expectRows(topic, 2)
+    await send(topic, [1, 3])
+    await expectRows(topic, 4)
   })
 
   // A target would accept most of the new values, but compare and sort them as the old type.
@@ -230,9 +236,9 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     const connector = await copy(topic)
     await waitForCommit(connector, 4)
     await sendRows(to, newValue, [1, 2, 3, 4, 5])
-    await expectFailure(connector, /amount.* repeat `ottla connect create`/)
+    await expectFailure(connector, /amount.* run `ottla connect resync/)
     await store.drop(topic)
-    await copy(topic)
+    await platform.cli('connect', 'resync', connector)
     await expectRows(topic, 5)
   })
 
@@ -268,7 +274,7 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
       ...ENVELOPES,
       '--dry-run',
     )
-    const config = { ...(JSON.parse(plan) as { config: object }).config, topics: 'late', 'ottla.topic.id': '' }
+    const config = { ...(JSON.parse(plan) as { config: object }).config, topics: 'late' }
     await createTopic('late', [])
     await send('late', [1, 2], true)
     await platform.cli('connect', 'create', 'late', ...Object.entries(config).map((setting) => setting.join('=')))

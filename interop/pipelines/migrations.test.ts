@@ -134,14 +134,18 @@ describe.each([
           ? `ALTER TABLE ${table} ALTER v TYPE ${type} USING ${using}`
           : `ALTER TABLE ${table} ADD w ${type}; UPDATE ${table} SET w = ${using}; ALTER TABLE ${table} DROP v, CHANGE w v ${type}`,
       )
-      const error = new RegExp(`column v of table ${table} .* repeat \`ottla connect create`)
+      const error = new RegExp(`column v of table ${table} .* run \`ottla connect resync`)
       await expect.poll(async () => String(await platform.failures()), POLL).toMatch(error)
       expect(await copy.query(foreignRow)).toEqual(before)
 
       await copy.execute(
         `DELETE FROM ${table} WHERE id = 99; ALTER TABLE ${table} DROP v; ALTER TABLE ${table} ADD v ${type}`,
       )
-      await repeatCommand()
+      await platform.cli(
+        'connect',
+        'resync',
+        /^(\S+): /.exec((await platform.failures()).find((text) => error.test(text))!)![1]!,
+      )
       await expectEqual(table)
 
       await copy.execute(`DROP TABLE ${table}`)
@@ -259,14 +263,14 @@ describe.each([
     },
   )
 
-  test('after a key column is renamed, the same connector captures the remaining tables into new topics', async () => {
+  test('after a key column is renamed, the same connector can capture the tables into new topics', async () => {
     const capture = (...args: readonly string[]): Promise<string> =>
       platform.cli('connect', 'create', source.url, '--tables', '*', '--changes', ...args)
     await source.execute('DROP TABLE int_to_text')
     await capture()
     await expect(capture('--name', 'second')).rejects.toThrow('app-changes already captures')
     await source.execute('ALTER TABLE documents RENAME COLUMN id TO document_id')
-    await expect.poll(async () => String(await platform.failures()), POLL).toContain('--name app-changes')
+    await expect.poll(async () => String(await platform.failures()), POLL).toContain('has changed its columns')
     await capture('--name', 'app-changes', 'topic.prefix=v2')
     const rows = await source.query('SELECT 1 FROM documents')
     const topic = `${prefix.replace('app', 'v2')}.documents`

@@ -1,5 +1,5 @@
 // A cluster and its services, each in its own process. Only timeouts and the default partition count are tuned.
-import { writeFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Kafka } from '@ottla/client'
 import type { ConnectorStatus } from '@ottla/client/connect-rest'
@@ -14,41 +14,43 @@ type Settings = Readonly<Record<string, string>>
 interface PlatformOptions {
   /** Three brokers with TLS, SCRAM and ACLs, instead of one without. */
   readonly isSecured?: boolean
+  readonly brokerSettings?: Settings
   readonly workerSettings?: Settings
 }
 
 export class Platform implements AsyncDisposable {
-  readonly kafka: Kafka
   /** Receives the log of each process. */
   readonly dir: string
-  readonly #cluster: Cluster
+  #cluster: Cluster
+  readonly #startCluster: () => Promise<Cluster>
   readonly #adminConfig: string
   /** The URL of each service, by its environment variable. */
   readonly #urls: Record<string, string> = {}
-  readonly #parts: Map<string, Part>
+  readonly #parts = new Map<string, Part>()
+  /** Each starts a service for the current cluster. */
+  readonly #serviceStarters: (() => Promise<void>)[] = []
 
-  private constructor(cluster: Cluster) {
-    this.kafka = cluster.kafka
+  private constructor(cluster: Cluster, startCluster: () => Promise<Cluster>) {
     this.dir = cluster.dir
     this.#cluster = cluster
+    this.#startCluster = startCluster
     this.#adminConfig = join(this.dir, 'admin.properties')
-    writeFileSync(this.#adminConfig, cluster.propertiesOf())
-    this.#parts = new Map(cluster.brokers.map((part, index) => [index === 0 ? 'broker' : `broker-${index + 1}`, part]))
+    this.#useCluster(cluster)
   }
 
   static async start(
     partitions: number,
-    { isSecured = false, workerSettings }: PlatformOptions = {},
+    { isSecured = false, brokerSettings, workerSettings }: PlatformOptions = {},
   ): Promise<Platform> {
-    const startCluster = isSecured ? securedCluster : singleBroker
-    const platform = new Platform(
-      await startCluster({
+    const startCluster = (): Promise<Cluster> =>
+      (isSecured ? securedCluster : singleBroker)({
         ...SHORT_GROUP_SESSIONS,
         'num.partitions': partitions,
         'log.retention.check.interval.ms': 1000,
         'log.cleaner.backoff.ms': 500,
-      }),
-    )
+        ...brokerSettings,
+      })
+    const platform = new Platform(await startCluster(), startCluster)
     await Promise.all([
       platform.service('OTTLA_REGISTRY', ['registry'], '/subjects'),
       platform.service('OTTLA_CONNECT', ['connect', 'start'], '/readyz', {
@@ -60,6 +62,10 @@ export class Platform implements AsyncDisposable {
       }),
     ])
     return platform
+  }
+
+  get kafka(): Kafka {
+    return this.#cluster.kafka
   }
 
   get connectUrl(): string {
@@ -88,15 +94,45 @@ export class Platform implements AsyncDisposable {
     const port = await freePort()
     const url = `http://127.0.0.1:${port}`
     const config = join(this.dir, `${name}.properties`)
-    writeFileSync(config, this.#cluster.propertiesOf(name) + propertiesText(settings))
-    const part = await startPart(
-      name,
-      () => ottlaChild([...args, '--config', config, '--port', String(port)], this.dir, this.#urls),
-      async () => (await fetch(url + readyPath, { headers: this.headers }).catch(() => null))?.ok === true,
-    )
-    this.#parts.set(name, part)
+    const start = async (): Promise<void> => {
+      writeFileSync(config, this.#cluster.propertiesOf(name) + propertiesText(settings))
+      const part = await startPart(
+        name,
+        () => ottlaChild([...args, '--config', config, '--port', String(port)], this.dir, this.#urls),
+        async () => (await fetch(url + readyPath, { headers: this.headers }).catch(() => null))?.ok === true,
+      )
+      this.#parts.set(name, part)
+    }
+    await start()
+    this.#serviceStarters.push(start)
     this.#urls[variable] = url
     return url
+  }
+
+  /** Kills every process, and starts an empty cluster. After `fill`, the services return at their addresses. */
+  async replaceCluster(fill: () => Promise<void>): Promise<void> {
+    await this[Symbol.asyncDispose]()
+    this.#parts.clear()
+    this.#useCluster(await this.#startCluster())
+    await fill()
+    await Promise.all(this.#serviceStarters.map((start) => start()))
+  }
+
+  #useCluster(cluster: Cluster): void {
+    this.#cluster = cluster
+    writeFileSync(this.#adminConfig, cluster.propertiesOf())
+    for (const [index, part] of cluster.brokers.entries()) {
+      this.#parts.set(index === 0 ? 'broker' : `broker-${index + 1}`, part)
+    }
+  }
+
+  /** Calls the worker's REST API as the administrator. Rejects unless it succeeds. */
+  async request<T = void>(method: string, path: string, body?: object): Promise<T> {
+    const headers = { ...this.headers, 'content-type': 'application/json' }
+    const response = await fetch(this.connectUrl + path, { method, headers, body: body ? JSON.stringify(body) : null })
+    const text = await response.text()
+    if (!response.ok) throw new Error(`${method} ${path}: ${text}`)
+    return (text === '' ? undefined : JSON.parse(text)) as T
   }
 
   /** Runs `ottla ARGS` as the administrator, and resolves to its standard output. Rejects if the command fails. */
@@ -133,7 +169,7 @@ export class Platform implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kafka.close()
     for (const [name, part] of this.#parts) {
-      writeFileSync(join(this.dir, `${name}.log`), part.output())
+      appendFileSync(join(this.dir, `${name}.log`), part.output())
       await part.kill()
     }
   }

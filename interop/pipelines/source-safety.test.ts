@@ -1,5 +1,7 @@
 // Change data capture must not harm its source, and must refuse tables that it cannot capture completely.
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { readRanges } from '@ottla/client'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import { stopChild } from '../harness/process.ts'
 import { ALERT_RULES, startPrometheus } from '../harness/prometheus.ts'
@@ -13,7 +15,12 @@ const POLL = { timeout: TIMEOUT_MS, interval: 500 }
 const [postgres, mariaDb, platform] = await Promise.all([
   startDatabaseServer('postgres'),
   startDatabaseServer('mariadb'),
-  Platform.start(1),
+  Platform.start(1, {
+    brokerSettings: {
+      'ottla.topic.policy.hosted.topics': 'hosted[.].*',
+      'ottla.topic.policy.hosted.config.max.message.bytes.max': '8388608',
+    },
+  }),
 ])
 
 afterAll(async () => {
@@ -107,16 +114,60 @@ test("Debezium's default publication is refused if it would block writes to anot
     .toContainEqual(expect.stringContaining('without a replica identity: audit'))
 })
 
-test('a filtered publication omits inheriting tables, and the worker warns about incomplete records', async () => {
+test('a filtered publication omits inheriting tables, and events have the values that the log omits', async () => {
   await using database = await postgres.createDatabase('filtered')
   await database.execute(`CREATE TABLE orders (id int PRIMARY KEY, note text, consent boolean DEFAULT true, twice int GENERATED ALWAYS AS (id * 2) STORED);
     CREATE TABLE old_orders () INHERITS (orders)`)
   await createDebeziumConnector(database, 'publication.autocreate.mode=filtered')
   await expect.poll(() => published(database), POLL).toEqual(['orders'])
   await database.execute('DELETE FROM old_orders')
-  expect(String(await warningsOf('filtered'))).toMatch(
-    /TRUNCATE.*placeholder.*orders.note.*generated columns public.orders.twice/,
-  )
+  expect(String(await warningsOf('filtered'))).toMatch(/TRUNCATE/)
+
+  await database.execute(`ALTER TABLE orders ALTER note SET STORAGE EXTERNAL;
+    INSERT INTO orders (id, note) VALUES (21, repeat('n', 5000))`)
+  const events = async (): Promise<unknown[]> => {
+    const payloads: unknown[] = []
+    const ranges = await platform.kafka.admin().offsets.ranges('filtered.public.orders')
+    await readRanges(platform.kafka, ranges, async (records) => {
+      for (const { value } of records) {
+        if (value !== null) payloads.push((JSON.parse(String(value)) as { payload: unknown }).payload)
+      }
+      return null
+    })
+    return payloads
+  }
+  await expect.poll(events, POLL).toHaveLength(1)
+  await database.execute('UPDATE orders SET consent = false')
+  const after = { id: 21, note: 'n'.repeat(5000), consent: false, twice: 42 }
+  await expect.poll(events, POLL).toMatchObject([{}, { op: 'u', after }])
+  // The row is gone before the connector can select its values.
+  await database.execute('UPDATE orders SET consent = true; DELETE FROM orders')
+  const placeholder = { op: 'u', after: { note: '__debezium_unavailable_value' } }
+  await expect.poll(events, POLL).toMatchObject([{}, {}, placeholder, { op: 'd', before: { id: 21, twice: null } }])
+})
+
+test('a capture accepts the message size limit of a hosted cluster', async () => {
+  await using database = await postgres.createDatabase('hosted')
+  await database.execute('CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (1)')
+  await capture(database, 'orders')
+  await expect.poll(() => countLiveKeys(platform.kafka, 'hosted.public.orders'), POLL).toBe(1)
+})
+
+test('a new rule reaches the existing rows of a running capture', async () => {
+  await using database = await postgres.createDatabase('contract')
+  await database.execute("CREATE TABLE people (id int PRIMARY KEY, email text); INSERT INTO people VALUES (1, 'a@b.c')")
+  await capture(database, 'people')
+  const topic = 'contract.public.people'
+  const lastRecord = async (): Promise<string | undefined> =>
+    (await platform.cli('consume', topic, '-e').catch(() => '')).trim().split('\n').at(-1)
+  await expect.poll(lastRecord, POLL).toContain('a@b.c')
+  const rule = { name: 'hide', kind: 'TRANSFORM', mode: 'WRITE', type: 'CEL_FIELD', tags: ['PII'], expr: "'redacted'" }
+  const rules = join(platform.dir, 'rules.json')
+  writeFileSync(rules, JSON.stringify({ domainRules: [rule] }))
+  await platform.cli('schema', 'tag', `${topic}-value`, '**.email', 'PII')
+  await platform.cli('schema', 'rules', `${topic}-value`, rules)
+  await expect.poll(lastRecord, POLL).toContain('redacted')
+  await platform.cli('connect', 'delete', `${topic}-changes`)
 })
 
 test('a stopped connector reports its retained WAL, and deleting it prints statements that clean up', async () => {
@@ -232,7 +283,7 @@ describe.each([
     await database.execute(`CREATE TABLE orders (id ${id} PRIMARY KEY, note text${time})`)
     const insert = (note: string): string => `INSERT INTO orders (note) VALUES ('${note}')`
     const topic = `${database.name}-orders`
-    await platform.cli('connect', 'create', database.url)
+    await platform.cli('connect', 'create', database.url, '--poll')
     onTestFinished(async () => {
       await platform.cli('connect', 'delete', topic)
     })

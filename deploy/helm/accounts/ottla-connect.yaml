@@ -3,7 +3,7 @@ acls:
   - {
       user: ottla-connect,
       allow: [all],
-      topic: [connect-configs, connect-offsets, connect-status],
+      topic: [connect-configs, connect-offsets, connect-status, _ottla_tables],
       group: connect-cluster,
     }
   - { user: ottla-connect, allow: [all], group: connect-, transactionalId: connect-cluster, prefix: true }

@@ -15,7 +15,14 @@ export async function addressesAreEnough(postgres: Postgres, mariaDb: MariaDb, b
     INSERT INTO visits (page, paid) VALUES ('start', 1.50), ('shop', 2)`)
   await mariaDb.sql('CREATE TABLE visits (id int PRIMARY KEY, page text, paid decimal(6, 2))')
   await withWorker(bootstrap, async (create) => {
+    await create(from, '--tables', 'visits', '--poll')
+    // Repeating the command without the option must not replace the polling by a capture.
     await create(from, '--tables', 'visits')
+    if (
+      (await postgres.sql(`SELECT count(*) FROM pg_publication_tables WHERE pubname LIKE '%visits%'`)).trim() !== '0'
+    ) {
+      throw new Error('the repeated command has started a capture')
+    }
     await create(to, '--topics', 'postgres-visits', '--tables', 'visits', '--omit-fields')
     await untilSame('the rows in the other database', '1\tstart\t1.50\n2\tshop\t2.00', () =>
       mariaDb.sql('SELECT id, page, paid FROM visits ORDER BY id'),
@@ -31,7 +38,7 @@ export async function addressesAreEnough(postgres: Postgres, mariaDb: MariaDb, b
       '{"id":1}\n{"id":2}\n{"id":1}\n',
       keys(bootstrap, 'postgres.public.visits'),
     )
-    await create(to, '--tables', 'visits', '--changes')
+    await create(to, '--tables', 'visits')
     await untilSame('the rows of the other database', '{"id":1}\n{"id":2}\n', keys(bootstrap, 'shop.shop.visits'))
   })
 }

@@ -45,7 +45,12 @@ export function postgresComparison(postgres: Postgres): Comparison {
     last: values.LAST,
     followers: `SELECT count(*) FROM pg_stat_replication WHERE state IN ('streaming', 'catchup')`,
     runs: RUNS,
-    settings: (name) => ({ ...postgres.changes, 'slot.name': name, 'publication.name': name }),
+    settings: (name) => ({
+      ...postgres.changes,
+      'slot.name': name,
+      'publication.name': name,
+      'ottla.reselect.columns': 'false',
+    }),
     known: KNOWN_DIFFERENCES,
   }
 }

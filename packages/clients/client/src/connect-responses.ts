@@ -49,6 +49,8 @@ export interface ConnectResponses {
   status: ConnectorStatus
   /** Only Ottla's workers serve this. */
   diagnostics: { slot: { isActive: boolean; retainedBytes: number } | null; warnings: string[] }
+  /** Only Ottla's workers serve this. `isPending` is null if it is unknown, and `rowsRead` if a table is current. */
+  resync: { isPending: boolean | null; tables: { table: string; topic: string; rowsRead: number | null }[] }
   statuses: Record<string, { status: ConnectorStatus }>
   configs: Record<string, { info: { config: Config } }>
   expanded: Record<string, { status: ConnectorStatus; info: { config: Config } }>
@@ -101,6 +103,10 @@ export const responseSchemas: { readonly [Kind in keyof ConnectResponses]: Respo
   diagnostics: v.object({
     slot: v.nullable(v.object({ isActive: v.boolean(), retainedBytes: v.number() })),
     warnings: stringsSchema,
+  }),
+  resync: v.object({
+    isPending: v.nullable(v.boolean()),
+    tables: v.array(v.object({ table: v.string(), topic: v.string(), rowsRead: v.nullable(v.number()) })),
   }),
   statuses: v.record(v.string(), v.object({ status: statusSchema })),
   configs: v.record(v.string(), v.object({ info: infoSchema })),

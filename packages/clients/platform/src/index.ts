@@ -104,6 +104,7 @@ export {
   type SwitchRecord,
   schemaIdGapRecord,
 } from './switch-records.ts'
+export { openTableDescriptors, type TableDescriptor } from './table-descriptors.ts'
 export { TimestampMerger } from './timestamp-merger.ts'
 export { type ReaderGroup, readersOfTopics } from './topic-readers.ts'
 export {

@@ -14,6 +14,8 @@ export const PERSON_KEY_TOPIC = '_ottla_person_keys'
 export const CONNECT_CONFIG_TOPIC = 'connect-configs'
 export const CONNECT_OFFSETS_TOPIC = 'connect-offsets'
 export const CONNECT_STATUS_TOPIC = 'connect-status'
+/** Compacted. The descriptors of captured tables, keyed by their topics. */
+export const TABLES_TOPIC = '_ottla_tables'
 export const SQL_COMMANDS_TOPIC = '_sql-commands'
 /** Begins the application id of every persistent query, and so the names of its internal topics. */
 export const SQL_PREFIX = 'sql-'
@@ -130,7 +132,8 @@ const SQL_TRANSACTIONAL_ID = /^sql-.{1,249}-[\da-f]{8}-[\w-]{22}-\d{1,10}$/
 const CONTROL_ROWS: readonly PolicyRow[] = [
   { topics: [GROUP_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, REMOTE_LOG_METADATA_TOPIC], isControl: true },
   { topics: [SCHEMAS_TOPIC, DATA_KEY_TOPIC, PERSON_KEY_TOPIC, ...KEY_TOPIC_VARIANTS], isControl: true },
-  { topics: [CONNECT_OFFSETS_TOPIC, CONNECT_STATUS_TOPIC, MIRROR_STATUS_TOPIC, BACKUPS_TOPIC], isControl: true },
+  { topics: [CONNECT_OFFSETS_TOPIC, CONNECT_STATUS_TOPIC, TABLES_TOPIC], isControl: true },
+  { topics: [MIRROR_STATUS_TOPIC, BACKUPS_TOPIC], isControl: true },
   {
     topics: [
       CONNECT_CONFIG_TOPIC,
@@ -186,6 +189,7 @@ const POLICY_TABLE: readonly PolicyRow[] = [
   { topics: [CONNECT_CONFIG_TOPIC], ...CONNECT_TOPIC_POLICY, isSecret: true },
   { topics: [CONNECT_OFFSETS_TOPIC], ...CONNECT_TOPIC_POLICY, cutPhase: 'offsets' },
   { topics: [CONNECT_STATUS_TOPIC], ...CONNECT_TOPIC_POLICY },
+  { topics: [TABLES_TOPIC], owner: 'Kafka Connect', ...SERVICE_STATE },
   { topics: [/^mm2-.*\.internal$/], owner: 'MirrorMaker', mirror: 'opt-in' },
   { topics: [/^heartbeats$/, /\.checkpoints\.internal$/], owner: 'MirrorMaker', prune: 'keep' },
   { topics: [SQL_COMMANDS_TOPIC], owner: 'the SQL server', ...SERVICE_STATE, mirror: 'opt-in' },
@@ -275,6 +279,7 @@ export function isCompactedSystemTopic(name: string): boolean {
       CONNECT_CONFIG_TOPIC,
       CONNECT_OFFSETS_TOPIC,
       CONNECT_STATUS_TOPIC,
+      TABLES_TOPIC,
       MIRROR_STATUS_TOPIC,
       BACKUPS_TOPIC,
       CATALOG_TOPIC,

@@ -162,7 +162,12 @@ export interface CopyTarget {
   readonly mayOmitRows?: boolean
   /** Whether the target remembers offsets, so that it ignores a replay even after it was emptied. */
   readonly ignoresReplay?: boolean
+  /** Deletes every row whose key `read` does not pass on, or none if it rejects. A replay follows. */
+  readonly retainOnly?: (read: ReadRows) => Promise<void>
 }
+
+/** @internal Passes on the rows of a topic in batches. A key can occur several times. */
+export type ReadRows = (each: (rows: readonly SinkRecord[]) => Promise<void>) => Promise<void>
 
 export interface TopicOffset {
   readonly topic: string

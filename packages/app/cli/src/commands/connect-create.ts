@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HIDDEN, hidePasswords, isSecretName, parseJsonNumbers } from '@ottla/base'
 import { maxOf } from '@ottla/base/arrays'
-import type { ConnectorStatus } from '@ottla/client/connect-rest'
 import type { Plan, TopicLayout } from '@ottla/connect'
 import { CliError, helpWithInvokedCommand, withInvokedCommand } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { fetchDiagnostics, printWarnings, slotAdvice } from '../connect/connect-diagnostics.ts'
+import { fetchStatuses, findNewFailure, hasFailed, type InstanceStatus } from '../connect/connect-status.ts'
 import {
   addWorkerOptions,
   callWorker,
@@ -16,7 +16,6 @@ import {
   fetchConfigs,
   type WorkerOptions,
 } from '../connect/connect-worker.ts'
-import { checkTableCopies, isTableCopy, refuseReplacedSink, startTableCopy } from '../connect/table-copies.ts'
 import { addClusterOptions, type ClusterOptions } from '../connection/cluster.ts'
 import type { RegistryOption } from '../connection/registry-options.ts'
 import { readText } from '../input/text-file.ts'
@@ -27,6 +26,7 @@ interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption, T
   readonly tables: readonly string[]
   readonly topics: readonly string[]
   readonly changes?: boolean
+  readonly poll?: boolean
   readonly merge?: boolean
   readonly omitFields?: boolean
   readonly name?: string
@@ -35,10 +35,7 @@ interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption, T
 
 type Settings = Readonly<Record<string, string>>
 
-/** Ottla workers report unknown settings in the `Warnings` group. */
 const START_TIMEOUT_MS = 15_000
-/** How long the status may still show a failure of the previous config. */
-const STALE_FAILURE_WINDOW_MS = 5000
 const POLL_INTERVAL_MS = 100
 
 export function addCreateCommand(parent: Command): void {
@@ -56,7 +53,8 @@ export function addCreateCommand(parent: Command): void {
       parseNameList,
       [],
     )
-    .option('--changes', 'capture changes, including deletes, from the database log (PostgreSQL, MySQL, MariaDB)')
+    .option('--changes', 'capture every change from the database log (default for PostgreSQL, MySQL and MariaDB)')
+    .addOption(new Option('--poll', 'query the tables for new rows instead, which misses deletes').conflicts('changes'))
     .option('--merge', 'copy a table into a target that already has rows; rows whose keys are not in the topic remain')
     .option('--omit-fields', 'leave out the fields for which an existing table has no column')
     .addOption(
@@ -135,16 +133,17 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
 async function createFromAddress(address: string, settings: Settings, options: CreateOptions): Promise<void> {
   const { finalPlan, plansFor } = await import('@ottla/connect')
   const { checkOtherCaptures, checkSlot, refuseReplacedSource } = await import('../connect/replaced-source.ts')
+  const { checkTableCopies, refuseReplacedSink } = await import('../connect/table-copies.ts')
   const { formatsOf } = await import('../connect/topic-formats.ts')
   const formats = options.topics.length === 0 ? new Map() : await formatsOf(options.topics, options, settings)
   const { findRegistryUrl } = await import('../connection/registry-address.ts')
-  const changes = options.changes === true
+  const changes = options.poll === true ? false : options.changes
   const registryUrl = options.topics.length === 0 ? await findRegistryUrl(options) : undefined
-  const found = await plansFor(address, { ...options, changes, formats, settings, registryUrl })
-  const connectors = await fetchConfigs(options).catch((error: unknown) => {
-    if (options.dryRun !== true) throw error
-    return new Map<string, Settings>()
-  })
+  // A problem with the address is reported first, because it needs no worker to be understood.
+  const fetched = fetchConfigs(options)
+  const connectors = await fetched.catch(() => new Map<string, Settings>())
+  const found = await plansFor(address, { ...options, changes, connectors, formats, settings, registryUrl })
+  if (options.dryRun !== true) await fetched
   const plans = found.map((plan, index) => {
     const name = options.name === undefined ? plan.name : options.name + (index === 0 ? '' : `-${index + 1}`)
     return finalPlan({ ...plan, name }, connectors.get(name), settings, options.omitFields)
@@ -163,7 +162,7 @@ async function createFromAddress(address: string, settings: Settings, options: C
     checkOtherCaptures(plan, connectors, options)
     await checkSlot(plan, connectors, options)
   }
-  await checkTableCopies(plans, connectors, options)
+  checkTableCopies(plans, connectors, options)
   await (await import('../connect/registry-setup.ts')).checkConverterLogins(plans)
   for (const plan of plans) print(describePlan(plan))
   for (const { config, topics } of plans) {
@@ -176,16 +175,21 @@ async function createFromAddress(address: string, settings: Settings, options: C
     }
     await (await import('../connect/registry-setup.ts')).prepareCapturedSubjects(topics, options)
   }
-  for (const plan of plans) await applyPlan(plan, options)
-  for (const [index, { name }] of plans.entries()) await waitUntilRunning(name, before[index]!.find(hasFailed), options)
+  for (const plan of plans) await applyPlan(plan, connectors.has(plan.name), options)
+  for (const [index, plan] of plans.entries()) await waitUntilRunning(plan, before[index]!.find(hasFailed), options)
   print(helpWithInvokedCommand(nextSteps(plans, options)))
 }
 
-async function applyPlan(plan: Plan, options: CreateOptions): Promise<void> {
-  const putConfig = (): Promise<void> => putConnectorConfig(plan.name, plan.config, options)
-  if (!isTableCopy(plan)) return await putConfig()
-  await startTableCopy(plan, options, putConfig)
-  print(`${plan.name} copies the topic from its beginning. If the target has rows with other keys, they remain\n`)
+/** A copy starts again at the beginning of its topic, because its target may have been dropped or emptied. */
+async function applyPlan({ name, config }: Plan, exists: boolean, options: CreateOptions): Promise<void> {
+  if (!exists || config['ottla.table.copy'] !== 'true') return await putConnectorConfig(name, config, options)
+  const path = `/connectors/${encodeURIComponent(name)}`
+  await callWorker(options, 'accepted', 'PUT', `${path}/stop`)
+  await putConnectorConfig(name, config, options).catch((error: Error) => {
+    throw new CliError(`${name} is stopped: ${error.message}. Fix the cause, and repeat this command`)
+  })
+  await callWorker(options, 'accepted', 'POST', `${path}/resync?keepRows=true`)
+  print(`${name} copies the topic from its beginning\n`)
 }
 
 function describePlan({ name, config, summary }: Plan): string {
@@ -217,40 +221,32 @@ function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
   return `${started}\n${lines.map(([command, text]) => `  ${command!.padEnd(width)}  ${text}\n`).join('')}${notes.join('')}`
 }
 
-type InstanceStatus = ConnectorStatus['connector']
-
-const hasFailed = ({ state }: InstanceStatus): boolean => state === 'FAILED'
-
-/** The statuses of the connector and its tasks. Empty if the connector does not exist. */
-async function fetchStatuses(name: string, options: WorkerOptions): Promise<readonly InstanceStatus[]> {
-  const path = `/connectors/${encodeURIComponent(name)}/status`
-  const status = await callWorker(options, 'status', 'GET', path).catch(() => null)
-  return status === null ? [] : [status.connector, ...status.tasks]
-}
-
 /** The worker may run on another machine, which cannot reach the other system. Then the task fails immediately. */
 async function waitUntilRunning(
-  name: string,
+  { name, config }: Plan,
   previousFailure: InstanceStatus | undefined,
   options: WorkerOptions,
 ): Promise<void> {
+  // A copy inspects its target before it starts.
+  const isPreparing = async (): Promise<boolean> =>
+    config['ottla.table.copy'] === 'true' &&
+    (await callWorker(options, 'resync', 'GET', `/connectors/${encodeURIComponent(name)}/resync`)).isPending === true
+  let statuses: readonly InstanceStatus[] = []
   for (const start = performance.now(); performance.now() - start < START_TIMEOUT_MS;) {
-    const statuses = await fetchStatuses(name, options)
-    const failed = statuses.find(hasFailed)
-    const mayBeStale =
-      previousFailure !== undefined &&
-      failed?.trace === previousFailure.trace &&
-      performance.now() - start < STALE_FAILURE_WINDOW_MS
-    if (failed !== undefined && !mayBeStale) {
+    statuses = await fetchStatuses(name, options)
+    const failure = findNewFailure(statuses, previousFailure, start)
+    if (failure !== null) {
       throw new CliError(
-        `${name} was created, but it failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Fix the cause, then run \`${connectCommandLine(options, `restart ${name}`)}\``,
+        `${name} was created, but it failed: ${failure}. Fix the cause, then run \`${connectCommandLine(options, `restart ${name}`)}\``,
       )
     }
-    if (statuses.length > 1 && statuses.every(({ state }) => state === 'RUNNING')) return
+    const isRunning = statuses.length > 1 && statuses.every(({ state }) => state === 'RUNNING')
+    if (isRunning && !(await isPreparing())) return
     await sleep(POLL_INTERVAL_MS)
   }
+  const reason = statuses.find(({ trace }) => trace !== undefined)?.trace?.split('\n')[0]
   throw new CliError(
-    `${name} was created, but it is not running yet. \`${connectCommandLine(options, `status ${name}`)}\` shows its state`,
+    `${name} was created, but it is not running yet${reason === undefined ? '' : ` (${reason})`}. \`${connectCommandLine(options, `status ${name}`)}\` shows its state`,
   )
 }
 

@@ -6,8 +6,9 @@ import { addWorkerOptions, callWorker, connectClusters, type WorkerOptions } fro
 import { addClusterOptions } from '../connection/cluster.ts'
 import { collect } from '../input/collect.ts'
 import { YES_IS_ACCEPTED } from '../output/confirm.ts'
-import { addOutputOptions, type OutputOptions, print, printRows } from '../output/print.ts'
+import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../output/print.ts'
 import { addCreateCommand } from './connect-create.ts'
+import { addResyncCommand } from './connect-resync.ts'
 import type { ConnectStartOptions } from './connect-start.ts'
 
 export function connect(command: Command): void {
@@ -25,6 +26,7 @@ Examples:
   addLsCommand(command)
   addCreateCommand(command)
   addStatusCommand(command)
+  addResyncCommand(command)
   for (const action of ACTIONS) addActionCommand(command, action)
 }
 
@@ -120,6 +122,12 @@ function addStatusCommand(parent: Command): void {
         ERROR: (row) => row.trace?.split('\n')[0] ?? null,
       })
       printWarnings(diagnostics)
+      // Apache Kafka's workers have no such endpoint.
+      const path = `/connectors/${encodeURIComponent(name)}/resync`
+      const resync = await callWorker(options, 'resync', 'GET', path).catch(() => null)
+      for (const { table, rowsRead } of resync?.tables ?? []) {
+        if (rowsRead !== null) printNote(`${table} is being read: ${rowsRead} rows so far`)
+      }
     })
 }
 

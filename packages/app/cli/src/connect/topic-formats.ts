@@ -54,7 +54,7 @@ export async function formatsOf(
       return null
     })
     if (format !== null) {
-      formats.set(topic, { ...format, topicId: await fetchTopicId(sources.kafka, topic) })
+      formats.set(topic, format)
     } else {
       process.stderr.write(
         `warning: the format of ${topic} is unknown, so the sink expects JSON or strings, and may not apply deletes: ${why}\n`,
@@ -62,14 +62,6 @@ export async function formatsOf(
     }
   }
   return formats
-}
-
-async function fetchTopicId(kafka: Kafka | null, topic: string): Promise<string | undefined> {
-  const topics = await kafka
-    ?.admin()
-    .topics.describe([topic])
-    .catch(() => [])
-  return topics?.[0]?.id
 }
 
 async function fetchQueryResults(

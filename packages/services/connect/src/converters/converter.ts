@@ -15,6 +15,10 @@ export interface Converter {
   readonly hasSecrets?: boolean
   /** Whether a field of the topic is masked, or may be. Its records can predate the tag. Does not reject. */
   isMasked?(topic: string): Promise<boolean>
+  /** @internal Lets the schema of a captured topic change in any way. */
+  allowMigrations?(topic: string): Promise<void>
+  /** @internal Identifies the topic's current rules, which the converter applies from then on. Empty without any. */
+  loadContract?(topic: string): Promise<string>
   /** Set by the task, for rules with the DLQ action. */
   sendDeadLetter?: RegistryConnection['sendDeadLetter']
   /** @internal Set by a sink task. */

@@ -42,7 +42,7 @@ export async function capturableTables(
   const tables = selectTables(candidates, options.tables, address.name).map(({ name }) => {
     const row = stored.get(name)
     if (row === undefined) {
-      throw new ConfigError(`cannot capture ${name}: it is not an ordinary table. Omit --changes to poll it`)
+      throw new ConfigError(`cannot capture ${name}: it is not an ordinary table, so it can only be polled`)
     }
     return { name, id: [String(row['owner']), String(row['table'])] as const, oid: Number(row['oid']) }
   })

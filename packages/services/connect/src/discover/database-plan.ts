@@ -1,7 +1,8 @@
 /** Inspects a database's tables, and plans connectors for them. */
+import type { Props } from '../config/read.ts'
 import { checkSlotOwner } from '../connectors/debezium/postgres/slot-owner.ts'
 import type { Database } from '../connectors/jdbc/database.ts'
-import { inspectTable } from '../connectors/jdbc/table-state.ts'
+import { listUniqueKeys } from '../connectors/jdbc/unique-keys.ts'
 import { ConfigError } from '../errors.ts'
 import { capturableTables } from './changes-checks.ts'
 import { planForChanges } from './changes-plan.ts'
@@ -11,10 +12,11 @@ import { chooseReadStrategy } from './read-strategy.ts'
 import { hasColumnTypes, rowFormatOf, tableCopyProps } from './rows.ts'
 import { selectTables } from './select-tables.ts'
 import { listTables, type Table } from './tables.ts'
-import { listUniqueKeys } from './unique-keys.ts'
 import { chooseRecordStrategy, chooseRowStrategy } from './write-strategy.ts'
 
 const MAX_POSTGRES_NAME_BYTES = 63
+/** Only the JDBC source has these. */
+const POLLING_SETTING = /^(mode$|query|incrementing\.|timestamp\.)/
 /** With these settings, the user chooses the fields. */
 const FIELD_SETTINGS = ['fields.whitelist', 'transforms.row.exclude', 'transforms']
 
@@ -23,12 +25,31 @@ export async function planForDatabase(address: string, options: PlanOptions): Pr
   return await withDatabase(location, async (database) => {
     const all = await listTables(database, location.kind)
     if (options.topics.length > 0) return await planForTopics(database, location, all, options)
-    if (!options.changes) return planForRows(location, selectTables(all, options.tables, location.name), options)
-    const plan = planForChanges(location, await capturableTables(database, location, all, options), options)
+    const polling = (): readonly Plan[] =>
+      planForRows(location, selectTables(all, options.tables, location.name), options)
+    if (!(options.changes ?? capturesByDefault(location, options))) return polling()
+    const tables = await capturableTables(database, location, all, options).catch((error: unknown) => {
+      if (!(error instanceof ConfigError) || location.kind === 'sqlite' || options.changes === true) throw error
+      throw new ConfigError(`${error.message}\nTo query for new rows instead, which misses deletes, add --poll`)
+    })
+    const plan = planForChanges(location, tables, options)
     if (location.kind !== 'postgres') return [plan]
     return [{ ...plan, checkSlot: (claim) => withDatabase(location, (again) => checkSlotOwner(again, claim)) }]
   })
 }
+
+/** A script that has created a polling connector must not add a replication slot when it runs again. */
+function capturesByDefault({ kind, name, connection }: DatabaseAddress, options: PlanOptions): boolean {
+  if (kind === 'sqlite' || Object.keys(options.settings ?? {}).some((key) => POLLING_SETTING.test(key))) return false
+  const isPolled = (config: Props): boolean =>
+    addressOf(config) === addressOf(connection) &&
+    config['topic.prefix'] === (options.settings?.['topic.prefix'] ?? `${safeName(name)}-`) &&
+    (options.tables.every((table) => table === '*') ||
+      config['table.whitelist']?.split(',').some((table) => options.tables.includes(table)) === true)
+  return ![...(options.connectors?.values() ?? [])].some(isPolled)
+}
+
+const addressOf = (config: Props): string | undefined => config['connection.url']?.replace(/\?.*/, '')
 
 /** Tables that need the same settings share a connector. */
 function planForRows(location: DatabaseAddress, tables: readonly Table[], options: PlanOptions): readonly Plan[] {
@@ -90,7 +111,13 @@ async function planForTopics(
         `database ${location.name} has no table ${name}. Create it, with a column for each field, or name another one with --tables. ${known}`,
       )
     }
-    const target = { ...table, dialect: location.kind, uniqueKeys: await listUniqueKeys(database, location.kind, name) }
+    const target = {
+      ...table,
+      dialect: location.kind,
+      uniqueKeys: (await listUniqueKeys(database, name))
+        .filter(({ isPrimary }) => !isPrimary)
+        .map(({ columns }) => columns),
+    }
     const { summary, settings } =
       format === null
         ? chooseRecordStrategy(table, formats?.get(topic), omission)
@@ -99,10 +126,6 @@ async function planForTopics(
       name: safeName(`${topic}-to-${location.name}`),
       topics: [],
       summary: [`topic ${topic} → table ${name}   ${summary}`],
-      targetHasRows: async (config) => {
-        const chosen = config['table.name.format']!.replaceAll('${topic}', topic)
-        return (await withDatabase(location, (connection) => inspectTable(connection, chosen))) === 'populated'
-      },
       config: {
         'connector.class': 'io.confluent.connect.jdbc.JdbcSinkConnector',
         ...location.connection,

@@ -1,10 +1,6 @@
 /** Topics as Iceberg tables: a connector for each topic. */
 
 import { HttpClient, type HttpClientError } from '@ottla/http-client'
-import { type Props, readConfig } from '../config/read.ts'
-import { Catalog } from '../connectors/iceberg/catalog.ts'
-import { commitBranchOf, icebergConfig } from '../connectors/iceberg/config.ts'
-import { branchState } from '../connectors/iceberg/metadata.ts'
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, PLAIN_JSON_PROPS, type Plan, type PlanOptions, STRING_CONVERTER, safeName } from './plan.ts'
 import { describeRows, keyColumnsOf, rowFormatOf, rowProps, tableCopyProps } from './rows.ts'
@@ -39,7 +35,6 @@ export async function planForIceberg(address: string, options: PlanOptions): Pro
       name: `${safeName(topic)}-to-iceberg`,
       topics: [],
       summary: [`topic ${topic} → Iceberg table ${table}   ${summary}`],
-      targetHasRows,
       ...(warning !== null && index === 0 && { cleanupAdvice: warning }),
       config: {
         'connector.class': 'org.apache.iceberg.connect.IcebergSinkConnector',
@@ -79,13 +74,6 @@ function chooseTableStrategy(topic: string, options: PlanOptions): WriteStrategy
     ...rowProps(rows, { 'logical.types': 'text' }),
   }
   return { summary: describeRows(rows, 'row'), settings }
-}
-
-async function targetHasRows(props: Props): Promise<boolean> {
-  const config = readConfig(icebergConfig, props)
-  const name = config['iceberg.tables'][0]!
-  const table = await new Catalog(config, props, new AbortController().signal).load(name)
-  return branchState(table, commitBranchOf(config, props, name)) === 'populated'
 }
 
 /** Only warns, because the worker may be in another network. The probe is anonymous, so a denial is acceptable. */

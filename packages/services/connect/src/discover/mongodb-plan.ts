@@ -1,8 +1,6 @@
 /** Plans MongoDB connectors, treating collections as tables. */
 
-import type { Props } from '../config/read.ts'
 import { createClient, loadDriver, parseUri } from '../connectors/mongodb/connection.ts'
-import { inspectCollection } from '../connectors/mongodb/sink.ts'
 import { listCollections, NO_REPLICA_SET_CODE } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'
 import { hasSchemas, type Plan, type PlanOptions, safeName, textConverterProps } from './plan.ts'
@@ -30,7 +28,6 @@ export async function planForMongoDb(uri: string, options: PlanOptions): Promise
         name: safeName(`${topic}-to-${database}`),
         topics: [],
         summary: [`topic ${topic} → collection ${collection}   ${summary}`],
-        targetHasRows: (config: Props) => hasDocuments(uri, config),
         config: {
           'connector.class': `${CONNECTOR_PACKAGE}.MongoSinkConnector`,
           ...common,
@@ -100,15 +97,6 @@ function chooseDocumentStrategy(topic: string, options: PlanOptions): WriteStrat
   return {
     summary: describeRows(rows, 'document'),
     settings: { ...(rows.kind === 'table' ? idFromKey : idFromOffset), ...rowProps(rows, { 'logical.types': 'text' }) },
-  }
-}
-
-async function hasDocuments(uri: string, config: Props): Promise<boolean> {
-  const client = await createClient(await loadDriver(), uri)
-  try {
-    return (await inspectCollection(client.db(config['database']), config['collection']!)) === 'populated'
-  } finally {
-    await client.close()
   }
 }
 

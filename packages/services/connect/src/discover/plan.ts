@@ -12,8 +12,6 @@ export interface Plan {
   readonly topics: readonly string[]
   /** Cleanup advice for when the connector is deleted. */
   readonly cleanupAdvice?: string
-  /** Set if a sink can copy a table. `config` includes the user's settings. Rejects if the target is unreadable. */
-  readonly targetHasRows?: (config: Props) => Promise<boolean>
   /** Set if the connector reads a replication slot. Rejects with a ConfigError if another cluster owns it. */
   readonly checkSlot?: (claim: SlotClaim) => Promise<void>
 }
@@ -21,10 +19,14 @@ export interface Plan {
 export interface PlanOptions {
   /** The tables to read, or `*` for all. May be empty if the database has exactly one table. */
   readonly tables: readonly string[]
+  /** Whether the copy of a table keeps the other rows of its target. */
+  readonly merge?: boolean
   /** The topics to export to the address. If empty, the plan is for a source. */
   readonly topics: readonly string[]
-  /** Whether to use change data capture instead of polling. */
-  readonly changes: boolean
+  /** How to read a database. Default: from its log if it has one, unless the plan continues an earlier polling. */
+  readonly changes?: boolean | undefined
+  /** The settings of the existing connectors, by name. */
+  readonly connectors?: ReadonlyMap<string, Props>
   /** Whether a database sink leaves out the fields for which its table has no column. */
   readonly omitFields?: boolean
   /** The connector name and the settings that the user has chosen. */
@@ -59,8 +61,6 @@ export interface TopicFormat {
   readonly valueFields: readonly string[]
   /** Set if the topic is the result of a SQL query. `schemas` are settings of TableRow. */
   readonly query?: { readonly windowFields: readonly string[]; readonly schemas: Props }
-  /** Unknown if the topic does not exist yet, or cannot be described. */
-  readonly topicId?: string | undefined
   /** Why the records cannot be decoded as rows, and what to do. */
   readonly problem?: string
 }

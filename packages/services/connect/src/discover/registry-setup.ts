@@ -22,22 +22,6 @@ export async function hasRejectedRegistryLogin(plans: readonly Pick<Plan, 'confi
   return false
 }
 
-/**
- * Turns off the compatibility check for the rows of a captured topic, and resolves to false if the subject has its own
- * configuration. The registry cannot undo a migration: rejecting its schema would only stop the capture of every table.
- */
-export async function allowMigrations(registry: RegistryClient, subject: string): Promise<boolean> {
-  const path = `/config/${encodeURIComponent(subject)}`
-  try {
-    await registry.request('config', 'GET', path)
-    return false
-  } catch (error) {
-    if (!(error instanceof SchemaError && error.status === 404)) throw error
-  }
-  await registry.request('changedLevel', 'PUT', path, { compatibility: 'NONE' })
-  return true
-}
-
 const isUnresolved = (text = ''): boolean => text.includes('${') || text.includes(HIDDEN)
 
 /** Includes the credentials. null without a registry, or if only the worker can resolve the settings. */

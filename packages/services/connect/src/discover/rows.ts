@@ -39,11 +39,10 @@ export function rowProps({ key, value, kind, keyFields, query }: TopicFormat, se
   }
 }
 
-/** Ties the copy of a table to its topic and its target. Empty for other topics. */
-export function tableCopyProps(topic: string, { formats, settings }: PlanOptions): Props {
-  const format = formats?.get(topic)
-  if (format?.kind !== 'table' || settings?.['ottla.table.copy'] === 'false') return {}
-  return { 'ottla.table.copy': 'true', ...(format.topicId !== undefined && { 'ottla.topic.id': format.topicId }) }
+/** Empty unless the topic is a table. */
+export function tableCopyProps(topic: string, { formats, settings, merge }: PlanOptions): Props {
+  if (formats?.get(topic)?.kind !== 'table' || settings?.['ottla.table.copy'] === 'false') return {}
+  return { 'ottla.table.copy': 'true', ...(merge === true && { 'ottla.table.merge': 'true' }) }
 }
 
 /** `unit` is what the target stores, such as `row`. */

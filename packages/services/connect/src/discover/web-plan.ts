@@ -1,10 +1,7 @@
 /** Plans an Elasticsearch sink for a search engine, and an HTTP sink for any other URL. */
 import { basicAuthorization, HttpClient, type HttpClientError } from '@ottla/http-client'
-import { type Props, readConfig } from '../config/read.ts'
-import { SearchClient, ServerInfo } from '../connectors/elasticsearch/client.ts'
-import { searchConfig } from '../connectors/elasticsearch/config.ts'
-import { Indexes } from '../connectors/elasticsearch/indexes.ts'
-import { loadTlsOptions } from '../connectors/elasticsearch/tls.ts'
+import type { Props } from '../config/read.ts'
+import { ServerInfo } from '../connectors/elasticsearch/client.ts'
 import { ConfigError } from '../errors.ts'
 import {
   hasSchemas,
@@ -39,7 +36,6 @@ export async function planForWeb(address: string, options: PlanOptions): Promise
         name: nameOf(topic),
         topics: [],
         summary: [`topic ${topic} → the search engine at ${url.host}   ${summary}`],
-        targetHasRows: (config: Props) => hasDocuments(topic, config),
         config: {
           'connector.class': 'io.confluent.connect.elasticsearch.ElasticsearchSinkConnector',
           'connection.url': url.origin,
@@ -86,12 +82,6 @@ function chooseIndexStrategy(topic: string, options: PlanOptions): WriteStrategy
     ...rowProps(rows, { 'key.format': 'string', 'logical.types': 'text' }),
   }
   return { summary: describeRows(rows, 'document'), settings }
-}
-
-async function hasDocuments(topic: string, props: Props): Promise<boolean> {
-  const config = readConfig(searchConfig, props)
-  const client = new SearchClient(config, await loadTlsOptions(config), new AbortController().signal)
-  return (await new Indexes(client, config).inspect(topic)) === 'populated'
 }
 
 /** Elasticsearch and OpenSearch tell their version at `/`. Throws a ConfigError if nothing responds. */

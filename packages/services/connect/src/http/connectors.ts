@@ -9,11 +9,14 @@ import { settingsOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConfigRecord, TargetState } from '../worker/config-records.ts'
 import type { StoredConnector } from '../worker/config-store.ts'
+import { isTableMode } from '../worker/connector-config.ts'
+import { findRivalSink, isTableCopy, targetOf } from '../worker/copy-target.ts'
 import type { RunState, TaskNumber } from '../worker/status-store.ts'
 import { sinkGroupId } from '../worker/task-clients.ts'
 import type { Worker } from '../worker/worker.ts'
 import { Diagnostics } from './diagnostics.ts'
 import { type ConnectorOffset, OffsetsBody, SinkPartition, TaskConfigs } from './requests.ts'
+import { type ResyncOptions, resyncStatus, storeResyncRequest } from './resync.ts'
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
 import { type Validation, validateConnector } from './validate.ts'
 
@@ -91,9 +94,15 @@ export class Connectors {
   /** Returns true if the connector is new. */
   async put(name: string, given: Props, state: TargetState | null, mayExist: boolean): Promise<boolean> {
     const config = this.#withSecrets(configOf(name, given))
-    const isKnown = this.#worker.configs.get(name) !== undefined
+    const previous = this.#worker.configs.get(name)?.config
+    const isKnown = previous !== undefined
     if (isKnown && !mayExist) throw new HttpError(409, `Connector ${name} already exists`)
     await this.#check(config)
+    if (isTableCopy(config) && (!isKnown || targetOf(previous) !== targetOf(config))) this.#checkRivals(name, config)
+    // Offsets that a mirror or a deleted connector has left say nothing about the target.
+    if (isTableCopy(config) && !isKnown) {
+      await storeResyncRequest(this.#worker.host, config, { tables: [], keepsRows: true })
+    }
     const records: ConfigRecord[] = [{ type: 'connector', connector: name, config }]
     if (state !== null) records.unshift({ type: 'target-state', connector: name, state })
     await this.#worker.configs.write(...records)
@@ -119,12 +128,12 @@ export class Connectors {
   }
 
   async delete(name: string): Promise<void> {
-    this.#get(name)
+    const { config } = this.#get(name)
     await this.#worker.configs.write(
       { type: 'connector', connector: name, config: null },
       { type: 'target-state', connector: name, state: null },
     )
-    await this.#worker.forget(name)
+    await this.#worker.forget(name, isTableMode(config))
   }
 
   async setState(name: string, state: TargetState): Promise<void> {
@@ -135,6 +144,17 @@ export class Connectors {
   async restart(name: string, includeTasks: boolean, onlyFailed: boolean): Promise<void> {
     this.#get(name)
     await this.#worker.configs.write({ type: 'restart', connector: name, includeTasks, onlyFailed })
+  }
+
+  /** Also starts a connector that is stopped, paused or failed. */
+  async resync(name: string, options: ResyncOptions): Promise<void> {
+    const { config, targetState } = this.#get(name)
+    await storeResyncRequest(this.#worker.host, { ...config, name }, options)
+    await (targetState === 'STARTED' ? this.restart(name, true, false) : this.setState(name, 'STARTED'))
+  }
+
+  resyncStatus(name: string): Promise<object> {
+    return resyncStatus(this.#worker.host, { ...this.#get(name).config, name })
   }
 
   /** The request reaches another worker through the config topic, so user credentials are never forwarded. */
@@ -203,6 +223,12 @@ export class Connectors {
     const { worker, statuses } = this.#worker.host
     if (!worker['topic.tracking.allow.reset']) throw new HttpError(403, 'Topic tracking reset is disabled.')
     await statuses.resetTopics(name)
+  }
+
+  #checkRivals(name: string, config: Props): void {
+    const others = new Map(this.#worker.configs.connectors.map((other) => [other.name, other.config]))
+    const rivalry = findRivalSink(name, config, others)
+    if (rivalry !== null) throw new HttpError(400, `${rivalry}. Choose another target`)
   }
 
   #checkTracking(): void {

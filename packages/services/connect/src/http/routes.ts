@@ -68,6 +68,22 @@ const connectorRoutes: readonly Route[] = [
     path: '/connectors/:connector/diagnostics',
     run: (call) => call.connectors.diagnostics(connectorName(call)),
   },
+  // Ottla only.
+  {
+    method: 'GET',
+    path: '/connectors/:connector/resync',
+    run: (call) => call.connectors.resyncStatus(connectorName(call)),
+  },
+  {
+    method: 'POST',
+    path: '/connectors/:connector/resync',
+    run: withEmptyResponse(202, (call) =>
+      call.connectors.resync(connectorName(call), {
+        tables: call.query.getAll('tables').flatMap((names) => names.split(',')),
+        keepsRows: isSet(call, 'keepRows'),
+      }),
+    ),
+  },
   {
     method: 'DELETE',
     path: '/connectors/:connector',

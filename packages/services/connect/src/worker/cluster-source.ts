@@ -12,6 +12,7 @@ import type {
   TaskContext,
 } from '../connector.ts'
 import type { CompactedTopics } from './compacted-topics.ts'
+import type { Task } from './task.ts'
 
 export type RawRecord = Pick<ConsumerRecord, 'partition' | 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
 
@@ -35,6 +36,7 @@ export interface WorkerClient {
 
 export interface ReadContext extends WorkerClient {
   readonly compactedTopics: CompactedTopics
+  readonly reportFailure: Task['reportFailure']
   /** Identifies the store of the worker's source offsets. Rejects with a RetriableError. */
   readonly offsetsTopicId: () => Promise<string>
   /** Resolves when all records so far are acknowledged, or after the graceful shutdown timeout. */

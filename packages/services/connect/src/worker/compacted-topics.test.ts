@@ -1,8 +1,10 @@
+import { silentLogger } from '@ottla/base'
 import { Kafka, readRanges } from '@ottla/client'
 import { serviceContext } from '@ottla/service-kit'
 import { startKafka } from '@ottla/testing'
 import { expect, test } from 'vitest'
 import { CompactedTopics } from './compacted-topics.ts'
+import { TableDescriptors } from './table-descriptors.ts'
 
 test.each([3, 1000])('deletes each stale key once, in its own partition, with memory for %i keys', async (maxKeys) => {
   await using broker = await startKafka()
@@ -12,6 +14,9 @@ test.each([3, 1000])('deletes each stale key once, in its own partition, with me
   const topics = new CompactedTopics(
     {
       clients: { admin: () => kafka.admin(), kafka: () => kafka },
+      tables: new TableDescriptors(kafka, serviceContext(kafka).clock, silentLogger),
+      converters: { key: {}, value: {} },
+      logger: silentLogger,
       clock: serviceContext(kafka).clock,
       signal: new AbortController().signal,
       reportRetry: () => {},

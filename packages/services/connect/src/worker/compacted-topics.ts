@@ -1,6 +1,6 @@
 /** Lets a source delete the keys of its compacted topics without knowing them. */
 import { crc32 } from 'node:zlib'
-import { type Clock, sleep } from '@ottla/base'
+import { type Clock, type Logger, sleep } from '@ottla/base'
 import {
   type ConsumerRecord,
   KafkaError,
@@ -10,7 +10,10 @@ import {
   readRanges,
   type TopicInfo,
 } from '@ottla/client'
+import type { TableDescriptor } from '@ottla/platform'
+import type { Converter } from '../converters/converter.ts'
 import { ConfigError } from '../errors.ts'
+import type { TableDescriptors } from './table-descriptors.ts'
 import type { Task } from './task.ts'
 import type { TaskClients } from './task-clients.ts'
 
@@ -21,6 +24,9 @@ const RETRY_BACKOFF_MS = 1000
 
 export interface TopicWriter extends Pick<Task, 'signal' | 'reportRetry'> {
   readonly clients: Pick<TaskClients, 'admin' | 'kafka'>
+  readonly tables: TableDescriptors
+  readonly converters: Readonly<Record<'key' | 'value', Pick<Converter, 'allowMigrations' | 'loadContract'>>>
+  readonly logger: Logger
   readonly clock: Clock
   /** Creates the topic unless it exists. */
   readonly prepare: (topic: string) => Promise<void>
@@ -57,6 +63,19 @@ export class CompactedTopics {
     await this.#retrying(() => this.#reportMaxTimestamps(topic))
   }
 
+  /** Only warns, because the worker may lack the permission, and a user may have done it already. */
+  async allowMigrations(topic: string, part: 'key' | 'value'): Promise<void> {
+    await this.#writer.converters[part].allowMigrations?.(topic).catch((error: Error) => {
+      const message = "cannot turn off a subject's compatibility check, so a migration may stop the connector"
+      this.#writer.logger.log('warn', message, { subject: `${topic}-${part}`, error: error.message })
+    })
+  }
+
+  /** Identifies the rules that apply to the values from now on. Empty without any. */
+  async contractOf(topic: string): Promise<string> {
+    return (await this.#writer.converters.value.loadContract?.(topic)) ?? ''
+  }
+
   async #reportMaxTimestamps(topic: string): Promise<void> {
     try {
       for (const { timestamp } of await this.#writer.clients.admin().offsets.list(topic, 'max-timestamp')) {
@@ -81,6 +100,15 @@ export class CompactedTopics {
     })
   }
 
+  /** By topic. */
+  descriptorsOf(connector: string): Promise<Map<string, TableDescriptor>> {
+    return this.#retrying(() => this.#writer.tables.of(connector))
+  }
+
+  publish(topic: string, descriptor: TableDescriptor | null): Promise<boolean> {
+    return this.#retrying(() => this.#writer.tables.publish(topic, descriptor))
+  }
+
   /** The offsets of all records that the source has yielded so far. */
   async written(topic: string): Promise<readonly OffsetRange[]> {
     await this.#writer.flush()
@@ -97,23 +125,27 @@ export class CompactedTopics {
     }))
   }
 
-  /** Writes a tombstone for each live key whose latest record is within `stale`, a result of `written`. Idempotent. */
-  async deleteKeys(topic: string, stale: readonly OffsetRange[]): Promise<void> {
+  /**
+   * Writes a tombstone for each live key whose latest record is within `stale`, a result of `written`. Resolves to
+   * their number. Idempotent.
+   */
+  async deleteKeys(topic: string, stale: readonly OffsetRange[]): Promise<number> {
+    let count = 0
     for (const range of await this.written(topic)) {
       const staleEnd = stale.find(({ partition }) => partition === range.partition)?.to ?? 0
-      if (staleEnd > range.from) await this.#deleteShare(range, staleEnd, 0, 1)
+      if (staleEnd > range.from) count += await this.#deleteShare(range, staleEnd, 0, 1)
     }
+    return count
   }
 
   /** Handles the keys whose hash is `remainder` modulo `modulus`. */
-  async #deleteShare(range: OffsetRange, staleEnd: number, remainder: number, modulus: number): Promise<void> {
+  async #deleteShare(range: OffsetRange, staleEnd: number, remainder: number, modulus: number): Promise<number> {
     const keys = await this.#retrying(() =>
       this.#staleKeys(range, staleEnd, (key) => crc32(key) % modulus === remainder),
     )
     if (keys === null) {
-      await this.#deleteShare(range, staleEnd, remainder, modulus * 2)
-      await this.#deleteShare(range, staleEnd, remainder + modulus, modulus * 2)
-      return
+      const count = await this.#deleteShare(range, staleEnd, remainder, modulus * 2)
+      return count + (await this.#deleteShare(range, staleEnd, remainder + modulus, modulus * 2))
     }
     for (let start = 0; start < keys.length; start += TOMBSTONES_PER_BATCH) {
       this.#writer.signal.throwIfAborted()
@@ -122,6 +154,7 @@ export class CompactedTopics {
         .map((key) => ({ partition: range.partition, key: Buffer.from(key, 'latin1'), value: null }))
       await this.#writer.send(range.topic, tombstones)
     }
+    return keys.length
   }
 
   /** Resolves to the keys as Latin-1 strings, or to null if there are too many. */

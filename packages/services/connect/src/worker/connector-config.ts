@@ -23,6 +23,8 @@ const aliasesSetting = (doc: string): ConfigKey<readonly string[]> =>
 /** A validation error. */
 export type Problem = readonly [name: string, message: string]
 
+import { isTableCopy } from './copy-target.ts'
+
 export interface CommonConfig {
   readonly name: string
   readonly 'connector.class': string
@@ -78,6 +80,7 @@ export interface SinkConfig extends CommonConfig {
   readonly topics: readonly string[]
   readonly 'topics.regex': string
   readonly 'ottla.table.copy': boolean
+  readonly 'ottla.table.merge': boolean
   readonly 'ottla.topic.id': string
   readonly 'ottla.target.address': string
   readonly 'errors.deadletterqueue.topic.name': string
@@ -92,17 +95,17 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
     default: '',
   }),
   'ottla.table.copy': boolean(
-    'Whether to fail if the topic is recreated, or if the table, index or collection that copies it is dropped or emptied.',
+    'Whether the target must equal the topic. The sink then starts at the beginning, and resyncs or stops rather than diverge.',
     { default: false },
   ),
-  'ottla.topic.id': string(
-    'With `ottla.table.copy`, the id that the topic must have. Default: the first id that the task sees.',
-    { default: '' },
+  'ottla.table.merge': boolean(
+    'With `ottla.table.copy`, whether the target may have other rows. A resync then deletes none.',
+    { default: false },
   ),
-  'ottla.target.address': string(
-    'Identifies the target to `ottla connect create` if its URL is a secret. The task does not use it.',
-    { default: '' },
-  ),
+  'ottla.topic.id': string('The id of the topic from which an earlier release has filled the target.', { default: '' }),
+  'ottla.target.address': string('Identifies the target if its URL is a secret. The task does not connect to it.', {
+    default: '',
+  }),
   'errors.deadletterqueue.topic.name': string('The dead letter topic for records that cannot be processed.', {
     default: '',
   }),
@@ -131,6 +134,9 @@ export function validateSinkTopics(props: Props): Problem[] {
   if (regex === '' && topics.length === 0) return both('Must configure one of topics or topics.regex')
   if (regex !== '' && topics.length > 0) {
     return both('topics and topics.regex are mutually exclusive options, but both are set.')
+  }
+  if (isTableCopy(props) && topics.length !== 1) {
+    return [['topics', 'ottla.table.copy=true requires exactly one name in topics']]
   }
   const loop = (how: string): string => `The DLQ topic '${dlqTopic}' may not be ${how} consumed by the connector`
   if (regex === '') return topics.includes(dlqTopic) ? [['topics', loop('included in the list of topics')]] : []

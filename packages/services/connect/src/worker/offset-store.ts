@@ -72,8 +72,11 @@ export class OffsetStore {
     return own ?? this.#shared?.offset(connector, partition) ?? null
   }
 
+  /** Omits the worker's own records about the connector, whose partitions have the field `ottla`. */
   offsetsOf(connector: string): SourceOffset[] {
-    const own = [...this.#offsets.values()].filter((offset) => offset.connector === connector && offset.offset !== null)
+    const own = [...this.#offsets.values()].filter(
+      (stored) => stored.connector === connector && stored.offset !== null && !('ottla' in stored.partition),
+    )
     const all = [...(this.#shared?.offsetsOf(connector) ?? []), ...own]
     return [...new Map(all.map((offset) => [canonicalJson(offset.partition), offset])).values()]
   }

@@ -1,6 +1,6 @@
 /** Runs a sink task: consumes, converts and transforms records, passes them to the connector, and commits offsets. */
 
-import { backoffMs, Mutex, sleep } from '@ottla/base'
+import { backoffMs, Mutex, sleep, type Uuid } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import {
   type Consumer,
@@ -27,6 +27,7 @@ import {
   sinkConfig,
   validateSinkTopics,
 } from './connector-config.ts'
+import { CopyResync, type OpenTarget, ResyncNeeded } from './copy-resync.ts'
 import { DeadLetterQueue, sendRuleDeadLetters } from './dead-letters.ts'
 import { InternalSinkRecord } from './internal-sink-record.ts'
 import { SinkPositions } from './sink-positions.ts'
@@ -37,6 +38,7 @@ import { ErrorTolerance, runStage, Secrets, StageError } from './tolerance.ts'
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 10_000
+const RESYNC_CHECK_INTERVAL_MS = 3000
 
 /** null if a transformation dropped the record. A promise if a converter is asynchronous, or if a stage failed. */
 type ConvertedRecord = SinkRecord | null | Promise<SinkRecord | null>
@@ -45,11 +47,15 @@ type ConvertedRecord = SinkRecord | null | Promise<SinkRecord | null>
 export async function runSink(host: TaskHost, connector: SinkConnector, task: Task): Promise<void> {
   const clients = new TaskClients(host, task.props)
   await clients.using(async () => {
-    const run = new WorkerSinkTask(host, task, clients, connector.defaults)
-    try {
-      await run.read(connector)
-    } finally {
-      await run.close()
+    while (!task.signal.aborted) {
+      const run = new WorkerSinkTask(host, task, clients, connector.defaults)
+      try {
+        return await run.read(connector)
+      } catch (error) {
+        if (!(error instanceof ResyncNeeded)) throw error
+      } finally {
+        await run.close()
+      }
     }
   })
 }
@@ -67,7 +73,9 @@ class WorkerSinkTask {
   readonly #deadLetters: DeadLetterQueue | null
   readonly #kafka: Kafka
   readonly #consumer: Consumer
-  readonly #copy: TableCopy | null
+  readonly #groupId: string
+  /** Set before the task consumes, if it copies a table. */
+  #copy: TableCopy | null = null
   readonly #maxRecords: number
   #sink: SinkTask | null = null
   /** The batch that the connector is writing. */
@@ -99,16 +107,11 @@ class WorkerSinkTask {
     this.#maxRecords = clients.maxPollRecords
     this.#committedAt = host.clock.monotonic()
     this.#kafka = clients.kafka('consumer')
-    this.#copy = TableCopy.of(this.#config, {
-      kafka: this.#kafka,
-      groupId: clients.consumerOptions.groupId,
-      signal: task.signal,
-      rowOf: (record, log) => this.#rowOf(record, log),
-      touch: () => this.#batch?.touch(),
-    })
+    this.#groupId = clients.consumerOptions.groupId
     this.#consumer = this.#kafka.consumer<never>({
       ...clients.consumerOptions,
       topics: topicsOf(this.#config, task.props) as never[],
+      ...(this.#config['ottla.table.copy'] && { allowAutoTopicCreation: false }),
       autoCommit: false,
       signal: task.signal,
       onPartitionsRevoked: async (partitions) => {
@@ -122,21 +125,25 @@ class WorkerSinkTask {
 
   async read(connector: SinkConnector): Promise<void> {
     const { signal } = this.#task
+    const resync = this.#config['ottla.table.copy'] ? await this.#prepareCopy(connector) : null
     const context = this.#contextFor(connector)
     await this.#withRetries(async () => {
       this.#sink = await connector.open(context)
     })
     const ended = new AbortController()
     let failure: unknown = null
-    const idle = this.#commitWhileIdle(AbortSignal.any([signal, ended.signal])).catch((error: unknown) => {
-      failure = error
-      this.#consumer.stop()
-    })
+    const running = AbortSignal.any([signal, ended.signal])
+    const background = [this.#commitWhileIdle(running), this.#watch(resync, running)].map((job) =>
+      job.catch((error: unknown) => {
+        failure = error
+        this.#consumer.stop()
+      }),
+    )
     try {
       await this.#consumer.run({ eachBatch: (batch) => this.#mutex.runExclusive(() => this.#process(batch)) })
     } finally {
       ended.abort()
-      await idle
+      await Promise.all(background)
     }
     if (failure !== null) throw failure as Error
     await this.#commit()
@@ -146,6 +153,56 @@ class WorkerSinkTask {
     await this.#consumer.close()
     await this.#sink?.close?.()
     await this.#deadLetters?.close()
+  }
+
+  async #prepareCopy(connector: SinkConnector): Promise<CopyResync> {
+    const { connector: name, signal } = this.#task
+    const common = { kafka: this.#kafka, groupId: this.#groupId }
+    const resync = new CopyResync(this.#host, this.#task, this.#config, {
+      ...common,
+      openTarget: () => this.#openTarget(connector),
+      convert: (record, topicId) => {
+        this.#topics.add(record.topic)
+        const { clusterId } = this.#kafka.engine.metadata
+        const log = { clusterId, topicId: topicId as Uuid, partition: record.partition }
+        return this.#convertWithRetries(record, log, this.#convert(record, log))
+      },
+    })
+    await this.#withRetries(async () => {
+      const topicId = await resync.prepare().catch((error: unknown) => {
+        if (error instanceof KafkaError && !error.retriable) throw error
+        return retryKafkaError(error)
+      })
+      this.#copy = new TableCopy(this.#config, {
+        ...common,
+        connector: name,
+        topicId,
+        signal,
+        rowOf: (record, log) => this.#rowOf(record, log),
+        touch: () => this.#batch?.touch(),
+      })
+    })
+    return resync
+  }
+
+  /** Opens a sink that writes nothing, to learn its target from its check. */
+  async #openTarget(connector: SinkConnector): Promise<OpenTarget> {
+    let found: OpenTarget['found'] = null
+    const checkTarget = async (target: CopyTarget): Promise<void> => {
+      found = { target, state: await target.inspect() }
+    }
+    await using closing = new AsyncDisposableStack()
+    const sink = await connector.open({ ...this.#contextFor(connector), checkTarget })
+    closing.defer(async () => await sink.close?.())
+    await sink.checkCopy?.(this.#config.topics[0]!)
+    return Object.assign(closing.move(), { found })
+  }
+
+  async #watch(resync: CopyResync | null, signal: AbortSignal): Promise<void> {
+    while (resync !== null && !signal.aborted) {
+      await resync.check()
+      await sleep(this.#host.clock, RESYNC_CHECK_INTERVAL_MS, signal)
+    }
   }
 
   #contextFor(connector: SinkConnector): SinkContext<ConfigDef> {
@@ -353,7 +410,8 @@ class WorkerSinkTask {
 
   /** A sink's error becomes the trace in the task's status, and databases quote the rows that they reject. */
   async #redactSinkError(error: unknown): Promise<unknown> {
-    if (!(error instanceof Error) || error instanceof StageError || error === this.#task.signal.reason) return error
+    if (error instanceof StageError || error instanceof ResyncNeeded) return error
+    if (!(error instanceof Error) || error === this.#task.signal.reason) return error
     return (await this.#secrets.redact(new StageError('TASK_PUT', error), this.#topics)).reason
   }
 
@@ -385,7 +443,6 @@ class WorkerSinkTask {
     while (!signal.aborted) {
       await sleep(clock, this.#host.worker['offset.flush.interval.ms'], signal)
       if (signal.aborted) return
-      this.#copy?.checkIdleTopic()
       await this.#commit()
       if (this.#copy !== null) await this.#mutex.runExclusive(() => this.#checkCopy(signal))
     }

@@ -22,7 +22,7 @@ import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 import { ErrorTolerance, runStage, Secrets, StageError } from './tolerance.ts'
-import { newTopicOf, TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
+import { newTopicOf, TOPIC_MAY_EXIST_ERRORS, withHostedSizeLimit } from './topic-creation.ts'
 import { TransactionalWriter } from './transactional-writer.ts'
 
 /** The source is paused while more records than this are unacknowledged. */
@@ -154,6 +154,7 @@ class WorkerSourceTask {
       offsetOf: (source: Fields) => this.#host.offsets.offset(name, source),
       onStored: (listener: (source: Fields, offset: Fields) => void) => this.#committer.listeners.push(listener),
       compactedTopics: this.#compactedTopics(),
+      reportFailure: this.#task.reportFailure,
       offsetsTopicId: () => this.#offsetsTopicId(),
       whenSent: () =>
         settledWithin(
@@ -197,9 +198,12 @@ class WorkerSourceTask {
   #compactedTopics(): CompactedTopics {
     return new CompactedTopics({
       clients: this.#clients,
+      tables: this.#host.tables,
       clock: this.#host.clock,
       signal: this.#task.signal,
       reportRetry: this.#task.reportRetry,
+      converters: this.#converters,
+      logger: this.#host.logger,
       prepare: (topic) => this.#prepareTopic(topic),
       onMaxTimestamp: (topic, timestamp) => {
         if (this.#captureClock === null || this.#captureClock.advancePast(timestamp)) return
@@ -361,7 +365,12 @@ class WorkerSourceTask {
     const newTopic = newTopicOf(topic, this.#config['topic.creation.groups'], this.#task.props)
     const { topics } = this.#clients.admin()
     try {
-      await topics.create(newTopic)
+      await topics.create(newTopic).catch(async (error: unknown) => {
+        const smaller = isTableMode(this.#task.props) ? withHostedSizeLimit(newTopic, error) : null
+        if (smaller === null) throw error
+        await topics.create(smaller)
+        this.#host.logger.log('warn', 'the cluster limits the rows of a captured table to 8 MiB', { topic })
+      })
     } catch (error) {
       if (!(error instanceof KafkaError) || !TOPIC_MAY_EXIST_ERRORS.has(error.code)) throw error
       const hasSettings = Object.keys(this.#task.props).some((name) => name.startsWith('topic.creation.default.'))

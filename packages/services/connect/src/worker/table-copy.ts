@@ -2,11 +2,13 @@
  * Selects the rows of a table's copy, and stops it if it can no longer equal its topic. See docs/design/services.md.
  */
 import type { Uuid } from '@ottla/base'
+import { shellQuote } from '@ottla/base/escape'
 import { type ConsumerRecord, type Kafka, type OffsetRange, readRanges } from '@ottla/client'
 import type { LogIdentity } from '@ottla/client/log-position'
 import type { CopyTarget, SinkRecord } from '../connector.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import type { SinkConfig } from './connector-config.ts'
+import { ResyncNeeded } from './copy-resync.ts'
 import { SupersededRows, type TopicReader } from './superseded-rows.ts'
 
 /** Bounds the memory of a search for a current row. Ignoring further keys cannot cause a false alarm. */
@@ -16,6 +18,8 @@ const MAX_TRACKED_KEYS = 100_000
 export type CopiedRow = Pick<SinkRecord, 'valueSchema'> & { readonly topic?: string }
 
 interface CopyContext {
+  readonly connector: string
+  readonly topicId: string
   readonly kafka: Kafka
   readonly groupId: string
   readonly signal: AbortSignal
@@ -34,8 +38,6 @@ export class TableCopy {
   readonly #topic: string
   readonly #context: CopyContext
   readonly #superseded: SupersededRows
-  /** Empty until the first batch, unless it is configured. */
-  #topicId: string
   readonly #toleratesErrors: boolean
   /** By partition: the offset after the records that this task has written. */
   readonly #written = new Map<number, number>()
@@ -44,19 +46,8 @@ export class TableCopy {
   /** By partition and target: an offset that no current row precedes. An empty table is thus searched only once. */
   readonly #searched = new Map<string, number>()
 
-  /** Returns null for other sinks. Throws a ConfigError. */
-  static of(config: SinkConfig, context: CopyContext): TableCopy | null {
-    if (!config['ottla.table.copy']) {
-      if (config['ottla.topic.id'] !== '') throw new ConfigError('ottla.topic.id requires ottla.table.copy=true')
-      return null
-    }
-    if (config.topics.length !== 1) throw new ConfigError('ottla.table.copy=true requires exactly one name in topics')
-    return new TableCopy(config, context)
-  }
-
-  private constructor(config: SinkConfig, context: CopyContext) {
+  constructor(config: SinkConfig, context: CopyContext) {
     this.#topic = config.topics[0]!
-    this.#topicId = config['ottla.topic.id']
     this.#context = context
     this.#toleratesErrors = config['errors.tolerance'] === 'all'
     this.#superseded = new SupersededRows(topicReader(this.#topic, context, (record) => this.#rowOf(record)))
@@ -86,24 +77,14 @@ export class TableCopy {
   withRemedy(error: Error): Error {
     if (!(error instanceof DataError)) return error
     return new DataError(
-      `${error.message}. If a column has changed its type, drop the target, and repeat \`ottla connect create\` to copy all rows again`,
+      `${error.message}. If a column has changed its type, drop the target, and run ${this.#resyncAdvice}`,
       { cause: error },
     )
   }
 
-  /** Throws a ConfigError if `id` belongs to another topic of the same name. */
-  checkTopicId(id: string): void {
-    this.#topicId ||= id
-    if (id === this.#topicId) return
-    throw new ConfigError(
-      `topic ${this.#topic} was recreated, so its copy may contain rows that no longer exist. Delete this connector, drop its target, and repeat \`ottla connect create\`. If the topic has the same rows, as after a restore, set ottla.topic.id=${id} instead`,
-    )
-  }
-
-  /** An empty topic delivers no batch that would reveal its id. */
-  checkIdleTopic(): void {
-    const topic = this.#context.kafka.engine.metadata.topic(this.#topic)
-    if (topic && topic.partitions.length > 0) this.checkTopicId(topic.id)
+  /** Throws ResyncNeeded if `id` belongs to another topic of the same name. */
+  checkTopicId(id: string | undefined): void {
+    if (id !== this.#context.topicId) throw new ResyncNeeded()
   }
 
   markWritten({ partition, offset }: ConsumerRecord): void {
@@ -124,18 +105,21 @@ export class TableCopy {
     const state = await target.inspect()
     if (state === 'populated') return
     if (state === 'empty' && (this.#toleratesErrors || target.mayOmitRows === true)) return
-    // The topic may not exist yet.
     if (committed.size === 0 && this.#written.size === 0) return
     for (const range of await this.#context.kafka.admin().offsets.ranges(this.#topic)) {
       const { partition } = range
       const stored = target.storedOffset?.(this.#topic, this.#logOf(partition)) ?? this.#written.get(partition) ?? 0
       if (!(await this.#hasCurrentRow(target, range, Math.max(stored, committed.get(partition) ?? 0)))) continue
-      this.checkIdleTopic()
-      const remedy = state === 'empty' && target.ignoresReplay === true ? 'Drop it, and repeat' : 'Repeat'
+      this.checkTopicId(this.#context.kafka.engine.metadata.topic(this.#topic)?.id)
+      const remedy = state === 'empty' && target.ignoresReplay === true ? 'Drop it, and run' : 'Run'
       throw new ConfigError(
-        `${target.name} was ${state === 'empty' ? 'emptied' : 'dropped'}, so the copy lacks earlier rows of topic ${this.#topic}. ${remedy} \`ottla connect create\` with the target's address to copy all rows again`,
+        `${target.name} was ${state === 'empty' ? 'emptied' : 'dropped'}, so the copy lacks earlier rows of topic ${this.#topic}. ${remedy} ${this.#resyncAdvice}`,
       )
     }
+  }
+
+  get #resyncAdvice(): string {
+    return `\`ottla connect resync ${shellQuote(this.#context.connector)}\` to copy all rows again`
   }
 
   async #loadCommittedOffsets(): Promise<ReadonlyMap<number, number>> {
@@ -176,7 +160,11 @@ export class TableCopy {
   }
 
   #logOf(partition: number): LogIdentity {
-    return { clusterId: this.#context.kafka.engine.metadata.clusterId, topicId: this.#topicId as Uuid, partition }
+    return {
+      clusterId: this.#context.kafka.engine.metadata.clusterId,
+      topicId: this.#context.topicId as Uuid,
+      partition,
+    }
   }
 }
 

@@ -21,6 +21,7 @@ import { runSink } from './sink-task.ts'
 import { runSource } from './source-task.ts'
 import { type RunState, StatusStore, type TaskNumber } from './status-store.ts'
 import { storeTasks } from './store-tasks.ts'
+import { TableDescriptors } from './table-descriptors.ts'
 import type { Task, TaskHost } from './task.ts'
 import { generateTaskConfigs } from './task-configs.ts'
 
@@ -148,7 +149,9 @@ export class Worker {
       OffsetStore.open(cluster),
       StatusStore.open(cluster),
     ])
-    worker = new Worker(options, { ...cluster, offsets, statuses, logger, clock: options.clock }, configs, allowlist)
+    const tables = new TableDescriptors(kafka, options.clock, logger)
+    const host = { ...cluster, offsets, statuses, tables, logger, clock: options.clock }
+    worker = new Worker(options, host, configs, allowlist)
     worker.#lastUnits = JSON.stringify(worker.#units())
     if (worker.#runsConnectors) worker.#group.start()
     return worker
@@ -191,12 +194,14 @@ export class Worker {
     this.#pump.pump()
   }
 
-  /** Removes a deleted connector's statuses. Its offsets remain, so a new connector of the same name resumes. */
-  async forget(connector: string): Promise<void> {
-    const { statuses } = this.host
+  /** Removes what a deleted connector has declared. Its offsets remain, so a new one of the same name resumes. */
+  async forget(connector: string, hasTables: boolean): Promise<void> {
+    const { statuses, tables } = this.host
     await this.#pump.whenIdle()
     await Promise.all(statuses.parts(connector).map((task) => statuses.set(connector, task, null)))
     await statuses.resetTopics(connector)
+    if (!hasTables) return
+    for (const topic of (await tables.of(connector)).keys()) await tables.publish(topic, null)
   }
 
   async close(): Promise<void> {
@@ -267,7 +272,7 @@ export class Worker {
   async #runPlan(planned: Omit<PlanJob, 'reportRetry'>): Promise<void> {
     const { name, signal } = planned
     const host = this.#hostFor(planned.props, planned.resolved)
-    const reportRetry = this.#retryReporter(name, null, signal, host)
+    const { reportRetry } = this.#reporters(name, null, signal, host)
     try {
       await this.allowlist.run((refused) =>
         runPlan(host, this.configs, { ...planned, reportRetry, signal: AbortSignal.any([signal, refused]) }),
@@ -319,23 +324,26 @@ export class Worker {
     }
   }
 
-  #retryReporter(name: string, task: TaskNumber, signal: AbortSignal, host: ConnectorHost): Task['reportRetry'] {
-    let lastReason: string | null = null
-    return (reason) => {
-      if (reason === lastReason || signal.aborted) return
-      lastReason = reason
-      if (reason !== null) {
-        host.logger.log('warn', 'a connector is retrying after a failure', {
-          connector: name,
-          reason: hidePasswords(reason),
-        })
+  #reporters(
+    name: string,
+    task: TaskNumber,
+    signal: AbortSignal,
+    host: ConnectorHost,
+  ): Pick<Task, 'reportRetry' | 'reportFailure'> {
+    const reasons: Record<'retry' | 'failure', string | null> = { retry: null, failure: null }
+    const shown = (reason: string): string => (host.hasReferences ? HIDDEN_TRACE : reason)
+    const reporter =
+      (kind: keyof typeof reasons, level: 'warn' | 'error', message: string) => (reason: string | null) => {
+        if (reason === reasons[kind] || signal.aborted) return
+        reasons[kind] = reason
+        if (reason !== null) host.logger.log(level, message, { connector: name, reason: hidePasswords(reason) })
+        const { retry, failure } = reasons
+        if (failure !== null) void this.#reportStatus(name, task, 'FAILED', shown(failure))
+        else void this.#reportStatus(name, task, 'RUNNING', retry === null ? null : `retries: ${shown(retry)}`)
       }
-      void this.#reportStatus(
-        name,
-        task,
-        'RUNNING',
-        reason === null ? null : `retries: ${host.hasReferences ? HIDDEN_TRACE : reason}`,
-      )
+    return {
+      reportRetry: reporter('retry', 'warn', 'a connector is retrying after a failure'),
+      reportFailure: reporter('failure', 'error', 'a part of a connector has stopped'),
     }
   }
 
@@ -355,7 +363,6 @@ export class Worker {
       await this.#reportStatus(name, task, 'RUNNING')
       const props = await this.resolve(given)
       host = this.#hostFor(given, props)
-      const reportRetry = this.#retryReporter(name, task, signal, host)
       const connector = this.plugins.connector(props['connector.class']!)
       // An Apache Kafka worker may have accepted these settings, and stored the tasks.
       checkConnectorConfig(this.host, connector, props)
@@ -364,9 +371,10 @@ export class Worker {
           connector: name,
           task,
           props,
+          writtenProps: { ...config, name },
           signal: AbortSignal.any([signal, refused]),
           isCurrent,
-          reportRetry,
+          ...this.#reporters(name, task, signal, host),
         }
         return connector.type === 'sink' ? runSink(host, connector, spec) : runSource(host, connector, spec)
       })

@@ -13,7 +13,7 @@ const REQUIRED = {
   'database.server.id': '1',
 }
 
-export type TestContext<C extends CaptureConfig> = CaptureContext<C> & { readonly logged: string[] }
+export type TestContext<C extends CaptureConfig> = CaptureContext<C> & { readonly logged: string[]; offsetOf(): null }
 
 export function contextOf<C extends CaptureConfig>(def: ConfigDefOf<C>, settings: Props = {}): TestContext<C> {
   const props = { ...REQUIRED, ...settings }
@@ -22,7 +22,7 @@ export function contextOf<C extends CaptureConfig>(def: ConfigDefOf<C>, settings
     ...silentLogger,
     log: (_level, message, fields) => void logged.push(`${message} ${JSON.stringify(fields)}`),
   }
-  return { config: readConfig(def, props) as C, props, logger, logged }
+  return { config: readConfig(def, props) as C, props, logger, logged, offsetOf: () => null }
 }
 
 /** A column of strings or of int32. */

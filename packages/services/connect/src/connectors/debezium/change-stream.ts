@@ -4,15 +4,14 @@ import type { SourceProgress, SourceRecord, TaskContext } from '../../connector.
 import { struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import type { ReadContext } from '../../worker/cluster-source.ts'
-import type { CaptureContext } from './config.ts'
 import type { StreamItem } from './envelope.ts'
 import type { SnapshotDatabase } from './snapshot/chunks.ts'
 import { IncrementalSnapshots } from './snapshot/incremental.ts'
-import { type TableSource, TableSync } from './table-mode/table-sync.ts'
+import { type SyncContext, type TableSource, TableSync } from './table-mode/table-sync.ts'
 
 export type Records = readonly (SourceRecord | SourceProgress)[]
 
-type Context = CaptureContext & Partial<ReadContext & Pick<TaskContext<never>, 'reportRetry'>>
+type Context = SyncContext & Partial<ReadContext & Pick<TaskContext<never>, 'reportRetry'>>
 
 const schemaNameOptions = (name: string) => ({ name: `io.debezium.connector.common.${name}`, version: 1 })
 const HEARTBEAT_KEY_SCHEMA = struct({ serverName: { type: 'string' } }, schemaNameOptions('ServerNameKey'))
@@ -44,7 +43,7 @@ export class ChangeStream {
 
   /** Call when the stream skips part of the log. In table mode, this takes the place of a snapshot. */
   invalidateTables(): void {
-    this.#tableSync?.invalidateAll()
+    this.#tableSync?.resyncAll()
     this.#isInTransaction = false
   }
 
@@ -70,20 +69,22 @@ export class ChangeStream {
       if (!this.#isInTransaction) yield* this.#heartbeat(database)
       // An idle database yields no records that would show the recovery.
       this.#context.reportRetry?.(null)
+      this.#context.reportFailure?.(this.#tableSync?.problem ?? null)
     }
   }
 
   /** An event takes effect after the records before it, and its offset is sent only afterwards. */
   async *#syncTables(sync: TableSync, source: TableSource, batch: readonly StreamItem[]): AsyncIterable<Records> {
-    let start = 0
-    for (const [index, item] of batch.entries()) {
-      if ('topic' in item) sync.checkKey(item)
-      if (!('event' in item)) continue
-      yield* this.#transactions(batch.slice(start, index))
-      await sync.apply(item)
-      start = index
+    let items: StreamItem[] = []
+    for (const item of batch) {
+      if ('event' in item) {
+        yield* this.#transactions(items)
+        await sync.apply(item)
+        items = []
+      }
+      items.push('topic' in item && !sync.admits(item) ? { source: item.source, offset: item.offset } : item)
     }
-    yield* this.#transactions(batch.slice(start))
+    yield* this.#transactions(items)
     const checkpoint = () => ({ source: this.#source, offset: this.#offset })
     for await (const records of sync.refresh(source, checkpoint, this.#isInTransaction)) {
       yield [...records, this.#progress()]

@@ -14,13 +14,7 @@ export class EventQueue<T> {
   #buffered: T[] = []
   #wake: () => void = () => {}
   #error: Error | null = null
-  #isBusy = false
   #isPaused = false
-
-  /** True if all messages were processed. */
-  get isIdle(): boolean {
-    return this.#error === null && !this.#isBusy && this.#buffered.length === 0
-  }
 
   push(message: T, flow: FlowControl): void {
     // A message after an undecodable one would move the offset past it.
@@ -52,9 +46,7 @@ export class EventQueue<T> {
           flow.resume()
         }
         if (messages.length > 0) {
-          this.#isBusy = true
           yield messages
-          this.#isBusy = false
         } else if (this.#error !== null) {
           throw this.#error
         } else if (!(await this.#waitForMessage())) {

@@ -3,13 +3,6 @@ import type { CaptureContext } from './config.ts'
 import { createNameMatcher } from './patterns.ts'
 
 const MAX_LISTED_NAMES = 5
-const TABLE_MODE_ADVICE = 'Set ottla.table.mode=true if consumers keep a copy of the tables'
-
-/** Qualified column names. */
-export interface AffectedColumns {
-  readonly toastable?: readonly string[]
-  readonly unloggedGenerated?: readonly string[]
-}
 
 /** A warning about `names`, or none if there are no names. */
 export function warningAbout(names: readonly string[], message: (list: string) => string): readonly string[] {
@@ -27,17 +20,10 @@ export function missingTableWarnings({ config }: CaptureContext, tables: readonl
   )
 }
 
-export function dataLossWarnings({ config }: CaptureContext, columns: AffectedColumns = {}): readonly string[] {
+export function dataLossWarnings({ config }: CaptureContext): readonly string[] {
   if (config['ottla.table.mode']) return []
-  const { toastable = [], unloggedGenerated = [] } = columns
   const unsent = config['skipped.operations'].includes('t') ? 'TRUNCATE and migrations' : 'migrations'
   return [
-    `${unsent} such as ADD COLUMN with a default change rows without sending them. ${TABLE_MODE_ADVICE}`,
-    ...warningAbout(
-      toastable,
-      (list) =>
-        `updates contain a placeholder instead of large, unchanged values of ${list}. Set REPLICA IDENTITY FULL on their tables, or ottla.table.mode=true`,
-    ),
-    ...warningAbout(unloggedGenerated, (list) => `changes omit the generated columns ${list}. ${TABLE_MODE_ADVICE}`),
+    `${unsent} such as ADD COLUMN with a default change rows without sending them. Set ottla.table.mode=true if consumers keep a copy of the tables`,
   ]
 }

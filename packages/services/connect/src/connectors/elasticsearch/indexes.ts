@@ -7,6 +7,7 @@ import { requireSuccess, type SearchClient } from './client.ts'
 import type { SearchConfig } from './config.ts'
 import { indexNameOf } from './document.ts'
 import { isMappedForOtherKind, mappingOf } from './mapping.ts'
+import { retainDocuments } from './retain-documents.ts'
 
 const NOT_FOUND = 404
 const Acknowledged = v.object({ acknowledged: v.boolean() })
@@ -40,14 +41,18 @@ export class Indexes {
       // The server remembers the versions of deleted documents for a while.
       ignoresReplay: true,
       inspect: async () => {
-        const state = await this.inspect(topic)
+        const state = await this.#inspect(topic)
         if (state === 'missing') this.#fieldsByTopic.delete(topic)
         return state
+      },
+      retainOnly: async (read) => {
+        await this.#askShards(topic, '_refresh')
+        await retainDocuments(this.#client, config, this.#pathOf(topic), read)
       },
     })
   }
 
-  async inspect(topic: string): Promise<TargetState> {
+  async #inspect(topic: string): Promise<TargetState> {
     const count = async (): Promise<TargetState> => {
       const result = await this.#askShards(topic, '_count?terminate_after=1')
       if (result === null) return 'missing'

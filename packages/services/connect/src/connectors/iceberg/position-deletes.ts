@@ -97,6 +97,23 @@ export class PositionDeletes {
     return { added, removed }
   }
 
+  /** Reads every data file. The result can include ids whose rows are deleted already. */
+  async findIds(
+    manifests: readonly Manifest[],
+    columns: readonly Leaf[],
+    matches: (id: string) => boolean,
+  ): Promise<Set<string>> {
+    const ids = new Set<string>()
+    const files = (await this.#liveFiles(manifests)).filter(({ manifest }) => manifest.content === 0)
+    await inParallel(files, ({ file }) =>
+      readColumns(this.#storage, requireParquet(file), columns, (values) => {
+        const id = tupleKey(values)
+        if (matches(id)) ids.add(id)
+      }),
+    )
+    return ids
+  }
+
   async #liveFiles(manifests: readonly Manifest[]): Promise<LiveFile[]> {
     const files: (readonly LiveFile[])[] = []
     await inParallel(manifests, async (manifest) => {
@@ -114,11 +131,7 @@ export class PositionDeletes {
     { file }: LiveFile,
     previous: LiveFile | undefined,
   ): Promise<Uint32Array | null> {
-    if (file.file_format.toUpperCase() !== 'PARQUET') {
-      throw new ConfigError(
-        `cannot find the rows to replace: ${file.file_path} is not a Parquet file. Rewrite the data files`,
-      )
-    }
+    requireParquet(file)
     const deleted = new Set(previous === undefined ? [] : await this.#readPositions(previous.file))
     const cached = this.#contents.get(file.file_path)
     if (cached?.every((hash, position) => !hashes.has(hash) || deleted.has(position))) return null
@@ -163,6 +176,13 @@ export class PositionDeletes {
     this.#contents.set(file.file_path, positions)
     return file
   }
+}
+
+function requireParquet(file: LiveFile['file']): DataFile {
+  if (file.file_format.toUpperCase() === 'PARQUET') return file
+  throw new ConfigError(
+    `cannot find the rows to replace: ${file.file_path} is not a Parquet file. Rewrite the data files`,
+  )
 }
 
 const hashOf = (id: string): number => crc32(id)

@@ -8,17 +8,18 @@
 
 import { backoffMs, type Logger } from '@ottla/base'
 import { type Props, withPrefix } from '../../config/read.ts'
-import type { SinkContext, SinkRecord } from '../../connector.ts'
+import type { ReadRows, SinkContext, SinkRecord } from '../../connector.ts'
 import { isFields } from '../../data/values.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { pause } from '../../timers.ts'
+import { readKeySet } from '../key-set.ts'
 import type { Catalog } from './catalog.ts'
 import { SchemaDraft } from './columns.ts'
 import { commitBranchOf, type IcebergConfig } from './config.ts'
 import { writeDataFile } from './data-file.ts'
 import { EXPIRY_PROPERTY, SnapshotExpiry } from './expiry.ts'
 import { type Manifest, ManifestFormat } from './manifests.ts'
-import { branchState, type Table, type TableSchema } from './metadata.ts'
+import { branchState, leavesOf, type Table, type TableSchema } from './metadata.ts'
 import { buildPartitionSpec } from './partitions.ts'
 import { type FileChanges, PositionDeletes } from './position-deletes.ts'
 import {
@@ -101,11 +102,15 @@ export class TableWriter {
 
   /** May be called with the same records again after a RetriableError. */
   async add(records: readonly SinkRecord[]): Promise<void> {
-    if (this.#idNames.length === 0 && isFields(records[0]?.key)) this.#idNames = Object.keys(records[0].key)
+    this.#learnIdNames(records[0])
     for (const [source, ofLog] of Map.groupBy(records, logKey)) {
       if (!this.#sharedOffsets.has(source)) this.#sharedOffsets.set(source, await this.#findSharedOffset(ofLog[0]!))
       await this.#addFromLog(source, ofLog)
     }
+  }
+
+  #learnIdNames(record: SinkRecord | undefined): void {
+    if (this.#idNames.length === 0 && isFields(record?.key)) this.#idNames = Object.keys(record.key)
   }
 
   async #addFromLog(source: string, records: readonly SinkRecord[]): Promise<void> {
@@ -297,7 +302,7 @@ export class TableWriter {
 
   /** Commits require the loaded snapshot, so checking each load keeps a copy from ever writing to an emptied table. */
   async load(): Promise<void> {
-    const { checkTarget } = this.#context
+    const { checkTarget, config } = this.#context
     if (checkTarget === undefined) return await this.#fetch()
     await checkTarget({
       name: `table ${this.#name}`,
@@ -308,7 +313,32 @@ export class TableWriter {
       },
       storedOffset: (topic, log) =>
         this.#committedPositions.get(logKey({ topic, partition: log.partition, log }))?.offset ?? 0,
+      ...(config['iceberg.tables.upsert-mode-enabled'] && { retainOnly: (read: ReadRows) => this.#retainOnly(read) }),
     })
+  }
+
+  /** The same commit forgets the positions, because the table would otherwise skip the replay that follows. */
+  async #retainOnly(read: ReadRows): Promise<void> {
+    const { catalog, config } = this.#context
+    const isRetained = await readKeySet(read, (row) => {
+      this.#learnIdNames(row)
+      return this.#currentIds().ofTombstone(row) ?? ''
+    })
+    await this.#fetch()
+    const table = this.#table!
+    // Without rows in the topic, any column finds all rows of the table.
+    const columns = this.#idNames.length === 0 ? leavesOf(table.schema).slice(0, 1) : this.#currentIds().columns
+    const codec = config['iceberg.tables.write-props.write.parquet.compression-codec']
+    const written: string[] = []
+    const planFiles = async (manifests: readonly Manifest[]): Promise<FileChanges> => {
+      const ids = await this.#deletes.findIds(manifests, columns, (id) => !isRetained(id))
+      return await this.#deletes.write({ table, manifests, columns, ids, codec, written })
+    }
+    const properties = { [this.#positionsProperty]: '{}' }
+    const change = { branch: this.#branch, planFiles, properties, nowMs: Date.now(), written }
+    if ((await commitSnapshot(catalog, this.#storage, table, change)) !== true) {
+      throw new RetriableError(`the deletions from ${this.#name} were not confirmed`)
+    }
   }
 
   async #fetch(): Promise<void> {
@@ -317,7 +347,7 @@ export class TableWriter {
       const remedy =
         this.#context.checkTarget === undefined
           ? 'Restart the connector to continue with a new one'
-          : 'Repeat `ottla connect create` to copy all rows again'
+          : 'Run `ottla connect resync` to copy all rows again'
       throw new ConfigError(`table ${this.#name} was dropped. ${remedy}`)
     }
     if (table !== null) await this.#setTable(table)

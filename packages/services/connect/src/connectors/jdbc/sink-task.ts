@@ -1,13 +1,15 @@
 /** The task shared by both JDBC sinks, which differ only in how they convert records to rows. */
-import type { SinkContext, SinkRecord, SinkTask } from '../../connector.ts'
+import type { CopyTarget, SinkContext, SinkRecord, SinkTask } from '../../connector.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { inBatches } from '../batches.ts'
 import { type ConnectionConfig, type Database, openDatabase, retriesFor } from './database.ts'
 import { isReplayedRow } from './offset-keys.ts'
+import { retainRows } from './retain-rows.ts'
 import type { SinkRow } from './sink-row.ts'
 import { buildStatements } from './sink-sql.ts'
 import { inspectExistingTable, inspectTable } from './table-state.ts'
 import { foldName, type TableRules, Tables } from './tables.ts'
+import { checkCopyKey } from './unique-keys.ts'
 
 export interface SinkPlan extends TableRules {
   readonly connection: ConnectionConfig
@@ -36,24 +38,24 @@ interface TransactionHooks {
 
 export async function openSink(
   plan: SinkPlan,
-  {
-    reject,
-    signal,
-    reportRetry,
-    checkTarget,
-  }: Pick<SinkContext<never>, 'checkTarget' | 'reject' | 'signal' | 'reportRetry'>,
+  context: Pick<SinkContext<never>, 'checkTarget' | 'reject' | 'signal' | 'reportRetry'>,
 ): Promise<SinkTask> {
+  const { reject, signal, reportRetry, checkTarget } = context
   const database = await openDatabase(plan.connection, 'write')
   const checkTable = async (table: string, topic: string, inspect: typeof inspectTable): Promise<void> => {
-    const mayOmitRows = plan.mode === 'update'
-    await checkTarget?.({ name: `table ${table}`, topic, mayOmitRows, inspect: () => inspect(database, table) })
+    await checkTarget?.({ ...copyTargetOf(database, plan, table), topic, inspect: () => inspect(database, table) })
   }
+  const keyedTables = new Set<string>()
   const store = async (entries: readonly Entry[]): Promise<void> => {
     const writable: Entry[] = []
     const rejectEntry: Reject = ({ record, row }, error) => reject(record, tables.explain(row, error))
     const flush = async (): Promise<void> => {
       if (writable.length === 0) return
       const { row, record } = writable[0]!
+      if (checkTarget !== undefined && plan.mode === 'upsert' && !keyedTables.has(row.table)) {
+        await checkCopyKey(database, row)
+        keyedTables.add(row.table)
+      }
       const check = (): Promise<void> => checkTable(row.table, record.topic, inspectExistingTable)
       await writeInTransaction(database, plan, writable.splice(0), { reject: rejectEntry, check })
     }
@@ -101,6 +103,17 @@ export async function openSink(
       }
     },
     close: () => database.close(),
+  }
+}
+
+function copyTargetOf(database: Database, plan: SinkPlan, table: string): Omit<CopyTarget, 'inspect'> {
+  return {
+    name: `table ${table}`,
+    mayOmitRows: plan.mode === 'update',
+    retainOnly: (read) =>
+      retainRows(database, plan, table, read).catch((error: Error) => {
+        throw database.failure(error) === 'transient' ? new RetriableError(error.message, { cause: error }) : error
+      }),
   }
 }
 

@@ -9,7 +9,7 @@ import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
 import { compareKinds } from './type-kinds.ts'
 
 const JSON_SCHEMA = { type: 'string', name: SqlType.json } as const
-const REMEDY = "Change the column's type or drop the table, and repeat `ottla connect create` to copy all rows again"
+const REMEDY = "Change the column's type or drop the table, and run `ottla connect resync` to copy all rows again"
 
 export interface TableRules {
   /** See the setting `ottla.table.copy`. */

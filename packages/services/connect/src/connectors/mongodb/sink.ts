@@ -6,6 +6,7 @@ import { DataError, RetriableError } from '../../errors.ts'
 import { CollectionWriter, type PlannedWrite } from './collection-writer.ts'
 import { classifyError, createClient, loadDriver } from './connection.ts'
 import { otherMongoSinkSettings, validateTolerance } from './other-settings.ts'
+import { retainDocuments } from './retain-documents.ts'
 import { configOfTopic, mongoSinkConfig } from './sink-config.ts'
 import { buildWrite, type OffsetInsert, type Write } from './sink-writes.ts'
 
@@ -28,13 +29,17 @@ export const mongoSink: Connector = sinkConnector({
     // A write would silently recreate the dropped collection of a table's copy.
     const checkCopy = async (topic: string): Promise<void> => {
       if (checkTarget === undefined) return
-      const { database, collection } = configOfTopic(props, topic)
-      const name = collection || topic
+      const own = configOfTopic(props, topic)
+      const [database, name] = [client.db(own.database), own.collection || topic]
       try {
         await checkTarget({
           name: `collection ${name}`,
           topic,
-          inspect: () => inspectCollection(client.db(database), name),
+          inspect: () => inspectCollection(database, name),
+          retainOnly: (read) =>
+            retainDocuments(driver, own, database.collection(name), read).catch((error: unknown) => {
+              throw connectorErrorOf(error)
+            }),
         })
       } catch (error) {
         throw connectorErrorOf(error)
@@ -80,7 +85,7 @@ export const mongoSink: Connector = sinkConnector({
   },
 })
 
-export async function inspectCollection(database: Db, name: string): Promise<TargetState> {
+async function inspectCollection(database: Db, name: string): Promise<TargetState> {
   // A secondary, or the majority, may not have the latest writes.
   const collection = database.collection(name, { readPreference: 'primary', readConcern: { level: 'local' } })
   if ((await collection.findOne({}, { projection: { _id: 1 } })) !== null) return 'populated'

@@ -30,6 +30,7 @@ import {
 import { type Data, NULL_DATA, type Schema } from '../../data/schema.ts'
 import { ConfigError, DataError, RetriableError, RuleFailedError } from '../../errors.ts'
 import type { Converter } from '../converter.ts'
+import { allowMigrations } from './allow-migrations.ts'
 import { type RegistryConfig, registryUrls, subjectOf, usesTopicSubject } from './config.ts'
 
 /** Avro, JSON Schema or Protobuf. */
@@ -66,7 +67,9 @@ export class RegistryConverter implements Converter {
   /** The schema of the last record that was read, for subjects that are not named after the topic. */
   #lastSchema: MaskSource['schema'] = null
   /** Keyed by schema and topic. */
-  readonly #writers = new WeakMap<Schema, Map<string, Write>>()
+  #writers = new WeakMap<Schema, Map<string, Write>>()
+  /** By topic: the last result of `loadContract`. */
+  readonly #contracts = new Map<string, string>()
   /** Keyed by registry schema, or by Protobuf message. */
   readonly #readers = new WeakMap<object, (value: FramedValue) => Data>()
   /** Keyed by writer schema and subject. */
@@ -86,6 +89,22 @@ export class RegistryConverter implements Converter {
   async isMasked(topic: string): Promise<boolean> {
     this.#masks ??= new Masks(this.#client, () => performance.now())
     return (await this.#masks.of({ topics: [topic], part: this.#part, schema: this.#lastSchema })).isNeeded
+  }
+
+  async allowMigrations(topic: string): Promise<void> {
+    if (usesTopicSubject(this.#config, this.#part)) await allowMigrations(this.#client, `${topic}-${this.#part}`)
+  }
+
+  async loadContract(topic: string): Promise<string> {
+    if (!usesTopicSubject(this.#config, this.#part)) return ''
+    const latest = await this.#withRegistry((client) => client.latestVersion(`${topic}-${this.#part}`))
+    const contract = latest?.ruleSet ? String(latest.id) : ''
+    if (contract !== (this.#contracts.get(topic) ?? contract)) {
+      this.#client = new RegistryClient(registryUrls(this.#config).join())
+      this.#writers = new WeakMap()
+    }
+    this.#contracts.set(topic, contract)
+    return contract
   }
 
   toBytes(topic: string, { schema, value }: Data): Buffer | null | Promise<Buffer> {
@@ -159,6 +178,8 @@ export class RegistryConverter implements Converter {
   }
 
   async #createWriter(client: RegistryClient, topic: string, schema: Schema): Promise<Write> {
+    // A writer that is created for an outdated contract must not enter the new cache.
+    const writers = this.#writers
     const subject = subjectOf(this.#config, this.#part, topic, schema)
     const id = await this.#idOf(client, subject, schema)
     const known = await schemaForWriter(client, subject, id)
@@ -185,7 +206,7 @@ export class RegistryConverter implements Converter {
     }
     const hasRules = known.ruleSet !== undefined || (known.foreignRules?.length ?? 0) > 0
     const write: Write = hasRules ? withRules : (value) => Buffer.concat([before, encode(value)])
-    this.#writers.set(schema, (this.#writers.get(schema) ?? new Map<string, Write>()).set(topic, write))
+    writers.set(schema, (writers.get(schema) ?? new Map<string, Write>()).set(topic, write))
     return write
   }
 

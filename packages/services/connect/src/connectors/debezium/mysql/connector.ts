@@ -147,7 +147,9 @@ class CaptureTask {
   async #checkPosition(catalog: MySqlCatalog): Promise<boolean> {
     const gap = this.#position === null ? null : await findGap(this.#database, catalog, this.#position)
     if (gap === null) return false
-    if (!snapshotPlan(this.#config).recovers) {
+    // A replica that is catching up would take every table back in time.
+    const mayWait = gap.mayClose === true && this.#config['snapshot.mode'] === 'initial'
+    if (mayWait || !snapshotPlan(this.#config).recovers) {
       const message = `${gap.reason}. Set snapshot.mode=when_needed to take a new snapshot`
       throw gap.mayClose === true ? new RetriableError(message) : new ConfigError(message)
     }

@@ -31,6 +31,7 @@ export interface PostgresConfig extends CaptureConfig {
   readonly 'publication.autocreate.mode': string
   readonly 'schema.include.list': readonly string[]
   readonly 'schema.exclude.list': readonly string[]
+  readonly 'ottla.reselect.columns': boolean
   readonly 'unavailable.value.placeholder': string
   readonly 'status.update.interval.ms': number
 }
@@ -111,8 +112,12 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
   'message.prefix.exclude.list': patternsSetting('prefixes of `pg_logical_emit_message` to exclude'),
   'schema.include.list': patternsSetting('schemas to read'),
   'schema.exclude.list': patternsSetting('schemas to exclude'),
+  'ottla.reselect.columns': boolean(
+    'Whether to select unchanged TOAST values and generated columns, which the log omits, from the table. Such a value can be newer than its change. Table mode always does.',
+    { default: true },
+  ),
   'unavailable.value.placeholder': string(
-    'The placeholder for an unchanged TOAST value, which the log omits. It is sent as a string, as bytes or as an array of its bytes, where Debezium sends null for some types. With `REPLICA IDENTITY FULL`, the log has the value.',
+    'The placeholder for an unchanged TOAST value that is not selected, or whose row is gone. It is sent as a string, as bytes or as an array of its bytes, where Debezium sends null for some types. With `REPLICA IDENTITY FULL`, the log has the value.',
     {
       default: '__debezium_unavailable_value',
     },
@@ -140,3 +145,6 @@ export function parseIdentityRules(text: string): readonly IdentityRule[] | null
 export function validatePostgresConfig(config: PostgresConfig, props: Props): Readonly<Record<string, string>> {
   return validateCaptureConfig(config, props, 'schema')
 }
+
+export const reselects = (config: PostgresConfig): boolean =>
+  config['ottla.table.mode'] || config['ottla.reselect.columns']

@@ -2,7 +2,6 @@
 
 import { pushAll } from '@ottla/base/arrays'
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
-import type { Fields } from '../../../data/values.ts'
 import { ConfigError } from '../../../errors.ts'
 import type { ReadContext } from '../../../worker/cluster-source.ts'
 import { classifyError } from '../../jdbc/postgres-errors.ts'
@@ -24,7 +23,7 @@ import {
   createTemporarySlot,
   dropSlot,
   dropTemporarySlot,
-  isSlotAhead,
+  queryConfirmedLsn,
   querySlotState,
   walEndsBefore,
 } from './slot.ts'
@@ -59,16 +58,15 @@ class CaptureTask {
   readonly #stream: ChangeStream
   /** Where to resume after reconnecting, or null to start with a snapshot. */
   #position: Position | null
-  /** The last offset passed to the worker, and the last one that it committed. */
-  #sentOffset: Fields | null = null
-  #committedOffset: Fields | null = null
-  #replication: ReplicationStream | null = null
+  /** The commit LSN of the last offset that was passed to the worker, and of the last one that it has committed. */
+  #sentLsn = 0n
+  #storedLsn = 0n
   /** The current connection has passed on all transactions that committed before this LSN. */
   #streamedLsn = 0n
   readonly #clusterId: string | null
   #offsetsTopicId: string | undefined
-  /** True until an offset that was committed in another Kafka cluster has been checked against the slot. */
-  #isForeignOffset: boolean
+  /** True until the first connection if an earlier release, or Debezium, may have confirmed more than it stored. */
+  #maySlotBeAhead: boolean
 
   constructor(context: Context) {
     this.#context = context
@@ -76,12 +74,11 @@ class CaptureTask {
     const stored = context.offsetOf({ server: context.config['topic.prefix'] })
     this.#position = snapshotPlan(context.config).isRepeated ? null : parsePosition(stored)
     this.#clusterId = context.kafka?.engine.metadata.clusterId ?? null
-    this.#isForeignOffset = (stored?.['ottla_cluster_id'] ?? this.#clusterId) !== this.#clusterId
+    const isSameCluster = (stored?.['ottla_cluster_id'] ?? this.#clusterId) === this.#clusterId
+    this.#maySlotBeAhead = isSameCluster && stored?.['ottla_covers_slot'] !== true
     this.#stream = new ChangeStream(context, stored)
     context.onStored((_source, offset) => {
-      this.#committedOffset = offset
-      const position = parsePosition(offset)
-      if (position !== null) this.#replication?.confirm(position.commit)
+      this.#storedLsn = parsePosition(offset)?.commit ?? 0n
     })
   }
 
@@ -95,11 +92,11 @@ class CaptureTask {
           if (records.length === 0) continue
           // The worker commits only the last offset of a batch.
           const last = records.at(-1)!
-          this.#sentOffset = { ...last.offset, ottla_cluster_id: this.#clusterId }
-          yield records.with(-1, { ...last, offset: this.#sentOffset })
+          const offset = { ...last.offset, ottla_cluster_id: this.#clusterId, ottla_covers_slot: true }
+          this.#sentLsn = parsePosition(offset)?.commit ?? 0n
+          yield records.with(-1, { ...last, offset })
         }
       } finally {
-        this.#replication = null
         await replication.close()
         if (this.#context.signal.aborted && this.#config['slot.drop.on.stop']) await dropSlot(connection, this.#config)
       }
@@ -121,20 +118,27 @@ class CaptureTask {
     if (config['ottla.table.mode']) await checkedTables(connection, config, tables)
     await this.#claimSlot(connection, tables)
     const state = await querySlotState(connection, config)
-    const gap = await this.#findGap(connection, state === 'ready')
+    const confirmedLsn = await queryConfirmedLsn(connection, config)
+    const gap = await this.#findGap(connection, state === 'ready' ? confirmedLsn : null)
     const isLost = gap !== null
     if (isLost) {
       if (!recovers) {
         throw new ConfigError(`${gap}. Set snapshot.mode=when_needed to take a new snapshot`)
       }
+      this.#context.logger.log('warn', 'reading all tables again', { reason: gap })
       this.#position = null
+      this.#sentLsn = 0n
     }
-    this.#isForeignOffset = false
+    this.#maySlotBeAhead = false
+    // The server starts there in any case, and the next offset must not precede it.
+    if (this.#position !== null && this.#position.commit < confirmedLsn) {
+      this.#position = { ...this.#position, commit: confirmedLsn }
+    }
     if (this.#position === null) {
       if (state === 'lost') await dropSlot(connection, config)
       const slot = state === 'ready' ? null : await createSlot(replication, config['slot.name'])
       if (!readsRows && !isLost) {
-        this.#position = { commit: slot?.lsn ?? 0n, change: null }
+        this.#position = { commit: slot?.lsn ?? confirmedLsn, change: null }
       } else {
         const start = slot ?? (await createTemporarySlot(replication, config))
         if (config['ottla.table.mode']) this.#stream.invalidateTables()
@@ -176,17 +180,16 @@ class CaptureTask {
   }
 
   /** Explains why the slot cannot continue at the current position. Returns null if it can. */
-  async #findGap(connection: PostgresConnection, isSlotReady: boolean): Promise<string | null> {
+  async #findGap(connection: PostgresConnection, confirmedLsn: bigint | null): Promise<string | null> {
     const slot = this.#config['slot.name']
     if (this.#position === null) return null
-    if (!isSlotReady) return `the database no longer retains the WAL for slot ${slot}, so changes are missing`
+    if (confirmedLsn === null) return `the database no longer retains the WAL for slot ${slot}, so changes are missing`
     if (await walEndsBefore(connection, this.#position.commit)) {
       return "the database's log ends before the offset, so the database was restored or replaced, and new changes would be skipped"
     }
-    // Within one cluster, a slot is ahead only if it has skipped changes of other tables.
-    if (!this.#isForeignOffset || this.#context.props['offset.mismatch.strategy'] !== undefined) return null
-    if (!(await isSlotAhead(connection, this.#config, this.#position.commit))) return null
-    return `the offset was restored or mirrored from another Kafka cluster, and slot ${slot} has moved past it, so changes may be missing. To continue anyway, set offset.mismatch.strategy=trust_greater_lsn`
+    if (confirmedLsn <= this.#position.commit || this.#maySlotBeAhead) return null
+    if (this.#context.props['offset.mismatch.strategy'] !== undefined && !this.#config['ottla.table.mode']) return null
+    return `slot ${slot} has moved past the offset, so changes may be missing. The slot was advanced or recreated, or the offset was restored or mirrored from another Kafka cluster. To continue anyway, set offset.mismatch.strategy=trust_greater_lsn`
   }
 
   async *#changes(
@@ -200,24 +203,29 @@ class CaptureTask {
     const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
     // Logical decoding messages belong to no table.
     const hasMessages = Number(server!.server_version_num) >= 140_000 && !this.#config['ottla.table.mode']
-    this.#replication = new ReplicationStream(
-      slot,
-      publication,
-      start.commit,
-      hasMessages,
-      () => this.#committedOffset === this.#sentOffset,
-    )
-    for await (const entries of this.#replication.entries(replication.client, intervalMs, this.#context.signal)) {
-      const { receivedLsn } = this.#replication
+    // An offset from before a restore of the database can still be committed late, and must not be confirmed.
+    const storedLsn = (): bigint => (this.#storedLsn <= this.#sentLsn ? this.#storedLsn : 0n)
+    const stream = new ReplicationStream(slot, publication, start.commit, hasMessages, storedLsn)
+    let nextProgressAtMs = 0
+    for await (const entries of stream.entries(replication.client, intervalMs, this.#context.signal)) {
+      const { receivedLsn } = stream
       const items: (StreamItem | IncompleteChange)[] = []
       try {
         for (const entry of entries) pushAll(items, await log.records(entry))
       } catch (error) {
         // The changes before the one that cannot be read are still sent.
-        if (classifyError(error) !== 'transient') yield await completeChanges(connection, tables, items)
+        if (classifyError(error) !== 'transient') yield await completeChanges(connection, this.#config, tables, items)
         throw error
       }
-      const records = await completeChanges(connection, tables, items)
+      if (performance.now() >= nextProgressAtMs) {
+        // Otherwise WAL from other tables would accumulate while the captured tables are idle.
+        const progress = log.skipTo(receivedLsn)
+        if (progress !== null && log.position.commit > this.#sentLsn) {
+          items.push(progress)
+          nextProgressAtMs = performance.now() + intervalMs
+        }
+      }
+      const records = await completeChanges(connection, this.#config, tables, items)
       this.#position = log.position
       this.#streamedLsn = receivedLsn > log.position.commit ? receivedLsn : log.position.commit
       yield records

@@ -4,7 +4,7 @@ import type { CaptureContext } from '../config.ts'
 import { dataLossWarnings, missingTableWarnings, warningAbout } from '../warnings.ts'
 import type { PostgresConfig } from './config.ts'
 import { PostgresConnection } from './connection.ts'
-import { oidArray, tablesWithoutIdentity } from './table-checks.ts'
+import { tablesWithoutIdentity } from './table-checks.ts'
 import { PostgresTables } from './tables.ts'
 
 const SLOT_QUERY = `
@@ -32,11 +32,7 @@ export async function diagnosePostgres(context: CaptureContext<PostgresConfig>):
           context,
           tables.map(({ schema, table }) => `${schema}.${table}`),
         ),
-        ...(await columnWarnings(
-          connection,
-          context,
-          tables.map(({ id }) => id),
-        )),
+        ...dataLossWarnings(context),
       ],
     }
   } finally {
@@ -64,26 +60,4 @@ async function publicationWarnings(connection: PostgresConnection, config: Postg
     ...blocked,
     'the publication covers all tables, so any future table without a primary key will reject UPDATE and DELETE. Replace it, using publication.autocreate.mode=filtered',
   ]
-}
-
-async function columnWarnings(
-  connection: PostgresConnection,
-  context: CaptureContext<PostgresConfig>,
-  ids: readonly number[],
-): Promise<readonly string[]> {
-  const columns = await connection.query<{
-    name: string
-    isToastable: boolean
-    isGenerated: boolean
-  }>(`
-    SELECT concat_ws('.', nspname, relname, attname) AS name, attgenerated <> '' AS "isGenerated",
-      attstorage IN ('x', 'e') AND reltoastrelid <> 0 AND relreplident <> 'f' AS "isToastable"
-    FROM pg_attribute JOIN pg_class c ON c.oid = attrelid JOIN pg_namespace n ON n.oid = relnamespace
-    WHERE c.oid = ANY (${oidArray(ids)}) AND attnum > 0 AND NOT attisdropped ORDER BY 1`)
-  const names = (property: 'isToastable' | 'isGenerated'): string[] =>
-    columns.filter((column) => column[property]).map(({ name }) => name)
-  return dataLossWarnings(context, {
-    toastable: names('isToastable'),
-    unloggedGenerated: names('isGenerated'),
-  })
 }

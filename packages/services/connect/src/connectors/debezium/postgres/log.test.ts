@@ -15,6 +15,7 @@ const tables = {
     table: 'goods',
     captured: goodsOf(SOURCE_SCHEMA),
   }),
+  trackTransaction: () => {},
 } as unknown as PostgresTables
 
 const { config } = contextOf(postgresConfig)

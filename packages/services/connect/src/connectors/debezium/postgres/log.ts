@@ -2,7 +2,7 @@
 
 import type { Fields } from '../../../data/values.ts'
 import type { Checkpoint, StreamItem } from '../envelope.ts'
-import type { PostgresConfig } from './config.ts'
+import { type PostgresConfig, reselects } from './config.ts'
 import { type MessageRecords, messageRecords } from './messages.ts'
 import type { EmittedMessage, Relation, RowChange } from './pgoutput.ts'
 import { isSent, offsetOf, type Position } from './position.ts'
@@ -28,6 +28,7 @@ export class PostgresLog {
   readonly #messageRecords: MessageRecords
   readonly #relations = new Map<number, CachedRelation>()
   #transaction = 0
+  #isInTransaction = false
   #commitUs = 0n
   #origin: Origin['replicated'] = null
   /** The end of the last transaction that this connection has read. */
@@ -51,18 +52,27 @@ export class PostgresLog {
     return this.#position
   }
 
+  /** Moves past the WAL of other tables. All messages before `lsn` must have been read. null within a transaction. */
+  skipTo(lsn: bigint): Checkpoint | null {
+    if (this.#isInTransaction) return null
+    if (lsn > this.#position.commit) this.#position = { ...this.#position, commit: lsn }
+    return this.#checkpoint('commit')
+  }
+
   async records({ lsn, message }: LogEntry): Promise<readonly (StreamItem | IncompleteChange)[]> {
     switch (message.kind) {
       case 'begin':
         this.#transaction = message.transaction
         this.#commitUs = message.commitUs
+        this.#isInTransaction = true
         this.#origin = null
-        if (this.#config['ottla.table.mode']) this.#tables.trackTransaction(message.transaction)
+        if (reselects(this.#config)) this.#tables.trackTransaction(message.transaction)
         return []
       case 'origin':
         this.#origin = message
         return []
       case 'commit':
+        this.#isInTransaction = false
         this.#lastCommit = message.end
         this.#position = { ...this.#position, commit: message.end }
         return this.#config['ottla.table.mode'] ? [{ ...this.#checkpoint('commit'), isCommit: true }] : []
@@ -98,21 +108,26 @@ export class PostgresLog {
     const { relation, table, nullable } = this.#relationById(id)
     const checkpoint = this.#advance(lsn, kind)
     if (table === null || checkpoint === null) return []
-    const change = { op: OPERATIONS[kind], before, after, source: this.#source(table, lsn) }
-    if (this.#config['ottla.table.mode'] && after !== null) {
-      const row = table.captured.layout.columns.map((column, index) => {
-        if (column === null) return null
-        return after[index] === undefined ? (before?.[index] ?? undefined) : after[index]
-      })
-      if (row.includes(undefined)) return [{ incomplete: { ...change, after: row }, table, checkpoint }]
-      return table.captured.logged(change, checkpoint)
-    }
     // A column may have become NOT NULL after this change. Its NULL must not turn into a zero.
     const nulls = table.captured.layout.columns.flatMap((column, index) =>
       column !== null && column.schema.optional !== true && after?.[index] === null ? column.name : [],
     )
-    if (nulls.length > 0) await this.#describe(relation, [...nullable, ...nulls])
-    return this.#relationById(id).table!.captured.logged(change, checkpoint)
+    if (nulls.length > 0 && !this.#config['ottla.table.mode']) await this.#describe(relation, [...nullable, ...nulls])
+    const current = this.#relationById(id).table!
+    const { columns } = current.captured.layout
+    // The log has no old value of a generated column.
+    const old =
+      before && before.length < columns.length
+        ? columns.map((_, index) => (index < before.length ? before[index] : null))
+        : before
+    const change = { op: OPERATIONS[kind], before: old, after, source: this.#source(table, lsn) }
+    if (after === null || !reselects(this.#config)) return current.captured.logged(change, checkpoint)
+    const row = columns.map((column, index) => {
+      if (column === null) return after[index] ?? null
+      return after[index] === undefined ? (before?.[index] ?? undefined) : after[index]
+    })
+    if (row.includes(undefined)) return [{ incomplete: { ...change, after: row }, table: current, checkpoint }]
+    return current.captured.logged({ ...change, after: row }, checkpoint)
   }
 
   #onTruncate(lsn: bigint, table: PostgresTable | null): readonly StreamItem[] {

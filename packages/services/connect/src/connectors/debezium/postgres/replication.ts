@@ -29,15 +29,12 @@ export class ReplicationStream {
   #connection: DriverConnection | null = null
   /** The server has sent everything before this position. */
   #receivedLsn = 0n
-  /** The server may discard WAL up to this LSN. */
-  #confirmedLsn: bigint
   readonly #command: string
-  readonly #isStored: () => boolean
+  readonly #storedLsn: () => bigint
 
-  /** `hasMessages` requests logical decoding messages. `isStored` reports whether all emitted records are committed. */
-  constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, isStored: () => boolean) {
-    this.#confirmedLsn = start
-    this.#isStored = isStored
+  /** `hasMessages` requests logical decoding messages. The server may discard WAL up to `storedLsn`, unless it is 0. */
+  constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, storedLsn: () => bigint) {
+    this.#storedLsn = storedLsn
     const names = `proto_version '1', publication_names '${quoteIdentifier(publication).replaceAll("'", "''")}'`
     this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${formatLsn(start)} (${names}${hasMessages ? `, messages 'true'` : ''})`
   }
@@ -64,19 +61,13 @@ export class ReplicationStream {
     return this.#receivedLsn
   }
 
-  /** The next status update allows the server to discard WAL up to `lsn`. */
-  confirm(lsn: bigint): void {
-    if (lsn > this.#confirmedLsn) this.#confirmedLsn = lsn
-  }
-
-  #sendStatusUpdate(): void {
-    // Otherwise WAL from other tables would accumulate while the captured tables are idle.
-    if (this.#queue.isIdle && this.#isStored()) this.confirm(this.#receivedLsn)
+  /** Only a stored offset is ever confirmed, so a slot that is ahead of it proves that changes are missing. */
+  #sendStatusUpdate(flushedLsn: bigint = this.#storedLsn()): void {
     const status = Buffer.alloc(34)
     status.write('r')
-    status.writeBigInt64BE(this.#confirmedLsn, 1)
-    status.writeBigInt64BE(this.#confirmedLsn, 9)
-    status.writeBigInt64BE(this.#confirmedLsn, 17)
+    status.writeBigInt64BE(this.#receivedLsn, 1)
+    status.writeBigInt64BE(flushedLsn, 9)
+    status.writeBigInt64BE(flushedLsn, 17)
     status.writeBigInt64BE(BigInt(Date.now() - POSTGRES_EPOCH_MS) * 1000n, 25)
     this.#connection?.sendCopyFromChunk(status)
   }
@@ -96,9 +87,10 @@ export class ReplicationStream {
       if (message !== null) this.#queue.push({ lsn, message }, this.#connection!.stream)
       return
     }
-    // A keepalive. Its last byte requests a reply.
+    // A keepalive. Its last byte requests a reply. A server that shuts down waits until the flushed position reaches
+    // the end of its log, or the received one if the reply has no other.
     this.#receivedLsn = lsn
-    if (chunk[17] === 1) this.#sendStatusUpdate()
+    if (chunk[17] === 1) this.#sendStatusUpdate(0n)
   }
 
   handleError(error: Error): void {

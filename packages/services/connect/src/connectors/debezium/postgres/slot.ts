@@ -24,17 +24,13 @@ export async function querySlotState(
   return rows[0]!.lost ? 'lost' : 'ready'
 }
 
-/** Whether changes after `lsn` may have been confirmed, so that the server would not send them again. */
-export async function isSlotAhead(
-  connection: PostgresConnection,
-  config: PostgresConfig,
-  lsn: bigint,
-): Promise<boolean> {
-  const rows = await connection.query(
-    'SELECT 1 FROM pg_replication_slots WHERE slot_name = $1 AND confirmed_flush_lsn > $2::pg_lsn',
-    [config['slot.name'], formatLsn(lsn)],
+/** The server does not send the changes before this LSN again. */
+export async function queryConfirmedLsn(connection: PostgresConnection, config: PostgresConfig): Promise<bigint> {
+  const [slot] = await connection.query<{ lsn: string | null }>(
+    'SELECT confirmed_flush_lsn::text AS lsn FROM pg_replication_slots WHERE slot_name = $1',
+    [config['slot.name']],
   )
-  return rows.length > 0
+  return parseLsn(slot?.lsn ?? '0/0')
 }
 
 /** Whether the server's log ends before `lsn`. A standby does not count, because it may only be lagging. */

@@ -7,7 +7,7 @@ import type { CaptureContext } from '../config.ts'
 import type { CapturedColumn, CapturedTable } from '../envelope.ts'
 import { TableFilter } from '../table-filter.ts'
 import { capturedColumn, type PostgresColumn } from './columns.ts'
-import type { PostgresConfig } from './config.ts'
+import { type PostgresConfig, reselects } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
 import type { Relation, RelationColumn } from './pgoutput.ts'
 import { SOURCE_SCHEMA } from './source-info.ts'
@@ -156,10 +156,10 @@ export class PostgresTables {
         lacksOldValue: !column.isIdentity,
       }
     })
-    const unlogged = now.filter(
-      ({ name, isGenerated }) => isGenerated && !columns.some((column) => column.name === name),
-    )
-    const all = this.#config['ottla.table.mode'] ? [...columns, ...unlogged] : columns
+    const unlogged = now
+      .filter(({ name, isGenerated }) => isGenerated && !columns.some((column) => column.name === name))
+      .map((column) => ({ ...column, isRequired: column.isRequired && this.#config['ottla.table.mode'] }))
+    const all = reselects(this.#config) ? [...columns, ...unlogged] : columns
     return await this.#describe(relation, all, keyColumnsFromWal(relation, keyColumnsOf(now)))
   }
 

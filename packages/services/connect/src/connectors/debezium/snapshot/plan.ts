@@ -28,7 +28,7 @@ export function snapshotPlan(config: CaptureConfig): SnapshotPlan {
   return {
     isRepeated: mode === 'always',
     readsRows: ['initial', 'always', 'initial_only', 'when_needed'].includes(mode),
-    recovers: mode === 'when_needed',
+    recovers: mode === 'when_needed' || config['ottla.table.mode'],
     followsLog: mode !== 'initial_only',
   }
 }

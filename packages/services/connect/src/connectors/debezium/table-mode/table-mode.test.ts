@@ -56,6 +56,10 @@ test('only a captured table that is listed by name and stays missing fails the t
   const context = contextOf(captureConfig, { 'table.include.list': 'app\\.orders,app\\.future,app\\.tmp_.*' })
   const topics = {
     prepare: async () => {},
+    descriptorsOf: async () => new Map(),
+    publish: async () => true,
+    allowMigrations: async () => {},
+    contractOf: async () => '',
     describe: async (names: readonly string[]) => names.map((name) => ({ name, id: name, partitions: [{}] })),
   }
   const sync = new TableSync(context, topics as unknown as CompactedTopics, null)
@@ -68,5 +72,7 @@ test('only a captured table that is listed by name and stays missing fails the t
   await pollAfterAMinute()
   await pollAfterAMinute('orders')
   await pollAfterAMinute()
-  await expect(pollAfterAMinute()).rejects.toThrow('app.orders was renamed or dropped')
+  expect(sync.problem).toBeNull()
+  await pollAfterAMinute()
+  expect(sync.problem).toContain('app.orders was renamed or dropped')
 })

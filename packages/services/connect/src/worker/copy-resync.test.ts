@@ -1,0 +1,182 @@
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { openTableDescriptors } from '@ottla/platform'
+import { expect, onTestFinished, test } from 'vitest'
+import { startConnect, WAIT } from '../connect.test-support.ts'
+
+type Id = number | null
+
+const KEY_SCHEMA = { type: 'struct', fields: [{ field: 'id', type: 'int32', optional: true }] }
+
+async function setUp(existingIds: readonly Id[] = []) {
+  const connect = await startConnect()
+  const { kafka, ask, dir } = connect
+  const database = new DatabaseSync(join(dir, 'copy.db'), { timeout: 10_000 })
+  onTestFinished(() => database.close())
+  database.exec('CREATE TABLE rows (id int UNIQUE)')
+  const insert = (id: Id): unknown => database.prepare('INSERT INTO rows VALUES (?)').run(id)
+  for (const id of existingIds) insert(id)
+  const config = {
+    'connector.class': 'JdbcSink',
+    'connection.url': `jdbc:sqlite:${join(dir, 'copy.db')}`,
+    topics: 'rows',
+    'ottla.table.copy': 'true',
+    'ottla.replica': 'true',
+    'insert.mode': 'upsert',
+    'pk.mode': 'record_key',
+    'delete.enabled': 'true',
+  }
+  const send = async (ids: readonly Id[]): Promise<void> => {
+    await using producer = kafka.producer()
+    for (const id of ids) {
+      const key = JSON.stringify({ schema: KEY_SCHEMA, payload: { id } })
+      await producer.send('rows', { key, value: key })
+    }
+  }
+  return {
+    ...connect,
+    config,
+    insert,
+    send,
+    declare: (settings = {}) => ask('PUT', '/connectors/copy/config', { ...config, ...settings }),
+    /** Resolves to the id of the new topic. */
+    createTopic: async (ids: readonly Id[]): Promise<string> => {
+      const { topics } = kafka.admin()
+      await topics.delete('rows').catch(() => {})
+      await topics.create({ name: 'rows', partitions: 1, configs: { 'cleanup.policy': 'compact' } })
+      await send(ids)
+      return (await topics.describe('rows'))[0]!.id
+    },
+    publish: (topicId: string, startOffsets: readonly number[] | null, generation = '') =>
+      openTableDescriptors(kafka).write('rows', {
+        connector: 'capture',
+        table: 'shop.rows',
+        topicId,
+        startOffsets,
+        generation,
+        request: '',
+        rowsRead: null,
+      }),
+    expectIds: (ids: readonly Id[]) =>
+      expect
+        .poll(
+          () =>
+            database
+              .prepare('SELECT id FROM rows ORDER BY id')
+              .all()
+              .map(({ id }) => id),
+          WAIT,
+        )
+        .toEqual(ids),
+    expectStatus: (pattern: RegExp) =>
+      expect.poll(async () => JSON.stringify(await ask('GET', '/connectors/copy/status')), WAIT).toMatch(pattern),
+  }
+}
+
+test('a copy waits for its topic instead of creating it', async () => {
+  const { kafka, declare, createTopic, expectIds, expectStatus } = await setUp()
+  await declare()
+  await expectStatus(/waiting for topic rows/)
+  expect((await kafka.admin().topics.list()).map(({ name }) => name)).not.toContain('rows')
+  await createTopic([1])
+  await expectIds([1])
+})
+
+test.each([
+  [
+    [null, 1, 7],
+    [1, 2],
+    [1, 2],
+  ],
+  [
+    [null, 7],
+    [null, 2],
+    [null, 2],
+  ],
+  [[7], [], []],
+])('a new copy refuses the rows %j, until a resync replaces them by %j', async (existing, ids, expected) => {
+  const { ask, declare, createTopic, expectIds, expectStatus } = await setUp(existing)
+  await createTopic(ids)
+  await declare()
+  await expectStatus(/FAILED.*already has rows/)
+  await expectIds(existing)
+  await ask('POST', '/connectors/copy/resync')
+  await expectIds(expected)
+})
+
+test('a merging copy deletes nothing, even in a resync', async () => {
+  const { ask, declare, createTopic, publish, expectIds, expectStatus } = await setUp([7])
+  await createTopic([1])
+  await declare({ 'ottla.table.merge': 'true' })
+  await expectIds([1, 7])
+  await publish(await createTopic([2]), [0])
+  await expectStatus(/FAILED.*was recreated/)
+  await ask('POST', '/connectors/copy/resync')
+  await expectIds([1, 2, 7])
+})
+
+test('a copy keeps its rows until the capture vouches for a recreated topic', async () => {
+  const { declare, createTopic, send, publish, expectIds, expectStatus } = await setUp()
+  await publish(await createTopic([1, 2, 3]), [0])
+  await declare()
+  await expectIds([1, 2, 3])
+  const topicId = await createTopic([9])
+  await expectStatus(/waiting for connector capture/)
+  await expectIds([1, 2, 3])
+  await send([1, 4])
+  await publish(topicId, [1])
+  await expectIds([1, 4])
+})
+
+test('a new generation deletes foreign rows, but repeating the copy does not', async () => {
+  const { ask, declare, createTopic, send, insert, publish, expectIds } = await setUp()
+  const topicId = await createTopic([1])
+  await publish(topicId, [0])
+  await declare()
+  await expectIds([1])
+  insert(7)
+  await ask('POST', '/connectors/copy/resync?keepRows=true')
+  await expect.poll(() => ask('GET', '/connectors/copy/resync'), WAIT).toMatchObject([200, { isPending: false }])
+  await send([2])
+  await expectIds([1, 2, 7])
+  await publish(topicId, [0], 'second')
+  await expectIds([1, 2])
+})
+
+test('the copy of an earlier release continues at its offsets, and deletes rows only on request', async () => {
+  const { kafka, ask, worker, config, createTopic, publish, expectIds, expectStatus } = await setUp([7])
+  const topicId = await createTopic([1, 2])
+  await kafka.admin().groups.commit('connect-copy', { topic: 'rows', partition: 0, offset: 1 })
+  const stored = { ...config, name: 'copy', 'ottla.topic.id': topicId }
+  await worker().configs.write({ type: 'connector', connector: 'copy', config: stored })
+  await expectIds([2, 7])
+  await publish(await createTopic([3]), [0])
+  await expectStatus(/FAILED.*was recreated.*ottla connect resync copy/)
+  await expectIds([2, 7])
+  await ask('POST', '/connectors/copy/resync')
+  await expectIds([3])
+})
+
+test('a changed target is never reconciled without a request', async () => {
+  const { declare, createTopic, publish, expectIds, expectStatus, insert, config, ask } = await setUp()
+  await publish(await createTopic([1]), [0])
+  await declare()
+  await expectIds([1])
+  insert(7)
+  await declare({ 'connection.url': config['connection.url'].replace('copy.db', './copy.db') })
+  await expect.poll(() => ask('GET', '/connectors/copy/resync'), WAIT).toMatchObject([200, { isPending: false }])
+  await publish(await createTopic([2]), [0])
+  await expectStatus(/FAILED.*was recreated/)
+  await expectIds([1, 7])
+})
+
+test('the worker refuses a second copy into the same table, and a copy with another key', async () => {
+  const { ask, config, declare, createTopic, expectStatus, dir } = await setUp()
+  using other = new DatabaseSync(join(dir, 'copy.db'), { timeout: 10_000 })
+  other.exec('CREATE TABLE keyless (id int)')
+  await createTopic([1])
+  await declare({ 'table.name.format': 'keyless' })
+  const response = await ask('PUT', '/connectors/second/config', { ...config, 'table.name.format': 'KEYLESS' })
+  expect(JSON.stringify(response)).toMatch(/^\[400,.*would overwrite each other's rows/)
+  await expectStatus(/FAILED.*is not the primary key of table keyless/)
+})
