@@ -80,6 +80,7 @@ export { type MirrorPartitionStatus, type MirrorSettings, type MirrorStatus } fr
 export { comparePartition } from './mirrors/verify.ts'
 export { wholeBatches } from './mirrors/whole-batches.ts'
 export { OutOfSyncReplicas } from './out-of-sync.ts'
+export { describePipeline, type PipelinePart } from './pipeline.ts'
 export { RECORD_OVERHEAD_BYTES, sizeOfRecord, sizeOfRecords } from './record-size.ts'
 /** @internal Its types would pull the whole schema package into those of `ottla/mirroring`. */
 export { RegistryFallback } from './registry-fallback.ts'

@@ -8,6 +8,7 @@ import { collect } from '../input/collect.ts'
 import { YES_IS_ACCEPTED } from '../output/confirm.ts'
 import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../output/print.ts'
 import { addCreateCommand } from './connect-create.ts'
+import { addPipelineCommand } from './connect-pipeline.ts'
 import { addResyncCommand } from './connect-resync.ts'
 import type { ConnectStartOptions } from './connect-start.ts'
 
@@ -26,6 +27,7 @@ Examples:
   addLsCommand(command)
   addCreateCommand(command)
   addStatusCommand(command)
+  addPipelineCommand(command)
   addResyncCommand(command)
   for (const action of ACTIONS) addActionCommand(command, action)
 }

@@ -1,0 +1,115 @@
+/** Follows a source's topics through queries and applications to the sinks, and reports each part's state and delay. */
+import { Pattern } from '@ottla/base/pattern'
+import { isSqlGroup } from '@ottla/base/system-topics'
+import { type Kafka, KafkaError } from '@ottla/client'
+import type { ConnectResponses } from '@ottla/client/connect-rest'
+import { type Application, findApplications, readersOf } from './applications/applications.ts'
+import { describeInexact, memberHosts } from './applications/manifest.ts'
+
+type Connector = ConnectResponses['expanded'][string]
+
+export interface PipelinePart {
+  readonly name: string
+  readonly type: 'source' | 'query' | 'application' | 'sink'
+  /** The topics of the pipeline that it reads. */
+  readonly inputs: readonly string[]
+  readonly outputs: readonly string[]
+  /** Why the part is stopped or waiting. null if it is running. */
+  readonly problem: string | null
+  /**
+   * The age of the oldest record that has not yet passed this part, by its committed offsets and those before it. null
+   * if it is unknown, as it is behind a source that has a problem.
+   */
+  readonly delayMs: number | null
+}
+
+/** `topics` are those that the connector `source` writes. Each part follows one that it reads from. */
+export async function describePipeline(
+  kafka: Kafka,
+  source: string,
+  topics: readonly string[],
+  connectors: ConnectResponses['expanded'],
+): Promise<PipelinePart[]> {
+  const applications = await findApplications(kafka)
+  const problem = connectorProblem(connectors[source]!)
+  const delayMs = problem === null ? 0 : null
+  const parts: PipelinePart[] = [{ name: source, type: 'source', inputs: [], outputs: topics, problem, delayMs }]
+  const reached = new Set(topics)
+  const readers = new Set<Application>()
+  // The iteration also visits the topics that it adds.
+  for (const topic of reached) {
+    for (const application of await readersOf(kafka, applications, topic)) {
+      readers.add(application)
+      for (const output of application.manifest.outputs) reached.add(output)
+    }
+  }
+  for (const { id, manifest, inexact } of readers) {
+    const isRunning = (await memberHosts(kafka, id)).length > 0
+    parts.push({
+      name: id,
+      type: isSqlGroup(id) ? 'query' : 'application',
+      inputs: manifest.inputs.map(({ topic }) => topic).filter((topic) => reached.has(topic)),
+      outputs: manifest.outputs,
+      problem: inexact === null ? (isRunning ? null : 'it is not running') : describeInexact(id, inexact),
+      delayMs: await timeLagOf(kafka, id),
+    })
+  }
+  for (const { id, topics: read } of applications.undeclared) {
+    const inputs = read?.filter((topic) => reached.has(topic)) ?? []
+    if (read !== null && inputs.length === 0) continue
+    const unknown = 'you cannot read its manifest, so the pipeline may have further parts'
+    parts.push({ name: id, type: 'application', inputs, outputs: [], problem: unknown, delayMs: null })
+  }
+  for (const [name, connector] of Object.entries(connectors)) {
+    const { config } = connector.info
+    const inputs = connector.status.type === 'sink' ? [...reached].filter(subscriptionOf(config)) : []
+    if (inputs.length === 0) continue
+    const lagMs = await timeLagOf(kafka, config['consumer.override.group.id'] ?? `connect-${name}`)
+    parts.push({ name, type: 'sink', inputs, outputs: [], problem: connectorProblem(connector), delayMs: lagMs })
+  }
+  return parts.map((part, index) => ({ ...part, delayMs: totalDelay(parts, index) }))
+}
+
+/** Results keep the timestamps of their inputs, so the delays along a path overlap instead of adding up. */
+function totalDelay(parts: readonly PipelinePart[], index: number): number | null {
+  const path = new Set([parts[index]!])
+  let total = 0
+  for (const { inputs, delayMs } of path) {
+    if (delayMs === null) return null
+    total = Math.max(total, delayMs)
+    for (const writer of parts.filter(({ outputs }) => inputs.some((topic) => outputs.includes(topic)))) {
+      path.add(writer)
+    }
+  }
+  return total
+}
+
+function connectorProblem({ status: { connector, tasks } }: Connector): string | null {
+  const all = [connector, ...tasks]
+  const { state, trace } =
+    all.find((part) => part.state === 'FAILED') ??
+    all.find((part) => part.state !== 'RUNNING' || part.trace !== undefined) ??
+    connector
+  const reason = trace?.split('\n')[0]
+  if (state !== 'RUNNING') {
+    return `it ${state === 'FAILED' ? 'has' : 'is'} ${state.toLowerCase()}${reason === undefined ? '' : `: ${reason}`}`
+  }
+  return tasks.length === 0 ? 'it has no tasks' : (reason ?? null)
+}
+
+function subscriptionOf(config: Connector['info']['config']): (topic: string) => boolean {
+  const regex = config['topics.regex']?.trim()
+  if (regex) return (topic) => Pattern.ofConfig(regex).matches(topic)
+  return (topic) => config['topics']?.split(',').some((name) => name.trim() === topic) === true
+}
+
+async function timeLagOf(kafka: Kafka, groupId: string): Promise<number | null> {
+  try {
+    const lags = await kafka.admin().groups.lag(groupId, { time: true })
+    if (lags.length === 0 || lags.some(({ lagMs }) => lagMs === null)) return null
+    return lags.reduce((longest, { lagMs }) => Math.max(longest, lagMs!), 0)
+  } catch (error) {
+    if (error instanceof KafkaError) return null
+    throw error
+  }
+}
