@@ -92,6 +92,7 @@ const COMMON: Readonly<Record<string, Incident>> = {
     const [changed, other] = [copies[0]!, copies[1]!]
     const drop = source.dialect === 'postgres' ? `CONSTRAINT ${changed.table}_pkey` : 'PRIMARY KEY'
     await source.execute(`ALTER TABLE ${changed.table} DROP ${drop}, ADD PRIMARY KEY (id, region)`)
+    await pipeline.change()
     await expectFailure(platform, `ottla topic delete ${changed.topic}`)
     await source.execute(`UPDATE ${other.table} SET amount = -3 WHERE id = 1`)
     await expect.poll(() => target.query(`SELECT amount FROM ${other.table} WHERE id = 1`), POLL).toEqual([['-3']])
