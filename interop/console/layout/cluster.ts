@@ -15,6 +15,7 @@ export const STOPPED_GROUP: string = longName('reporting', 160)
 export const SHARE_GROUP: string = longName('labelling', 160)
 export const SUBJECT: string = `${TOPIC}-value`
 export const CONNECTOR: string = longName('archive', 120)
+export const SOURCE: string = longName('import', 120)
 export const TRANSACTIONAL_ID: string = longName('checkout', 120)
 export const USER: string = '0f3a9c1e'.repeat(8)
 export const HELPER_TOPICS: readonly string[] = [
@@ -60,8 +61,10 @@ export async function fillCluster(page: Page, kafka: Kafka): Promise<void> {
     const schema = JSON.stringify({ type: 'record', name: 'Order', fields })
     await send(page, 'POST', `/api/schemas/${SUBJECT}/versions`, { type: 'AVRO', text: schema })
   }
-  const settings = { 'connector.class': 'FileStreamSink', topics: TOPIC, file: '/dev/null' }
+  const settings = { 'connector.class': 'FileStreamSink', topics: `${TOPIC},imported`, file: '/dev/null' }
   await send(page, 'POST', '/api/connectors', { name: CONNECTOR, settings })
+  const source = { 'connector.class': 'FileStreamSource', topic: 'imported', file: import.meta.filename }
+  await send(page, 'POST', '/api/connectors', { name: SOURCE, settings: source })
 }
 
 /** Keeps a consumer, a share consumer and a transaction open until the test ends. */

@@ -90,7 +90,7 @@ function connectorProblem({ status: { connector, tasks } }: Connector): string |
     all.find((part) => part.state === 'FAILED') ??
     all.find((part) => part.state !== 'RUNNING' || part.trace !== undefined) ??
     connector
-  const reason = trace?.split('\n')[0]
+  const reason = trace?.split('\n')[0]!.replace(/^\w*Error: /, '')
   if (state !== 'RUNNING') {
     return `it ${state === 'FAILED' ? 'has' : 'is'} ${state.toLowerCase()}${reason === undefined ? '' : `: ${reason}`}`
   }

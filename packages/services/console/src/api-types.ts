@@ -568,6 +568,22 @@ export interface ConnectorPage {
   readonly warnings: readonly string[]
 }
 
+/** A source connector, and the queries, applications and sinks that its records reach. */
+export interface Pipeline {
+  readonly parts: readonly PipelinePartRow[]
+}
+
+export interface PipelinePartRow {
+  readonly name: string
+  readonly type: 'source' | 'query' | 'application' | 'sink'
+  readonly inputs: readonly string[]
+  readonly outputs: readonly string[]
+  /** Why the part is stopped or waiting. null if it is running. */
+  readonly problem: string | null
+  /** The age of the oldest record that has not passed this part. null if it is unknown. */
+  readonly delayMs: number | null
+}
+
 /** A PostgreSQL replication slot. */
 export interface ConnectorSlot {
   readonly name: string

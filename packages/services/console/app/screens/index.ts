@@ -157,6 +157,11 @@ export const screens: readonly Screen[] = [
     show: lazy(async () => (await import('./connect/connector.tsx')).ConnectorTasks),
   },
   {
+    path: '/connectors/{name}/pipeline',
+    title: 'Pipeline',
+    show: lazy(async () => (await import('./connect/connector.tsx')).ConnectorPipeline),
+  },
+  {
     path: '/connectors/{name}/settings',
     title: 'Connector settings',
     show: lazy(async () => (await import('./connect/connector.tsx')).ConnectorSettings),

@@ -4,8 +4,9 @@ import { isSecretName } from '@ottla/base'
 import type { ConfigInfo } from '@ottla/client/connect-rest'
 import { replicationSlotOf } from '@ottla/client/connect-rest'
 import { jsonObject, validateInput } from '@ottla/http'
+import { describePipeline } from '@ottla/platform'
 import * as v from 'valibot'
-import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Settings } from '../api-types.ts'
+import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Pipeline, Settings } from '../api-types.ts'
 import type { ConnectClusters, Located } from '../connect/clusters.ts'
 import { rootCause } from '../connect/reason.ts'
 import { connectorRow, formField, shortName, warningOf } from '../connect/rows.ts'
@@ -60,6 +61,15 @@ export const connectorRoutes: readonly Route[] = [
     summary: 'One connector with its tasks and offsets',
     responseType: 'ConnectorPage',
     run: connectorPage,
+  },
+  {
+    method: 'GET',
+    path: '/api/connectors/{connector}/pipeline',
+    permission: 'read',
+    operationId: 'getPipeline',
+    summary: 'The state and the delay of every part behind a source connector',
+    responseType: 'Pipeline',
+    run: pipelinePage,
   },
   {
     method: 'POST',
@@ -250,6 +260,14 @@ async function connectorPage(call: Call): Promise<ConnectorPage> {
     slot: slot === null ? null : { ...slot, retainedBytes: diagnostics?.slot?.retainedBytes ?? null },
     warnings: diagnostics?.warnings ?? [],
   }
+}
+
+async function pipelinePage(call: Call): Promise<Pipeline> {
+  const { worker, name } = requireClusters(call).locate(call.path['connector']!)
+  const connectors = await worker.get('expanded', '/connectors?expand=status&expand=info', call.signal)
+  const source = Object.hasOwn(connectors, name) ? connectors[name] : undefined
+  if (source?.status.type !== 'source') throw new ApiError(404, 'NOT_FOUND', `There is no source connector ${name}`)
+  return { parts: await describePipeline(call.kafka, name, await fetchTopics(call, worker, source), connectors) }
 }
 
 /** Workers before Kafka 3.6 do not report offsets. A sink's offsets are those of its consumer group. */

@@ -2238,6 +2238,87 @@ export const schemas: Readonly<Record<string, object>> = {
       "warnings"
     ]
   },
+  "Pipeline": {
+    "type": "object",
+    "properties": {
+      "parts": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/PipelinePartRow"
+        }
+      }
+    },
+    "required": [
+      "parts"
+    ],
+    "description": "A source connector, and the queries, applications and sinks that its records reach."
+  },
+  "PipelinePartRow": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "type": {
+        "anyOf": [
+          {
+            "const": "source"
+          },
+          {
+            "const": "query"
+          },
+          {
+            "const": "application"
+          },
+          {
+            "const": "sink"
+          }
+        ]
+      },
+      "inputs": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "outputs": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "problem": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why the part is stopped or waiting. null if it is running."
+      },
+      "delayMs": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The age of the oldest record that has not passed this part. null if it is unknown."
+      }
+    },
+    "required": [
+      "name",
+      "type",
+      "inputs",
+      "outputs",
+      "problem",
+      "delayMs"
+    ]
+  },
   "ConnectorSlot": {
     "type": "object",
     "properties": {

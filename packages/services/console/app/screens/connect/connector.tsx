@@ -16,6 +16,7 @@ import { useLive } from '../../state/live.ts'
 import { navigate } from '../../state/route.ts'
 import { SettingsTable } from '../settings/table.tsx'
 import { ConnectFailure } from './failure.tsx'
+import { PipelineParts } from './pipeline.tsx'
 
 export function ConnectorTasks({ name }: { readonly name: string }): VNode {
   return (
@@ -61,6 +62,10 @@ export function ConnectorTasks({ name }: { readonly name: string }): VNode {
       )}
     </ConnectorFrame>
   )
+}
+
+export function ConnectorPipeline({ name }: { readonly name: string }): VNode {
+  return <ConnectorFrame name={name}>{() => <PipelineParts source={name} />}</ConnectorFrame>
 }
 
 export function ConnectorSettings({ name }: { readonly name: string }): VNode {
@@ -135,6 +140,7 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
         label="Connector"
         tabs={[
           { title: 'Tasks', href: path },
+          ...(data?.connector.type === 'source' ? [{ title: 'Pipeline', href: `${path}/pipeline` }] : []),
           { title: 'Settings', href: `${path}/settings` },
         ]}
       />
