@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, readRanges, string, topic } from '@ottla/client'
 import { DEV_CONNECT_PROPS, startConnect, startSql } from '@ottla/host/services'
 import { openForTest, startCluster } from '@ottla/host/test-support'
-import { findApplications, Mirrors, partTopic } from '@ottla/platform'
+import { findApplications, Mirrors, memberHosts, partTopic } from '@ottla/platform'
 import { type QueryInfo, SqlClient } from '@ottla/sql/client'
 import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
 import { afterAll, expect, it } from 'vitest'
@@ -242,16 +242,25 @@ it('idle queries continue after a failover, also if they were rebuilt, and wait 
   expect(await standby.recover()).toBe(0)
 })
 
-it('a rebuild deletes the rows that have no result any more, and no others', LONG, async () => {
-  const site = await Site.withQueries()
-  const { id } = (await findApplications(site.kafka)).declared.find(({ id }) => id.includes('TOTALS'))!
-  await site.kafka.admin().topics.deleteRecords(await site.kafka.admin().offsets.list('sales', 'end'))
-  await site.sell('EU', 'ASIA')
-  await site.ottla('streams', 'rebuild', id, '--yes', '--allow-inexact')
-  const records = await site.read('TOTALS')
-  expect(Object.fromEntries(records)).toEqual({ EU: { N: 1 }, US: null, ASIA: { N: 1 } })
-  expect(records.filter(([, row]) => row === null)).toHaveLength(1)
-})
+it.each([
+  ['TOTALS', 'TOTALS', []],
+  ['REGIONS', 'CHAINED', ['--clear-outputs']],
+])(
+  'a rebuild of %s on two servers deletes only the rows of %s without a new result',
+  LONG,
+  async (sink, table, options) => {
+    const site = await Site.withQueries()
+    await site.startSql()
+    const { id } = (await findApplications(site.kafka)).declared.find(({ id }) => id.includes(sink))!
+    await expect.poll(() => memberHosts(site.kafka, id), POLL).toHaveLength(2)
+    await site.kafka.admin().topics.deleteRecords(await site.kafka.admin().offsets.list('sales', 'end'))
+    await site.sell('EU', 'ASIA')
+    await site.ottla('streams', 'rebuild', id, '--yes', '--allow-inexact', ...options)
+    const records = await site.read(table)
+    expect(Object.fromEntries(records)).toEqual({ EU: { N: 1 }, US: null, ASIA: { N: 1 } })
+    expect(new Set(records.flatMap(([key, row]) => (row === null ? key : [])))).toEqual(new Set(['US']))
+  },
+)
 
 function counter({ kafka }: Site): KafkaStreams {
   const builder = new StreamsBuilder()
