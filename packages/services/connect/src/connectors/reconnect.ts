@@ -9,6 +9,8 @@ import { pause } from '../timers.ts'
 
 const INITIAL_BACKOFF_MS = 300
 const MAX_BACKOFF_MS = 10_000
+/** By default, TCP would take two hours to notice a server that has vanished in a failover. */
+export const KEEPALIVE_DELAY_MS = 30_000
 
 /** `record`: one record is at fault. `transient`: a retry may succeed. `permanent`: needs an operator. */
 export type FailureKind = 'record' | 'transient' | 'permanent'

@@ -3,6 +3,7 @@ import pg from 'pg'
 import { textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
 import type { FailureKind } from '../reconnect.ts'
+import { KEEPALIVE_DELAY_MS } from '../reconnect.ts'
 import {
   type Access,
   type Column,
@@ -20,7 +21,6 @@ import { classifyError, wrapError } from './postgres-errors.ts'
 import { widerType } from './widening.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
-const KEEPALIVE_DELAY_MS = 30_000
 
 const SQL_TYPES: Readonly<Record<string, string>> = {
   int8: 'SMALLINT',
@@ -240,7 +240,6 @@ export class Postgres implements Database {
       connectionString: this.#url,
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       keepAlive: true,
-      // By default, it would take two hours to notice a server that has vanished in a failover.
       keepAliveInitialDelayMillis: KEEPALIVE_DELAY_MS,
       pipeline: this.#access === 'write',
     })

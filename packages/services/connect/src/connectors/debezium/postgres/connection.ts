@@ -1,6 +1,7 @@
 import pg from 'pg'
 import { ConfigError } from '../../../errors.ts'
 import { wrapError } from '../../jdbc/postgres-errors.ts'
+import { KEEPALIVE_DELAY_MS } from '../../reconnect.ts'
 import { readPrivateKey, readTlsFile } from '../../tls-files.ts'
 import type { PostgresConfig } from './config.ts'
 
@@ -50,6 +51,7 @@ export class PostgresConnection {
       database: config['database.dbname'],
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       keepAlive: true,
+      keepAliveInitialDelayMillis: KEEPALIVE_DELAY_MS,
       application_name: 'ottla connect',
       ssl,
       ...(replication ? { replication: 'database' } : {}),
