@@ -66,7 +66,6 @@ export const connectorRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/connectors/{connector}/pipeline',
     permission: 'read',
-    operationId: 'getPipeline',
     summary: 'The state and the delay of every part behind a source connector',
     responseType: 'Pipeline',
     run: pipelinePage,
