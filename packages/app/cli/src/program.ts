@@ -1,7 +1,7 @@
 /** The subcommands of `ottla` and their options. The files in `commands/` do the work. */
 
 import { escapeLines } from '@ottla/base/escape'
-import { helpWithInvokedCommand, VERSION } from '@ottla/host/process'
+import { continueWithoutReader, helpWithInvokedCommand, VERSION } from '@ottla/host/process'
 import { Command, Help, InvalidArgumentError, Option } from 'commander'
 import type { StartOptions } from './commands/start.ts'
 import type { StorageFormatOptions } from './commands/storage-format.ts'
@@ -35,6 +35,9 @@ export function program(): Command {
     .configureHelp({ optionDescription: descriptionOf, subcommandTerm })
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : USAGE_ERROR))
     .addHelpText('after', EXAMPLES)
+    .hook('preAction', (_, command) => {
+      if (makesChanges(command)) continueWithoutReader()
+    })
   addCommandGroup(root, 'Common commands', addDevCommand)
   addCommandGroup(root, 'Applications')
   addCommandGroup(root, 'Operations')
@@ -50,6 +53,11 @@ export function program(): Command {
       await root.parseAsync([...names, '--help'], { from: 'user' })
     })
   return root
+}
+
+/** Such a command prints its plan first, and must not end there with `| head`. A query of `sql` may never end. */
+function makesChanges(command: Command): boolean {
+  return command.name() !== 'sql' && command.options.some(({ long }) => long === '--dry-run' || long === '--yes')
 }
 
 /** The arguments of a lazy command are unknown until it is loaded, so the top level lists only names. */

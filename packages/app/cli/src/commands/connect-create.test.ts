@@ -1,4 +1,6 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -328,4 +330,14 @@ it('plans a sink whose schema registry requires a login', async () => {
   database.exec('INSERT INTO orders VALUES (1)')
   await expect.poll(() => kafka.admin().offsets.list('shop-orders', 'end'), WAIT).toMatchObject([{ offset: 1 }])
   await expectPlan()
+})
+
+it('creates the connector even if nobody reads its plan', async () => {
+  const { dir, service } = await start()
+  writeFileSync(join(dir, 'access.log'), 'a line\n')
+  const main = join(import.meta.dirname, '..', 'main.ts')
+  const child = spawn(process.execPath, [main, 'connect', 'create', join(dir, 'access.log')], { stdio: 'pipe' })
+  child.stdout.destroy()
+  expect(await once(child, 'exit')).toEqual([0, null])
+  expect(await (await fetch(`${service.url}/connectors`)).json()).toEqual(['access'])
 })

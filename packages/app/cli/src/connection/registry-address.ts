@@ -5,10 +5,13 @@ import { REGISTRY_PROPERTY, registryConnection, registryOptionsOf } from '@ottla
 import { defaultRegistryUrl } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import { redactResolvedValues, resolveOwnReferences } from '@ottla/io-node/config-providers'
+import type { SchemaError } from '@ottla/schema'
 import { type ClusterOptions, loadUnresolvedProperties, resolveCluster, serviceUrl } from './cluster.ts'
 import { CONSOLE_URLS, warnOnce } from './properties.ts'
 
 const PROBE_TIMEOUT_MS = 5000
+/** The first request to the registry of `ottla dev` starts its process. */
+const STARTUP_TIMEOUT_MS = 30_000
 const CLUSTER_ID_PATH = '/v1/metadata/id'
 
 type Options = Partial<ClusterOptions> & { readonly registry?: string | undefined }
@@ -128,13 +131,21 @@ export async function resolveRegistryUrl(options: Options): Promise<string> {
   return String((await resolveNamedRegistry(options))?.url ?? defaultRegistryUrl())
 }
 
-/** Like `resolveRegistryUrl`, but resolves to undefined if none is named and the local default does not respond. */
+/**
+ * Like `resolveRegistryUrl`, but resolves to undefined if none is named and the local default refuses the request.
+ * Rejects with a CliError if it is silent or unavailable, because that may be a registry.
+ */
 export async function findRegistryUrl(options: Options): Promise<string | undefined> {
   const named = await resolveNamedRegistry(options)
   if (named !== undefined) return String(named.url)
   const { RegistryClient } = await import('@ottla/schema')
-  const registry = new RegistryClient(defaultRegistryUrl(), PROBE_TIMEOUT_MS)
-  const config = await registry.request('globalConfig', 'GET', '/config').catch(() => null)
+  const registry = new RegistryClient(defaultRegistryUrl(), STARTUP_TIMEOUT_MS)
+  const startMs = performance.now()
+  const config = await registry.request('globalConfig', 'GET', '/config').catch((error: SchemaError) => {
+    const hasTimedOut = performance.now() - startMs > PROBE_TIMEOUT_MS
+    if (!hasTimedOut && (error.status ?? 0) < 500) return null
+    throw new CliError(`${error.message}. Try again, or name the schema registry with --registry`, { exitCode: 6 })
+  })
   return config === null ? undefined : defaultRegistryUrl()
 }
 
