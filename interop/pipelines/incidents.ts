@@ -97,8 +97,11 @@ const COMMON: Readonly<Record<string, Incident>> = {
     await source.execute(`UPDATE ${other.table} SET amount = -3 WHERE id = 1`)
     await expect.poll(() => target.query(`SELECT amount FROM ${other.table} WHERE id = 1`), POLL).toEqual([['-3']])
     await platform.cli('topic', 'delete', changed.topic, '--yes')
-    await expectFailure(platform, `${changed.sink}: .*drop the table`)
-    await pipeline.dropTarget(changed.table, () => platform.cli('connect', 'resync', changed.sink))
+    await expectFailure(platform, `${changed.sink}: .*drop the t`)
+    await pipeline.dropTarget(changed.table, async () => {
+      await pipeline.declare()
+      await platform.cli('connect', 'resync', changed.sink)
+    })
   },
   restore,
 }
@@ -111,6 +114,11 @@ export const INCIDENTS: Readonly<Record<Database['dialect'], Readonly<Record<str
       const [slot] = await slotsOf(pipeline)
       await pipeline.source.execute(`SELECT pg_drop_replication_slot('${slot}')`)
       await pipeline.source.execute(`SELECT pg_create_logical_replication_slot('${slot}', 'pgoutput')`)
+    }),
+    'dropped publication': whileStopped(async (pipeline) => {
+      const [publication] = (await pipeline.source.query('SELECT pubname FROM pg_publication')).flat()
+      await pipeline.source.execute(`DROP PUBLICATION "${publication}"`)
+      await pipeline.change()
     }),
     'advanced slot': whileStopped(({ source }) =>
       source.execute(`SELECT pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) ${OWN_SLOT}`),

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readRanges } from '@ottla/client'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
+import { PASSWORD, startPostgres, USER } from '../connect/servers/postgres.ts'
 import { stopChild } from '../harness/process.ts'
 import { ALERT_RULES, startPrometheus } from '../harness/prometheus.ts'
 import { alertQueries } from '../operations/dashboard-queries.ts'
@@ -151,6 +152,34 @@ test('a capture accepts the message size limit of a hosted cluster', async () =>
   await database.execute('CREATE TABLE orders (id int PRIMARY KEY); INSERT INTO orders VALUES (1)')
   await capture(database, 'orders')
   await expect.poll(() => countLiveKeys(platform.kafka, 'hosted.public.orders'), POLL).toBe(1)
+})
+
+test.each(['a lost row', 'nothing'])('a capture notices a restored disk snapshot that lacks %s', async (lost) => {
+  const server = await startPostgres()
+  onTestFinished(() => server.stop())
+  const prefix = `disk_${lost.length}`
+  const topic = `${prefix}.public.orders`
+  const grow = (rows: number): string => `INSERT INTO other SELECT generate_series(1, ${rows})`
+  await server.sql(
+    'CREATE TABLE orders (id int PRIMARY KEY); CREATE TABLE other (n int); INSERT INTO orders VALUES (1)',
+  )
+  const url = `postgres://${USER}:${encodeURIComponent(PASSWORD)}@127.0.0.1:${server.port}/postgres`
+  const settings = ['--name', prefix, `topic.prefix=${prefix}`, 'status.update.interval.ms=500']
+  await platform.cli('connect', 'create', url, '--tables', 'orders', ...settings)
+  await expect.poll(() => countLiveKeys(platform.kafka, topic), POLL).toBe(1)
+  const restore = await server.snapshotDisk()
+  await server.sql(lost === 'nothing' ? grow(1000) : `${grow(1000)}; INSERT INTO orders VALUES (2)`)
+  const end = await server.sql('SELECT pg_current_wal_lsn()')
+  const isConfirmed = `SELECT confirmed_flush_lsn >= '${end}' FROM pg_replication_slots`
+  await expect.poll(() => server.sql(isConfirmed), POLL).toBe('t')
+  await platform.cli('connect', 'stop', prefix)
+  await restore()
+  // These rows precede the stored offset, and the log then grows past it.
+  await server.sql('INSERT INTO orders VALUES (3), (4), (5)')
+  await server.sql(grow(20_000))
+  await platform.cli('connect', 'resume', prefix)
+  await expect.poll(() => countLiveKeys(platform.kafka, topic), POLL).toBe(4)
+  await platform.cli('connect', 'delete', prefix)
 })
 
 test('a new rule reaches the existing rows of a running capture', async () => {

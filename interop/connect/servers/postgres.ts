@@ -19,6 +19,8 @@ export interface Postgres {
   readonly changes: Readonly<Record<string, string>>
   /** Restarts the server as a read-only standby. `SELECT pg_promote()` makes it a primary again. */
   readonly demote: () => Promise<void>
+  /** Restarts the server to copy its files. Resolves to a function that restarts it from that copy. */
+  readonly snapshotDisk: () => Promise<() => Promise<void>>
   readonly stop: () => Promise<void>
 }
 
@@ -73,6 +75,17 @@ export async function startPostgres(): Promise<Postgres> {
       'database.password': PASSWORD,
       'database.dbname': 'postgres',
       'plugin.name': 'pgoutput',
+    },
+    snapshotDisk: async () => {
+      const whileDown = async (...copy: readonly string[]): Promise<void> => {
+        await shutDown()
+        await succeed(['rm', '-rf', copy[1]!])
+        await succeed(['cp', '-a', ...copy])
+        child = startChild(command, args)
+        await untilServing()
+      }
+      await whileDown(data, join(dir, 'snapshot'))
+      return () => whileDown(join(dir, 'snapshot'), data)
     },
     demote: async () => {
       await shutDown()

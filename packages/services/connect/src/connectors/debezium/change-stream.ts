@@ -42,8 +42,8 @@ export class ChangeStream {
   }
 
   /** Call when the stream skips part of the log. In table mode, this takes the place of a snapshot. */
-  invalidateTables(): void {
-    this.#tableSync?.resyncAll()
+  invalidateTables(mayHaveLostKeys = false): void {
+    this.#tableSync?.resyncAll(mayHaveLostKeys)
     this.#isInTransaction = false
   }
 

@@ -2,7 +2,7 @@
 
 import { pushAll } from '@ottla/base/arrays'
 import { type Connector, type SourceContext, sourceConnector } from '../../../connector.ts'
-import { ConfigError } from '../../../errors.ts'
+import { ConfigError, RetriableError } from '../../../errors.ts'
 import type { ReadContext } from '../../../worker/cluster-source.ts'
 import { classifyError } from '../../jdbc/postgres-errors.ts'
 import { withReconnect } from '../../reconnect.ts'
@@ -16,13 +16,14 @@ import { PostgresLog } from './log.ts'
 import { otherPostgresSettings } from './other-settings.ts'
 import { offsetOf, type Position, parsePosition } from './position.ts'
 import { preparePublication } from './publication.ts'
-import { ReplicationStream } from './replication.ts'
+import { type PluginOptions, pluginOptions, ReplicationStream } from './replication.ts'
 import { completeChanges, type IncompleteChange } from './reselect.ts'
 import {
   createSlot,
   createTemporarySlot,
   dropSlot,
   dropTemporarySlot,
+  hasDiverged,
   queryConfirmedLsn,
   querySlotState,
   walEndsBefore,
@@ -34,6 +35,10 @@ import { checkedTables, PostgresTableSource } from './table-source.ts'
 import { PostgresTables } from './tables.ts'
 
 type Context = SourceContext<typeof postgresConfig> & Partial<ReadContext>
+
+/** The server decodes a change with the catalog of its time, so a publication that was dropped then is still missing. */
+const isPublicationMissing = (error: unknown): boolean =>
+  (error as { code?: string }).code === '42704' && (error as Error).message.includes('publication')
 
 export const postgresCdcSource: Connector = sourceConnector({
   class: 'io.debezium.connector.postgresql.PostgresConnector',
@@ -67,6 +72,7 @@ class CaptureTask {
   #offsetsTopicId: string | undefined
   /** True until the first connection if an earlier release, or Debezium, may have confirmed more than it stored. */
   #maySlotBeAhead: boolean
+  #isLogUndecodable = false
 
   constructor(context: Context) {
     this.#context = context
@@ -96,6 +102,10 @@ class CaptureTask {
           this.#sentLsn = parsePosition(offset)?.commit ?? 0n
           yield records.with(-1, { ...last, offset })
         }
+      } catch (error) {
+        if (!isPublicationMissing(error)) throw error
+        this.#isLogUndecodable = true
+        throw new RetriableError((error as Error).message, { cause: error })
       } finally {
         await replication.close()
         if (this.#context.signal.aborted && this.#config['slot.drop.on.stop']) await dropSlot(connection, this.#config)
@@ -108,7 +118,7 @@ class CaptureTask {
   async *#records(connection: PostgresConnection, replication: PostgresConnection): AsyncIterable<Records> {
     const config = this.#config
     const tables = new PostgresTables(connection, this.#context)
-    const { readsRows, recovers, followsLog } = snapshotPlan(config)
+    const { readsRows, followsLog } = snapshotPlan(config)
     if (!followsLog) {
       if (this.#position === null && readsRows) {
         yield* readSnapshot(connection, config, tables, await createTemporarySlot(replication, config))
@@ -117,41 +127,49 @@ class CaptureTask {
     }
     if (config['ottla.table.mode']) await checkedTables(connection, config, tables)
     await this.#claimSlot(connection, tables)
-    const state = await querySlotState(connection, config)
-    const confirmedLsn = await queryConfirmedLsn(connection, config)
-    const gap = await this.#findGap(connection, state === 'ready' ? confirmedLsn : null)
-    const isLost = gap !== null
-    if (isLost) {
-      if (!recovers) {
-        throw new ConfigError(`${gap}. Set snapshot.mode=when_needed to take a new snapshot`)
-      }
-      this.#context.logger.log('warn', 'reading all tables again', { reason: gap })
-      this.#position = null
-      this.#sentLsn = 0n
-    }
-    this.#maySlotBeAhead = false
-    // The server starts there in any case, and the next offset must not precede it.
-    if (this.#position !== null && this.#position.commit < confirmedLsn) {
-      this.#position = { ...this.#position, commit: confirmedLsn }
-    }
-    if (this.#position === null) {
-      if (state === 'lost') await dropSlot(connection, config)
-      const slot = state === 'ready' ? null : await createSlot(replication, config['slot.name'])
-      if (!readsRows && !isLost) {
-        this.#position = { commit: slot?.lsn ?? confirmedLsn, change: null }
-      } else {
-        const start = slot ?? (await createTemporarySlot(replication, config))
-        if (config['ottla.table.mode']) this.#stream.invalidateTables()
-        else yield* readSnapshot(connection, config, tables, start)
-        if (slot === null) await dropTemporarySlot(replication, config)
-        this.#position = { commit: start.lsn, change: null }
-      }
-    }
+    const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
+    // Logical decoding messages belong to no table.
+    const hasMessages = Number(server!.server_version_num) >= 140_000 && !config['ottla.table.mode']
+    const options = pluginOptions(config['publication.name'], hasMessages)
+    this.#position = yield* this.#findStart(connection, replication, tables, options)
     this.#streamedLsn = 0n
     const tableSource = new PostgresTableSource(connection, config, tables, () => this.#streamedLsn)
-    const changes = this.#changes(tables, connection, replication, this.#position)
+    const changes = this.#changes(tables, connection, replication, this.#position, options)
     const start = offsetOf(this.#position, BigInt(Date.now()) * 1000n)
     yield* this.#stream.follow(changes, start, snapshotDatabase(connection, tables), tableSource)
+  }
+
+  /** Returns where the stream begins. It takes a snapshot first if there is no position, or the log has a gap. */
+  async *#findStart(
+    connection: PostgresConnection,
+    replication: PostgresConnection,
+    tables: PostgresTables,
+    options: PluginOptions,
+  ): AsyncGenerator<Records, Position> {
+    const config = this.#config
+    const { readsRows, recovers } = snapshotPlan(config)
+    const position = this.#position
+    const state = await querySlotState(connection, config)
+    const confirmedLsn = await queryConfirmedLsn(connection, config)
+    const isSlotAhead = position !== null && confirmedLsn > position.commit
+    const gap = await this.#findGap(connection, state === 'ready' ? confirmedLsn : null, options)
+    if (gap !== null && !recovers) throw new ConfigError(`${gap}. Set snapshot.mode=when_needed to take a new snapshot`)
+    this.#maySlotBeAhead = false
+    // The server starts at the slot in any case, and the next offset must not precede it.
+    if (position !== null && gap === null) return isSlotAhead ? { ...position, commit: confirmedLsn } : position
+    if (gap !== null) this.#context.logger.log('warn', 'reading all tables again', { reason: gap })
+    // If the slot is ahead, Kafka may have gone back in time, and lost records that a copy has received.
+    this.#stream.invalidateTables(isSlotAhead)
+    this.#position = null
+    this.#sentLsn = 0n
+    this.#isLogUndecodable = false
+    if (state === 'lost') await dropSlot(connection, config)
+    const slot = state === 'ready' ? null : await createSlot(replication, config['slot.name'])
+    if (!readsRows && gap === null) return { commit: slot?.lsn ?? confirmedLsn, change: null }
+    const start = slot ?? (await createTemporarySlot(replication, config))
+    if (!config['ottla.table.mode']) yield* readSnapshot(connection, config, tables, start)
+    if (slot === null) await dropTemporarySlot(replication, config)
+    return { commit: start.lsn, last: { end: start.lsn, commitUs: 0n }, change: null }
   }
 
   /** The owner is checked first, because another cluster's connector must not change the publication either. */
@@ -180,16 +198,26 @@ class CaptureTask {
   }
 
   /** Explains why the slot cannot continue at the current position. Returns null if it can. */
-  async #findGap(connection: PostgresConnection, confirmedLsn: bigint | null): Promise<string | null> {
+  async #findGap(
+    connection: PostgresConnection,
+    confirmedLsn: bigint | null,
+    options: PluginOptions,
+  ): Promise<string | null> {
     const slot = this.#config['slot.name']
     if (this.#position === null) return null
     if (confirmedLsn === null) return `the database no longer retains the WAL for slot ${slot}, so changes are missing`
+    if (this.#isLogUndecodable) {
+      return 'the publication was dropped for a while, as by a restore, so changes are missing'
+    }
     if (await walEndsBefore(connection, this.#position.commit)) {
       return "the database's log ends before the offset, so the database was restored or replaced, and new changes would be skipped"
     }
+    if (await hasDiverged(connection, this.#config, this.#position, confirmedLsn, Object.entries(options).flat())) {
+      return "the database's log differs from what was read before the offset, so the database was restored or replaced"
+    }
     if (confirmedLsn <= this.#position.commit || this.#maySlotBeAhead) return null
     if (this.#context.props['offset.mismatch.strategy'] !== undefined && !this.#config['ottla.table.mode']) return null
-    return `slot ${slot} has moved past the offset, so changes may be missing. The slot was advanced or recreated, or the offset was restored or mirrored from another Kafka cluster. To continue anyway, set offset.mismatch.strategy=trust_greater_lsn`
+    return `changes after the offset may be missing, because slot ${slot} has moved past it. The slot was advanced or recreated, or the offset was restored or mirrored from another Kafka cluster. To continue anyway, set offset.mismatch.strategy=trust_greater_lsn`
   }
 
   async *#changes(
@@ -197,15 +225,13 @@ class CaptureTask {
     connection: PostgresConnection,
     replication: PostgresConnection,
     start: Position,
+    options: PluginOptions,
   ): AsyncIterable<readonly StreamItem[]> {
-    const { 'slot.name': slot, 'publication.name': publication, 'status.update.interval.ms': intervalMs } = this.#config
+    const { 'slot.name': slot, 'status.update.interval.ms': intervalMs } = this.#config
     const log = new PostgresLog(this.#config, tables, start)
-    const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
-    // Logical decoding messages belong to no table.
-    const hasMessages = Number(server!.server_version_num) >= 140_000 && !this.#config['ottla.table.mode']
     // An offset from before a restore of the database can still be committed late, and must not be confirmed.
     const storedLsn = (): bigint => (this.#storedLsn <= this.#sentLsn ? this.#storedLsn : 0n)
-    const stream = new ReplicationStream(slot, publication, start.commit, hasMessages, storedLsn)
+    const stream = new ReplicationStream(slot, options, start.commit, storedLsn)
     let nextProgressAtMs = 0
     for await (const entries of stream.entries(replication.client, intervalMs, this.#context.signal)) {
       const { receivedLsn } = stream

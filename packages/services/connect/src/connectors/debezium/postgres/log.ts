@@ -74,7 +74,11 @@ export class PostgresLog {
       case 'commit':
         this.#isInTransaction = false
         this.#lastCommit = message.end
-        this.#position = { ...this.#position, commit: message.end }
+        this.#position = {
+          ...this.#position,
+          commit: message.end,
+          last: { end: message.end, commitUs: this.#commitUs },
+        }
         return this.#config['ottla.table.mode'] ? [{ ...this.#checkpoint('commit'), isCommit: true }] : []
       case 'relation':
         await this.#describe(message, [])
@@ -154,7 +158,7 @@ export class PostgresLog {
     this.#lsn = lsn
     if (isSent(this.#position, this.#transaction, lsn, this.#rowIndex)) return null
     this.#position = {
-      commit: this.#position.commit,
+      ...this.#position,
       change: { transaction: this.#transaction, lsn, row: this.#rowIndex },
     }
     return this.#checkpoint(kind)

@@ -51,7 +51,7 @@ export type LogMessage =
   | RowChange
 
 /** 2000-01-01 in epoch microseconds. */
-const POSTGRES_EPOCH_US = 946_684_800_000_000n
+export const POSTGRES_EPOCH_US = 946_684_800_000_000n
 const CHANGE_KINDS = { I: 'insert', U: 'update', D: 'delete' } as const
 
 /** null for a message that no connector needs. */

@@ -5,6 +5,8 @@ import type { Fields } from '../../../data/values.ts'
 export interface Position {
   /** Transactions that committed before this LSN have been fully sent. */
   readonly commit: bigint
+  /** The last transaction before `commit`, which identifies the server's history. Its time is 0 after a snapshot. */
+  readonly last?: { readonly end: bigint; readonly commitUs: bigint } | undefined
   /** The last change that was sent, in the next transaction. */
   readonly change: {
     readonly transaction: number
@@ -29,18 +31,24 @@ export function parsePosition(offset: Fields | null): Position | null {
   const isInSnapshot = (snapshot ?? null) !== null
   if (isInSnapshot && isDone !== true) return null
   const end = BigInt((commit ?? lsn) as number | bigint)
-  if (isInSnapshot || (processed ?? null) === null || (txId ?? null) === null) return { commit: end, change: null }
-  return {
+  const [, lastEnd, lastUs] = /^(\d+)@(\d+)$/.exec(String(offset['ottla_last_commit'])) ?? []
+  const start = {
     commit: end,
+    ...(lastEnd !== undefined && { last: { end: BigInt(lastEnd), commitUs: BigInt(lastUs!) } }),
+  }
+  if (isInSnapshot || (processed ?? null) === null || (txId ?? null) === null) return { ...start, change: null }
+  return {
+    ...start,
     change: { transaction: Number(txId), lsn: BigInt(processed as number | bigint), row: Number(row ?? 0) },
   }
 }
 
-export function offsetOf({ commit, change }: Position, commitUs: bigint): Fields {
+export function offsetOf({ commit, last, change }: Position, commitUs: bigint): Fields {
   const common = {
     lsn_commit: exactNumber(commit),
     lsn: exactNumber(change?.lsn ?? commit),
     ts_usec: exactNumber(commitUs),
+    ...(last !== undefined && { ottla_last_commit: `${last.end}@${last.commitUs}` }),
   }
   if (change === null) return common
   const { transaction, lsn, row } = change

@@ -24,6 +24,17 @@ interface DriverConnection {
   readonly stream: FlowControl
 }
 
+export type PluginOptions = Readonly<Record<string, string>>
+
+/** `hasMessages` requests logical decoding messages. */
+export function pluginOptions(publication: string, hasMessages: boolean): PluginOptions {
+  return {
+    proto_version: '1',
+    publication_names: quoteIdentifier(publication),
+    ...(hasMessages && { messages: 'true' }),
+  }
+}
+
 export class ReplicationStream {
   readonly #queue = new EventQueue<LogEntry>()
   #connection: DriverConnection | null = null
@@ -32,11 +43,11 @@ export class ReplicationStream {
   readonly #command: string
   readonly #storedLsn: () => bigint
 
-  /** `hasMessages` requests logical decoding messages. The server may discard WAL up to `storedLsn`, unless it is 0. */
-  constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, storedLsn: () => bigint) {
+  /** The server may discard WAL up to `storedLsn`, unless it is 0. */
+  constructor(slot: string, options: PluginOptions, start: bigint, storedLsn: () => bigint) {
     this.#storedLsn = storedLsn
-    const names = `proto_version '1', publication_names '${quoteIdentifier(publication).replaceAll("'", "''")}'`
-    this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${formatLsn(start)} (${names}${hasMessages ? `, messages 'true'` : ''})`
+    const list = Object.entries(options).map(([name, value]) => `${name} '${value.replaceAll("'", "''")}'`)
+    this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${formatLsn(start)} (${list.join(', ')})`
   }
 
   /** Sends a standby status update every `intervalMs`, because the server closes silent connections. */

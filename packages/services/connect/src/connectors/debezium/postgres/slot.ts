@@ -2,6 +2,8 @@
 import { pause } from '../../../timers.ts'
 import type { PostgresConfig } from './config.ts'
 import type { PostgresConnection } from './connection.ts'
+import { POSTGRES_EPOCH_US } from './pgoutput.ts'
+import type { Position } from './position.ts'
 import { formatLsn, parseLsn } from './replication.ts'
 
 /** An exported snapshot, and the LSN that it is consistent with. */
@@ -40,6 +42,36 @@ export async function walEndsBefore(connection: PostgresConnection, lsn: bigint)
     [formatLsn(lsn)],
   )
   return rows.length > 0
+}
+
+/** Where the end LSN and the time are in pgoutput's commit message, whose first byte is `C`. */
+const LAST_COMMIT_QUERY = `
+  SELECT substring(data FROM 11 FOR 16) AS commit
+  FROM pg_logical_slot_peek_binary_changes($1, $2::pg_lsn, NULL, VARIADIC $3::text[])
+  WHERE get_byte(data, 0) = 67 AND lsn <= $2::pg_lsn ORDER BY lsn DESC LIMIT 1`
+
+/**
+ * Whether the log between the slot and the position differs from what was read. A restored disk snapshot brings back
+ * the slot too, and its log may have grown past the position again. `options` are those of the replication stream.
+ */
+export async function hasDiverged(
+  connection: PostgresConnection,
+  config: PostgresConfig,
+  { commit, last }: Position,
+  confirmedLsn: bigint,
+  options: readonly string[],
+): Promise<boolean> {
+  // The transactions before a snapshot were never read.
+  if (last === undefined || confirmedLsn >= commit || (last.commitUs === 0n && last.end > confirmedLsn)) return false
+  const [found] = await connection.query<{ commit: Buffer }>(LAST_COMMIT_QUERY, [
+    config['slot.name'],
+    formatLsn(commit),
+    options,
+  ])
+  if (found === undefined) return last.end > confirmedLsn
+  return (
+    found.commit.readBigInt64BE(0) !== last.end || found.commit.readBigInt64BE(8) + POSTGRES_EPOCH_US !== last.commitUs
+  )
 }
 
 /** The slot outlives the connection, and makes the server retain WAL. */

@@ -124,9 +124,12 @@ export class TableSync {
     await this.#poll(source)
   }
 
-  /** Call when the log cannot vouch for any table. */
-  resyncAll(): void {
-    for (const topic of this.#states.keys()) this.#resync(topic)
+  /** Call when the log cannot vouch for any table. Copies are reconciled only if the topics may have lost keys. */
+  resyncAll(mayHaveLostKeys: boolean): void {
+    for (const topic of this.#states.keys()) {
+      if (mayHaveLostKeys) this.#resync(topic)
+      else this.#invalidate(topic)
+    }
   }
 
   /** All earlier records must have been yielded to the worker. */
