@@ -1,4 +1,6 @@
 // Targets that are dropped or emptied, topics that are recreated, and names that collide. Each remedy is followed.
+import type { TopicInfo } from '@ottla/client'
+import { openTableDescriptors } from '@ottla/platform'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { startMongoDb } from '../connect/servers/mongodb.ts'
 import { startOpenSearch } from '../connect/servers/opensearch.ts'
@@ -210,6 +212,38 @@ describe.each(Object.keys(STORES))('%s', (kind) => {
     await expectRows(topic, 2)
     await send(topic, [1, 3])
     await expectRows(topic, 4)
+  })
+
+  // The other address stands for a second cluster, which this worker knows nothing about.
+  test.concurrent('a sink whose target another copy has taken over writes nothing more', async () => {
+    const { topic, connector } = await startCopy('old')
+    await createTopic(`${kind}_new`, [1, 2])
+    const successor = ['--name', `${kind}_new`, 'ottla.target.address=elsewhere']
+    await expect(copy(`${kind}_new`, topic, ...successor)).rejects.toThrow('already has rows')
+    await platform.cli('connect', 'stop', connector)
+    await platform.cli('connect', 'resync', `${kind}_new`)
+    await expectRows(topic, 2)
+    await send(topic, [5])
+    await platform.cli('connect', 'resume', connector)
+    await expectFailure(connector, /has taken over/)
+    await expectRows(topic, 2)
+  })
+
+  test.concurrent('a copy stops deleting by itself once another one merges into its target', async () => {
+    const { topic, connector } = await startCopy('shared')
+    await createTopic(`${kind}_guest`, [11, 12])
+    await copy(`${kind}_guest`, topic, '--name', `${kind}_guest`, '--merge', 'ottla.target.address=other')
+    await expectRows(topic, 6)
+    const [{ id: topicId }] = (await platform.kafka.admin().topics.describe(topic)) as [TopicInfo]
+    const descriptor = { connector: 'capture', table: topic, topicId, startOffsets: [], request: '', rowsRead: null }
+    await openTableDescriptors(platform.kafka).write(topic, { ...descriptor, generation: 'next' })
+    await vi.waitFor(async () => {
+      const stored = await platform.cli('consume', 'connect-offsets', '-e')
+      expect(stored).toMatch(new RegExp(`${topicId}.*next`))
+    }, POLL)
+    await send(topic, [5])
+    await expectRows(topic, 7)
+    expect(String(await platform.failures())).not.toContain(connector)
   })
 
   // A target would accept most of the new values, but compare and sort them as the old type.

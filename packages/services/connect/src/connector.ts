@@ -164,6 +164,14 @@ export interface CopyTarget {
   readonly ignoresReplay?: boolean
   /** Deletes every row whose key `read` does not pass on, or none if it rejects. A replay follows. */
   readonly retainOnly?: (read: ReadRows) => Promise<void>
+  readonly claim?: TargetClaim | undefined
+}
+
+/** @internal A text that is stored with the target, where the sinks of every cluster see it, whatever their address. */
+export interface TargetClaim {
+  readonly read: () => Promise<string | null>
+  /** Never called within a write. */
+  readonly write: (claim: string) => Promise<void>
 }
 
 /** @internal Passes on the rows of a topic in batches. A key can occur several times. */

@@ -160,7 +160,7 @@ class RowReader {
     const names = cells.map(({ name }) => name)
     if (expected.length > 0 && !haveSameNames(names, expected)) {
       throw new DataError(
-        `the record's key has the columns (${names.join(', ')}), but the target's has (${expected.join(', ')}). After a primary key changes, capture the table into a new topic`,
+        `the record's key has the columns (${names.join(', ')}), but the target's has (${expected.join(', ')}). After a primary key changes, drop the target, and repeat \`ottla connect create\` for this sink`,
       )
     }
     // JSON does not define an order of fields, but ids depend on it.

@@ -27,6 +27,17 @@ export interface CopyEvidence {
   readonly mayMerge: boolean
 }
 
+/** What a copy finds in its target. */
+export interface TargetEvidence {
+  readonly state: TargetState
+  readonly canDelete: boolean
+  /** The id of the topic whose copy last took the target, or `SHARED`. null if none has, or it cannot be stored. */
+  readonly claim: string | null
+}
+
+/** The claim of a copy that merges its rows with others. */
+export const SHARED = 'several'
+
 export type CopyDecision =
   /** Write all rows again, and delete none. */
   | { readonly action: 'replay'; readonly ownsTarget: boolean }
@@ -34,7 +45,7 @@ export type CopyDecision =
   | { readonly action: 'reconcile'; readonly startOffsets: readonly number[] }
   /** The topic may lack rows until this connector has read its table. */
   | { readonly action: 'wait'; readonly connector: string }
-  | { readonly action: 'refuse'; readonly reason: 'existing rows' | 'recreated topic' }
+  | { readonly action: 'refuse'; readonly reason: 'existing rows' | 'recreated topic' | 'taken over' }
 
 const EXISTING_ROWS: CopyDecision = { action: 'refuse', reason: 'existing rows' }
 
@@ -46,22 +57,38 @@ export function needsResync(evidence: CopyEvidence): boolean {
 }
 
 /** Requires `needsResync`. Rows are deleted only if the copy owns them, or on request. */
-export function decideResync(evidence: CopyEvidence, targetState: TargetState, canDelete: boolean): CopyDecision {
-  const { state, topicId, target, descriptor, request, mayMerge } = evidence
-  if (targetState !== 'populated') return { action: 'replay', ownsTarget: !mayMerge }
+export function decideResync(evidence: CopyEvidence, found: TargetEvidence): CopyDecision {
+  const { state, topicId, target, request, mayMerge } = evidence
+  if (found.state !== 'populated') return { action: 'replay', ownsTarget: !mayMerge }
   if (mayMerge) {
     const isAccepted = state === null || request !== null || state.topicId === topicId
     return isAccepted ? { action: 'replay', ownsTarget: false } : { action: 'refuse', reason: 'recreated topic' }
   }
-  if (request?.deletesRows === true) return canDelete ? reconcile(evidence) : EXISTING_ROWS
+  if (request?.deletesRows === true) return found.canDelete ? reconcile(evidence) : EXISTING_ROWS
   // An edited address usually leads to the same rows, but a new declaration says nothing about them.
   if (state === null || (state.target !== target && request !== null)) return EXISTING_ROWS
-  const ownsTarget = state.ownsTarget && state.target === target
+  return decideForOwnRows(evidence, state, found)
+}
+
+/** The copy has filled the target before, and no user has allowed deleting rows now. */
+function decideForOwnRows(
+  evidence: CopyEvidence,
+  state: CopyState,
+  { canDelete, claim }: TargetEvidence,
+): CopyDecision {
+  const { topicId, target, descriptor } = evidence
+  if (isTakenOver(claim, state.topicId) && claim !== topicId) return { action: 'refuse', reason: 'taken over' }
+  const ownsTarget = state.ownsTarget && state.target === target && claim !== SHARED
   const mayReconcile = ownsTarget && canDelete && descriptor !== undefined
   if (state.topicId !== topicId) {
     return mayReconcile ? reconcile(evidence) : { action: 'refuse', reason: 'recreated topic' }
   }
   return mayReconcile && hasNewGeneration(evidence) ? reconcile(evidence) : { action: 'replay', ownsTarget }
+}
+
+/** Whether the copy of another topic has claimed the target, as happens to the old primary after a failover. */
+export function isTakenOver(claim: string | null, topicId: string): boolean {
+  return claim !== null && claim !== SHARED && claim !== topicId
 }
 
 function reconcile({ topicId, descriptor }: CopyEvidence): CopyDecision {

@@ -5,12 +5,21 @@
 import { shellQuote } from '@ottla/base/escape'
 import { type ConsumerRecord, type Kafka, KafkaError, type OffsetRange, PartialError, readRanges } from '@ottla/client'
 import type { Props } from '../config/read.ts'
-import type { CopyTarget, SinkRecord, TargetState } from '../connector.ts'
+import type { CopyTarget, SinkRecord } from '../connector.ts'
 import type { Fields } from '../data/values.ts'
 import { ConfigError, RetriableError } from '../errors.ts'
 import { digestOf } from '../fingerprint.ts'
 import type { SinkConfig } from './connector-config.ts'
-import { type CopyDecision, type CopyEvidence, type CopyState, decideResync, needsResync } from './copy-decision.ts'
+import { takenOverError, writeClaim } from './copy-claim.ts'
+import {
+  type CopyDecision,
+  type CopyEvidence,
+  type CopyState,
+  decideResync,
+  needsResync,
+  SHARED,
+  type TargetEvidence,
+} from './copy-decision.ts'
 import { targetOf } from './copy-target.ts'
 import type { OffsetStore } from './offset-store.ts'
 import { ALL_TABLES, copyRequestOf, requestResync } from './resync-requests.ts'
@@ -25,7 +34,7 @@ export class ResyncNeeded extends Error {}
 
 export interface OpenTarget extends AsyncDisposable {
   /** null if the sink cannot inspect its target. */
-  readonly found: { readonly target: CopyTarget; readonly state: TargetState } | null
+  readonly found: ({ readonly target: CopyTarget } & Pick<TargetEvidence, 'state' | 'claim'>) | null
 }
 
 interface ResyncContext {
@@ -69,11 +78,11 @@ export class CopyResync {
     this.#context = context
   }
 
-  /** Resolves to the id of the topic once the task may consume it. Rejects with a RetriableError while it must wait. */
-  async prepare(): Promise<string> {
+  /** Resolves once the task may consume the topic. Rejects with a RetriableError while it must wait. */
+  async prepare(): Promise<CopyState> {
     await this.#host.offsets.catchUp()
     const stored = await this.#gather()
-    if (!needsResync(stored)) return stored.topicId
+    if (!needsResync(stored)) return stored.state!
     if (this.#task.task !== 0) throw new RetriableError('waiting for task 0 to prepare the target')
     const evidence = { ...stored, state: stored.state ?? (await this.#inferState(stored)) }
     const { topicId, target, descriptor, request, state } = evidence
@@ -86,7 +95,7 @@ export class CopyResync {
       request: request?.id ?? state?.request ?? '',
     }
     await this.#host.offsets.write(this.#task.connector, [{ partition: STATE_PARTITION, offset }])
-    return topicId
+    return offset
   }
 
   /** Throws ResyncNeeded. While Kafka cannot answer, the copy continues. */
@@ -132,7 +141,7 @@ export class CopyResync {
     // A sink that cannot inspect its target can only merge.
     const mayMerge = evidence.mayMerge || found === null
     const canDelete = found?.target.retainOnly !== undefined
-    const decision = decideResync({ ...evidence, mayMerge }, found?.state ?? 'populated', canDelete)
+    const decision = decideResync({ ...evidence, mayMerge }, { state: 'populated', claim: null, ...found, canDelete })
     if (decision.action === 'refuse') throw this.#refusal(decision, found?.target.name, mayMerge, canDelete)
     if (decision.action === 'wait') {
       throw new RetriableError(`waiting for connector ${decision.connector} to send all rows to topic ${this.#topic}`)
@@ -143,7 +152,12 @@ export class CopyResync {
       from: Math.max(range.from, starts[range.partition] ?? 0),
     }))
     await this.#rewind(ranges)
-    if (decision.action === 'replay') return decision.ownsTarget
+    const ownsTarget = decision.action === 'reconcile' || decision.ownsTarget
+    // A missing target gets its claim once it exists, unless the claim of its predecessor has outlived it.
+    if (found !== null && (ownsTarget || mayMerge) && (found.state !== 'missing' || found.claim !== null)) {
+      await writeClaim(found.target, mayMerge ? SHARED : evidence.topicId, this.#host.logger)
+    }
+    if (decision.action === 'replay') return ownsTarget
     await this.#deleteOtherRows(found!.target, ranges, evidence.topicId)
     return true
   }
@@ -188,6 +202,7 @@ export class CopyResync {
     mayMerge: boolean,
     canDelete: boolean,
   ): ConfigError {
+    if (reason === 'taken over') return takenOverError(this.#task.connector, target)
     const cause =
       reason === 'existing rows'
         ? `${target} already has rows, and those that topic ${this.#topic} lacks would never be deleted`

@@ -169,7 +169,7 @@ class WorkerSinkTask {
       },
     })
     await this.#withRetries(async () => {
-      const topicId = await resync.prepare().catch((error: unknown) => {
+      const { topicId, ownsTarget } = await resync.prepare().catch((error: unknown) => {
         if (error instanceof KafkaError && !error.retriable) throw error
         return retryKafkaError(error)
       })
@@ -177,6 +177,9 @@ class WorkerSinkTask {
         ...common,
         connector: name,
         topicId,
+        ownsTarget,
+        clock: this.#host.clock,
+        logger: this.#host.logger,
         signal,
         rowOf: (record, log) => this.#rowOf(record, log),
         touch: () => this.#batch?.touch(),
@@ -189,7 +192,8 @@ class WorkerSinkTask {
   async #openTarget(connector: SinkConnector): Promise<OpenTarget> {
     let found: OpenTarget['found'] = null
     const checkTarget = async (target: CopyTarget): Promise<void> => {
-      found = { target, state: await target.inspect() }
+      const state = await target.inspect()
+      found = { target, state, claim: (await target.claim?.read()) ?? null }
     }
     await using closing = new AsyncDisposableStack()
     const sink = await connector.open({ ...this.#contextFor(connector), checkTarget })
@@ -453,6 +457,7 @@ class WorkerSinkTask {
     this.#copy!.expireCommittedOffsets()
     try {
       if (!signal.aborted) await this.#sink!.checkCopy?.(this.#config.topics[0]!)
+      await this.#copy!.claimIfUnclaimed()
     } catch (error) {
       // The next interval or batch repeats the check.
       if (!(error instanceof RetriableError) && !signal.aborted) throw await this.#redactSinkError(error)

@@ -1,18 +1,22 @@
 /**
  * Selects the rows of a table's copy, and stops it if it can no longer equal its topic. See docs/design/services.md.
  */
-import type { Uuid } from '@ottla/base'
+import type { Clock, Logger, Uuid } from '@ottla/base'
 import { shellQuote } from '@ottla/base/escape'
 import { type ConsumerRecord, type Kafka, type OffsetRange, readRanges } from '@ottla/client'
 import type { LogIdentity } from '@ottla/client/log-position'
 import type { CopyTarget, SinkRecord } from '../connector.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import type { SinkConfig } from './connector-config.ts'
+import { takenOverError, writeClaim } from './copy-claim.ts'
+import { isTakenOver, SHARED } from './copy-decision.ts'
 import { ResyncNeeded } from './copy-resync.ts'
 import { SupersededRows, type TopicReader } from './superseded-rows.ts'
 
 /** Bounds the memory of a search for a current row. Ignoring further keys cannot cause a false alarm. */
 const MAX_TRACKED_KEYS = 100_000
+/** How long a running sink can keep writing to a target that another one has taken over. */
+const CLAIM_CHECK_INTERVAL_MS = 2000
 
 /** The topic is unknown if the record cannot be converted. */
 export type CopiedRow = Pick<SinkRecord, 'valueSchema'> & { readonly topic?: string }
@@ -20,7 +24,10 @@ export type CopiedRow = Pick<SinkRecord, 'valueSchema'> & { readonly topic?: str
 interface CopyContext {
   readonly connector: string
   readonly topicId: string
+  readonly ownsTarget: boolean
   readonly kafka: Kafka
+  readonly clock: Clock
+  readonly logger: Logger
   readonly groupId: string
   readonly signal: AbortSignal
   /** Resolves to null unless the sink receives the record as a row. */
@@ -39,6 +46,10 @@ export class TableCopy {
   readonly #context: CopyContext
   readonly #superseded: SupersededRows
   readonly #toleratesErrors: boolean
+  readonly #mayMerge: boolean
+  #nextClaimCheckAtMs = 0
+  /** An existing target that lacks this copy's claim. false once it has been claimed, or has refused. */
+  #unclaimed: CopyTarget | null | false = null
   /** By partition: the offset after the records that this task has written. */
   readonly #written = new Map<number, number>()
   /** The group's offsets at some earlier time, by partition. Loaded on demand. */
@@ -50,6 +61,7 @@ export class TableCopy {
     this.#topic = config.topics[0]!
     this.#context = context
     this.#toleratesErrors = config['errors.tolerance'] === 'all'
+    this.#mayMerge = config['ottla.table.merge']
     this.#superseded = new SupersededRows(topicReader(this.#topic, context, (record) => this.#rowOf(record)))
   }
 
@@ -94,6 +106,7 @@ export class TableCopy {
   /** Lets the next check cover what other tasks have written since the last one. */
   expireCommittedOffsets(): void {
     this.#committed = null
+    this.#nextClaimCheckAtMs = 0
   }
 
   /**
@@ -103,6 +116,7 @@ export class TableCopy {
   async checkTarget(target: CopyTarget): Promise<void> {
     const committed = this.#committed ?? (await this.#loadCommittedOffsets())
     const state = await target.inspect()
+    if (state !== 'missing') await this.#checkClaim(target)
     if (state === 'populated') return
     if (state === 'empty' && (this.#toleratesErrors || target.mayOmitRows === true)) return
     if (committed.size === 0 && this.#written.size === 0) return
@@ -116,6 +130,23 @@ export class TableCopy {
         `${target.name} was ${state === 'empty' ? 'emptied' : 'dropped'}, so the copy lacks earlier rows of topic ${this.#topic}. ${remedy} ${this.#resyncAdvice}`,
       )
     }
+  }
+
+  /** Call outside a write. The sink creates a missing target only with its first row, so it cannot claim it earlier. */
+  async claimIfUnclaimed(): Promise<void> {
+    if (!this.#unclaimed) return
+    await writeClaim(this.#unclaimed, this.#mayMerge ? SHARED : this.#context.topicId, this.#context.logger)
+    this.#unclaimed = false
+  }
+
+  async #checkClaim(target: CopyTarget): Promise<void> {
+    const { clock, connector, topicId, ownsTarget } = this.#context
+    if (target.claim === undefined || clock.monotonic() < this.#nextClaimCheckAtMs) return
+    const claim = await target.claim.read()
+    if (!this.#mayMerge && isTakenOver(claim, topicId)) throw takenOverError(connector, target.name)
+    const lacksClaim = this.#mayMerge ? claim !== SHARED : claim === null && ownsTarget
+    if (this.#unclaimed !== false) this.#unclaimed = lacksClaim ? target : null
+    this.#nextClaimCheckAtMs = clock.monotonic() + CLAIM_CHECK_INTERVAL_MS
   }
 
   get #resyncAdvice(): string {

@@ -9,13 +9,20 @@ import { indexNameOf } from './document.ts'
 import { isMappedForOtherKind, mappingOf } from './mapping.ts'
 import { retainDocuments } from './retain-documents.ts'
 
+const FORBIDDEN = 403
 const NOT_FOUND = 404
+const CLAIM_FIELD = 'ottla_copy_of'
 const Acknowledged = v.object({ acknowledged: v.boolean() })
 const ShardResult = v.object({ _shards: v.object({ failed: v.number() }), count: v.optional(v.number()) })
 const FieldMapping = v.looseObject({ type: v.optional(v.string()) })
 const MappingsByIndex = v.record(
   v.string(),
-  v.object({ mappings: v.object({ properties: v.optional(v.record(v.string(), FieldMapping)) }) }),
+  v.object({
+    mappings: v.object({
+      _meta: v.optional(v.record(v.string(), v.unknown())),
+      properties: v.optional(v.record(v.string(), FieldMapping)),
+    }),
+  }),
 )
 
 export class Indexes {
@@ -45,6 +52,15 @@ export class Indexes {
         if (state === 'missing') this.#fieldsByTopic.delete(topic)
         return state
       },
+      claim: {
+        read: async () => ((await this.#readMetadata(topic))[CLAIM_FIELD] as string | undefined) ?? null,
+        write: async (claim) => {
+          const body = JSON.stringify({ _meta: { ...(await this.#readMetadata(topic)), [CLAIM_FIELD]: claim } })
+          await this.#client.request('PUT', `${this.#pathOf(topic)}/_mapping`, body, (response) =>
+            requireSuccess(response, `claim the index for ${topic}`).json(Acknowledged),
+          )
+        },
+      },
       retainOnly: async (read) => {
         await this.#askShards(topic, '_refresh')
         await retainDocuments(this.#client, config, this.#pathOf(topic), read)
@@ -63,6 +79,15 @@ export class Indexes {
     // Recent writes are invisible until a refresh.
     await this.#askShards(topic, '_refresh')
     return await count()
+  }
+
+  /** Empty if the index does not exist, or the user may not see its mapping. */
+  #readMetadata(topic: string): Promise<Readonly<Record<string, unknown>>> {
+    return this.#client.request('GET', `${this.#pathOf(topic)}/_mapping`, null, (response) => {
+      if (response.status === NOT_FOUND || response.status === FORBIDDEN) return {}
+      const indexes = requireSuccess(response, `read the mapping for ${topic}`).json(MappingsByIndex)
+      return Object.values(indexes)[0]?.mappings._meta ?? {}
+    })
   }
 
   /** Resolves to null if the index does not exist. */

@@ -41,6 +41,7 @@ import { commitSnapshot } from './snapshots.ts'
 import { inParallel, type OpenStore, Storage } from './storage.ts'
 
 const MAX_ATTEMPTS = 10
+const CLAIM_PROPERTY = 'ottla.copy.of'
 /** Otherwise, the catalog keeps a metadata file for each commit. S3 Tables objects to `history.expire.*` properties. */
 const NEW_TABLE_PROPERTIES = { [EXPIRY_PROPERTY]: 'true', 'write.metadata.delete-after-commit.enabled': 'true' }
 
@@ -302,11 +303,20 @@ export class TableWriter {
 
   /** Commits require the loaded snapshot, so checking each load keeps a copy from ever writing to an emptied table. */
   async load(): Promise<void> {
-    const { checkTarget, config } = this.#context
+    const { checkTarget, config, catalog } = this.#context
     if (checkTarget === undefined) return await this.#fetch()
     await checkTarget({
       name: `table ${this.#name}`,
       ignoresReplay: true,
+      claim: {
+        read: async () => this.#table?.properties[CLAIM_PROPERTY] ?? null,
+        write: async (claim) => {
+          const update = { action: 'set-properties', updates: { [CLAIM_PROPERTY]: claim } }
+          if ((await catalog.commit(this.#table!, [], [update])) === false) {
+            throw new RetriableError(`another commit to ${this.#name} has conflicted`)
+          }
+        },
+      },
       inspect: async () => {
         await this.#fetch()
         return branchState(this.#table, this.#branch)

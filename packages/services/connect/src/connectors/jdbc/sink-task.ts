@@ -7,6 +7,7 @@ import { isReplayedRow } from './offset-keys.ts'
 import { retainRows } from './retain-rows.ts'
 import type { SinkRow } from './sink-row.ts'
 import { buildStatements } from './sink-sql.ts'
+import { asRetriable, tableClaim } from './table-claim.ts'
 import { inspectExistingTable, inspectTable } from './table-state.ts'
 import { foldName, type TableRules, Tables } from './tables.ts'
 import { checkCopyKey } from './unique-keys.ts'
@@ -110,10 +111,8 @@ function copyTargetOf(database: Database, plan: SinkPlan, table: string): Omit<C
   return {
     name: `table ${table}`,
     mayOmitRows: plan.mode === 'update',
-    retainOnly: (read) =>
-      retainRows(database, plan, table, read).catch((error: Error) => {
-        throw database.failure(error) === 'transient' ? new RetriableError(error.message, { cause: error }) : error
-      }),
+    claim: tableClaim(database, table),
+    retainOnly: (read) => retainRows(database, plan, table, read).catch((error) => asRetriable(database, error)),
   }
 }
 
