@@ -38,6 +38,7 @@ export function inPostgres(postgres: Postgres): Database {
     followers: 'SELECT count(*) FROM pg_replication_slots WHERE active AND NOT temporary',
     settings: (kind) => ({
       ...postgres.changes,
+      'ottla.reselect.columns': 'false',
       'slot.name': kind,
       'publication.name': kind,
       // The table without a key gets its replica identity just before its first delete.

@@ -32,18 +32,8 @@ export async function startPostgres(): Promise<Postgres> {
   const before = await otherUser(dir, secret)
   const port = await freePort()
   const data = join(dir, 'data')
-  const init = [
-    join(programs, 'initdb'),
-    '-D',
-    data,
-    '-U',
-    USER,
-    '-A',
-    'scram-sha-256',
-    `--pwfile=${secret}`,
-    '--no-sync',
-  ]
-  await succeed([...before, ...init])
+  const login = ['-U', USER, '-A', 'scram-sha-256', `--pwfile=${secret}`]
+  await succeed([...before, join(programs, 'initdb'), '-D', data, ...login, '--no-sync'])
   const options = ['-D', data, '-p', String(port), '-h', '127.0.0.1', '-k', dir, '-F', '-c', 'wal_level=logical']
   const limits = ['-c', 'max_replication_slots=40', '-c', 'max_wal_senders=40']
   const [command, ...args] = [...before, join(programs, 'postgres'), ...options, ...limits] as [string, ...string[]]

@@ -29,12 +29,13 @@ const columns: readonly Column<PipelinePartRow>[] = [
 export function PipelineParts({ source }: { readonly source: string }): VNode {
   const { data, error, errorCode } = useLive<Pipeline>(`/api/connectors/${encodeURIComponent(source)}/pipeline`).value
   // The last response would show a stopped part as running.
-  if (error !== null)
+  if (error !== null) {
     return (
       <section>
         <ConnectFailure text={error} code={errorCode} />
       </section>
     )
+  }
   if (data === null) return <Loading />
   const heldUp = data.parts.filter(({ problem }) => problem !== null)
   return (

@@ -36,9 +36,9 @@ import { PostgresTables } from './tables.ts'
 
 type Context = SourceContext<typeof postgresConfig> & Partial<ReadContext>
 
-/** The server decodes a change with the catalog of its time, so a publication that was dropped then is still missing. */
+/** The server decodes a change with the catalog of its time, which lacks a publication that was dropped then. */
 const isPublicationMissing = (error: unknown): boolean =>
-  (error as { code?: string }).code === '42704' && (error as Error).message.includes('publication')
+  (error as { routine?: string }).routine === 'get_publication_oid'
 
 export const postgresCdcSource: Connector = sourceConnector({
   class: 'io.debezium.connector.postgresql.PostgresConnector',
