@@ -98,7 +98,7 @@ export class CopyResync {
     return offset
   }
 
-  /** Throws ResyncNeeded. While Kafka cannot answer, the copy continues. */
+  /** Throws ResyncNeeded. While Kafka is unavailable, the copy continues. */
   async check(): Promise<void> {
     try {
       if (needsResync(await this.#gather())) throw new ResyncNeeded()
