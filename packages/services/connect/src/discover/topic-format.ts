@@ -3,8 +3,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN, hidePasswords } from '@ottla/base'
 import { pushAll } from '@ottla/base/arrays'
+import { TABLES_TOPIC } from '@ottla/base/system-topics'
 import { type ConsumerRecord, type Kafka, KafkaError, readRanges } from '@ottla/client'
-import { readTableDescriptors } from '@ottla/platform'
+import { readTableDescriptors, type TableDescriptor } from '@ottla/platform'
 import type { Props } from '../config/read.ts'
 import type { Converter } from '../converters/converter.ts'
 import { converterOf } from '../converters/types.ts'
@@ -27,7 +28,7 @@ import {
   schemalessValueConverter,
   subjectConverter,
 } from './topic-converters.ts'
-import { capturesInto, declaredLayout, pollsInto, type TopicLayout } from './topic-layout.ts'
+import { capturesInto, declaredLayout, listsTableOf, pollsInto, type TopicLayout } from './topic-layout.ts'
 
 export interface Sources extends Declarations {
   /** A client for the cluster of the worker. null if there is none. */
@@ -40,6 +41,8 @@ export interface Sources extends Declarations {
   readonly layout: TopicLayout
   readonly omitFields: boolean
 }
+
+type Descriptors = ReadonlyMap<string, TableDescriptor>
 
 interface Sample {
   /** Without tombstones. */
@@ -61,17 +64,20 @@ export async function detectFormat(topic: string, sources: Sources): Promise<Top
   const result = queryResults.get(topic)
   if (result !== undefined) return formatFromQuery(result, registryUrl)
   const { records, hasTombstones } = await sampleTopic(kafka, topic)
-  const others = await capturesOfOtherTopics(kafka, topic, records.length > 0)
+  const descriptors = kafka && (await readTableDescriptors(kafka))
+  const others = capturesOfOtherTopics(descriptors ?? new Map(), topic, records.length > 0)
   const connectors = sources.connectors
     .filter(({ name }) => !others.has(name))
     .map((connector) => withoutRedactedSecrets(connector, registryUrl))
   const source = connectors.find((connector) => capturesInto(connector, topic))
   const layout = declaredLayout(topic, sources.layout, connectors)
-  const isTable =
-    source !== undefined ||
+  const isDeclaredTable =
+    (source !== undefined && listsTableOf(source, topic)) ||
     sources.overrides['ottla.table.copy'] === 'true' ||
     connectors.some((sink) => sink['topics'] === topic && sink['transforms.row.mode'] === 'table') ||
     (kafka !== null && (await isCompacted(kafka, topic)))
+  if (!isDeclaredTable && descriptors === null && records.length > 0) refuseUndescribedTable(topic, source)
+  const isTable = isDeclaredTable || source !== undefined
   const format =
     records.length > 0
       ? await formatFromRecords(records, { ...sources, layout }, isTable)
@@ -84,11 +90,17 @@ export async function detectFormat(topic: string, sources: Sources): Promise<Top
 }
 
 /** A capture describes a topic before it writes to it, so only an empty one may still become its table. */
-async function capturesOfOtherTopics(kafka: Kafka | null, topic: string, hasRecords: boolean): Promise<Set<unknown>> {
-  const descriptors = kafka && (await readTableDescriptors(kafka))
-  const writer = descriptors?.get(topic)?.connector
-  const captures = writer !== undefined || hasRecords ? [...(descriptors?.values() ?? [])] : []
+function capturesOfOtherTopics(descriptors: Descriptors, topic: string, hasRecords: boolean): Set<unknown> {
+  const writer = descriptors.get(topic)?.connector
+  const captures = writer !== undefined || hasRecords ? [...descriptors.values()] : []
   return new Set(captures.map(({ connector }) => connector).filter((name) => name !== writer))
+}
+
+function refuseUndescribedTable(topic: string, source: Props | undefined): void {
+  if (source?.['ottla.table.mode'] !== 'true') return
+  throw new ConfigError(
+    `cannot look up whether topic ${topic} is a table of connector ${source['name']}. Grant READ on topic ${TABLES_TOPIC}, or if it is one, add ottla.table.copy=true`,
+  )
 }
 
 function withoutKeys(format: TopicFormat): TopicFormat {

@@ -1,5 +1,7 @@
 /** What is declared about a topic without schemas: by the user, or by the connectors that already write or copy it. */
 import type { Props } from '../config/read.ts'
+import { topicName } from '../connectors/debezium/names.ts'
+import { literalNameOf, nameFilter, splitPatterns } from '../connectors/debezium/patterns.ts'
 import { safeName } from './plan.ts'
 
 /** `envelope` is JsonConverter's object with `schema` and `payload`. */
@@ -11,12 +13,24 @@ export interface TopicLayout {
   readonly keyFields?: readonly string[] | undefined
 }
 
+/** Whether the connector is a capture whose settings select a table with this topic, which need not exist. */
 export function capturesInto(connector: Props, topic: string): boolean {
-  return (
-    /debezium|^(Postgres|MySql|MariaDb)/.test(connector['connector.class'] ?? '') &&
-    topic.startsWith(`${connector['topic.prefix']}.`)
-  )
+  const prefix = `${connector['topic.prefix']}.`
+  const isCapture = /debezium|^(Postgres|MySql|MariaDb)/.test(connector['connector.class'] ?? '')
+  if (!isCapture || !topic.startsWith(prefix)) return false
+  const isRouted = Object.entries(connector).some(([name, type]) => name.endsWith('.type') && type.endsWith('Router'))
+  if (isRouted || listsTableOf(connector, topic)) return true
+  const table = topic.slice(prefix.length)
+  return table.includes('.') && nameFilter(patternsOf(connector, 'include'), patternsOf(connector, 'exclude'))(table)
 }
+
+/** Whether the capture names the topic's table without wildcards. */
+export function listsTableOf(capture: Props, topic: string): boolean {
+  const tables = patternsOf(capture, 'include').flatMap((pattern) => literalNameOf(pattern) ?? [])
+  return tables.some((table) => topicName([capture['topic.prefix']!, table], '.') === topic)
+}
+
+const patternsOf = (capture: Props, kind: string): string[] => splitPatterns(capture[`table.${kind}.list`] ?? '')
 
 export function pollsInto({ 'table.whitelist': tables, 'topic.prefix': prefix = '' }: Props, topic: string): boolean {
   return tables?.split(',').some((table) => topic === prefix + table.slice(table.lastIndexOf('.') + 1)) === true

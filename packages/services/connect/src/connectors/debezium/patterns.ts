@@ -25,6 +25,13 @@ export function createNameMatcher(patterns: readonly string[]): (name: string) =
   return (name) => compiled.some((pattern) => pattern.matches(name))
 }
 
+/** Builds a predicate from an include list and an exclude list. */
+export function nameFilter(included: readonly string[], excluded: readonly string[]): (name: string) => boolean {
+  const isIncluded = createNameMatcher(included)
+  const isExcluded = createNameMatcher(excluded)
+  return (name) => (included.length === 0 || isIncluded(name)) && !isExcluded(name)
+}
+
 export function validatePatterns(patterns: readonly string[]): string | null {
   for (const pattern of patterns) {
     try {

@@ -5,7 +5,7 @@ import type { Fields } from '../../data/values.ts'
 import { ColumnRules } from './column-rules.ts'
 import type { CaptureConfig, CaptureContext } from './config.ts'
 import { type CapturedColumn, CapturedTable } from './envelope.ts'
-import { compilePattern, createNameMatcher, parseKeyPatterns } from './patterns.ts'
+import { compilePattern, createNameMatcher, nameFilter, parseKeyPatterns } from './patterns.ts'
 import { keyColumn, valueColumn } from './table-mode/columns.ts'
 
 type NameFilter = (name: string) => boolean
@@ -118,11 +118,4 @@ export function isSignalTable(config: CaptureConfig, name: TableId): boolean {
 
 function normalizeName(table: string): string {
   return table.replaceAll(/["`]/g, '').trim().toLowerCase()
-}
-
-/** Builds a predicate from an include list and an exclude list. */
-function nameFilter(included: readonly string[], excluded: readonly string[]): NameFilter {
-  const isIncluded = createNameMatcher(included)
-  const isExcluded = createNameMatcher(excluded)
-  return (name) => (included.length === 0 || isIncluded(name)) && !isExcluded(name)
 }
