@@ -1,5 +1,13 @@
 /** Plans the connectors for an address, for `ottla connect create` and the project file alike. */
-import { finalPlan, type Plan, plansFor, type TopicLayout } from '@ottla/connect'
+import {
+  assumedFormat,
+  finalPlan,
+  keptSinkProps,
+  type Plan,
+  plansFor,
+  type TopicFormat,
+  type TopicLayout,
+} from '@ottla/connect'
 import type { AddressPlanner } from '@ottla/project'
 import type { ClusterOptions } from '../connection/cluster.ts'
 import { findRegistryUrl } from '../connection/registry-address.ts'
@@ -17,6 +25,8 @@ export interface AddressOptions extends ServiceOptions, TopicLayout {
   readonly merge?: boolean
   readonly omitFields?: boolean
   readonly name?: string
+  /** Default: detected. */
+  readonly formats?: ReadonlyMap<string, TopicFormat>
 }
 
 /** `registryUrl` is the one that a source uses, if any. */
@@ -26,7 +36,7 @@ export async function planAddress(
   options: AddressOptions,
   connectors: ConnectorConfigs,
 ): Promise<{ readonly found: readonly Plan[]; readonly registryUrl: string | undefined }> {
-  const formats = options.topics.length === 0 ? new Map() : await formatsOf(options.topics, options, settings)
+  const formats = options.formats ?? (await formatsOf(options.topics, options, settings))
   const changes = options.poll === true ? false : options.changes
   const registryUrl = options.topics.length === 0 ? await findRegistryUrl(options) : undefined
   const found = await plansFor(address, { ...options, changes, connectors, formats, settings, registryUrl })
@@ -44,17 +54,25 @@ export function withRegistry(
 }
 
 export function addressPlanner(services: ServiceOptions): AddressPlanner {
-  return async (name, { url, ...options }, settings) => {
+  return async (name, { url, ...options }, settings, assumed) => {
     const connectors = await fetchConfigs(services)
-    const { found, registryUrl } = await planAddress(url, settings, { ...services, ...options, name }, connectors)
+    const formats =
+      assumed === undefined
+        ? await formatsOf(options.topics, { ...services, ...options }, settings)
+        : new Map(options.topics.map((topic) => [topic, assumedFormat(assumed)]))
+    const { found, registryUrl } = await planAddress(
+      url,
+      settings,
+      { ...services, ...options, name, formats },
+      connectors,
+    )
     if (found.length > 1) throw new Error('each of its tables or topics needs a connector. Declare them separately')
     const plan = { ...found[0]!, name }
     const existing = withRegistry(connectors.get(name), registryUrl)
     // Unlike the command, the file names all of the user's settings, so only derived ones and converters are kept.
     const isDerived = ([key]: [string, string]): boolean => key in plan.config || /^(key|value)\.converter/.test(key)
     const kept = existing && Object.fromEntries(Object.entries(existing).filter(isDerived))
-    // A sink that has created its table would otherwise differ from its next plan.
-    const created = existing?.['auto.create'] === 'true' && 'auto.create' in plan.config && { 'auto.create': 'true' }
-    return finalPlan(plan, kept, { ...created, ...settings }, options.omitFields).config
+    const config = existing ? keptSinkProps(plan.config, existing, formats.get(options.topics[0]!)) : plan.config
+    return finalPlan({ ...plan, config }, kept, settings, options.omitFields).config
   }
 }

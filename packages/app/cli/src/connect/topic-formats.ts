@@ -19,6 +19,7 @@ export async function formatsOf(
   options: Options,
   overrides: Readonly<Record<string, string>>,
 ): Promise<Map<string, TopicFormat>> {
+  if (topics.length === 0) return new Map()
   // Ignore failures: --dry-run needs no worker, and otherwise the next request reports them.
   const [workerInfo, all] = await Promise.all([
     callWorker(options, 'worker', 'GET', '/').catch(() => null),

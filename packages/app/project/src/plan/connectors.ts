@@ -1,23 +1,33 @@
 import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { CONNECT_CONFIG_TOPIC } from '@ottla/base/system-topics'
 import { KafkaError } from '@ottla/client'
 import { type ConnectFailure, type ConnectResponses, connectRequest } from '@ottla/client/connect-rest'
 import { fetchTopicRights, TopicStore } from '@ottla/platform'
 import { messageOf, ProjectError } from '../error.ts'
 import { type DeclaredConnector, type Project, REGISTRY_URL_PLACEHOLDER } from '../read/project.ts'
-import type { Change, Draft } from './types.ts'
+import { haveRecords } from './topics.ts'
+import type { AssumedKind, Change, Draft } from './types.ts'
 
 type Props = Readonly<Record<string, string>>
 
-export async function planConnectors({ connectors, sections }: Project, draft: Draft): Promise<void> {
+/** `statements` are the changes of the SQL section, which run between the sources and the sinks. */
+export async function planConnectors(project: Project, draft: Draft, statements: readonly Change[]): Promise<void> {
+  const { connectors, sections } = project
   const isPruned = draft.prune === true && sections.has('connectors')
   if (connectors.length === 0 && !isPruned) return
   const existing = await callWorker(draft, 'names', 'GET', '/connectors')
-  for (const connector of connectors) {
-    const exists = existing.includes(connector.name)
-    if (connector.address === undefined) await planConnector(connector, exists, draft)
-    else if (exists || connector.address.topics.length === 0) await planByAddress(connector, exists, draft)
-    else draft.changes.push(deferredSink(connector, draft))
+  const sinks = connectors.filter(({ address }) => address?.topics.length)
+  for (const connector of connectors.filter((candidate) => !sinks.includes(candidate))) {
+    const plan = connector.address === undefined ? planConnector : planByAddress
+    await plan(connector, existing.includes(connector.name), draft)
+  }
+  const earlier = [...draft.changes, ...statements].filter(({ action }) => action !== 'delete')
+  for (const sink of sinks) {
+    const exists = existing.includes(sink.name)
+    const isSettled = exists && (await haveRecords(sink.address!.topics, draft))
+    const plan = earlier.some((change) => mayChangeFormat(change, sink, isSettled, project)) ? deferSink : planByAddress
+    await plan(sink, exists, draft)
   }
   for (const name of isPruned ? existing : []) {
     if (connectors.some((connector) => connector.name === name)) continue
@@ -27,23 +37,46 @@ export async function planConnectors({ connectors, sections }: Project, draft: D
   }
 }
 
-/** The topics of a new sink may be described only by the earlier changes, so it is planned when its turn comes. */
-function deferredSink(connector: DeclaredConnector, draft: Draft): Change {
-  const apply = async (): Promise<void> => {
-    const later: Draft = { ...draft, changes: [], problems: [] }
-    await planByAddress(connector, false, later)
-    if (later.problems.length > 0) throw new ProjectError(later.problems)
-    await later.changes[0]!.apply()
-  }
-  const details = [`topics: ${connector.address!.topics.join()}`]
-  return { action: 'create', kind: 'connector', name: connector.name, details, apply }
+/** Until a sink has records to go by, any source may be their writer, and any ACL may reveal them. */
+function mayChangeFormat(change: Change, sink: DeclaredConnector, isSettled: boolean, project: Project): boolean {
+  const { kind, name, action, details } = change
+  const { topics } = sink.address!
+  if (kind === 'connector' || kind === 'acl') return !isSettled
+  if (kind === 'schema') return topics.includes(name.replace(/-(key|value)$/, ''))
+  if (kind === 'topic')
+    return topics.includes(name) && (action === 'create' || details.join().includes('cleanup.policy'))
+  return project.statements.some((statement) => statement.name === name && topics.includes(statement.topic))
 }
 
-async function planByAddress(connector: DeclaredConnector, exists: boolean, draft: Draft): Promise<void> {
+/** Plans the sink when its turn comes. What fails for both a stream and a table is reported before any change. */
+async function deferSink(sink: DeclaredConnector, exists: boolean, draft: Draft): Promise<void> {
+  const plan = async (assumed?: AssumedKind): Promise<Draft> => {
+    const own: Draft = { ...draft, changes: [], notes: [], problems: [] }
+    await planByAddress(sink, exists, own, assumed)
+    return own
+  }
+  const { problems } = await plan('stream')
+  if (problems.length > 0 && (await plan('table')).problems.length > 0) pushAll(draft.problems, problems)
+  const apply = async (): Promise<void> => {
+    const later = await plan()
+    if (later.problems.length > 0) throw new ProjectError(later.problems)
+    for (const note of later.notes) draft.onWarning?.(note)
+    await later.changes[0]?.apply()
+  }
+  const details = [`topics: ${sink.address!.topics.join()}`, 'its settings follow from the changes above']
+  draft.changes.push({ action: exists ? 'update' : 'create', kind: 'connector', name: sink.name, details, apply })
+}
+
+async function planByAddress(
+  connector: DeclaredConnector,
+  exists: boolean,
+  draft: Draft,
+  assumed?: AssumedKind,
+): Promise<void> {
   const { name, location, address, configs } = connector
   try {
     if (draft.addressPlanner === undefined) throw new Error('it requires a connector.class here, instead of a url')
-    const config = await (await draft.addressPlanner())(name, address!, settingsOf(connector, draft))
+    const config = await (await draft.addressPlanner())(name, address!, settingsOf(connector, draft), assumed)
     const derived = Object.entries(config).map(([key, value]) => {
       const secrets = isSecretName(key) || hidePasswords(value) !== value || value === address!.url ? [value] : []
       return [key, { location, secrets, ...configs.get(key), value }] as const

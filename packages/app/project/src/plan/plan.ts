@@ -20,7 +20,7 @@ export async function planProject(project: Project, target: Target, options: Pla
   await planSchemas(project, draft, keptTopics)
   await planAcls(project, draft)
   await planCatalog(project.topics, draft)
-  await planConnectors(project, draft)
+  await planConnectors(project, draft, sqlDraft.changes)
   const { notes, problems } = draft
   const changes = [...draft.changes, ...sqlDraft.changes]
   if (problems.length > 0) throw new ProjectError(problems)

@@ -5,6 +5,7 @@ import { SCHEMA_TYPES, sourceNamesOf } from '@ottla/sql'
 import { SqlClient, SqlServerError } from '@ottla/sql/client'
 import type { Project } from '../read/project.ts'
 import { asReplacement, type DeclaredStatement, inputsOf, isSameDefinition } from '../read/statements.ts'
+import { haveRecords } from './topics.ts'
 import type { Draft } from './types.ts'
 
 /** How long a connector gets to create a topic and describe its records. */
@@ -63,23 +64,23 @@ function drop(sql: SqlClient, kind: string, name: string): Promise<unknown> {
  * the first record from which it takes their columns. After the timeout, the statement's error says what is missing.
  */
 async function untilProduced({ topic, create }: DeclaredStatement, project: Project, draft: Draft): Promise<void> {
-  const { offsets } = draft.kafka.admin()
   const { select, columns, properties } = create
-  const hasRecords = async (name: string): Promise<boolean> =>
-    (await partial(offsets.list(name, 'end', { isolation: 'committed' }))).succeeded.some(({ offset }) => offset > 0)
   const isReady = async (): Promise<boolean> => {
     if (select !== null) {
       const declared = new Set(project.statements.map(({ name }) => name))
       const topics = sourceNamesOf(select).filter(
         ({ text }) => !declared.has(text) && !declared.has(text.toUpperCase()),
       )
-      return (await Promise.all(topics.map(({ text }) => hasRecords(text)))).every(Boolean)
+      return await haveRecords(
+        topics.map(({ text }) => text),
+        draft,
+      )
     }
     const hasColumns = columns.some(({ role }) => role === 'value')
     if (hasColumns && ('PARTITIONS' in properties || project.topics.some(({ name }) => name === topic))) return true
     if ((await partial(draft.kafka.admin().topics.describe(topic))).succeeded.length === 0) return false
     const format = (properties['VALUE_FORMAT'] ?? properties['FORMAT'] ?? '').toUpperCase()
-    if (!(format in SCHEMA_TYPES)) return hasColumns || (await hasRecords(topic))
+    if (!(format in SCHEMA_TYPES)) return hasColumns || (await haveRecords([topic], draft))
     return (await new RegistryClient(draft.registry ?? draft.registryUrl).latestVersion(`${topic}-value`)) !== null
   }
   const { clock } = draft.kafka.engine.world

@@ -210,3 +210,11 @@ async function auditTopic({ kafka }: Draft, brokerId: number): Promise<string | 
   const { succeeded } = await partial(kafka.admin().configs.describe({ type: 'broker', name: String(brokerId) }))
   return succeeded[0]?.entries.find(({ name }) => name === 'ottla.audit.topic')?.value ?? null
 }
+
+/** False if one of the topics is missing or hidden. */
+export async function haveRecords(topics: readonly string[], { kafka }: Draft): Promise<boolean> {
+  const admin = kafka.admin()
+  if ((await partial(admin.topics.describe(topics))).failed.size > 0) return false
+  const ends = topics.map((name) => partial(admin.offsets.list(name, 'end', { isolation: 'committed' })))
+  return (await Promise.all(ends)).every(({ succeeded }) => succeeded.some(({ offset }) => offset > 0))
+}

@@ -5,8 +5,16 @@ import type { DeclaredAddress } from '../read/project.ts'
 
 type Props = Readonly<Record<string, string>>
 
+/** What a sink's topics are taken for, to check the sink before their format is known. */
+export type AssumedKind = 'table' | 'stream'
+
 /** Resolves to the whole config of a connector, after inspecting the address. `settings` override the derived ones. */
-export type AddressPlanner = (name: string, address: DeclaredAddress, settings: Props) => Promise<Props>
+export type AddressPlanner = (
+  name: string,
+  address: DeclaredAddress,
+  settings: Props,
+  assumed?: AssumedKind,
+) => Promise<Props>
 
 export interface Target {
   readonly kafka: Kafka
@@ -30,7 +38,7 @@ export interface PlanOptions {
   readonly isLocal?: boolean
   /** Updates each connector that has secrets which cannot be compared. */
   readonly resendSecrets?: boolean
-  /** Receives the warnings of statements, while the plan is applied. */
+  /** Receives the warnings of statements and deferred sinks, while the plan is applied. */
   readonly onWarning?: (message: string) => void
 }
 

@@ -94,7 +94,8 @@ async function planForTopics(
     throw new ConfigError('specify one table for each topic, in the same order')
   }
   const choosesFields = FIELD_SETTINGS.some((name) => options.settings?.[name] !== undefined)
-  const omission = options.omitFields === true ? 'omit' : choosesFields ? 'settings' : 'refuse'
+  const omit = options.connectors?.get(options.name ?? '')?.['fields.whitelist'] === undefined ? 'omit' : 'list'
+  const omission = options.omitFields === true ? omit : choosesFields ? 'settings' : 'refuse'
   const plans: Plan[] = []
   for (const [index, topic] of topics.entries()) {
     const format = rowFormatOf(topic, options)

@@ -1,13 +1,15 @@
 /** Combines a plan with the connector that it updates, and with the user's settings. */
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
-import { omissionProps, type Plan } from './plan.ts'
+import { haveSameNames } from '../transforms/table-row.ts'
+import { hasSchemas, omissionProps, type Plan, type TopicFormat } from './plan.ts'
 
 const CONVERTER = /^(key|value)\.converter/
 /** What the source database knows a capture by. */
 const IDENTITY = /^(slot\.name|publication\.name|database\.server\.id)$/
 /** What the address and `--tables` say. */
 const SELECTION = /^(database\.(hostname|port|user|password|dbname|ssl.*)|table\.include\.list)$/
+const KEY_COLUMNS = ['transforms.row.key.fields', 'iceberg.tables.default-id-columns']
 
 const filterProps = (props: Props, isKept: (name: string) => boolean): Props =>
   Object.fromEntries(Object.entries(props).filter(([name]) => isKept(name)))
@@ -28,6 +30,18 @@ export function finalPlan(plan: Plan, existing: Props | undefined, settings: Pro
   const isKept = (name: string): boolean => settings[CONVERTER.exec(name)?.[0] ?? ''] === undefined
   const config = { ...filterProps(base.config, isKept), ...settings }
   return { ...base, config: { ...config, ...(omitFields && omissionProps(config)), ...settings } }
+}
+
+/** A sink that was planned before its table or its first record existed has other settings, with the same effect. */
+export function keptSinkProps(planned: Props, existing: Props, format: TopicFormat | undefined): Props {
+  const hasKeySchema = format?.isKeyNamed === true && format.query === undefined && hasSchemas(format.key)
+  const isKept = (name: string): boolean => {
+    const [before, after] = [existing[name], planned[name]]
+    if (after === undefined) return false
+    if (name === 'auto.create') return before === 'true'
+    return hasKeySchema && KEY_COLUMNS.includes(name) && (!before || haveSameNames(before.split(','), after.split(',')))
+  }
+  return { ...filterProps(planned, (name) => !isKept(name)), ...filterProps(existing, isKept) }
 }
 
 function haveSameClass(existing: Props, planned: Props): boolean {

@@ -65,6 +65,12 @@ export interface TopicFormat {
   readonly problem?: string
 }
 
+/** A format that fits as many targets as possible, for a topic that cannot be inspected yet. */
+export function assumedFormat(kind: TopicFormat['kind']): TopicFormat {
+  const value = { 'value.converter': JSON_CONVERTER, 'value.converter.schemas.enable': 'true' }
+  return { key: { 'key.converter': JSON_CONVERTER }, value, kind, keyFields: [], isKeyNamed: true, valueFields: [] }
+}
+
 /** The format of all topics of one sink. Throws a ConfigError if they differ. */
 export function sharedFormat({ topics, formats }: PlanOptions): TopicFormat | undefined {
   const known = topics.flatMap((topic) => formats?.get(topic) ?? [])

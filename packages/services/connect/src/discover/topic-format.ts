@@ -273,7 +273,10 @@ function formatFromSource(source: Props | undefined): TopicFormat | null {
   if (source === undefined) return null
   // Without a converter, the sink inherits the same one from the worker.
   const settings = (part: Part): Props => ({
-    ...converterSettings(part, source),
+    // Only a writer scrubs names, and the plan for a topic with records lacks that setting too.
+    ...Object.fromEntries(
+      Object.entries(converterSettings(part, source)).filter(([name]) => !name.includes('.scrub.')),
+    ),
     ...(source[`${part}.converter`]?.endsWith('JsonConverter') === true && {
       [`${part}.converter.schemas.enable`]: source[`${part}.converter.schemas.enable`] ?? 'true',
       [`${part}.converter.replace.null.with.default`]: 'false',

@@ -25,9 +25,9 @@ interface TargetTable extends Table {
 
 /**
  * How fields without a column are treated. With `settings`, the user's own settings choose the fields. With `add`, an
- * existing sink adds their columns once it reaches them.
+ * existing sink adds their columns once it reaches them. `list` omits them by listing the columns.
  */
-type Omission = 'refuse' | 'omit' | 'settings' | 'add'
+type Omission = 'refuse' | 'omit' | 'list' | 'settings' | 'add'
 
 const primaryKeyOf = ({ columns }: Table): string[] => columns.filter(({ isKey }) => isKey).map(({ name }) => name)
 
@@ -37,8 +37,9 @@ export function chooseRowStrategy(table: TargetTable, given: TopicFormat, omissi
   const isTable = given.kind === 'table'
   const format = isTable && !isNew ? matchPrimaryKey(table, given) : given
   const missing = isNew ? [] : fieldsWithoutColumn(table, format, omission)
-  const omitted = hasColumnTypes(format) ? missing : []
-  const listsColumns = omission === 'omit' && !hasColumnTypes(format)
+  const knowsFields = hasColumnTypes(format) && format.valueFields.length > 0
+  const listsColumns = !isNew && (omission === 'list' || (omission === 'omit' && !knowsFields))
+  const omitted = hasColumnTypes(format) && !listsColumns ? missing : []
   const streamKey = isTable
     ? []
     : primaryKeyOf(table).flatMap((column) =>
