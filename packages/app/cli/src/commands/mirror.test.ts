@@ -128,3 +128,36 @@ it('a failover and its dry run name the groups that were running', { timeout: 60
     .toMatch(/repeat or miss.*\n +group totals/)
   expect(await mirror('failover', 'dr', '--yes')).toMatch(/has stopped.*group totals/s)
 })
+
+it.each(['promote', 'failover'])(
+  '%s gets past a query that the source has dropped',
+  { timeout: 60_000 },
+  async (verb) => {
+    await using old = await startKafka({ topics: ['sales'], sql: true })
+    await using next = await startKafka()
+    await using kafka = new Kafka({ brokers: next.brokers })
+    const [a, b] = [
+      ['-b', old.bootstrapServers],
+      ['-b', next.bootstrapServers],
+    ] as const
+    const sql = (text: string) => output('sql', text, '--yes', '--server', old.sqlUrl, ...a)
+    const groups = async () => (await kafka.admin().groups.list()).map(({ groupId }) => groupId)
+    await runWith('{"region":"EU"}\n', 'produce', 'sales', ...a)
+    await sql(`create stream sales (region string) with (kafka_topic = 'sales', value_format = 'json');
+    create table counts as select region, count(*) as n from sales group by region;`)
+    await output('mirror', 'create', 'dr', '--from', a[1], '--topics', '.*', '--no-schemas', ...b)
+    await expect.poll(groups, LONG_TIMEOUT).toHaveLength(1)
+    await sql('drop table counts delete topic')
+    if (verb === 'promote') {
+      const { err } = await run('mirror', 'promote', 'dr', '--timeout', '3s', ...b)
+      const topics = /canceled.* ottla topic delete (.*)/.exec(err)![1]!.split(' ')
+      expect(topics).toHaveLength(5)
+      expect(await output('consume', 'COUNTS', '-e', ...b)).toBe('{"N":1}\n')
+      await output('topic', 'delete', ...topics, '--yes', ...b)
+    }
+    // With these offsets, the same query would later skip the records that it had already counted.
+    await expect.poll(groups, LONG_TIMEOUT).toEqual([])
+    await output('mirror', verb, 'dr', '--yes', ...b)
+    await output('mirror', 'reverse', 'dr', '--yes', ...b)
+  },
+)

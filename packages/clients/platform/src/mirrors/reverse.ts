@@ -71,14 +71,16 @@ export async function planReverse(currentKafka: Kafka, oldKafka: Kafka, name: st
     if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
   }
   const topicStates = new Map<string, Omit<MirrorTopicState, 'mirror' | 'linkId' | 'from'>>()
+  const changed: string[] = []
   for (const { name: topic, id, partitions } of found.succeeded) {
     const { sourceTopicId, stoppedAt: truncateTo = [] } = stored.topicStates.get(topic)!
-    if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) {
-      throw invalidArgument(
-        `cannot reverse the mirror: the old source has recreated topic ${topic} or added partitions to it. Delete the topic there`,
-      )
-    }
+    if (![id, ZERO_UUID].includes(sourceTopicId) || partitions.length > truncateTo.length) changed.push(topic)
     topicStates.set(topic, { sourceClusterId: currentCluster.clusterId, sourceTopicId: ids.get(topic)!, truncateTo })
+  }
+  if (changed.length > 0) {
+    throw invalidArgument(
+      `cannot reverse the mirror: the old source has recreated topics or added partitions to them. Save the records that you need, and run there: ottla topic delete ${changed.toSorted().join(' ')}`,
+    )
   }
   const settings = { topics, exclude, schemas, acls, ...(groups === undefined ? {} : { groups }) }
   const replaced = await findReplacedTopics(currentKafka, oldKafka, topicStates)

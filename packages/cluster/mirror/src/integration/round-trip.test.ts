@@ -195,3 +195,16 @@ it('the source of a failback cannot revoke the grants of a local group by using 
   expect(await two.run(two.a.admin().acls.list({}))).toContainEqual(PAYROLL)
   await two.until(({ warnings }) => warnings.join().includes('User:eve read on group payroll'), two.a)
 })
+
+it('a failback lists all topics that the old source has recreated', async () => {
+  const two = await TwoClusters.start()
+  const { topics } = two.a.admin()
+  await two.run(topics.create(['counts', 'orders', 'sums']))
+  await two.mirror()
+  await two.run(new Mirrors(two.b).failover('dr'))
+  await two.run(topics.delete(['counts', 'sums']))
+  await two.run(topics.create(['counts', 'sums']))
+  await expect(two.reverse()).rejects.toThrow(/ottla topic delete counts sums$/)
+  await two.run(topics.delete(['counts', 'sums']))
+  await two.reverse()
+})

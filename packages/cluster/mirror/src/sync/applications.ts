@@ -4,7 +4,8 @@
  * mirror records such moments as checkpoints, and a failover stops each application that is not at its checkpoint.
  */
 import { ZERO_UUID } from '@ottla/base'
-import type { CommittedOffset, Kafka, TopicInfo } from '@ottla/client'
+import { isSqlGroup } from '@ottla/base/system-topics'
+import { type CommittedOffset, type Kafka, partial, type TopicInfo } from '@ottla/client'
 import {
   applicationOfManifest,
   type Checkpoint,
@@ -59,6 +60,19 @@ export class ApplicationSync {
         .filter((name) => isReset || sourceIds.has(name)),
     )
     if (replaced.length > 0) await pass.local.topics.delete(replaced, pass.call)
+  }
+
+  /**
+   * Dropping a query deletes its group. With the copied offsets and without its state, the same statement would later
+   * skip the records before them. A group that was only hidden is copied again, or fails its checkpoint.
+   */
+  async followDrops(pass: SyncPass, goneGroups: readonly string[]): Promise<void> {
+    const dropped = goneGroups.filter((id) => isSqlGroup(id) && this.#stores.has(id))
+    if (dropped.length === 0) return
+    const { failed } = await partial(pass.local.groups.delete(dropped, pass.call))
+    for (const error of failed.values()) {
+      if (error.code !== 'GROUP_ID_NOT_FOUND' && error.code !== 'NON_EMPTY_GROUP') throw error
+    }
   }
 
   /** Does nothing unless the group is an application at rest. `committed` was just read from the source. */

@@ -74,6 +74,10 @@ export class GroupSync {
     const obsoleteKeys = this.#status.reports
       .keys()
       .filter((key) => key.startsWith(prefix) && !names.has(key.slice(prefix.length)))
+    const gone = obsoleteKeys
+      .map((key) => key.slice(prefix.length))
+      .filter((id) => !all.some(({ groupId }) => groupId === id))
+    await this.#applications.followDrops(pass, gone)
     await Promise.all(obsoleteKeys.map((key) => this.#status.write(key, null)))
     const ranges = groups.length === 0 ? new Map() : await fetchOffsetRanges(pass, healthy)
     const topics = new Set(pass.topics().map(({ topic }) => topic.name))

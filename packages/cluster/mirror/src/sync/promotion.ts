@@ -1,11 +1,14 @@
 /** Decides when a promotion is lossless. A mirror only reads its source, so it must wait for the producers to stop. */
-import type { Admin } from '@ottla/client'
+import { ZERO_UUID } from '@ottla/base'
+import { type Admin, partial } from '@ottla/client'
 import { type PartitionReport, reportTopic } from '@ottla/platform'
 import { type Reports, reportsOf } from './switchover.ts'
 import { nameOf, type SyncPass } from './sync-pass.ts'
 
 /** How long the source must have received no writes. */
 const QUIET_PERIOD_MS = 3000
+/** The mirror's report must fit into one record. */
+const MAX_LISTED_TOPICS = 500
 
 export class Promotion {
   #sourceEndOffsets: ReadonlyMap<string, number> = new Map()
@@ -18,7 +21,8 @@ export class Promotion {
       const topicReports = reportsOf(entry, reports)
       const laggingIndex = topicReports.findIndex((report) => report?.state !== 'mirroring')
       if (laggingIndex >= 0) {
-        return `partition ${entry.topic.name}-${laggingIndex}: ${topicReports[laggingIndex]?.reason ?? 'it is not mirrored yet'}`
+        const reason = topicReports[laggingIndex]?.reason ?? 'it is not mirrored yet'
+        return (await describeDeletedTopics(pass, source)) ?? `partition ${entry.topic.name}-${laggingIndex}: ${reason}`
       }
       for (const report of topicReports as PartitionReport[]) {
         if (report.gap !== null && pass.link.acceptsGaps !== true) {
@@ -55,4 +59,16 @@ export class Promotion {
     )
     return behind === undefined ? null : `the last records of ${nameOf(behind)}`
   }
+}
+
+/** A copy may be all that is left of a topic, so only the user deletes it. A hidden topic does not count as deleted. */
+async function describeDeletedTopics(pass: SyncPass, source: Admin): Promise<string | null> {
+  const copiedIds = new Map(pass.topics().map(({ topic, topicState }) => [topic.name, topicState.sourceTopicId]))
+  const { succeeded, failed } = await partial(source.topics.describe([...copiedIds.keys()], pass.call))
+  const deleted = [
+    ...failed.keys().filter((name) => failed.get(name)!.code === 'UNKNOWN_TOPIC_OR_PARTITION'),
+    ...succeeded.filter(({ name, id }) => ![id, ZERO_UUID].includes(copiedIds.get(name)!)).map(({ name }) => name),
+  ]
+  if (deleted.length === 0) return null
+  return `topics that the source has deleted or recreated. If that was on purpose, as by dropping a query, run in this cluster: ottla topic delete ${deleted.toSorted().slice(0, MAX_LISTED_TOPICS).join(' ')}`
 }
