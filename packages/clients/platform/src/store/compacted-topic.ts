@@ -1,5 +1,5 @@
 import { type Kafka, KafkaError } from '@ottla/client'
-import { retryOnUnknownTopic } from '@ottla/client/internal'
+import { createHostedTopic, retryOnUnknownTopic } from '@ottla/client/internal'
 import { cappedReplicationFactor } from './replication-factor.ts'
 
 export interface CompactedTopic {
@@ -22,7 +22,7 @@ export async function prepareCompacted(
   const replicationFactor = options.replicationFactor ?? (await cappedReplicationFactor(kafka, topic, MAX_REPLICAS))
   try {
     const configs = { ...options.configs, 'cleanup.policy': 'compact' }
-    await kafka.admin().topics.create({ name: topic, partitions, replicationFactor, configs })
+    await createHostedTopic(kafka.engine, { name: topic, partitions, replicationFactor, configs })
     return
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error

@@ -1,5 +1,6 @@
 import { sleep } from '@ottla/base'
-import { type Kafka, KafkaError, partial } from '@ottla/client'
+import { type Kafka, KafkaError } from '@ottla/client'
+import { createHostedTopic } from '@ottla/client/internal'
 import { StreamsError } from '../errors.ts'
 import type { InternalTopic } from '../manifest/plan.ts'
 
@@ -15,23 +16,13 @@ export async function createInternalTopics(
 ): Promise<void> {
   if (required.length === 0) return
   const { topics, configs } = kafka.admin()
-  const wanted = required.map(({ name, partitions, configs }) => ({ name, partitions, configs }))
-  const { failed } = await partial(topics.create(wanted))
-  for (const topic of wanted) {
-    let error = failed.get(topic.name)
-    // Amazon MSK Serverless refuses the segment configs, which only make old records leave the disk sooner.
-    const kept = Object.entries(topic.configs).filter(([key]) => !key.startsWith('segment.'))
-    const isRefused = error?.code === 'POLICY_VIOLATION' || error?.code === 'INVALID_CONFIG'
-    if (isRefused && kept.length < Object.keys(topic.configs).length) {
-      const fields = { topic: topic.name, reason: error!.message }
-      kafka.engine.world.logger.log('warn', 'creating an internal topic without its segment configs', fields)
-      error = (await partial(topics.create({ ...topic, configs: Object.fromEntries(kept) }))).failed.get(topic.name)
-    }
-    if (error !== undefined && error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+  const createOrUpdate = async ({ name, partitions, configs: initial, changedConfigs: set }: InternalTopic) => {
+    await createHostedTopic(kafka.engine, { name, partitions, configs: initial }).catch(async (error: unknown) => {
+      if (!(error instanceof KafkaError) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+      if (Object.keys(set).length > 0) await configs.change({ type: 'topic', name }, { set })
+    })
   }
-  for (const { name, changedConfigs: set } of required) {
-    if (failed.has(name) && Object.keys(set).length > 0) await configs.change({ type: 'topic', name }, { set })
-  }
+  await Promise.all(required.map(createOrUpdate))
   const { clock } = kafka.engine.world
   const deadline = clock.monotonic() + METADATA_TIMEOUT_MS
   for (;;) {

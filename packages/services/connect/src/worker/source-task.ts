@@ -2,6 +2,7 @@
 
 import { settledWithin, sleep } from '@ottla/base'
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from '@ottla/client'
+import { createHostedTopic } from '@ottla/client/internal'
 import type { TableSchemas } from '@ottla/platform'
 import { type ConfigDef, readConfig } from '../config/read.ts'
 import type { SourceConnector, SourceContext, SourceProgress, SourceRecord } from '../connector.ts'
@@ -24,7 +25,7 @@ import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
 import { ErrorTolerance, runStage, Secrets, StageError } from './tolerance.ts'
-import { newTopicOf, TOPIC_MAY_EXIST_ERRORS, withHostedSizeLimit } from './topic-creation.ts'
+import { newTopicOf, TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
 import { TransactionalWriter } from './transactional-writer.ts'
 
 /** The source is paused while more records than this are unacknowledged. */
@@ -377,12 +378,8 @@ class WorkerSourceTask {
     const newTopic = newTopicOf(topic, this.#config['topic.creation.groups'], this.#task.props)
     const { topics } = this.#clients.admin()
     try {
-      await topics.create(newTopic).catch(async (error: unknown) => {
-        const smaller = isTableMode(this.#task.props) ? withHostedSizeLimit(newTopic, error) : null
-        if (smaller === null) throw error
-        await topics.create(smaller)
-        this.#host.logger.log('warn', 'the cluster limits the rows of a captured table to 8 MiB', { topic })
-      })
+      if (isTableMode(this.#task.props)) await createHostedTopic(this.#clients.kafka('admin').engine, newTopic)
+      else await topics.create(newTopic)
     } catch (error) {
       if (!(error instanceof KafkaError) || !TOPIC_MAY_EXIST_ERRORS.has(error.code)) throw error
       const hasSettings = Object.keys(this.#task.props).some((name) => name.startsWith('topic.creation.default.'))

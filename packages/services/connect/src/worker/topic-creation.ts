@@ -1,6 +1,6 @@
 /** The settings with which a source creates its topics (KIP-158). */
 import { Pattern } from '@ottla/base/pattern'
-import { KafkaError, type NewTopic } from '@ottla/client'
+import type { NewTopic } from '@ottla/client'
 import { type ConfigKey, int, list } from '../config/key.ts'
 import { implemented, noEffect } from '../config/other-settings.ts'
 import type { Plugin } from '../config/plugin.ts'
@@ -12,9 +12,6 @@ export const TOPIC_MAY_EXIST_ERRORS: ReadonlySet<string> = new Set([
   'TOPIC_AUTHORIZATION_FAILED',
   'CLUSTER_AUTHORIZATION_FAILED',
 ])
-
-/** The largest `max.message.bytes` that Amazon MSK Serverless and Confluent Cloud's smaller clusters allow. */
-const HOSTED_MAX_MESSAGE_BYTES = 8 * 1024 * 1024
 
 const countSetting = (what: string): ConfigKey<number | null> =>
   int(`The ${what} of new topics. -1: the cluster default.`, {
@@ -83,11 +80,4 @@ export function newTopicOf(name: string, groups: readonly string[], props: Props
     replicationFactor: size['replication.factor'] ?? -1,
     configs: Object.fromEntries(Object.entries(own).filter(([key]) => !Object.hasOwn(groupConfig, key))),
   }
-}
-
-/** The topic to try next if a policy may have refused its message size. Otherwise null. */
-export function withHostedSizeLimit(topic: NewTopic, error: unknown): NewTopic | null {
-  const isRefused = error instanceof KafkaError && ['POLICY_VIOLATION', 'INVALID_CONFIG'].includes(error.code)
-  if (!isRefused || !(Number(topic.configs?.['max.message.bytes']) > HOSTED_MAX_MESSAGE_BYTES)) return null
-  return { ...topic, configs: { ...topic.configs, 'max.message.bytes': String(HOSTED_MAX_MESSAGE_BYTES) } }
 }
