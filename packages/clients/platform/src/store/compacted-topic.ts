@@ -1,5 +1,6 @@
 import { type Kafka, KafkaError } from '@ottla/client'
-import { createHostedTopic, retryOnUnknownTopic } from '@ottla/client/internal'
+import { retryOnUnknownTopic } from '@ottla/client/internal'
+import { createHostedTopic } from './hosted-topic.ts'
 import { cappedReplicationFactor } from './replication-factor.ts'
 
 export interface CompactedTopic {
@@ -22,7 +23,7 @@ export async function prepareCompacted(
   const replicationFactor = options.replicationFactor ?? (await cappedReplicationFactor(kafka, topic, MAX_REPLICAS))
   try {
     const configs = { ...options.configs, 'cleanup.policy': 'compact' }
-    await createHostedTopic(kafka.engine, { name: topic, partitions, replicationFactor, configs })
+    await createHostedTopic(kafka, { name: topic, partitions, replicationFactor, configs })
     return
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error

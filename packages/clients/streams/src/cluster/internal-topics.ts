@@ -1,6 +1,6 @@
 import { sleep } from '@ottla/base'
 import { type Kafka, KafkaError } from '@ottla/client'
-import { createHostedTopic } from '@ottla/client/internal'
+import { createHostedTopic } from '@ottla/platform/hosted-topic'
 import { StreamsError } from '../errors.ts'
 import type { InternalTopic } from '../manifest/plan.ts'
 
@@ -17,7 +17,7 @@ export async function createInternalTopics(
   if (required.length === 0) return
   const { topics, configs } = kafka.admin()
   const createOrUpdate = async ({ name, partitions, configs: initial, changedConfigs: set }: InternalTopic) => {
-    await createHostedTopic(kafka.engine, { name, partitions, configs: initial }).catch(async (error: unknown) => {
+    await createHostedTopic(kafka, { name, partitions, configs: initial }).catch(async (error: unknown) => {
       if (!(error instanceof KafkaError) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
       if (Object.keys(set).length > 0) await configs.change({ type: 'topic', name }, { set })
     })

@@ -2,8 +2,8 @@
 
 import { settledWithin, sleep } from '@ottla/base'
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from '@ottla/client'
-import { createHostedTopic } from '@ottla/client/internal'
 import type { TableSchemas } from '@ottla/platform'
+import { createHostedTopic } from '@ottla/platform/hosted-topic'
 import { type ConfigDef, readConfig } from '../config/read.ts'
 import type { SourceConnector, SourceContext, SourceProgress, SourceRecord } from '../connector.ts'
 import { bytesConverter } from '../converters/simple.ts'
@@ -378,7 +378,7 @@ class WorkerSourceTask {
     const newTopic = newTopicOf(topic, this.#config['topic.creation.groups'], this.#task.props)
     const { topics } = this.#clients.admin()
     try {
-      if (isTableMode(this.#task.props)) await createHostedTopic(this.#clients.kafka('admin').engine, newTopic)
+      if (isTableMode(this.#task.props)) await createHostedTopic(this.#clients.kafka('admin'), newTopic)
       else await topics.create(newTopic)
     } catch (error) {
       if (!(error instanceof KafkaError) || !TOPIC_MAY_EXIST_ERRORS.has(error.code)) throw error
