@@ -43,8 +43,8 @@ function mayChangeFormat(change: Change, sink: DeclaredConnector, isSettled: boo
   const { topics } = sink.address!
   if (kind === 'connector' || kind === 'acl') return !isSettled
   if (kind === 'schema') return topics.includes(name.replace(/-(key|value)$/, ''))
-  if (kind === 'topic')
-    return topics.includes(name) && (action === 'create' || details.join().includes('cleanup.policy'))
+  const setsPolicy = action === 'create' || details.join().includes('cleanup.policy')
+  if (kind === 'topic') return setsPolicy && topics.includes(name)
   return project.statements.some((statement) => statement.name === name && topics.includes(statement.topic))
 }
 

@@ -152,7 +152,8 @@ function isEvolving({ connection }: DatabaseAddress, topic: string, table: strin
       config['topics'] === topic &&
       config['table.name.format'] === table &&
       { ...config, ...options.settings }['auto.evolve'] === 'true' &&
-      !config['transforms.row.exclude'],
+      !config['transforms.row.exclude'] &&
+      !config['fields.whitelist'],
   )
 }
 

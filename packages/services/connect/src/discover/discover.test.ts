@@ -32,7 +32,13 @@ it('a repeated plan leaves a new column to the sink that is already adding colum
   const first = await plan(['id'], [])
   expect(await plan(['id', 'price'], [first])).toEqual(first)
   const omitting = await plan(['id', 'price'], [], true)
-  for (const other of [omitting, { ...first, 'auto.evolve': 'false' }, { ...first, 'table.name.format': 'sales' }]) {
+  const listing = await plan([], [], true)
+  for (const other of [
+    omitting,
+    listing,
+    { ...first, 'auto.evolve': 'false' },
+    { ...first, 'table.name.format': 'sales' },
+  ]) {
     await expect(plan(['id', 'price'], [other])).rejects.toThrow('no column for price')
   }
 })

@@ -36,10 +36,7 @@ export function chooseRowStrategy(table: TargetTable, given: TopicFormat, omissi
   const isNew = table.columns.length === 0
   const isTable = given.kind === 'table'
   const format = isTable && !isNew ? matchPrimaryKey(table, given) : given
-  const missing = isNew ? [] : fieldsWithoutColumn(table, format, omission)
-  const knowsFields = hasColumnTypes(format) && format.valueFields.length > 0
-  const listsColumns = !isNew && (omission === 'list' || (omission === 'omit' && !knowsFields))
-  const omitted = hasColumnTypes(format) && !listsColumns ? missing : []
+  const { omitted, listsColumns } = planOmission(table, format, omission)
   const streamKey = isTable
     ? []
     : primaryKeyOf(table).flatMap((column) =>
@@ -68,6 +65,19 @@ export function chooseRowStrategy(table: TargetTable, given: TopicFormat, omissi
     ...rowProps(format, { exclude: omitted.join() }),
   }
   return { summary: summary.join('. '), settings }
+}
+
+/** Fields can be excluded by name only if all are known. Throws like `fieldsWithoutColumn`. */
+function planOmission(
+  table: Table,
+  format: TopicFormat,
+  omission: Omission,
+): { omitted: readonly string[]; listsColumns: boolean } {
+  if (table.columns.length === 0) return { omitted: [], listsColumns: false }
+  const missing = fieldsWithoutColumn(table, format, omission)
+  const knowsFields = hasColumnTypes(format) && format.valueFields.length > 0
+  const listsColumns = omission === 'list' || (omission === 'omit' && !knowsFields)
+  return { omitted: knowsFields && !listsColumns ? missing : [], listsColumns }
 }
 
 /** The list is case-sensitive, unlike some databases, so it also has the spellings that records are known to use. */
