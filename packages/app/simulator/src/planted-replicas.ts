@@ -61,11 +61,11 @@ export function plantAppendsWithTooFewReplicasBug(): () => void {
 export function plantShowsBeforeTruncationBug(): () => void {
   return wrapMethod(
     FollowerRole.prototype,
-    'truncate',
-    (truncate) =>
+    'divergenceOffset',
+    (divergenceOffset) =>
       function (this: FollowerRole, diverging) {
         this.append(NO_RECORDS, diverging.epoch, Infinity)
-        return truncate.call(this, diverging)
+        return divergenceOffset.call(this, diverging)
       },
   )
 }

@@ -73,7 +73,7 @@ test.each([
   { epoch: 2, endOffset: 4, expected: 2 },
 ])('truncates to $expected if epoch $epoch ends at $endOffset on the leader (KIP-279)', async (diverging) => {
   const { clock, log, role } = await following(1)
-  expect(await clock.drive(role.truncate(diverging))).toBeNull()
+  expect(await clock.drive(role.truncateTo(role.divergenceOffset(diverging)))).toBeNull()
   expect(log.endOffset).toBe(diverging.expected)
 })
 

@@ -136,12 +136,11 @@ export class FollowerRole {
   }
 
   /**
-   * Truncates the records that diverge from the leader's log. `diverging` is the leader's largest epoch at or below the
-   * follower's, with its end offset. If older records diverge too, the next response reports that.
+   * Where this log diverges from the leader's. `diverging` is the leader's largest epoch at or below the follower's,
+   * with its end offset. If older records diverge too, the response after the truncation reports that.
    */
-  truncate(diverging: { readonly epoch: number; readonly endOffset: number }): Promise<SavedRecords | null> {
-    const localEpochEnd = this.#log.endOffsetForEpoch(diverging.epoch)
-    return this.truncateTo(Math.min(localEpochEnd.endOffset, diverging.endOffset))
+  divergenceOffset(diverging: { readonly epoch: number; readonly endOffset: number }): number {
+    return Math.min(this.#log.endOffsetForEpoch(diverging.epoch).endOffset, diverging.endOffset)
   }
 
   /**

@@ -315,10 +315,7 @@ export class ReplicaFetcher {
     const { role, currentLeaderEpoch } = requested
     if (action.kind === 'retry') return action.errorCode
     if (action.kind === 'reset-offset') return await this.#resetOffset(requested)
-    if (action.kind === 'truncate') {
-      await this.#truncate(requested.followed, () => role.truncate(action.diverging))
-      return ErrorCode.NONE
-    }
+    if (action.kind === 'truncate') return await this.#truncate(requested, role.divergenceOffset(action.diverging))
     const leader = decodePurgeState(unknownTags)
     const { partition, catchUp } = requested.followed
     const { quota, topicMetrics, brokerId, clock } = this.#options
@@ -361,8 +358,8 @@ export class ReplicaFetcher {
       leaderStart: start.offset,
       leaderEnd: end.offset,
     })
-    if (reset.kind === 'start-at') await role.startAt(reset.offset)
-    else await this.#truncate(followed, () => role.truncateTo(reset.offset))
+    if (reset.kind !== 'start-at') return await this.#truncate(requested, reset.offset)
+    await role.startAt(reset.offset)
     return ErrorCode.NONE
   }
 
@@ -432,14 +429,22 @@ export class ReplicaFetcher {
     }
   }
 
-  /** After an unclean election, the removed records may be the ones for which compaction has dropped earlier ones. */
-  async #truncate(followed: FollowedPartition, truncate: () => Promise<SavedRecords | null>): Promise<void> {
-    const { partition } = followed
-    const log = partition.log!
-    const cleanedOffset = log.cleanedOffset ?? 0
-    this.#logTruncation(await truncate(), followed)
-    const mayLackRecords = log.endOffset < cleanedOffset && log.endOffset > log.logStartOffset
-    if (mayLackRecords && !partition.isLeader) partition.markOutdated()
+  /**
+   * After an unclean election, the diverging records may be the ones for which compaction has dropped earlier ones.
+   * Such a log stays unchanged until it is replaced, so a restart or the next leader finds the divergence again.
+   */
+  async #truncate({ followed, role }: RequestedPartition, offset: number): Promise<number> {
+    const { dir, logStartOffset, endOffset, highWatermark, cleanedOffset, purgeOffset } = followed.partition.log!
+    const compactedEnd = Math.min(endOffset, Math.max(cleanedOffset ?? 0, purgeOffset))
+    if (offset <= logStartOffset || offset >= compactedEnd) {
+      this.#logTruncation(await role.truncateTo(offset), followed)
+      return ErrorCode.NONE
+    }
+    const wereCommitted = offset < Math.max(highWatermark, cleanedOffset ?? 0)
+    const saved = { from: offset, to: endOffset, wereCommitted, localFrom: offset, path: `${dir}.*-stray` }
+    this.#logTruncation(saved, followed)
+    followed.partition.markOutdated()
+    return ErrorCode.OFFSET_OUT_OF_RANGE
   }
 
   #logTruncation(saved: SavedRecords | null, { partition }: FollowedPartition): void {
@@ -464,7 +469,7 @@ export class ReplicaFetcher {
     const what = wereCommitted ? 'committed records' : 'records that may have been committed'
     this.#options.logger.log(
       wereCommitted ? 'error' : 'warn',
-      `the leader does not have ${what}. This replica has truncated its log, and keeps a copy of them`,
+      `the leader does not have ${what}. This replica removes them from its log, and keeps a copy`,
       {
         partition: `${partition.topic}-${partition.index}`,
         leader: partition.registration.leader,

@@ -180,11 +180,11 @@ const SCRIPTS: readonly Script[] = [
     old: () => {
       change(
         FollowerRole.prototype,
-        'truncate',
-        (truncate) =>
+        'divergenceOffset',
+        (divergenceOffset) =>
           function (this: FollowerRole, diverging) {
             this.append(Buffer.alloc(0), diverging.epoch, Infinity)
-            return truncate.call(this, diverging)
+            return divergenceOffset.call(this, diverging)
           },
       )
     },

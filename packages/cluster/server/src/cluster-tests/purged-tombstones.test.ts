@@ -124,24 +124,39 @@ it('removes tombstones while a replica is absent', async () => {
   expect(await read()).toEqual(['kept=old'])
 })
 
-it('a replica gets back the records that it has compacted in favor of ones that an unclean election has lost', async () => {
-  const { cluster, clock, admin, send, churn, read } = await setUp([3, 1])
-  await send('account', 'old')
-  await cluster.stop(1)
-  await send('account', 'lost')
-  await churn()
-  expect(await read()).toEqual(['account=lost'])
-  cluster.kill(3)
-  await clock.drive(cluster.start(1))
-  await clock.runFor(15_000)
-  await clock.drive(admin.replicas.electLeaders('unclean', [{ topic: TOPIC, partition: 0 }]))
-  await clock.drive(cluster.start(3))
-  await cluster.until(() => cluster.isInSync(TOPIC))
-  await clock.runFor(3000)
-  await clock.drive(admin.replicas.electLeaders('preferred'))
-  await cluster.until(() => cluster.leaderOf(TOPIC) === 3)
-  expect(await read()).toEqual(['account=old'])
-})
+it.for(['runs on', 'crashes'])(
+  'a replica that %s gets back the keys that it has compacted in favor of lost records',
+  async (event) => {
+    const { cluster, clock, admin, send, churn, read } = await setUp([3, 1])
+    await send('account', 'old')
+    await send('kept', 'old')
+    await cluster.stop(1)
+    await send('account', 'lost')
+    await churn()
+    expect(await read()).toEqual(['kept=old', 'account=lost'])
+    cluster.kill(3)
+    await clock.drive(cluster.start(1))
+    await clock.runFor(15_000)
+    await clock.drive(admin.replicas.electLeaders('unclean', [{ topic: TOPIC, partition: 0 }]))
+    if (event === 'crashes') {
+      let hasDiverged = false
+      cluster.logger = {
+        enabled: () => true,
+        log: (_, message) => void (hasDiverged ||= message.startsWith('the leader does not have')),
+        child: () => cluster.logger,
+      }
+      void cluster.start(3).catch(() => {})
+      while (!hasDiverged) await clock.runFor(0.1)
+      cluster.kill(3)
+    }
+    await clock.drive(cluster.start(3))
+    await cluster.until(() => cluster.isInSync(TOPIC))
+    await clock.runFor(3000)
+    await clock.drive(admin.replicas.electLeaders('preferred'))
+    await cluster.until(() => cluster.leaderOf(TOPIC) === 3)
+    expect(await read()).toEqual(['account=old', 'kept=old'])
+  },
+)
 
 it.for(['the leader', 'a former follower', 'a restarted leader', 'a leader that was itself rebuilt'])(
   'a replica that returns late and copies from %s serves no deleted or aborted record',
