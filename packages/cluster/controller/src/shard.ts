@@ -81,6 +81,9 @@ import { MutationQuota } from './topics/mutation-quota.ts'
 import { TopicRequests } from './topics/topic-requests.ts'
 import { TopicControl } from './topics/topics.ts'
 
+/** A snapshot from this long before a crash of the whole cluster may go unnoticed when it is restored. */
+const GENERATIONS_INTERVAL_MS = 10_000
+
 export const PRODUCER_ID_BLOCK_SIZE = 1000
 
 type ControllerResult<T> = Decision<MetadataRecord, T>
@@ -145,6 +148,7 @@ export class ControllerShard implements Shard<MetadataRecord> {
     this.#brokers.activate()
     for (const id of this.state.brokers.keys()) this.#extendSession(id)
     this.#scheduleNoOp()
+    this.#scheduleGenerations()
     this.#scheduleTokenCheck()
     this.#scheduleUncleanElections()
     this.#scheduleBalance(this.#options.leaderBalanceIntervalMs)
@@ -398,6 +402,13 @@ export class ControllerShard implements Shard<MetadataRecord> {
       return this.#logged(this.#partitions.uncleanElections(), undefined, {
         reason: 'unclean.leader.election.enable is set',
       })
+    })
+  }
+
+  #scheduleGenerations(): void {
+    this.#host.timers.schedule('directory generations', GENERATIONS_INTERVAL_MS, () => {
+      this.#scheduleGenerations()
+      return { records: this.#brokers.generationChanges(), reply: undefined }
     })
   }
 

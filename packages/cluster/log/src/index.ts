@@ -32,7 +32,8 @@ export {
   encodeProducerSnapshot,
   type ProducerSnapshotEntry,
 } from './producer/producer-snapshot.ts'
-export { decideRecovery } from './recovery/decision.ts'
+export { recordLosses } from './recovery/actions.ts'
+export { decideRecovery, type RecoveryAction } from './recovery/decision.ts'
 export { type FoundLogs, findLogs } from './recovery/find-logs.ts'
 export { visitIntactBatches } from './recovery/intact-batches.ts'
 export { checkForLosses } from './recovery/offline-check.ts'

@@ -21,6 +21,7 @@ export {
   type ControllerRegistration,
   changedBrokerRegistration,
   controllerRegistrationOf,
+  directoryGenerationTags,
   type Endpoint,
   registerBrokerRecordOf,
   type VersionRange,

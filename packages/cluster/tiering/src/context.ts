@@ -33,7 +33,8 @@ export interface TieringBroker extends ConfigSource {
   readonly clock: Clock
   readonly random: Random
   readonly metadata: Pick<MetadataView, 'configs' | 'image' | 'isCurrent' | 'newest' | 'topicConfig'>
-  readonly replicas: Pick<ReplicaManager, 'all' | 'get'>
+  readonly replicas: Pick<ReplicaManager, 'all' | 'get' | 'logs' | 'truncateAsLeader'>
+  readonly runBetweenImages: (work: () => Promise<void>) => void
   readonly fetchPurgatory: { readonly wake: (partition: Partition) => void }
   readonly shares: { readonly wake: (partition: Partition) => void }
 }

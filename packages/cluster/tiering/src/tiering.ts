@@ -19,6 +19,7 @@ import { deleteSegments, obsoleteSegments } from './write/deletions.ts'
 import { JobQueue } from './write/job-queue.ts'
 import { repairSegment } from './write/repair.ts'
 import { restoreSegmentMetadata } from './write/restore-metadata.ts'
+import { resumeLostLog } from './write/resume-lost-log.ts'
 import { retainedStart } from './write/retention.ts'
 import { StraySegments } from './write/stray-segments.ts'
 import { segmentsToUpload, Uploads } from './write/uploads.ts'
@@ -103,6 +104,10 @@ export class Tiering {
       return true
     })
     if (this.#partitions.length > 0) this.#jobs.upload.add(REMOTE_LOG_METADATA_TOPIC, () => topic.create())
+    for (const partition of this.#partitions.filter(({ awaitsRemoteLog }) => awaitsRemoteLog)) {
+      const key = `${partition.name} in epoch ${partition.leaderEpoch}`
+      this.#jobs.reconciliation.add(key, () => resumeLostLog(this.#context, partition))
+    }
     for (const segments of topic.segments.all()) {
       if (this.#deletedTopics.toMark(segments).length === 0) continue
       const { topic: name, topicId, index } = segments.partition

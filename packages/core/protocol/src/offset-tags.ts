@@ -14,6 +14,11 @@ export const FULLY_REPLICATED_OFFSET_TAG = 20_340
 export const LOG_END_OFFSET_TAG = 20_341
 /** In a directory of a DescribeLogDirs response: the size of its `-stray` directories, unless it has none. */
 export const STRAY_BYTES_TAG = 20_321
+/**
+ * In a BrokerHeartbeat request, and in the records of a broker's registration: a generation that all its log
+ * directories have stored. A directory that later shows an earlier one was restored from a copy.
+ */
+export const DIRECTORY_GENERATION_TAG = 20_323
 
 const OFFSET_BYTES = 8
 

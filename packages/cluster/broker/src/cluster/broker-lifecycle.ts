@@ -9,7 +9,7 @@
  * heartbeats again and is unfenced with the same epoch.
  */
 import { type Random, randomUuid, settledWithin, sleep, type Timer, type Uuid } from '@ottla/base'
-import { CORDONED_DIRECTORIES_SINCE } from '@ottla/metadata'
+import { CORDONED_DIRECTORIES_SINCE, directoryGenerationTags } from '@ottla/metadata'
 import {
   BrokerHeartbeatRequestType,
   BrokerRegistrationRequestType,
@@ -54,6 +54,8 @@ export interface BrokerLifecycleOptions {
   readonly offlineLogDirs: () => readonly Uuid[]
   /** The ids of directories that should get no new replicas. */
   readonly cordonedLogDirs: () => readonly Uuid[]
+  /** See `DIRECTORY_GENERATION_TAG`. 0 if unknown. */
+  readonly directoryGeneration?: () => number
   /** True while this broker is unhealthy, so that the controller moves its leaderships elsewhere. */
   readonly wantFence?: () => boolean
   /** Resolves to true if too few controllers are running to elect a leader. */
@@ -322,7 +324,10 @@ export class BrokerLifecycle {
           wantShutDown,
           offlineLogDirs: [...offlineLogDirs()],
           cordonedLogDirs: supportsCordons ? [...this.#sentCordonedDirs] : null,
-          unknownTags: wantShutDown && !this.#stopping ? [SAFE_SHUTDOWN_FIELD] : null,
+          unknownTags: [
+            ...(wantShutDown && !this.#stopping ? [SAFE_SHUTDOWN_FIELD] : []),
+            ...(directoryGenerationTags(this.#options.directoryGeneration?.() ?? 0) ?? []),
+          ],
         }),
       )
       if (response.errorCode !== ErrorCode.NONE) {

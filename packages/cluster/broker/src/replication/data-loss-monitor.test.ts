@@ -35,7 +35,7 @@ async function setUp() {
     },
     add(status: LossEntry['status'], more: Partial<LossEntry> = {}): string {
       const { name: partition } = replica
-      logs.losses.consider({ kind: 'restored-directory', partition, dir: '/logs', endOffset: 0 })
+      logs.losses.consider({ kind: 'replaced-directory', partition })
       const entry = { ...logs.losses.of(partition).at(-1)!, ranges: DAMAGE.ranges, reason: 'a fault', ...more }
       logs.losses.setStatus(entry, status)
       return entry.id

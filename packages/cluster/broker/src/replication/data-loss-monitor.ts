@@ -23,7 +23,6 @@ import {
   hasLostDisk,
   isBeyondRepair,
   judgeSuspectedLoss,
-  outgrownReplicas,
   succeedsLostLeader,
 } from './data-loss-rules.ts'
 import type { Partition } from './partition.ts'
@@ -61,7 +60,6 @@ export class DataLossMonitor {
   readonly #salvagedLogs = new WeakSet<PartitionLog>()
   readonly #beyondRepairSinceMs = new WeakMap<Partition, number>()
   readonly #uncleanElections = new WeakMap<Partition, UncleanElection>()
-  readonly #outgrown = new WeakMap<Partition, { readonly leaderEpoch: number; readonly ids: readonly number[] }>()
   readonly #rechecks = new Map<Partition, Timer>()
   /** False until the broker has read its own registration. Until then, the ISRs are those from before its restart. */
   #isRunning = false
@@ -124,8 +122,6 @@ export class DataLossMonitor {
       if (broker === undefined || broker.fenced || broker.inControlledShutdown) return false
       return !hasLostDisk(registration, replicaId, broker.directories)
     }
-    const ids = outgrownReplicas(before, registration, id)
-    if (ids.length > 0) this.#outgrown.set(replica, { leaderEpoch: registration.leaderEpoch, ids })
     const hasLostLog = succeedsLostLeader(before, registration, id)
     if (!hasLostLog && !bypassesAbsentReplicas(before, registration, id, isReachable)) return
     const { losses } = replicas.logs
@@ -145,17 +141,6 @@ export class DataLossMonitor {
       bypassed: [...before.isr, ...before.elr].flatMap((replicaId) => cluster.broker(replicaId) ?? []),
       lossIds: losses.of(name).flatMap((loss) => (!earlier.includes(loss) || isSuspectedTail(loss) ? loss.id : [])),
     })
-  }
-
-  /** This log has all that the eligible replicas still had. If they have gone back in time, they may have had more. */
-  #reportRolledBackPredecessors(replica: Partition): void {
-    const { name: partition, leaderRole, leaderEpoch, epochStartOffset } = replica
-    const outgrown = this.#outgrown.get(replica)
-    if (leaderRole === null || outgrown?.leaderEpoch !== leaderEpoch) return
-    if (!outgrown.ids.every((id) => leaderRole.firstFetches.showRollback(id))) return
-    this.#outgrown.delete(replica)
-    const election = { partition, leaderEpoch, epochStartOffset, endOffset: epochStartOffset }
-    this.#broker.replicas.logs.losses.consider({ ...election, kind: 'unclean-election', predecessors: 'lost-log' })
   }
 
   /** The evidence is kept only in memory, so after a restart or another election, an operator has to decide. */
@@ -186,7 +171,6 @@ export class DataLossMonitor {
       losses.markFenced(name)
     }
     this.#withdrawRefutedReports(replica)
-    this.#reportRolledBackPredecessors(replica)
     const entries = losses.of(name)
     if (log.damage !== null || entries.some(needsSalvage)) this.#checkDamage(replica, log)
     if (entries.length === 0 || log.state === 'corrupt') return
@@ -230,6 +214,7 @@ export class DataLossMonitor {
     const replica = [...replicas.all()].find(({ name }) => name === entry?.partition)
     if (!this.#isRunning) return 'the broker is starting or shutting down'
     if (entry === undefined || replica === undefined) return 'the loss report has changed or was already accepted'
+    if (replica.awaitsRemoteLog) return 'the partition is still looking for its records in the object store'
     const { partition, ranges, salvage } = entry
     if (salvage !== undefined) {
       losses.setStatus(entry, 'accepted')

@@ -52,19 +52,6 @@ export function succeedsLostLeader(
   return before.lastKnownElr.some((id) => id !== brokerId && directoryOf(after, id) === DIRECTORY_INCOMPLETE)
 }
 
-/** The eligible replicas, if this broker was elected cleanly instead of them, because its log is longer. */
-export function outgrownReplicas(
-  before: PartitionRegistration,
-  after: PartitionRegistration,
-  brokerId: number,
-): number[] {
-  const eligible = [...before.isr, ...before.elr]
-  const isElected = before.leader === LEADER_NONE && after.leader === brokerId
-  const isNextChange = after.partitionEpoch === before.partitionEpoch + 1
-  const isClean = after.leaderRecoveryState !== LEADER_RECOVERING
-  return isElected && isNextChange && isClean && !eligible.includes(brokerId) ? eligible : []
-}
-
 /** True if this broker was elected without the replicas that last had all committed records. */
 export function bypassesAbsentReplicas(
   before: PartitionRegistration,

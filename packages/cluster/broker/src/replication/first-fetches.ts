@@ -12,13 +12,11 @@ interface FirstFetch {
 export class FirstFetches {
   readonly #leaderEpoch: number
   readonly #leaderEndOffset: number
-  readonly #highWatermark: number
   readonly #byFollower = new Map<number, FirstFetch>()
 
-  constructor(leaderEpoch: number, leaderEndOffset: number, highWatermark: number) {
+  constructor(leaderEpoch: number, leaderEndOffset: number) {
     this.#leaderEpoch = leaderEpoch
     this.#leaderEndOffset = leaderEndOffset
-    this.#highWatermark = highWatermark
   }
 
   /** Call this for every fetch of a follower. `isMatch` is false if it has failed, or its log diverges. */
@@ -31,12 +29,6 @@ export class FirstFetches {
       this.#byFollower.set(followerId, (first = { fetchOffset, intactSince, matchedOffset: null }))
     }
     if (isMatch) first.matchedOffset ??= fetchOffset
-  }
-
-  /** True if the follower lacked committed records without knowing it, as after it was restored from a snapshot. */
-  showRollback(followerId: number): boolean {
-    const first = this.#byFollower.get(followerId)
-    return first !== undefined && first.intactSince.length > 0 && first.fetchOffset < this.#highWatermark
   }
 
   /** True if the follower had the same records as the leader, and has lost none since `brokerEpoch`. */

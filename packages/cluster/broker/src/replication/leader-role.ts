@@ -274,7 +274,7 @@ export class LeaderRole {
     this.#followerLogStarts.clear()
     const { leaderEpoch } = this.#registration
     this.#epochStartOffset = this.#log.endOffset
-    this.#firstFetches = new FirstFetches(leaderEpoch, this.#epochStartOffset, this.#log.highWatermark)
+    this.#firstFetches = new FirstFetches(leaderEpoch, this.#epochStartOffset)
     this.#assignEpoch()
   }
 

@@ -58,6 +58,8 @@ export interface PartitionOptions {
   readonly mirror?: () => TopicMirror | null
   /** True if the broker did not shut down cleanly before it opened the log. */
   readonly hasCrashed?: boolean
+  /** True while the broker suspects or reports that the partition has lost records. */
+  readonly hasLoss?: () => boolean
   readonly rules: ReplicationContext
   readonly listener: PartitionListener
 }
@@ -79,6 +81,7 @@ export class Partition {
   readonly bytesOut: TrafficMeter = new TrafficMeter()
   readonly #options: PartitionOptions
   #hasFollowed = false
+  #lacksRemoteLogInEpoch: number | null = null
   #repairDeadlineMs: number | null = null
   #outdatedInEpoch: number | null = null
   #registration: PartitionRegistration
@@ -189,6 +192,20 @@ export class Partition {
     return this.#outdatedInEpoch === this.leaderEpoch && !this.#registration.isr.includes(this.#options.brokerId)
   }
 
+  /**
+   * True if this leader has lost its whole log, and must first look for remote segments. It serves nothing meanwhile,
+   * because a record at offset 0 would cut the log off from them.
+   */
+  get awaitsRemoteLog(): boolean {
+    const { log } = this
+    if (log?.endOffset !== 0 || !log.isTiered || this.#leader === null || !isServing(log)) return false
+    return this.#lacksRemoteLogInEpoch !== this.leaderEpoch && this.#options.hasLoss?.() === true
+  }
+
+  startWithoutRemoteLog(): void {
+    this.#lacksRemoteLogInEpoch = this.leaderEpoch
+  }
+
   becomeLeader(registration: PartitionRegistration): void {
     const { log } = this
     assert(registration.leader === this.#options.brokerId, 'the registration names this broker as the leader')
@@ -242,7 +259,7 @@ export class Partition {
       if (currentLeaderEpoch > this.leaderEpoch) return ErrorCode.UNKNOWN_LEADER_EPOCH
     }
     if (this.log === null) return ErrorCode.KAFKA_STORAGE_ERROR
-    if (this.#leader === null && this.#follower === null) return ErrorCode.NOT_LEADER_OR_FOLLOWER
+    if (this.#leader === null ? this.#follower === null : this.awaitsRemoteLog) return ErrorCode.NOT_LEADER_OR_FOLLOWER
     return isServing(this.log) ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR
   }
 

@@ -63,7 +63,8 @@ export class RecoveredPartitions implements MetadataPublisher {
     const { replicas, controller } = this.#broker
     const stillLed = partitions.filter(({ topicId, partition, registration }) => {
       const local = replicas.get(topicId, partition)
-      return local?.leaderEpoch === registration.leaderEpoch && local.checkLeader(-1) === ErrorCode.NONE
+      if (local?.leaderEpoch !== registration.leaderEpoch) return false
+      return local.checkLeader(-1) === ErrorCode.NONE || local.awaitsRemoteLog
     })
     if (stillLed.length === 0) return null
     return controller.send(AlterPartitionRequestType, this.#request(stillLed))

@@ -6,7 +6,12 @@
 
 import type { Uuid } from '@ottla/base'
 import { pushAll } from '@ottla/base/arrays'
-import { type BrokerRegistration, CORDONED_DIRECTORIES_SINCE, versionedRecord } from '@ottla/metadata'
+import {
+  type BrokerRegistration,
+  CORDONED_DIRECTORIES_SINCE,
+  directoryGenerationTags,
+  versionedRecord,
+} from '@ottla/metadata'
 import {
   type BrokerHeartbeatRequest,
   type BrokerRegistrationRequest,
@@ -16,6 +21,8 @@ import {
   createRegisterControllerRecord,
   createUnregisterBrokerRecord,
   createUnregisterControllerRecord,
+  DIRECTORY_GENERATION_TAG,
+  decodeOffsetTag,
   decodeRecoveryReport,
   ErrorCode,
   METADATA_VERSION_FEATURE,
@@ -41,6 +48,8 @@ interface Session {
   hasContact: boolean
   /** The broker has read the metadata up to this offset, according to its last heartbeat. */
   metadataOffset: number
+  /** The last `DIRECTORY_GENERATION_TAG` of its heartbeats, or 0. */
+  directoryGeneration: number
   /**
    * Offset of the last record that moved a partition of this broker to another leader. -1 if the broker is not shutting
    * down.
@@ -141,6 +150,7 @@ export class BrokerControl {
     const session = this.#sessions.get(broker.id) ?? this.#startSession(broker.id, broker.epoch)
     session.hasContact = true
     session.metadataOffset = request.currentMetadataOffset
+    session.directoryGeneration = decodeOffsetTag(request.unknownTags, DIRECTORY_GENERATION_TAG) ?? 0
     session.lastHeartbeat = ++this.#heartbeatCount
     session.shutdownHeartbeat = request.wantShutDown ? (session.shutdownHeartbeat ?? session.lastHeartbeat) : null
     const registrationOffset = this.#state.registrationOffsets.get(broker.id) ?? 0
@@ -162,6 +172,13 @@ export class BrokerControl {
       isFenced: next === 'fenced' || next === 'shutdown',
       shouldShutDown: next === 'shutdown',
     }
+  }
+
+  /** Call this periodically. Heartbeats do not write these records, because they must not wait for the disk. */
+  generationChanges(): MetadataRecord[] {
+    return [...this.#state.brokers.values()]
+      .filter(({ id, directoryGeneration }) => (this.#sessions.get(id)?.directoryGeneration ?? 0) > directoryGeneration)
+      .map((broker) => this.#registrationChange(broker, {}))
   }
 
   /** Call this when the session of a broker has expired. Returns the records that fence it, if it is not fenced. */
@@ -295,6 +312,7 @@ export class BrokerControl {
       epoch,
       hasContact: false,
       metadataOffset: -1,
+      directoryGeneration: 0,
       shutdownOffset: -1,
       lastHeartbeat: 0,
       shutdownHeartbeat: null,
@@ -459,7 +477,9 @@ export class BrokerControl {
   }
 
   #registrationChange(broker: BrokerRegistration, change: object): MetadataRecord {
-    const record = createBrokerRegistrationChangeRecord({ brokerId: broker.id, brokerEpoch: broker.epoch, ...change })
+    const { id: brokerId, epoch: brokerEpoch } = broker
+    const unknownTags = directoryGenerationTags(this.#sessions.get(brokerId)?.directoryGeneration ?? 0)
+    const record = createBrokerRegistrationChangeRecord({ brokerId, brokerEpoch, unknownTags, ...change })
     return versionedRecord('BrokerRegistrationChangeRecord', record, this.#state.metadataVersion)
   }
 

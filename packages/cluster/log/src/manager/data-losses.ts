@@ -55,6 +55,17 @@ export class DataLosses {
     void this.save()
   }
 
+  /** Call this when the partition has all its records below `offset` again. */
+  recoverBelow(partition: string, offset: number): void {
+    for (const entry of this.of(partition).filter(({ ranges }) => ranges.length > 0)) {
+      const ranges = entry.ranges
+        .map(({ from, to }) => ({ from: Math.max(from, offset), to }))
+        .filter(({ from, to }) => from < (to ?? Infinity))
+      if (ranges.length === 0) this.remove(partition, ({ id }) => id === entry.id)
+      else this.setStatus({ ...entry, ranges }, entry.status)
+    }
+  }
+
   /** See `LossLedger.unfenced`. */
   needsFencing(partition: string): boolean {
     return this.#dirs.some(({ losses }) => losses.unfenced.has(partition))

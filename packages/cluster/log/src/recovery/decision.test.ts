@@ -467,8 +467,13 @@ describe('a replica', () => {
     ['has a new directory', { kind: 'replaced-directory', partition }, ['suspected t-0 0..?']],
     [
       'has a restored directory',
-      { kind: 'restored-directory', partition, dir: '/logs', endOffset: 5 },
-      ['suspected t-0 5..?'],
+      { kind: 'restored-directory', partition, dir: '/logs', endOffset: 5, isOnlyEligible: false },
+      ['suspected t-0 5..?', 'distrust t-0'],
+    ],
+    [
+      'is the only eligible one, and has a restored directory',
+      { kind: 'restored-directory', partition, dir: '/logs', endOffset: 5, isOnlyEligible: true },
+      ['reported t-0 5..?', 'distrust t-0'],
     ],
     ['is damaged', { ...damage, isBeyondRepair: false }, ['suspected t-0 1..2, to salvage']],
     ['is damaged beyond repair', { ...damage, isBeyondRepair: true }, ['reported t-0 1..2, to salvage']],

@@ -100,8 +100,9 @@ export function decideRecovery(evidence: Evidence): RecoveryAction[] {
     case 'replaced-directory':
       return [suspect(partition, from(0), 'the log directory that held the replica was replaced or removed')]
     case 'restored-directory': {
-      const reason = `${evidence.dir} is older than the other log directories, as if restored from a snapshot`
-      return [suspect(partition, from(evidence.endOffset), reason)]
+      const reason = `${evidence.dir} is in an earlier state than it has been, as if restored from a snapshot`
+      const status = evidence.isOnlyEligible ? 'reported' : 'suspected'
+      return [declareLoss(status, { partition, ranges: from(evidence.endOffset), reason }), distrust([partition])]
     }
     case 'assessment': {
       const { ranges, problem: reason, salvage, isBeyondRepair } = evidence

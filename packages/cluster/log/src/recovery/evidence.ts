@@ -202,7 +202,13 @@ export interface MoveEvidence {
 /** A replica whose log directory is not the one to which the broker last wrote it. */
 export type DirectoryEvidence = { readonly partition: string } & (
   | { readonly kind: 'replaced-directory' }
-  | { readonly kind: 'restored-directory'; readonly dir: string; readonly endOffset: number }
+  | {
+      readonly kind: 'restored-directory'
+      readonly dir: string
+      readonly endOffset: number
+      /** True if no other replica is known to have all committed records. */
+      readonly isOnlyEligible: boolean
+    }
 )
 
 /** A damaged log that was read in full. */

@@ -5,10 +5,17 @@ import type {
   RegisterBrokerRecord,
   RegisterControllerRecord,
   UnfenceBrokerRecord,
+  UnknownTag,
   UnregisterBrokerRecord,
   UnregisterControllerRecord,
 } from '@ottla/protocol'
-import { createRegisterBrokerRecord, createRegisterControllerRecord } from '@ottla/protocol'
+import {
+  createRegisterBrokerRecord,
+  createRegisterControllerRecord,
+  DIRECTORY_GENERATION_TAG,
+  decodeOffsetTag,
+  encodeOffsetTag,
+} from '@ottla/protocol'
 import { type ImageWriter, sortedById } from './writer.ts'
 
 /** The address of a node for one listener. */
@@ -39,6 +46,8 @@ export interface BrokerRegistration {
   readonly directories: readonly Uuid[]
   /** Directories that get no new replicas. null if the metadata version has no such field (before 4.3). */
   readonly cordonedDirectories: readonly Uuid[] | null
+  /** See `DIRECTORY_GENERATION_TAG`. 0 if unknown. */
+  readonly directoryGeneration: number
 }
 
 export interface ControllerRegistration {
@@ -102,7 +111,12 @@ export function brokerRegistrationOf(record: RegisterBrokerRecord): BrokerRegist
     isMigratingZkBroker: record.isMigratingZkBroker,
     directories: record.logDirs,
     cordonedDirectories: record.cordonedLogDirs,
+    directoryGeneration: decodeOffsetTag(record.unknownTags, DIRECTORY_GENERATION_TAG) ?? 0,
   }
+}
+
+export function directoryGenerationTags(generation: number): UnknownTag[] | null {
+  return generation > 0 ? [encodeOffsetTag(DIRECTORY_GENERATION_TAG, generation)] : null
 }
 
 /** Applies a change to a registration. 1 sets a flag and -1 clears it. 0 and missing lists change nothing. */
@@ -118,6 +132,7 @@ export function changedBrokerRegistration(
     inControlledShutdown: shutdown === 0 ? before.inControlledShutdown : shutdown > 0,
     directories: record.logDirs.length === 0 ? before.directories : record.logDirs,
     cordonedDirectories: record.cordonedLogDirs ?? before.cordonedDirectories,
+    directoryGeneration: decodeOffsetTag(record.unknownTags, DIRECTORY_GENERATION_TAG) ?? before.directoryGeneration,
   }
 }
 
@@ -148,6 +163,7 @@ export function registerBrokerRecordOf(broker: BrokerRegistration, metadataVersi
       metadataVersion >= CORDONED_DIRECTORIES_SINCE && broker.cordonedDirectories !== null
         ? [...broker.cordonedDirectories]
         : null,
+    unknownTags: directoryGenerationTags(broker.directoryGeneration),
   })
 }
 

@@ -1,10 +1,10 @@
 /** An older copy of a directory is consistent in itself, so only another directory or node can reveal it. */
 import { parentOf, replaceWhole } from '@ottla/base'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
-async function format(ids: number[]): Promise<SimCluster> {
-  return await SimCluster.format(1, new Map<number, Roles>(ids.map((id) => [id, 'broker,controller'])))
+async function format(ids: number[], properties: Record<string, string> = {}): Promise<SimCluster> {
+  return await SimCluster.format(1, new Map<number, Roles>(ids.map((id) => [id, 'broker,controller'])), properties)
 }
 
 /** Returns a function that puts the copy back, by default in its old place. */
@@ -200,10 +200,7 @@ it('a node stops accepting metadata changes once its metadata log is deleted', a
   await expect(clock.drive(topics.create({ name: 'payments' }))).rejects.toThrow()
 })
 
-it.for([
-  ['a possible loss if that one lacks records that were committed', 6000, [{ from: 2, to: null }]],
-  ['nothing if it has not seen those records committed', 0, []],
-] as const)('a longer replica that replaces the only eligible one reports %s', async ([, commitDelayMs, expected]) => {
+it('a longer replica replaces the only eligible one, which reports that it was restored', async () => {
   const roles = new Map<number, Roles>([
     [9, 'controller'],
     [1, 'broker'],
@@ -223,7 +220,6 @@ it.for([
   await clock.runFor(6000)
   const restore = takeSnapshot(cluster, 1, '/kafka')
   await write()
-  await clock.runFor(commitDelayMs)
   cluster.kill(2)
   await clock.runFor(15_000)
   cluster.kill(1)
@@ -233,7 +229,7 @@ it.for([
   await clock.runFor(1000)
   const dirs = await clock.drive(cluster.client().admin().cluster.logDirectories())
   const losses = dirs.flatMap(({ replicas }) => replicas.flatMap(({ dataLosses = [] }) => dataLosses))
-  expect([losses.flatMap(({ ranges }) => ranges), (await write()).offset]).toEqual([expected, 2])
+  expect([losses.flatMap(({ ranges }) => ranges), (await write()).offset]).toEqual([[{ from: 1, to: null }], 2])
 })
 
 it('a replica that was restored from before its topic existed does not lead with an empty log', async () => {
@@ -250,5 +246,96 @@ it('a replica that was restored from before its topic existed does not lead with
   await cluster.until(() => cluster.isInSync('orders'))
   expect(await clock.drive(cluster.client().producer().send('orders', { value: 'second' }))).toMatchObject({
     offset: 1,
+  })
+})
+
+describe('a node that the controller has seen in a later state', () => {
+  /** Broker 1 holds one record of `orders`, of which `replicas` are assigned. */
+  async function start(replicas: number[]) {
+    const cluster = await format([1, 2, 3], { 'min.insync.replicas': '1' })
+    const { clock } = cluster
+    const create = (name: string) =>
+      clock.drive(
+        cluster
+          .client()
+          .admin()
+          .topics.create({ name, assignments: [replicas] }),
+      )
+    const write = (topic = 'orders') => clock.drive(cluster.client().producer().send(topic, { value: 'order' }))
+    const losses = async () => {
+      await clock.runFor(40_000)
+      const dirs = await clock.drive(cluster.client().admin().cluster.logDirectories())
+      return dirs.flatMap(({ replicas }) =>
+        replicas.flatMap(({ topic, dataLosses = [] }) => dataLosses.map(({ ranges }) => `${topic} ${ranges[0]?.from}`)),
+      )
+    }
+    await cluster.startAll()
+    await create('orders')
+    await write()
+    return { cluster, clock, create, write, losses }
+  }
+
+  it('reports its unreplicated partitions after the restore of a cold snapshot', async () => {
+    const { cluster, clock, write, losses } = await start([1])
+    await cluster.stop(1)
+    const restore = takeSnapshot(cluster, 1, '/kafka')
+    await clock.drive(cluster.start(1))
+    await write()
+    cluster.kill(1)
+    await restore()
+    await clock.drive(cluster.start(1))
+    expect(await losses()).toEqual(['orders 1'])
+  })
+
+  it.for([[[1]], [[1, 2, 3]]])('reports them after a crash of nodes %j and a live snapshot', async ([crashed]) => {
+    const { cluster, clock, create, write, losses } = await start([1])
+    const restore = takeSnapshot(cluster, 1, '/kafka')
+    await write()
+    await create('payments')
+    await write('payments')
+    await clock.runFor(20_000)
+    for (const id of crashed!) cluster.kill(id)
+    await restore()
+    await clock.drive(Promise.all(crashed!.map((id) => cluster.start(id))))
+    expect((await losses()).toSorted()).toEqual(['orders 1', 'payments 0'])
+  })
+
+  it('reports the partitions in which it was the only eligible replica', async () => {
+    const { cluster, clock, create, write, losses } = await start([1, 2])
+    const restore = takeSnapshot(cluster, 1, '/kafka')
+    await create('payments')
+    await cluster.stop(2)
+    await write()
+    await write('payments')
+    await clock.runFor(20_000)
+    cluster.kill(1)
+    await restore()
+    await clock.drive(Promise.all([cluster.start(1), cluster.start(2)]))
+    expect(new Set(await losses())).toEqual(new Set(['orders 1', 'payments 0']))
+  })
+
+  it('reports nothing that another replica restores', async () => {
+    const { cluster, clock, create, write, losses } = await start([1, 2, 3])
+    const restore = takeSnapshot(cluster, 1, '/kafka')
+    await create('payments')
+    await write()
+    await write('payments')
+    await clock.runFor(20_000)
+    for (const id of [1, 2, 3]) cluster.kill(id)
+    await restore()
+    await cluster.startAll()
+    expect([await losses(), cluster.isInSync('orders'), (await write()).offset]).toEqual([[], true, 2])
+  })
+
+  it('is not suspected after power cuts, or after the loss of the file that holds its generation', async () => {
+    const { cluster, clock, losses } = await start([1])
+    for (const harm of [() => {}, () => cluster.disk(1).deleteAtRest('/kafka/ottla-generations'), () => {}]) {
+      await clock.runFor(20_000)
+      cluster.kill(1)
+      cluster.disk(1).powerCut({ writes: 'none' })
+      harm()
+      await clock.drive(cluster.start(1))
+    }
+    expect(await losses()).toEqual([])
   })
 })

@@ -14,7 +14,7 @@ import {
   SelfFencing,
   setStraysAside,
 } from '@ottla/broker'
-import { type LogDir, LogManager } from '@ottla/log'
+import { LogManager } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
 import type { RecoveryReport } from '@ottla/protocol'
 import { nodeSettingsOf } from '../config/settings.ts'
@@ -46,6 +46,7 @@ export class NodeBroker {
   readonly #storage: Storage
   readonly #cluster: NodeCluster
   readonly #assignments: DirectoryAssignments
+  readonly #generations: DirectoryGenerations
   readonly #catchUp: ReplicaCatchUp
   #lifecycle: BrokerLifecycle | null = null
   #selfFencing: SelfFencing | null = null
@@ -56,6 +57,7 @@ export class NodeBroker {
     cluster: NodeCluster,
     broker: Broker,
     assignments: DirectoryAssignments,
+    generations: DirectoryGenerations,
   ) {
     this.#context = context
     this.#storage = storage
@@ -63,6 +65,7 @@ export class NodeBroker {
     this.broker = broker
     this.logs = broker.replicas.logs
     this.#assignments = assignments
+    this.#generations = generations
     this.#catchUp = new ReplicaCatchUp(broker.id)
   }
 
@@ -120,9 +123,9 @@ export class NodeBroker {
     const { topics } = loader.image
     const strays = await setStraysAside(logs, topics, config.nodeId)
     await reportMissingSoleReplicas(broker, loader.image, strays)
-    const restoredDirs = await compareDirectories(context, storage, logs, metadata)
+    const generations = await compareDirectories(context, storage, logs, metadata)
     copyMetadata(context, storage, metadata)
-    const missing = findLostReplicas(broker, loader.image, storage, restoredDirs)
+    const missing = findLostReplicas(broker, loader.image, storage, generations.restoredDirs)
     // These replicas will be reported as incomplete, while the others stay eligible. Their logs are about to be
     // recreated, so after a crash the next startup could not detect that they were missing.
     if (missing.length > 0) await logs.flushMarkers.remove()
@@ -137,7 +140,7 @@ export class NodeBroker {
       await broker.whenIdle()
       await checkedTopics.whenIdle()
     })
-    return new NodeBroker(context, storage, cluster, broker, assignments)
+    return new NodeBroker(context, storage, cluster, broker, assignments, generations)
   }
 
   /** The reason why new clients or a rolling restart should not rely on this broker, or null. */
@@ -178,6 +181,7 @@ export class NodeBroker {
         if (await this.#assignments.registered()) await this.logs.flushMarkers.write(this.broker.brokerEpoch)
       },
       offlineLogDirs: () => registered.filter((dir) => !dir.online).map(idOf),
+      directoryGeneration: () => this.#generations.storedBy(registered),
       // Without other brokers, fencing would only stop the reads that still work.
       wantFence: () => (describeHang(disk) !== null || log.isFull) && this.#hasOtherBrokers(),
       isQuorumLost: () => quorum.isLost(),
@@ -224,18 +228,21 @@ export class NodeBroker {
   }
 }
 
-/** Resolves to the directories that were restored from a copy. */
 async function compareDirectories(
   { options, closers }: NodeContext,
   storage: Storage,
   logs: LogManager,
   { loader }: NodeMetadata,
-): Promise<readonly LogDir[]> {
-  const generations = await DirectoryGenerations.load(options.world.disk, storage)
-  await reportRestoredDirs(logs, loader.image, generations.restoredDirs)
-  const stop = generations.start(new Scheduler(options.world), () => loader.image.provenance.lastContainedOffset + 1)
+): Promise<DirectoryGenerations> {
+  const { config, hostname, world } = options
+  const registration = loader.image.cluster.broker(config.nodeId) ?? { directories: [], directoryGeneration: 0 }
+  // The only controller's metadata would be restored together with the logs.
+  const witness = hasOtherControllers(config, hostname) ? registration : null
+  const generations = await DirectoryGenerations.load(world.disk, storage, witness)
+  await reportRestoredDirs(logs, loader.image, config.nodeId, generations.restoredDirs)
+  const stop = generations.start(new Scheduler(world), () => loader.image.provenance.lastContainedOffset + 1)
   closers.add('directory generations', stop)
-  return generations.restoredDirs
+  return generations
 }
 
 function copyMetadata({ options, closers }: NodeContext, storage: Storage, { loader }: NodeMetadata): void {

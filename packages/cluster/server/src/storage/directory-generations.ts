@@ -1,15 +1,20 @@
 /**
  * A version vector over a node's directories. Each one periodically stores its own next generation together with the
- * last durable generations of the others. A directory that is behind what another knows of it was restored from a copy.
+ * last durable generations of the others, and the controller records the lowest in the broker's registration. A
+ * directory that is behind what another or the controller knows of it was restored from a copy.
  */
 import { type Disk, DiskError, readWhole, replaceWhole, type Scheduler } from '@ottla/base'
-import { maxOf } from '@ottla/base/arrays'
+import { maxOf, minOf } from '@ottla/base/arrays'
 import { decodeVersionedFile, encodeVersionedFile, type LogDir } from '@ottla/log'
+import type { BrokerRegistration } from '@ottla/metadata'
 import type { Storage } from './storage.ts'
 
 const FILE_NAME = 'ottla-generations'
 const VERSION = 1
 const INTERVAL_MS = 5000
+
+/** What the controller knows of a broker's directories. */
+type Witness = Pick<BrokerRegistration, 'directories' | 'directoryGeneration'>
 
 interface StoredGenerations {
   readonly generation: number
@@ -27,13 +32,15 @@ export class DirectoryGenerations {
   readonly #disk: Disk
   readonly #dirs: readonly LogDir[]
   readonly #confirmed = new Map<string, number>()
+  readonly #stored = new Map<LogDir, number>()
   #lastGeneration: number
 
-  private constructor(disk: Disk, files: ReadonlyMap<LogDir, StoredGenerations | null>) {
+  private constructor(disk: Disk, files: ReadonlyMap<LogDir, StoredGenerations | null>, witness: Witness | null) {
     this.#disk = disk
     this.#dirs = [...files.keys()]
     const stored = [...files.values()].filter((file) => file !== null)
-    for (const [id, generation] of stored.flatMap(({ confirmed }) => confirmed)) {
+    const witnessed = witness?.directories.map((id) => [id, witness.directoryGeneration] as const) ?? []
+    for (const [id, generation] of [...witnessed, ...stored.flatMap(({ confirmed }) => confirmed)]) {
       this.#confirmed.set(id, Math.max(generation, this.#confirmed.get(id) ?? 0))
     }
     this.#lastGeneration = Math.max(
@@ -45,16 +52,25 @@ export class DirectoryGenerations {
     this.metadataOffset = Math.max(0, maxOf(stored.map(({ metadataOffset }) => metadataOffset)))
   }
 
-  /** Does not touch the disk of a node with one directory. Throws UnsupportedFormatError. */
-  static async load(disk: Disk, { metadataDir, logDirs }: Storage): Promise<DirectoryGenerations> {
+  /** Without a witness, it does not touch the disk of a node with one directory. Throws UnsupportedFormatError. */
+  static async load(
+    disk: Disk,
+    { metadataDir, logDirs }: Storage,
+    witness: Witness | null = null,
+  ): Promise<DirectoryGenerations> {
     const dirs = [...new Set([metadataDir, ...logDirs])].filter(({ directoryId }) => directoryId !== null)
     const files = new Map<LogDir, StoredGenerations | null>()
-    for (const dir of dirs.length > 1 ? dirs : []) {
+    for (const dir of dirs.length > 1 || witness !== null ? dirs : []) {
       const path = `${dir.path}/${FILE_NAME}`
       const bytes = await readWhole(disk, path).catch(ignoreDiskError)
       files.set(dir, bytes === null ? null : decodeVersionedFile(path, bytes, VERSION))
     }
-    return new DirectoryGenerations(disk, files)
+    return new DirectoryGenerations(disk, files, witness)
+  }
+
+  /** The generation that all of these directories have stored since the startup, or 0. */
+  storedBy(dirs: readonly LogDir[]): number {
+    return minOf(dirs.map((dir) => this.#stored.get(dir) ?? 0))
   }
 
   /** Overwrites the evidence, so report `restoredDirs` first. Returns a function that writes once more and stops. */
@@ -74,10 +90,10 @@ export class DirectoryGenerations {
     if (!dir.online) return
     const generation = ++this.#lastGeneration
     const stored: StoredGenerations = { generation, confirmed: [...this.#confirmed], metadataOffset }
-    await replaceWhole(this.#disk, `${dir.path}/${FILE_NAME}`, encodeVersionedFile(VERSION, stored)).then(
-      () => this.#confirmed.set(dir.directoryId!, generation),
-      ignoreDiskError,
-    )
+    await replaceWhole(this.#disk, `${dir.path}/${FILE_NAME}`, encodeVersionedFile(VERSION, stored)).then(() => {
+      this.#confirmed.set(dir.directoryId!, generation)
+      this.#stored.set(dir, generation)
+    }, ignoreDiskError)
   }
 
   #confirmedOf({ directoryId }: LogDir): number {

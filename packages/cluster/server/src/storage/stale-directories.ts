@@ -1,8 +1,16 @@
-/** Compares a node's directories with each other, to find one that was formatted again or restored from a copy. */
+/** Finds the directories of a node that were formatted again or restored from a copy, and what they have lost. */
 import type { Disk } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { type Broker, missingLogs, missingSoleReplicas } from '@ottla/broker'
-import { decideRecovery, type LogDir, type LogManager, parsePartitionDir } from '@ottla/log'
-import { isReportedOffline, type MetadataImage } from '@ottla/metadata'
+import {
+  decideRecovery,
+  type LogDir,
+  type LogManager,
+  parsePartitionDir,
+  type RecoveryAction,
+  recordLosses,
+} from '@ottla/log'
+import { directoryOf, isReportedOffline, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import { DirectoryGenerations } from './directory-generations.ts'
 import type { Storage } from './storage.ts'
 
@@ -21,23 +29,35 @@ export async function metadataOffsetKnownTo(disk: Disk, storage: Storage): Promi
   return offset
 }
 
-/** Replicated partitions need no report: the broker registers as crashed, or with a stale epoch. */
+/** A replica without a log may have been created in one of these directories after the copy. Throws DiskError. */
 export async function reportRestoredDirs(
   logs: LogManager,
   image: MetadataImage,
+  brokerId: number,
   restoredDirs: readonly LogDir[],
 ): Promise<void> {
   for (const dir of logs.dirs.filter((dir) => dir.online && restoredDirs.includes(dir))) {
+    const actions: RecoveryAction[] = []
     for (const { name, partitions } of image.topics.topicsById.values()) {
-      for (const [index, { replicas, directories }] of partitions) {
-        if (replicas.length > 1 || directories[0] !== dir.directoryId) continue
+      for (const [index, registration] of partitions) {
+        if (!registration.replicas.includes(brokerId)) continue
         await logs.openLater(name, index)
-        const [partition, endOffset] = [`${name}-${index}`, logs.knownEndOffset(name, index)]
-        dir.losses.add(decideRecovery({ kind: 'restored-directory', partition, dir: dir.path, endOffset }))
+        const assigned = logs.dirs.find(({ directoryId }) => directoryId === directoryOf(registration, brokerId))
+        if ((logs.dirOf(name, index) ?? assigned ?? dir) !== dir && assigned !== dir) continue
+        const partition = `${name}-${index}`
+        const endOffset = Math.max(logs.knownEndOffset(name, index), logs.get(name, index)?.endOffset ?? 0)
+        const isOnlyEligible = isOnlyEligibleReplica(registration, brokerId)
+        const evidence = { partition, dir: dir.path, endOffset, isOnlyEligible }
+        pushAll(actions, decideRecovery({ ...evidence, kind: 'restored-directory' }))
       }
     }
-    await logs.losses.save([dir])
+    await recordLosses(dir, actions)
   }
+}
+
+function isOnlyEligibleReplica({ isr, elr, lastKnownElr }: PartitionRegistration, brokerId: number): boolean {
+  const eligible = isr.length + elr.length > 0 ? [...isr, ...elr] : lastKnownElr
+  return eligible.length === 1 && eligible[0] === brokerId
 }
 
 /** Those of the `missingLogs` that may have had records. */

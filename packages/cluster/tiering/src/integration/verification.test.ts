@@ -102,21 +102,6 @@ it('a timestamp in the future does not keep an uploaded segment on the disk', as
   expect(await t.read()).toEqual(['0:early'])
 })
 
-it('the only replica reports that it has lost its log and checkpoint, although the store still has its segments', async () => {
-  const t = await TieredCluster.start()
-  await t.write(2)
-  await t.allRemote()
-  await t.cluster.stop(1)
-  await t.run(t.cluster.disk(1).removeDir('/kafka/history-0'))
-  t.cluster.disk(1).deleteAtRest('/kafka/recovery-point-offset-checkpoint')
-  await t.run(t.cluster.start(1))
-  await t.pass(10_000)
-  expect(await t.problems()).toMatchObject([
-    { problem: 'data loss' },
-    { details: expect.stringContaining('has restarted at offset 0') as string },
-  ])
-})
-
 it('the only replica loses just its unuploaded records with its directory, and serves the rest again', async () => {
   const t = await TieredCluster.start()
   const uploaded = await t.write(2)

@@ -73,6 +73,9 @@ export class RemoteReplicaLog implements RemoteLog {
       return 'the topic is not tiered, but has remote segments. If its config was lost, set remote.storage.enable=true instead of accepting a loss, and local.retention.ms=1 until the records are readable'
     }
     if (!this.#log.isTiered || this.#log.state === 'corrupt') return null
+    if (this.#partition.awaitsRemoteLog) {
+      return 'the log was lost, and is unavailable until the object store and the metadata of its segments can be read'
+    }
     if (this.#gaps.length > 0) return this.#describeGaps()
     if (this.#lost !== null && this.#lost.offset >= this.#log.logStartOffset) {
       return `offset ${this.#lost.offset} cannot be read from the object store: ${this.#lost.message}`

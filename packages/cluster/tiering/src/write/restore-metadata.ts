@@ -6,7 +6,8 @@ import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts
 
 /**
  * Fills the gaps that a loss in `__remote_log_metadata` has left in a partition, from the manifests in the store. A
- * manifest is written last and deleted first, so its segment is complete.
+ * manifest is written last and deleted first, so its segment is complete. A log that was lost too has no lineage, and
+ * gets all segments.
  */
 export async function restoreSegmentMetadata(
   { logger, store, topic }: TieringContext,
@@ -21,7 +22,9 @@ export async function restoreSegmentMetadata(
   for await (const segment of store.discover(segments.partition, isUnfinished)) {
     if (!partition.isLeader) return
     const end = commonEnd(log, segment)
-    if (gaps.some(({ from, to }) => Math.max(from, segment.startOffset) < Math.min(to, end))) found.push(segment)
+    const isWanted =
+      partition.awaitsRemoteLog || gaps.some(({ from, to }) => Math.max(from, segment.startOffset) < Math.min(to, end))
+    if (isWanted) found.push(segment)
   }
   if (found.length === 0) return
   const unknown = found.filter(({ id }) => segments.get(id) === undefined)

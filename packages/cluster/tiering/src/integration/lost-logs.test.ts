@@ -1,0 +1,71 @@
+/** A partition whose replicas have all lost their logs continues after its remote segments. */
+import { expect, it } from 'vitest'
+import { AT, TieredCluster } from './tiered.test-support.ts'
+
+type Harm = (t: TieredCluster, id: number) => Promise<unknown>
+
+const removeLog: Harm = (t, id) => t.run(t.cluster.disk(id).removeDir('/kafka/history-0'))
+const replaceDisk: Harm = (t, id) => t.cluster.replaceDisk(id)
+const removeLogAndCheckpoint: Harm = async (t, id) => {
+  await removeLog(t, id)
+  t.cluster.disk(id).deleteAtRest('/kafka/recovery-point-offset-checkpoint')
+}
+
+/** Offsets 0 to 5 are uploaded, and offset 6 is lost. */
+async function loseLogs(replicas: number[], harm: Harm, whileStopped?: (t: TieredCluster) => void) {
+  const t = await TieredCluster.start({ replicas })
+  const uploaded = await t.write(2)
+  await t.allRemote()
+  await t.pass(6000)
+  await t.set({ 'segment.ms': '600000' })
+  await t.run(t.producer.send(AT.topic, { value: 'local' }))
+  for (const id of replicas) t.cluster.kill(id)
+  for (const id of replicas) await harm(t, id)
+  whileStopped?.(t)
+  await t.run(Promise.all(replicas.map((id) => t.cluster.start(id))))
+  return { t, uploaded }
+}
+
+async function losses(t: TieredCluster) {
+  const dirs = await t.run(t.admin.cluster.logDirectories())
+  return dirs.flatMap(({ brokerId, replicas }) =>
+    replicas.flatMap(({ topic, dataLosses = [] }) => dataLosses.map((loss) => ({ ...loss, topic, brokerId }))),
+  )
+}
+
+it.for([
+  { replicas: [1], harm: removeLogAndCheckpoint, what: 'the log and its checkpoint' },
+  { replicas: [1], harm: replaceDisk, what: 'the disk' },
+  { replicas: [1, 2, 3], harm: removeLog, what: 'the logs' },
+  { replicas: [1, 2, 3], harm: replaceDisk, what: 'the disks, with the metadata of the segments' },
+])('replicas $replicas serve the uploaded records after losing $what', async ({ replicas, harm }) => {
+  const { t, uploaded } = await loseLogs(replicas, harm)
+  const later = await t.write(1)
+  await t.pass(40_000)
+  const reported = await losses(t)
+  const starts = reported.flatMap(({ topic, ranges }) => (topic === AT.topic ? ranges.map(({ from }) => from) : []))
+  expect(new Set(starts)).toEqual(new Set([6]))
+  for (const { brokerId, id } of reported) await t.run(t.admin.cluster.acceptDataLoss(brokerId, id))
+  expect([await t.read(), await t.problems(), t.cluster.isInSync(AT.topic)]).toEqual([
+    [...uploaded, ...later],
+    [],
+    true,
+  ])
+})
+
+it('starts at offset 0 if the objects are lost too', async () => {
+  const { t } = await loseLogs([1], replaceDisk, ({ bucket }) => bucket.objects.clear())
+  expect((await t.write(1))[0]).toMatch(/^0:/)
+})
+
+it('stays unavailable while the object store is down, and says why', async () => {
+  const { t, uploaded } = await loseLogs([1], replaceDisk, ({ bucket }) => (bucket.fault = () => 'fail'))
+  await t.pass(20_000)
+  expect(await t.problems()).toContainEqual(
+    expect.objectContaining({ details: expect.stringContaining('until the object store') as string }),
+  )
+  const { id } = (await losses(t)).find(({ topic }) => topic === AT.topic)!
+  await expect(t.run(t.admin.cluster.acceptDataLoss(1, id))).rejects.toThrow('still looking')
+  t.bucket.heal()
+  expect(await t.read()).toEqual(uploaded)
+})
