@@ -130,6 +130,12 @@ export function directoryProblems(directories: readonly LogDirectory[]): HealthP
       return problems
     },
   )
+  for (const id of new Set(
+    directories.flatMap(({ brokerId, refusesProducers }) => (refusesProducers ? brokerId : [])),
+  )) {
+    const details = 'refuses new producers because of ottla.max.producer.ids. Make applications reuse their producers'
+    found.push({ kind: 'directory', subject: `broker ${id}`, problem: 'producer limit', details })
+  }
   return directories.some(({ isRetentionSuspended }) => isRetentionSuspended) ? [...found, RETENTION_SUSPENDED] : found
 }
 

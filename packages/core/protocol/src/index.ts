@@ -91,7 +91,7 @@ export {
   type ReplicaCondition,
 } from './replica-condition.ts'
 export { decodeReplicaLogEnd, encodeReplicaLogEnd, type ReplicaLogEnd } from './replica-log-end.ts'
-export { DAMAGE_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
+export { DAMAGE_TAG, PRODUCER_LIMIT_TAG, TIERING_PROBLEM_TAG } from './replica-problems.ts'
 export { requestsSafeShutdown, SAFE_SHUTDOWN_FIELD } from './safe-shutdown.ts'
 export { HIDDEN_TOPICS_TAG, SECURITY_CONTEXT_TAG } from './security-context.ts'
 export {

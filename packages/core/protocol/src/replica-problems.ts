@@ -4,3 +4,5 @@
  */
 export const DAMAGE_TAG = 20_311
 export const TIERING_PROBLEM_TAG = 20_312
+/** In a directory of the response, without data: its broker refuses new producer ids. */
+export const PRODUCER_LIMIT_TAG = 20_324

@@ -23,6 +23,7 @@ import {
   ErrorCode,
   HIDDEN_TOPICS_TAG,
   MetadataRequestType,
+  PRODUCER_LIMIT_TAG,
   RETENTION_SUSPENDED_TAG,
   RemoveRaftVoterRequestType,
   STRAY_BYTES_TAG,
@@ -108,6 +109,8 @@ export interface LogDirectory {
   readonly strayBytes?: number
   /** Present from a recovery of an Ottla cluster's metadata until an operator has restored the topics' retention. */
   readonly isRetentionSuspended?: true
+  /** Present for a minute after an Ottla broker has refused a producer because of `ottla.max.producer.ids`. */
+  readonly refusesProducers?: true
   readonly replicas: readonly (TopicPartition & {
     readonly bytes: number
     /** The number of records that the replica still has to copy. */
@@ -422,12 +425,13 @@ export async function describeQuorum(
 
 function conditionIn(
   tags: readonly UnknownTag[] | null,
-): Pick<LogDirectory, 'isSlow' | 'strayBytes' | 'isRetentionSuspended'> {
+): Pick<LogDirectory, 'isSlow' | 'strayBytes' | 'isRetentionSuspended' | 'refusesProducers'> {
   const strayBytes = decodeOffsetTag(tags, STRAY_BYTES_TAG)
   return {
     ...(decodeDiskSpeed(tags)?.isSlow === true && { isSlow: true }),
     ...(strayBytes !== null && { strayBytes }),
     ...(tags?.some(({ tag }) => tag === RETENTION_SUSPENDED_TAG) === true && { isRetentionSuspended: true }),
+    ...(tags?.some(({ tag }) => tag === PRODUCER_LIMIT_TAG) === true && { refusesProducers: true }),
   }
 }
 

@@ -40,6 +40,7 @@ import {
   encodePartitionTraffic,
   encodeReplicaCondition,
   PARTITION_TRAFFIC_TAG,
+  PRODUCER_LIMIT_TAG,
   RETENTION_SUSPENDED_CONFIG,
   RETENTION_SUSPENDED_TAG,
   STRAY_BYTES_TAG,
@@ -93,6 +94,18 @@ function addTraffic({ replicas, clock }: Broker, topic: DescribeLogDirsResponseD
   }
 }
 
+function conditionTags(broker: Call['broker'], dir: LogDir, clientId: string): UnknownTag[] | null {
+  const tags: UnknownTag[] = []
+  const flag = (tag: number): void => void tags.push({ tag, data: Buffer.alloc(0) })
+  const speed = broker.slowDisks.speedOf(dir.path)
+  if (speed.isSlow || clientId.startsWith(PEER_CLIENT_ID_PREFIX)) tags.push(encodeDiskSpeed(speed))
+  const strayBytes = broker.strayLogs.bytesIn(dir)
+  if (strayBytes > 0) tags.push(encodeOffsetTag(STRAY_BYTES_TAG, strayBytes))
+  if (broker.metadata.configs.brokerValue(RETENTION_SUSPENDED_CONFIG) !== null) flag(RETENTION_SUSPENDED_TAG)
+  if (broker.replicas.logs.limits.producerBudget?.isRefusing === true) flag(PRODUCER_LIMIT_TAG)
+  return tags.length === 0 ? null : tags
+}
+
 async function describeLogDir(
   { broker, apiVersion, clientId }: Call,
   dir: LogDir,
@@ -107,20 +120,7 @@ async function describeLogDir(
     result.errorCode = ErrorCode.KAFKA_STORAGE_ERROR
     return result
   }
-  const speed = broker.slowDisks.speedOf(dir.path)
-  if (apiVersion >= FIRST_FLEXIBLE_VERSION && (speed.isSlow || clientId.startsWith(PEER_CLIENT_ID_PREFIX))) {
-    result.unknownTags = [encodeDiskSpeed(speed)]
-  }
-  const strayBytes = broker.strayLogs.bytesIn(dir)
-  if (apiVersion >= FIRST_FLEXIBLE_VERSION && strayBytes > 0) {
-    result.unknownTags = [...(result.unknownTags ?? []), encodeOffsetTag(STRAY_BYTES_TAG, strayBytes)]
-  }
-  if (
-    apiVersion >= FIRST_FLEXIBLE_VERSION &&
-    broker.metadata.configs.brokerValue(RETENTION_SUSPENDED_CONFIG) !== null
-  ) {
-    result.unknownTags = [...(result.unknownTags ?? []), { tag: RETENTION_SUSPENDED_TAG, data: Buffer.alloc(0) }]
-  }
+  if (apiVersion >= FIRST_FLEXIBLE_VERSION) result.unknownTags = conditionTags(broker, dir, clientId)
   result.topics = [...(topics?.values() ?? [])]
   try {
     const { totalBytes, freeBytes } = await dir.space()

@@ -29,7 +29,7 @@ import { MoveMarkers } from './move-markers.ts'
 
 export class LogManager {
   readonly dirs: readonly LogDir[]
-  readonly limits: Pick<SharedLimits, 'tailBudget' | 'readBuffers'>
+  readonly limits: Pick<SharedLimits, 'tailBudget' | 'readBuffers' | 'producerBudget'>
   readonly flushMarkers: FlushMarkers
   readonly losses: DataLosses
   readonly #context: ManagerContext

@@ -27,11 +27,17 @@ export class ProducerBudget {
   #highestId = -1
   #recountAtMs = -Infinity
   #warnAtMs = -Infinity
+  #refusedAtMs = -Infinity
 
   constructor(world: Pick<LogWorld, 'clock' | 'logger'>, limit: number, logs: () => Iterable<ProducerUsage>) {
     this.#world = world
     this.#limit = limit
     this.#logs = logs
+  }
+
+  /** True if a producer was refused within the last minute. */
+  get isRefusing(): boolean {
+    return this.#world.clock.monotonic() < this.#refusedAtMs + WARNING_INTERVAL_MS
   }
 
   /**
@@ -46,6 +52,7 @@ export class ProducerBudget {
       this.#highestId = Math.max(this.#highestId, producerId)
       return null
     }
+    this.#refusedAtMs = nowMs
     if (nowMs >= this.#warnAtMs) {
       this.#warnAtMs = nowMs + WARNING_INTERVAL_MS
       const remedy = 'reuse producers, lower producer.id.expiration.ms, or raise the limit together with the heap'

@@ -1,5 +1,6 @@
 /** `ottla.max.producer.ids` bounds the memory for idempotent producers. */
 import { type Logger, silentLogger } from '@ottla/base'
+import { checkHealth } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { SimCluster } from './cluster.test-support.ts'
 
@@ -36,6 +37,18 @@ it('new producers are refused with one log line, while existing and non-idempote
   await send()
   await newProducer({ idempotent: false })()
   expect(lines.filter((line) => line.includes('ottla.max.producer.ids'))).toHaveLength(1)
+})
+
+it('health names the limit for a minute after a refusal', async () => {
+  const { cluster, clock, newProducer } = await start()
+  const kafka = cluster.client()
+  const problems = async () =>
+    (await clock.drive(checkHealth(kafka.engine, kafka.admin()))).map(({ problem }) => problem)
+  expect(await problems()).toEqual([])
+  await expect(newProducer()()).rejects.toMatchObject(REFUSAL)
+  expect(await problems()).toEqual(['producer limit'])
+  await clock.runFor(61_000)
+  expect(await problems()).toEqual([])
 })
 
 it('an existing producer reaches further partitions until the reserve is used up', async () => {
