@@ -302,7 +302,7 @@ export const stages: readonly Stage[] = [
         'copy-claim.ts',
         'copy-receipts.ts',
       ),
-      'packages/services/connect/src/connectors/jdbc/table-marks.ts',
+      ...under('services/connect/src/connectors/jdbc', 'table-marks.ts', 'table-witness.ts', 'row-hashes.ts'),
       'packages/app/cli/src/connect/table-copies.ts',
     ],
   }),

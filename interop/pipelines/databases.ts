@@ -31,14 +31,15 @@ export function startDatabaseServer(kind: Dialect | 'mysql'): Promise<DatabaseSe
   return kind === 'postgres' ? startPostgresServer() : startMariaDbServer(kind)
 }
 
-/** Dumps a table with the database's own program. Resolves to a function that loads it, after it has been dropped. */
+/** Dumps a table with the database's own program. Resolves to a function that loads it, once it is dropped or empty. */
 export async function dumpTable(
   { dialect, url, name }: Database,
   table: string,
   file: string,
+  { isDataOnly = false }: { readonly isDataOnly?: boolean } = {},
 ): Promise<() => Promise<unknown>> {
   if (dialect === 'postgres') {
-    await commandOutput('pg_dump', ['--table', table, '--file', file, url])
+    await commandOutput('pg_dump', ['--table', table, ...(isDataOnly ? ['--data-only'] : []), '--file', file, url])
     return () => commandOutput('psql', ['-X', '-v', 'ON_ERROR_STOP=1', '--file', file, url])
   }
   const login = [
@@ -48,7 +49,8 @@ export async function dumpTable(
     `--user=${USER}`,
     `--password=${PASSWORD}`,
   ]
-  await commandOutput('mariadb-dump', [...login, `--result-file=${file}`, name, table])
+  const options = isDataOnly ? ['--no-create-info'] : []
+  await commandOutput('mariadb-dump', [...login, ...options, `--result-file=${file}`, name, table])
   return () => commandOutput('mariadb', [...login, '--execute', `source ${file}`, name])
 }
 

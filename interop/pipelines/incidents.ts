@@ -17,8 +17,8 @@ export interface Pipeline {
   declare(): Promise<void>
   /** Inserts, updates and deletes rows, including some that the previous call has inserted. */
   change(): Promise<void>
-  /** Its rows may be missing until the target has converged after `refill`. */
-  dropTarget(table: string, refill: () => Promise<unknown>): Promise<void>
+  /** The table's rows may be missing until the target has converged after `replace`. */
+  replaceTarget(table: string, replace: () => Promise<unknown>): Promise<void>
   /** Resolves once the target equals the source. */
   converge(): Promise<void>
 }
@@ -69,23 +69,54 @@ const restore: Incident = async (pipeline) => {
   for (const { sink } of copies) await platform.cli('connect', 'resume', sink)
 }
 
-/** The dump lacks the tables beside it, which stay as they are. */
-const restoreTargetTable: Incident = async (pipeline) => {
-  const { platform, target, copies } = pipeline
-  const { table, sink } = copies[0]!
-  const load = await dumpTable(target, table, join(platform.dir, `${target.name}.sql`))
-  await pipeline.change()
-  await pipeline.converge()
+async function whileSinkIsStopped({ platform }: Pipeline, sink: string, work: () => Promise<unknown>): Promise<void> {
   await platform.cli('connect', 'stop', sink)
   await vi.waitFor(async () => {
     expect(await platform.request('GET', `/connectors/${sink}`)).toMatchObject({ tasks: [] })
   }, POLL)
-  // MariaDB tells a table from its predecessor by the second of its creation.
-  await sleep(1000)
-  await pipeline.dropTarget(table, async () => {
-    await load()
-    await platform.cli('connect', 'resume', sink)
+  await work()
+  await platform.cli('connect', 'resume', sink)
+}
+
+/** The dump lacks the tables beside it, which stay as they are. */
+function restoreTargetTable(removal: 'DROP TABLE' | 'DELETE FROM' | 'TRUNCATE'): Incident {
+  return async (pipeline) => {
+    const { platform, target, copies } = pipeline
+    const { table, sink } = copies[0]!
+    const file = join(platform.dir, `${target.name}.sql`)
+    const load = await dumpTable(target, table, file, { isDataOnly: removal !== 'DROP TABLE' })
+    await pipeline.change()
+    await pipeline.converge()
+    await pipeline.replaceTarget(table, () =>
+      whileSinkIsStopped(pipeline, sink, () => target.execute(`${removal} ${table}`).then(load)),
+    )
+  }
+}
+
+/** These statements replace the table's storage, but keep its rows. A resync would delete the added one. */
+const maintainTarget: Incident = async (pipeline) => {
+  const { target, copies } = pipeline
+  const { table, sink } = copies[0]!
+  const statements =
+    target.dialect === 'postgres'
+      ? [
+          `VACUUM FULL ${table}`,
+          `CLUSTER ${table} USING ${table}_pkey`,
+          `ALTER TABLE ${table} ALTER region TYPE numeric(20, 2)`,
+        ]
+      : [`OPTIMIZE TABLE ${table}`, `ALTER TABLE ${table} MODIFY region decimal(20, 2)`]
+  await target.execute(`INSERT INTO ${table} (id, region) VALUES (-3, 1)`)
+  await whileSinkIsStopped(pipeline, sink, async () => {
+    for (const sql of [...statements, `ALTER TABLE ${table} ADD note int DEFAULT 1`]) await target.execute(sql)
   })
+  // The sink checks its target before the first of these writes, or at the latest between the others.
+  for (const amount of [-4, -5, -6]) {
+    await pipeline.source.execute(`UPDATE ${table} SET amount = ${amount} WHERE id = 1`)
+    await expect.poll(() => target.query(`SELECT amount FROM ${table} WHERE id = 1`), POLL).toEqual([[`${amount}`]])
+    await sleep(2000)
+  }
+  expect(await target.query(`SELECT id FROM ${table} WHERE id < 0`), 'the added row').toEqual([['-3']])
+  await target.execute(`DELETE FROM ${table} WHERE id < 0`)
 }
 
 /** As after a failover to a replica that was behind: the tables are the same, but all their rows go back in time. */
@@ -99,6 +130,15 @@ const rollBackTarget: Incident = async (pipeline) => {
   await pipeline.converge()
   const replace = forAll((table) => `DELETE FROM ${table}; INSERT INTO ${table} SELECT * FROM old_${table}`)
   await target.execute(`BEGIN; ${replace}; COMMIT; ${forAll((table) => `DROP TABLE old_${table}`)}`)
+}
+
+/** What these do depends on the target's database. */
+export const TARGET_INCIDENTS: Readonly<Record<string, Incident>> = {
+  'restored target table': restoreTargetTable('DROP TABLE'),
+  'old rows loaded after DELETE': restoreTargetTable('DELETE FROM'),
+  'old rows loaded after TRUNCATE': restoreTargetTable('TRUNCATE'),
+  'target that has lost commits': rollBackTarget,
+  'maintenance of the target': maintainTarget,
 }
 
 const COMMON: Readonly<Record<string, Incident>> = {
@@ -131,14 +171,14 @@ const COMMON: Readonly<Record<string, Incident>> = {
     await expect.poll(() => target.query(`SELECT amount FROM ${other.table} WHERE id = 1`), POLL).toEqual([['-3']])
     await platform.cli('topic', 'delete', changed.topic, '--yes')
     await expectFailure(platform, `${changed.sink}: .*drop the t`)
-    await pipeline.dropTarget(changed.table, async () => {
+    await pipeline.replaceTarget(changed.table, async () => {
+      await target.execute(`DROP TABLE ${changed.table}`)
       await pipeline.declare()
       await platform.cli('connect', 'resync', changed.sink)
     })
   },
   restore,
-  'restored target table': restoreTargetTable,
-  'target that has lost commits': rollBackTarget,
+  ...TARGET_INCIDENTS,
 }
 
 export const INCIDENTS: Readonly<Record<Database['dialect'], Readonly<Record<string, Incident>>>> = {

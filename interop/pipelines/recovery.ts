@@ -59,9 +59,9 @@ async function findMissingRows(pipeline: DeclaredPipeline, signal: AbortSignal):
   const found = new Set<string>()
   while (!signal.aborted) {
     for (const table of TABLES) {
-      const wasDropped = pipeline.droppedTable === table
+      const wasReplaced = pipeline.replacedTable === table
       const rows = await session.query(`SELECT id FROM ${table} WHERE id BETWEEN 1 AND ${STABLE_ROWS}`).catch(() => [])
-      if (rows.length < STABLE_ROWS && !wasDropped && pipeline.droppedTable !== table) found.add(table)
+      if (rows.length < STABLE_ROWS && !wasReplaced && pipeline.replacedTable !== table) found.add(table)
     }
     await sleep(20)
   }
@@ -74,7 +74,7 @@ class DeclaredPipeline implements Pipeline {
   readonly target: Database
   readonly capture: string
   readonly copies: Pipeline['copies']
-  droppedTable: string | null = null
+  replacedTable: string | null = null
   readonly #life: LifeCycle
   #nextId = 1
 
@@ -136,12 +136,11 @@ class DeclaredPipeline implements Pipeline {
     await this.#insert(ROWS_PER_CHANGE)
   }
 
-  async dropTarget(table: string, refill: () => Promise<unknown>): Promise<void> {
-    this.droppedTable = table
-    await this.target.execute(`DROP TABLE ${table}`)
-    await refill()
-    await this.converge(`dropping ${table}`)
-    this.droppedTable = null
+  async replaceTarget(table: string, replace: () => Promise<unknown>): Promise<void> {
+    this.replacedTable = table
+    await replace()
+    await this.converge(`replacing ${table}`)
+    this.replacedTable = null
   }
 
   /** A marker row makes sure that the target has seen every earlier change, even one that the source has undone. */

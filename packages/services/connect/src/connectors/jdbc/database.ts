@@ -117,6 +117,8 @@ export interface Database {
   convertColumn?(table: string, column: DeclaredColumn, type: string): Promise<string | null>
   /** The clause that turns an INSERT into an upsert. */
   onConflict(keys: readonly string[], others: readonly string[]): string
+  /** An expression whose result changes with the value of a column, whatever its type. */
+  hashOf(column: string): string
   /** Converts a value to a statement parameter. `type` is the column type. */
   parameter(schema: Schema | null, value: unknown, type: string): unknown
   failure(error: unknown): FailureKind

@@ -83,6 +83,8 @@ const classifyError = errorClassifier({
 const SESSION_SETUP_SQL = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
 /** Otherwise, the server truncates values, and a multi-row INSERT turns a forbidden NULL into zero. */
 const STRICT_MODE_SQL = `SET sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')`
+/** With a snapshot, MariaDB refuses to lock a row that another task has just changed. */
+const READ_COMMITTED_SQL = 'SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED'
 
 export class MySql implements Database {
   readonly rowLock = ' FOR UPDATE'
@@ -111,7 +113,10 @@ export class MySql implements Database {
   }
 
   async query(sql: string, values: readonly unknown[] = []): Promise<readonly Record<string, unknown>[]> {
-    return (await this.#run(bindParameters(sql, values), 'query')) as Record<string, unknown>[]
+    // The driver would take a question mark in the name of a column for a parameter.
+    const isInlined = this.#access === 'write' && values.length > 0
+    const statement = isInlined ? { sql: withLiterals(sql, values), values: [] } : bindParameters(sql, values)
+    return (await this.#run(statement, 'query')) as Record<string, unknown>[]
   }
 
   async openTransactions(): Promise<readonly string[]> {
@@ -154,7 +159,7 @@ export class MySql implements Database {
       script = ''
     }
     for (const [sql, values] of statements) {
-      const text = replaceParameters(sql, (index) => literalOf(values[index]))
+      const text = withLiterals(sql, values)
       if (script.length + text.length > maxLength) await flush()
       if (text.length <= maxLength) {
         script += `${text};`
@@ -246,6 +251,10 @@ export class MySql implements Database {
     return `ON DUPLICATE KEY UPDATE ${changed.map((name) => `${name} = VALUES(${name})`).join(', ')}`
   }
 
+  hashOf(column: string): string {
+    return `crc32(${column})`
+  }
+
   parameter(schema: Schema | null, value: unknown): unknown {
     if (value instanceof Date) {
       const text = value.toISOString().replace('T', ' ').slice(0, -1)
@@ -328,7 +337,9 @@ export class MySql implements Database {
     this.#connection = connection
     try {
       for (const sql of [...this.#firstStatements, SESSION_SETUP_SQL]) await this.query(sql)
-      this.#maxPacketBytes = Number((await this.query('SELECT @@max_allowed_packet AS bytes'))[0]!['bytes'])
+      const [server] = await this.query('SELECT @@max_allowed_packet AS bytes, @@binlog_format AS format')
+      this.#maxPacketBytes = Number(server!['bytes'])
+      if (this.#access === 'write' && server!['format'] !== 'STATEMENT') await this.query(READ_COMMITTED_SQL)
     } catch (error) {
       this.#connection = null
       connection.destroy()
@@ -345,6 +356,10 @@ function sizeOf(values: readonly unknown[]): number {
     (sum, value) => sum + Buffer.byteLength(Buffer.isBuffer(value) ? value : String(value)),
     0,
   )
+}
+
+function withLiterals(sql: string, values: readonly unknown[]): string {
+  return replaceParameters(sql, (index) => literalOf(values[index]))
 }
 
 /** Contains no backslash, whose meaning depends on NO_BACKSLASH_ESCAPES. The driver's escaping ignores that mode. */

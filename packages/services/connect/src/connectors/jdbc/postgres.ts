@@ -199,6 +199,10 @@ export class Postgres implements Database {
     return onConflictClause(keys, others)
   }
 
+  hashOf(column: string): string {
+    return `hashtextextended(${column}::text COLLATE "C", 0)`
+  }
+
   parameter(schema: Schema | null, value: unknown, type: string): unknown {
     if (Array.isArray(value) && type.endsWith('[]')) {
       return value.map((item) =>

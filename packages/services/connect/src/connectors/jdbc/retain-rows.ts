@@ -15,7 +15,7 @@ export async function retainRows(database: Database, plan: SinkPlan, table: stri
   const tables = new Tables(
     database,
     { ...plan, mayCreate: false },
-    { flush: async () => {}, beforeCreate: async () => {}, alter: (_table, change) => change() },
+    { flush: async () => {}, beforeCreate: async () => {} },
   )
   const target = database.table(table)
   let columns: readonly string[] = []

@@ -10,7 +10,9 @@ import type { SinkRow } from './sink-row.ts'
 import { buildStatements } from './sink-sql.ts'
 import { asRetriable, TableMarks } from './table-marks.ts'
 import { inspectExistingTable, inspectTable } from './table-state.ts'
-import { foldName, type TableHooks, type TableRules, Tables } from './tables.ts'
+import { SampleUnchanged } from './table-witness.ts'
+import { foldName, type TableRules, Tables } from './tables.ts'
+import { inSavepoint, inTransaction } from './transactions.ts'
 import { checkCopyKey } from './unique-keys.ts'
 
 export interface SinkPlan extends TableRules {
@@ -36,6 +38,8 @@ interface TransactionHooks {
   readonly reject: Reject
   /** Rejects if the table must not be written. It may wait for Kafka. */
   readonly check: () => Promise<void>
+  /** null unless the sink copies a table. */
+  readonly marks: TableMarks | null
 }
 
 export async function openSink(
@@ -47,8 +51,9 @@ export async function openSink(
   const marks = new Map<string, TableMarks>()
   const marksOf = (table: string): TableMarks =>
     marks.getOrInsertComputed(table, () => new TableMarks(database, table, logger))
-  const checkTable = async (table: string, topic: string, inspect: typeof inspectTable): Promise<void> => {
-    const target = copyTargetOf(database, plan, table, marksOf(table))
+  const checkTable = async (table: string, topic: string, isWriting: boolean): Promise<void> => {
+    const inspect = isWriting ? inspectExistingTable : inspectTable
+    const target = copyTargetOf(database, plan, table, marksOf(table), isWriting)
     await checkTarget?.({ ...target, topic, inspect: () => inspect(database, table) })
   }
   const keyedTables = new Set<string>()
@@ -62,14 +67,13 @@ export async function openSink(
         await checkCopyKey(database, row)
         keyedTables.add(row.table)
       }
-      if (checkTarget !== undefined) await marksOf(row.table).prepare()
-      const check = (): Promise<void> => checkTable(row.table, record.topic, inspectExistingTable)
-      await writeInTransaction(database, plan, writable.splice(0), { reject: rejectEntry, check })
+      const marks = checkTarget === undefined ? null : marksOf(row.table)
+      await marks?.prepare()
+      const check = (): Promise<void> => checkTable(row.table, record.topic, true)
+      await writeInTransaction(database, plan, writable.splice(0), { reject: rejectEntry, check, marks })
     }
-    const beforeCreate = (table: string): Promise<void> => checkTable(table, entries[0]!.record.topic, inspectTable)
-    const isCopy = checkTarget !== undefined
-    const alter: TableHooks['alter'] = (table, change) => (isCopy ? marksOf(table).whileAltering(change) : change())
-    const tables = new Tables(database, { ...plan, isCopy }, { flush, beforeCreate, alter })
+    const beforeCreate = (table: string): Promise<void> => checkTable(table, entries[0]!.record.topic, false)
+    const tables = new Tables(database, { ...plan, isCopy: checkTarget !== undefined }, { flush, beforeCreate })
     for (const entry of entries) {
       const row = await tables.prepare(entry.row)
       if (row === null) continue
@@ -96,7 +100,7 @@ export async function openSink(
     checkCopy: async (topic) => {
       if (plan.tableOf === undefined) return
       try {
-        await checkTable(foldName(database, plan, plan.tableOf(topic)), topic, inspectTable)
+        await checkTable(foldName(database, plan, plan.tableOf(topic)), topic, false)
       } catch (error) {
         if (error instanceof ConfigError) throw error
         // Maintenance on the database must not fail a task that has nothing to write.
@@ -123,13 +127,14 @@ function copyTargetOf(
   database: Database,
   plan: SinkPlan,
   table: string,
-  { claim, progress }: TableMarks,
+  marks: TableMarks,
+  isWriting: boolean,
 ): Omit<CopyTarget, 'inspect'> {
   return {
     name: `table ${table}`,
     mayOmitRows: plan.mode === 'update',
-    claim,
-    progress,
+    claim: marks.claim,
+    progress: marks.progress(isWriting),
     retainOnly: (read) => retainRows(database, plan, table, read).catch((error) => asRetriable(database, error)),
   }
 }
@@ -157,22 +162,19 @@ async function writeInTransaction(
   database: Database,
   plan: SinkPlan,
   entries: readonly Entry[],
-  { reject, check }: TransactionHooks,
+  { reject, check, marks }: TransactionHooks,
 ): Promise<void> {
   // An upsert would silently replace the row of another record with the same offset.
   const checksReplays = plan.hasOffsetKeys && plan.mode !== 'update'
   const mode = checksReplays ? 'insert' : plan.mode
-  const write = (part: readonly Entry[]): Promise<void> =>
-    database.write(
-      buildStatements(
-        database,
-        mode,
-        part.map(({ row }) => row),
-      ),
-    )
+  const write = (part: readonly Entry[], maySample = false): Promise<void> => {
+    const rows = part.map(({ row }) => row)
+    const run = (): Promise<void> => database.write(buildStatements(database, mode, rows))
+    return marks === null ? run() : marks.write({ rows, run, maySample })
+  }
   // If the connector does not tolerate errors, `reject` throws, and nothing of the transaction is stored.
   const bisect = async (part: readonly Entry[]): Promise<void> => {
-    const refusal = await tryWrite(database, () => write(part))
+    const refusal = await inSavepoint(database, () => write(part))
     if (refusal === null) return
     if (part.length === 1) return await reject(part[0]!, refusal)
     const half = Math.ceil(part.length / 2)
@@ -185,44 +187,30 @@ async function writeInTransaction(
         if (entry.row.nonKeyCells === null || !(await isReplayedRow(database, entry.row))) await write([entry])
       }
       // Another cluster may take the key between the check and the insert. A second attempt then sees its row.
-      const refusal = (await tryWrite(database, writeOnce)) && (await tryWrite(database, writeOnce))
+      const refusal = (await inSavepoint(database, writeOnce)) && (await inSavepoint(database, writeOnce))
       if (refusal !== null) await reject(entry, refusal)
     }
   }
+  // Where possible, `check` runs inside the transaction, so that no TRUNCATE can come between it and the writes.
+  const checked = async (work: () => Promise<void>): Promise<void> => {
+    if (database.hasGlobalLock === true) await check()
+    await inTransaction(database, async () => {
+      if (database.hasGlobalLock !== true) await check()
+      else if (marks !== null) await inspectExistingTable(database, entries[0]!.row.table)
+      await work()
+    })
+  }
   try {
-    await inTransaction(database, check, () => write(entries))
+    await checked(() => write(entries, true)).catch((error: unknown) => {
+      if (!(error instanceof SampleUnchanged)) throw error
+      return checked(() => write(entries))
+    })
   } catch (error) {
     if (database.failure(error) !== 'record') throw error
-    await inTransaction(database, check, checksReplays ? skipReplays : () => bisect(entries))
+    await checked(async () => {
+      // A copy advances even if all its records are rejected.
+      await write([])
+      await (checksReplays ? skipReplays() : bisect(entries))
+    })
   }
-}
-
-/** Where possible, `check` runs inside the transaction, so that no TRUNCATE can come between it and the writes. */
-async function inTransaction(database: Database, check: () => Promise<void>, work: () => Promise<void>): Promise<void> {
-  if (database.hasGlobalLock === true) await check()
-  await database.query('BEGIN')
-  try {
-    if (database.hasGlobalLock !== true) await check()
-    await work()
-    await database.query('COMMIT')
-  } catch (error) {
-    // If the connection is lost, the database has already rolled back.
-    await database.query('ROLLBACK').catch(() => {})
-    throw error
-  }
-}
-
-/** Resolves to the error if the database refuses the record. The transaction remains usable. */
-async function tryWrite(database: Database, write: () => Promise<void>): Promise<Error | null> {
-  let refusal: Error | null = null
-  await database.query('SAVEPOINT record')
-  try {
-    await write()
-  } catch (error) {
-    if (database.failure(error) !== 'record') throw error
-    await database.query('ROLLBACK TO SAVEPOINT record')
-    refusal = error as Error
-  }
-  await database.query('RELEASE SAVEPOINT record')
-  return refusal
 }

@@ -152,6 +152,10 @@ class Sqlite implements Database {
     return onConflictClause(keys, others)
   }
 
+  hashOf(column: string): string {
+    return `quote(${column})`
+  }
+
   /** Times are in epoch milliseconds, as Java's driver writes them. */
   parameter(schema: Schema | null, value: unknown): unknown {
     if (value instanceof Date) return BigInt(value.getTime())

@@ -1,28 +1,29 @@
 /**
  * What a copy stores about itself in the database. Its claim is a line in the table's comment, so that it is dumped and
- * dropped with the table. Its progress changes with every transaction, and is therefore a row in a table beside it.
+ * dropped with the table. Its progress and the table's witness change with every transaction, and are therefore rows in
+ * a table beside it.
  */
 import type { Logger } from '@ottla/base'
 import type { LogIdentity } from '@ottla/client/log-position'
 import { PROGRESS_TABLE, type TargetClaim, type TargetProgress } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
-import { type Database, replaceParameters } from './database.ts'
+import type { Database, Statement } from './database.ts'
+import { inspectExistingTable } from './table-state.ts'
+import { TableWitness, type WitnessedWrite } from './table-witness.ts'
+import { inTransaction } from './transactions.ts'
 
 const CLAIM_PREFIX = 'Ottla copies into this table: '
 
 const PROGRESS_KEY = ['table_name', 'topic_id', 'topic_partition']
 const PROGRESS_COLUMNS = `table_name varchar(255) NOT NULL, topic_id varchar(36) NOT NULL, topic_partition int NOT NULL,
-  next_offset bigint NOT NULL, storage_id bigint, PRIMARY KEY (${PROGRESS_KEY.join()})`
+  next_offset bigint NOT NULL`
+/** All copies into a table share this row. */
+const WITNESS_ROW = `table_name = $1 AND topic_id = '' AND topic_partition = 0`
 
 const POSTGRES_COMMENT = `SELECT obj_description(to_regclass($1), 'pg_class') AS comment`
 const MYSQL_TABLE = 'information_schema.tables t WHERE t.table_schema = coalesce($2, DATABASE()) AND t.table_name = $1'
-const MYSQL_STORAGE = `(SELECT unix_timestamp(t.create_time) FROM ${MYSQL_TABLE})`
-const POSTGRES_STORAGE = 'pg_relation_filenode(to_regclass($4))::bigint'
 
-/**
- * Loading a dump replaces a table's storage, whereas the progress may stay. It therefore names the storage for which it
- * holds: PostgreSQL's file, or MySQL's creation time. ALTER TABLE can change both.
- */
+/** A table can be restored without the progress beside it. The witness reveals that, and voids all progress. */
 export class TableMarks {
   readonly #database: Database
   readonly #logger: Logger
@@ -31,8 +32,9 @@ export class TableMarks {
   readonly #progressTable: string
   readonly #isMySql: boolean
   readonly #isSqlite: boolean
-  /** An expression for the current storage. */
-  readonly #storage: string
+  readonly #witness: TableWitness
+  /** Stores the progress of the current write. */
+  #advance: Statement | null = null
   /** null until `prepare`, and after a failed statement. */
   #canStoreProgress: boolean | null = null
 
@@ -42,7 +44,7 @@ export class TableMarks {
     this.#table = table
     this.#isSqlite = database.hasDynamicTypes === true
     this.#isMySql = database.ignoresCase && !this.#isSqlite
-    this.#storage = this.#isSqlite ? 'NULL' : this.#isMySql ? MYSQL_STORAGE : POSTGRES_STORAGE
+    this.#witness = new TableWitness(database, table)
     const [name, schema = null] = this.#isSqlite ? [table] : table.split('.').toReversed()
     this.#name = [name!, schema]
     this.#progressTable = database.table(schema === null ? PROGRESS_TABLE : `${schema}.${PROGRESS_TABLE}`)
@@ -61,46 +63,72 @@ export class TableMarks {
     }
   }
 
-  get progress(): TargetProgress {
+  /** If `isWriting`, the caller must continue with `write`, which verifies the witness and stores the progress. */
+  progress(isWriting: boolean): TargetProgress {
     return {
-      read: async (topicId) => ({ instance: await this.#readInstance(), offsets: await this.#readOffsets(topicId) }),
-      advance: (log, from, to) => this.#advance(log, from, to),
+      read: async (topicId) => {
+        if (!isWriting && (await this.prepare())) await inTransaction(this.#database, () => this.#verify())
+        return { instance: await this.#readInstance(), offsets: await this.#readOffsets(topicId) }
+      },
+      advance: async (log, from, to) => {
+        this.#advance = this.#advanceStatement(log, from, to)
+        return await this.prepare()
+      },
     }
+  }
+
+  /** Requires a transaction that has inspected the table. Writes to one table take turns, because of its witness. */
+  async write(write: WitnessedWrite): Promise<void> {
+    if (this.#canStoreProgress === false) return await write.run()
+    await this.#store([...(await this.#renewWitness(write)), ...(this.#advance === null ? [] : [this.#advance])])
   }
 
   /** Call before a transaction, which neither a refused statement nor MySQL's DDL would leave intact. */
   async prepare(): Promise<boolean> {
     if (this.#canStoreProgress !== null) return this.#canStoreProgress
     const table = this.#progressTable
-    const probe = `INSERT INTO ${table} SELECT * FROM ${table} WHERE 1 = 0 ${this.#onConflict}`
+    const probe = `INSERT INTO ${table} (${PROGRESS_KEY.join()}, next_offset, witness) VALUES ($1, '', 0, 0, NULL) ${this.#onConflict}`
+    const witness = `witness ${this.#database.typeOf({ type: 'string' }, false)!}`
+    const create = `CREATE TABLE ${table} (${PROGRESS_COLUMNS}, ${witness}, PRIMARY KEY (${PROGRESS_KEY.join()}))`
+    const name = [this.#name[0]]
     // Another task may create the table at the same moment, so only the probe decides.
-    const refusal = (await this.#attempt(probe)) && (await this.#attempt(`CREATE TABLE ${table} (${PROGRESS_COLUMNS})`))
-    this.#canStoreProgress = refusal === null || (await this.#attempt(probe)) === null
-    if (!this.#canStoreProgress) {
+    const refusal = (await this.#attempt(probe, name)) && (await this.#attempt(create, []))
+    const problem = await this.#attempt(probe, name)
+    this.#canStoreProgress = problem === null
+    if (problem !== null) {
       const message = `cannot use table ${PROGRESS_TABLE}, so the sink may not notice a restored target`
-      this.#logger.log('warn', message, { target: this.#table, error: refusal!.message })
+      this.#logger.log('warn', message, { target: this.#table, error: (refusal ?? problem).message })
     }
     return this.#canStoreProgress
   }
 
-  /** Keeps the progress valid across `alter`. Without a storage id, it holds for any. */
-  async whileAltering<T>(alter: () => Promise<T>): Promise<T> {
-    if (this.#isSqlite || !(await this.prepare())) return await alter()
-    const update = (change: string, condition: string): Promise<unknown> =>
-      this.#query(`UPDATE ${this.#progressTable} SET storage_id = ${change} WHERE table_name = $1 AND ${condition}`)
-    await update('NULL', `storage_id = ${this.#storage}`)
-    try {
-      return await alter()
-    } finally {
-      await update(this.#storage, 'storage_id IS NULL')
-    }
+  /** Locks the table before the witness, as a write does. */
+  async #verify(): Promise<void> {
+    await inspectExistingTable(this.#database, this.#table)
+    await this.#store(await this.#renewWitness(null))
+  }
+
+  /** The new witness describes the table as it is, so one restore causes only one resync. */
+  async #renewWitness(write: WitnessedWrite | null): Promise<Statement[]> {
+    const [database, table, [name]] = [this.#database, this.#progressTable, this.#name]
+    const [[row], columns] = await Promise.all([
+      this.#query(`SELECT witness FROM ${table} WHERE ${WITNESS_ROW}${database.rowLock}`, [name]),
+      database.columns(this.#table),
+    ])
+    if (row === undefined) this.#fail(new Error('its rows were deleted'))
+    const stored = row['witness'] as string | null
+    const { isIntact, text } = await this.#witness.renew(stored, columns, write)
+    const statements: Statement[] = []
+    if (!isIntact) statements.push([`UPDATE ${table} SET next_offset = 0 WHERE table_name = $1`, [name]])
+    if (text !== stored) statements.push([`UPDATE ${table} SET witness = $2 WHERE ${WITNESS_ROW}`, [name, text]])
+    return statements
   }
 
   get #onConflict(): string {
-    return this.#database.onConflict(PROGRESS_KEY, ['next_offset', 'storage_id'])
+    return this.#database.onConflict(PROGRESS_KEY, ['next_offset'])
   }
 
-  /** Needs no privilege, and also covers a partitioned table, which has no storage. */
+  /** Only replacing a table changes its OID. Reading it needs no privilege. */
   async #readInstance(): Promise<string> {
     if (this.#isMySql || this.#isSqlite) return ''
     const sql = 'SELECT to_regclass($1)::oid::text AS id'
@@ -111,44 +139,40 @@ export class TableMarks {
   async #readOffsets(topicId: string): Promise<Map<number, number>> {
     if (!(await this.prepare())) return new Map()
     const rows = await this.#query(
-      `SELECT topic_partition, next_offset FROM ${this.#progressTable} WHERE table_name = $1 AND topic_id = $3
-       AND (storage_id IS NULL OR storage_id = ${this.#storage})`,
-      topicId,
+      `SELECT topic_partition, next_offset FROM ${this.#progressTable} WHERE table_name = $1 AND topic_id = $2`,
+      [this.#name[0], topicId],
     )
     return new Map(rows.map((row) => [Number(row['topic_partition']), Number(row['next_offset'])]))
   }
 
-  async #advance({ topicId, partition }: LogIdentity, from: number, to: number): Promise<boolean> {
-    if (!(await this.prepare())) return false
+  #advanceStatement({ topicId, partition }: LogIdentity, from: number, to: number): Statement {
     const table = this.#progressTable
     const sql =
       from === 0
-        ? `INSERT INTO ${table} VALUES ($1, $3, ${partition}, ${to}, ${this.#storage}) ${this.#onConflict}`
+        ? `INSERT INTO ${table} VALUES ($1, $2, ${partition}, ${to}, NULL) ${this.#onConflict}`
         : `UPDATE ${table} SET next_offset = ${to}
-           WHERE table_name = $1 AND topic_id = $3 AND topic_partition = ${partition} AND next_offset >= ${from}`
-    await this.#query(sql, topicId)
-    return true
+           WHERE table_name = $1 AND topic_id = $2 AND topic_partition = ${partition} AND next_offset >= ${from}`
+    return [sql, [this.#name[0], topicId]]
   }
 
-  /** The parameters are the table, its schema, the topic id and the table's quoted name. */
-  async #query(sql: string, topicId: string | null = null): ReturnType<Database['query']> {
-    const all = [...this.#name, topicId, this.#database.table(this.#table)]
-    // PostgreSQL refuses a parameter that the statement does not use.
-    const used: unknown[] = []
-    const renumbered = replaceParameters(sql, (index) => `$${used.push(all[index])}`)
-    try {
-      return await this.#database.query(renumbered, used)
-    } catch (error) {
-      // A restore may have removed the table, so `prepare` must look again before the retry.
-      this.#canStoreProgress = null
-      throw new RetriableError(`cannot use table ${PROGRESS_TABLE}: ${(error as Error).message}`, { cause: error })
-    }
+  #query(...statement: Statement): ReturnType<Database['query']> {
+    return this.#database.query(...statement).catch((error: Error) => this.#fail(error))
+  }
+
+  #store(statements: readonly Statement[]): Promise<void> {
+    return this.#database.write(statements).catch((error: Error) => this.#fail(error))
+  }
+
+  /** A restore may have removed the table, so `prepare` must look again before the retry. */
+  #fail(error: Error): never {
+    this.#canStoreProgress = null
+    throw new RetriableError(`cannot use table ${PROGRESS_TABLE}: ${error.message}`, { cause: error })
   }
 
   /** Resolves to the error if the database refuses the statement. */
-  async #attempt(sql: string): Promise<Error | null> {
+  async #attempt(...statement: Statement): Promise<Error | null> {
     try {
-      await this.#database.query(sql)
+      await this.#database.query(...statement)
       return null
     } catch (error) {
       if (this.#database.failure(error) === 'transient') throw error
@@ -170,13 +194,13 @@ export class TableMarks {
     const table = database.table(this.#table)
     const lines = (await this.#readComment()).filter((line) => !line.startsWith(CLAIM_PREFIX))
     const comment = [...lines, CLAIM_PREFIX + text].join('\n')
-    if (this.#isMySql) {
-      await this.whileAltering(() => database.query(`ALTER TABLE ${table} COMMENT = $1`, [comment]))
-      return
-    }
-    // The statement takes no parameters.
-    const [quoted] = await database.query('SELECT quote_literal($1::text) AS text', [comment])
-    await database.query(`COMMENT ON TABLE ${table} IS ${String(quoted!['text'])}`)
+    // Neither statement takes an expression, and in MySQL, a backslash escapes only in some modes.
+    const quote = this.#isMySql
+      ? `if(@@sql_mode LIKE '%NO_BACKSLASH_ESCAPES%', concat('''', replace($1, '''', ''''''), ''''), quote($1))`
+      : 'quote_literal($1::text)'
+    const [quoted] = await database.query(`SELECT ${quote} AS text`, [comment])
+    const statement = this.#isMySql ? `ALTER TABLE ${table} COMMENT =` : `COMMENT ON TABLE ${table} IS`
+    await database.query(`${statement} ${String(quoted!['text'])}`)
   }
 }
 

@@ -12,9 +12,13 @@ export async function inspectTable(database: Database, table: string): Promise<T
 export async function inspectExistingTable(database: Database, table: string): Promise<TargetState> {
   const rows = await database
     .query(`SELECT 1 FROM ${database.table(table)} LIMIT 1`)
-    .catch((error: Error & { code?: unknown }) => {
-      // The table was dropped a moment ago. The next attempt finds it missing, or restored.
-      throw UNKNOWN_TABLE_CODES.has(error.code) ? new RetriableError(error.message, { cause: error }) : error
+    .catch(async (error: Error & { code?: unknown }) => {
+      // The table was dropped a moment ago. The next attempt finds it missing, or restored. SQLite has no such code.
+      const isGone =
+        database.hasDynamicTypes === true
+          ? (await database.columns(table)).length === 0
+          : UNKNOWN_TABLE_CODES.has(error.code)
+      throw isGone ? new RetriableError(error.message, { cause: error }) : error
     })
   return rows.length === 0 ? 'empty' : 'populated'
 }

@@ -28,13 +28,11 @@ export interface TableRules {
   readonly zone: DatabaseZone
 }
 
-export interface TableHooks {
+interface TableHooks {
   /** Writes the rows that have been prepared, which may not fit a column after its conversion. */
   readonly flush: () => Promise<void>
   /** Rejects if a missing table must not be created. */
   readonly beforeCreate: (table: string) => Promise<void>
-  /** Runs each change of an existing table's definition. */
-  readonly alter: <T>(table: string, change: () => Promise<T>) => Promise<T>
 }
 
 /** A column whose kind differs from that of a value. */
@@ -139,9 +137,7 @@ export class Tables {
       throw new ConfigError(`${describe(table, [mismatch])}. ${REMEDY}`)
     }
     await this.#hooks.flush()
-    const reason = await this.#hooks.alter(table, () =>
-      this.#database.convertColumn!(table, mismatch.column, mismatch.type),
-    )
+    const reason = await this.#database.convertColumn(table, mismatch.column, mismatch.type)
     if (reason !== null) {
       throw new ConfigError(`${describe(table, [mismatch])}. The sink cannot convert it: ${reason}. ${REMEDY}`)
     }
@@ -168,7 +164,7 @@ export class Tables {
           `a value does not fit column ${column.name} (${column.fullType}) of table ${row.table}. Change its type to ${type}, or set ${this.#rules.remedies.evolve}`,
         )
       }
-      await this.#hooks.alter(row.table, () => this.#database.changeType(row.table, column, type))
+      await this.#database.changeType(row.table, column, type)
       await this.#loadColumns(row.table)
     }
     const prepared = { ...row, nonKeyCells, overridesIdentity }
@@ -244,7 +240,7 @@ export class Tables {
       if (!mayEvolve) {
         throw new ConfigError(`table ${row.table} has no column ${cell.column}. Add it, or set ${remedies.evolve}`)
       }
-      await this.#hooks.alter(row.table, () => this.#database.query(addColumnSql(this.#database, row.table, cell)))
+      await this.#database.query(addColumnSql(this.#database, row.table, cell))
     }
   }
 }

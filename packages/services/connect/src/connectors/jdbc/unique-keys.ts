@@ -2,6 +2,7 @@
 import { ConfigError } from '../../errors.ts'
 import type { Database } from './database.ts'
 import type { SinkRow } from './sink-row.ts'
+import { inspectExistingTable } from './table-state.ts'
 
 const POSTGRES_QUERY = `
   SELECT indexrelid AS id, attname AS name, indisprimary::int AS "isPrimary"
@@ -43,6 +44,8 @@ export async function checkCopyKey(database: Database, { table, keys }: SinkRow)
       .join(', ')
   const key = textOf(keys.map(({ column }) => column))
   if ((await listUniqueKeys(database, table)).some(({ columns }) => textOf(columns) === key)) return
+  // A table that has just been dropped has no keys either.
+  await inspectExistingTable(database, table)
   throw new ConfigError(
     `the topic's key (${key}) is not the primary key of table ${table}. Change its key or drop the table, and run \`ottla connect resync\` to copy all rows again`,
   )

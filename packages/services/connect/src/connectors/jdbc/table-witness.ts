@@ -1,0 +1,147 @@
+/**
+ * Tells from a few rows whether a table has gone back in time. The witness has the keys that copies changed last, some
+ * older ones, and a digest of their rows. Any earlier state of the table differs in the row that was changed last,
+ * unless that change undid another one. Each write renews the digest, so a change by a trigger, another task or another
+ * copy is never mistaken for a restore.
+ */
+import * as v from 'valibot'
+import { digestOf } from '../../fingerprint.ts'
+import type { Database, DeclaredColumn } from './database.ts'
+import { columnsOfKey, keyOf, type RowHashes, type RowKey, readHashes } from './row-hashes.ts'
+import type { SinkRow } from './sink-row.ts'
+import { inSavepoint } from './transactions.ts'
+
+/** How many of a write's last keys are compared with their previous rows, and how many recent keys are kept. */
+const RECENT_KEYS = 8
+const OLDER_KEYS = 16
+
+const witnessSchema = v.object({
+  recent: v.array(v.string()),
+  /** One in 2^(n + 1) keys that leave `recent` takes position n, so the ages grow exponentially. */
+  older: v.array(v.nullable(v.string())),
+  retiredCount: v.number(),
+  /** A digit for each key, 1 if its row exists. */
+  presence: v.string(),
+  /** Only those of the last written row, because a user may add or drop others. */
+  columns: v.array(v.object({ name: v.string(), type: v.string(), digest: v.string() })),
+})
+const storedSchema = v.pipe(v.string(), v.parseJson(), witnessSchema)
+
+type Witness = v.InferOutput<typeof witnessSchema>
+type WitnessKeys = Pick<Witness, 'recent' | 'older' | 'retiredCount'>
+
+const EMPTY: Witness = { recent: [], older: [], retiredCount: 0, presence: '', columns: [] }
+
+export interface WitnessedWrite {
+  readonly rows: readonly SinkRow[]
+  readonly run: () => Promise<void>
+  /** If true, the write may be rejected with a SampleUnchanged. */
+  readonly maySample: boolean
+}
+
+/** The write's last rows were already in the table. Roll it back, and repeat it to compare all rows. */
+export class SampleUnchanged extends Error {}
+
+export class TableWitness {
+  readonly #database: Database
+  readonly #table: string
+  /** True while writes end in rows that change nothing, as in a replay. */
+  #comparesAll = false
+
+  constructor(database: Database, table: string) {
+    this.#database = database
+    this.#table = table
+  }
+
+  /**
+   * Verifies the stored witness, runs `write`, and resolves to the next witness. Requires a transaction that excludes
+   * other copies, and changes of the columns.
+   */
+  async renew(
+    stored: string | null,
+    declared: readonly DeclaredColumn[],
+    write: WitnessedWrite | null,
+  ): Promise<{ isIntact: boolean; text: string }> {
+    const types = new Map(declared.map(({ name, fullType }) => [name, fullType]))
+    const parsed = stored === null ? EMPTY : v.parse(v.fallback(storedSchema, { ...EMPTY, presence: '?' }), stored)
+    const old = (await this.#hasValidKeys(parsed, types)) ? parsed : { ...parsed, recent: [], older: [] }
+    const rows = write?.rows.filter(({ keys }) => keys.length > 0) ?? []
+    const sample = this.#lastKeys(rows, write?.maySample === true && !this.#comparesAll ? RECENT_KEYS : Infinity)
+    const oldColumns = old.columns.map(({ name }) => name)
+    const written = rows.findLast(({ nonKeyCells }) => nonKeyCells !== null)?.nonKeyCells!.map(({ column }) => column)
+    const keys = [...new Set([...keysOf(old), ...sample])]
+    const kept = [...new Set([...keys.flatMap(columnsOfKey), ...(written ?? oldColumns)])]
+    const columns = [...new Set([...kept, ...oldColumns])].filter((name) => types.has(name))
+    const read = (): Promise<RowHashes> => readHashes(this.#database, this.#table, keys, columns)
+    const describe = (of: WitnessKeys, hashes: RowHashes, names: readonly string[]): Witness => {
+      const found = keysOf(of).map((key) => hashes.get(key))
+      const digest = (index: number): string => digestOf(found.map((row) => row?.[index] ?? null))
+      return {
+        ...of,
+        presence: found.map((row) => (row === undefined ? 0 : 1)).join(''),
+        columns: columns.flatMap((name, index) =>
+          names.includes(name) ? { name, type: types.get(name)!, digest: digest(index) } : [],
+        ),
+      }
+    }
+
+    const before = await read()
+    await write?.run()
+    const after = write === null ? before : await this.#afterDeferredTriggers(read)
+    const changed = keys.filter((key) => before.get(key)?.join() !== after.get(key)?.join())
+    if (write?.maySample === true && rows.length > RECENT_KEYS) {
+      const wasSampled = !this.#comparesAll
+      this.#comparesAll = !sample.slice(-RECENT_KEYS).some((key) => changed.includes(key))
+      if (wasSampled && changed.length === 0) throw new SampleUnchanged()
+    }
+    const next = describe(withKeys(old, changed.slice(-RECENT_KEYS)), after, kept)
+    return { isIntact: isConfirmed(old, describe(old, before, oldColumns)), text: JSON.stringify(next) }
+  }
+
+  /** In the order of their last rows. */
+  #lastKeys(rows: readonly SinkRow[], count: number): RowKey[] {
+    const keys = new Set<RowKey>()
+    for (let at = rows.length - 1; at >= 0 && keys.size < count; at--) keys.add(keyOf(this.#database, rows[at]!))
+    return [...keys].reverse()
+  }
+
+  /** An older or recreated table may lack a key column, or have a type that refuses a key. */
+  async #hasValidKeys(witness: Witness, types: ReadonlyMap<string, string>): Promise<boolean> {
+    if (witness.columns.every(({ name, type }) => types.get(name) === type)) return true
+    const keys = keysOf(witness)
+    if (!keys.flatMap(columnsOfKey).every((name) => types.has(name))) return false
+    return (await inSavepoint(this.#database, () => readHashes(this.#database, this.#table, keys, []))) === null
+  }
+
+  /** Only PostgreSQL can defer a trigger until the commit. Its driver sends both statements at once. */
+  async #afterDeferredTriggers(read: () => Promise<RowHashes>): Promise<RowHashes> {
+    if (this.#database.ignoresCase) return await read()
+    return (await Promise.all([this.#database.query('SET CONSTRAINTS ALL IMMEDIATE'), read()]))[1]
+  }
+}
+
+const keysOf = ({ recent, older }: WitnessKeys): RowKey[] => [...recent, ...older].filter((key) => key !== null)
+
+/** A new type can change the hash of a value, so that column proves nothing. A missing column has lost its values. */
+function isConfirmed(stored: Witness, found: Witness): boolean {
+  const columns = new Map(found.columns.map((column) => [column.name, column]))
+  return (
+    stored.presence === found.presence &&
+    stored.columns.every(({ name, type, digest }) => {
+      const column = columns.get(name)
+      return column !== undefined && (column.type !== type || column.digest === digest)
+    })
+  )
+}
+
+/** Older keys reveal a load that overlapped with writes, and one that followed rows which came and went. */
+function withKeys(witness: WitnessKeys, changed: readonly RowKey[]): WitnessKeys {
+  const all = [...witness.recent.filter((key) => !changed.includes(key)), ...changed]
+  const older = witness.older.map((key) => (key !== null && changed.includes(key) ? null : key))
+  let { retiredCount } = witness
+  for (const key of all.slice(0, -RECENT_KEYS)) {
+    retiredCount = (retiredCount % 2 ** (OLDER_KEYS - 1)) + 1
+    older[Math.log2(retiredCount & -retiredCount)] = key
+  }
+  return { recent: all.slice(-RECENT_KEYS), older: Array.from(older, (key) => key ?? null), retiredCount }
+}
